@@ -74,7 +74,7 @@ const tasks = {
     run: (args) => bun("test/simulator/main.ts", ...args),
   },
   reference: {
-    what: "write docs/reference/commands.md and docs/reference/directives.md",
+    what: "update the generated pages and tables in docs/reference",
     run: () => bun("build/reference/reference.ts"),
   },
   check: {

@@ -8,6 +8,7 @@ import { renew } from "./views";
 
 export const PAGE_SHIFT: u32 = 12;
 export const PAGE_SIZE: usize = 4096;
+const PAGE_META_BYTES: usize = 32;
 const EXACT_BINS: u32 = 32;
 const BIN_COUNT: u32 = 96;
 /** WASM pages: one less than 4 GiB, so that `address + length` never overflows. */
@@ -153,7 +154,7 @@ export function memoryNearlyFull(): bool {
 /** Places the page table after the static data. Returns false when memory cannot hold it. */
 export function initMemory(): bool {
   metaBase = (__heap_base + PAGE_SIZE - 1) & ~(PAGE_SIZE - 1);
-  const dataStart = metaBase + <usize>(addressPagesMax << 4) * 32;
+  const dataStart = metaBase + <usize>(addressPagesMax << 4) * PAGE_META_BYTES;
   topPage = <u32>((dataStart + PAGE_SIZE - 1) >> PAGE_SHIFT);
   firstPage = topPage;
   limitPage = min(<u32>memory.size(), wasmPagesMax) << 4;

@@ -103,9 +103,12 @@ export function dataMax(): f64 {
   return dataMaxAfterFreeing(0);
 }
 
+/** The share of the engine's memory that data may not use. */
+const KEPT_SHARE: f64 = 1.0 / 16;
+
 function dataMaxAfterFreeing(bytes: f64): f64 {
   const most = memoryMax();
-  const kept = most / 16;
+  const kept = most * KEPT_SHARE;
   const left = memoryLeft() + <f64>inputReservedBytes + bytes;
   if (left >= kept) return most - kept;
   const least = kept / 4;

@@ -1,4 +1,4 @@
-/** The page of commands, from the command table. */
+/** Generates docs/reference/commands.md from the command table, and the list of commands that only Atoll has. */
 import type { CommandRow } from "../../src/commands/row.ts";
 import { namesSharedWithSentinel } from "../../src/commands/sentinel.ts";
 import { type Argument, parseSyntax } from "../../src/commands/syntax.ts";
@@ -38,18 +38,53 @@ const fromValkey = [
   /^script\|show/,
   /^sentinel\|.*primar/,
 ];
-/** What is Atoll's own in a command that others have, too. */
+/** Atoll's additions to commands of Redis or Valkey, as far as the syntax in the command table does not mark them. */
 const ownParts: Readonly<Record<string, string>> = {
-  "xinfo|stream": "`BRIEF`",
+  "cluster|failover": "`LOSE-DATA`",
+  "cluster|meet": "a host name in place of the address",
+  "ts.alter": "`HIDDEN`",
+  replconf: "the options that begin with `atoll-`, which only Atoll nodes send to each other",
   debug: "`TURN-LENGTH`",
   "cluster|syncslots": "the arguments, which only Atoll nodes send to each other",
 };
 
-export function commandsPage(): string {
-  const rows = originalRows()
-    // A command that needs a subcommand does nothing by itself.
+/** Leaves out the commands that do nothing without a subcommand. */
+function listedRows(): CommandRow[] {
+  return originalRows()
     .filter((row) => row.subcommands.length === 0 || row.arity === -1)
     .sort((left, right) => (nameOf(left) < nameOf(right) ? -1 : 1));
+}
+
+export function ownCommandsTable(): string {
+  const own = listedRows().filter(
+    (row) => row.source.since === ownVersion && !row.fullName.endsWith("|help"),
+  );
+  return table(
+    ["command", "what it does"],
+    own.map((row) => [code(nameOf(row)), row.source.summary]),
+  );
+}
+
+export function ownArgumentsTable(): string {
+  const rows = listedRows().map((row) => [code(nameOf(row)), ownPartOf(row)]);
+  return table(
+    ["command", "addition"],
+    rows.filter(([, part]) => part !== ""),
+  );
+}
+
+function ownPartOf({ fullName, source: { syntax = "" } }: CommandRow): string {
+  const ownIn = (list: readonly Argument[]): string[] =>
+    list.flatMap((each) =>
+      each.since === ownVersion ? [code(each.token ?? each.name)] : ownIn(each.arguments),
+    );
+  return ownIn(parseSyntax(syntax))
+    .concat(ownParts[fullName] ?? [])
+    .join(", ");
+}
+
+export function commandsPage(): string {
+  const rows = listedRows();
   const lost = rows.find((row) => titles[row.group] === undefined);
   if (lost !== undefined) throw new Error(`the group "${lost.group}" of commands has no title`);
   const bodies = Object.entries(titles).map(([group, title]): [string, string] => {
@@ -62,8 +97,8 @@ export function commandsPage(): string {
 ${generatedNote}
 
 Atoll has every command of Redis 7.0. The column "from" is empty for these. It names the version for commands of a later Redis or
-Valkey, and marks what is **Atoll's own**. Which options are later ones, what behaves differently and what is missing is in
-[differences.md](differences.md). \`atoll cli help <command>\` shows a command in the terminal.
+Valkey, and marks what is **Atoll's own**. [Differences](differences.md) says what behaves differently and what is
+missing. \`atoll cli help <command>\` shows a command in the terminal.
 
 Only a sentinel has \`SENTINEL\`. Of the other commands it has ${sharedNames}.
 
@@ -82,10 +117,13 @@ function lineOf(row: CommandRow): string[] {
   return [code(usage), summary + advice, originOf(row)];
 }
 
-function originOf({ fullName, source: { since } }: CommandRow): string {
-  if (since === ownVersion) return "**Atoll's own**";
-  const part = ownParts[fullName];
-  if (part !== undefined) return `**Atoll's own**: ${part}`;
+function originOf(row: CommandRow): string {
+  if (row.source.since === ownVersion) return "**Atoll's own**";
+  const part = ownPartOf(row);
+  return [laterVersionOf(row), part && `**Atoll's own**: ${part}`].filter(Boolean).join("; ");
+}
+
+function laterVersionOf({ fullName, source: { since } }: CommandRow): string {
   if (Bun.semver.order(since, "7.1.0") < 0) return "";
   const family = fromValkey.some((names) => names.test(fullName)) ? "Valkey" : "Redis";
   return `${family} ${since.replace(/\.0$/, "")}`;

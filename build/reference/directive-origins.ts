@@ -1,4 +1,7 @@
-/** Where the directives come from that Redis 7.0 does not have. Tests compare all others with redis-server. */
+/**
+ * Lists the directives that Redis 7.0 does not have. The manual marks them, and tests compare all other directives with
+ * redis-server.
+ */
 
 /** Neither Redis nor Valkey has these. */
 export const ownDirectives: ReadonlySet<string> = new Set([

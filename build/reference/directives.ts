@@ -1,4 +1,4 @@
-/** The page of directives, from the directives' table. */
+/** Generates the tables of docs/reference/directives.md from the definitions of the directives and their comments. */
 import { basename, relative } from "node:path";
 import type { AnyDirective, ParseContext } from "../../src/config/directive.ts";
 import { clusterDirectives } from "../../src/config/directives/cluster.ts";
@@ -19,7 +19,8 @@ import { type DirectiveName, directiveOf } from "../../src/config/directives.ts"
 import { int32Max, int64Max } from "../../src/config/numbers.ts";
 import { alwaysOn, withoutEffect } from "../../src/config/unsupported-settings.ts";
 import { addedDirectives, ownDirectives } from "./directive-origins.ts";
-import { code, generatedNote, sections, table } from "./markdown.ts";
+import { anchor, code, type Parts, sections, table } from "./markdown.ts";
+import { sentencesIn, sourceOf } from "./source.ts";
 
 /** The text of the manual's other pages, by their paths below `docs`. */
 export type Pages = ReadonlyMap<string, string>;
@@ -58,35 +59,32 @@ const forms: Readonly<Record<string, string>> = {
   "event-classes": "letters of event classes",
 };
 
-export function directivesPage(pages: Pages): string {
+const directiveSentence = sentencesIn(sourceOf("src/config/directives/*.ts"));
+
+export function directiveParts(pages: Pages): Parts {
   const tableOf = (names: readonly DirectiveName[]): string =>
     table(
-      ["directive", "values", "default", "notes"],
+      ["directive", "meaning", "values", "default", "notes"],
       [...names].sort().map((name) => lineOf(name, pages)),
     );
   const working = Object.entries(groups).map(([title, group]): [string, string] => {
     const names = Object.keys(group) as DirectiveName[];
     return [title, tableOf(names.filter((name) => !alwaysOn.includes(name)))];
   });
-  const ignored = `They are checked, stored and shown. One warning lists those whose values are not the defaults. None of them
-protects data or access: they tune what Atoll does not have, or allow what does not exist here.`;
-  return `# Directives
+  return {
+    server: sections(working),
+    alwaysOn: tableOf(alwaysOn),
+    withoutEffect: tableOf(withoutEffect),
+  };
+}
 
-${generatedNote}
-
-A directive without a mark means what it means in Redis 7.0. "Later" marks those of a later Redis or Valkey. **Atoll's own** are
-unknown to both: remove them from a file that goes back. "Start only" means that \`CONFIG SET\` refuses the directive, and
-"protected" that it needs \`enable-protected-configs\`. Bytes may have a unit, such as \`100mb\`.
-
-Files may also have \`include\`, \`user\` and \`rename-command\` lines. How files are read, and which values work in part or stop
-the start, is in [configuration.md](configuration.md).
-
-${sections([
-  ...working,
-  ["Always on", `Atoll behaves as with \`yes\`, whatever they say.\n\n${tableOf(alwaysOn)}`],
-  ["Without effect", `${ignored}\n\n${tableOf(withoutEffect)}`],
-])}
-`;
+export function ownDirectivesTable(): string {
+  const rows = Object.entries(groups).flatMap(([title, group]) => {
+    const names = Object.keys(group).filter((name) => ownDirectives.has(name));
+    if (names.length === 0) return [];
+    return [[`[${title}](directives.md#${anchor(title)})`, names.sort().map(code).join(", ")]];
+  });
+  return table(["area", "directives"], rows);
 }
 
 function lineOf(name: DirectiveName, pages: Pages): string[] {
@@ -108,6 +106,7 @@ function lineOf(name: DirectiveName, pages: Pages): string[] {
   ];
   return [
     alias === undefined ? code(name) : `${code(name)}, ${code(alias)}`,
+    directiveSentence(name),
     forms[directive.kind] ?? acceptedBy(name, directive),
     initial === "" ? "none" : code(initial),
     notes.filter(Boolean).join("; "),

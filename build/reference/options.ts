@@ -1,4 +1,4 @@
-/** The page of all options of Atoll's own subcommands. */
+/** Generates docs/reference/options.md from the option tables of Atoll's subcommands. */
 
 import { commands } from "../../src/cli/cluster/commands.ts";
 import { clusterTables } from "../../src/cli/cluster/help.ts";
@@ -10,7 +10,7 @@ import {
   usageLines,
 } from "../../src/cli/shared/option-help.ts";
 import type { CommandTable, OptionRows } from "../../src/cli/shared/option-rows.ts";
-import { code, generatedNote, sections, table } from "./markdown.ts";
+import { anchor, code, generatedNote, sections, table } from "./markdown.ts";
 
 /** One line for each table, in the order of the page. */
 export const commandTables: readonly CommandTable[] = [
@@ -53,8 +53,18 @@ ${sections([["Login and TLS", loginSection()], ...bodies])}
 `;
 }
 
+export function subcommandLink({ name }: CommandTable): string {
+  return `[${code(`atoll ${name}`)}](options.md#${anchor(`atoll ${name}`)})`;
+}
+
 function loginSection(): string {
-  return `Every subcommand that logs in to a server accepts these options. The password comes from the first of these that is given:
+  const accepting = commandTables.filter(({ options }) =>
+    Object.keys(loginOptions).every((name) => name in options),
+  );
+  return `These subcommands accept the options below: ${accepting.map(subcommandLink).join(", ")}.
+So do \`atoll cli\` and \`atoll benchmark\`.
+
+The password comes from the first of these that is given:
 \`--askpass\`, \`--password\`, \`--secret-file\`, the environment.
 
 ${groupTable({ heading: "", rows: Object.entries(loginOptions) })}`;

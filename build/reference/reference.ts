@@ -1,13 +1,22 @@
-/** `npm run reference`: writes the pages of the manual that are made from the tables in the source. */
+/**
+ * `npm run reference`: updates the pages of the manual that are derived from the source. It writes commands.md and
+ * options.md entirely. In the other pages it replaces only the marked parts, and the text around them is written by hand.
+ */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "../tools.ts";
 import { commandsPage } from "./commands.ts";
-import { directivesPage } from "./directives.ts";
+import { directiveParts } from "./directives.ts";
+import { limitParts } from "./limits.ts";
+import { type Parts, withParts } from "./markdown.ts";
+import { metricParts } from "./metrics.ts";
+import { onlyInAtollParts } from "./only-in-atoll.ts";
 import { optionsPage } from "./options.ts";
+import { otherDirectiveParts } from "./other-directives.ts";
 
-/** These name many directives without explaining them. */
-const lists = /\b(?:commands|differences|directives|options|upgrading|limits|performance)\.md$/;
+/** These pages name many directives without explaining them. */
+const lists =
+  /\b(?:commands|differences|directives|only-in-atoll|options|upgrading|limits|performance)\.md$/;
 
 /** Returns the text that each page should have, by its path. */
 export function referencePages(): Record<string, string> {
@@ -15,9 +24,17 @@ export function referencePages(): Record<string, string> {
   const paths = [...new Bun.Glob("{start,run,use,reference}/*.md").scanSync(docs)];
   const explaining = paths.filter((path) => !lists.test(path)).sort();
   const pages = new Map(explaining.map((path) => [path, readFileSync(join(docs, path), "utf8")]));
+  const filled = (name: string, parts: Parts): string =>
+    withParts(readFileSync(join(docs, "reference", name), "utf8"), parts);
   return {
     "docs/reference/commands.md": commandsPage(),
-    "docs/reference/directives.md": directivesPage(pages),
+    "docs/reference/directives.md": filled("directives.md", {
+      ...directiveParts(pages),
+      ...otherDirectiveParts(),
+    }),
+    "docs/reference/limits.md": filled("limits.md", limitParts()),
+    "docs/reference/metrics.md": filled("metrics.md", metricParts()),
+    "docs/reference/only-in-atoll.md": filled("only-in-atoll.md", onlyInAtollParts()),
     "docs/reference/options.md": optionsPage(),
   };
 }

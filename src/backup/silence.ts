@@ -7,6 +7,7 @@ import { attempt } from "../base/attempt.ts";
 
 /** So often within the deadline, the sockets are looked at. */
 const looks = 8;
+const bytesPerTimeout = 256 * 1024;
 
 export interface Patience {
   /** The value of `--timeout`. */
@@ -26,7 +27,7 @@ export class Silence implements Disposable {
     private readonly patience: Patience,
     bytes: number,
   ) {
-    this.ms = Math.ceil(patience.timeoutMs * (1 + bytes / 2 ** 18));
+    this.ms = Math.ceil(patience.timeoutMs * (1 + bytes / bytesPerTimeout));
     const text = `no answer in ${Math.ceil(this.ms / 1000)} s`;
     this.timer = setTimeout(() => this.controller.abort(new Error(text)), this.ms);
   }

@@ -223,7 +223,7 @@ const laterFields =
   eventloop_cycles eventloop_duration_sum eventloop_duration_cmd_sum
   instantaneous_eventloop_cycles_per_sec instantaneous_eventloop_duration_usec`.split(/\s+/);
 
-/** Fields of INFO that only one of the servers has. Each has an entry in docs/reference/differences.md. */
+/** Fields of INFO that only one of the servers has. Each has an entry in docs/contributing/redis-differences.md. */
 const onlyOurs = ["maxmemory_source", "atoll_version"];
 const onlyTheirs: string[] = [];
 

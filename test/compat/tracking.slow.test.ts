@@ -35,7 +35,7 @@ const options = [
   ...["BCAST PREFIX a", "BCAST PREFIX {t}", "PREFIX {", "PREFIX ", "REDIRECT 0", "REDIRECT x", "x"],
 ];
 
-/** Commands that wait, have a random result, or differ on purpose (docs/reference/differences.md). */
+/** Commands that wait, have a random result, or differ on purpose (docs/contributing/redis-differences.md). */
 const leftOut = /^(b[lrz].*pop.*|blmove|block|spop|swapdb|storedist|fail)$/i;
 
 function dataCommand(source: Source): string[] {

@@ -34,6 +34,7 @@ export class Fault {
 }
 
 const STEPS_AT_LEAST: i64 = 4 << 20;
+const MOVED_BYTES_PER_STEP: u32 = 256;
 const STEPS_PER_BYTE: i64 = 16;
 /** Enough to look at each value of the largest document. */
 const STEPS_FOR_BYTES_MAX: i64 = 80 << 20;
@@ -57,8 +58,8 @@ export class Work {
   }
 
   static move(bytes: u32): bool {
-    if (Work.left < <i64>(bytes >> 8)) Fault.set(TOO_MUCH_MOVED);
-    return Work.spend(bytes >> 8);
+    if (Work.left < <i64>(bytes / MOVED_BYTES_PER_STEP)) Fault.set(TOO_MUCH_MOVED);
+    return Work.spend(bytes / MOVED_BYTES_PER_STEP);
   }
 
   /** Returns false when the work must stop, also after any other fault. */

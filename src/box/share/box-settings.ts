@@ -59,7 +59,7 @@ const laterUplinkOptions: readonly UplinkOption[] = [
 ];
 
 /** The settings that become options of `atoll uplink`. */
-const uplinkOptions: readonly UplinkOption[] = [
+export const uplinkOptions: readonly UplinkOption[] = [
   /** The patterns of the streams and time series to send, all on one line and separated by spaces. */
   [KEYS, "keys", keysProblem],
   /** The prefix that the site's keys get at the centre, such as `plant7:`. */

@@ -70,7 +70,7 @@ export const clusterDirectives = {
   "cluster-require-tls": yesOrNo(false),
   /** Additional host names and addresses for the certificate of `cluster-secret-tls`, separated by spaces. */
   "cluster-tls-names": optionalText(),
-  /** Makes `ACL SETUSER` and `ACL DELUSER` change the users on all nodes of a site. */
+  /** Makes `ACL SETUSER` and `ACL DELUSER` change the users on all nodes of a site; a newly created site turns it on. */
   "cluster-shared-users": yesOrNo(false),
   /**
    * Keeps a replica from taking over automatically if it has been out of contact with its primary for about this many node

@@ -75,7 +75,7 @@ function ofGroup(
   };
 }
 
-const directives = new Map<string, Directive>([
+export const directives = new Map<string, Directive>([
   /** The ID of this sentinel, which it records itself. */
   ["myid", own(readId)],
   /** The latest election epoch that this sentinel knows, which it records itself. */

@@ -65,3 +65,30 @@ test("a directive has its values and its default", () => {
 test.each([...ownDirectives])("%s is marked as our own, and a page explains it", (name) => {
   expect(lineWith("directives", `${name}\``)).toMatch(/\*\*Atoll's own\*\*.*see \[/);
 });
+
+test("the directives of servers, sites and sentinels show their sentences", () => {
+  expect(lineWith("directives", "requirepass`")).toContain("The password of the user `default`.");
+  expect(lineWith("directives", "backup-keep`")).toEndWith("kept in the target. | `30` |");
+  expect(lineWith("directives", "sentinel parallel-syncs <name>`")).toEndWith("same time. | `1` |");
+});
+
+test("the page of our own features has those, and none of Redis", () => {
+  const page = pages["docs/reference/only-in-atoll.md"];
+  for (const name of [
+    ...ownDirectives,
+    "atoll sites",
+    "atoll cluster failover",
+    "TS.MARK",
+    "uplink-target",
+  ])
+    expect(page).toContain(`\`${name}\``);
+  expect(lineWith("only-in-atoll", "XINFO STREAM`")).toEndWith("| `BRIEF` |");
+  for (const name of ["atoll cluster create", "HEXPIRE", "import-mode"])
+    expect(page).not.toContain(`\`${name}\``);
+});
+
+test("the options for login and TLS name the subcommands that accept them", () => {
+  const list = /^These subcommands accept.*/m.exec(pages["docs/reference/options.md"])[0];
+  expect(list).toContain("`atoll sites`");
+  expect(list).not.toContain("`atoll secret`");
+});

@@ -1,6 +1,6 @@
 /**
  * All differences from the real servers that the runs tolerate, other than those of time, chance and order. The titles
- * are those of docs/reference/differences.md.
+ * are those of docs/contributing/redis-differences.md.
  */
 import { slotOfKey } from "./cluster.ts";
 import type { Oracle } from "./oracles.ts";

@@ -223,7 +223,7 @@ export class Followed {
     await rewrite(client);
     if (preamble === "no") {
       // Every server loses a pending entry whose stream entry is deleted when it loads these commands. Atoll then
-      // creates no consumer for it (docs/reference/differences.md). So the files are written again without such entries.
+      // creates no consumer for it (docs/contributing/redis-differences.md). So the files are written again without such entries.
       await client.must("DEBUG", "LOADAOF");
       await rewrite(client);
     }

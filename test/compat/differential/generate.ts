@@ -149,7 +149,7 @@ class Generator implements Source {
 
   private add(given: string[]): void {
     // While the cluster is down, a blocked client receives an error or nothing, depending on the time:
-    // docs/reference/differences.md.
+    // docs/contributing/redis-differences.md.
     const args = withoutRecentClaims(this.moved.size > 0 ? withoutBlock(given) : given);
     if (args.length === 0 || this.omits(args)) return;
     const before = beforeAutomaticId(args);
@@ -170,7 +170,7 @@ class Generator implements Source {
   /** Changes a few of the commands: adds, removes, replaces or moves arguments. */
   private mutated(args: string[]): string[] {
     const { prng, values } = this;
-    // Ranges by member are undefined when the members have different scores (docs/reference/differences.md).
+    // Ranges by member are undefined when the members have different scores (docs/contributing/redis-differences.md).
     if (!prng.chance(0.05) || scoresLexKey(args)) return args;
     switch (prng.below(5)) {
       case 0:

@@ -18,7 +18,7 @@ import { Shared } from "../../support/servers/shared-server.ts";
 
 const seed = seedOr(1);
 
-/** Returns false where Redis checks other keys than the command would use: see docs/reference/differences.md. */
+/** Returns false where Redis checks other keys than the command would use: see docs/contributing/redis-differences.md. */
 function hasSameKeys(args: readonly string[]): boolean {
   const line = args.map((word) => (/^\w+$/.test(word) ? word.toLowerCase() : "x")).join(" ");
   if (line.startsWith("georadius")) return !line.includes(" store");
