@@ -22,10 +22,31 @@ function row(
 const writes = "write denyoom";
 
 export const bloomCommands = family({ group: "bf", categories: "bloom", host: false }, [
-  row("bf.add", 3, writes, forEachItem, "Adds an item, and creates the filter", "key#0 item"),
-  row("bf.card", 2, "readonly fast", "O(1)", "Counts the items that were new", "key#0"),
+  row(
+    "bf.add",
+    3,
+    writes,
+    forEachItem,
+    "Adds an item to a filter, which is created if missing",
+    "key#0 item",
+  ),
+  row(
+    "bf.card",
+    2,
+    "readonly fast",
+    "O(1)",
+    "Estimates how many distinct items were added",
+    "key#0",
+  ),
   row("bf.debug", 2, "readonly", forLayers, "Describes the layers of a filter", "key#0"),
-  row("bf.exists", 3, "readonly", forEachItem, "Tells if an item may be there", "key#0 item"),
+  row(
+    "bf.exists",
+    3,
+    "readonly",
+    forEachItem,
+    "Checks whether a filter may contain an item",
+    "key#0 item",
+  ),
   row(
     "bf.info",
     -2,
@@ -50,8 +71,22 @@ export const bloomCommands = family({ group: "bf", categories: "bloom", host: fa
     "Restores a part of a filter from BF.SCANDUMP",
     "key#0 iterator:integer data",
   ),
-  row("bf.madd", -3, writes, forEachItem, "Adds items, and creates the filter", "key#0 item..."),
-  row("bf.mexists", -3, "readonly", forEachItem, "Tells which items may be there", "key#0 item..."),
+  row(
+    "bf.madd",
+    -3,
+    writes,
+    forEachItem,
+    "Adds items to a filter, which is created if missing",
+    "key#0 item...",
+  ),
+  row(
+    "bf.mexists",
+    -3,
+    "readonly",
+    forEachItem,
+    "Checks which items a filter may contain",
+    "key#0 item...",
+  ),
   row(
     "bf.reserve",
     -4,
@@ -65,7 +100,7 @@ export const bloomCommands = family({ group: "bf", categories: "bloom", host: fa
     3,
     "readonly",
     forBytes,
-    "Returns the next part of a filter",
+    "Exports a filter in chunks, for BF.LOADCHUNK",
     "key#0 iterator:integer",
   ),
 ]);

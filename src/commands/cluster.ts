@@ -400,7 +400,7 @@ DELSLOTSRANGE <start slot> <end slot> [<start slot> <end slot> ...]
 FAILOVER [FORCE|TAKEOVER]
     Promote current replica node to being a master.
 FAILOVER LOSE-DATA
-    Let a durable shard go on with this node's data after the loss of two copies.
+    Let a durable shard continue with this node's data after the loss of two copies.
 FORGET <node-id>
     Remove a node from the cluster.
 GETKEYSINSLOT <slot> <count>

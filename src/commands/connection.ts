@@ -295,7 +295,7 @@ IMPORT-SOURCE (ON|OFF)
     Both take the options of KILL, and these:
     * ID <id> [<id> ...], NAME <name>, IP <ip>, DB <index>
     * FLAGS <letters>, CAPA <letters>, LIB-NAME <name>, LIB-VER <version>
-    * MAXAGE <seconds>, IDLE <seconds>: at least so old, or so long without a command.
+    * MAXAGE <seconds>, IDLE <seconds>: connected, or idle, for at least this long.
     NOT- before a filter selects the other clients, except for MAXAGE, IDLE and SKIPME.
 `,
   },

@@ -45,7 +45,7 @@ export const hashCommands = family({ group: "hash", categories: "hash", host: fa
     keys: [key(1, "RW delete")],
     since: "2.0.0",
     complexity: perField,
-    summary: "Removes fields from a hash, and the hash with its last one",
+    summary: "Removes fields from a hash, and deletes the hash if it becomes empty",
     history: ["2.4.0: more than one field."],
     syntax: "key#0 field...",
   },
@@ -59,11 +59,15 @@ export const hashCommands = family({ group: "hash", categories: "hash", host: fa
     summary: "Checks whether a hash has a field",
     syntax: "key#0 field",
   },
-  expireRow("hexpire", "seconds:integer", "Lets fields of a hash expire after seconds"),
+  expireRow(
+    "hexpire",
+    "seconds:integer",
+    "Makes fields of a hash expire after a number of seconds",
+  ),
   expireRow(
     "hexpireat",
     "unix-time-seconds:unix-time",
-    "Lets fields of a hash expire at a time in seconds",
+    "Makes fields of a hash expire at a time in seconds",
   ),
   ttlRow("hexpiretime", "Returns when fields of a hash expire, in seconds"),
   {
@@ -179,14 +183,18 @@ export const hashCommands = family({ group: "hash", categories: "hash", host: fa
     summary: "Removes the expiry times of fields",
     syntax: `key#0 ${fieldList}`,
   },
-  expireRow("hpexpire", "milliseconds:integer", "Lets fields of a hash expire after milliseconds"),
+  expireRow(
+    "hpexpire",
+    "milliseconds:integer",
+    "Makes fields of a hash expire after a number of milliseconds",
+  ),
   expireRow(
     "hpexpireat",
     "unix-time-milliseconds:unix-time",
-    "Lets fields of a hash expire at a time in milliseconds",
+    "Makes fields of a hash expire at a time in milliseconds",
   ),
   ttlRow("hpexpiretime", "Returns when fields of a hash expire, in milliseconds"),
-  ttlRow("hpttl", "Returns how long fields of a hash still live, in milliseconds"),
+  ttlRow("hpttl", "Returns the remaining time to live of hash fields, in milliseconds"),
   {
     name: "hrandfield",
     arity: -2,
@@ -251,7 +259,7 @@ export const hashCommands = family({ group: "hash", categories: "hash", host: fa
     summary: "Returns how many bytes the value of a field has",
     syntax: "key#0 field",
   },
-  ttlRow("httl", "Returns how long fields of a hash still live, in seconds"),
+  ttlRow("httl", "Returns the remaining time to live of hash fields, in seconds"),
   {
     name: "hvals",
     arity: 2,

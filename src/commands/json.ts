@@ -104,7 +104,7 @@ export const jsonCommands = family({ group: "json", categories: "json", host: fa
       "json.mset",
       -4,
       "write denyoom",
-      "Sets several values, or none",
+      "Sets several values atomically",
       "triple(key#0 path value)...",
     ),
     keys: [keysFrom(1, changes, 3)],

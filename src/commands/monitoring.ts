@@ -69,12 +69,12 @@ RESET (SLOW|LARGE-REQUEST|LARGE-REPLY)
     arity: -2,
     since: "255.255.255",
     complexity: "Depends on subcommand.",
-    summary: "Returns what the node remembers of its past",
+    summary: "Returns the node's recent statistics and events",
     subcommands: [
-      historyRow("day", "Returns the curves of the last day as MessagePack"),
+      historyRow("day", "Returns the node's statistics for the last day as MessagePack"),
       historyRow("events", "Returns the last failovers and other events as MessagePack"),
       helpRow("255.255.255"),
-      historyRow("hour", "Returns the curves of the last hour as MessagePack"),
+      historyRow("hour", "Returns the node's statistics for the last hour as MessagePack"),
     ],
     help: `
 HOUR
@@ -143,7 +143,7 @@ RESET
         tips: "nondeterministic_output request_policy:all_nodes response_policy:special",
         since: "2.8.13",
         complexity: "O(1)",
-        summary: "Draws the times of an event",
+        summary: "Draws a graph of the delays that an event caused",
         syntax: "event",
       },
       {
@@ -154,7 +154,7 @@ RESET
         since: "7.0.0",
         complexity:
           "O(N) where N is the number of commands with latency information being retrieved.",
-        summary: "Returns how the times of commands are distributed",
+        summary: "Returns a histogram of the durations of commands",
         syntax: "[command...]",
       },
       {
@@ -164,7 +164,7 @@ RESET
         tips: "nondeterministic_output request_policy:all_nodes response_policy:special",
         since: "2.8.13",
         complexity: "O(1)",
-        summary: "Returns the latest times of an event",
+        summary: "Returns the recent delays that an event caused",
         syntax: "event",
       },
       {
@@ -174,7 +174,7 @@ RESET
         tips: "nondeterministic_output request_policy:all_nodes response_policy:special",
         since: "2.8.13",
         complexity: "O(1)",
-        summary: "Returns the latest time of each event",
+        summary: "Returns the latest delay that each event caused",
       },
       {
         name: "reset",
@@ -183,7 +183,7 @@ RESET
         tips: "request_policy:all_nodes response_policy:all_succeeded",
         since: "2.8.13",
         complexity: "O(1)",
-        summary: "Forgets the times of some events, or of all",
+        summary: "Clears the recorded delays of some events, or of all",
         syntax: "[event...]",
       },
       helpRow("2.8.13"),
@@ -278,7 +278,7 @@ RESET
         flags: "admin noscript loading stale",
         since: "255.255.255",
         complexity: "O(N) where N is the number of fields",
-        summary: "Sets the state and the figures of the uplink",
+        summary: "Sets the uplink's state and statistics that INFO shows",
         syntax: "data(name value)...",
       },
     ],

@@ -50,7 +50,7 @@ export const sentinelCommands = family({ group: "sentinel", categories: "", host
         -2,
         "7.0.0",
         "[data(parameter value)...]",
-        "Reads or changes the periods of the protocol",
+        "Reads or changes the sentinel's internal timing parameters",
       ),
       row(
         "failover",
@@ -127,7 +127,7 @@ CONFIG SET <parameter> <value> [<parameter> <value> ...]
 CONFIG GET <pattern> [<pattern> ...]
     Returns such settings.
 DEBUG [<parameter> <milliseconds> ...]
-    Returns or changes the periods of the protocol. For tests.
+    Returns or changes the sentinel's internal timing parameters. For tests.
 FAILOVER <name> [COORDINATED]
     Replaces the primary although it is not down. COORDINATED loses no write.
 FLUSHCONFIG

@@ -223,7 +223,7 @@ export const stringCommands = family({ group: "string", categories: "string", ho
     keys: [key(1, "OW update")],
     since: "2.6.0",
     complexity: "O(1)",
-    summary: "Stores a string that expires after milliseconds",
+    summary: "Stores a string that expires after a number of milliseconds",
     syntax: "key#0 milliseconds:integer value",
   },
   {
@@ -255,7 +255,7 @@ export const stringCommands = family({ group: "string", categories: "string", ho
     keys: [key(1, "OW update")],
     since: "2.0.0",
     complexity: "O(1)",
-    summary: "Stores a string that expires after seconds",
+    summary: "Stores a string that expires after a number of seconds",
     syntax: "key#0 seconds:integer value",
   },
   {

@@ -36,7 +36,7 @@ export const transactionCommands = family(defaults, [
     keys: [keysFrom(1, "RO")],
     since: "2.2.0",
     complexity: "O(1) for every key.",
-    summary: "Lets the next transaction fail if one of the keys changes before it",
+    summary: "Makes the next transaction fail if one of the keys changes before it",
     syntax: "key#0...",
   },
   {

@@ -21,7 +21,7 @@ export function loadModule(
   for (let at = 0; directives !== undefined && at < words.length; at += 2) {
     const [word = "", value] = words.slice(at, at + 2);
     if (word.includes("="))
-      return { code: "refused", reason: `write a blank in place of the = in '${word}'` };
+      return { code: "refused", reason: `write a space in place of the = in '${word}'` };
     if (value === undefined) return { code: "argument-count" };
     const name = module?.directives?.test(word) ? word : directives[word.toUpperCase()];
     if (name === null) {

@@ -103,7 +103,7 @@ const refusals: readonly Check[] = [
       return (
         "cluster-bus-port-protected-mode is enabled but tls-cluster is disabled, so anyone who reaches the bus port " +
         "could join the cluster. Set 'tls-cluster yes', or 'cluster-bus-port-protected-mode no' behind a firewall. " +
-        "A cluster-bus-secret-file closes the bus, too, with 'cluster-bus-accept-open no'."
+        "A cluster-bus-secret-file together with 'cluster-bus-accept-open no' also protects the bus."
       );
     },
   },
@@ -138,7 +138,7 @@ const refusals: readonly Check[] = [
         return "cluster-secret-tls needs cluster-bus-secret-file and 'cluster-enabled yes'.";
       if (!configuration.get("tls-cluster") && !configuration.get("tls-replication"))
         return undefined;
-      return "cluster-secret-tls takes the place of tls-cluster and tls-replication. Turn these off.";
+      return "cluster-secret-tls takes the place of tls-cluster and tls-replication. Set both of those to 'no'.";
     },
   },
   {
@@ -160,7 +160,7 @@ const refusals: readonly Check[] = [
         configuration.get("cluster-bus-site") !== ""
       )
         return undefined;
-      return "cluster-shared-users needs a site of 'atoll up --join'.";
+      return "cluster-shared-users needs a site, which is a cluster started with 'atoll up --join'.";
     },
   },
   {
@@ -169,7 +169,7 @@ const refusals: readonly Check[] = [
       const isInSite =
         configuration.get("cluster-enabled") && configuration.get("cluster-bus-site") !== "";
       if (isInSite || configuration.get("cluster-sentinel-port") === 0) return undefined;
-      return "cluster-sentinel-port needs a site of 'atoll up --join'.";
+      return "cluster-sentinel-port needs a site, which is a cluster started with 'atoll up --join'.";
     },
   },
   { names: ["cluster-plain-port", "cluster-plain-tls-port", "bind"], text: localAccessProblem },

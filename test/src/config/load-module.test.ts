@@ -64,7 +64,7 @@ test("each argument in the table has its directive, so retention and rules apply
 test.each([
   ["redistimeseries.so RETENTION_POLICY 1d", "integer"],
   ["redistimeseries.so RETENTION 5", "argument 'RETENTION'"],
-  ["redistimeseries.so RETENTION_POLICY=20", "a blank in place of the ="],
+  ["redistimeseries.so RETENTION_POLICY=20", "a space in place of the ="],
   ["redisbloom.so ERROR_RATE 2", "above 0 and below 1"],
   ["redisbloom.so ERROR_RATE", "wrong number of arguments"],
   ["redisbloom.so bf-size 1", "argument 'bf-size'"],
