@@ -92,7 +92,9 @@ function lineOf(name: DirectiveName, pages: Pages): string[] {
   const { alias, immutable, protected: isProtected } = directive.flags;
   const initial = directive.format(directive.initial);
   const isNew = addedDirectives.has(name);
-  const naming = [...pages].filter(([, text]) => isNew && new RegExp(`\`${name}[\` ]`).test(text));
+  const naming = [...pages].filter(
+    ([, text]) => isNew && new RegExp(`(?:\`|--|^)${name}[\` ]`, "m").test(text),
+  );
   // Of a guide and its reference page, the latter gets the link.
   const byName = new Map(naming.reverse().map(([path]) => [basename(path, ".md"), path]));
   const links = [...byName]
