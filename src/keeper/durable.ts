@@ -19,8 +19,12 @@ export function durableShapeProblem(
 ): string | undefined {
   if (hasWitness) return "durable writes need three copies, and a witness holds none";
   if (shards !== 1) return "durable writes need --shards 1";
-  if (replicas >= durableReplicasMin && replicas <= durableReplicasMax) return undefined;
-  return `durable writes need --replicas from ${durableReplicasMin} to ${durableReplicasMax}, not ${replicas}`;
+  if (replicas < durableReplicasMin)
+    return `durable writes need --replicas ${durableReplicasMin} or more, not ${replicas}`;
+  // `--replicas` has a lower maximum of its own, so only `--nodes` can exceed this one.
+  if (replicas > durableReplicasMax)
+    return `durable writes allow at most ${durableReplicasMax + 1} nodes, not ${replicas + 1}`;
+  return undefined;
 }
 
 export function durableJoinProblem(own: BoxReport, site: Site): string | undefined {

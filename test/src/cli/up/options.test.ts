@@ -120,8 +120,9 @@ test("--sentinel has ports of its own, no bus ports and a fixed number of nodes"
 test.each([
   ["--sentinel", "not for --sentinel"],
   ["--shards 2", "need --shards 1"],
-  ["--nodes 2", "need --replicas from 2"],
-  ["--join a,b,c --secret-file k --replicas 1", "need --replicas from 2"],
+  ["--nodes 2", "need --replicas 2 or more"],
+  ["--nodes 15", "at most 14 nodes"],
+  ["--join a,b,c --secret-file k --replicas 1", "need --replicas 2 or more"],
   ["--join a,b,c --secret-file k --witness", "a witness holds none"],
 ])("--durable does not go with %s", (words, reason) => {
   expect(parseUpArguments(["--durable", ...words.split(" ")]).reason).toContain(reason);
