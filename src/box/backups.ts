@@ -177,7 +177,7 @@ export class BoxBackups {
     });
   }
 
-  /** Kills the running tool. The work folder stays, so that the next run can resume an upload. */
+  /** Kills the running backup process. The work folder stays, so that the next run can resume an upload. */
   stop(): void {
     this.runner.stop();
     this.run = undefined;

@@ -33,7 +33,7 @@ export interface BoxState {
   readonly phase: "starting" | "running" | "restarting" | "stopping";
   readonly port: number;
   readonly outlook: Outlook;
-  /** Undefined for a box of release 0.1.0. */
+  /** A box of release 0.1.0 does not send this field. */
   readonly health?: Health | undefined;
   readonly boxes: readonly BoxLine[];
   /** True if all boxes that were called in the last round have answered. */
@@ -45,7 +45,7 @@ export interface BoxState {
    * may succeed.
    */
   readonly settlesInMs?: number | undefined;
-  /** Whether the site is durable. Undefined for a release without the durable mode. */
+  /** Whether the site is durable. Undefined for a release without durable mode. */
   readonly isDurable?: boolean | undefined;
   readonly wantsRestart: boolean;
   /** Why the last restart did not take place. */

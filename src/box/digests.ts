@@ -19,7 +19,10 @@ export const COMPARED_DIRECTIVES = [
   "notify-keyspace-events",
 ];
 
-/** `users` are the lines of ACL LIST, and `settings` the reply to CONFIG GET. */
+/**
+ * Returns the digests of one node's users and settings. `users` are the lines of ACL LIST, and `settings` the reply to
+ * CONFIG GET.
+ */
 export function digestsOf(
   users: readonly string[],
   settings: readonly string[],

@@ -41,7 +41,7 @@ const RULES: Readonly<Record<string, Rule>> = {
 
 interface SiteTraits {
   readonly isDurable: boolean;
-  /** The users of the shared configuration. They are given only when a box's own settings are checked. */
+  /** The users of the shared configuration. They are given only when a box's local settings are checked. */
   readonly sharedUsers?: readonly string[];
 }
 

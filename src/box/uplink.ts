@@ -31,7 +31,10 @@ interface Run {
   readonly task: UplinkDuty["task"];
   /** The error about its arguments or files with which the uplink process refused to start. */
   refusal?: string;
-  /** Log lines are held until the first report, so that a tool that cannot start does not log the same error at each attempt. */
+  /**
+   * Log lines are held until the first report, so that an uplink process that cannot start does not log the same error
+   * at each attempt.
+   */
   earlyLines: string[] | undefined;
 }
 

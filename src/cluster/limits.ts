@@ -1,4 +1,4 @@
-/** Times and counts of the cluster bus that no directive sets. Source: cluster.h and cluster.c of Redis 7.0. */
+/** Timeouts and limits of the cluster bus that no directive sets. Source: cluster.h and cluster.c of Redis 7.0. */
 import { VOTERS_MIN } from "../base/redis/votes.ts";
 
 /** The period of the `tick` event. Redis's clusterCron also runs ten times a second. */

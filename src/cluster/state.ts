@@ -79,14 +79,17 @@ export class ClusterNode {
   answeredMs = 0;
   /** When any message last came from this node. */
   dataReceivedMs = 0;
-  /** When we learned that the node has failed. 0: before our start. */
+  /** When we learned that the node has failed, or 0 if that was before this process started. */
   failedMs = 0;
   /**
    * When this primary began to announce a lower config epoch than the one we know for it (`old-file.ts`), or 0 if it
    * does not.
    */
   outdatedMs = 0;
-  /** When we last sent it MEET after our handshake; 0: it knows us, or we did not start the handshake. */
+  /**
+   * When we last sent this node a MEET after our handshake. It is 0 if the node knows us, or if we did not start the
+   * handshake.
+   */
   introducedMs = 0;
   /** When we last tried to connect to the node by its hostname. */
   lookedUpMs = 0;
@@ -215,7 +218,7 @@ export class ClusterState {
   private listed: readonly ClusterNode[] | null = null;
   readonly links = new Map<LinkId, Link>();
   readonly owners: (ClusterNode | null)[] = new Array(SLOT_COUNT).fill(null);
-  /** Change these with `setMigrating` and `setImporting` only. */
+  /** Change the migrating and importing slots with `setMigrating` and `setImporting` only. */
   readonly migratingTo = new Map<number, ClusterNode>();
   readonly importingFrom = new Map<number, ClusterNode>();
   /**
@@ -252,7 +255,7 @@ export class ClusterState {
   state: "ok" | "fail" = "fail";
   /** Primaries with at least one slot, counted when the cluster's health was last checked. */
   size = 1;
-  /** The last list of voters that we have made or accepted. */
+  /** The last voter list that we have made or accepted. */
   voterList: VoterList | null = null;
   /** The durable-mode state, or null if the mode is off. Its member list takes the place of `voterList`. */
   durable: Durable | null = null;

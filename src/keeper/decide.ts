@@ -68,8 +68,8 @@ const repairRules: readonly Rule<Plan>[] = [
   { name: "set damaged files aside", apply: setAside },
   // Wait for a node that is starting, because the previous step may have added it for the next step to use.
   { name: "await a starting node", apply: (plan) => idleWhile(plan, "starting") },
-  // Fail over primaries from a box that is unhealthy, or that has so many that its failure would affect too much. This
-  // is safe during a repair, because a failover drops no copy.
+  // Fail over primaries from a box that is unhealthy, or that has more than its share, so that its failure would
+  // interrupt too many shards. This is safe during a repair, because a failover drops no copy.
   {
     name: "spread the primaries",
     apply: ({ survey, arrangement }) => (disagreement(survey) ? undefined : arrangement.spread()),

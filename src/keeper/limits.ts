@@ -45,7 +45,10 @@ export const retryDoublingsMax = 5;
 export const turnTimeouts = 2;
 export const turnMsMin = 3000;
 
-/** The pauses between the keeper's rounds, by urgency. Each is capped at one fifth of the node timeout. */
+/**
+ * The pauses between the keeper's rounds, by urgency. Once the box belongs to a site, each is capped at one fifth of
+ * the node timeout.
+ */
 export const urgentPauseMs = 50;
 export const busyPauseMs = 200;
 export const idlePauseMs = 1000;

@@ -16,8 +16,8 @@
  *   4. The rest ends when a heartbeat is late, a node's change counter increases, a clock jumps, or a deadline of the
  *      keeper is due. It lasts at most `restMsMax`, in case some change cannot be noticed in any other way.
  *   5. An incoming call ends the rest if it brings a changed report, or if this box's last round is more than one
- *      period
- *      old. The caller may have missed our heartbeats, and only a call of our own shows whether our link to it works.
+ *      period old. The caller may have missed our heartbeats, and only a call of our own shows whether our link to it
+ *      works.
  */
 import {
   clockJumpMs,

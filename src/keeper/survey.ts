@@ -225,7 +225,7 @@ export class Survey {
     );
   }
 
-  /** The slots for which no answering node knows an owner. */
+  /** The slots for which no reachable node knows an owner. */
   get unowned(): SlotRange[] {
     return this.nodes.map(({ unowned }) => unowned).reduce<SlotRange[]>(common, this.unserved);
   }

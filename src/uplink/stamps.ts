@@ -3,7 +3,7 @@
  * disk has failed refuses all writes, which is when forwarding matters most. Redis may also evict the hash that holds a
  * stream's checkpoints.
  *
- * A checkpoint in memory is not rolled back together with the data, which rule 2 of `marks.ts` requires. It is
+ * A checkpoint in memory is not rolled back together with the data, although rule 2 of `marks.ts` requires that. It is
  * therefore valid only for the current connection: a server that loses writes in a restart or a failover also closes
  * that connection.
  */

@@ -25,7 +25,7 @@ export interface ShareHost {
    * Returns, for each box, the users defined in its local files. An entry is undefined if that box's users are unknown.
    */
   usersOfBoxes(): readonly (readonly string[] | undefined)[];
-  /** The directives that this box's own files set. */
+  /** The directives that this box's local files set. */
   readonly ownDirectives: readonly string[];
   readonly isDurable: boolean;
   readonly nodes: readonly RunningNode[];

@@ -29,7 +29,7 @@ export function parseText(text: string): SiteText {
 }
 
 /**
- * Formats rows of words as sorted configuration lines. Other bytes than printable ASCII are escaped, so that terminals
+ * Formats rows of words as sorted configuration lines. All bytes except printable ASCII are escaped, so that terminals
  * and editors cannot alter them.
  */
 export function linesOf(rows: Iterable<readonly string[]>): string[] {

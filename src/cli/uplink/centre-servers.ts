@@ -71,8 +71,8 @@ export class CentreServers extends Servers {
   }
 
   /**
-   * Lengthens a node's retry pause by the number of failing nodes, so that all of them together are retried about as
-   * often as a single server would be.
+   * Returns the factor for an announced node's longest retry pause. It is the number of failing nodes, up to
+   * `pauseFactorMax`, so that all of them together are retried about as often as a single server would be.
    */
   pauseFactorOf(peer: Peer): number {
     if (peer === this.seed) return 1;

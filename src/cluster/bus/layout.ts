@@ -58,7 +58,10 @@ export const Gossip = layout(GOSSIP_BYTES, {
   busPort: { offset: 96, bytes: 2 },
   flags: { offset: 98, bytes: 2 },
   plainPort: { offset: 100, bytes: 2 },
-  /** Atoll's own: the milliseconds of `pongReceived`. Unused in Redis, which sends 0 and ignores it. */
+  /**
+   * Only Atoll uses this field, for the millisecond part of `pongReceived`. Unused in Redis, which sends 0 and ignores
+   * it.
+   */
   pongMilliseconds: { offset: 102, bytes: 2 },
 });
 

@@ -162,7 +162,7 @@ export class DurableCore {
     return position.term > this.hardState.heldTerm;
   }
 
-  /** Returns the offset to acknowledge to the leader of this term; -1: none. */
+  /** Returns the offset to acknowledge to the leader of this term, or -1 if there is none. */
   acknowledged(streamTerm: number): number {
     const { synced, hardState } = this;
     if (synced.term > hardState.heldTerm) return -1;

@@ -1,4 +1,4 @@
-/** Tells an operator why a shard in the durable mode confirms no writes. */
+/** Tells an operator why a shard in durable mode confirms no writes. */
 
 import { addressText } from "../../base/net/address.ts";
 import { majorityOf } from "../../base/redis/votes.ts";

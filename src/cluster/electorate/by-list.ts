@@ -1,4 +1,4 @@
-/** Elections in a single shard whose primary has made a list of voters (`failover/listing.ts`). */
+/** Elections in a single shard whose primary has made a voter list (`failover/listing.ts`). */
 import { type BusMessage, isForced } from "../bus/message.ts";
 import { isNewerList, type VoterList } from "../bus/voter-list.ts";
 import type { ClusterContext } from "../context.ts";

@@ -122,7 +122,7 @@ function scheduleElection(context: ClusterContext): void {
     `Start of election delayed for ${election.startMs - nowMs} milliseconds ` +
       `(rank #${election.rank}, offset ${context.comparableOffset}).`,
   );
-  // The other replicas learn our offset. Those with a smaller one wait longer.
+  // Tell the other replicas our offset. Those with a smaller one wait longer.
   broadcastPong(context, "shardReplicas");
 }
 
@@ -222,7 +222,7 @@ function winElection(context: ClusterContext): void {
 
 /**
  * Takes over the slots of our primary. The caller has already given us a config epoch greater than the primary's.
- * `listed` are the IDs on the list of voters by which we were elected.
+ * `listed` are the IDs on the voter list by which we were elected.
  */
 export function replacePrimary(context: ClusterContext, listed: readonly string[]): void {
   const { state, myself } = context;

@@ -163,7 +163,7 @@ function newcomers(state: ClusterState, ids: readonly string[]): string[] {
     state.myself.replicas
       .filter((node) => node.stance !== undefined && isReachable(state, node))
       .map(({ id }) => id)
-      // In the durable mode, list only durable replicas. Otherwise the others could elect one of themselves by this list.
+      // In durable mode, list only durable replicas. Otherwise the others could elect one of themselves by this list.
       .filter((id) => state.durable?.core.peers.has(id) ?? true)
       .filter((id) => !ids.includes(id))
   );

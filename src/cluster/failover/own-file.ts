@@ -64,8 +64,8 @@ export function tellIfLeftBehind(
 ): void {
   if (!sender.isFailed || primaryId === "" || stance === undefined || body.type === "fail") return;
   const { primary, failedMs } = sender;
-  // A replica that has only the data from its file reports offset 0 while its primary is healthy. With any other
-  // offset, it need not be told.
+  // A replica that has only the data from its file reports offset 0 while its primary is healthy. So a replica with a
+  // healthy primary and any other offset need not be told.
   if (replicationOffset !== 0 && primary?.is(NodeFlag.fail | NodeFlag.pfail) !== true) return;
   const hasEnded =
     primary !== null && primary !== context.myself && primary.dataReceivedMs < failedMs;

@@ -34,8 +34,8 @@ export function checkClusterConfig(
 ): Finding {
   const damaged = (reason: string): Finding => ({ kind: "damaged", reason });
   const isDurable = wantsDurable || hardState !== undefined;
-  // Only a site that is not durable tolerates edits. Outside a site, a checksum shows that the file was written in
-  // durable mode.
+  // A file with a checksum may be edited only in a site that is not durable. Outside a site, a checksum shows that the
+  // file was written in durable mode.
   const mayBeEdited = isInSite && !isDurable;
   const wholeness = wholenessOf(text, prefix);
   // NUL bytes mean damage, because no editor writes them. The parser ends a line at the first NUL, so a node could lose

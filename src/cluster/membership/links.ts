@@ -14,9 +14,9 @@ import {
 import type { ClusterNode, Link } from "../state.ts";
 
 /**
- * Returns true when a node should be looked for by its hostname. It does not respond, so it may have moved. If all
- * machines restart with new addresses, as in Kubernetes, no other node knows its new address either, but its hostname
- * leads to it.
+ * Returns true when we should try to connect to a node by its hostname. It does not respond, so it may have moved. If
+ * all machines restart with new addresses, as in Kubernetes, no other node knows its new address either, but its
+ * hostname leads to it.
  */
 function shouldLookUpHostname({ nowMs }: ClusterContext, node: ClusterNode): boolean {
   const lost = node.is(NodeFlag.pfail | NodeFlag.fail | NodeFlag.noAddress);

@@ -1,4 +1,7 @@
-/** The `notify-keyspace-events` that a program has set for the whole site. `site-setup.ts` exchanges it with the other nodes. */
+/**
+ * The `notify-keyspace-events` that an application has set for the whole site. `site-setup.ts` exchanges it with the
+ * other nodes.
+ */
 import { compareVersions, type EventsChange } from "../../cluster/setup/messages.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { SiteConfig } from "./site-config.ts";
