@@ -101,7 +101,7 @@ test("it warns of entries that get other IDs, and logs labels that it changes", 
   await site.call("TS.ADD", "r:2", 1, 1, "LABELS", "uplink", "lte");
   const uplink = startUplink(site, centre.url);
   await untilSays(uplink, /^current: r:1: its entries get other IDs .* 9000000000000/);
-  await until(() => /Warning: r:2: .*labels.*: uplink_\./.test(uplink.log));
+  await until(() => /Warning: r:2: .*label names.*: uplink_\./.test(uplink.log));
 });
 
 test("a pattern that matches nothing is a warning, and a list of patterns in one --keys a failure", async () => {
