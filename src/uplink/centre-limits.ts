@@ -28,8 +28,9 @@ local function whole(number) return string.format('%.0f', number) end`;
  * MAXLEN, so XTRIM is not needed. Entries that a consumer group at the centre has not read and acknowledged are never
  * trimmed, because the site may have deleted its own copy.
  *
- * `countProcessed` finds the oldest pending entry with XINFO, because the user may lack the right to XPENDING. It reads
- * one entry at a time, because old entries may be large.
+ * An ID can stay pending after its entry was deleted. XPENDING can skip such IDs, but the user may lack the right to it.
+ * XINFO then shows the oldest pending ID, and trimming waits until even that one is acknowledged.
+ * `countProcessed` reads one entry at a time, because old entries may be large.
  */
 export const lengthLimit = `${helpers}
 local lengthMax, unmet = limit, ''
@@ -40,14 +41,22 @@ for _, fields in ipairs(mayTrim and redis.call('XINFO', 'GROUPS', key) or {}) do
   if name:find('${namePart}', 1, true) ~= 1 and (not slowest or isAbove(slowest, id)) then slowest = id end
   hasPending = hasPending or fields[6] > 0
 end
-local function countProcessed(countMax)
-  local oldestPending
-  for _, group in ipairs(hasPending and describe('XINFO', 'STREAM', key, 'FULL', 'COUNT', 1).groups or {}) do
+local function findOldestPending()
+  local stream, oldest = describe('XINFO', 'STREAM', key, 'FULL', 'COUNT', 1)
+  for _, group in ipairs(stream.groups) do
+    local entry
     for at = 1, #group, 2 do
-      local entry = group[at] == 'pending' and group[at + 1][1]
-      if entry and (not oldestPending or isAbove(oldestPending, entry[1])) then oldestPending = entry[1] end
+      if group[at] == 'pending' then entry = group[at + 1][1] end
     end
+    if entry and stream.entries[1] and has('XPENDING', key, group[2]) and redis.acl_check_cmd('XPENDING', key, group[2]) then
+      entry = redis.call('XPENDING', key, group[2], stream.entries[1][1], '+', 1)[1]
+    end
+    if entry and (not oldest or isAbove(oldest, entry[1])) then oldest = entry[1] end
   end
+  return oldest
+end
+local function countProcessed(countMax)
+  local oldestPending = hasPending and findOldestPending()
   local start = '-'
   for count = 0, countMax - 1 do
     local entry = redis.call('XRANGE', key, start, slowest, 'COUNT', 1)[1]

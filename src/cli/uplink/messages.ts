@@ -29,7 +29,7 @@ export const reasons = {
   shrinking:
     "the centre has more than the limit allows, so each new item now deletes about two old ones there. If the limit is a mistake, correct it",
   unread:
-    "the stream exceeds its limit at the centre, because a consumer group there has not read or not acknowledged the oldest entries. Start its workers, check XPENDING, or delete the group",
+    "the stream exceeds its limit at the centre, because a consumer group there has not read or not acknowledged the oldest entries. Start its workers, XACK the abandoned entries that XPENDING lists, or delete the group",
   heldBack: (group: string): string =>
     `the outbox deletes nothing until another uplink, with the group ${group}, has sent the entries. If that prefix is no longer used, run atoll uplink remove with it`,
   retentionDenied:

@@ -29,7 +29,11 @@ const uplinkReasons: readonly Reason[] = [
     "the outbox is not deleting sent entries at the site",
   ],
   ["shrinking", /more than the limit allows/, "a new limit is deleting history at the centre"],
-  ["unread", /exceeds its limit at the centre/, "unread entries exceed the limit at the centre"],
+  [
+    "unread",
+    /exceeds its limit at the centre/,
+    "unread or pending entries exceed the limit at the centre",
+  ],
   ["retention-denied", /\+ts\.alter/, "the site's user needs +ts.info +ts.alter +ts.range"],
   ["key-unreadable", /at the site: /, "some keys cannot be read at the site"],
   ["site-read-only", /the site refuses writes/, "the site refuses writes"],

@@ -89,6 +89,19 @@ function streamTests() {
       expect(await valuesAt("unread")).toEqual(counting(7, 16));
     }));
 
+  test("a pending ID of a deleted entry does not hold the limit back if XPENDING is allowed", async () => {
+    const key = `${PREFIX}abandoned`;
+    await write("abandoned", 1, 6);
+    await sendStream("abandoned");
+    await centre("XGROUP", "CREATE", key, "workers", 0);
+    await centre("XREADGROUP", "GROUP", "workers", "w", "STREAMS", key, ">");
+    await centre("XTRIM", key, "MAXLEN", 5);
+    await centre("XACK", key, "workers", `${1.7e12 + 2}-0`);
+    await write("abandoned", 7, 9);
+    await sendStream("abandoned", 5);
+    expect(await valuesAt("abandoned")).toEqual(counting(3, 9));
+  });
+
   test("new entries are not taken for trimmed ones after a clock was ahead", async () => {
     await write("clock", 901, 910);
     await sendStream("clock", 3);
