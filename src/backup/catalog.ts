@@ -183,10 +183,14 @@ function lastOfEarlierLayouts(entries: readonly Entry[]): Backup[] {
   const layouts = backups.map(({ manifest }) =>
     JSON.stringify(manifest.files.map(({ slots }) => String(slots)).sort()),
   );
-  return backups
-    .slice(0, -1)
-    .filter((_, at) => layouts[at] !== layouts[at + 1])
-    .slice(-earlierLayoutsMax);
+  const shardCounts = backups.map(({ manifest }) => manifest.files.length);
+  const earlier = backups.slice(0, -1);
+  const beforeMoves = earlier.filter((_, at) => layouts[at] !== layouts[at + 1]);
+  // The likeliest moment of a loss must not be pushed out by the moves that follow it.
+  const beforeFewerShards = earlier.filter(
+    ({ manifest }, at) => manifest.files.length > (shardCounts[at + 1] ?? Infinity),
+  );
+  return [...beforeFewerShards.slice(-1), ...beforeMoves.slice(-earlierLayoutsMax)];
 }
 
 /** The manifest goes first, so that an interruption leaves no backup with holes. */

@@ -62,6 +62,7 @@ test("a backup from before the FLUSHALL of one shard stays", () => {
 test.each([
   ["a shard is given up while the data grows", [3, 3, 2, 2, 2], [2, 5]],
   ["a new shard then gets the same slots", [3, 3, 2, 3, 3], [2, 3, 5]],
+  ["many moves follow the loss of a shard", [3, 2, 3, 4, 5, 6], [1, 3, 4, 5, 6]],
   ["slots keep moving", [1, 2, 3, 4, 5, 6], [3, 4, 5, 6]],
 ])("which backups stay beside the newest one if %s", (_, shardCounts, numbers) => {
   let entries: Entry[] = [];
