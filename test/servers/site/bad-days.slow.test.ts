@@ -51,6 +51,16 @@ testSite("a box with a wrong clock is named, has no primary, and deletes no key"
     await days.strike(fault, { meanwhile: untilUnfit });
 });
 
+testSite("a site that is healthy on a slow network can also fail over there", async (days) => {
+  const [slow, , failing] = days.machines;
+  // The nodes settle, and change to short pings.
+  await elapse(5000);
+  slow.hinder({ kilobitsPerSecond: 250 });
+  await failing.losePower();
+  await days.untilServed([failing]);
+  await days.recover();
+});
+
 testSite("a copy behind a broken link does not count, and another is made", async (days) => {
   await days.strike("link", {
     meanwhile: async ({ site, victim, partner }) => {

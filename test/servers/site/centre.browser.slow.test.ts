@@ -58,7 +58,7 @@ const alerts = {
 
 /** The rights that the guide of release 0.3.0 grants. */
 const rights =
-  "+eval +evalsha +exists +hget +hgetall +hset +hdel +xadd +xinfo +xrange +info +ping +select +cluster|slots +client|setname";
+  "+eval +evalsha +exists +hget +hgetall +hset +hdel +xadd +xinfo +xrange +ping +select +cluster|slots +client|setname";
 
 type Rows = { prefix: string; status: string }[];
 
