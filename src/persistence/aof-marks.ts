@@ -1,14 +1,15 @@
 /**
- * Marks tell to which point of the replication stream an append-only file reaches. So a primary that has lost the end of
- * its file knows which replicas have more. A mark is an annotation, which Redis skips:
+ * Writes and finds the marks that record which replication offset an append-only file has reached. They let a primary
+ * that has lost the tail of its file tell which replicas have more data. A mark is an annotation line, which Redis
+ * skips:
  *
  *   #REPL:<replication ID>:<replication offset>:<position of this line in the file> CRLF
  *
- * After a mark, file and stream grow by the same bytes; the next one is written when they have not. The position tells a
- * mark from a value that looks like one.
+ * After a mark, the file and the replication stream are assumed to grow by the same number of bytes. A new mark is
+ * written when they have not. The position field distinguishes a real mark from a stored value that looks like one.
  *
- * An earlier file of commands that is cut between two of them looks whole. While there is such a file, this line stands
- * before each mark:
+ * An earlier file that is truncated exactly between two commands still looks complete. To detect that, this line
+ * precedes each mark for as long as there is an earlier file of commands:
  *
  *   #FRONT:<sequence number of the base file>:<bytes of all earlier files> CRLF
  */
@@ -16,13 +17,19 @@
 import { latin1, latin1Text } from "../base/bytes/bytes.ts";
 import type { StreamPoint } from "../base/redis/lineage.ts";
 
-/** The bytes of a file. A view is valid until the next call; it is empty at the end. */
+/**
+ * Random read access to a file. The bytes that `read` returns are valid until its next call, and are empty at the end
+ * of the file.
+ */
 export interface ReadableFile {
   readonly length: number;
   read(position: number, max: number): Uint8Array;
 }
 
-/** The files before one incremental file. A new base replaces them all. */
+/**
+ * Describes the files that precede an incremental file: the base file's sequence number, and their total size. It no
+ * longer applies once a new base file has replaced them.
+ */
 export interface EarlierFiles {
   readonly baseSequence: number;
   readonly bytes: number;
@@ -35,11 +42,11 @@ export const markPattern = /#REPL:([0-9a-f]{40}):(\d{1,15}):(\d{1,15})\r\n/g;
 
 const frontPattern = /#FRONT:(\d{1,15}):(\d{1,15})\r\n$/;
 
-/** Decides when one file gets a mark. */
+/** Decides when an incremental file needs a new `#REPL` mark, and formats that mark. */
 export class AofMarks {
   private replid = "";
   private offset = 0;
-  /** The position after the last mark. */
+  /** The file position just after the last mark. */
   private end = 0;
   private readonly frontLine: string;
 
@@ -48,8 +55,9 @@ export class AofMarks {
   }
 
   /**
-   * Returns true if no mark is needed at `position`, where the stream is at `offset`. A replica counts its offset a little
-   * after it writes, so there the offset is not compared (`isExact`).
+   * Returns true if the last mark already implies that file position `position` corresponds to this replication ID and
+   * offset, so no new mark is needed. Replicas pass false for `isExact` to skip the offset comparison, because their
+   * offset advances slightly after they write.
    */
   implies(position: number, replid: string, offset: number, isExact: boolean): boolean {
     const distance = position - this.end;
@@ -67,13 +75,19 @@ export class AofMarks {
     return mark;
   }
 
-  /** The file has got a line of `position-marks.ts`, which tells the offset itself. */
+  /**
+   * Excludes an annotation of this length from the offset calculation. Used for lines such as those of
+   * `position-marks.ts`, which state the offset themselves.
+   */
   skip(bytes: number): void {
     this.end += bytes;
   }
 }
 
-/** Returns the point that the end of a file has reached, and what was before the file; undefined if it has no mark. */
+/**
+ * Returns the replication ID and offset at the end of a file, and the recorded size of the files before it. Returns
+ * undefined if the file has no mark.
+ */
 export function reachedPoint(
   file: ReadableFile,
 ): (StreamPoint & { readonly front: EarlierFiles | undefined }) | undefined {
@@ -84,7 +98,10 @@ export function reachedPoint(
   return { replid, offset: Number(offset) + file.length - Number(position) - line.length, front };
 }
 
-/** Returns the last match within a range whose last group is its own position in the file. */
+/**
+ * Returns the last genuine mark between `from` and `to`. A match of `pattern` is genuine if its last capture group
+ * equals its own position in the file.
+ */
 export function lastMark(
   file: ReadableFile,
   pattern: RegExp,

@@ -16,14 +16,14 @@ export interface AofFault {
   readonly reason: string;
 }
 
-/** A line with its end, and its offsets in the file. */
+/** An annotation line, including its line terminator, with its start and end offsets in the file. */
 export interface Annotation {
   readonly text: string;
   readonly start: number;
   readonly end: number;
 }
 
-/** What the next byte belongs to. */
+/** The scanner's state: which syntactic element the next byte belongs to. */
 enum Part {
   /** The `*` of a command, or the `#` of an annotation. */
   Item = 0,
@@ -31,10 +31,10 @@ enum Part {
   Argument = 1,
   /** The number after `*` or `$`. */
   Number = 2,
-  /** The second byte after that number. */
+  /** The LF of the CRLF that follows the number. */
   NumberEnd = 3,
   Payload = 4,
-  /** The first and the second byte after an argument. */
+  /** The CR and the LF that follow an argument. */
   PayloadEnd = 5,
   PayloadEnd2 = 6,
   Annotation = 7,
@@ -48,12 +48,12 @@ const lineFeed = 0x0a;
 /** Only the beginning of an annotation is kept. */
 const annotationBytesMax = 2048;
 
-/** The length of the longest name that matters, MULTI. */
+/** The length of MULTI, the longest command name that the scanner has to recognize. */
 const nameBytesMax = 5;
 const multi = nameNumber("multi");
 const exec = nameNumber("exec");
 
-/** Returns a name as a number, which is faster to collect and compare than a text. */
+/** Packs a command name into a number, which is faster to build and compare than a string. */
 function nameNumber(name: string): number {
   return [...name].reduce((number, letter) => number * 256 + letter.charCodeAt(0), 0);
 }
@@ -61,15 +61,17 @@ function nameNumber(name: string): number {
 export class AofScanner {
   /** Offset after the last whole command or annotation. */
   wholeEnd: number;
-  /** Offset of a MULTI without EXEC so far. */
+  /** The file offset of the MULTI whose EXEC has not been seen yet, if any. */
   multiStart: number | undefined;
   /** The time of the last annotation; 0 if there was none. */
   timestampSeconds = 0;
   /** The number of the current line. An argument counts as one line, an annotation as none, as in redis-check-aof. */
   line = 1;
-  /** Where the file is invalid. */
+  /** The first syntax error found, with its offset. */
   fault: AofFault | undefined;
-  /** True if an annotation later than `secondsMax` was found, at `wholeEnd`. */
+  /**
+   * True if the scan stopped at a timestamp annotation later than `secondsMax`. That annotation starts at `wholeEnd`.
+   */
   isPastMax = false;
   /** Bytes of the current argument that have not been scanned yet. */
   payloadBytesLeft = 0;
@@ -79,14 +81,16 @@ export class AofScanner {
   private part = Part.Item;
   /** Offset of the current line or argument. */
   private partStart: number;
-  /** The number of the current line, and whether it is that of the arguments. */
+  /**
+   * The number parsed from the current `*` or `$` line, and whether it is an argument count (`*`) or a length (`$`).
+   */
   private number = 0;
   private isCount = false;
   private argumentsLeft = 0;
   /** The name of the command in lower case if it has at most `nameBytesMax` bytes, see `nameNumber`. */
   private name = 0;
   private isName = false;
-  /** The byte before the current one where a line must end. */
+  /** The first byte of the expected CRLF, kept until the second byte arrives. */
   private endByte = 0;
   private annotation = "";
 
@@ -100,7 +104,10 @@ export class AofScanner {
     this.partStart = start;
   }
 
-  /** The length to which a file that ends here must be cut. Equal to the file's length if nothing is missing. */
+  /**
+   * The length to truncate the file to if it ends at the current scan position. Equals the file's length if its last
+   * command or transaction is complete.
+   */
   get validEnd(): number {
     return this.multiStart ?? this.wholeEnd;
   }
@@ -110,7 +117,10 @@ export class AofScanner {
     return this.part === Part.Annotation ? this.partStart : undefined;
   }
 
-  /** Scans the next bytes of the file. Returns false when the rest does not matter: see `fault` and `isPastMax`. */
+  /**
+   * Scans the next bytes of the file. Returns false once the scan has stopped, because of an error (`fault`) or the
+   * time limit (`isPastMax`).
+   */
   push(chunk: Uint8Array): boolean {
     const chunkStart = this.offset;
     let at = 0;
@@ -121,7 +131,10 @@ export class AofScanner {
     return this.fault === undefined && !this.isPastMax;
   }
 
-  /** Returns what is missing if the file ends here, or `fault`. Undefined if the file is valid. */
+  /**
+   * Called at the end of the file. Returns the error found earlier, or a fault that describes the incomplete tail, or
+   * undefined if the file is valid.
+   */
   faultAtEnd(): AofFault | undefined {
     if (this.fault !== undefined || this.isPastMax) return this.fault;
     if (this.offset === this.validEnd) return undefined;
@@ -140,7 +153,10 @@ export class AofScanner {
     }
   }
 
-  /** Scans at least one byte, `chunk[at]`, which has this offset in the file. Returns the position of the next one. */
+  /**
+   * Scans one or more bytes starting with `chunk[at]`, whose file offset is `offset`. Returns the index of the next
+   * unscanned byte in the chunk.
+   */
   private scan(chunk: Uint8Array, at: number, offset: number): number {
     const byte = chunk[at] as number;
     switch (this.part) {

@@ -1,6 +1,7 @@
 /**
- * Decides whether the incomplete end of an append-only file was torn off by a crash, or hides damage. Only a torn end may
- * be cut without asking: what follows damage are commands that were complete.
+ * Decides for the loader whether the incomplete tail of an append-only file is a write torn by a crash, or the result
+ * of corruption. Only a torn write may be truncated automatically, because corruption can be followed by complete
+ * commands.
  */
 
 import type { ReadableFile } from "./aof-marks.ts";
@@ -13,19 +14,20 @@ const carriageReturn = 0x0d;
 const lineFeed = 0x0a;
 
 /**
- * Returns true if what follows `start`, the end of the last whole command or transaction, is the beginning of one more.
- * Zeros may follow it: the file system had made the file longer, but had not written the data.
+ * Returns true if the bytes after `start`, where the last complete command or transaction ends, are just the beginning
+ * of one more. Trailing zeros are allowed: they appear when the file system extended the file but did not write the
+ * data.
  *
- * With a wrong length, an argument seems to contain all commands after it. So none of its lines may be the beginning of
- * commands that continue until the end of the file.
+ * A corrupt length field looks similar, because its argument seems to swallow all later commands. The tail therefore
+ * does not count as torn if any of its lines starts a valid sequence of commands that runs to the end of the file.
  */
 export function isTorn(file: ReadableFile, start: number): boolean {
   const end = endWithoutZeros(file, start);
   const scanner = new AofScanner(start);
   if (scanUntil(file, scanner, { start, end }) !== undefined) return false;
-  // The load has stopped before whole commands, for example because it had no memory for one.
+  // Complete commands follow `start`, so the load stopped for another reason, such as a lack of memory.
   if ((scanner.multiStart ?? scanner.wholeEnd) > start) return false;
-  // A mark is written after whole commands.
+  // Position marks are written only after complete commands, so a mark in the tail indicates corruption.
   if (lastPosition(file, scanner.wholeEnd) !== undefined) return false;
   const isInTransaction = scanner.multiStart !== undefined;
   for (let at = findCommand(file, scanner.wholeEnd + 1, end); at < end; ) {
@@ -33,7 +35,7 @@ export function isTorn(file: ReadableFile, start: number): boolean {
     if (isInTransaction) rest.multiStart = at;
     const faultOffset = scanUntil(file, rest, { start: at, end });
     if (faultOffset === undefined && rest.wholeEnd > at) return false;
-    // The commands before the fault would all lead to it.
+    // Skip ahead to the fault, because a scan from any command before it would hit the same fault.
     at = findCommand(file, Math.max(at + 1, faultOffset ?? 0), end);
   }
   return true;
@@ -61,7 +63,7 @@ function findCommand(file: ReadableFile, start: number, end: number): number {
       if (chunk[at - 2] === carriageReturn && chunk[at - 1] === lineFeed) return from + at;
     }
     if (chunk.length <= 2) break;
-    // The next chunk begins with the last bytes of this one.
+    // Overlap the chunks by two bytes, so that a CRLF at the boundary is not missed.
     from += chunk.length - 2;
   }
   return end;

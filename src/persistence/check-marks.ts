@@ -1,25 +1,28 @@
 /**
- * On a node of a site, and in the durable mode, the append-only file is also the record of the replication stream. A check
- * mark says that the commands after it are the stream's own bytes, from an offset on:
+ * Formats and parses the annotations that let the replication stream be read back from the append-only file, which
+ * nodes do in a site and in durable mode. A check mark states that the commands after it are exactly the bytes of the
+ * stream, starting at the given offset:
  *
  *   #CHECK:<offset>:<CRC-32 of the span>[:<replication ID>:<descent>]:<CRC-32 of this line> CRLF
  *
- * A span is the commands between two check marks, also across files. Where its checksum is empty, a new record begins.
- * What the stream has between two spans changes no data, such as pings. The first mark of each file and of each history
- * has the lineage (`src/base/redis/lineage.ts`), with the offset at which the last write ended.
+ * A "span" is the commands between two check marks, and may cross files. A "record" is an unbroken series of spans; a
+ * mark with an empty span checksum starts a new record. Any stream bytes between two spans, such as pings, change no
+ * data. The first mark of each file and of each replication history also carries the lineage
+ * (`src/base/redis/lineage.ts`) and the offset at which the last write ended.
  *
- * The marks of `aof-marks.ts` follow each check mark, for earlier releases. Without one before it, such a mark ends the
- * record: its writer has not kept to these rules.
+ * For compatibility with earlier releases, each check mark is followed by a `#REPL` mark (`aof-marks.ts`). A `#REPL`
+ * mark without a preceding check mark ends the record, because its writer did not follow these rules.
  *
- * This line precedes a write of a primary whose replicas have got other commands than its file. From there on, a load of
- * the files does not give the data of that history, or of any history that continues it:
+ * The next line precedes a write for which a primary sent its replicas different commands than it logged. From there
+ * on, loading the files does not reproduce the data of that history, or of any history that continues it:
  *
  *   #APART:<replication ID>[:client] CRLF
  *
- * With `:client`, the line precedes the first write of a client to a replica.
+ * With `:client`, the line precedes the first write that a client made directly to a replica.
  *
- * After a crash, no checksum covers the last commands, and the next mark would cover whatever was loaded. So the node first
- * writes the offset at which these commands begin. The same line without an offset says that they are now accepted:
+ * After a crash, no checksum covers the last commands, and the next mark would vouch for whatever happened to be
+ * loaded. The node therefore first records the offset at which these commands begin. The same line without an offset
+ * means that they have since been accepted:
  *
  *   #UNVERIFIED:[<offset>] CRLF
  */
@@ -33,20 +36,29 @@ import { type Annotation, AofScanner } from "./aof-scan.ts";
 
 export interface CheckMark {
   readonly offset: number;
-  /** Undefined at the beginning of a record. */
+  /**
+   * CRC-32 of the commands since the previous check mark. Undefined if the file starts mirroring the stream afresh at
+   * this mark.
+   */
   readonly spanCrc: number | undefined;
   readonly history: (Descent & { readonly replid: string }) | undefined;
 }
 
-/** What a file consists of. `bytes` may be part of a command, and is valid until the file is read again. */
+/**
+ * One element of an append-only file: a run of command bytes or a mark. `bytes` may contain partial commands, and is
+ * valid until the file is read again.
+ */
 export type Item =
   | { readonly kind: "commands"; readonly position: number; readonly bytes: Uint8Array }
   | { readonly kind: "check"; readonly position: number; readonly mark: CheckMark }
   | { readonly kind: "apart"; readonly replid: string; readonly isByClient: boolean }
   | { readonly kind: "unverified"; readonly offset: number | undefined }
-  /** A mark of the durable mode with its checksum (`position-sums.ts`). `held` is its term and offset. */
+  /** A checksummed position mark of durable mode (`position-sums.ts`). `held` is its term and offset. */
   | { readonly kind: "sum"; readonly held: string }
-  /** "changed": a check mark that does not match its own checksum. */
+  /**
+   * "end": the file stops mirroring the replication stream here. "changed": the file is corrupt, for example because a
+   * check mark fails its own checksum.
+   */
   | { readonly kind: "end" | "changed" };
 
 const checkPattern = /^(#CHECK:(\d+):([0-9a-f]*)(?::([0-9a-f]{40}):([^:]+))?):([0-9a-f]{8})\r\n$/;
@@ -95,8 +107,8 @@ function parseCheck({ text, start }: Annotation): Item {
 }
 
 /**
- * Reads a file from `start` on, which is its beginning or a check mark. It follows the commands, so no value of a client
- * can pass for a mark.
+ * Yields the commands and marks of a file from `start`, which must be the beginning of the file or a check mark. The
+ * commands are parsed, so a client's value can never be mistaken for a mark.
  */
 export function* itemsOf(file: ReadableFile, start: number): Generator<Item, void> {
   const scanner = new AofScanner(start);

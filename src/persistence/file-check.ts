@@ -1,9 +1,11 @@
 /**
- * Decides when a node reads its files again, and what follows from damage. `src/node/cluster/file-check.ts` does the work.
+ * Decides when a node rereads its files to detect corruption, and how it reacts. `src/node/cluster/file-check.ts`
+ * performs the reads and repairs.
  *
- * A pass reads one file after the other, until it has read all that the node has at that moment. The node may replace files
- * meanwhile, so a mismatch counts only if the file is still current when the result arrives. A check is one pass and, after
- * damage, one repair and a second pass. The second pass never repairs, so a bad disk cannot cause a loop of rewrites.
+ * A pass reads the files one by one until it has covered all of the node's current files. The node may replace files in
+ * the meantime, so a mismatch counts only if the file is still in use when the result arrives. A check consists of one
+ * pass and, if that finds damage, one repair and a second pass. The second pass never repairs, so a bad disk cannot
+ * cause endless rewrites.
  */
 import { backOff } from "../base/backoff.ts";
 import { dayMs } from "../base/text/duration.ts";
@@ -11,18 +13,27 @@ import type { FileSum, StoredFile } from "./file-sum.ts";
 
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
-/** A start may have loaded the files from the page cache, and some nodes never run for a whole week. */
+/**
+ * The first check runs soon after startup, because the load may have read the files from the page cache, and because
+ * some nodes never stay up until the weekly check.
+ */
 const firstCheckMs = 10 * minuteMs;
 const checkEveryMs = 7 * dayMs;
-/** A disk is bad while this many passes within this time have found new damage. */
+/** The disk is considered bad if `badDiskFindings` passes have found new damage within the last `badDiskWithinMs`. */
 const badDiskFindings = 3;
 const badDiskWithinMs = 30 * dayMs;
-/** A pass gives up when it has made this many more reads than there are files. */
+/**
+ * A pass gives up when its number of reads exceeds the number of files by this much, which happens if files keep being
+ * replaced.
+ */
 const extraReadsMax = 50;
 
 export type Reading =
   | { readonly kind: "intact"; readonly isFromDisk: boolean }
-  /** `reason` is a clause that follows the file's name. "unread" says nothing about the file, such as a lack of memory. */
+  /**
+   * `reason` is a phrase to be printed after the file name. "unread" means that the check failed for a reason unrelated
+   * to the file, such as a lack of memory.
+   */
   | { readonly kind: "damaged" | "unread"; readonly reason: string };
 
 export type FileCheckEvent =
@@ -35,9 +46,9 @@ export type FileCheckEffect =
   | { readonly kind: "log"; readonly text: string };
 
 export interface FileCheckFacts {
-  /** Returns undefined while the files are being loaded or replaced, or cannot be written. */
+  /** Returns the files to check, or undefined while they are being loaded or replaced, or cannot be written. */
   files(): readonly StoredFile[] | undefined;
-  /** Says what `files` leaves out, if a start needs more. */
+  /** If a restart needs a file that `files` does not include, returns a message that says so. */
   omission(): string | undefined;
   isRewriting(): boolean;
   wallMs(): number;
@@ -53,18 +64,21 @@ interface Pass {
 }
 
 export class FileCheckCore {
-  /** The wall time at which a pass last got through all files. */
+  /** The wall clock time at which a pass last finished reading all files. */
   lastMs: number | undefined;
-  /** Why the last pass has not checked everything. */
+  /** The reason why the last pass could not check everything, if any. */
   failure: string | undefined;
-  /** The number of damaged files since the start, and a sentence about the last one. */
+  /** The number of damaged files found since startup, and a description of the latest one. */
   damageCount = 0;
   lastDamage: string | undefined;
-  /** A file stays here until its replacement has been read, even if a later read of it would succeed. */
+  /**
+   * The files found damaged, identified by their checksum objects. A file stays in this set until its replacement has
+   * been verified, even if rereading it would succeed.
+   */
   private damaged = new Set<FileSum>();
   private findingsMs: number[] = [];
   private pass: Pass | undefined;
-  /** The pass that has asked for the running read. */
+  /** The pass that requested the read now in progress. */
   private reader: Pass | undefined;
   private dueMs: number;
   private completedMs: number;
@@ -105,7 +119,10 @@ export class FileCheckCore {
     this.pass = { mayRepair, intact: new Set(), readCount: 0, activeMs: nowMs };
   }
 
-  /** After a failed repair, a later rewrite may replace the files. A pass that has given up waits for its retry instead. */
+  /**
+   * Returns true if all damaged files have been replaced, as a later rewrite may do after a failed repair. Returns
+   * false if the last pass gave up, because the next one then waits for its retry time.
+   */
   private isDamageReplaced(): boolean {
     if (this.damaged.size === 0 || this.failure !== undefined) return false;
     return this.facts.files()?.every(({ sum }) => !this.damaged.has(sum)) === true;

@@ -1,36 +1,51 @@
-/** What a cluster node notes in nodes.conf about its data files, for its next start (`recovery.ts`). */
+/**
+ * Formats and parses what a cluster node records about its data files in nodes.conf. At the next startup, `recovery.ts`
+ * compares this record with the files.
+ */
 
 export interface FileStamp {
   readonly bytes: number;
   readonly modifiedMs: number;
 }
 
-/** The folder of the append-only file. */
+/** The timestamps of the append-only directory, and the size and modification time (`FileStamp`) of each file in it. */
 export interface FolderStamps {
   readonly modifiedMs: number;
-  /** The later change time (ctime) of the folder and the base file. No tool can set it, but `chown` moves it, too. */
+  /**
+   * The change time (ctime) of the directory or of the base file, whichever is later. Tools cannot set it to a chosen
+   * value, but even `chown` updates it.
+   */
   readonly changedMs: number;
-  /** The manifest, and then its files in their order. */
+  /** The size and modification time of the manifest, followed by those of the files that it lists, in order. */
   readonly files: readonly FileStamp[];
 }
 
 export interface Stop {
-  /** The digests of the RDB file and of the append-only file ("": none), and a time at which both were complete. */
+  /**
+   * The digests of the RDB file and the append-only file ("" for a missing file), and a time by which both had been
+   * completely written.
+   */
   readonly rdb: string;
   readonly aof: string;
   readonly timeMs: number;
-  /** Only in a site, since release 0.3.0. */
+  /**
+   * The timestamps and sizes in the append-only directory at shutdown. Recorded only in a site, and only since release
+   * 0.3.0.
+   */
   readonly folder?: FolderStamps | undefined;
 }
 
 export interface FileRecord {
-  /** The files at an orderly stop, until the next start changes them. */
+  /** The state of the files at the last clean shutdown. Kept until the next startup modifies them. */
   readonly stop?: Stop | undefined;
-  /** The digest of restored files, for as long as the node would start from them. */
+  /**
+   * The digest of files that were restored from a backup. Kept for as long as a restart would load those same files.
+   */
   readonly restoredFrom?: string | undefined;
   /**
-   * The files may lack writes of a replica. Either they did so at the last start and the node has not served since, or the
-   * append-only file was no longer written when the node stopped.
+   * Flags the files as possibly incomplete: a replica may have writes that they lack. Either this was already so at the
+   * last startup and the node has not served since, or the append-only file was no longer being written when the node
+   * stopped.
    */
   readonly isInDoubt?: boolean | undefined;
 }
@@ -51,7 +66,7 @@ export function recordVariables({
   return variables;
 }
 
-/** Reads the variables of all releases. One that is malformed counts as none. */
+/** Parses the nodes.conf variables written by any release. A malformed variable is treated as absent. */
 export function parseRecord(variables: Readonly<Record<string, string>> = {}): FileRecord {
   const { stoppedWith = "", stoppedFiles = "", restoredFrom = "" } = variables;
   const [, rdb = "", aof = "", time] =

@@ -14,7 +14,10 @@ export class FileSum {
     if (content !== undefined) this.add(content, 0);
   }
 
-  /** Takes the bytes at a position of the file. Bytes that are known already, or that follow a gap, are ignored. */
+  /**
+   * Adds bytes that are located at `position` in the file. Bytes that are already covered, or that would leave a gap,
+   * are ignored.
+   */
   add(bytes: Uint8Array, position: number): void {
     const known = this.length - position;
     if (known < 0 || known >= bytes.length) return;
@@ -22,7 +25,10 @@ export class FileSum {
     this.length = position + bytes.length;
   }
 
-  /** Reads what a load has not read, or the whole file if the load has cut it. Yields between steps. */
+  /**
+   * Extends the checksum over the part of the file that the loader did not read, or recomputes it if the loader
+   * truncated the file. Yields between chunks.
+   */
   *complete(file: ReadableFile): Generator<void, void> {
     if (this.length > file.length) this.length = this.crc = 0;
     for (let at = this.length; at < file.length; at += loadChunkBytes) {
@@ -32,7 +38,10 @@ export class FileSum {
   }
 }
 
-/** A file that the next start needs. Its `sum` grows with it; a file that is changed in any other way gets a new one. */
+/**
+ * A file that the next startup needs. Appending to the file updates its `sum`; any other change gives it a new
+ * `FileSum` object.
+ */
 export interface StoredFile {
   readonly kind: "log" | "config";
   readonly path: string;

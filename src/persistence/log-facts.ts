@@ -1,4 +1,7 @@
-/** Reads what the append-only files say about themselves, for `recovery.ts`. */
+/**
+ * Reads the marks and verifies the checksums in the append-only files. `recovery.ts` uses the results to decide how far
+ * the files can be trusted.
+ */
 import { wholenessOf } from "../base/hashes/checksums.ts";
 import type { StreamPoint } from "../base/redis/lineage.ts";
 import { type ReadableFile, reachedPoint } from "./aof-marks.ts";
@@ -11,31 +14,42 @@ import { UnverifiedEnd } from "./unverified-end.ts";
 export interface LogFolder {
   readonly manifest: AofManifest;
   readonly manifestText: string;
-  /** The name of the file that says that the others are void, if there is one. */
+  /** The name of the `.void` marker file, if it exists. The marker declares the append-only files invalid. */
   readonly voidName?: string | undefined;
   /** Returns undefined if the file cannot be read. */
   open(entry: AofFileEntry): (ReadableFile & { close(): void }) | undefined;
 }
 
 export interface LogFacts {
-  /** About how far they reach. Undefined: they have no mark. */
+  /** The approximate replication ID and offset at which the files end. Undefined if they contain no mark. */
   readonly point: StreamPoint | undefined;
-  /** Exactly how far, if they are a record of the stream (`check-marks.ts`). */
+  /**
+   * The exact point at which the files end. Known only if they mirror the replication stream (see `check-marks.ts`).
+   */
   readonly exactPoint: QuietLineage | undefined;
-  /** The last mark of the durable mode. */
+  /** The last position mark (term and offset) that durable mode wrote. */
   readonly position: PositionMark | undefined;
-  /** A sentence, if they are not as they were written. A lost end is no such change: nothing shows it. */
+  /**
+   * A message that describes how the files differ from what was written, if they do. A lost tail is not reported here,
+   * because the files show no trace of it.
+   */
   readonly change: string | undefined;
-  /** The change is in a file with marks, so that their values may be wrong. */
+  /** True if a file that contains marks fails its checksum, so the values in those marks cannot be trusted. */
   readonly hasChangedMarks: boolean;
-  /** Some of their commands have failed in the load. */
+  /** True if some commands in the files failed during the load. */
   readonly lacksWrites?: boolean;
-  /** They have other writes than the stream had, because of `redis.set_repl`. */
+  /**
+   * True if the files contain different writes than the replication stream did, for example because of
+   * `redis.set_repl`.
+   */
   readonly isApart?: boolean;
   readonly unverified?: UnverifiedEnd;
 }
 
-/** Yields between steps. Without an `index` to fill, check marks are not read; without `isCopy`, those of the durable mode. */
+/**
+ * Scans the files, yielding between steps. Check marks are read only if there is an `index` to fill. The position marks
+ * of durable mode are read only if `isCopy` is set.
+ */
 export function* readLogFacts(
   folder: LogFolder,
   index: StreamIndex | undefined,

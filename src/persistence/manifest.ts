@@ -15,32 +15,39 @@ import { quote, splitArguments, trimLine } from "../config/quoting.ts";
 
 export interface AofFileEntry {
   readonly name: string;
-  /** Sequence number from 1, counted apart for base files and for incremental files. */
+  /** The sequence number, starting at 1. Base files and incremental files are numbered separately. */
   readonly sequence: number;
 }
 
 export interface AofManifest {
   readonly base: AofFileEntry | undefined;
   /**
-   * The length of a base file of commands, which looks whole if it is cut between two of them. It is written as
-   * `bytes <length>` in the line of the base. Redis and earlier releases ignore that pair.
+   * The length of a base file in command format. It is recorded because such a file still looks complete if it is
+   * truncated between two commands. It appears as `bytes <length>` on the base file's line, which Redis and earlier
+   * releases ignore.
    */
   readonly baseBytes?: number | undefined;
-  /** At least one after the server has opened the append-only file. The last one is written to. */
+  /**
+   * The incremental files, oldest first. New writes go to the last one. There is at least one once the server has
+   * opened the append-only file.
+   */
   readonly increments: readonly AofFileEntry[];
   readonly history: readonly AofFileEntry[];
 }
 
 export const emptyManifest: AofManifest = { base: undefined, increments: [], history: [] };
 
-/** A line that makes the manifest invalid, from 1, and why, in Redis's words. */
+/** An invalid manifest line: its number (starting at 1), its text, and the error as Redis words it. */
 export interface ManifestFault {
   readonly line: number;
   readonly text: string;
   readonly reason: string;
 }
 
-/** Redis passes over lines that begin with it. In a site and in the durable mode, two of them hold a checksum. */
+/**
+ * The prefix of comment lines, which Redis skips. In a site and in durable mode, two comment lines carry the manifest's
+ * checksum.
+ */
 export const manifestComment = "#";
 
 /** Longer lines are refused (MANIFEST_MAX_LINE). */
@@ -50,11 +57,11 @@ export function manifestName(appendFilename: string): string {
   return `${appendFilename}.manifest`;
 }
 
-/** Takes the file as it was saved: see `cleanText`. */
+/** Parses the raw contents of a manifest file. They are first normalized with `cleanText`. */
 export function parseManifest(saved: string): AofManifest | ManifestFault {
   const text = cleanText(saved);
   if (text === "") return { line: 0, text, reason: "Found an empty AOF manifest" };
-  // Blank lines are allowed, but a file of nothing else has lost its content.
+  // Blank lines are allowed, but a manifest with only blank lines must have lost its contents.
   if (trimLine(text) === "") return { line: 1, text: "", reason: invalid };
   const manifest = new ManifestParser();
   for (const [index, line] of text.split("\n").entries()) {
@@ -83,12 +90,12 @@ class ManifestParser implements AofManifest {
 
   /** Returns what is wrong with the line, or undefined. */
   take(line: string): string | undefined {
-    // Zero bytes are in the place of text that is lost.
+    // NUL bytes indicate that part of the file's contents was lost.
     if (line.includes("\0")) return invalid;
     if (/^[ \t]*(?:#|$)/.test(line)) return undefined;
     if (line.length >= lineBytesMax) return "The AOF manifest file contains too long line";
     const words = splitArguments(trimLine(line));
-    // Later versions may add more pairs of words.
+    // Accept more than three key-value pairs, because later versions may add some.
     if (words === undefined || words.length < 6 || words.length % 2 !== 0) return invalid;
     const fields = new Map<string, string>();
     for (let at = 0; at < words.length; at += 2) {

@@ -1,10 +1,11 @@
 /**
- * In the durable mode, each sync of an append-only file ends with an annotation that says whose stream the data before it
- * has, and how far:
+ * Formats and finds the position marks of durable mode. Before each sync of the append-only file, a mark is appended
+ * with the leader's term and the replication offset that the preceding data has reached:
  *
  *   #HELD:<first characters of the node's ID>:<term>:<offset>:<position of this mark in the file> CRLF
  *
- * It reaches the disk with the data, so it never claims more than the file has. Files of another node claim nothing.
+ * The mark is synced together with the data, so it never claims more than the file contains. Marks in files that were
+ * copied from another node are ignored.
  */
 import { latin1 } from "../base/bytes/bytes.ts";
 import { lastMark, type ReadableFile } from "./aof-marks.ts";
@@ -17,7 +18,10 @@ export interface PositionMark {
 
 export const positionPattern = /#HELD:([0-9a-z]{8}):(\d{1,15}):(\d{1,15}):(\d{1,15})\r\n/g;
 
-/** Ends a file that has lost synced bytes. Its earlier marks would claim less than the node has acknowledged. */
+/**
+ * A mark that claims no position. It is appended to a file that has lost synced bytes, whose remaining marks would
+ * understate what the node has acknowledged.
+ */
 export const voidMark: PositionMark = { owner: "00000000", term: 0, offset: 0 };
 
 export function ownerOf(nodeId: string): string {
@@ -28,7 +32,7 @@ export function positionLine({ owner, term, offset }: PositionMark, at: number):
   return latin1(`#HELD:${owner}:${term}:${offset}:${at}\r\n`);
 }
 
-/** Looks no further back than `start`. */
+/** Returns the last position mark in the file, searching back no further than `start`. */
 export function lastPosition(file: ReadableFile, start = 0): PositionMark | undefined {
   const [, owner, term, offset] = lastMark(file, positionPattern, start) ?? [];
   return owner === undefined ? undefined : { owner, term: Number(term), offset: Number(offset) };

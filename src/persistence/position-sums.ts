@@ -1,7 +1,7 @@
 /**
- * A durable copy with a changed byte must not replace the good ones. So the line of each mark (`position-marks.ts`) begins
- * with a checksum, of the file from `start` up to the line and then of the mark. Each process starts its own. Marks of
- * earlier releases have none.
+ * Checksums for the position marks of durable mode (`position-marks.ts`), which keep a corrupted copy from replacing
+ * the good ones. Each mark's line begins with a CRC that covers the file from `start` up to that line, followed by the
+ * mark itself. Each process starts a new checksum range. Marks written by earlier releases have no checksum.
  *
  *   #SUM:<start>:<CRC-32>#HELD:...
  */
@@ -15,7 +15,7 @@ import { type PositionMark, positionLine, positionPattern } from "./position-mar
 
 const sumPattern = /#SUM:(\d{1,15}):([0-9a-f]{8})$/;
 
-/** The checksum of what a file gets from `start` on. */
+/** A running checksum of the bytes appended to a file from position `start` onward. */
 export class RunningSum {
   private crc = 0;
   private end: number;
@@ -29,7 +29,7 @@ export class RunningSum {
     this.end += bytes.length;
   }
 
-  /** Returns the line that must follow now. */
+  /** Returns the line with the checksum and the position mark. It must be the next thing appended to the file. */
   line(position: PositionMark): Uint8Array {
     const head = `#SUM:${this.start}:`;
     const mark = positionLine(position, this.end + head.length + 8);

@@ -1,8 +1,10 @@
 /**
- * What the files of a cluster node are worth. `judgeFiles` is the only place that decides it: the first case that applies.
- * docs/contributing/recovery.md says what follows from each result.
+ * Decides at startup whether a cluster node's data files are complete, behind, damaged or restored from a backup. Only
+ * `judgeFiles` makes this decision, by picking the first case that applies. docs/contributing/recovery.md describes the
+ * consequences of each result.
  *
- * It is asked twice. Before the load, the result tells which files to load. After it, it also has the facts of the log.
+ * `judgeFiles` is called twice: before the load, to choose which files to load, and after it, when the marks and
+ * checksums in the append-only files are known too.
  */
 import type { StreamPoint } from "../base/redis/lineage.ts";
 import type { FileRecord, FolderStamps, Stop } from "./file-record.ts";
@@ -11,7 +13,9 @@ import type { PositionMark } from "./position-marks.ts";
 import type { QuietLineage } from "./stream-index.ts";
 
 export interface DataPrint {
-  /** Hexadecimal digits that tell one content from another. nodes.conf has them, so their rule must not change. */
+  /**
+   * A hexadecimal fingerprint of the contents. It is stored in nodes.conf, so the way it is computed must not change.
+   */
   readonly digest: string;
   /** When the last file was modified, in milliseconds since 1970. */
   readonly modifiedMs: number;
@@ -19,40 +23,52 @@ export interface DataPrint {
 
 export interface FileFacts {
   readonly record: FileRecord;
-  /** Nobody looks after such a node, so a restore needs a sign of an operator. */
+  /**
+   * True if the node belongs to a site. Such nodes run unattended, so changed files count as a restore only if there is
+   * evidence that an operator changed them.
+   */
   readonly isInSite?: boolean;
-  /** The files before the load. Without a record that has their digests, they need not be given. */
+  /** Fingerprints of the files before the load. They can be omitted if `record` has no digests to compare them with. */
   readonly rdb?: DataPrint | undefined;
   readonly aof?: DataPrint | undefined;
   readonly folder?: FolderStamps | undefined;
-  /** "missing": the node should have an append-only file. Undefined: it needs none, or it is not loaded yet. */
+  /**
+   * What was read from the append-only files. "missing" if they should exist but do not. Undefined if the node needs
+   * none, or has not loaded them yet.
+   */
   readonly log?: LogFacts | "missing" | undefined;
   /** For a primary of a site: the offset at which it last began to serve. */
   readonly servedFrom?: number | undefined;
-  /** In the durable mode: what nodes.conf says. `owner` is that of `position-marks.ts`. */
+  /**
+   * In durable mode, the terms recorded in nodes.conf. `owner` is this node's ID prefix, as used in
+   * `position-marks.ts`.
+   */
   readonly copy?:
     | { readonly owner: string; readonly term: number; readonly heldTerm: number }
     | undefined;
 }
 
 export type WorthKind =
-  /** As an orderly stop has left them. */
+  /** The files are exactly as a clean shutdown left them. */
   | "whole"
-  /** As a crash has left them: they may lack the last moments. */
+  /** The files are as a crash left them, so the most recent writes may be missing. */
   | "recent"
-  /** An earlier state of the node's data. */
+  /** The files hold an earlier state of the node's data. */
   | "behind"
-  /** No state that its data ever had, or none that is known. */
+  /** The files are damaged or missing: they do not match any known state of the node's data. */
   | "changed"
-  /** An operator has put the RDB file or the append-only file there. The data begins a new history. */
+  /** An operator has restored the RDB file or the append-only file. The data starts a new replication history. */
   | "restoredRdb"
   | "restoredLog"
-  /** The same at an earlier start, and nothing was written since. */
+  /** The files were restored before an earlier startup, and nothing has been written since. */
   | "stillRestored"
-  /** nodes.conf has lost votes. The node must not start under its ID. */
+  /** nodes.conf has lost the record of votes that the node cast. The node must not start under its current ID. */
   | "forgetful";
 
-/** A point from which a node may continue has its lineage. */
+/**
+ * The replication ID and offset at which the files end. It includes the lineage (the earlier replication IDs) only if
+ * replication may resume from this point.
+ */
 export type FilePoint = StreamPoint | QuietLineage;
 
 export interface Worth {
@@ -61,23 +77,32 @@ export interface Worth {
   readonly kind: WorthKind;
   /** A sentence for the log, or "". */
   readonly reason: string;
-  /** How far the append-only file goes. Undefined: none is loaded, and none is missed. */
+  /**
+   * The replication point at which the append-only file ends. Undefined if no such file was loaded and none was
+   * expected.
+   */
   readonly point: FilePoint | undefined;
-  /** What a durable copy may claim. Undefined: nothing. */
+  /** The term and offset that this node may claim to have in durable mode. Undefined if it may not claim any. */
   readonly position: PositionMark | undefined;
-  /** The files end before `servedFrom`, so a replica that has got further is ahead, whatever its history is. */
+  /**
+   * True if the files end before the offset at which this primary last began to serve (`servedFrom`). Any replica with
+   * a higher offset then counts as ahead, regardless of its replication ID.
+   */
   readonly endsEarly: boolean;
 }
 
-/** The facts, and what several cases derive from them. */
+/** The `FileFacts`, plus derived values that several cases need. */
 interface Findings extends Omit<FileFacts, "log"> {
   readonly stop: Stop | undefined;
   readonly log: LogFacts | undefined;
   readonly isLogMissing: boolean;
   readonly isOtherLog: boolean;
-  /** What a log that differs from that of the stop has lost, if nobody has touched it. */
+  /**
+   * Which part of the append-only files has been lost since the shutdown. Undefined if they are unchanged, or if an
+   * operator seems to have changed them.
+   */
   readonly loss: "end" | "earlier part" | undefined;
-  /** The last mark, if this node has written it. */
+  /** The last position mark in the files, unless a different node wrote it. */
   readonly mark: PositionMark | undefined;
 }
 
@@ -92,7 +117,10 @@ const noPoint: StreamPoint = { replid: "", offset: 0 };
 
 const lossText = (part: string): string =>
   `The append-only file has lost its ${part} since the last shutdown. This is no restore: a node with more data wins`;
-/** A start that finds a loss drops the record of the stop, so it is too late to touch the folder now. */
+/**
+ * The advice is for the next attempt. A startup that detects a loss discards the shutdown record, so touching the
+ * directory afterwards has no effect.
+ */
 const shortenedText = (part: string): string =>
   `${lossText(part)}. To restore by shortening it, touch its folder between the change and the start`;
 
@@ -101,7 +129,8 @@ const isWrittenAgain = (print: DataPrint | undefined, stop: Stop | undefined): b
 
 const cases: readonly Case[] = [
   {
-    // A node saves a term before it stores data of that term. In a changed file, only that there was one is certain.
+    // A node saves a term in nodes.conf before it stores any data of that term. If the append-only file fails its
+    // checksum, its term cannot be trusted, and only proves that some term existed.
     name: "nodes.conf lacks a term",
     kind: "forgetful",
     applies: ({ mark, copy, log }) =>
@@ -110,7 +139,7 @@ const cases: readonly Case[] = [
       `nodes.conf has term ${copy?.term}, but the append-only file has term ${mark?.term}: one is damaged or old. Remove nodes.conf, and add the node to its cluster again`,
   },
   {
-    // Before the checksums, because an operator may edit a file to take back a command.
+    // This case comes before the checksum case, because an operator may deliberately edit a file to remove a command.
     name: "log replaced",
     kind: "restoredLog",
     applies: ({ isOtherLog, loss }) => isOtherLog && loss === undefined,
@@ -118,13 +147,15 @@ const cases: readonly Case[] = [
       log?.change ? `${log.change}. Unless you have edited it, restore another` : "",
   },
   {
-    // The fault that has cut the log may have cut the RDB file, too. So that is a sign only beside a log that is whole.
+    // A changed RDB file indicates a restore only if the append-only file is unchanged. A fault that truncated the
+    // append-only file may have truncated the RDB file too.
     name: "RDB file replaced",
     kind: "restoredRdb",
     applies: ({ stop, rdb, isOtherLog }) =>
       stop !== undefined && !isOtherLog && rdb !== undefined && rdb.digest !== stop.rdb,
   },
-  // After SHUTDOWN NOSAVE, a backup may be equal to the file that it replaces.
+  // After SHUTDOWN NOSAVE, a restored backup may be identical to the file that it replaces, so only its modification
+  // time reveals the restore.
   {
     name: "same log written again",
     kind: "restoredLog",
@@ -137,7 +168,8 @@ const cases: readonly Case[] = [
     applies: ({ stop, rdb, aof }) => aof === undefined && isWrittenAgain(rdb, stop),
   },
   {
-    // Whatever was loaded in its place is old. A stop without such a file means that it was switched on since.
+    // Whatever was loaded instead of the missing append-only file is out of date. The exception is a node that had no
+    // such file at shutdown either: then `appendonly` was simply turned on since.
     name: "log missing",
     kind: "changed",
     applies: ({ isLogMissing, stop }) => isLogMissing && stop?.aof !== "",
@@ -175,7 +207,7 @@ const cases: readonly Case[] = [
     reason: () => shortenedText("end"),
   },
   {
-    // It may have acknowledged more than it has.
+    // The node may have acknowledged writes that are no longer in its files.
     name: "log lacks a term",
     kind: "behind",
     applies: ({ log, mark, copy }) =>
@@ -189,7 +221,7 @@ const cases: readonly Case[] = [
     applies: ({ log, servedFrom }) => log !== undefined && endsBefore(pointOf(log), servedFrom),
     reason: () => "The append-only file ends before a point that nodes.conf knows",
   },
-  // A further stop or crash does not end a doubt.
+  // Files flagged as possibly incomplete stay flagged across further shutdowns and crashes.
   {
     name: "loss found earlier",
     kind: "behind",
@@ -210,9 +242,11 @@ export function judgeFiles(facts: FileFacts): Worth {
   const kind = match?.kind ?? "recent";
   const isFaithful = log?.change === undefined && !log?.lacksWrites;
   const position = isOtherLog || !isFaithful ? undefined : mark;
-  // A copy that has lost what it has acknowledged would count again before it has that back.
+  // A durable node that has lost acknowledged writes must not resume from its files. It would count towards the quorum
+  // again before it had recovered those writes.
   const isCopyWhole = (position?.term ?? 0) >= (copy?.heldTerm ?? 0);
-  // Files that are apart keep their offset and position: they have every write that was meant for them.
+  // Files that deliberately differ from the replication stream (`isApart`) allow no partial resync. They still keep
+  // their offset and position, because they contain every write that was meant for them.
   const mayContinue =
     ["whole", "recent", "behind"].includes(kind) && isCopyWhole && isFaithful && !log?.isApart;
   const point =
@@ -251,11 +285,14 @@ function findingsOf(facts: FileFacts): Findings {
   };
 }
 
-/** Without its lineage. */
+/**
+ * Returns the replication ID and offset at which the files end, without the lineage that a partial resync would need.
+ */
 function pointOf({ point = noPoint, exactPoint, position, lacksWrites }: LogFacts): StreamPoint {
   if (exactPoint !== undefined) {
     const { replid, offset, quietFrom } = exactPoint;
-    // Then a replica with the last write is ahead, and no other.
+    // If commands failed, report an offset just before the end of the last write. Exactly those replicas that have that
+    // write then count as ahead.
     return { replid, offset: lacksWrites ? Math.max(0, quietFrom - 1) : offset };
   }
   return position?.term ? { ...point, offset: position.offset } : point;
@@ -266,11 +303,13 @@ function endsBefore({ replid, offset }: StreamPoint, servedFrom: number | undefi
 }
 
 /**
- * A disk can lose the end of any file, and an older backup can be the same bytes. But whoever puts a backup there also
- * modifies the folder or a file that does not shrink, or gives a file an earlier time. `chown` and `chmod` do none of these.
+ * Tells accidental truncation from a restore. Returns the part that was lost, or undefined for a restore. The contents
+ * cannot decide this, because a file that lost its tail can be identical to an older backup. However, restoring a
+ * backup also modifies the directory, or modifies a file without shrinking it, or gives a file an earlier modification
+ * time. `chown` and `chmod` do none of these things.
  */
 function lossOf({ folder: before, timeMs }: Stop, now: FolderStamps): Findings["loss"] {
-  // Earlier releases have recorded no times of files.
+  // Earlier releases did not record file timestamps, so compare with the time of the shutdown instead.
   if (before === undefined) return now.changedMs > timeMs ? undefined : "end";
   const isHandled = now.changedMs !== before.changedMs;
   if (now.modifiedMs !== before.modifiedMs) return undefined;
@@ -278,7 +317,8 @@ function lossOf({ folder: before, timeMs }: Stop, now: FolderStamps): Findings["
   for (const [at, { bytes, modifiedMs }] of now.files.entries()) {
     const old = before.files[at];
     const isLast = at === before.files.length - 1;
-    // A file system that falls back to an old state also has an earlier time, but then nobody has handled the folder.
+    // An earlier modification time indicates a restore only if the ctime has changed too. A file system that reverts to
+    // an old state also shows an earlier time, but leaves the directory untouched.
     if (old === undefined || bytes > old.bytes || (isHandled && modifiedMs < old.modifiedMs))
       return undefined;
     if (isLast) continue;

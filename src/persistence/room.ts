@@ -1,40 +1,44 @@
 /**
- * A rewrite needs room for the new base file beside all old files. A log that has taken this room can never shrink again,
- * so on a small disk the rewrite must come earlier than `auto-aof-rewrite-percentage` says.
+ * Estimates for `RoomGuard` whether the disk has enough space for a rewrite, which must store the new base file
+ * alongside all old files. Once the log has used up that space, it can never be compacted again. On a small disk, the
+ * rewrite must therefore start earlier than `auto-aof-rewrite-percentage` prescribes.
  */
 import { rewriteGainBytesMin, rewriteSpareBytes } from "../base/limits.ts";
 
 export interface RoomFacts {
   readonly freeBytes: number;
-  /** All append-only files together, and the memory of the data. */
+  /** The total size of all append-only files, and the memory that the data uses now. */
   readonly fileBytes: number;
   readonly usedMemory: number;
-  /** The base file alone, and the memory of its data. */
+  /** The size of the base file, and the memory that its data occupied. */
   readonly baseBytes: number;
   readonly baseMemory: number;
-  /** How many files with all data may have to be written at once. */
+  /** How many full copies of the data set may have to be written to disk at the same time. The default is 1. */
   readonly copies?: number;
 }
 
 export interface Room {
-  /** What the log may still take. Below 0, a rewrite may not fit. */
+  /** How many more bytes the log may grow by. If this is negative, a rewrite may no longer fit on the disk. */
   readonly headroom: number;
   /** A rewrite should begin now. */
   readonly isDue: boolean;
-  /** What the disk lacks for a rewrite now, or for the next one after it. */
+  /** How much additional disk space is needed for a rewrite now, or for the one after it. 0 if there is enough. */
   readonly missingBytes: number;
 }
 
 export function judgeRoom(facts: RoomFacts): Room {
   const { freeBytes, fileBytes, usedMemory, baseBytes, baseMemory, copies = 1 } = facts;
-  // Data seldom takes more room in a file than in memory, unless it did so before.
+  // Upper bound for the new base file. Data is rarely larger on disk than in memory, unless that was already true of
+  // the last base file.
   const limit = usedMemory * Math.max(1, baseBytes / Math.max(1, baseMemory));
-  // A short command can make much data, and a write can replace data by some that compresses less.
+  // Estimate the likely and the worst-case size of the new base file. Neither file growth nor memory growth suffices
+  // alone: a short command can create a lot of data, and a write can replace data with less compressible data.
   const likely = Math.min(limit, baseBytes + Math.max(0, usedMemory - baseMemory));
   const most = Math.min(limit, Math.max(likely, fileBytes));
   const gain = fileBytes - likely;
   const headroom = freeBytes - most - rewriteSpareBytes;
-  // Some headroom is left for the writes during the rewrite. A small gain is not worth the wear.
+  // Skip a rewrite that would free too little space to justify the disk wear. Otherwise start it while some headroom
+  // remains for the writes that arrive during it.
   const isWorthIt = gain >= Math.max(rewriteGainBytesMin, likely / 16) && freeBytes > likely;
   const lasting = 2 * likely + rewriteSpareBytes - freeBytes - fileBytes;
   return {

@@ -1,60 +1,82 @@
-/** Which part of the replication stream the append-only files have, and where. Their reader and their writer both keep it. */
+/**
+ * An in-memory index of which part of the replication stream the append-only files contain, and at which file
+ * positions. It is built when the files are loaded and updated as they are written.
+ */
 import { crc32 } from "../base/hashes/crc32.ts";
 import { commonOffset, type Lineage } from "../base/redis/lineage.ts";
 import { markDistanceBytes, type ReadableFile } from "./aof-marks.ts";
 import { type CheckMark, itemsOf } from "./check-marks.ts";
 import type { UnverifiedEnd } from "./unverified-end.ts";
 
-/** A check mark, from which a file can be read. */
+/** The location of a check mark, where reading of a file can start. */
 export interface Place {
   readonly name: string;
   readonly position: number;
-  /** No write after this offset stands before the mark. */
+  /** A replication offset. All writes after this offset are located after the mark. */
   readonly from: number;
 }
 
-/** A history, and the offset from which on its stream has changed no data. */
+/**
+ * A replication history, plus the offset at which its last write ended (`quietFrom`). The stream after that offset
+ * changes no data.
+ */
 export interface QuietLineage extends Lineage {
   readonly quietFrom: number;
 }
 
-/** The end of the record. */
+/** The state at the end of the replication stream that the files contain. */
 interface Tail extends QuietLineage {
   offset: number;
   quietFrom: number;
-  /** Of the span that no mark has closed yet. */
+  /** The CRC-32 and length of the commands written since the last check mark. */
   crc: number;
   spanBytes: number;
 }
 
-/** One SELECT may stand before the first mark of a file. It is not part of the stream. */
+/**
+ * The maximum length of the single SELECT that may precede a file's first mark. That SELECT is not part of the
+ * replication stream.
+ */
 const selectBytesMax = 32;
 
 /**
- * The files lack the pings between two writes, so a replica gets blanks for them, and holds these until the next command.
- * Each fresh read of the durable mode may add a ping. A replica that would get more blanks in a row gets all data instead.
+ * The longest run of filler newlines that a replica may be sent. The files omit the pings between writes, so a replica
+ * that is served from them gets newlines instead, and buffers those until the next command. Runs can be long, because
+ * in durable mode every fresh read may add a ping. A replica that would need a longer run gets a full synchronization.
  */
 const blanksMax = 16 * 1024 * 1024;
 
 export class StreamIndex {
-  /** The first mark of each file, and one for each `markDistanceBytes`. */
+  /** The indexed check marks: the first one in each file, then about one every `markDistanceBytes`. */
   private places: Place[] = [];
-  /** Before this offset, more than `blanksMax` in a row would follow. */
+  /**
+   * The lowest offset from which a replica can be served without receiving more than `blanksMax` filler newlines in a
+   * row.
+   */
   private shortGapsFrom = 0;
-  /** Undefined while the files are no record of the stream. */
+  /** The end of the stream that the files contain. Undefined while the files do not mirror the replication stream. */
   tail: Tail | undefined;
-  /** The last history in the files that `read` has seen, if a load of them does not give its data. */
+  /**
+   * The last replication ID that `read` found in the files, if their data has diverged from that history (see `#APART`
+   * in `check-marks.ts`).
+   */
   apartFrom: string | undefined;
-  /** True if the cause of `apartFrom` is the write of a client to a replica. */
+  /** True if the divergence recorded in `apartFrom` was caused by a client writing directly to a replica. */
   isApartByClient = false;
 
-  /** Returns the tail if the record has every write of this history, from its first place on. */
+  /**
+   * Returns `tail` if the indexed part of the files contains the writes of this replication history, and none from a
+   * branch that diverged from it.
+   */
   tailOf(lineage: Lineage | undefined): QuietLineage | undefined {
     const { tail } = this;
     return tail && lineage && commonOffset(tail, lineage) >= tail.quietFrom ? tail : undefined;
   }
 
-  /** Returns the places from which all writes after this offset can be read: one in each file. None: the files lack some. */
+  /**
+   * Returns the check marks, one per file, at which to start reading to get all writes after this offset. Returns an
+   * empty array if the files do not reach back that far.
+   */
   placesFrom(offset: number): Place[] {
     const { places } = this;
     const first = places.findLastIndex(({ from }) => from <= offset);
@@ -74,7 +96,7 @@ export class StreamIndex {
     return this.places.find((place) => place.name === name);
   }
 
-  /** The earlier files are deleted. */
+  /** Removes all files except this one from the index. Called when a rewrite has deleted the earlier files. */
   keepOnly(name: string): void {
     this.places = this.places.filter((place) => place.name === name);
   }
@@ -92,7 +114,10 @@ export class StreamIndex {
     return tail.spanBytes < markDistanceBytes && places[places.length - 1]?.name === name;
   }
 
-  /** Returns the mark that must precede commands at this point, in this file; undefined if the last one implies it. */
+  /**
+   * Returns the check mark to write to this file before the commands at `point`, or undefined if the previous mark
+   * already implies it.
+   */
   markFor(name: string, point: QuietLineage, isForced: boolean): CheckMark | undefined {
     const { tail } = this;
     const { replid, offset, ancestors } = point;
@@ -105,13 +130,15 @@ export class StreamIndex {
     return { offset, spanCrc: goesOn ? tail?.crc : undefined, history };
   }
 
-  /** Returns false if the span before the mark does not match it. */
+  /**
+   * Adds a check mark to the index. Returns false if the commands since the previous mark do not match its checksum.
+   */
   addMark(name: string, position: number, { offset, spanCrc, history }: CheckMark): boolean {
     const isIntact = spanCrc === undefined || spanCrc === (this.tail?.crc ?? spanCrc);
     if (spanCrc === undefined || !isIntact) this.end();
     const known = history ? { ...history, quietFrom: history.offset } : this.tail;
     if (known === undefined) return isIntact;
-    // Pings may have been taken back.
+    // The offset can move backwards, if a rollback has discarded trailing pings.
     this.shortGapsFrom = Math.min(this.shortGapsFrom, offset);
     if (offset - known.quietFrom > blanksMax) this.shortGapsFrom = offset - blanksMax;
     this.tail = { ...known, offset, crc: 0, spanBytes: 0 };
@@ -130,7 +157,10 @@ export class StreamIndex {
     tail.quietFrom = tail.offset;
   }
 
-  /** A history that continues another inherits its difference. An unrelated one has begun with the data of these files. */
+  /**
+   * Updates `apartFrom` at a mark that names a replication history. A history that descends from the diverged one
+   * inherits the divergence. An unrelated history does not, because it started from the data in these files.
+   */
   private followApart({ history }: CheckMark): void {
     if (history === undefined) return;
     const inherits = [history, ...history.ancestors].some(
@@ -139,7 +169,9 @@ export class StreamIndex {
     this.apartFrom = inherits ? history.replid : undefined;
   }
 
-  /** Reads the next incremental file in steps. Returns false if it does not match its checksums. */
+  /**
+   * Adds the next incremental file to the index, yielding between steps. Returns false if the file fails its checksums.
+   */
   *read(name: string, file: ReadableFile, unverified?: UnverifiedEnd): Generator<void, boolean> {
     let isIntact = true;
     let hasMark = false;
@@ -160,7 +192,8 @@ export class StreamIndex {
       else if (item.position + item.bytes.length > selectBytesMax) this.end();
       yield;
     }
-    // Only a mark tells that the file has selected the stream's database.
+    // A file without a check mark cannot continue the stream, because only a mark guarantees that the right database is
+    // selected.
     if (!hasMark) this.end();
     return isIntact;
   }

@@ -1,12 +1,16 @@
 /**
- * The file of a replica gets its own journal, not the bytes of its primary. Mostly the two are equal, but for what changes
- * no data. This finds out where they are, so that the file is a record of the stream only where that is true.
+ * Matches a replica's journal against its primary's replication stream, for `StreamMarks`. A replica's append-only file
+ * is fed by its own journal, which usually equals the stream except for commands that change no data. The file may be
+ * marked as mirroring the stream only where the two really match.
  */
 import { ByteSink } from "../base/bytes/byte-sink.ts";
 import { equal, latin1Text } from "../base/bytes/bytes.ts";
 import { loadChunkBytes, matchedBytesMax } from "../base/limits.ts";
 
-/** Whole commands, and their offset in the stream. They are valid until the matcher is called again. */
+/**
+ * A run of complete commands and its offset in the replication stream. The bytes are valid until the next call to the
+ * matcher.
+ */
 export interface Piece {
   readonly offset: number;
   readonly bytes: Uint8Array;
@@ -14,7 +18,7 @@ export interface Piece {
 
 export interface Match {
   readonly pieces: readonly Piece[];
-  /** The database that they leave selected; undefined if it is that of the journal's last write. */
+  /** The database selected at the end of the pieces. Undefined if it is the database of the journal's last write. */
   readonly database: number | undefined;
 }
 
@@ -24,14 +28,17 @@ const idlePattern = /^\*\d+\r\n\$(?:4\r\nPING|8\r\nREPLCONF)\r\n/i;
 const selectPattern = /^\*2\r\n\$6\r\nSELECT\r\n\$\d\r\n(\d+)\r\n/i;
 
 export class StreamMatcher {
-  /** What was executed. From `start` on it has no place in the file yet, and it ends at the offset `end`. */
+  /**
+   * The executed stream bytes. Those from index `start` onward have not been matched and written to the file yet. `end`
+   * is the replication offset after the last byte.
+   */
   private readonly executed = new ByteSink();
   private start = 0;
   private end = -1;
-  /** More has waited than `matchedBytesMax`. */
+  /** True if more than `matchedBytesMax` unmatched bytes have accumulated, so matching has been abandoned. */
   private hasOverflowed = false;
 
-  /** These bytes have been executed, and the stream is now at `offset`. */
+  /** Records stream bytes that the replica has executed. `offset` is the replication offset after them. */
   add(bytes: Uint8Array, offset: number): void {
     const { executed } = this;
     if (offset - bytes.length !== this.end) this.clear();
@@ -55,14 +62,17 @@ export class StreamMatcher {
     executed.append(rest);
   }
 
-  /** Returns how far the file has the stream, which is at `offset`. */
+  /**
+   * Given the current replication offset, returns the offset up to which the stream has been matched and passed to the
+   * file.
+   */
   reached(offset: number): number {
     return offset === this.end ? offset - this.executed.length + this.start : offset;
   }
 
   /**
-   * Returns the commands of the stream that have the effect of this journal; undefined if there are none. `database` is the
-   * one that the file has selected.
+   * Returns the stream commands that are equivalent to these journal bytes, or undefined if they do not match.
+   * `database` is the database currently selected in the file.
    */
   match(journal: Uint8Array, database: number): Match | undefined {
     if (this.hasOverflowed) return undefined;
@@ -81,7 +91,8 @@ export class StreamMatcher {
       own += count;
       return true;
     };
-    // One comparison of all that is left spares most commands a look. It is repeated only after a difference.
+    // Try comparing the whole rest of the journal at once, which avoids parsing most commands. If that fails, go
+    // command by command, and try again only after skipping a difference.
     for (let mayBeEqual = true; ; ) {
       if (mayBeEqual && own < journal.length && takes(journal.length - own)) selected = undefined;
       mayBeEqual = true;
@@ -91,7 +102,8 @@ export class StreamMatcher {
         at += idle;
         pieceStart = at;
       } else if (selectedBy(stream, at) !== undefined) {
-        // Also one that the journal spares: a replica that is served from this file may need it.
+        // Keep every SELECT in the stream, even if the journal omits it. A replica that is served from this file may
+        // need it.
         selected = selectedBy(stream, at);
         at += commandBytes(stream, at);
       } else if (own === journal.length) break;
@@ -113,13 +125,18 @@ function selectedBy(bytes: Uint8Array, at: number): number | undefined {
   return index === undefined ? undefined : Number(index);
 }
 
-/** Returns the length of what is next if that changes nothing; else 0. */
+/**
+ * Returns the length of the newline, PING or REPLCONF at `at`, none of which changes data. Returns 0 for anything else.
+ */
 function idleBytes(bytes: Uint8Array, at: number): number {
   if (bytes[at] === lineFeed) return 1;
   return idlePattern.test(headAt(bytes, at)) ? commandBytes(bytes, at) : 0;
 }
 
-/** The command has been executed or journaled, so it is whole. */
+/**
+ * Returns the length of the command at `start`. It needs no validation, because it has already been executed or
+ * journaled.
+ */
 function commandBytes(bytes: Uint8Array, start: number): number {
   let at = start;
   const readNumber = (): number => {

@@ -1,4 +1,7 @@
-/** Reads the replication stream back from append-only files (`check-marks.ts`): for a replica, or to find where to cut. */
+/**
+ * Reads the replication stream back from append-only files (see `check-marks.ts`). `FileStream` uses it to serve a
+ * replica, and to find where to truncate a file for a rollback.
+ */
 import { crc32 } from "../base/hashes/crc32.ts";
 import { loadChunkBytes } from "../base/limits.ts";
 import type { ReadableFile } from "./aof-marks.ts";
@@ -10,23 +13,28 @@ export interface Entry {
   readonly position: number;
 }
 
-/** Bytes of the stream that follow each other in a file. */
+/** A range of the replication stream that is stored contiguously in one file. */
 interface Run extends Entry {
   readonly offset: number;
   readonly length: number;
 }
 
-/** Empty lines take the place of what changed no data. A replica counts them with the command that follows. */
+/**
+ * Newlines that are sent as filler for stream bytes that the files omit, such as pings. A replica adds them to its
+ * offset when the next command arrives.
+ */
 const blanks = new Uint8Array(4096).fill(0x0a);
 
 export class StreamReader {
-  /** Those of the spans that have matched their checksums, and that the caller has not passed yet. */
+  /** The ranges of the stream that have passed their checksums and that the caller has yet to read. */
   private runs: Run[] = [];
   private nextRun = 0;
 
   /**
-   * `entries` has one mark of each file. The last write before the first mark ends at `checkedUntil`, and the last of all at
-   * `quietFrom`, with a mark after it. The offsets of marks alone say nothing: they go back when pings are taken back.
+   * `entries` gives the starting check mark in each file. `checkedUntil` is the offset at which the last write before
+   * the first mark ends. `quietFrom` is the offset at which the very last write ends, and a mark must follow that
+   * write. Progress is measured by writes, because the offsets in marks can move backwards when a rollback discards
+   * pings.
    */
   constructor(
     private entries: readonly Entry[],
@@ -35,8 +43,8 @@ export class StreamReader {
   ) {}
 
   /**
-   * Returns some of the stream from this offset on, valid until the next call. "later": the files do not have it yet.
-   * "changed": they are not as they were written. Throws the errors of reading.
+   * Returns the next stream bytes from this offset, valid until the next call. Returns "later" if they have not reached
+   * the files yet, and "changed" if the files differ from what was written. Throws on I/O errors.
    */
   read(offset: number, until: number): Uint8Array | "later" | "changed" {
     const run = this.find(offset);
@@ -66,7 +74,10 @@ export class StreamReader {
     }
   }
 
-  /** Takes the next spans, about one chunk of them. No byte is passed on before its span has matched its checksum. */
+  /**
+   * Reads and verifies about one chunk of further spans (the commands between two check marks). No byte is handed out
+   * before its span has passed its checksum.
+   */
   private readSpans(): "later" | "changed" | undefined {
     const { entries } = this;
     const checked: Run[] = [];

@@ -1,6 +1,7 @@
 /**
- * The unverified end of the append-only files is the commands after their last checksum. A disk that loses power during a
- * sync may have stored only some of their pages. `StreamIndex` finds where that end begins, and the loader looks for holes in it.
+ * Handles the "unverified end" of the append-only files: the commands after the last checksum. A disk that loses power
+ * during a sync may have stored only some of their pages. `StreamIndex` uses this file to find where the unverified end
+ * begins, and the loader uses it to search that part for zeroed pages.
  */
 import { crc32 } from "../base/hashes/crc32.ts";
 import { lastMark, markPattern, matchBefore, type ReadableFile } from "./aof-marks.ts";
@@ -9,28 +10,32 @@ import { isTorn, scanUntil } from "./aof-tail.ts";
 import type { Item } from "./check-marks.ts";
 import { positionPattern } from "./position-marks.ts";
 
-/** Follows the items of the files in their order. */
+/** Tracks where the commands without a checksum begin, as it is fed the commands and marks of the files in order. */
 export class UnverifiedEnd {
   /** The offset in an `#UNVERIFIED` line that still applies. */
   recordedFrom: number | undefined;
   /** The offset of the first command since the last checksum. */
   private openFrom: number | undefined;
-  /** The last commands that follow each other without a mark, with their place in the stream and their CRC-32. */
+  /** The last run of commands that no mark interrupts: its replication offset, length and CRC-32. */
   lastRun: { readonly offset: number; length: number; crc: number } | undefined;
   private held: string | undefined;
 
-  /** The stream offset at which the end begins; undefined if all commands are verified. */
+  /** The replication offset at which the unverified commands begin, or undefined if all commands are verified. */
   get from(): number | undefined {
     return this.recordedFrom ?? this.openFrom;
   }
 
-  /** `offset` is that of the stream before the item; undefined where the files are no record of the stream. */
+  /**
+   * Processes the next item. `offset` is the replication offset before it, or undefined where the files do not mirror
+   * the stream.
+   */
   add(item: Item, offset: number | undefined): void {
     if (item.kind === "commands") this.addToRun(item.bytes, offset);
     this.openFrom = item.kind === "commands" ? (this.openFrom ?? offset) : undefined;
     if (item.kind === "unverified") this.recordedFrom = item.offset;
     if (item.kind !== "sum") return;
-    // An earlier release may have continued the file. A durable copy must never cut off what its position includes.
+    // A changed position mark cancels the `#UNVERIFIED` line, since an earlier release that ignores the line may have
+    // appended to the file. A durable node must never truncate writes that its position covers.
     if (item.held !== (this.held ?? item.held)) this.recordedFrom = undefined;
     this.held = item.held;
   }
@@ -47,12 +52,12 @@ export class UnverifiedEnd {
 const pageBytes = 4096;
 const carriageReturn = 0x0d;
 const lineFeed = 0x0a;
-/** The end of a check mark, as it stands before a mark of `aof-marks.ts`. */
+/** Matches the end of a check mark that directly precedes a `#REPL` mark (`aof-marks.ts`). */
 const checkEndPattern = /:[0-9a-f]{8}\r\n(?:#FRONT:\d+:\d+\r\n)?$/;
 
 /**
- * Returns the position of the first unverified command or transaction that has a hole inside a value. Any other damage is
- * left to the loader, because it may have destroyed marks.
+ * Returns the file position of the first command or transaction after the last checksum that has zeroed pages (a
+ * `hole`) inside a value. Any other damage is left to the loader, because it may have destroyed marks.
  */
 export function commandWithHole(file: ReadableFile): number | undefined {
   const start = lastChecksumPosition(file);
@@ -72,11 +77,15 @@ function lastChecksumPosition(file: ReadableFile): number | undefined {
   const position = Number(mark.at(-1));
   const durableMark = lastMark(file, positionPattern, position);
   if (durableMark !== undefined) return Number(durableMark.at(-1));
-  // Without a check mark the file is no record, and its end may have been synced.
+  // Without a check mark, the file was not being checksummed, so the commands after this position may already have been
+  // synced.
   return matchBefore(file, checkEndPattern, position) === null ? undefined : position;
 }
 
-/** A hole is a run of zeros that begins and ends at the edges of pages. The zeros of a client's value almost never do. */
+/**
+ * Returns the position of the first `hole`: a run of zeros that begins and ends exactly at page boundaries, as
+ * unwritten pages do. Zeros in a client's value are almost never aligned like that.
+ */
 function firstHole(file: ReadableFile, start: number): number | undefined {
   let runStart: number | undefined;
   for (
@@ -94,7 +103,10 @@ function firstHole(file: ReadableFile, start: number): number | undefined {
   return undefined;
 }
 
-/** Binary data may have a single zero next to a hole. A value that consists only of zeros is no hole. */
+/**
+ * Returns true if the run of zeros stops at both page boundaries. One extra zero on each side is tolerated, since
+ * binary data may have one there. A value that consists entirely of zeros does not count as damage.
+ */
 function hasSharpEdges(file: ReadableFile, start: number, end: number): boolean {
   const before = file.read(start - 2, 2).findLast((byte) => byte !== 0);
   const after = file.read(end, 2).find((byte) => byte !== 0);

@@ -36,7 +36,7 @@ export class Backlog {
   /** The position after the newest byte. Only this class changes it. */
   end: number;
   private allocated = 0;
-  /** How much of the stream may be in memory for slow readers. */
+  /** How many bytes of the stream may be kept in memory for slow readers before it is spilled to files. */
   memoryBytes = Number.POSITIVE_INFINITY;
 
   /**
@@ -82,7 +82,7 @@ export class Backlog {
     return this.allocated;
   }
 
-  /** What memory holds at most while `spill` has room. */
+  /** The most bytes that the backlog keeps in memory, as long as `spill` can take the excess. */
   get memoryBytesMax(): number {
     return Math.max(this.sizeBytes, this.memoryBytes) + 2 * this.segmentBytes();
   }
@@ -119,7 +119,8 @@ export class Backlog {
   }
 
   /**
-   * Moves all positions up by `byteCount`: the stream began earlier than was known when its first byte was appended.
+   * Adds `byteCount` to all positions. Used when the stream's real starting offset becomes known only after bytes have
+   * been appended.
    */
   moveBy(byteCount: number): void {
     for (const segment of this.segments) segment.start += byteCount;
@@ -138,11 +139,11 @@ export class Backlog {
     this.dropSpare();
   }
 
-  /** Drops the segments that neither the size nor a reader requires. */
+  /** Drops the segments that are needed neither to fill the configured backlog size nor by any reader. */
   trim(): void {
     const keptFrom = Math.min(this.end - this.sizeBytes, this.oldestReader());
     const inMemoryFrom = this.end - Math.max(this.sizeBytes, this.memoryBytes);
-    // First, so that what is stored stays contiguous.
+    // Release old spilled data before spilling more, so that the spilled range stays contiguous.
     this.spill.release(keptFrom);
     for (;;) {
       const oldest = this.segments[this.head];
@@ -199,7 +200,7 @@ export class Backlog {
   private indexOf(position: number): number {
     let low = this.head;
     let high = this.segments.length - 1;
-    // Most readers are in the newest one.
+    // Check the newest segment first, because most readers are there.
     if (low < high && this.segments[high]!.start <= position) return high;
     while (low < high) {
       const middle = (low + high + 1) >>> 1;

@@ -7,7 +7,10 @@ import { LineReader } from "./line-reader.ts";
 export interface BulkSink {
   /** Called for an empty line, which the primary sends while it prepares the snapshot. */
   keepAlive(): void;
-  /** `length` is in bytes. Null: it is unknown, and an EOF mark ends the file. */
+  /**
+   * Called when the RDB file starts. `length` is its size in bytes, or null if the size is unknown and an EOF mark will
+   * end the file.
+   */
   begin(length: number | null): void;
   chunk(bytes: Uint8Array): void;
 }

@@ -1,9 +1,10 @@
 /**
- * What a primary does with a replica that tells its lineage (`REPLCONF lineage`). Both have the same data up to the offset
- * at which their histories part. The replica cuts off what it has beyond that, and then gets only what it lacks.
+ * Decides how a primary resynchronizes a replica that has reported its earlier replication IDs (`REPLCONF lineage`).
+ * Both have the same data up to the offset at which their histories diverge. The replica rolls back anything beyond
+ * that offset, and then receives only what it is missing.
  *
- * In the durable mode the cut removes no confirmed write: the leader has all of them, so they lie before that offset.
- * That is also why the replica keeps its position (`src/cluster/durable/rules.ts`).
+ * In durable mode the rollback never removes a committed write: the leader has all committed writes, so they lie before
+ * that offset. For the same reason, the replica keeps its durable position (see `src/cluster/durable/rules.ts`).
  */
 import {
   commonOffset,
@@ -17,7 +18,10 @@ export type CatchUp =
   | { readonly kind: "rewind"; readonly offset: number }
   | { readonly kind: "copy"; readonly reason: string };
 
-/** `claim.offset` is how far back the replica can cut. `canServe` says whether we have the stream from an offset on. */
+/**
+ * Chooses between a partial resync, a rollback and a full sync. `claim.offset` is the earliest offset that the replica
+ * can roll back to. `canServe` tells whether we still have the stream from a given offset onward.
+ */
 export function planCatchUp(
   own: Lineage,
   asked: StreamPoint,

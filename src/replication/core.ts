@@ -38,12 +38,15 @@ export interface ReplicationStart {
   readonly primary: PrimaryChoice | null;
   /** The history of the data that was loaded at the start (`repl-id` and `repl-offset` of the RDB file). Null: none. */
   readonly restored: ReplicationHistory | null;
-  /** Where the stream for slow replicas goes when there is too much for memory. */
+  /** Overflow storage for the stream that slow replicas still need, used when it is too large for memory. */
   readonly spill?: StreamSpill;
   readonly streamLog?: StreamLog | undefined;
   /** Returns true if a field of any hash has an expiry time. */
   readonly holdsExpiringFields?: () => boolean;
-  /** Without it, this node is never a lazy replica. */
+  /**
+   * What lazy reading of the stream (`lazy-rules.ts`) needs from the node. If it is omitted, this node always reads the
+   * stream immediately.
+   */
   readonly lazyHost?: LazyHost | undefined;
 }
 
@@ -80,7 +83,7 @@ export class ReplicationCore {
   private readonly primarySide: PrimarySide;
   private readonly replicaSide: ReplicaSide;
   private readonly failover: Failover;
-  /** The first tick runs the cron, so that a replica connects at once. */
+  /** When the once-a-second work is next due. It starts at 0, so that a replica connects on the first tick. */
   nextCronMs = 0;
   private cronLoops = 0;
   private lastTickMs = 0;
@@ -137,14 +140,14 @@ export class ReplicationCore {
       .map(linkName);
   }
 
-  /** Returns the names of the snapshot's replicas that have not told their version. */
+  /** Returns the names of the replicas that receive this snapshot and have not announced their version. */
   unknownReaders(snapshotId: number): string[] {
     return this.primarySide.snapshots.unknownReaders(snapshotId);
   }
 
   /**
-   * Call this before the RDB file of the start is loaded. While loading, a primary skips expired keys and writes their
-   * deletion to the stream, because replicas that continue from the file's history still have them.
+   * Must be called before the RDB file is loaded at startup. While loading, a primary skips expired keys and writes
+   * their deletions to the stream, because replicas that resume from the file's offset still have those keys.
    */
   beginLoading(): void {
     const { history, options } = this.context;
@@ -152,9 +155,10 @@ export class ReplicationCore {
   }
 
   /**
-   * Call this after the RDB file of the start was loaded. `restored` is the history and position of its data. Null: no
-   * replica can continue from it. A restarted primary continues the history under a new ID; a restarted replica asks
-   * its primary for a partial synchronization. `reached` is how far an append-only file goes.
+   * Must be called after the data has been loaded at startup. `restored` is the replication ID and offset from the RDB
+   * file, or null if replication cannot resume from it. `reached` is the point at which the append-only file ends. A
+   * restarted primary continues the history under a new ID, and a restarted replica asks its primary for a partial
+   * synchronization.
    */
   endLoading(restored: ReplicationHistory | null, reached?: FileHistory): void {
     const { history, options } = this.context;
@@ -173,7 +177,10 @@ export class ReplicationCore {
     }
   }
 
-  /** Call this after `endLoading` on a node of a site: see `ReplicaSide.filePoint`. */
+  /**
+   * Makes a replica report in PSYNC how far its append-only file reaches, even if it cannot resume from there (see
+   * `ReplicaSide.filePoint`). Called after `endLoading` on nodes of a site.
+   */
   vouchForFile(reached: ReplicationHistory | undefined): void {
     if (!this.isReplica || !reached?.replid) return;
     this.replicaSide.filePoint ??= { replid: reached.replid, offset: reached.offset };
@@ -215,7 +222,9 @@ export class ReplicationCore {
     this.replicaSide.readOffset += byteCount;
   }
 
-  /** Reports that these received bytes were a published message, which no offset counts. */
+  /**
+   * Reports that this many received bytes were a pub/sub message, which does not count towards any replication offset.
+   */
   streamSkipped(byteCount: number): void {
     this.replicaSide.readOffset -= byteCount;
   }
@@ -228,7 +237,7 @@ export class ReplicationCore {
     return this.primarySide.pending(clientId);
   }
 
-  /** Makes the next tick do the work of each second, and count the next second from there. */
+  /** Makes the next tick run the once-a-second work, and restarts the one-second interval from there. */
   makeCronDue(): void {
     this.nextCronMs = 0;
   }
@@ -246,8 +255,8 @@ export class ReplicationCore {
   }
 
   /**
-   * Returns the stream bytes that are in memory for this replica although they should be in a file, for
-   * client-output-buffer-limit.
+   * Returns the byte count to check against client-output-buffer-limit: this replica's unsent stream in memory if
+   * spilling to files has failed to keep it within bounds, otherwise 0.
    */
   pendingBytes(clientId: number): number {
     return this.primarySide.pendingBytes(clientId);
@@ -264,45 +273,63 @@ export class ReplicationCore {
     return this.replicaSide.linkUp;
   }
 
-  /** See `ReplicaSide`. */
+  /**
+   * True if the link is up and this replica has reached the offset that the primary had when the link was established.
+   */
   get isCaughtUp(): boolean {
     return this.replicaSide.isCaughtUp;
   }
 
-  /** Whose stream the data has, and from where on that has changed nothing. Undefined if that is not known exactly. */
+  /**
+   * The replication history that the data belongs to, with the offset after which the stream changed no data
+   * (`quietFrom`). Undefined if the history is not known exactly.
+   */
   get lineage(): (Lineage & { readonly quietFrom: number }) | undefined {
     return this.isReplica ? this.replicaSide.lineage : this.context.history.lineage;
   }
 
-  /** The event for the core that takes the place of this one. */
+  /**
+   * The event that tells a replacement core to request a full synchronization. It carries over this core's retry
+   * backoff and term.
+   */
   get copyNeed(): ReplicationEvent {
     const { failures, retryAtMs } = this.replicaSide.shortfall;
     return { kind: "copyNeeded", failures, retryAtMs, termState: this.context.termState };
   }
 
-  /** See `ReplicationFacts`. */
+  /**
+   * On a restarted replica, the offset at which its append-only file ends, until it resynchronizes. See
+   * `ReplicationFacts`.
+   */
   get fileOffset(): number | undefined {
     return this.replicaSide.filePoint?.offset;
   }
 
-  /** True while a data set is being received that is a later state of ours. */
+  /**
+   * True during a full synchronization whose data has our current replication ID, and so is a later state of our own
+   * data.
+   */
   get syncsSameHistory(): boolean {
     return this.replicaSide.transfer?.history?.replid === this.context.history.replid;
   }
 
-  /** While a data set is being received: the point of its history. Null: it is not known. */
+  /**
+   * The replication ID and offset of the data set being received. Null if they are unknown or no transfer is running.
+   */
   get incomingHistory(): ReplicationHistory | null {
     return this.replicaSide.transfer?.history ?? null;
   }
 
-  /** Why this replica knows that it lacks data of its primary (`shortfall.ts`). */
+  /**
+   * The reason why this replica is known to be missing some of its primary's data (see `shortfall.ts`), or undefined.
+   */
   get shortfall(): string | undefined {
     return (
       this.replicaSide.shortfall.reason ?? (this.hasClientWrites ? clientWritesText : undefined)
     );
   }
 
-  /** See `ReplicaSide`. */
+  /** True if a client has written directly to this replica. See `ReplicaSide.hasClientWrites`. */
   get hasClientWrites(): boolean {
     return this.replicaSide.hasClientWrites;
   }
@@ -311,12 +338,18 @@ export class ReplicationCore {
     this.replicaSide.noteClientWrite();
   }
 
-  /** True if we have restarted from a file whose history went on to `position`, perhaps under the ID `lastReplid`. */
+  /**
+   * Returns true if this primary restarted from a file that ends before a replica's `position` in the same history.
+   * That history may have continued under the ID `lastReplid`.
+   */
   isBehind(replid: string, position: number, lastReplid: string): boolean {
     return !this.isReplica && this.context.history.isBehind(replid, position, lastReplid);
   }
 
-  /** True if this client's history is not ours, and has followed `lastReplid`. Then our record of that ID is old. */
+  /**
+   * Returns true if the client's replication history is unknown to us but descends from `lastReplid`. That means that
+   * `lastReplid`, which we recorded as the latest ID, has been superseded.
+   */
   isOvertaken(clientId: number, replid: string, lastReplid: string): boolean {
     const { lineage } = this.context.history;
     const isOurs = [lineage, ...lineage.ancestors].some((each) => each.replid === replid);
@@ -349,7 +382,7 @@ export class ReplicationCore {
     return this.primarySide.links.size;
   }
 
-  /** Returns null for a client that has named no port, such as a tool that makes a backup. */
+  /** Returns a replica's address, or null if the client has not announced a listening port, as with a backup tool. */
   replicaAddress(clientId: number): string | null {
     const link = this.primarySide.links.get(clientId);
     return link === undefined || link.traits.listeningPort === 0 ? null : linkName(link);
@@ -499,7 +532,7 @@ export class ReplicationCore {
         replica.doubtFile();
         replica.shortfall.failures = event.failures;
         replica.shortfall.retryAtMs = event.retryAtMs;
-        // Only another term ends that wait.
+        // Carry over the term as well, so that only a real change of term cancels the retry delay.
         this.context.termState = event.termState;
         return;
       case "end":
@@ -558,12 +591,12 @@ export class ReplicationCore {
   private onTick(): void {
     const { nowMs } = this.context;
     this.failover.check();
-    // Clients are paused meanwhile, so a failed attempt to connect is repeated at once.
+    // Clients are paused during a failover, so retry a failed connection on every tick instead of once a second.
     if (this.failover.active) this.replicaSide.cron();
     const earlyMs = nowMs - this.lastTickMs > CRON_PERIOD_MS / 2 ? CRON_EARLY_MS_MAX : 0;
     this.lastTickMs = nowMs;
     if (nowMs < this.nextCronMs - earlyMs) return;
-    // Counted from when this call was due, so that late ticks do not make the calls rarer.
+    // Schedule from the time at which this run was due, so that late ticks do not reduce the cron's frequency.
     const dueMs = Math.min(this.nextCronMs, nowMs) + CRON_PERIOD_MS;
     this.nextCronMs = dueMs > nowMs ? dueMs : nowMs + CRON_PERIOD_MS;
     this.replicaSide.cron();
@@ -574,7 +607,8 @@ export class ReplicationCore {
   private onTermState(termState: TermState | null): void {
     const before = this.context.termState;
     this.context.termState = termState;
-    // A leader's position includes all its data, so none of that may be cut off later.
+    // A leader's durable position covers all of its data, so writes that were loaded without a checksum must not be
+    // rolled back later.
     if (termState?.isLeader) this.context.streamLog.acceptUnverified();
     if (before?.term === termState?.term) return;
     this.primarySide.dropAll();
@@ -592,7 +626,9 @@ export class ReplicationCore {
     this.primarySide.refreshGoodReplicas();
   }
 
-  /** The first checks of syncCommand. `PrimarySide` makes the others. */
+  /**
+   * Handles SYNC and PSYNC with the first checks of Redis's syncCommand. `PrimarySide` performs the remaining checks.
+   */
   private onSync(event: SyncEvent): void {
     const { clientId, request } = event;
     if (this.primarySide.links.has(clientId)) return;
@@ -626,7 +662,7 @@ export class ReplicationCore {
     this.context.send(clientId, refusal === null ? "+OK\r\n" : `-${refusal}\r\n`);
   }
 
-  /** Same order of checks as in replicaofCommand. The reply comes last. */
+  /** Handles REPLICAOF, with its checks in the same order as Redis's replicaofCommand. The reply is the last effect. */
   private onReplicaof(event: ReplicaofEvent): void {
     const { clientId, host } = event;
     const user = `'${event.clientInfo}'`;

@@ -9,18 +9,18 @@ import { HELD_STREAM_BYTES_MAX } from "./limits.ts";
  */
 export class DatasetTransfer {
   readonly bulk = new BulkReceiver();
-  /** The shell was notified of the RDB file. */
+  /** True once the `rdbBegin` effect has been emitted. */
   rdbStarted = false;
-  /** The RDB file is complete, and the shell loads it. */
+  /** True once the RDB file has been received completely and is being loaded. */
   loading = false;
   /** The link broke after the RDB file was complete. */
   linkLost = false;
-  /** Commands after the RDB file. */
+  /** Stream bytes that arrived after the RDB file, buffered until that file has been loaded. */
   readonly held: Uint8Array[] = [];
   private heldBytes = 0;
   private readingPaused = false;
 
-  /** `history` is from +FULLRESYNC. Null when the primary only knows SYNC. */
+  /** `history` is the replication ID and offset from +FULLRESYNC, or null if the primary supports only SYNC. */
   constructor(
     private readonly context: ReplicationContext,
     private readonly linkId: number,

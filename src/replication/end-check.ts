@@ -1,16 +1,20 @@
 /**
- * After a crash, a replica sends the checksum of its unverified end: `REPLCONF unverified <offset>:<length>:<CRC-32>`. If the
- * primary's stream has the same bytes there, it adds a word to `+CONTINUE`, and the replica need not cut its file. A cut
- * would take sound writes away from it until it has loaded its files again, and a second failure could then lose them.
+ * Lets a primary verify the last writes that a replica loaded after a crash, which no checksum in its file covers. The
+ * replica sends `REPLCONF unverified <offset>:<length>:<CRC-32>`. If the primary's stream has the same bytes in that
+ * range, it appends "verified" to `+CONTINUE`, and the replica need not truncate its file. Truncating would leave the
+ * replica without valid writes while it reloads its files, and a second failure during that time could lose them.
  *
- * Only a client that may run PSYNC gets the answer, because checksums of short ranges would reveal the data.
+ * Only clients that may run PSYNC get the answer, because checksums of short ranges would reveal the data.
  */
 import { crc32 } from "../base/hashes/crc32.ts";
 import type { ReplicationContext } from "./context.ts";
 import type { RangeSum } from "./stream-log.ts";
 
 export const VERIFIED_WORD = "verified";
-/** The range is read in one step. A replica with a longer end cuts it off. */
+/**
+ * The longest range that the primary verifies, since it reads the range in one blocking step. A replica with a longer
+ * unverified tail truncates it instead.
+ */
 const RANGE_BYTES_MAX = 16 * 1024 * 1024;
 
 export function rangeSumText({ offset, length, crc }: RangeSum): string {
@@ -23,7 +27,10 @@ export function parseRangeSum(text: string): RangeSum | undefined {
   return crc === undefined ? undefined : { offset: offset!, length: length!, crc };
 }
 
-/** The caller has checked that the stream can be served from the start of the range. */
+/**
+ * Returns true if this range of our stream has the given checksum. The caller must have checked that the stream is
+ * still available from the start of the range.
+ */
 export function streamMatches(
   { history, streamLog }: ReplicationContext,
   range: RangeSum,

@@ -32,7 +32,7 @@ export interface ReplicationOptions {
   readonly pingPeriodSeconds: number;
   /** `repl-backlog-size`. */
   readonly backlogBytes: number;
-  /** How much of the stream may be in memory for slow replicas. The rest is in files. */
+  /** How many bytes of the stream may be kept in memory for slow replicas. The rest is spilled to files. */
   readonly streamMemoryBytes: number;
   /** `repl-backlog-ttl`; 0: never freed. */
   readonly backlogTtlMs: number;
@@ -52,11 +52,11 @@ export interface ReplicationOptions {
   readonly replicaReadOnly: boolean;
   /** `replica-announced`, shown by INFO. */
   readonly replicaAnnounced: boolean;
-  /** `file-family`, for tools that fetch a file. */
+  /** `file-family`: the snapshot format for tools that fetch an RDB file. */
   readonly fileFamily: SnapshotFamily;
 }
 
-/** Whose formats a snapshot has, where those of Redis and Valkey differ. */
+/** Whether a snapshot uses the formats of Redis or Valkey, where the two differ. */
 export type SnapshotFamily = "redis" | "valkey";
 
 /** A replication history: its ID, and how many bytes of its stream the data contains. */
@@ -67,7 +67,10 @@ export interface ReplicationHistory {
   readonly offset: number;
 }
 
-/** How far an append-only file goes. Only a point that has its ancestors is exact enough to continue from. */
+/**
+ * The replication ID and offset at which an append-only file ends. It is exact enough for a partial resync only if
+ * `ancestors` (the earlier replication IDs) is set.
+ */
 export interface FileHistory extends ReplicationHistory {
   readonly ancestors?: readonly StreamPoint[];
 }
@@ -85,14 +88,14 @@ export interface PrimaryChoice {
   readonly nodeId?: string;
 }
 
-/** In the durable mode, each link belongs to one term of one leader. */
+/** The election state of durable mode, in which each replication link belongs to one leader's term. */
 export interface TermState {
-  /** Our own. */
+  /** This node's cluster ID. */
   readonly nodeId: string;
-  /** The term that we lead or follow. 0: there is none, and no data may pass. */
+  /** The term that this node leads or follows. 0 means that there is none, and no data may be replicated. */
   readonly term: number;
   readonly isLeader: boolean;
-  /** Writes wait or are refused. */
+  /** True while durable writes cannot be confirmed, so they are delayed or refused. */
   readonly isStalled: boolean;
 }
 
@@ -100,11 +103,14 @@ export interface TermState {
 export interface SyncRequest {
   readonly replid: string;
   readonly offset: string;
-  /** `PSYNC ... FAILOVER`: our primary wants to exchange roles. The client's line in CLIENT LIST, for the log. */
+  /**
+   * Set for `PSYNC ... FAILOVER`, with which our primary asks to swap roles. Holds that client's CLIENT LIST line, for
+   * the log.
+   */
   readonly failoverBy?: string;
 }
 
-/** The options of FAILOVER. Null: not given. */
+/** The options of FAILOVER. Options that were not given are null. */
 export interface FailoverRequest {
   readonly target: { readonly host: string; readonly port: number } | null;
   readonly timeoutMs: number | null;
@@ -139,7 +145,7 @@ export type ReplicationEvent =
       readonly port: string;
       readonly clientInfo: string;
     }
-  /** FAILOVER, without its syntax errors. Null: FAILOVER ABORT. */
+  /** A FAILOVER command whose syntax has already been checked. `request` is null for FAILOVER ABORT. */
   | {
       readonly kind: "failover";
       readonly clientId: number;
@@ -147,7 +153,10 @@ export type ReplicationEvent =
     }
   /** A client waits in WAIT, so every replica is asked for its offset. Once per turn is enough. */
   | { readonly kind: "requestAcks" }
-  /** A command has brought back hidden samples of a time series. */
+  /**
+   * A command has made hidden samples of a time series visible again. Replicas that do not keep such samples need a
+   * full sync.
+   */
   | { readonly kind: "seriesRepaired" }
   /** A client connection was closed. Clients unknown to the core may be reported too. */
   | { readonly kind: "clientClosed"; readonly clientId: number }
@@ -155,7 +164,10 @@ export type ReplicationEvent =
   // --- replicas ---
   /** An empty line from a replica, which it sends while it loads. */
   | { readonly kind: "replicaNewline"; readonly clientId: number }
-  /** During a snapshot transfer, the socket of a replica takes no more bytes, or takes them again. */
+  /**
+   * During a snapshot transfer, a replica's socket has stopped accepting bytes (`stalled`), or has started to accept
+   * them again.
+   */
   | { readonly kind: "replicaStalled"; readonly clientId: number; readonly stalled: boolean }
   /** The replica's socket has taken all bytes of the spooled RDB file. */
   | { readonly kind: "spoolSent"; readonly clientId: number }
@@ -164,7 +176,9 @@ export type ReplicationEvent =
   /** Spooled snapshot: the RDB file is ready and has `length` bytes. */
   | { readonly kind: "snapshotSpooled"; readonly snapshotId: number; readonly length: number }
   | { readonly kind: "snapshotFailed"; readonly snapshotId: number; readonly reason: string }
-  /** The engine cannot start a snapshot because a BGSAVE is running, or it can again. */
+  /**
+   * Reports whether another snapshot, such as a BGSAVE, currently prevents the engine from starting one for replicas.
+   */
   | { readonly kind: "snapshotsBlocked"; readonly blocked: boolean }
   /** Cluster manual failover: while clients are paused, no PING may change the offset. */
   | { readonly kind: "pingsPaused"; readonly paused: boolean }
@@ -174,32 +188,45 @@ export type ReplicationEvent =
   | ({ readonly kind: "setPrimary" } & PrimaryChoice)
   /** Become a primary. Ignored if the node is one. */
   | { readonly kind: "unsetPrimary" }
-  /** This replica must not continue from its files. It waits for its next attempt as the core before this one would have. */
+  /**
+   * This replica must request a full sync instead of resuming from its files. The fields carry over the retry backoff
+   * and term from the previous core.
+   */
   | {
       readonly kind: "copyNeeded";
       readonly failures: number;
       readonly retryAtMs: number;
       readonly termState: TermState | null;
     }
-  /** Close all links, for good. */
+  /** Shut down this core and close all of its links permanently. */
   | { readonly kind: "end" }
   /** DEBUG CHANGE-REPL-ID: creates a new replication ID and clears the second one. */
   | { readonly kind: "changeReplid" }
-  /** This replica's data is not what its history says: it was deleted, or loaded only in part. */
+  /**
+   * This replica's data no longer matches its replication ID and offset, because it was deleted or only partly loaded.
+   */
   | { readonly kind: "dataLost"; readonly reason: string }
 
-  /** Our append-only file is on disk up to this offset. Null: there is none. Sent when it changes. */
+  /**
+   * Our append-only file is synced up to this offset, which is null if there is no such file. Sent whenever the offset
+   * changes.
+   */
   | { readonly kind: "fsynced"; readonly offset: number | null }
 
-  /** Null: the links are as in Redis. */
+  /** Sets the term and role of durable mode. With null, replication works without terms, as in Redis. */
   | { readonly kind: "termState"; readonly termState: TermState | null }
-  /** Takes the place of `fsynced` on the link of a term. */
+  /**
+   * In durable mode, the offset that this replica may acknowledge as being on disk. It is used instead of `fsynced`.
+   */
   | { readonly kind: "held"; readonly offset: number }
   // --- the link to our primary ---
   | { readonly kind: "primaryConnected"; readonly linkId: number }
   /** The connection failed or was closed. `reason` is a text as from strerror. */
   | { readonly kind: "primaryClosed"; readonly linkId: number; readonly reason: string }
-  /** The cluster bus shows that the primary has writes which have not arrived. */
+  /**
+   * The cluster bus shows that the primary has writes that have not reached us. The link is treated as broken if it has
+   * been silent for longer than `silenceMs`.
+   */
   | { readonly kind: "writesMissed"; readonly silenceMs: number }
   /** Bytes from the primary. Once `linkUp` is true, `streamReceived` may be used instead. */
   | { readonly kind: "primaryData"; readonly linkId: number; readonly bytes: Uint8Array }
@@ -212,9 +239,12 @@ export type ReplicationEvent =
    * `appendExecuted` for the command itself, because Redis replies with the offset before it.
    */
   | { readonly kind: "ackRequested"; readonly linkId: number }
-  /** The stream contains a grant of these tickets (`lazy-rules.ts`). */
+  /**
+   * The primary has allowed the replicas with these request IDs (`tickets`) to read the stream lazily. See
+   * `lazy-rules.ts`.
+   */
   | { readonly kind: "lazyGranted"; readonly tickets: string }
-  /** This replica is lazy, but `mayBeLazy` no longer holds. */
+  /** This replica must stop reading the stream lazily, because `mayBeLazy` no longer holds. */
   | { readonly kind: "lazyEnded" }
   /** The primary's stream is not valid RESP or could not be executed. */
   | {
@@ -244,7 +274,10 @@ export type ReplicationEffect =
   | { readonly kind: "streamReady"; readonly clientId: number }
   /** A replica has acknowledged an offset, so WAIT may end (`acknowledgedReplicas`). */
   | { readonly kind: "acknowledged"; readonly clientId: number; readonly offset: number }
-  /** The same for the disk of a replica on the link of a term, and the end of its last link. */
+  /**
+   * In durable mode, `memberSynced` reports that a replica has synced this offset to disk in this term. `memberLost`
+   * reports that a replica's last link has closed.
+   */
   | {
       readonly kind: "memberSynced";
       readonly nodeId: string;
@@ -274,7 +307,10 @@ export type ReplicationEffect =
       readonly family: SnapshotFamily;
       readonly history: ReplicationHistory;
     }
-  /** Durable writes wait for a snapshot: stop another one that blocks it, if that can be repeated later. */
+  /**
+   * Durable writes are stalled until a replica gets a snapshot. Abort the snapshot that is in the way, if it can be
+   * repeated later.
+   */
   | { readonly kind: "snapshotNeeded" }
   /** Stop this snapshot, which no replica needs any more. No event about it is expected. */
   | { readonly kind: "abortSnapshot"; readonly snapshotId: number }
@@ -301,15 +337,18 @@ export type ReplicationEffect =
   | { readonly kind: "sendPrimary"; readonly linkId: number; readonly bytes: Uint8Array }
   | { readonly kind: "closePrimary"; readonly linkId: number }
   /**
-   * Our writes after this offset are not those of the primary. Cut them off the file, and start again from it, with a new
-   * core. This one connects no more.
+   * Our writes after this offset differ from the primary's. Truncate them from the append-only file, and reload it with
+   * a new core. This core will not connect again.
    */
   | { readonly kind: "rewind"; readonly offset: number }
   /** Stop or resume reading from the primary. Bytes that have already arrived may still be reported. */
   | { readonly kind: "readPrimary"; readonly linkId: number; readonly on: boolean }
 
   // --- a data set from our primary ---
-  /** Prepare for an RDB file while the old data stay in use. `length` null: unknown until the end. */
+  /**
+   * Prepare to receive an RDB file while the old data stays in use. `length` is null if the size is not known in
+   * advance.
+   */
   | { readonly kind: "rdbBegin"; readonly linkId: number; readonly length: number | null }
   | { readonly kind: "rdbChunk"; readonly linkId: number; readonly bytes: Uint8Array }
   /** The RDB file is complete: replace the old data set by the new one, then report `rdbLoaded`. */
@@ -324,8 +363,8 @@ export type ReplicationEffect =
    */
   | { readonly kind: "streamBegin"; readonly linkId: number; readonly resumed: boolean }
   /**
-   * Execute these bytes as commands of the primary, and report what was executed with `applied()`. The shell may keep
-   * the array.
+   * Execute these bytes as commands from the primary, and report what was executed with `appendExecuted()`. The shell
+   * may keep the array.
    */
   | { readonly kind: "streamData"; readonly linkId: number; readonly bytes: Uint8Array }
   /** The link is down: discard unparsed bytes and an open MULTI. They will be sent again. */

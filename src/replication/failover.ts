@@ -55,8 +55,9 @@ export class Failover {
     this.target = target;
     this.force = force;
     this.untilMs = timeoutMs === null ? Number.POSITIVE_INFINITY : this.context.nowMs + timeoutMs;
-    // A replica that acknowledges the second request has executed the first one. So its offset is ours when it takes
-    // over, and we can continue from there. PINGs would change that.
+    // Request an acknowledgement twice: a replica that answers the second request has executed the first. Its offset
+    // then equals ours when it takes over, so we can resynchronize partially. Pings are paused because they would move
+    // our offset.
     this.primary.requestAcks();
     this.primary.requestAcks();
     this.primary.pingsPaused = true;
@@ -73,7 +74,10 @@ export class Failover {
     this.end();
   }
 
-  /** Called by each tick and for each acknowledgement: is there a replica that has everything? */
+  /**
+   * Hands over to a replica once it has caught up, or handles the timeout. Called on every tick and every
+   * acknowledgement.
+   */
   check(): void {
     if (this.state !== "waiting-for-sync") return;
     if (this.untilMs <= this.context.nowMs) {
@@ -84,7 +88,7 @@ export class Failover {
     const links = [...this.primary.links.values()].filter(
       (each) => target === null || isAt(each, target),
     );
-    // It cannot return, because synchronization is refused until the failover has ended.
+    // A disconnected replica cannot come back, because synchronization is refused until the failover has ended.
     if (links.length === 0 && !this.force) this.abort("The replica has disconnected");
     const link = links.find((each) => this.primary.isInSync(each));
     if (link === undefined) return;

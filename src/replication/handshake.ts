@@ -31,20 +31,26 @@ export type HandshakeOutcome =
   | { readonly kind: "failed" }
   /** The replica that should become our primary has refused. */
   | { readonly kind: "refused" }
-  /** An RDB file follows. `history` is null when the primary sent none (after SYNC, or in an invalid reply). */
+  /**
+   * An RDB file follows. `history` is null if the primary sent no replication ID and offset (after SYNC, or in an
+   * invalid reply).
+   */
   | {
       readonly kind: "fullSync";
       readonly history: ReplicationHistory | null;
       readonly descent?: Descent | undefined;
     }
-  /** The stream follows, under this ID. An empty ID means that it has not changed. `descent.offset` is the primary's own. */
+  /**
+   * A partial resync was accepted, and the stream continues under `replid`, which is empty if unchanged.
+   * `descent.offset` is the primary's current offset.
+   */
   | {
       readonly kind: "continue";
       readonly replid: string;
       readonly descent?: Descent | undefined;
       readonly isEndVerified?: true;
     }
-  /** The primary lacks our writes after this offset (`catch-up.ts`). */
+  /** The primary does not have our writes after this offset, so we must roll them back (see `catch-up.ts`). */
   | { readonly kind: "rewind"; readonly offset: number };
 
 const more: HandshakeOutcome = { kind: "more" };
@@ -52,15 +58,16 @@ const failed: HandshakeOutcome = { kind: "failed" };
 const refused: HandshakeOutcome = { kind: "refused" };
 
 /**
- * The reply to `PSYNC ... FAILOVER` of a server that has taken over. The link may have been lost before its first reply
- * arrived. If we became the primary again then, as Redis does, there would be two.
+ * The reply to `PSYNC ... FAILOVER` from a server that has already taken over. We get it on a retry if the link was
+ * lost before the first reply arrived. Reverting to primary at that point, as Redis does, would leave two primaries.
  */
 const alreadyPrimary = "-ERR PSYNC FAILOVER can't be sent to a master";
 
 /**
- * Valkey 9 sends an old RDB format to replicas that name no version, and closes the connection at the first value that
- * needs its own: a hash with expiring fields. The version is sent only after such an end, because Redis counts it as an
- * error, and Valkey expects more of its own replicas than the format.
+ * The version that we announce to Valkey. Valkey 9 sends an old RDB format to replicas that announce no version, and
+ * disconnects at the first value that needs its new format (a hash with expiring fields). We announce the version only
+ * after such an interrupted transfer, because Redis counts the option as an error, and because Valkey expects more from
+ * its own replicas than just the format.
  */
 const valkeyVersion = "9.0.0";
 
@@ -88,9 +95,12 @@ export class Handshake {
     options: {
       /** True: ask to continue from `context.history`. False: ask for a full synchronization. */
       readonly resumable: boolean;
-      /** See `ReplicaSide`. */
+      /** The point at which the append-only file loaded at startup ends. See `ReplicaSide.filePoint`. */
       readonly filePoint?: ReplicationHistory | undefined;
-      /** See `ReplicaTraits`. */
+      /**
+       * Our earlier replication IDs and the earliest offset that we can roll back to, for `REPLCONF lineage`. See
+       * `ReplicaTraits.claim`.
+       */
       readonly claim?: Descent | undefined;
       /** The cluster node that should respond at this address. Null: any server is accepted. */
       readonly nodeId: string | null;
@@ -124,7 +134,7 @@ export class Handshake {
     return { outcome: line === null || line === "" ? more : this.onReply(line), rest };
   }
 
-  /** Returns the log line for a connection that ends now. */
+  /** Returns the message to log if the connection closes at the current step of the handshake. */
   silenceText(): string {
     return this.expected[0] === "psync"
       ? "Master did not reply to PSYNC, will try later"
@@ -278,7 +288,7 @@ export class Handshake {
         : `Unexpected reply to PSYNC from master: ${reply}`,
     );
     if (this.handsOver) return refused;
-    // After SYNC there are no offsets, and so no position.
+    // Durable mode cannot fall back to SYNC, which provides no offsets and therefore no durable position.
     if (this.context.termState !== null) return failed;
     this.context.log("notice", "Retrying with SYNC...");
     this.send(["SYNC"]);

@@ -1,4 +1,4 @@
-/** Replication IDs and offsets. */
+/** Tracks a node's replication IDs, offset and backlog. Both sides of the replication core share this state. */
 
 import type { Prng } from "../base/prng.ts";
 import {
@@ -27,17 +27,22 @@ export class StreamHistory {
   /** `second_repl_offset`: the highest PSYNC offset for which `replid2` is valid; -1: none. */
   secondOffset = -1;
   backlog: Backlog | null = null;
-  /** See `Lineage`. Unlike `replid2`, they are known only where this node or its primary has begun the next history. */
+  /**
+   * The earlier histories that this one descends from (see `Lineage`). Unlike `replid2`, an ancestor is known only if
+   * this node or its primary started the history that followed it.
+   */
   ancestors: readonly StreamPoint[] = [];
-  /** At the offset `at`, the data was the same as from `from` on. */
+  /** A range of offsets, from `from` to `at`, in which the stream changed no data. */
   private quiet = { from: 0, at: -1 };
   /** `master_repl_offset`: the number of stream bytes so far. Only this class changes it. */
   offset = 0;
-  /** The offset at which the last repair of a time series was noticed, or -1. */
+  /** The offset at which a command was last seen to restore hidden samples of a time series, or -1. */
   repairOffset = -1;
   /** True when `replid` was created at a restart, for a history from a file, and was not yet sent to any replica. */
   private unpublished = false;
-  /** Where the file ended from which this primary has restarted. Null after a change of role. */
+  /**
+   * The replication ID and offset at the end of the file that this primary restarted from. Null after a role change.
+   */
   private loaded: ReplicationHistory | null = null;
 
   constructor(
@@ -75,8 +80,8 @@ export class StreamHistory {
   }
 
   /**
-   * Sets the history and position of another data set. No replica may still read the old stream. `descent.offset` is where
-   * its last write ended.
+   * Switches to the replication ID and offset of another data set. No replica may still be reading the old stream.
+   * `descent.offset` is the offset at which that data set's last write ended.
    */
   adopt(replid: string, offset: number, descent?: Descent): void {
     this.freeBacklog();
@@ -89,7 +94,10 @@ export class StreamHistory {
     this.clearSecond();
   }
 
-  /** Ends the current history. It continues under our primary's `replid`, which may have begun elsewhere, or under a new random ID. */
+  /**
+   * Moves the current ID to `replid2` and continues under a new one: a random ID, or our primary's `replid`, whose
+   * history may have started at a different offset.
+   */
   shift(replid: string | null = null): void {
     this.ancestors = replid === null ? ancestorsAfter(this.lineage) : [];
     this.replid2 = this.replid;
@@ -121,15 +129,18 @@ export class StreamHistory {
     this.loaded = { replid, offset };
   }
 
-  /** Continues only the offsets of a file's history, so that they can be compared. There must be no backlog. */
+  /**
+   * Continues counting from a file's offset without adopting its replication ID, so that offsets stay comparable
+   * between nodes. There must be no backlog.
+   */
   countFrom(reached: ReplicationHistory): void {
     this.offset = reached.offset;
     this.loaded = reached;
   }
 
   /**
-   * True if the history of our file went on to `position` after the file ended. A history gets another ID when a
-   * replica takes over and when a primary restarts. The last one is `lastReplid`.
+   * Returns true if a replica at `position` is further along the same history than the file that we loaded. The ID of a
+   * history changes when a replica takes over or a primary restarts, so its most recent ID, `lastReplid`, matches too.
    */
   isBehind(replid: string, position: number, lastReplid: string): boolean {
     const { loaded } = this;

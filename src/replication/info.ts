@@ -24,7 +24,7 @@ export type RoleReply =
       readonly port: number;
       /** handshake, connect, connecting, sync or connected. */
       readonly state: string;
-      /** -1 unless the link is up. */
+      /** The replica's replication offset, or -1 while the link is down. */
       readonly offset: number;
     };
 
@@ -70,12 +70,12 @@ function upstreamLines(context: ReplicationContext, replica: ReplicaSide): strin
     `slave_read_repl_offset:${known ? replica.readOffset : 1}`,
     `slave_repl_offset:${known ? history.offset : 1}`,
   ];
-  // `atoll recover` compares replicas that have restarted, and have not reached their primary since.
+  // `atoll recover` uses this field to compare replicas that have restarted and have not reached their primary since.
   if (!known && replica.filePoint !== undefined)
     lines.push(`replica_file_offset:${replica.filePoint.offset}`);
   if (replica.transfer !== null) {
     const { totalBytes, readBytes } = replica.transfer.bulk;
-    // Before the header has arrived, C prints 0 / -1 * 100 with a minus sign.
+    // Before the header arrives, Redis computes 0 / -1 * 100, which C prints as "-0.00".
     const percent = totalBytes < 0 ? "-0.00" : ((readBytes / (totalBytes || 1)) * 100).toFixed(2);
     lines.push(
       `master_sync_total_bytes:${totalBytes}`,
@@ -101,7 +101,7 @@ function upstreamLines(context: ReplicationContext, replica: ReplicaSide): strin
     );
   }
   lines.push(
-    // Sentinel never promotes a replica with the priority 0.
+    // A replica that is missing data reports priority 0, so that Sentinel never promotes it.
     `slave_priority:${reason === null ? options.replicaPriority : 0}`,
     `slave_read_only:${options.replicaReadOnly ? 1 : 0}`,
     `replica_announced:${options.replicaAnnounced ? 1 : 0}`,

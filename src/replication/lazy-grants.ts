@@ -1,4 +1,7 @@
-/** Lets the replicas of a primary be lazy, and wakes them. `lazy-rules.ts` explains the protocol. Used by `PrimarySide`. */
+/**
+ * The primary's side of the lazy replica protocol (`lazy-rules.ts`): allows replicas to defer reading the stream, and
+ * wakes them when needed. Used by `PrimarySide`.
+ */
 import { encodeCommand } from "../resp/command.ts";
 import type { ReplicationContext } from "./context.ts";
 import { LAZY_BYTES_MAX, LAZY_CAPABILITY } from "./lazy-rules.ts";
@@ -7,7 +10,10 @@ import type { ReplicaLink } from "./replica-link.ts";
 const getAck = ["REPLCONF", "GETACK", "*"];
 const ticketPattern = /^[\w:]{1,128}$/;
 
-/** In a smaller backlog, padding would displace writes that a disconnected replica needs. */
+/**
+ * The smallest backlog with which lazy reading is granted. In a smaller one, the padding that wakes replicas would push
+ * out writes that a disconnected replica needs.
+ */
 const backlogBytesMin = 32 * LAZY_BYTES_MAX;
 
 /** A replica acknowledges once a second. After a longer silence than this, its link may be broken. */
@@ -15,9 +21,11 @@ const silenceMsMax = 1500;
 
 export class LazyGrants {
   grantCount = 0;
-  /** By client ID: the tickets that wait for a grant. */
+  /**
+   * The tickets (request IDs) of replicas that have asked to read lazily and are waiting for permission, by client ID.
+   */
   private readonly asked = new Map<number, string>();
-  /** By client ID: the tickets of the replicas that may be asleep. */
+  /** The tickets of replicas that have permission to read lazily and so may be asleep, by client ID. */
   private readonly granted = new Map<number, string>();
 
   constructor(
@@ -25,7 +33,10 @@ export class LazyGrants {
     private readonly links: ReadonlyMap<number, ReplicaLink>,
   ) {}
 
-  /** Called for each acknowledgement, and without a ticket when a replica leaves. */
+  /**
+   * Records a replica's request to read lazily, or withdraws it if `ticket` is undefined. Called for each
+   * acknowledgement, and when a replica disconnects.
+   */
   noteTicket(clientId: number, ticket: string | undefined): void {
     if (ticket !== undefined && ticket === this.granted.get(clientId)) return;
     this.granted.delete(clientId);
@@ -33,7 +44,10 @@ export class LazyGrants {
     else this.asked.delete(clientId);
   }
 
-  /** Called after a periodic PING, so that a grant changes the offset only when it changes anyway. */
+  /**
+   * Grants all pending requests through the stream. Called right after a periodic PING, so that the offset moves only
+   * when it would have moved anyway.
+   */
   grant(): void {
     const { asked } = this;
     const { history, options, termState } = this.context;
@@ -45,8 +59,8 @@ export class LazyGrants {
   }
 
   /**
-   * Makes all replicas eager. The request comes before the padding: a replica that happens to read in the middle of the
-   * padding would otherwise go back to sleep.
+   * Wakes all lazy replicas and revokes their grants. The GETACK request must precede the padding, or a replica that
+   * happened to read in the middle of the padding would go back to sleep.
    */
   wake(): void {
     if (this.granted.size === 0) return;

@@ -1,25 +1,40 @@
-/** Decides when a replica asks to be lazy, and when it is. `lazy-rules.ts` explains the protocol. Used by `ReplicaSide`. */
+/**
+ * The replica's side of the lazy replica protocol (`lazy-rules.ts`): decides when to ask for permission to defer
+ * reading the stream, and tracks whether it was granted. Used by `ReplicaSide`.
+ */
 import { backOff } from "../base/backoff.ts";
 import type { ReplicationContext } from "./context.ts";
 import { type LazyHost, mayBeLazy } from "./lazy-rules.ts";
 
 /**
- * After a reason to be eager, the replica waits before it asks again. The wait doubles each time that it stops being lazy,
- * so that an application that uses WAIT now and then rarely pays for the padding.
+ * Bounds for the delay before a replica asks to be lazy again. The delay doubles each time it has to stop being lazy,
+ * so an application that occasionally uses WAIT rarely pays for the padding that wakes the replica.
  */
 const waitMsMin = 1000;
 const waitMsMax = 10 * 60_000;
 
-/** With more of the stream than this in a second, a replica hardly sleeps, and laziness would only add reads. */
+/**
+ * Above this stream throughput, a replica does not read lazily. It would hardly sleep anyway, and lazy reading would
+ * only add read calls.
+ */
 const bytesPerSecondMax = 1024 * 1024;
 
 export class LazyReplica {
   isLazy = false;
-  /** Sent with each acknowledgement while we ask to be lazy, or are. */
+  /**
+   * The unique ID of our request to read lazily. It is sent with every acknowledgement while the request is pending or
+   * granted.
+   */
   ticket: string | undefined;
-  /** True once the primary has granted a ticket of this link. From then on it may send published messages. */
+  /**
+   * True once the primary has granted lazy reading on this link. From then on, it may also send pub/sub messages over
+   * the link.
+   */
   wasGranted = false;
-  /** The start of all tickets of this link. Undefined unless the stream runs, and the primary knows the protocol. */
+  /**
+   * The common prefix of all tickets on this link. Undefined unless the stream is running and the primary supports lazy
+   * replicas.
+   */
   private prefix: string | undefined;
   private ticketCount = 0;
   private waitMs = waitMsMin;
@@ -32,7 +47,7 @@ export class LazyReplica {
     readonly host: LazyHost | undefined,
   ) {}
 
-  /** Called when the stream of a primary that knows the protocol begins. */
+  /** Called when the stream starts, if the primary supports lazy replicas. */
   begin(linkId: number): void {
     const { host } = this;
     this.prefix = host && `${host.nodeId()}:${host.name}:${linkId}:`;
@@ -46,7 +61,7 @@ export class LazyReplica {
     this.wasGranted = false;
   }
 
-  /** Called once a second, before the acknowledgement. */
+  /** Decides whether to request or give up lazy reading. Called once a second, before the acknowledgement is sent. */
   cron(): void {
     const { host, prefix } = this;
     if (host === undefined || prefix === undefined) return;

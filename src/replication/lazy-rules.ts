@@ -20,27 +20,33 @@
  * one link, so a grant that a partial resynchronization repeats has no effect.
  */
 
-/** Its number must change with the messages, with `LAZY_BYTES_MAX`, or with the messages of `stream-publisher.ts`. */
+/**
+ * The capability name of this protocol. Increase its version number whenever its messages, `LAZY_BYTES_MAX`, or the
+ * messages of `stream-publisher.ts` change.
+ */
 export const LAZY_CAPABILITY = "lazy1";
 
-/** A lazy replica never sleeps with this many bytes of the stream on its machine. */
+/** A lazy replica wakes up once this many unread bytes of the stream have arrived. */
 export const LAZY_BYTES_MAX = 8 * 1024;
 
-/** What the shell knows about a replica. */
+/** The node state that determines whether a replica may read the stream lazily. */
 export interface LazyFacts {
-  /** False unless the event loop can ensure rule 1 for the link to the primary. */
+  /**
+   * True if the event loop can guarantee that pending input from the primary is executed before any other event (rule 1
+   * above).
+   */
   readonly canCatchUp: boolean;
   /** The number of clients that subscribe, monitor, track keys or are blocked. */
   readonly listenerCount: number;
   readonly replicaCount: number;
-  /** `appendfsync always`, or the durable mode. */
+  /** True with `appendfsync always`, and in durable mode. */
   readonly syncsEachWrite: boolean;
 }
 
 export interface LazyHost {
-  /** A word that differs between all cores, also after a restart. */
+  /** An identifier that is unique to this instance of the replication core, even across restarts. */
   readonly name: string;
-  /** Returns "" outside a cluster. */
+  /** Returns this node's cluster ID, or "" outside a cluster. */
   nodeId(): string;
   facts(): LazyFacts;
 }

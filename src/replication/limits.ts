@@ -28,15 +28,23 @@ export const OFFSET_START_MAX = 2 ** 52;
 /** The period of replicationCron, in milliseconds. */
 export const CRON_PERIOD_MS = 1000;
 
-/** When ticks are rare, the cron may run this many milliseconds early, so that it needs no tick of its own. */
+/**
+ * When ticks are infrequent, the replication cron may run this many milliseconds early, which saves an extra wake-up.
+ */
 export const CRON_EARLY_MS_MAX = 120;
 
-/** After failed synchronizations in a row, a replica waits 2, 4, 8 ... times the first value, up to the second, in milliseconds. */
+/**
+ * The backoff after consecutive failed synchronizations, in milliseconds: a replica waits 2, 4, 8 ... times
+ * `RETRY_MS_MIN`, up to `RETRY_MS_MAX`.
+ */
 export const RETRY_MS_MIN = 1000;
 export const RETRY_MS_MAX = 60_000;
 
-/** The longest text about the data that a replica lacks, in bytes. */
+/** The maximum length, in bytes, of the message that explains why a replica is missing data. */
 export const SHORTFALL_TEXT_MAX = 1024;
 
-/** A replica of a site asks for all data this long after a client has written to it, so that one copy covers a burst of writes. */
+/**
+ * In a site, a replica waits this long after a client has written to it before it requests a full sync, so that one
+ * sync covers a burst of such writes.
+ */
 export const CLIENT_WRITE_DELAY_MS = 5 * 60_000;

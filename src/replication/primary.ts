@@ -44,13 +44,13 @@ export class PrimarySide implements SnapshotReplicas {
   readonly links = new Map<number, ReplicaLink>();
   readonly snapshots: SnapshotSync;
   readonly grants: LazyGrants;
-  /** Since when there has been no replica, for `repl-backlog-ttl`. */
+  /** The time since which no replica has been connected, for `repl-backlog-ttl`. */
   noReplicasSinceMs = 0;
   pingsPaused = false;
   goodReplicaCount = 0;
   /** `sync_full`, `sync_partial_ok` and `sync_partial_err` of INFO stats. */
   readonly counters = { full: 0, partialOk: 0, partialError: 0 };
-  /** What clients that are not replicas yet have sent by REPLCONF. */
+  /** The REPLCONF settings of clients that have not become replicas yet, by client ID. */
   private readonly traits = new Map<number, ReplicaTraits>();
   /** The offset after the last REPLCONF GETACK. */
   private ackRequestEnd = -1;
@@ -105,7 +105,10 @@ export class PrimarySide implements SnapshotReplicas {
     return false;
   }
 
-  /** Same order of checks as in syncCommand: errors first, then partial, then full synchronization. */
+  /**
+   * Handles SYNC and PSYNC in the same order as Redis's syncCommand: errors first, then partial, then full
+   * synchronization.
+   */
   onSync(event: SyncEvent): void {
     const { clientId, request } = event;
     const refuse = (text: string): void => this.context.send(clientId, `-${text}\r\n`);
@@ -138,10 +141,11 @@ export class PrimarySide implements SnapshotReplicas {
       if (this.tryPartial(link, request.replid, offset)) return;
       if (!request.replid.startsWith("?")) this.counters.partialError += 1;
     }
-    // It would delete its data, and then fail to load ours.
+    // Refuse a replica that does not support expiring hash fields. It would delete its own data and then fail to load
+    // ours.
     if (lacksExpiringFields(link) && this.holdsExpiringFields()) {
       this.context.log("warning", expiringFieldsText(link));
-      // With this code it tries PSYNC again, and not SYNC.
+      // The NOMASTERLINK code makes the replica retry PSYNC later instead of falling back to SYNC.
       refuse(`NOMASTERLINK ${expiringFieldsText(link)}`);
       return;
     }
@@ -163,8 +167,8 @@ export class PrimarySide implements SnapshotReplicas {
   }
 
   /**
-   * Returns true when the replica has acknowledged everything. It acknowledges GETACK with the offset before that, so a
-   * GETACK at the end of the stream does not count.
+   * Returns true if the replica has acknowledged the whole stream. A trailing GETACK is ignored, because a replica
+   * answers it with the offset before that command.
    */
   isInSync(link: ReplicaLink): boolean {
     const { offset } = this.context.history;
@@ -191,7 +195,8 @@ export class PrimarySide implements SnapshotReplicas {
       const bytes = link.reader.read(link.position);
       if (bytes !== "lost") return bytes === "later" ? null : bytes;
     }
-    // After a loss, the cron finds that the backlog lacks the position.
+    // The file reader has finished or failed. If it failed, the cron will drop the replica, because its position is not
+    // in the backlog.
     if (link.reader !== undefined) closeReader(link);
     if (link.position === backlog.end) return null;
     return backlog.canServe(link.position) ? backlog.view(link.position) : null;
@@ -203,8 +208,8 @@ export class PrimarySide implements SnapshotReplicas {
   }
 
   /**
-   * Returns the stream bytes that are in memory for this replica although they should be in a file, for its output
-   * buffer limit.
+   * Returns the byte count to check against the output buffer limit: this replica's unsent stream in memory if spilling
+   * to files has failed to keep it within bounds, otherwise 0.
    */
   pendingBytes(clientId: number): number {
     const { backlog } = this.context.history;
@@ -262,13 +267,17 @@ export class PrimarySide implements SnapshotReplicas {
   }
 
   /**
-   * Disconnects all replicas, because our history has a new ID or other bytes. They will ask for synchronization again.
+   * Disconnects all replicas, because our replication ID or the contents of our stream have changed. They will ask to
+   * synchronize again.
    */
   dropAll(): void {
     for (const link of [...this.links.values()]) this.drop(link);
   }
 
-  /** The stream cannot bring back samples that a replica has freed. `tryPartial` refuses such a replica when it returns. */
+  /**
+   * Called when hidden time series samples have been restored. Disconnects replicas that free such samples, because the
+   * stream cannot bring them back. `tryPartial` forces a full sync when they reconnect.
+   */
   onSeriesRepaired(): void {
     const { history } = this.context;
     history.repairOffset = history.offset;
@@ -329,7 +338,10 @@ export class PrimarySide implements SnapshotReplicas {
     this.context.emit({ kind: "goodReplicas", count });
   }
 
-  /** Returns the earlier histories of a client that has told its lineage, and is not a replica yet. */
+  /**
+   * Returns the earlier replication IDs and offsets that a client has sent with `REPLCONF lineage`, before it becomes a
+   * replica.
+   */
   ancestorsOf(clientId: number): readonly StreamPoint[] {
     return this.traits.get(clientId)?.claim?.ancestors ?? [];
   }
@@ -347,7 +359,10 @@ export class PrimarySide implements SnapshotReplicas {
     this.refreshGoodReplicas();
   }
 
-  /** Only a leader's data may replace that of a replica. A tool may fetch any. */
+  /**
+   * Returns true if this client may synchronize from us. In durable mode, only the current term's leader may replace a
+   * replica's data, but tools may fetch data from any node.
+   */
   private isOfOurTerm({ traits, beforePsync }: ReplicaLink): boolean {
     const { termState } = this.context;
     const leads = termState?.isLeader === true && !this.upstream.isReplica();
@@ -382,8 +397,8 @@ export class PrimarySide implements SnapshotReplicas {
   }
 
   /**
-   * Returns false if the replica needs all data. A PSYNC offset is the number of the next byte, counted from 1; its
-   * position is one less.
+   * Tries a partial resynchronization, and returns false if the replica needs a full one. A PSYNC offset is the 1-based
+   * number of the next byte, so the backlog position is one less.
    */
   private tryPartial(link: ReplicaLink, replid: string, offset: number): boolean {
     const { context } = this;
@@ -423,7 +438,7 @@ export class PrimarySide implements SnapshotReplicas {
     const { backlog } = history;
     if (backlog === null) return false;
     if (position >= backlog.start) return backlog.canServe(position);
-    // A replica's file may end before its offset.
+    // Only a primary serves the stream from its append-only file, because a replica's file may lag behind its offset.
     return !this.upstream.isReplica() && streamLog.has(position);
   }
 
@@ -432,7 +447,8 @@ export class PrimarySide implements SnapshotReplicas {
     const { capaPsync2, capaLineage, unverifiedSum: sum } = link.traits;
     const isVerified = sum && this.canServe(sum.offset) && streamMatches(this.context, sum);
     const isInFile = position < (history.backlog?.start ?? 0);
-    // Memory takes over between two commands. Its oldest byte may be in the middle of a ping, which the file lacks.
+    // Read from the file up to the current offset, so that the switch to the backlog falls between two commands. The
+    // backlog's oldest byte could be in the middle of a ping, which the file does not contain.
     if (isInFile) link.reader = streamLog.open(position, history.offset);
     link.position = position;
     link.state = "online";
@@ -449,7 +465,8 @@ export class PrimarySide implements SnapshotReplicas {
       `Partial resynchronization request from ${linkName(link)} accepted. Sending ` +
         `${history.offset - position} bytes of ${source} starting from offset ${position + 1}.`,
     );
-    // Blanks stand for the pings that the file lacks, and count only when a command follows.
+    // Pings missing from the file are sent as newlines, which the replica adds to its offset only when a command
+    // follows. This PING is that command.
     if (isInFile) this.ping();
     this.refreshGoodReplicas();
   }
@@ -486,7 +503,10 @@ export class PrimarySide implements SnapshotReplicas {
     return null;
   }
 
-  /** Creates the backlog if there is none. It has no past, so the history gets a new ID. */
+  /**
+   * Creates the backlog if there is none. A primary also takes a new replication ID, because the new backlog holds none
+   * of the earlier stream.
+   */
   private ensureBacklog(): void {
     const { history, options } = this.context;
     if (history.backlog !== null) return;
@@ -515,7 +535,10 @@ export class PrimarySide implements SnapshotReplicas {
     this.refreshGoodReplicas();
   }
 
-  /** Such a replica skips the commands that it does not know, and acknowledges them. */
+  /**
+   * Warns once about a replica that does not support the expiring hash fields in use. It silently skips the commands
+   * that it does not know, yet acknowledges them.
+   */
   private warnIfItLacksData(link: ReplicaLink): void {
     if (link.isWarnedOf || !lacksExpiringFields(link) || !this.holdsExpiringFields()) return;
     link.isWarnedOf = true;
@@ -528,7 +551,7 @@ export class PrimarySide implements SnapshotReplicas {
   private dropIfTimedOut(link: ReplicaLink): void {
     const { options, nowMs, history } = this.context;
     const name = linkName(link);
-    // Infinity: it needs no stream yet.
+    // A replica that does not need the stream yet has the position Infinity, so it is never dropped here.
     if ((link.reader?.until ?? link.position) < (history.backlog?.start ?? 0)) {
       this.context.log("warning", `The part of the stream that replica ${name} needs is lost`);
       this.drop(link);
@@ -551,7 +574,8 @@ export class PrimarySide implements SnapshotReplicas {
    */
   private freeIdleBacklog(nowMs: number): void {
     const { history, options } = this.context;
-    // The files go on tracking the history.
+    // If the append-only files mirror the stream, they keep tracking the history, so the backlog and the replication ID
+    // are kept.
     if (this.links.size > 0 || options.backlogTtlMs === 0 || this.context.streamLog.isKept) return;
     if (history.backlog === null || this.upstream.isReplica()) return;
     if (nowMs - this.noReplicasSinceMs <= options.backlogTtlMs) return;

@@ -15,11 +15,14 @@ import { linkName, type ReplicaLink } from "./replica-link.ts";
 const valkeyWithExpiringFields = 9;
 
 function isValkey({ traits }: ReplicaLink): boolean {
-  // An Atoll may announce a version, too (`handshake.ts`).
+  // A version alone does not identify Valkey, because Atoll may announce one too (see `handshake.ts`).
   return traits.version !== "" && !traits.isLaterRedis;
 }
 
-/** A server that tells nothing is no Valkey 9. A tool fetches a file, so the directive for files decides. */
+/**
+ * Chooses the snapshot format for a replica. A server that announces nothing cannot be Valkey 9, so it gets Redis's
+ * format. A tool that fetches an RDB file gets the format set by `file-family`.
+ */
 export function familyOf(link: ReplicaLink, options: ReplicationOptions): SnapshotFamily {
   if (isValkey(link)) return "valkey";
   const isTool = link.traits.rdbOnly || link.beforePsync;
@@ -35,7 +38,10 @@ export function mayLackLaterCommands({ traits }: ReplicaLink): boolean {
   return !traits.isLaterRedis && !traits.rdbOnly;
 }
 
-/** Redis and Valkey do not tell whether they have the module. */
+/**
+ * Returns true if a replica has not announced the module. It may still have it, because Redis and Valkey never announce
+ * modules.
+ */
 export function mayLackModule(
   { traits, beforePsync }: ReplicaLink,
   module: BuiltInModule,
@@ -43,7 +49,10 @@ export function mayLackModule(
   return !traits.modules.has(module) && !traits.rdbOnly && !beforePsync;
 }
 
-/** Release 0.3.0 and Redis free the samples that we only hide. A client without a port is a tool, such as a backup. */
+/**
+ * Returns true for a replica that frees the time series samples that we only hide, as release 0.3.0 and Redis do.
+ * Clients without a listening port are excluded, because they are tools such as backups.
+ */
 export function lacksHiddenSamples({ traits }: ReplicaLink): boolean {
   return !traits.keepsHiddenSamples && traits.listeningPort !== 0 && !traits.rdbOnly;
 }

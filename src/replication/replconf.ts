@@ -12,8 +12,8 @@ export type ReplconfOutcome =
   | { readonly kind: "ok" }
   | { readonly kind: "error"; readonly text: string }
   /**
-   * `REPLCONF ACK <offset> [FACK <offset>]` gets no reply. Null: not a number, so it is ignored, or not sent. FACK is
-   * the offset up to which the replica's append-only file is on disk (Redis 7.2).
+   * `REPLCONF ACK <offset> [FACK <offset>]`, which gets no reply. An offset that is missing or not a number is null,
+   * and is ignored. FACK is the offset up to which the replica's append-only file is on disk (Redis 7.2).
    */
   | {
       readonly kind: "ack";

@@ -8,33 +8,39 @@ import type { SnapshotFilter } from "./events.ts";
 import type { RangeSum, StreamLogReader } from "./stream-log.ts";
 
 /**
- * Redis's SLAVE_STATE_*: waiting for a snapshot to start; waiting for its end, while a streamed one is being received;
- * receiving the spooled RDB file; online.
+ * The equivalents of Redis's SLAVE_STATE_*, in order: waiting for a snapshot to start; waiting for it to finish (and
+ * receiving it, if it is streamed); receiving the spooled RDB file; online.
  */
 export type ReplicaLinkState = "waitSnapshotStart" | "waitSnapshotEnd" | "sendBulk" | "online";
 
-/** What a client has sent by REPLCONF, before and after it became a replica. */
+/** The settings and capabilities that a client has announced with REPLCONF, before or after becoming a replica. */
 export interface ReplicaTraits {
   listeningPort: number;
   announcedIp: string;
   capaEof: boolean;
   capaPsync2: boolean;
-  /** The built-in modules that it has announced. */
+  /** The built-in modules that the replica has announced support for. */
   readonly modules: Set<BuiltInModule>;
   keepsHiddenSamples: boolean;
-  /** It wants to be told our ancestors. */
+  /** True if the replica wants our earlier replication IDs included in the PSYNC reply. */
   capaLineage: boolean;
-  /** It takes part in comparisons of the data. */
+  /** True if the replica supports comparing its data with the primary's. */
   capaComparison?: boolean;
-  /** `REPLCONF lineage`: its data is exactly that of its PSYNC, and it can cut it back to this offset. */
+  /**
+   * Sent with `REPLCONF lineage`. The replica states that its data exactly matches the ID and offset in its PSYNC, and
+   * that it can roll back as far as `claim.offset`.
+   */
   claim?: Descent;
-  /** `REPLCONF unverified`: see `end-check.ts`. */
+  /**
+   * Sent with `REPLCONF unverified`: the range and checksum of the writes that the replica wants verified after a
+   * crash. See `end-check.ts`.
+   */
   unverifiedSum?: RangeSum | undefined;
-  /** It is an Atoll or a Redis 8. */
+  /** True if the replica is Atoll or Redis 8. */
   isLaterRedis: boolean;
-  /** What Valkey announces since 8.0; empty: nothing. */
+  /** The version from `REPLCONF version`, which Valkey sends since 8.0. Empty if none was announced. */
   version: string;
-  /** `REPLCONF durable <node ID>:<term>` */
+  /** Set for a member of a durable shard, which sends `REPLCONF durable <node ID>:<term>`. */
   member?: { readonly nodeId: string; readonly term: number };
   rdbOnly: boolean;
   filter: SnapshotFilter;
@@ -47,24 +53,27 @@ export interface ReplicaLink {
   readonly traits: ReplicaTraits;
   /** Attached by SYNC: the replica knows no offsets and sends no REPLCONF ACK. */
   readonly beforePsync: boolean;
-  /** When it requested synchronization. */
+  /** The time at which the replica requested synchronization. */
   readonly arrivedMs: number;
   state: ReplicaLinkState;
-  /** The snapshot that it receives; 0: none. */
+  /** The ID of the snapshot that the replica is receiving, or 0. */
   snapshotId: number;
   /** The next stream position to send. Infinity while no stream bytes must be kept for it. */
   position: number;
-  /** Set while it gets the stream from our files. */
+  /** Set while the replica is served from our append-only files instead of the backlog. */
   reader?: StreamLogReader | undefined;
   ackOffset: number;
-  /** Up to here the replica's append-only file is on disk (`FACK`); -1: it has reported none. */
+  /** The offset up to which the replica's append-only file is on disk (`FACK`), or -1 if it has not reported one. */
   fsyncedOffset: number;
   ackTimeMs: number;
   /** The replica is online, but the stream starts only after its first REPLCONF ACK. */
   streamOnAck: boolean;
-  /** Since when its socket has taken no bytes during a streamed snapshot. Null: it takes bytes. */
+  /**
+   * The time at which the replica's socket stopped accepting bytes of a streamed snapshot, or null if it is not
+   * stalled.
+   */
   stalledSinceMs: number | null;
-  /** The log has said that it lacks the expiry of fields. */
+  /** True once we have logged that this replica does not support expiring hash fields. */
   isWarnedOf: boolean;
 }
 
@@ -103,7 +112,7 @@ export function linkStateText(state: ReplicaLinkState): string {
   return state === "sendBulk" ? "send_bulk" : "wait_bgsave";
 }
 
-/** Returns the seconds since its last acknowledgement; 0 unless online. */
+/** Returns the seconds since the replica's last acknowledgement, or 0 if it is not online. */
 export function linkLagSeconds(link: ReplicaLink, nowMs: number): number {
   return link.state === "online" ? secondsSince(link.ackTimeMs, nowMs) : 0;
 }
@@ -111,9 +120,9 @@ export function linkLagSeconds(link: ReplicaLink, nowMs: number): number {
 /** How far a replica is behind, as SHUTDOWN logs it. */
 export interface ReplicaLag {
   readonly name: string;
-  /** 0: it has everything. */
+  /** The number of stream bytes that the replica has not acknowledged. 0 if it has caught up. */
   readonly bytes: number;
-  /** Seconds since its last acknowledgement. */
+  /** Seconds since the replica's last acknowledgement. */
   readonly seconds: number;
   readonly state: string;
 }
@@ -121,7 +130,7 @@ export interface ReplicaLag {
 export function linkLag(link: ReplicaLink, offset: number, nowMs: number): ReplicaLag {
   return {
     name: linkName(link),
-    // One that is still receiving its snapshot has acknowledged nothing.
+    // A replica that is still receiving its snapshot has acknowledged nothing, so it lags by the whole offset.
     bytes: Math.max(0, offset - link.ackOffset),
     seconds: linkLagSeconds(link, nowMs),
     state: linkStateText(link.state),

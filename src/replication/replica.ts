@@ -23,7 +23,9 @@ export type ReplicaState =
   | "transfer"
   | "connected";
 
-/** The replicas of this replica. All are disconnected when our history gets a new ID or other bytes. */
+/**
+ * This replica's own replicas. They are all disconnected when our replication ID or the contents of our stream change.
+ */
 export interface SubReplicas {
   dropAll(): void;
   noReplicasSinceMs: number;
@@ -32,7 +34,7 @@ export interface SubReplicas {
 interface PrimaryAddress {
   readonly host: string;
   readonly port: number;
-  /** The cluster node that must respond there. Null: the server is not in a cluster. */
+  /** The ID of the cluster node that is expected at this address. Null outside a cluster. */
   readonly nodeId: string | null;
 }
 
@@ -53,22 +55,27 @@ export class ReplicaSide {
   /** Our data is a prefix of the history in `context.history`, so PSYNC may ask to continue from it. */
   resumable = false;
   /**
-   * How far the append-only file of our start goes, until its data is continued or replaced. A primary that has lost more
-   * must not overwrite it, so PSYNC names it after a "?". Earlier releases send all data for that.
+   * The replication ID and offset at the end of the append-only file that was loaded at startup. Cleared once
+   * replication resumes or the data is replaced. PSYNC sends this ID prefixed with "?", so that a primary that has lost
+   * more writes than we have does not overwrite our data. Earlier releases answer such a request with a full sync.
    */
   filePoint: FileHistory | undefined;
   /**
-   * A client has changed the data of this replica of a site. Its next link brings all data (`replaceChangedData`).
-   * Until then it must not take over, as with a shortfall.
+   * True if a client has written directly to this replica in a site. The next connection to the primary then does a
+   * full sync (see `replaceChangedData`). Until then the replica must not be promoted, just like one that is missing
+   * data.
    */
   hasClientWrites = false;
   /** The earliest time at which `replaceChangedData` may act. */
   private replacesAtMs = 0;
   /** The offset that the primary had when the stream began. */
   private dueOffset = 0;
-  /** What the primary has told with the data set that is being received. */
+  /**
+   * The earlier replication IDs and the offset of the last write, as the primary sent them in +FULLRESYNC for the
+   * current transfer.
+   */
   private incomingDescent: Descent | undefined;
-  /** Another core takes the place of this one. */
+  /** True once this core has been shut down to be replaced by a new one. It never connects again. */
   private hasEnded = false;
   /** When the last byte arrived from the primary, for timeouts and INFO. */
   lastIoMs = 0;
@@ -80,16 +87,19 @@ export class ReplicaSide {
   transfer: DatasetTransfer | null = null;
   linkId = 0;
   readonly shortfall = new Shortfall();
-  /** Up to here our append-only file is on disk. Null: there is none. */
+  /** The offset up to which our append-only file is on disk, or null if there is no such file. */
   private fsyncedOffset: number | null = null;
-  /** The offset at which the primary last asked for ours, if that was not on disk yet. A client may be in WAITAOF. */
+  /**
+   * Our offset at the primary's last GETACK, if it was not on disk yet. We acknowledge again once it is, because a
+   * client may be blocked in WAITAOF.
+   */
   private fsyncAwaited: number | null = null;
-  /** Takes the place of `fsyncedOffset` on the link of a term. */
+  /** In durable mode, the offset that we report as being on disk, instead of `fsyncedOffset`. */
   private heldOffset: number | null = null;
   private handshake: Handshake | null = null;
-  /** Set while our primary is a replica that should take over: called with its decision. */
+  /** Set during a FAILOVER, while we are asking our former replica to take over. Called with whether it accepted. */
   private onTakeover: ((accepted: boolean) => void) | null = null;
-  /** The primary knows offsets. False after SYNC. */
+  /** True if the primary supports replication offsets. False after a fallback to SYNC. */
   private offsetsKnown = false;
   /** Our primary has closed the connection during a transfer. */
   private wasTransferCut = false;
@@ -104,12 +114,12 @@ export class ReplicaSide {
     return this.state === "connected";
   }
 
-  /** The link is up, and has brought all that the primary had at its start. */
+  /** True if the link is up and we have reached the offset that the primary had when the link was established. */
   get isCaughtUp(): boolean {
     return this.linkUp && this.context.history.offset >= this.dueOffset;
   }
 
-  /** Whose stream our data has; undefined if that is not known exactly. */
+  /** The replication history that our data belongs to, or undefined if it is not known exactly. */
   get lineage(): (Lineage & { readonly quietFrom: number }) | undefined {
     if (this.shortfall.hasGaps || this.hasClientWrites) return undefined;
     if (this.resumable) return this.context.history.lineage;
@@ -137,7 +147,8 @@ export class ReplicaSide {
       this.context.history.restoreFileHistory();
       this.readOffset = this.context.history.offset;
     }
-    // Also when only the primary changes: blocked clients are disconnected, and the configuration has the new address.
+    // Emitted even if we were already a replica of another primary, so that blocked clients are disconnected and the
+    // configuration gets the new address.
     this.context.emit({ kind: "roleChanged", role: "replica" });
     if (wasPrimary) {
       this.context.log(
@@ -150,7 +161,7 @@ export class ReplicaSide {
     this.connectIfKnown();
   }
 
-  /** Called when the term has changed. */
+  /** Drops the link to the primary and reconnects immediately, for example because the durable term has changed. */
   renewLink(): void {
     if (this.state === "none") return;
     this.leaveLink();
@@ -204,7 +215,8 @@ export class ReplicaSide {
     this.state = "none";
     if (this.resumable) this.context.log("notice", "Discarding previously cached master state.");
     const { history } = this.context;
-    // Offsets must never fall, or a replica with less data would count as ahead after the next restart.
+    // Continue from the file's offset. Offsets must never decrease, or a replica with less data would appear to be
+    // ahead after the next restart.
     if (this.filePoint?.ancestors !== undefined) this.adoptFile();
     else if (this.filePoint !== undefined && history.offset === 0 && history.backlog === null)
       history.countFrom(this.filePoint);
@@ -223,7 +235,7 @@ export class ReplicaSide {
     this.context.emit({ kind: "roleChanged", role: "primary" });
   }
 
-  /** The data of the file goes on, so its history becomes ours. */
+  /** Adopts the replication history of the loaded append-only file, because we are continuing with that file's data. */
   private adoptFile(): void {
     const { history, options } = this.context;
     const { lineage } = this;
@@ -234,7 +246,10 @@ export class ReplicaSide {
     this.filePoint = undefined;
   }
 
-  /** The data is no longer exactly that of the file. */
+  /**
+   * Rules out a partial resync from `filePoint` by dropping its ancestors. Called when the data may no longer match the
+   * loaded file exactly.
+   */
   doubtFile(): void {
     const { filePoint } = this;
     this.filePoint = filePoint && { replid: filePoint.replid, offset: filePoint.offset };
@@ -340,7 +355,7 @@ export class ReplicaSide {
     this.resumable = this.offsetsKnown;
     this.hasClientWrites = false;
     this.filePoint = undefined;
-    // Our append-only file still belongs to the old data.
+    // The append-only file still holds the old data, so nothing of the new data counts as synced.
     if (this.fsyncedOffset !== null) this.fsyncedOffset = 0;
     this.fsyncAwaited = null;
     this.context.log("notice", "MASTER <-> REPLICA sync: Finished with success");
@@ -376,7 +391,10 @@ export class ReplicaSide {
     this.logShortfall(0);
   }
 
-  /** Our data differs from the history. If we were promoted now, the other replicas must not continue from it. */
+  /**
+   * Takes a new replication ID because our data no longer matches the old history. If we were promoted now, other
+   * replicas must not resynchronize partially from us.
+   */
   private leaveHistory(): void {
     this.resumable = false;
     this.doubtFile();
@@ -416,7 +434,7 @@ export class ReplicaSide {
   /** Unless `resumable`, our data may differ from the primary's history, so a full synchronization is needed. */
   onStreamBroken(linkId: number, reason: string, resumable: boolean): void {
     if (linkId !== this.linkId || this.state !== "connected") return;
-    // What follows a colon is the error of a command, which is in the log already.
+    // Strip the text after the colon. It is the failed command's error, which has already been logged.
     const cause = reason.replace(/: .*/s, "");
     this.context.log("warning", `Cannot continue the replication stream of the MASTER: ${cause}`);
     if (!resumable) this.leaveHistory();
@@ -426,7 +444,7 @@ export class ReplicaSide {
     this.logShortfall(this.shortfall.fail(`${lost}: ${reason}`, this.context.nowMs), lost);
   }
 
-  /** Stores the time: any byte shows that the primary is alive. */
+  /** Records when input last arrived, because any byte shows that the primary is alive. */
   noteInput(linkId: number): void {
     if (linkId === this.linkId) this.lastIoMs = this.context.nowMs;
   }
@@ -458,7 +476,10 @@ export class ReplicaSide {
     this.replacesAtMs = Math.max(this.replacesAtMs, this.context.nowMs + CLIENT_WRITE_DELAY_MS);
   }
 
-  /** This happens at most once a day, so that a client that keeps writing does not wear out the disk. */
+  /**
+   * Reconnects for a full sync if a client has written to this replica. This happens at most once a day, so that a
+   * client that keeps writing does not wear out the disk.
+   */
   private replaceChangedData(): void {
     const { nowMs } = this.context;
     if (!this.hasClientWrites || !this.linkUp || nowMs < this.replacesAtMs) return;
@@ -466,7 +487,10 @@ export class ReplicaSide {
     this.renewLink();
   }
 
-  /** The primary is known to run and to have writes for us, so a link that is silent for this long is broken. */
+  /**
+   * Called when the primary is known to be up and to have writes for us. A link that has been silent for longer than
+   * `silenceMs` must then be broken, and is timed out.
+   */
   onWritesMissed(silenceMs: number): void {
     const isSilent = this.context.nowMs - this.lastIoMs > silenceMs;
     if (isSilent && (this.state === "connecting" || this.state === "connected")) this.onTimeout();
@@ -511,7 +535,7 @@ export class ReplicaSide {
     if (this.handshake === null) return nothing;
     const { outcome, rest } = this.handshake.push(bytes);
     const keepsData = outcome.kind === "continue" || outcome.kind === "rewind";
-    // A client may have written during the handshake.
+    // If a client wrote to this replica during the handshake, a partial resync is no longer valid.
     if (keepsData && this.hasClientWrites) {
       this.failLink();
       return nothing;
@@ -552,8 +576,9 @@ export class ReplicaSide {
   }
 
   /**
-   * Gives up the writes after this offset, which a power failure may have damaged. That is safe only now: the primary has
-   * seen how far our data goes, and has answered that it has all of it that still counts.
+   * Rolls back the writes after this offset, which a power failure may have corrupted. This is safe only after the
+   * handshake: the primary has seen how far our data reaches, and has confirmed that it has every write of ours that
+   * still matters.
    */
   private dropUnverified(offset: number): void {
     const { context } = this;
@@ -571,7 +596,10 @@ export class ReplicaSide {
     context.emit({ kind: "rewind", offset });
   }
 
-  /** If only pings have followed the offset, the data stays as it is. */
+  /**
+   * Rolls back to this offset, as the primary has requested. If only pings follow the offset, the data need not be
+   * reloaded, and only the offset is reset.
+   */
   private rewind(offset: number): void {
     const { context, lineage } = this;
     if (lineage === undefined || offset >= lineage.offset) return;

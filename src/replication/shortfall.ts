@@ -3,16 +3,21 @@ import { printable } from "../base/text/printable.ts";
 import { RETRY_MS_MAX, RETRY_MS_MIN, SHORTFALL_TEXT_MAX } from "./limits.ts";
 
 /**
- * Why a replica knows that it lacks data of its primary, and when it tries again to get them. Such a replica must not
- * take over. A replica that is only behind, because its link is down, has no shortfall.
+ * Records a "shortfall": the reason why a replica is known to be missing some of its primary's data, and when it will
+ * try to synchronize again. Such a replica must not be promoted. A replica that merely lags because its link is down
+ * has no shortfall.
  *
- * Each attempt costs the primary a snapshot, and the cause of a failure is usually still there. So the waits double,
- * until a link has lasted as long as the longest of them.
+ * Each attempt costs the primary a snapshot, and the cause of a failure usually persists. The delay therefore doubles
+ * with each failure, and is reset only after a link has stayed up for as long as the maximum delay.
  */
 export class Shortfall {
-  /** One line of printable text, for the log and INFO. Null: nothing is known to be missing. */
+  /**
+   * Why data is missing, as one line of printable text for the log and INFO. Null if nothing is known to be missing.
+   */
   reason: string | null = null;
-  /** True if keys were left out of the last data set. The stream does not bring them. */
+  /**
+   * True if keys were skipped when the primary's data set was last loaded. The replication stream will not supply them.
+   */
   hasGaps = false;
   failures = 0;
   retryAtMs = 0;
@@ -24,7 +29,10 @@ export class Shortfall {
     );
   }
 
-  /** Notes a failed attempt. Returns how many milliseconds the next one waits; 0 after the first. */
+  /**
+   * Records a failed attempt. Returns the delay before the next attempt in milliseconds, which is 0 after the first
+   * failure.
+   */
   fail(reason: string, nowMs: number): number {
     this.note(reason);
     if (this.linkUpMs !== null && nowMs - this.linkUpMs >= RETRY_MS_MAX) this.failures = 0;
@@ -45,13 +53,16 @@ export class Shortfall {
     if (!this.hasGaps) this.reason = null;
   }
 
-  /** Another primary may have other data. */
+  /**
+   * Resets the retry backoff, for example when the primary changes, because a different primary's data may load
+   * successfully.
+   */
   endWait(): void {
     this.failures = 0;
     this.retryAtMs = 0;
   }
 
-  /** The data of a primary is complete by definition. */
+  /** Clears the state on promotion, because a primary's data is complete by definition. */
   clear(): void {
     this.endWait();
     this.reason = null;

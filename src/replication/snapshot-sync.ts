@@ -20,7 +20,7 @@ interface Snapshot {
   readonly family: SnapshotFamily;
   /** The snapshot's position in the stream, sent in +FULLRESYNC. */
   readonly offset: number;
-  /** Ends a streamed RDB file. */
+  /** The random marker that is sent after a streamed RDB file to signal its end. */
   readonly eofMark: string;
   /** The spooled RDB file is ready. */
   done: boolean;
@@ -39,7 +39,7 @@ const isMember = (link: ReplicaLink): boolean => link.traits.member !== undefine
 export class SnapshotSync {
   /** The engine is busy with another snapshot. */
   blocked = false;
-  /** By ID: the snapshot being made, and spooled ones that are being sent. */
+  /** The snapshot being made and the spooled snapshots still being sent, by snapshot ID. */
   private readonly snapshots = new Map<number, Snapshot>();
   private lastId = 0;
 
@@ -84,8 +84,8 @@ export class SnapshotSync {
   }
 
   /**
-   * While a durable shard confirms nothing, its members wait for no backup, rewrite or further replica. Returns true if
-   * their snapshot has started.
+   * Gives priority to the members of a durable shard while it cannot confirm writes: their snapshot does not wait for a
+   * backup, a rewrite or more replicas. Returns true if it has started.
    */
   private serveMembers(): boolean {
     if (this.context.termState?.isStalled !== true) return false;
@@ -162,8 +162,8 @@ export class SnapshotSync {
   }
 
   /**
-   * Handles a replica that has disconnected. A snapshot without replicas is stopped, a spooled file without readers
-   * released.
+   * Handles a replica's disconnection. If it was the last one to need its snapshot, the snapshot is aborted or its
+   * spooled file is released.
    */
   onReplicaClosed(link: ReplicaLink): void {
     const snapshot = this.snapshots.get(link.snapshotId);
@@ -193,12 +193,12 @@ export class SnapshotSync {
     }
   }
 
-  /** Returns the names of the snapshot's replicas that have not told their version. */
+  /** Returns the names of the replicas that receive this snapshot and have not announced their version. */
   unknownReaders(snapshotId: number): string[] {
     return this.replicasOf(snapshotId).filter(isUnknownReader).map(linkName);
   }
 
-  /** Returns the snapshot being made, or null when spooled ones are at most being sent. */
+  /** Returns the snapshot being made, or null. Finished snapshots that are still being sent do not count. */
   private running(): Snapshot | null {
     for (const snapshot of this.snapshots.values()) if (!snapshot.done) return snapshot;
     return null;
@@ -222,7 +222,8 @@ export class SnapshotSync {
   }
 
   private tryJoin(link: ReplicaLink, running: Snapshot): boolean {
-    // Since that snapshot began, a durable copy may have acknowledged writes. It must not go back behind them.
+    // A durable replica must not join a running snapshot. It may have acknowledged writes since that snapshot began,
+    // and would lose them by loading it.
     if (isMember(link)) return false;
     if (lacksHiddenSamples(link) && running.offset <= this.context.history.repairOffset)
       return false;
@@ -288,13 +289,15 @@ export class SnapshotSync {
   private addReplica(link: ReplicaLink, snapshot: Snapshot): void {
     link.state = "waitSnapshotEnd";
     link.snapshotId = snapshot.id;
-    // A backup needs no stream. But a replica may still join a spooled snapshot.
+    // An RDB-only client, such as a backup, needs no stream. The stream is kept anyway for a spooled snapshot, because
+    // a real replica may still join it.
     if (!link.traits.rdbOnly || snapshot.form === "spooled") link.position = snapshot.offset;
     this.context.emit({ kind: "resetJournalDb" });
     if (link.beforePsync) return;
     const { history, streamLog } = this.context;
     const { replid, ancestors } = history;
-    // With the end of the last write, it can later serve nodes whose files lack the pings since.
+    // Tell the replica where the last write ended. It can then later serve a partial resync to nodes whose files lack
+    // the pings after that write.
     const offset = Math.min(streamLog.reach()?.quietFrom ?? snapshot.offset, snapshot.offset);
     const descent = link.traits.capaLineage ? ` ${descentText({ offset, ancestors })}` : "";
     this.context.send(link.clientId, `+FULLRESYNC ${replid} ${snapshot.offset}${descent}\r\n`);

@@ -1,19 +1,32 @@
 /**
- * The append-only files as a record of the replication stream. They let a replica continue where memory no longer
- * reaches, also after a restart of either side. `FileStream` in `src/node/persistence/` implements it.
+ * The replication core's interface for reading the stream back from the append-only files. It allows a partial resync
+ * from offsets that are no longer in the backlog, even after either side has restarted. `FileStream` in
+ * `src/node/persistence/` implements it.
  */
 export interface StreamLog {
-  /** False: this node keeps no such record, and talks to its primary as Redis does. */
+  /**
+   * True if this node's append-only files mirror the replication stream. If false, the node synchronizes with its
+   * primary just as Redis does.
+   */
   readonly isKept: boolean;
-  /** After a crash: the offset from which on the loaded writes had no checksum. A replica must verify or fetch them. */
+  /**
+   * After a crash, the offset after which the loaded writes were not covered by a checksum. A replica must have its
+   * primary verify those writes, or fetch them again.
+   */
   readonly unverifiedFrom: number | undefined;
-  /** The checksum of all those writes, if it is known. */
+  /** The range and checksum of all writes after `unverifiedFrom`, if known. */
   readonly unverifiedSum?: RangeSum | undefined;
-  /** Called when this node serves as a primary, or its primary has the same bytes. From then on, those writes are the data of its shard. */
+  /**
+   * Accepts the writes after `unverifiedFrom` as valid data of the shard. Called when this node starts serving as a
+   * primary, or when its primary confirms that it has the same bytes.
+   */
   acceptUnverified(): void;
-  /** Undefined unless the files have the present data, as a record. */
+  /**
+   * Returns where the last write in the files ends and how far they can be rolled back. Undefined unless the files are
+   * up to date and mirror the stream.
+   */
   reach(): StreamReach | undefined;
-  /** Returns true if they have the stream from this offset on. */
+  /** Returns true if the files contain the stream from this offset onward. */
   has(offset: number): boolean;
   open(offset: number, until: number): StreamLogReader;
 }
@@ -25,16 +38,19 @@ export interface RangeSum {
 }
 
 export interface StreamReach {
-  /** The last write ends here. */
+  /** The replication offset at which the last write ends. */
   readonly quietFrom: number;
-  /** The files can be cut back to this offset, or to any later one. */
+  /** The earliest replication offset to which the files can be rolled back by truncation. */
   readonly cutFrom: number;
 }
 
 export interface StreamLogReader {
-  /** From this offset on, the stream comes from memory. */
+  /** The offset at which this reader ends and the in-memory backlog takes over. */
   readonly until: number;
-  /** Returns some bytes, valid until the next call. "later": they have not reached the file yet. */
+  /**
+   * Returns the next stream bytes, valid until the next call. Returns "later" if they have not been written to the file
+   * yet, and "lost" if they cannot be read.
+   */
   read(offset: number): Uint8Array | "later" | "lost";
   close(): void;
 }

@@ -13,7 +13,7 @@ export interface StreamSpill {
    * everything stored is lost.
    */
   read(position: number): Uint8Array | null;
-  /** Deletes what is before `position`, at least in whole files. */
+  /** Frees the stored bytes before `position`. Some may remain, because only whole files need to be deleted. */
   release(position: number): void;
 }
 

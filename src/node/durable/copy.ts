@@ -1,3 +1,6 @@
+/**
+ * Tracks how much of the leader's stream this node has executed and synced in durable mode. Used by `DurableWrites`.
+ */
 import type { DurableCore } from "../../cluster/durable/core.ts";
 import type { LeaderStream } from "../../cluster/durable/rules.ts";
 import type { Service } from "../../cluster/durable/state.ts";
@@ -12,24 +15,30 @@ export interface CopyHost {
   readonly replication: Pick<ReplicationCore, "isReplica" | "linkUp" | "offset" | "shortfall">;
   replicate(event: ReplicationEvent): void;
   takeJournal(): void;
-  /** Calls `PositionLog.sync` at the end of the turn. */
+  /** Schedules a sync of the append-only file (`PositionLog.sync`) for the end of this event loop turn. */
   syncSoon(): void;
-  /** Sends the cluster's core an event. */
+  /** Sends an event to the cluster core, so that it acts on the changed durable state. */
   step(): void;
-  /** More may be confirmed. */
+  /** Called when the commit offset may have advanced, so that more held replies can be sent. */
   onProgress(): void;
 }
 
 /** This node's copy of the data: connects the durable core with replication and with the append-only file. */
 export class DurableCopy implements PositionOwner {
-  /** The stream that replication has been told of. During a script the core may be further. */
+  /**
+   * The leader's stream (term and start offset) that was last reported to replication. While a script runs, the durable
+   * core may already have a newer one.
+   */
   private stream: LeaderStream | null = null;
   private leads = false;
   private acknowledged = -1;
 
   constructor(private readonly host: CopyHost) {}
 
-  /** Called when the core's hard state or leader may have changed, and the hard state is saved. */
+  /**
+   * Reports the current term and role to replication. Called when the durable core's persistent state or its leader may
+   * have changed, after that state has been saved.
+   */
   follow(service: Service): void {
     const { host } = this;
     const { stream, isLeader, hardState, id } = host.core;
@@ -44,7 +53,7 @@ export class DurableCopy implements PositionOwner {
     host.syncSoon();
   }
 
-  /** Called before replication performs the effect. */
+  /** Updates the durable core from a replication effect. Called just before the effect is performed. */
   onEffect(effect: ReplicationEffect): void {
     const { host } = this;
     if (effect.kind === "streamBegin") {

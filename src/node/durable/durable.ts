@@ -1,3 +1,7 @@
+/**
+ * The entry point to durable mode on a node, in which a write is confirmed only once a majority of the shard has it on
+ * disk.
+ */
 import { Gate } from "../../../assembly/settings.ts";
 import type { Durable, Service } from "../../cluster/durable/state.ts";
 import { lagMsMax } from "../../cluster/limits.ts";
@@ -7,14 +11,14 @@ import { DurableCopy } from "./copy.ts";
 import { HeldReplies } from "./held-replies.ts";
 
 export interface DurableModules {
-  /** CLUSTER RESET replaces it. */
+  /** Returns the cluster's durable state. This is a function because CLUSTER RESET replaces the object. */
   readonly state: () => Durable;
   readonly trouble: () => string;
   readonly step: () => void;
   readonly isSettled: () => boolean;
 }
 
-/** The figures of one moment, for those of the last seconds. */
+/** The counters at one point in time. Statistics for the last few seconds are computed against an older sample. */
 interface Sample {
   readonly atMs: number;
   readonly commitOffset: number;
@@ -22,7 +26,10 @@ interface Sample {
   readonly waitedMs: number;
 }
 
-/** The durable mode of a node: performs what `src/cluster/durable/` decides. Without the mode there is no such object. */
+/**
+ * Runs durable mode on a node by carrying out the decisions of `src/cluster/durable/`. This object exists only when
+ * durable mode is on.
+ */
 export class DurableWrites {
   private readonly copy: DurableCopy;
   private readonly held: HeldReplies;
@@ -31,7 +38,9 @@ export class DurableWrites {
   private isSyncDue = false;
   private isProgressDue = false;
   private readonly samples: Sample[] = [];
-  /** The connections that the node has refused, and for how long the last one counts as recent. */
+  /**
+   * The number of connections that the node has rejected, and the time until which the last rejection counts as recent.
+   */
   private readonly refusals = { count: 0, untilMs: 0 };
 
   constructor(
@@ -59,7 +68,8 @@ export class DurableWrites {
     replication.upstream.dataLost.add(() => {
       modules.state().core.hasData = false;
     });
-    // Up to their last mark, the files are still a copy.
+    // The data in memory has diverged, but the files are still a valid copy up to their last position mark. Truncate
+    // them there and reload.
     replication.upstream.diverged.add(() => {
       modules.state().core.hasData = false;
       replication.restart.takeBack("lastPosition");
@@ -72,7 +82,8 @@ export class DurableWrites {
       () => "the files of a durable copy must stay with its nodes.conf",
     );
     journal.onTaken = () => {
-      // Only the cluster's tick notices a write that stays uncommitted. A settled node's next tick comes soon enough.
+      // Only the cluster tick notices a write that stays uncommitted, so bring that tick forward. On a settled node,
+      // the next tick comes soon enough anyway.
       if (!modules.isSettled()) system.hurryCron();
       if (replication.isReplica) return;
       this.held.writtenOffset = replication.streamOffset;
@@ -93,7 +104,10 @@ export class DurableWrites {
     node.appendOnly.keepPositions(this.copy);
   }
 
-  /** Called when the data is loaded, before replication begins. Offsets have another origin from here on. */
+  /**
+   * Called once the data is loaded, before replication starts. Earlier replication offsets are discarded, because they
+   * cannot be compared with those that follow.
+   */
   begin(): void {
     const state = this.modules.state();
     if (state.core.position === null) this.copy.onLoaded(undefined);
@@ -103,14 +117,18 @@ export class DurableWrites {
     this.apply();
   }
 
-  /** Performs the effect `durableChanged`. */
+  /**
+   * Handles the cluster effect `durableChanged`: updates held replies, gates and the write pause to match the durable
+   * state.
+   */
   apply(): void {
     const { node, held } = this;
     const state = this.modules.state();
     const { service } = state;
     // Replication must not connect while the files are being loaded.
     if (this.hasBegun) this.copy.follow(service);
-    // Only LOSE-DATA makes such a copy the leader. That command may still be running.
+    // A node with suspect files becomes the leader only through the LOSE-DATA command. That command may still be
+    // running, so the rewrite of the files is deferred.
     if (state.core.isLeader && node.appendOnly.isSuspect)
       node.system.soon(() => node.appendOnly.renewSuspectFiles());
     this.release();
@@ -125,7 +143,8 @@ export class DurableWrites {
     if (service === "refusing" && this.service !== "none")
       node.log.warning(`Refusing writes: ${this.trouble}.`);
     this.service = service;
-    // The pause also stops expiry and eviction. Each call lets the paused commands meet the gates again.
+    // Pausing writes also stops expiry and eviction. Both calls cause the paused commands to be checked against the
+    // gates again.
     if (service === "none" || service === "confirming") node.pauses.end("durable");
     else node.pauses.begin("durable", "write", Number.MAX_SAFE_INTEGER);
   }
@@ -146,7 +165,8 @@ export class DurableWrites {
   private confirmLead(): number {
     const { replication } = this.node;
     const offset = replication.unsentOffset();
-    // Writes that are still in the journal have their own offset, and their own sync.
+    // Writes that are still in the journal will advance the offset and trigger a sync anyway, so the read needs its own
+    // sync only if there are none.
     if (this.node.engine.journal.wholeLength === 0) {
       this.modules.state().readOffset = this.held.readOffset = offset;
       this.syncSoon();
@@ -199,7 +219,10 @@ export class DurableWrites {
     };
   }
 
-  /** After the replicas have been sent the writes of this turn, so that their syncs overlap with ours. */
+  /**
+   * Defers the sync until this turn's writes have been sent to the replicas, so that their disk syncs overlap with
+   * ours.
+   */
   private readonly syncSoon = (): void => {
     if (!this.isSyncDue) this.node.system.soon(this.sync);
     this.isSyncDue = true;
@@ -223,7 +246,7 @@ export class DurableWrites {
 
   private release(): void {
     this.held.commitOffset = this.modules.state().core.commitOffset;
-    // Clients that continue must not write in the middle of it.
+    // Sending held replies can resume clients. They must not run new writes until the release has finished.
     this.node.execution.asTurn(() => this.held.release());
   }
 }

@@ -1,27 +1,36 @@
+/** The wrapper that `HeldReplies` puts around each client connection, to delay output until writes are committed. */
 import type { Client, ClientLink } from "../clients/client.ts";
 
 export interface Holder {
-  /** Returns the offset for which output of this client must wait now; -1 if it may leave. */
+  /**
+   * Returns the replication offset that must be committed before this client's output is sent, or -1 if it can be sent
+   * now.
+   */
   awaitedOffset(link: HeldLink): number;
-  /** Begins the round trip for the commands that the client has run, if they need one. */
+  /**
+   * If the client's latest commands require fresh data, starts the round trip to the replicas that confirms that this
+   * node is still the leader.
+   */
   noteCommands(link: HeldLink): void;
-  /** Keeps a copy of the bytes, and adds them to `heldBytes`. */
+  /** Queues a copy of the bytes until `offset` is committed, and adds their size to the link's `heldBytes`. */
   hold(link: HeldLink, offset: number, bytes: Uint8Array): void;
-  /** Sets `isEnding`. */
+  /** Marks the link (`isEnding`) to be closed once its held output has been sent. */
   endLater(link: HeldLink): void;
-  /** Drops all that it keeps for the link. */
+  /** Discards all output that is held for the link. */
   forget(link: HeldLink): void;
 }
 
 /**
- * Stands between a client and its transport, whatever that is. So every kind of output waits in the same place, in its
- * order, and counts for the client's limits.
+ * Wraps a client's transport, of any type, to delay output in durable mode. All kinds of output therefore wait in one
+ * queue, keep their order, and count towards the client's output buffer limits.
  */
 export class HeldLink implements ClientLink {
   heldBytes = 0;
-  /** The link closes after the last held byte. */
+  /** True if the link is to be closed once its last held byte has been sent. */
   isEnding = false;
-  /** The offset that makes the next output fresh; -1 if it needs none. */
+  /**
+   * The offset that must be committed to prove that the next reply is not a stale read, or -1 if no proof is needed.
+   */
   readOffset = -1;
   private isDestroyed = false;
   readonly fileDescriptor: number;
@@ -50,12 +59,18 @@ export class HeldLink implements ClientLink {
     else for (let at = 0; at < parts.length; at += 2) this.send(memory, parts[at]!, parts[at + 1]!);
   }
 
-  /** So the reply that ends the wait needs no round trip, when there may be no majority for one. */
+  /**
+   * Starts the leadership check as soon as the client blocks. The reply that later unblocks it then needs no round trip
+   * to the replicas, which might fail for lack of a majority.
+   */
   onBlocked(): void {
     this.holder.noteCommands(this);
   }
 
-  /** An orderly end tells the peer that no further command has run, so it must not overtake a reply. */
+  /**
+   * Delays the close until the held replies have been sent. A graceful close tells the peer that its unanswered
+   * commands have not run, so it must not overtake a reply.
+   */
   closeAfterSending(): void {
     if (this.heldBytes > 0) this.holder.endLater(this);
     else if (!this.isDestroyed) this.inner.closeAfterSending();
@@ -76,12 +91,16 @@ export class HeldLink implements ClientLink {
     return room === undefined ? undefined : Math.max(0, room - this.heldBytes);
   }
 
-  /** The transport would tell its peer that the command has run, which may still be undone. */
+  /**
+   * Forwards the event only if this client's output is not being held. Otherwise the transport would tell its peer that
+   * the command has run, although it may still be rolled back.
+   */
   onReplyTooLarge(): void {
     if (this.holder.awaitedOffset(this) < 0) this.inner.onReplyTooLarge?.();
   }
 
-  // The rest is the transport's. One of HTTP has another peer with each request.
+  // The remaining members delegate to the wrapped transport. They are not cached, because an HTTP transport can have a
+  // different peer for each request.
 
   get remoteAddress(): string {
     return this.inner.remoteAddress;

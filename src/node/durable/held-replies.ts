@@ -1,3 +1,4 @@
+/** Queues client output until the writes that it depends on are committed. Used by `DurableWrites`. */
 import { ClientFlag } from "../../../assembly/abi.ts";
 import { Gate } from "../../../assembly/settings.ts";
 import { modestClientBytes } from "../../base/limits.ts";
@@ -6,34 +7,40 @@ import { type Client, ClientState } from "../clients/client.ts";
 import { HeldLink, type Holder } from "./held-link.ts";
 
 interface Piece {
-  /** It leaves when the stream is confirmed up to here. */
+  /** The piece is sent once the replication stream is committed up to this offset. */
   readonly offset: number;
   readonly bytes: Uint8Array;
   readonly sinceMs: number;
 }
 
-/** What a piece needs beside its bytes. */
+/** Estimated memory overhead of one held piece of output, in addition to its payload. */
 const pieceOverheadBytes = 128;
 
 /**
- * Output that could show a write which is not committed yet, or data that another leader has changed since
- * (`src/cluster/durable/rules.ts`). It leaves as it is, or the client is closed.
+ * Holds back client output that could reveal an uncommitted write, or stale data that a newer leader has changed (see
+ * `src/cluster/durable/rules.ts`). Held output is never altered: either it is sent later, or the client is
+ * disconnected.
  */
 export class HeldReplies implements Holder {
-  /** False on a replica, and while commands on data are refused. */
+  /**
+   * Whether new output is held until it is committed. False on a replica, and while data commands are being refused.
+   */
   isHolding = false;
-  /** Offsets of the stream: see `Durable`. */
+  /** The committed offset, the offset after the last write, and the offset that the last fresh read waits for. */
   commitOffset = -1;
   writtenOffset = 0;
   readOffset = 0;
   bytes = 0;
   readonly stats = { waits: 0, waitedMs: 0, closedClients: 0 };
   private readonly queues = new Map<HeldLink, Piece[]>();
-  /** The links among them whose clients have ended, the oldest first. */
+  /** The links in `queues` that only wait to send their held output before they close, oldest first. */
   private readonly ending = new Set<HeldLink>();
   private endingBytes = 0;
 
-  /** `confirmLead` returns an offset whose commitment shows that this node still leads now. */
+  /**
+   * `confirmLead` returns a replication offset. Once that offset is committed, it proves that this node was still the
+   * leader at the time of the call.
+   */
   constructor(
     private readonly node: BareNode,
     private readonly confirmLead: () => number,
@@ -43,7 +50,8 @@ export class HeldReplies implements Holder {
     };
     for (const client of node.clients) guard(client);
     node.lifecycle.opened.add(guard);
-    // The engine marks the others at their next command.
+    // Flag the clients that are already blocked as using data. The engine flags all other clients at their next
+    // command.
     for (const { client } of node.clients.blocked)
       node.engine.setClientFlag(client.handle, ClientFlag.UsesData, true);
   }
@@ -53,8 +61,8 @@ export class HeldReplies implements Holder {
   }
 
   /**
-   * Returns the offset that must be committed before this output leaves, or -1. It may lie inside a transaction, which is
-   * safe: followers acknowledge only whole ones.
+   * Returns the offset that must be committed before this client's output is sent, or -1 if it need not wait. The
+   * offset may fall inside a transaction. That is safe, because followers acknowledge only complete transactions.
    */
   awaitedOffset(link: HeldLink): number {
     this.noteCommands(link);
@@ -70,7 +78,7 @@ export class HeldReplies implements Holder {
   noteCommands(link: HeldLink): void {
     const { engine, gates } = this.node;
     const { client } = link;
-    // The engine's record of a closed client may be gone.
+    // The flags of a closed client cannot be read, because the engine may already have freed its record.
     const needsFresh = client.closed
       ? gates.has(Gate.FreshReads)
       : (engine.clientFlags(client.handle) & ClientFlag.NeedsFresh) !== 0;
@@ -80,13 +88,16 @@ export class HeldReplies implements Holder {
     else if (needsFresh) link.readOffset = this.confirmLead();
   }
 
-  /** Replicas that connect, and those who only watch the node, must get their replies also when nothing is confirmed. */
+  /**
+   * Returns true if the client's output could reveal data. Other clients, such as connecting replicas and monitoring
+   * tools, must get their replies even while no write can be committed.
+   */
   private seesData(client: Client): boolean {
     const { engine, clients } = this.node;
     if (client.kind !== "normal") return client.kind === "pubsub";
-    // Messages may still be on their way to one that has just ended its subscriptions.
+    // A client that has just unsubscribed may still have pub/sub messages on their way to it.
     if (client.pushedBytes > 0 || client.tracking !== undefined) return true;
-    // During a long script, all others get -BUSY.
+    // While a long script is running, other clients only get -BUSY, which reveals no data.
     const { suspended, client: served } = clients.call;
     if (suspended !== undefined && client !== suspended && client === served) return false;
     return client.closed || (engine.clientFlags(client.handle) & ClientFlag.UsesData) !== 0;
@@ -102,8 +113,9 @@ export class HeldReplies implements Holder {
   }
 
   /**
-   * Keeps the held replies of a client that has ended its input, since it may still read. The limits on clients no longer
-   * cover it, so the oldest such links are dropped when they are too many or too large.
+   * Keeps the held replies of a client that has closed its sending side, because it may still read them. The usual
+   * client limits no longer apply to such links, so the oldest are dropped when there are too many or they hold too
+   * much memory.
    */
   endLater(link: HeldLink): void {
     if (link.isEnding) return;
@@ -124,11 +136,12 @@ export class HeldReplies implements Holder {
     if (this.queues.delete(link)) this.count(link, -link.heldBytes);
   }
 
-  /** Sends what is confirmed. Must not be called in the middle of a command. */
+  /** Sends the held output whose offset is now committed. Must not be called in the middle of a command. */
   release(): void {
     if (this.queues.size === 0) return;
     const { engine, clock } = this.node;
-    // After `redis.set_repl` the stream is shorter than the journal was.
+    // Release everything once all writes are committed. With `redis.set_repl` the stream grows by less than the journal
+    // did, so a piece could be waiting for an offset beyond the end of the stream.
     const isAll =
       this.commitOffset >= Math.max(this.writtenOffset, this.readOffset) &&
       engine.journal.wholeLength === 0;
@@ -156,7 +169,10 @@ export class HeldReplies implements Holder {
       this.node.lifecycle.onDrained(client);
   }
 
-  /** Closes clients with held replies. Their writes may survive or not, and an error would claim that they have not run. */
+  /**
+   * Disconnects all clients that have held replies. Their writes may or may not survive, and an error reply would
+   * wrongly imply that the writes did not run.
+   */
   closeClients(): void {
     const { log, clients } = this.node;
     const links = [...this.queues.keys()];
@@ -167,8 +183,9 @@ export class HeldReplies implements Holder {
   }
 
   /**
-   * Closes the clients in commands such as FLUSHSLOT and MIGRATE, whose replies would come when nothing is held.
-   * Likewise those that wait for a key, if their round trip has not ended: a timeout would claim that the key is empty.
+   * Disconnects clients that are blocked in commands such as FLUSHSLOT and MIGRATE, because their replies would be
+   * produced after output has stopped being held. Also disconnects clients that are blocked on a key if their
+   * leadership check is not complete, because a timeout reply would claim that the key is empty.
    */
   closeRunning(): void {
     const { clients } = this.node;

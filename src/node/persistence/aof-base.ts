@@ -1,3 +1,4 @@
+/** Builds the header of a base file for `AofRewriter`, and the timestamp annotations of the append-only file. */
 import { SnapshotForm } from "../../../assembly/abi.ts";
 import { concat, latin1 } from "../../base/bytes/bytes.ts";
 import { encodeCommand } from "../../resp/command.ts";
@@ -6,14 +7,17 @@ import { fileFamily, needsValkeySignature } from "./family.ts";
 import { snapshotHeader } from "./header.ts";
 import type { SnapshotStart } from "./snapshots.ts";
 
-/** The end of a base file's name. */
+/** The format of a base file, which is also its file name extension. */
 export type BaseFormat = "rdb" | "aof";
 
 export function baseFormat({ configuration }: BareNode): BaseFormat {
   return configuration.get("aof-use-rdb-preamble") ? "rdb" : "aof";
 }
 
-/** Returns how a base file begins. This includes the function libraries, so the snapshot must begin at the same time. */
+/**
+ * Returns the header and snapshot format of a new base file. The header contains the current function libraries, so the
+ * snapshot must be started right away.
+ */
 export function baseStart(node: BareNode, format: BaseFormat): SnapshotStart {
   const { configuration, engine, clock, libraries } = node;
   const nowMs = clock.nowMs();
@@ -30,7 +34,7 @@ export function baseStart(node: BareNode, format: BaseFormat): SnapshotStart {
   return { form: SnapshotForm.Commands, family, header: concat(parts) };
 }
 
-/** Returns the annotation before commands of this time (`aof-timestamp-enabled`). */
+/** Returns the `#TS:` annotation that precedes the commands written at this time (`aof-timestamp-enabled`). */
 export function timestampLine(nowMs: number): Uint8Array {
   return latin1(`#TS:${Math.floor(nowMs / 1000)}\r\n`);
 }

@@ -1,3 +1,4 @@
+/** Manages the manifest and the files in the append-only directory, for `AppendOnly` and its helpers. */
 import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import { withChecksum } from "../../base/hashes/checksums.ts";
 import type { Logger } from "../../base/log.ts";
@@ -19,7 +20,10 @@ import {
 import type { AppendFile, AppendFiles } from "./append-files.ts";
 import type { SnapshotFiles, SnapshotSource } from "./files.ts";
 
-/** Returns true if the files get checksums, and are a record of the replication stream (`check-marks.ts`). */
+/**
+ * Returns true if the append-only files carry checksums and also serve as a copy of the replication stream (see
+ * `check-marks.ts`). This is the case in a site and in durable mode.
+ */
 export function hasCheckedLog(configuration: Configuration): boolean {
   const isInSite = configuration.get("cluster-bus-site") !== "";
   return configuration.get("cluster-enabled") && (isInSite || configuration.get("cluster-durable"));
@@ -30,11 +34,14 @@ export class AofDirectory {
   /** The manifest as it is on disk. */
   manifest: AofManifest = emptyManifest;
   private isRead = false;
-  /** Saves that wait for the one in progress, in their order. */
+  /** Queue of manifest saves. The first entry is in progress, and the others wait for it. */
   private readonly saves: (() => void)[] = [];
-  /** The manifest as it was read. */
+  /** The raw text of the manifest when it was last read from disk. */
   private text = "";
-  /** Reading the manifest again creates new entries, so a load never continues the sums of files that were cut. */
+  /**
+   * The running checksum of each file, keyed by its manifest entry. Rereading the manifest creates new entries, so a
+   * reload never reuses the checksum of a file that has since been truncated.
+   */
   private readonly sums = new WeakMap<AofFileEntry, FileSum>();
   private manifestSum = new FileSum();
   private seen: { manifest?: AofManifest; sizes: Map<string, number> } = { sizes: new Map() };
@@ -77,7 +84,7 @@ export class AofDirectory {
     return this.configuration.get("aof-disable-auto-gc");
   }
 
-  /** Reads the manifest when this is called for the first time, or with `again`. */
+  /** Reads the manifest from disk. Later calls do nothing unless `again` is set. */
   read(again = false): StartFault | undefined {
     if (this.isRead && !again) return undefined;
     const source = this.modules.files.open(this.manifestPath);
@@ -114,14 +121,20 @@ export class AofDirectory {
     this.manifestSum = new FileSum(latin1(text));
   }
 
-  /** Every cluster node keeps sums, because the durable mode can be turned on while it runs. */
+  /**
+   * Returns the running checksum of a file. All cluster nodes maintain these checksums, because durable mode can be
+   * turned on at runtime.
+   */
   sumOf(entry: AofFileEntry): FileSum | undefined {
     if (this.configuration.get("cluster-enabled") && !this.sums.has(entry))
       this.sums.set(entry, new FileSum());
     return this.sums.get(entry);
   }
 
-  /** Must run after a load. Yields between steps. */
+  /**
+   * Extends each file's checksum over the bytes that the loader did not read. Must run after a load. Yields between
+   * chunks.
+   */
   *completeSums(): Generator<void, void> {
     for (const entry of this.entries) {
       const source = this.open(entry.name);
@@ -131,7 +144,10 @@ export class AofDirectory {
     }
   }
 
-  /** The files that a start would read. Undefined while the manifest is being replaced, or if a sum is not known. */
+  /**
+   * The files that a restart would read, with their checksums. Undefined while the manifest is being replaced, or if a
+   * checksum is unknown.
+   */
   get storedFiles(): StoredFile[] | undefined {
     if (this.isSaving) return undefined;
     const files: StoredFile[] = [{ kind: "log", path: this.manifestPath, sum: this.manifestSum }];
@@ -143,7 +159,7 @@ export class AofDirectory {
     return files;
   }
 
-  /** The files as `read` has found them. */
+  /** The manifest and files as `read` found them, in the form that `readLogFacts` takes. */
   get folder(): LogFolder {
     const { manifest, text, voidPath, modules } = this;
     const voidName = modules.appendFiles.exists(voidPath) ? voidPath : undefined;
@@ -155,13 +171,16 @@ export class AofDirectory {
     return typeof source === "object" ? source : undefined;
   }
 
-  /** Moves the single file of Redis before version 7 into the directory, where it becomes the base file. */
+  /**
+   * Moves an old-style single append-only file (from before Redis 7) into the directory, where it becomes the base
+   * file.
+   */
   upgrade(): StartFault | undefined {
     const { manifest, fileName, modules, path } = this;
     const { appendFiles, log } = modules;
     const moved = `${path}/${fileName}`;
     if (!appendFiles.exists(fileName)) return undefined;
-    // The last attempt may have ended between the manifest and the move.
+    // A previous upgrade may have been interrupted after writing the manifest but before moving the file.
     const hasBegun =
       manifest.increments.length === 0 &&
       manifest.base?.name === fileName &&
@@ -196,8 +215,9 @@ export class AofDirectory {
   }
 
   /**
-   * Returns true if the file has this text although saving it has failed: only the sync of the directory has. After a
-   * power failure either manifest may be there, so the files of both must be kept, and their names not used again.
+   * Returns true if the manifest file contains this text. After a failed save, that means that only the directory sync
+   * failed. A power failure could then leave either the old or the new manifest, so the files listed in both must be
+   * kept and their names must not be reused.
    */
   private hasManifest(text: string): boolean {
     const source = this.modules.files.open(this.manifestPath);
@@ -209,8 +229,8 @@ export class AofDirectory {
   }
 
   /**
-   * Replaces the manifest with `change(manifest)` without blocking, and then deletes the files of its history. `done`
-   * receives the reason if that fails.
+   * Replaces the manifest with `change(manifest)` without blocking, then deletes the obsolete files that it lists as
+   * history. `done` receives the reason if the save fails.
    */
   save(
     change: (manifest: AofManifest) => AofManifest,
@@ -226,7 +246,8 @@ export class AofDirectory {
           if (manifest !== changed) this.remove(changed.history, "history");
         } else if (this.hasManifest(text)) this.adopt(changed, text);
         done(failure === undefined ? undefined : `Can't write the AOF manifest file: ${failure}`);
-        // Not before `done`, which may save again: that save must wait for its turn here.
+        // Dequeue this save only after `done` has run. If `done` starts another save, that one must be queued and
+        // started from here.
         this.saves.shift();
         this.saves[0]?.();
       });
@@ -240,7 +261,7 @@ export class AofDirectory {
     else action();
   }
 
-  /** Replaces the end of an incremental file. Returns false, and logs why, if that fails. */
+  /** Truncates an incremental file to `length` and appends `line`. On failure, logs the reason and returns false. */
   replaceEnd(name: string, length: number, line: Uint8Array): boolean {
     const { appendFiles, log } = this.modules;
     const kept = `${this.path}/${this.fileName}.cut-off`;
@@ -255,8 +276,8 @@ export class AofDirectory {
   }
 
   /**
-   * Makes sure that the files that were loaded are on disk: a process that was killed, or a copy of a backup, may have
-   * left them in the system's cache. Returns why they cannot be continued.
+   * Syncs the loaded files to disk, because a killed process or a freshly copied backup may have left them only in the
+   * page cache. Returns a reason if it is not safe to keep appending to them.
    */
   settle(): string | undefined {
     const { appendFiles } = this.modules;
@@ -264,7 +285,7 @@ export class AofDirectory {
     return appendFiles.syncAll(this.paths);
   }
 
-  /** The files that a start would read. */
+  /** The paths of the files that a restart would read, including the manifest. */
   private get paths(): readonly string[] {
     return [this.manifestPath, ...this.entries.map((entry) => this.pathOf(entry))];
   }
@@ -274,7 +295,10 @@ export class AofDirectory {
     return base === undefined ? increments : [base, ...increments];
   }
 
-  /** `baseBytes` is the length with which a new base file was written. It may have been cut since. */
+  /**
+   * Records the file sizes that `hasAllFiles` compares against. For a new base file, `baseBytes` gives the length that
+   * was written, because the file may already have been truncated on disk.
+   */
   noteSizes(baseBytes?: number): void {
     const sizes = new Map(this.paths.map((path) => [path, this.modules.appendFiles.size(path)]));
     const { base } = this.manifest;
@@ -291,12 +315,17 @@ export class AofDirectory {
     return [...this.seen.sizes].every(([path, size]) => size >= Math.max(0, before.get(path) ?? 0));
   }
 
-  /** Beside the directory, because nothing in it can be relied on then. */
+  /**
+   * Path of the marker file that declares the append-only files invalid. It lies outside their directory, because
+   * nothing inside can be trusted when the marker is needed.
+   */
   private get voidPath(): string {
     return `${this.path}.void`;
   }
 
-  /** Tells the next start that the files may lack acknowledged writes. */
+  /**
+   * Creates the `.void` marker file, which tells the next startup that the files may be missing acknowledged writes.
+   */
   markVoid(): void {
     const { appendFiles, log } = this.modules;
     const failure = appendFiles.replaceNow(this.voidPath, "");
@@ -308,21 +337,22 @@ export class AofDirectory {
   }
 
   /**
-   * Tells the next process that it must not continue the files. The mark need not be durable: after a restart of the
-   * machine, the files are read from the disk.
+   * Creates the `.lost` marker file, which tells the next process not to append to these files. The marker need not be
+   * synced: after a reboot, the files are read from the disk instead of the page cache.
    */
   markLost(): void {
     const file = this.modules.appendFiles.openAppend(this.lostPath, false);
     if (typeof file !== "string") file.close();
   }
 
-  /** Ends `markLost` and `markVoid`, when new files are on disk. */
+  /** Removes the marker files of `markLost` and `markVoid`. Called once new append-only files are safely on disk. */
   unmark(): void {
     const { appendFiles, log } = this.modules;
     appendFiles.remove(this.lostPath);
     if (!appendFiles.exists(this.voidPath)) return;
     appendFiles.remove(this.voidPath);
-    // This syncs the parent, too. A mark that returned after a power failure would cost the shard a copy.
+    // `syncAll` also syncs the parent directory, which makes the deletion durable. If the marker reappeared after a
+    // power failure, the shard would lose this node as a valid copy.
     const failure = appendFiles.exists(this.voidPath)
       ? "it is still there"
       : appendFiles.syncAll([this.path]);
@@ -351,7 +381,7 @@ export class AofDirectory {
     return undefined;
   }
 
-  /** Creates the file of the next increment, which is not in the manifest yet. Returns the reason if that fails. */
+  /** Creates the next incremental file, without adding it to the manifest. Returns the reason if that fails. */
   createIncrement(): { readonly entry: AofFileEntry; readonly file: AppendFile } | string {
     const failure = this.make();
     if (failure !== undefined) return failure;
@@ -362,7 +392,10 @@ export class AofDirectory {
     return { entry, file };
   }
 
-  /** Deletes files that were replaced while `aof-disable-auto-gc` was on. Blocks. A running `save` leaves it to the next. */
+  /**
+   * Synchronously deletes the obsolete files that were kept while `aof-disable-auto-gc` was on. If a `save` is in
+   * progress, the deletion is left to the next save.
+   */
   deleteHistory(): void {
     const { manifest } = this;
     if (manifest.history.length === 0 || this.keepsHistory || this.isSaving) return;
@@ -370,11 +403,12 @@ export class AofDirectory {
       this.remove(manifest.history, "history");
   }
 
-  /** Deletes files that the manifest does not name. `kind` is for the log. */
+  /** Deletes files that the manifest no longer lists. `kind` is used only in the log message. */
   remove(entries: readonly AofFileEntry[], kind: "history" | "temp incr aof"): void {
     const { appendFiles, log } = this.modules;
     for (const entry of entries) {
-      // After a rewrite with `appendonly no`, the numbers of incremental files begin anew.
+      // After a rewrite with `appendonly no`, the numbering of incremental files restarts, so this name may be in use
+      // again.
       if (this.manifest.increments.some(({ name }) => name === entry.name)) continue;
       log.notice(`Removing the ${kind} file ${entry.name} in the background`);
       appendFiles.remove(this.pathOf(entry));

@@ -1,3 +1,4 @@
+/** Loads the files that the manifest lists, and repairs a torn tail. Used by `AofStart`. */
 import { startLoadSliceMs } from "../../base/limits.ts";
 import { beginsWithRdb } from "../../persistence/aof-scan.ts";
 import { isTorn } from "../../persistence/aof-tail.ts";
@@ -16,15 +17,15 @@ export type AofLoadOutcome =
   | {
       readonly ok: true;
       readonly baseBytes: number;
-      /** The memory that the data of the base file uses. */
+      /** Memory in use after the base file was loaded, in bytes. */
       readonly baseMemory: number;
       readonly totalBytes: number;
-      /** The database that the last file has left selected. */
+      /** The database that is selected at the end of the last file. */
       readonly database: number;
-      /** Some commands have failed, so the data may not be what the files say. */
+      /** True if some commands failed during the replay, so the data in memory may not match the files. */
       readonly hasFailures: boolean;
     }
-  /** The process must exit. */
+  /** Loading failed, and the process must exit. */
   | { readonly ok: false; readonly fault: StartFault };
 
 interface LoadedFile {
@@ -41,8 +42,9 @@ function keptPath(file: LoadedFile, offset: number): string {
 }
 
 /**
- * Loads an append-only file at the start: the base file, then the incremental files in their order. After a power
- * failure the last one may end in the middle of a command. That end is cut off and kept in another file.
+ * Loads the append-only files at startup: first the base file, then the incremental files in order. After a power
+ * failure, the last file may end in the middle of a command. That incomplete tail is truncated and saved in a separate
+ * file.
  */
 export class AofLoader {
   private totalBytes = 0;
@@ -75,7 +77,7 @@ export class AofLoader {
     return { startedMs, totalBytes, loadedBytes, memoryAtSave: base?.memoryAtSave ?? 0 };
   }
 
-  /** `directory` is the path of the manifest's files. */
+  /** Starts loading the files that the manifest lists, which are located in `directory`. */
   load(manifest: AofManifest, directory: string): void {
     const { clock } = this.node;
     this.startedMs = clock.nowMs();
@@ -112,7 +114,8 @@ export class AofLoader {
     const bytes = source.length;
     source.close();
     if (bytes === 0 && name.endsWith(".base.rdb")) {
-      // Even an RDB file without keys has a header. Redis goes on, but a site has a whole copy elsewhere.
+      // A zero-length base file is damaged, because even an RDB file without keys has a header. Redis starts anyway. In
+      // a site we report the damage instead, since another node has a complete copy.
       const fault = `Error reading the RDB base file ${name}: it is empty, so its keys are lost`;
       if (this.node.configuration.get("cluster-bus-site") !== "")
         return { lines: [fault], damaged: "aof" };
@@ -122,7 +125,10 @@ export class AofLoader {
     return { name, path, bytes, isBase, sum: this.modules.sumOf(entry), startedMs: 0 };
   }
 
-  /** A short file is loaded at once, and calls this again. There may be too many of them for a recursion. */
+  /**
+   * Starts loading the next file. A small file finishes synchronously and calls this method again, so a loop is used to
+   * avoid deep recursion when there are many files.
+   */
   private loadNext(): void {
     this.nextIsDue = true;
     if (this.isStarting) return;
@@ -158,12 +164,16 @@ export class AofLoader {
     else this.loadCommands(file, source);
   }
 
-  /** True if no commands follow those of the file that is being loaded. */
+  /** True if all files after the one being loaded are empty. */
   private get isAtLastFile(): boolean {
     return this.remaining.every(({ bytes }) => bytes === 0);
   }
 
-  /** A hole is cut off before the replay, so that this node neither serves it nor counts as ahead because of it. */
+  /**
+   * Replays a file of commands. If an interrupted sync left zeroed pages in it, the file is first truncated at the
+   * affected write. Otherwise this node could serve the corrupt value, or appear to be ahead of other nodes because of
+   * it.
+   */
   private loadCommands(file: LoadedFile, source: SnapshotSource): void {
     const { configuration, log } = this.node;
     const mayHaveHole = this.isAtLastFile && hasCheckedLog(configuration);
@@ -186,7 +196,9 @@ export class AofLoader {
     this.loadNext();
   }
 
-  /** Loads a file that begins in the RDB format. In files of old versions, commands follow it. */
+  /**
+   * Loads a file that begins in RDB format. In files written by old Redis versions, commands follow the RDB preamble.
+   */
   private loadSnapshot(file: LoadedFile, source: SnapshotSource): void {
     const { log } = this.node;
     log.notice("Reading RDB base file on AOF loading...");
@@ -269,7 +281,7 @@ export class AofLoader {
     this.loadNext();
   }
 
-  /** Cuts off the damaged end of a file. Returns why that is not allowed or fails. */
+  /** Truncates the damaged tail of a file. Returns a fault if truncation is not allowed or fails. */
   private repair(file: LoadedFile, outcome: ReplayOutcome): StartFault | undefined {
     const { configuration, log } = this.node;
     const { offset } = outcome;
@@ -283,7 +295,7 @@ export class AofLoader {
       return { lines, damaged: "aof" };
     }
     const isDamaged = !this.hasTornEnd(file, offset);
-    // A durable copy may have acknowledged what follows the damage.
+    // Never truncate at corruption in durable mode: this node may have acknowledged the writes that follow it.
     const mayCut =
       !configuration.get("cluster-durable") &&
       cutBytes <= configuration.get("aof-load-corrupt-tail-max-size");
@@ -331,7 +343,7 @@ export class AofLoader {
   }
 
   private noteLoaded(file: LoadedFile): void {
-    // `usedMemory` is that after the last command.
+    // `engine.usedMemory` could be stale here, because it reflects the state after the last command.
     if (file.isBase) this.baseMemory = this.node.engine.memoryBesideReplies;
     const seconds = (this.node.clock.monotonicMs() - file.startedMs) / 1000;
     const kind = file.isBase ? "base" : "incr";

@@ -1,3 +1,4 @@
+/** Replays the commands of one append-only file. Used by `AofLoader`. */
 import { ClientFlag, CommandStat, Client as Field, Stat } from "../../../assembly/abi.ts";
 import { latin1Text } from "../../base/bytes/bytes.ts";
 import { aofPieceBytes, loadChunkBytes, startLoadSliceMs } from "../../base/limits.ts";
@@ -9,21 +10,21 @@ import { noEnds, SocketlessLink } from "../clients/socketless-link.ts";
 import type { SnapshotSource } from "./files.ts";
 import { Pace } from "./pace.ts";
 
-/** How the commands of a file were executed. */
+/** The result of replaying the commands of one file. */
 export interface ReplayOutcome {
-  /** `complete`: the file ends after a whole command or transaction. */
+  /** Why the replay stopped. `complete` means that the file ends after a whole command or transaction. */
   readonly end: "complete" | "incomplete" | "invalid" | "refused";
   /** Offset after the last whole command, or transaction, that was executed. */
   readonly offset: number;
-  /** Name of that command; empty if there was none. */
+  /** Name of the last executed command, or empty if there was none. */
   readonly lastCommand: string;
-  /** The error of the command that was `refused`; otherwise that of the first one that failed. */
+  /** If the replay was `refused`, the error that stopped it. Otherwise the error of the first command that failed. */
   readonly error: string;
-  /** The name of that command if this server has no such command. */
+  /** Set to the command's name if the replay stopped at a command that this server does not know. */
   readonly unknownCommand?: string | undefined;
-  /** The database that the commands have left selected. */
+  /** The database that is selected after the last command. */
   readonly database: number;
-  /** Commands that failed, although they had succeeded when they were written. */
+  /** Number of commands that failed during the replay, although they had succeeded originally. */
   readonly failures: number;
 }
 
@@ -32,7 +33,7 @@ interface ReplayEvents {
   done(outcome: ReplayOutcome): void;
 }
 
-/** `AofReplay.open` for one node. */
+/** `AofReplay.open` with its `node` argument already bound. */
 export type OpenReplay = (
   source: SnapshotSource,
   start: number,
@@ -40,21 +41,23 @@ export type OpenReplay = (
 ) => { run(): void } | undefined;
 
 /**
- * Errors which show that this server lacks something: a command or option of a later version, a database, or memory. The
- * data would be incomplete. Other errors may have occurred when the file was written, too, as in scripts before Redis 7.
- * These texts are part of Redis's protocol, which has no other codes.
+ * Errors that abort the load. They show that this server is missing something (a command or option of a newer version,
+ * a database, or memory), so the data would be incomplete. Other errors are tolerated because they may also have
+ * occurred originally, for example in scripts before Redis 7. Matching on the text is necessary because the Redis
+ * protocol has no more specific error codes.
  */
 const refusal =
   /^(OOM |ERR (unknown (sub)?command|syntax error|Invalid stream ID|DB index is out of range))/;
 const unknownCommand = /^ERR unknown command '([^']*)'/;
 
 /**
- * Executes the commands of an append-only file, between turns of the event loop. The client that runs them obeys no
- * gates, gets no replies, and sees keys whose time is over, as Redis does while it loads.
+ * Executes the commands of an append-only file in time slices, yielding to the event loop in between. As in Redis
+ * during loading, the replaying client bypasses the checks that reject commands (gates), gets no replies, and still
+ * sees expired keys.
  */
 export class AofReplay {
   private readonly client: Client;
-  /** Value of `Engine.consumed` at offset `start`. */
+  /** The engine's count of input bytes consumed by this client when the replay began, at file offset `start`. */
   private readonly consumedAtStart: number;
   private readonly moduleRows = originalRows().filter(({ group }) => moduleOfGroup(group));
   private readonly moduleFailuresAtStart: readonly number[];
@@ -92,7 +95,7 @@ export class AofReplay {
     this.client = client;
     this.pace = new Pace(node.configuration, node.system);
     this.position = file.start;
-    // As in Redis it is not listed, so that CLIENT KILL cannot end the load.
+    // As in Redis, the replaying client is not in the client list, so CLIENT KILL cannot abort the load.
     node.clients.remove(client);
     client.kind = "master";
     node.access.trust(client);
@@ -104,7 +107,7 @@ export class AofReplay {
     client.onCaughtUp = () => this.continueLater();
   }
 
-  /** Executes commands for one slice, and the rest in later turns. */
+  /** Executes commands for one time slice, and schedules the rest for later turns of the event loop. */
   run(): void {
     const { client, chunk, file } = this;
     const { clock } = this.node;
@@ -128,7 +131,7 @@ export class AofReplay {
       this.node.execution.receive(client, piece);
       this.pace.afterLoading(counters.stat(Stat.Commands) - commandsBefore);
     }
-    // A client that has to wait for its next turn calls `onCaughtUp`.
+    // If the client was suspended until a later turn, its `onCaughtUp` callback resumes the replay instead.
     if (client.state === ClientState.Ready) this.continueLater();
     else if (this.broken || client.closed) this.finish();
   }
@@ -158,7 +161,10 @@ export class AofReplay {
     this.error = `${text.match(/(?<=^-).*/m)?.[0] ?? this.error} (failed: ${names})`;
   }
 
-  /** A file has only those writes of modules that succeeded. So after any error of theirs, a value differs from the writer's. */
+  /**
+   * Returns the failure count of each module command. Module writes are logged only if they succeeded, so any failure
+   * during the replay means that a value differs from the one on the server that wrote the file.
+   */
   private countModuleFailures(): number[] {
     const { counters } = this.node.engine;
     return this.moduleRows.map((row) => counters.commandStat(statIndex(row), CommandStat.Failed));
@@ -189,7 +195,10 @@ export class AofReplay {
   }
 }
 
-/** The link of the client that executes the file. The engine passes it only errors. The file is read only when the client is ready. */
+/**
+ * The stand-in connection of the client that replays the file. The engine sends it only error replies. It needs no flow
+ * control, because the file is read only when the client is ready.
+ */
 class ReplayLink extends SocketlessLink {
   /** `onReply` receives the text of a reply, or undefined when the input is not the Redis protocol. */
   constructor(private readonly onReply: (text: string | undefined) => void) {
@@ -205,6 +214,6 @@ class ReplayLink extends SocketlessLink {
   }
 
   destroy(): void {
-    // There is no connection.
+    // There is no connection to close.
   }
 }

@@ -1,3 +1,4 @@
+/** Compacts the append-only file, automatically or for BGREWRITEAOF. Used by `AppendOnly`. */
 import { Gate } from "../../../assembly/settings.ts";
 import { backOff } from "../../base/backoff.ts";
 import {
@@ -24,36 +25,41 @@ import type { SnapshotSink, Snapshots } from "./snapshots.ts";
 
 export type RewriteStart = "started" | "scheduled" | "busy" | "failed";
 
-/** A rewrite: the snapshot becomes the new base file, and later writes go to `firstKept`. */
+/**
+ * The state of one rewrite. Its snapshot becomes the new base file, and later writes go to the incremental file
+ * `firstKept`.
+ */
 interface Rewrite {
   readonly base: AofFileEntry;
-  /** Undefined if the append-only file is off: then BGREWRITEAOF only creates a base file. */
+  /**
+   * The new incremental file. Undefined if `appendonly` is off, in which case BGREWRITEAOF creates only a base file.
+   */
   readonly firstKept: AofFileEntry | undefined;
   readonly format: BaseFormat;
   readonly startedMs: number;
-  /** What the data used then. */
+  /** Memory used by the data when the rewrite started, in bytes. */
   readonly memory: number;
   file: SnapshotFile | undefined;
   /** True while no manifest, not even one that is being written, names `firstKept`. */
   isUnlisted: boolean;
 }
 
-/** The log that a rewrite shortens; `AppendOnly` implements it. */
+/** What the rewriter needs from the append-only log that it compacts. `AppendOnly` implements it. */
 export interface RewrittenLog {
   /** True if `appendonly` is on. */
   readonly isOn: boolean;
-  /** True while the files of the manifest belong to older data, and nothing is written to them. */
+  /** True while the files in the manifest hold an older data set and no longer receive writes. */
   readonly isOutdated: boolean;
-  /** True while writes are refused until a rewrite is complete. */
+  /** True if a disk failure may have left a gap in the log. Writes are refused until a rewrite completes. */
   readonly isLost: boolean;
   readonly currentBytes: number;
   readonly positions: PositionLog | undefined;
-  /** Continues the log in this file, from this moment on. */
+  /** Switches the log to this file, which receives all writes from now on. */
   continueIn(file: AppendFile, name: string): void;
   /**
-   * Makes sure that the new incremental file states its place in the replication stream on disk, before the files with the
-   * earlier marks are deleted. A power failure would otherwise leave data without an offset, and any replica would seem to
-   * be ahead. Returns false if the sync fails.
+   * Ensures that a mark with the replication offset is on disk in the new incremental file, before the older files and
+   * their marks are deleted. Otherwise a power failure could leave data without an offset, and every replica would
+   * appear to be ahead. Returns false if the sync fails.
    */
   secureMarks(): boolean;
   /** Called when the base file is complete; `bytes` is its length. */
@@ -71,9 +77,12 @@ export interface RewrittenLog {
  * The manifest is replaced atomically, so after a crash at any moment its files contain all data.
  */
 export class AofRewriter {
-  /** A rewrite that BGREWRITEAOF has asked for begins when the running snapshot has ended. */
+  /**
+   * True if a rewrite was requested, for example by BGREWRITEAOF, and will start once the running snapshot has
+   * finished.
+   */
   scheduled = false;
-  /** Why the last rewrite has failed; undefined if it has not. */
+  /** Why the last rewrite failed, or undefined if it succeeded. */
   lastFailure: string | undefined;
   lastSeconds = -1;
   count = 0;
@@ -81,14 +90,20 @@ export class AofRewriter {
   failures = 0;
   /** Size of the whole append-only file at the end of the last rewrite. */
   rewrittenBytes = 0;
-  /** Memory that the data used then. */
+  /** Memory used by the data at the end of the last rewrite, in bytes. */
   private rewrittenMemory = 0;
-  /** The base file alone, and the memory of its data. */
+  /** The size of the base file, and the memory that its data occupied. */
   private base = { bytes: 0, memory: 0 };
-  /** False until the first write after a load or a rewrite. A rewrite before it would keep a returning node from cutting its file. */
+  /**
+   * False until the first write after a load or rewrite. Automatic rewrites wait for that write, because a rewrite
+   * would prevent a rejoining node from rolling back writes by truncating its file.
+   */
   private hasGrown = false;
   private retryAtMs = 0;
-  /** The same for a lost log, and for a durable copy without one. Clients wait for its rewrite, so the time does not grow. */
+  /**
+   * The earliest retry time when the log has failed (`isLost`), or when a durable node has no current log. Clients are
+   * waiting for such a rewrite, so unlike `retryAtMs` this delay does not back off.
+   */
   private renewAtMs = 0;
   private current: Rewrite | undefined;
   readonly room: RoomGuard;
@@ -111,10 +126,11 @@ export class AofRewriter {
         freeBytes: modules.directory.room(),
         fileBytes: log.currentBytes,
         usedMemory: node.engine.usedMemory,
-        // Outdated files say nothing about the present data.
+        // An outdated base file is useless for estimating the size of the current data.
         baseBytes: log.isOutdated ? 0 : this.base.bytes,
         baseMemory: log.isOutdated ? 0 : this.base.memory,
-        // With save points, the file that a replica has received stays.
+        // With save points, a replica also keeps the RDB file of a full sync, so it needs space for two copies of the
+        // data.
         copies:
           hasCheckedLog(node.configuration) && node.configuration.get("save").length > 0 ? 2 : 1,
       }),
@@ -169,14 +185,15 @@ export class AofRewriter {
   private mayStart(): boolean {
     const { snapshots, loader, directory } = this.modules;
     if (loader.hasLostData || this.node.gates.has(Gate.Loading)) return false;
-    // A rewrite that was stopped may still change the manifest, and with it the names of the next files.
+    // An aborted rewrite may still be saving the manifest, which determines the names of the next files. Wait for that
+    // too.
     return !snapshots.running && !loader.loading && !directory.isSaving;
   }
 
   /**
-   * Returns true when the file has grown enough (`auto-aof-rewrite-percentage`). The growth is measured against the last
-   * rewrite, or against what the next one would write if the data has grown since: a file without superseded commands
-   * is not worth a rewrite. On a small disk, it is due earlier.
+   * Returns true when the file has grown enough for an automatic rewrite (`auto-aof-rewrite-percentage`). The baseline
+   * is its size after the last rewrite, scaled up if the data set has grown since, because rewriting a file without
+   * superseded commands gains nothing. When disk space is low, a rewrite is due earlier.
    */
   private isDue(): boolean {
     const { log } = this;
@@ -193,7 +210,10 @@ export class AofRewriter {
     return (currentBytes * 100) / expectedBytes - 100 >= percentage;
   }
 
-  /** BGREWRITEAOF. In a transaction it is scheduled: a file must not begin with a part of one. */
+  /**
+   * Implements BGREWRITEAOF. Inside a transaction the rewrite is only scheduled, because the new file must not begin in
+   * the middle of a transaction.
+   */
   start(insideExec = false): RewriteStart {
     if (this.current !== undefined) return "busy";
     if (this.mayStart() && !insideExec) return this.begin() ? "started" : "failed";
@@ -276,7 +296,10 @@ export class AofRewriter {
     this.end("a snapshot is being taken already");
   }
 
-  /** Called when the new base file is durable. */
+  /**
+   * Adds the new base file to the manifest. Called once that file has been synced to disk, or with the reason why it
+   * could not be.
+   */
   private adoptBase(rewrite: Rewrite, failure: string | undefined): void {
     if (this.current !== rewrite) return;
     if (failure !== undefined || !this.log.secureMarks()) {
@@ -303,7 +326,7 @@ export class AofRewriter {
   }
 
   /**
-   * Rewrites a log to which nothing is being written. Blocks. Returns the new incremental file; undefined if that fails.
+   * Rewrites the log synchronously, while no writer is open. Returns the new incremental file, or undefined on failure.
    */
   rewriteNow(): { readonly entry: AofFileEntry; readonly file: AppendFile } | undefined {
     const { directory } = this.modules;
@@ -359,7 +382,9 @@ export class AofRewriter {
     node.log.notice("Background AOF rewrite terminated with success");
   }
 
-  /** Forgets the current rewrite, and deletes an incremental file that has got no base. */
+  /**
+   * Clears the current rewrite. Deletes its incremental file if that never made it into the manifest with a base file.
+   */
   private forget(): void {
     const { current, modules } = this;
     this.current = undefined;
@@ -384,7 +409,7 @@ export class AofRewriter {
     );
   }
 
-  /** Stops the running rewrite; the files of the manifest still have all data. */
+  /** Aborts the running rewrite. No data is lost, because the files listed in the manifest are still complete. */
   stop(): void {
     const { current, modules, node } = this;
     this.scheduled = false;

@@ -1,3 +1,4 @@
+/** The startup sequence of the append-only file, which DEBUG LOADAOF also runs. Used by `AppendOnly`. */
 import { Gate } from "../../../assembly/settings.ts";
 import { startLoadSliceMs } from "../../base/limits.ts";
 import type { StartFault } from "../../persistence/fault.ts";
@@ -25,13 +26,13 @@ export interface AofStartModules {
 type Fault = StartFault | undefined;
 type Loaded = Extract<AofLoadOutcome, { ok: true }>;
 
-/** The log that goes on in the files; `AppendOnly` implements it. */
+/** The append-only log that takes over the files once they are loaded or created. `AppendOnly` implements it. */
 export interface StartedLog extends RewrittenLog {
   readonly rewriter: AofRewriter;
   readonly marks: StreamMarks;
   isSuspect: boolean;
   closeWriter(): void;
-  /** `olderBytes` is the size of the files before this one. */
+  /** Starts appending to this file. `olderBytes` is the total size of the files that precede it. */
   beginLog(file: AppendFile, name: string, olderBytes: number): void;
   replaceLostFiles(totalBytes: number): void;
 }
@@ -39,7 +40,10 @@ export interface StartedLog extends RewrittenLog {
 /** Loads or creates the append-only files when a node starts, and opens the last one for writing. */
 export class AofStart {
   loading: AofLoader | undefined;
-  /** Says what the loaded files are worth. The cluster knows more about them. */
+  /**
+   * Assesses how complete and trustworthy the loaded files are. A cluster node replaces this default, because it knows
+   * more about the files.
+   */
   judge = (log: LogFacts): Worth => judgeFiles({ record: {}, log });
 
   constructor(
@@ -61,13 +65,13 @@ export class AofStart {
     log.closeWriter();
     node.engine.flush(-1, false);
     node.gates.set(Gate.Loading, true);
-    // The engine executes one command at a time, and DEBUG is still running.
+    // Defer the load, because the engine executes one command at a time and the DEBUG command is still running.
     node.system.soon(() => this.load(done));
   }
 
   /**
-   * Loads the append-only file. Returns false if there is none: then the RDB file is loaded, and `create` follows.
-   * `done` receives the reason if the process must end.
+   * Loads the append-only file. Returns false if there is none; the caller then loads the RDB file and calls `create`.
+   * `done` receives a fault if the process must exit.
    */
   load(done: (fault: Fault) => void): boolean {
     const { directory, node, log } = this;
@@ -128,7 +132,10 @@ export class AofStart {
     return this.open(bytes);
   }
 
-  /** Reads in slices, so that the node still answers on the bus. */
+  /**
+   * Reads the marks and checksums of the loaded files. Works in time slices, so that the node keeps responding on the
+   * cluster bus.
+   */
   private readMarks(loaded: Loaded, done: (fault?: StartFault) => void): void {
     const { clock, system } = this.node;
     const { marks, positions } = this.log;
@@ -148,7 +155,8 @@ export class AofStart {
 
   private adopt(facts: LogFacts, { database, hasFailures }: Loaded): Fault {
     const { log } = this;
-    // Other nodes have the writes of a record, and need not have failed at them.
+    // If the files mirror the replication stream, other nodes received the same commands and may have run them
+    // successfully. A failed command then means that this node is missing writes.
     const lacksWrites = hasFailures && facts.exactPoint !== undefined;
     const worth = this.judge({ ...facts, lacksWrites });
     const { kind, reason, position } = worth;
@@ -164,7 +172,10 @@ export class AofStart {
     return yield* steps;
   }
 
-  /** Continues the files that were loaded, unless they are lost: then they may be whole only in the system's cache. */
+  /**
+   * Resumes appending to the loaded files. If an earlier write or sync failed, the files are rewritten instead, because
+   * they may be complete only in the page cache.
+   */
   private resume(totalBytes: number): Fault {
     const doubt = this.log.isLost ? "writing it has failed" : this.directory.settle();
     if (doubt === undefined) return this.open(totalBytes);

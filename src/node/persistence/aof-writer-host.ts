@@ -1,8 +1,9 @@
+/** Builds the `AofWriterHost` that `AppendOnly` passes to each new writer. */
 import type { Commons } from "../commons.ts";
 import type { AofWriterHost } from "./aof-writer.ts";
 import type { Snapshots } from "./snapshots.ts";
 
-/** What the owner of a writer is notified of. */
+/** Callbacks through which an `AofWriter` notifies its owner. */
 export interface AofWriterEvents {
   onSynced(offset: number): void;
   /** Called when writing begins to fail, and when it works again. */

@@ -1,32 +1,39 @@
+/** Buffers, writes and syncs the current incremental file. Used by `AppendOnly`. */
 import { freeBuffer } from "../../base/bytes/bytes.ts";
 import { aofDelayMsMax, aofHeldBytesMax, aofSyncPeriodMs } from "../../base/limits.ts";
 import type { RunningSum } from "../../persistence/position-sums.ts";
 import type { AppendFile } from "./append-files.ts";
 
-/** Short writes that are held share blocks, which grow to this size. */
+/** Small buffered writes are packed into shared blocks. Successive blocks get larger, up to this size. */
 const heldBlockBytes = 64 * 1024;
 
-/** `appendfsync`, or the durable mode. There no reply relies on held bytes, so a write that may block is never worth it. */
+/**
+ * The value of `appendfsync`, or "durable" in durable mode. In that mode no reply is sent for bytes that are still
+ * buffered, so there is no reason to risk a blocking write while a sync is running.
+ */
 export type SyncPolicy = "always" | "everysec" | "no" | "durable";
 
-/** A sync has failed, or more writes have waited for a full disk than may be held. */
+/** Why the writer gave up on its file: an fsync failed, or the write buffer overflowed while the disk was full. */
 export type Loss = "sync" | "overflow";
 
 export interface AofWriterHost {
   readonly policy: SyncPolicy;
-  /** False while `no-appendfsync-on-rewrite` forbids it. */
+  /** False while `no-appendfsync-on-rewrite` forbids syncing. */
   readonly maySync: boolean;
   monotonicMs(): number;
-  /** Appends everything written so far, and returns the replication offset after it. */
+  /** Passes all pending journal bytes to the writer, and returns the replication offset at their end. */
   takeOffset(): number;
-  /** `isSyncing`: the disk was still busy with a sync. */
+  /** Called after each write to the file. `isSyncing` is true if a background sync was still running. */
   onWritten(bytes: number, tookMs: number, isSyncing: boolean): void;
-  /** Called when everything up to this offset is on disk. `waitedMs`: how long this process waited for that. */
+  /**
+   * Called when everything up to this replication offset is on disk. `waitedMs` is how long the sync blocked this
+   * process.
+   */
   onSynced(offset: number, waitedMs: number): void;
   /** Called when writing fails for the first time. */
   onFailure(reason: string): void;
   onRecovered(): void;
-  /** Called once, when the file is lost: it lacks writes, and must be rewritten. */
+  /** Called once, when the writer gives up on the file. The file is missing writes and must be rewritten. */
   onLost(cause: Loss, reason: string): void;
   /** Called when bytes had to be written although the disk was still busy with a sync (`aof_delayed_fsync`). */
   onDelayed(): void;
@@ -35,33 +42,39 @@ export interface AofWriterHost {
 }
 
 /**
- * Writes the journal to the current incremental file, and makes it durable as `appendfsync` says.
+ * Writes the journal to the current incremental file, and syncs it according to `appendfsync`.
  *
- * While the system syncs a file, writes to it may block. So new bytes are held in memory meanwhile, for at most two
- * seconds (flushAppendOnlyFile in Redis's aof.c). They are also held after an error, until the disk accepts them.
+ * Writes to a file may block while the kernel is syncing it. New bytes are therefore buffered in memory during a sync,
+ * for at most two seconds (as in flushAppendOnlyFile in Redis's aof.c). They are also buffered after a write error,
+ * until the disk accepts them.
  *
- *   append -> `held` -> `file` (system's cache) -> disk
+ *   append -> `held` -> `file` (page cache) -> disk
  *
- * A failed sync is never repeated. Linux has dropped the pages that it could not write, and the next sync would succeed
- * without them. The writer is lost then: it writes nothing more, and reports nothing as durable.
+ * A failed sync is never retried: Linux drops the pages that it could not write, so a second sync would succeed without
+ * them. Instead the writer enters the `lost` state, in which it writes nothing more and reports nothing as durable.
  */
 export class AofWriter {
-  /** Gets all that is appended. Only in the durable mode. */
+  /** Running checksum of everything that is appended. Set only in durable mode. */
   sum: RunningSum | undefined;
-  /** Each block has whole commands, and is written with one call. */
+  /**
+   * Buffered bytes that are not in the file yet. Each block contains whole commands and is written with a single call.
+   */
   private held: { readonly bytes: Uint8Array; length: number }[] = [];
   private heldBytes = 0;
   private heldSinceMs = 0;
-  /** The previous file, until it is durable: nothing may be written to the next one before. */
+  /**
+   * The previous incremental file, while it is still being synced. Nothing may be written to the new file until that
+   * sync completes.
+   */
   private previous: AppendFile | undefined;
   private isSyncing = false;
-  /** Counts the changes that need a sync, and those of them that are on disk. */
+  /** `changes` counts the writes that need a sync, and `syncedChanges` counts how many of them are on disk. */
   private changes = 0;
   private syncedChanges = 0;
   private syncingChanges = 0;
   private changesBeforeFile = 0;
   private lastSyncMs: number;
-  /** Why the disk does not accept what is held. */
+  /** The current write error, while the disk rejects the buffered bytes. */
   private writeFailure: string | undefined;
   private lost = false;
   private closed = false;
@@ -90,12 +103,12 @@ export class AofWriter {
     return this.heldBytes;
   }
 
-  /** Where the next bytes will be in the current file. */
+  /** The position in the current file at which the next appended bytes will land, counting buffered bytes. */
   get endBytes(): number {
     return this.file.length + this.heldBytes;
   }
 
-  /** True if a sync of everything can start now. */
+  /** True if a sync that covers everything appended so far can start immediately. */
   get isFree(): boolean {
     return !this.isSyncing && this.previous === undefined && this.heldBytes === 0 && !this.lost;
   }
@@ -114,7 +127,9 @@ export class AofWriter {
     return this.isSyncing ? this.syncingChanges < this.changes || this.heldBytes > 0 : this.isDirty;
   }
 
-  /** True after an error, until the disk has accepted everything. */
+  /**
+   * True after a write or sync error, until all buffered bytes have been written. Stays true if the writer is `lost`.
+   */
   get hasFailed(): boolean {
     return this.writeFailure !== undefined || this.lost;
   }
@@ -150,7 +165,7 @@ export class AofWriter {
     this.heldBytes += bytes.length;
   }
 
-  /** Returns false if the file is unchanged. */
+  /** Appends the bytes to the file. Returns false on failure, in which case the file is unchanged. */
   private write(bytes: Uint8Array): boolean {
     const startedMs = this.host.monotonicMs();
     const failure = this.file.append(bytes);
@@ -163,7 +178,7 @@ export class AofWriter {
     return true;
   }
 
-  /** Writes what is held, even if the system is still syncing. Returns false if the disk does not accept it. */
+  /** Writes the buffered bytes, even if a sync is still running. Returns false if that fails. */
   private writeHeld(): boolean {
     if (this.lost) return false;
     if (this.previous !== undefined) {
@@ -198,18 +213,21 @@ export class AofWriter {
     return this.syncedChanges > this.changesBeforeFile || this.syncNow();
   }
 
-  /** Takes the result of a sync. Returns false if the file is lost. */
+  /** Handles the result of a sync. Returns false if this or an earlier failure has made the file unusable. */
   private hasSynced(failure: string | undefined): boolean {
     if (failure !== undefined) this.lose("sync", failure);
     return !this.lost;
   }
 
-  /** How long it is until `tick` starts a sync. */
+  /** Milliseconds until the next periodic sync is due. */
   get syncInMs(): number {
     return this.lastSyncMs + aofSyncPeriodMs - this.host.monotonicMs();
   }
 
-  /** Called regularly: starts the next sync, and writes what was held too long. With `isEarly`, the sync need not be due. */
+  /**
+   * Called periodically to start the next sync and to write bytes that have been buffered for too long. With `isEarly`,
+   * the sync starts even if it is not due yet.
+   */
   tick(isEarly = false): void {
     const nowMs = this.host.monotonicMs();
     if (this.heldBytes > 0) {
@@ -229,11 +247,11 @@ export class AofWriter {
     this.lastSyncMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** `done` is called only if the sync starts and succeeds. */
+  /** Starts a background sync if possible. `done` is called only if the sync starts and succeeds. */
   startSync(done?: () => void): void {
     if (this.isSyncing || this.previous !== undefined || !this.host.maySync) return;
     const offset = this.host.takeOffset();
-    // The offset must not include what the file lacks.
+    // After a failed write, the offset covers bytes that are not in the file, so it must not be reported as synced.
     if (this.hasFailed) return;
     const { changes } = this;
     this.isSyncing = true;
@@ -243,7 +261,7 @@ export class AofWriter {
       this.isSyncing = false;
       if (this.closed || !this.hasSynced(failure)) return;
       if (this.heldBytes > 0) this.writeHeld();
-      // `syncNow` may have overtaken this sync.
+      // A blocking `syncNow` may have completed in the meantime and already reported a later offset.
       if (changes > this.syncedChanges) {
         this.syncedChanges = changes;
         this.host.onSynced(offset, 0);
@@ -254,11 +272,11 @@ export class AofWriter {
   }
 
   /**
-   * Continues in another file. The current one is made durable first: after a power failure, the files together must
-   * not have a gap. Returns its length.
+   * Switches to a new file and returns the length of the old one. The old file is synced before anything is written to
+   * the new one, so that a power failure cannot leave a gap between them.
    */
   switchTo(next: AppendFile): number {
-    // If the disk does not accept what is held, it becomes the start of the next file.
+    // Buffered bytes that cannot be written to the old file go to the start of the new file instead.
     if (this.heldBytes > 0 || this.previous !== undefined) this.writeHeld();
     const { file, changes } = this;
     this.file = next;

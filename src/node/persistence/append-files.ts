@@ -1,58 +1,65 @@
 import type { FileSum } from "../../persistence/file-sum.ts";
 
 /**
- * The files of an append-only file, as the node uses them; `src/io/files/append-files.ts` implements them. Paths are relative
- * to the working directory. Functions that can fail return the reason as a text.
+ * The file system operations that the append-only log needs, implemented in `src/io/files/append-files.ts`. Paths are
+ * relative to the working directory. Functions that can fail return the reason as a string.
  */
 export interface AppendFiles {
   /** Creates a directory if there is none. */
   makeDirectory(path: string): string | undefined;
   exists(path: string): boolean;
-  /** Returns -1 if there is no such file. */
+  /** Returns the file's size in bytes, or -1 if it does not exist. */
   size(path: string): number;
   /** Returns the free bytes on the disk of this directory. */
   room(directory: string): number;
   /**
-   * Opens a file for appending; with `empty`, deletes what it contains. Creates it if there is none. The name of a new
-   * file is durable when the next file in its directory has been replaced: that is the manifest, which names it.
+   * Opens a file for appending, and creates it if necessary. With `empty`, the file is truncated first. A new file's
+   * directory entry becomes durable only at the next `replace` in that directory, which happens when the manifest that
+   * lists it is saved.
    */
   openAppend(path: string, empty: boolean): AppendFile | string;
   /** Replaces a text file atomically and durably. `replace` does it without blocking. */
   replaceNow(path: string, text: string): string | undefined;
   replace(path: string, text: string, done: (failure: string | undefined) => void): void;
-  /** Makes files of one directory durable, with their names. Blocks. */
+  /** Syncs these files, which share one directory, and their directory entries. Blocks. */
   syncAll(paths: readonly string[]): string | undefined;
   /** Moves a file durably, also to another file system. */
   rename(from: string, to: string): string | undefined;
-  /** Removes the end of a file from `length` on, after writing it to the file `kept`. */
+  /** Truncates a file to `length`, after saving the removed tail in the file `kept`. */
   cut(path: string, length: number, kept: string): string | undefined;
   /**
-   * Replaces the end of a file from `length` on by `line`, durably. If that is interrupted, the file is as before, or
-   * invalid. The old end is kept as `kept` if there is room.
+   * Durably replaces everything from position `length` onward with `line`. If this is interrupted, the file is either
+   * unchanged or invalid. The old tail is saved in the file `kept` if there is enough disk space.
    */
   replaceEnd(path: string, length: number, line: Uint8Array, kept: string): string | undefined;
-  /** Deletes a file: its name at once, its content in the background. Does nothing if there is none. */
+  /** Unlinks a file immediately and frees its contents in the background. Does nothing if the file does not exist. */
   remove(path: string): void;
 }
 
-/** A file that only grows. */
+/** A file that is open for appending. */
 export interface AppendFile {
-  /** If set, it receives all bytes that are appended. */
+  /** An optional running checksum, which is updated with every appended byte. */
   sum?: FileSum | undefined;
   /** Bytes in the file. */
   readonly length: number;
-  /** True if the last write or sync that failed did so for lack of room: on the disk, in a quota, or in the file. */
+  /** True if the last failed write or sync ran out of space: a full disk, an exceeded quota, or the file size limit. */
   readonly lacksRoom: boolean;
-  /** Returns false if another program has deleted, replaced or cut it. Writes and syncs still succeed then. */
+  /**
+   * Returns false if another program has deleted, replaced or truncated the file. Writes and syncs do not reveal that,
+   * because they still succeed.
+   */
   isInPlace(): boolean;
-  /** Appends the bytes, which are valid only during the call. If the disk does not take all, it keeps none. */
+  /**
+   * Appends the bytes, which are valid only during the call. A partial write is undone, so the file gets all of them or
+   * none.
+   */
   append(bytes: Uint8Array): string | undefined;
   /**
    * Makes everything appended so far durable (fdatasync). Blocks. After a failure the system has dropped the bytes that
    * it could not write, so all later syncs fail, too.
    */
   syncNow(): string | undefined;
-  /** Does the same without blocking. */
+  /** Like `syncNow`, but runs in the background. */
   sync(done: (failure: string | undefined) => void): void;
   /** Closes the file. The descriptor stays in use until a running `sync` has ended. */
   close(): void;

@@ -1,3 +1,4 @@
+/** The entry point to append-only persistence, which receives the node's writes from the journal. */
 import { Frame } from "../../../assembly/abi.ts";
 import { Gate, Setting } from "../../../assembly/settings.ts";
 import { aofSyncPeriodMs, cronSlackMs } from "../../base/limits.ts";
@@ -17,10 +18,13 @@ import type { Snapshots } from "./snapshots.ts";
 import { StreamMarks } from "./stream-marks.ts";
 import { SyncTimer } from "./sync-timer.ts";
 
-/** A durable copy checks that its files are still there in the first round of the cron after this time. */
+/**
+ * In durable mode, the minimum interval between checks that the files still exist. The check runs in the first cron
+ * round after the interval has passed.
+ */
 const fileCheckPeriodMs = 900;
 
-/** An offset of the stream, or the last mark of a durable copy. */
+/** Where to truncate the log: at a replication offset, or after the last position mark that durable mode wrote. */
 export type CutPoint = number | "lastPosition";
 
 export interface AppendOnlyModules extends AofStartModules {
@@ -32,9 +36,9 @@ export interface AppendOnlyModules extends AofStartModules {
 }
 
 /**
- * The append-only file: switches it on and off, and passes every write to it. `aof-start.ts` loads it, `aof-writer.ts`
- * writes the commands, `aof-rewriter.ts` replaces them by a snapshot from time to time, and `aof-directory.ts` knows the
- * files.
+ * Manages the append-only file: turns it on and off, and passes every write to it. `aof-start.ts` loads it,
+ * `aof-writer.ts` writes the commands, `aof-rewriter.ts` periodically compacts them into a snapshot, and
+ * `aof-directory.ts` manages the files and the manifest.
  */
 export class AppendOnly implements StartedLog {
   readonly rewriter: AofRewriter;
@@ -43,13 +47,13 @@ export class AppendOnly implements StartedLog {
   /** Undefined while nothing is written: the append-only file is off, or must first be rewritten. */
   writer: AofWriter | undefined;
   /**
-   * True after the append-only file was switched on, and after a full synchronization, until a rewrite is complete: the
-   * files of the manifest belong to older data.
+   * True while the files in the manifest hold an older data set. This is the case after `appendonly` is turned on and
+   * after a full synchronization, until a rewrite completes.
    */
   isOutdated = false;
   /**
-   * True after a writer was lost, until a rewrite is complete and on disk: the files may have a gap, after which
-   * nothing could be loaded. Writes are refused meanwhile.
+   * True from an unrecoverable writer failure until a rewrite is complete and on disk. The files may have a gap, and
+   * nothing after that gap could be loaded, so writes are refused in the meantime.
    */
   isLost = false;
   /** DEBUG AOF-FLUSH-SLEEP: the process sleeps this long before each write. */
@@ -57,20 +61,26 @@ export class AppendOnly implements StartedLog {
   private delayedSyncs = 0;
   /** Size of the base file and of the older incremental files. */
   private olderBytes = 0;
-  /** That base file. The manifest may have a later one, of a rewrite that was stopped at its end. */
+  /**
+   * Sequence number of the base file that `olderBytes` includes. The manifest may list a newer base file, if a rewrite
+   * was aborted just as it finished.
+   */
   private baseSequence = 0;
   private syncedOffset = 0;
   private readonly syncTimer: SyncTimer;
   private nextFileCheckMs = 0;
   /** The replication offset at which the snapshot of the last rewrite began. */
   private baseOffset = 0;
-  /** Seconds in the last annotation (`aof-timestamp-enabled`). */
+  /** The Unix time, in seconds, of the last `#TS:` annotation (`aof-timestamp-enabled`). */
   private lastTimestamp = 0;
   readonly marks: StreamMarks;
   readonly stream: FileStream;
-  /** Only in the durable mode. */
+  /** Writes and syncs the position marks. Set only in durable mode. */
   positions: PositionLog | undefined;
-  /** The loaded files are not as this node wrote them. They stay until it has other data, or serves theirs. */
+  /**
+   * True if the loaded files differ from what this node wrote. They are not rewritten until the node receives other
+   * data, or starts serving the data that it loaded from them.
+   */
   isSuspect = false;
 
   constructor(
@@ -114,17 +124,20 @@ export class AppendOnly implements StartedLog {
     return this.node.configuration.get("appendonly");
   }
 
-  /** True if a restart would load the present data, but for the last moments. */
+  /** True if a restart would load the current data, except possibly the most recent writes. */
   get isCurrent(): boolean {
     return this.writer !== undefined && !this.isOutdated && !this.hasFailed;
   }
 
-  /** Undefined unless the files should be exactly as this node has loaded and written them. */
+  /**
+   * The files and their expected checksums, for the periodic file check. Undefined if the files cannot be expected to
+   * match exactly what this node loaded and wrote.
+   */
   get storedFiles(): StoredFile[] | undefined {
     return this.isCurrent && !this.isSuspect ? this.directory.storedFiles : undefined;
   }
 
-  /** True if a sync in the background has been running for half of the time between two syncs. */
+  /** True if a background sync has been running for more than half of the sync interval. */
   get isSyncSlow(): boolean {
     return this.writer?.hasPendingSync === true && this.writer.syncInMs < aofSyncPeriodMs / 2;
   }
@@ -168,7 +181,8 @@ export class AppendOnly implements StartedLog {
       this.lastTimestamp = seconds;
     }
     if (this.writeDelayMs > 0) node.system.sleepSync(this.writeDelayMs);
-    // A command such as INFO takes the journal before the replies to the client's earlier writes are sent.
+    // A command such as INFO can flush the journal while the replies to the same client's earlier writes are still
+    // unsent. Register that client, so that those replies still wait for the file.
     const current = node.clients.call.client;
     if (current !== undefined) node.journal.barrier.noteWriter(current);
     if (this.writer === undefined) return;
@@ -177,20 +191,20 @@ export class AppendOnly implements StartedLog {
     if (!this.syncTimer.isPlanned) this.syncTimer.plan(this.writer);
   }
 
-  /** Appends a line that is not part of the stream. */
+  /** Appends an annotation line, which does not count towards the replication offset. */
   annotate(line: Uint8Array): void {
     this.marks.skip(line.length);
     this.writer?.append(line);
   }
 
-  /** Turns the durable mode on, in which `appendfsync` has no effect. */
+  /** Turns on durable mode, in which `appendfsync` has no effect. */
   keepPositions(owner: PositionOwner): void {
     this.node.journal.barrier.pass();
     this.positions = new PositionLog(owner, this);
     this.applyPolicy();
   }
 
-  /** Records that the data is of the present history, even if nothing is written in it. */
+  /** Writes a mark with the current replication ID, so that the file records that ID even if no write follows. */
   markHistory(): void {
     this.node.journal.take();
     this.marks.hasNewHistory = true;
@@ -222,7 +236,8 @@ export class AppendOnly implements StartedLog {
     this.marks.settle(this.writer);
     this.positions?.sync();
     this.writer?.tick(syncsEarly);
-    // Not at once: a writer may be lost in the middle of a command, or of a step of the rewrite.
+    // A failed writer is cleaned up here and not when it fails, because that can happen in the middle of a command or a
+    // rewrite step.
     if (this.writer?.isLost === true) this.abandonFiles();
     if (nowMs >= this.nextFileCheckMs) {
       this.nextFileCheckMs = nowMs + fileCheckPeriodMs;
@@ -232,7 +247,10 @@ export class AppendOnly implements StartedLog {
     if (this.start.loading === undefined) this.rewriter.cron(nowMs);
   }
 
-  /** Returns true if another program has just changed the files of a durable copy. */
+  /**
+   * In durable mode, checks whether another program has removed, replaced or truncated the files. If so, abandons them
+   * and returns true.
+   */
   private abandonChangedFiles(): boolean {
     if (this.positions === undefined || !this.isCurrent) return false;
     if (this.writer?.isInPlace() && this.directory.hasAllFiles()) return false;
@@ -244,7 +262,10 @@ export class AppendOnly implements StartedLog {
     return true;
   }
 
-  /** Called when the node serves the loaded data. The next start would reject its files, so no durable write counts meanwhile. */
+  /**
+   * Triggers a rewrite of suspect files (`isSuspect`) when the node starts serving their data. The next startup would
+   * reject these files, so in durable mode no write counts as stored here until the rewrite completes.
+   */
   renewSuspectFiles(): void {
     if (!this.isSuspect || this.isOutdated) return;
     if (this.positions !== undefined) this.abandonFiles();
@@ -252,7 +273,10 @@ export class AppendOnly implements StartedLog {
       this.rewriter.scheduled = true;
   }
 
-  /** PUBLISH and pings advance the replication offset, but are not in the file, so no sync reports them. */
+  /**
+   * Advances the synced offset while the file has nothing to sync. PUBLISH and pings advance the replication offset
+   * without being written to the file, so no sync would report them.
+   */
   private followOffset(): void {
     const { writer, node } = this;
     if (writer?.isDirty !== false || this.isOutdated || node.engine.journal.length > 0) return;
@@ -286,7 +310,10 @@ export class AppendOnly implements StartedLog {
     node.journal.barrier.log = waits ? writer : undefined;
   }
 
-  /** Refuses writes while the file fails. The engine has two error texts: for a full disk, and for anything else. */
+  /**
+   * Refuses client writes while the append-only file cannot be written. `lacksRoom` selects between the engine's two
+   * error replies: disk full, or any other I/O error.
+   */
   private applyGate(lacksRoom?: boolean): void {
     const { node } = this;
     node.gates.set(Gate.AofError, this.hasFailed);
@@ -305,7 +332,8 @@ export class AppendOnly implements StartedLog {
         this.directory.markLost();
         this.applyGate(this.writer?.lacksRoom);
       },
-      // The marks of the durable mode have their own checksums.
+      // Append a checksum mark before each sync, except in durable mode, whose position marks carry their own
+      // checksums.
       beforeSync: () => {
         if (this.positions === undefined) this.marks.closeSpan(this.writer);
       },
@@ -328,7 +356,7 @@ export class AppendOnly implements StartedLog {
     if (writer === undefined) return;
     node.journal.take();
     writer.close();
-    // Replies may be waiting for this writer.
+    // Release any replies that are still waiting for this writer to sync.
     node.journal.barrier.pass();
     this.writer = undefined;
     node.journal.setFile(undefined);
@@ -345,7 +373,7 @@ export class AppendOnly implements StartedLog {
     this.syncedOffset = 0;
   }
 
-  /** Called when new files are on disk in the place of lost ones. */
+  /** Accepts writes again. Called once rewritten files are on disk in place of the ones that failed. */
   private onRenewed(): void {
     this.isLost = false;
     this.applyGate();
@@ -367,7 +395,7 @@ export class AppendOnly implements StartedLog {
     } else this.olderBytes += writer.switchTo(file);
     this.positions?.onNewFile();
     this.marks.onFile(this.writer, name, true);
-    // The files with the earlier marks will be deleted.
+    // Repeat the replication mark in the new file, because the rewrite will delete the files with the earlier marks.
     this.resetMarks();
     this.marks.write(this.writer);
   }
@@ -386,17 +414,18 @@ export class AppendOnly implements StartedLog {
     this.resetMarks();
     this.marks.write(this.writer);
     this.requestSync();
-    // The new incremental file must prove itself, whatever `appendfsync` says.
+    // After a disk failure, accept writes again only once the new incremental file has synced successfully, regardless
+    // of `appendfsync`.
     if (this.isLost && this.writer?.syncNow() === true) this.onRenewed();
     if (!this.isLost) this.directory.unmark();
     if (this.positions !== undefined) this.directory.noteSizes(bytes);
-    // The base file is on disk, whatever `appendfsync` says.
+    // The base file is always synced, regardless of `appendfsync`, so everything up to its offset is on disk.
     if (this.isCurrent && this.baseOffset > this.syncedOffset) this.noteSynced(this.baseOffset);
     this.positions?.sync();
   }
 
   onFailed(): void {
-    // Without a base file, the log is worthless.
+    // Stop writing: the new incremental file is useless without the base file that the failed rewrite was to create.
     if (this.isOutdated) this.closeWriter();
   }
 
@@ -435,8 +464,8 @@ export class AppendOnly implements StartedLog {
   }
 
   /**
-   * Stops writing, and cuts the file. `done` is called when the files may be loaded again, with false if the end is still
-   * there.
+   * Rolls back the latest writes by closing the writer and truncating the file at `after`. `done` is called once the
+   * files can be reloaded, and receives false if the file could not be truncated.
    */
   takeBack(after: CutPoint, done: (isCut: boolean) => void): void {
     const { directory, positions, marks, writer } = this;
@@ -455,17 +484,21 @@ export class AppendOnly implements StartedLog {
     directory.whenSaved(() => done(isCut));
   }
 
-  /** Called when all keys were deleted without a command. Blocks, so that a restart does not bring them back. */
+  /**
+   * Called when all keys were deleted without a logged command. Rewrites the files synchronously, so that a restart
+   * does not bring the keys back.
+   */
   onEmptied(): void {
     if (!this.isOn || this.start.loading !== undefined) return;
     this.marks.onReplaced();
     if (!this.renewNow()) this.rewriter.scheduled = true;
   }
 
-  /** Called before the process ends. Returns the reason if writes may be lost. */
+  /** Syncs the file before the process exits. Returns a reason if exiting now could lose writes. */
   syncAtShutdown(force: boolean): string | undefined {
     const { node } = this;
-    // A replica may wait a long time for its data, and gets it again after the next start.
+    // On a replica, a scheduled rewrite does not block the shutdown. The replica may wait a long time for its data, and
+    // will fetch it again after restarting.
     const isAwaited = this.rewriter.scheduled && !node.journal.stream.isReplica;
     if (this.isOutdated && !this.isLost && (this.rewriter.isRunning || isAwaited) && !force) {
       return "Writing initial AOF, can't exit";
@@ -473,10 +506,11 @@ export class AppendOnly implements StartedLog {
     this.rewriter.stop();
     if (this.writer !== undefined) node.log.notice("Calling fsync() on the AOF file.");
     const isSynced = this.writer?.syncNow() !== false;
-    // Data that is being loaded is not complete.
+    // Never rewrite the files during a load, because the data in memory is incomplete.
     const mustRenew = (this.isLost || this.abandonChangedFiles()) && !node.gates.has(Gate.Loading);
     if (mustRenew ? !this.renewNow() : !isSynced) return "Error writing the AOF file, can't exit";
-    // Without this, the pings since the last write would look like lost writes. That is no reason not to exit.
+    // Record the final offset, or the pings since the last write would look like lost writes after a restart. A failure
+    // here does not prevent the exit.
     this.marks.write(this.writer, true);
     this.writer?.syncNow();
     return undefined;
@@ -514,7 +548,8 @@ export class AppendOnly implements StartedLog {
     this.marks.onFile(this.writer, name, file.length === 0);
     this.baseSequence = this.directory.manifest.base?.sequence ?? 0;
     this.resetMarks();
-    // The last mark of the loaded files may be void, and the next start would not know that.
+    // Write and sync a fresh position mark. The last mark in the loaded files may have been rejected as invalid, and
+    // the next startup would not know that.
     this.positions?.secure();
     this.noteSynced(node.journal.stream.writtenOffset);
     this.directory.deleteHistory();

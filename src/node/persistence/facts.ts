@@ -1,6 +1,6 @@
 import type { LoadProgress } from "./loader.ts";
 
-/** Facts for INFO persistence. */
+/** The RDB and loading statistics that INFO persistence reports. */
 export interface PersistenceFacts {
   readonly loading: boolean;
   readonly saving: boolean;
@@ -32,11 +32,11 @@ export interface AppendOnlyFacts {
   readonly failures: number;
   readonly lastWriteOk: boolean;
   readonly currentBytes: number;
-  /** Bytes at the end of the last rewrite. */
+  /** Total size of the append-only files at the end of the last rewrite, in bytes. */
   readonly baseBytes: number;
   readonly bufferBytes: number;
   readonly pendingSyncs: number;
   readonly delayedSyncs: number;
-  /** Progress of the load at the start. */
+  /** Progress of loading the append-only file at startup. */
   readonly load: LoadProgress | undefined;
 }

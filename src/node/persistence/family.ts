@@ -1,21 +1,27 @@
-/** Which family of servers a snapshot is written for, and what the log says about values that its reader may lack. */
+/**
+ * Chooses whether snapshots use the formats of Redis or Valkey (the "family"), and logs warnings about values that the
+ * reading server may not support. Used when saving files and when synchronizing replicas.
+ */
 import { Family } from "../../../assembly/abi.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { NodeModules } from "../modules.ts";
 
 export const families = { redis: Family.Redis, valkey: Family.Valkey } as const;
 
-/** Returns the family of files and DUMP payloads. */
+/** Returns whether saved files and DUMP payloads use the formats of Redis or Valkey (`file-family`). */
 export function fileFamily(configuration: Configuration): Family {
   return families[configuration.get("file-family")];
 }
 
-/** Only expiring fields need Valkey's own signature. Without them, all versions of both families can read the file. */
+/**
+ * Returns true if the RDB file needs Valkey's own signature, which only hashes with expiring fields require. Without
+ * such hashes, all versions of Redis and Valkey can read the file.
+ */
 export function needsValkeySignature({ engine }: NodeModules, family: Family): boolean {
   return family === Family.Valkey && engine.snapshot.holdsExpiringFields;
 }
 
-/** Called after a snapshot for Valkey. */
+/** After a snapshot in Valkey's format, warns if stream state that Valkey does not support was left out. */
 export function warnOfOmissions({ engine, log }: NodeModules): void {
   const { streams } = engine.snapshot.laterValues;
   if (streams === 0) return;
@@ -25,7 +31,10 @@ export function warnOfOmissions({ engine, log }: NodeModules): void {
   );
 }
 
-/** Called after a snapshot in the formats of Redis, for a reader that has not told its version. */
+/**
+ * After a snapshot in Redis's format for a replica of unknown version, warns if it contains types that older Redis
+ * versions cannot load.
+ */
 export function warnOfLaterTypes({ engine, log }: NodeModules, reader: string): void {
   const { hashes, streams } = engine.snapshot.laterValues;
   const needs = [

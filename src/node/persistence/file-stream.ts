@@ -1,3 +1,4 @@
+/** Implements `StreamLog`, which lets the replication core serve replicas from the append-only files. */
 import { attempt } from "../../base/attempt.ts";
 import type { Logger } from "../../base/log.ts";
 import type { QuietLineage } from "../../persistence/stream-index.ts";
@@ -17,7 +18,7 @@ export interface FileStreamModules {
   readonly log: Logger;
   readonly journal: Journal;
   readonly marks: StreamMarks;
-  /** Undefined unless a restart would load the present data. */
+  /** Returns the append-only file's writer, or undefined if the files do not hold the current data. */
   readonly currentWriter: () => AofWriter | undefined;
   /** Called when the files differ from what was written. */
   readonly onChanged: () => void;
@@ -25,7 +26,7 @@ export interface FileStreamModules {
   readonly open: (name: string) => SnapshotSource | undefined;
 }
 
-/** The replication stream as the append-only files have it. */
+/** Reads the replication stream back from the append-only files. */
 export class FileStream implements StreamLog {
   constructor(private readonly modules: FileStreamModules) {}
 
@@ -77,14 +78,17 @@ export class FileStream implements StreamLog {
           "An append only file cannot be read as it was written; check the disk. The replica gets all data.",
         );
         marks.endRecord(currentWriter());
-        // A file that cannot be opened now may be sound.
+        // Report corruption only if the file could be opened. A file that fails to open may still be intact.
         if (reader !== undefined) this.modules.onChanged();
         return "lost";
       },
     };
   }
 
-  /** Returns the length of the current file without its writes after this offset; undefined if that is not known. */
+  /**
+   * Returns the length to which the current file must be truncated to remove all writes after this replication offset,
+   * or undefined if that is unknown.
+   */
   lengthAt(offset: number): number | undefined {
     if (offset < (this.reach()?.cutFrom ?? Number.POSITIVE_INFINITY)) return undefined;
     const { reader, close } = this.openAt(offset, true);
@@ -93,7 +97,10 @@ export class FileStream implements StreamLog {
     return length;
   }
 
-  /** The open files stay readable when a rewrite deletes them. */
+  /**
+   * Opens all files that hold the stream from this offset onward. Once open, they stay readable even if a rewrite
+   * deletes them.
+   */
   private openAt(offset: number, syncs = false): { reader?: StreamReader; close: () => void } {
     const { marks, currentWriter, open } = this.modules;
     marks.write(currentWriter(), true);

@@ -1,6 +1,6 @@
 import type { FileSum } from "../../persistence/file-sum.ts";
 
-/** Files for snapshots, as the node uses them; `src/io/files/snapshot-files.ts` implements them. */
+/** The file system operations that snapshots need, implemented in `src/io/files/snapshot-files.ts`. */
 export interface SnapshotFiles {
   /** Creates a temporary file that can be committed as `destination`. Returns the reason if that fails. */
   create(purpose: string, destination: string): SnapshotFile | string;
@@ -14,7 +14,7 @@ export interface SnapshotFiles {
 
 /** A temporary file that is being written. */
 export interface SnapshotFile {
-  /** If set, it receives all bytes that are written. */
+  /** An optional running checksum, which is updated with every byte written. */
   sum?: FileSum | undefined;
   /** Bytes written so far. */
   readonly length: number;
@@ -35,12 +35,12 @@ export interface SnapshotFile {
 
 /** A file that is being read, or bytes in memory used like one. */
 export interface SnapshotSource {
-  /** If set, it receives all bytes that are read. */
+  /** An optional running checksum, which is updated with every byte read. */
   sum?: FileSum | undefined;
   readonly length: number;
   /**
-   * Returns at most `max` bytes from `position` on; none at the end. They are valid until the next call. Throws on
-   * errors.
+   * Returns up to `max` bytes starting at `position`, or an empty array at the end of the file. The bytes are valid
+   * until the next call. Throws on I/O errors.
    */
   read(position: number, max: number): Uint8Array;
   close(): void;

@@ -1,3 +1,4 @@
+/** Encodes the header of an RDB file, for saves, rewrites and snapshots that are sent to replicas. */
 import { concat, latin1 } from "../../base/bytes/bytes.ts";
 import { redisVersion } from "../../base/version.ts";
 
@@ -11,7 +12,10 @@ export interface SavedHistory {
   readonly database: number;
 }
 
-/** With the RDB_VERSION of Redis 7.0, and of Valkey 9.0. Later versions of Redis read their types under this one, too. */
+/**
+ * The file signatures, with the RDB_VERSION of Redis 7.0 and Valkey 9.0 respectively. Newer Redis versions also accept
+ * their newer value types in a file with the 7.0 signature.
+ */
 const redisSignature = "REDIS0010";
 const valkeySignature = "VALKEY080";
 const auxOpcode = 0xfa;
@@ -64,13 +68,14 @@ export function rdbWithoutData(header: Uint8Array): Uint8Array {
   return concat([header, Uint8Array.of(endOpcode), new Uint8Array(8)]);
 }
 
-/** Encodes a text of less than 64 bytes: one byte for its length, then the text. */
+/** Encodes a string shorter than 64 bytes as a length byte followed by its contents. */
 function stringBytes(text: string): Uint8Array {
   return concat([Uint8Array.of(text.length), latin1(text)]);
 }
 
 /**
- * Encodes a decimal text as RDB_ENC_INT8, _INT16 or _INT32. Returns undefined if that would not restore the same text.
+ * Encodes a decimal string as RDB_ENC_INT8, _INT16 or _INT32. Returns undefined if decoding would not give back the
+ * same string.
  */
 function integerBytes(text: string): Uint8Array | undefined {
   const value = Number(text);

@@ -1,8 +1,8 @@
-/** `hide-user-data-from-log` for the reports about an RDB file. */
+/** Redacts key names in the RDB loader's log messages when `hide-user-data-from-log` is set. */
 import { latin1 } from "../../base/bytes/bytes.ts";
 import { type Logger, redacted } from "../../base/log.ts";
 
-/** Returns the record without the name of its key, if the log must not show that. */
+/** Returns the record, with its key name redacted if the log must not show user data. */
 export function forLog<Record extends { readonly key: Uint8Array }>(
   log: Logger,
   record: Record,

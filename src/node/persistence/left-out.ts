@@ -1,15 +1,19 @@
+/** Formats the log lines with which `DatasetLoader` reports data that it skipped in an RDB file. */
 import { latin1Text } from "../../base/bytes/bytes.ts";
 import { quote } from "../../config/quoting.ts";
 import type { LeftOut } from "../../engine/rdb-file-reader.ts";
 
-/** Returns lines for the log about the first keys without elements, in the words of Redis. */
+/** Returns log lines, worded as in Redis, for the first few keys that were skipped because they had no elements. */
 export function leftOutNotices({ keys }: LeftOut): readonly string[] {
   return keys
     .filter(({ type }) => type === 0)
     .map(({ key }) => `rdbLoadObject skipping empty key: ${latin1Text(key)}`);
 }
 
-/** Returns lines for the log about data that the next RDB file will not contain. */
+/**
+ * Returns log warnings about data that was skipped during the load, and will therefore be missing from the next RDB
+ * file.
+ */
 export function leftOutWarnings(leftOut: LeftOut): readonly string[] {
   const { unknownValues, moduleRecords, importingKeys } = leftOut;
   const lines: string[] = [];

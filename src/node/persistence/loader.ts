@@ -1,3 +1,4 @@
+/** Loads RDB data into the engine. Used at startup and when a replica receives its primary's data set. */
 import { LoadStatus } from "../../../assembly/abi.ts";
 import { latin1Text } from "../../base/bytes/bytes.ts";
 import { loadChunkBytes, loadSliceMs, loadStepBytes } from "../../base/limits.ts";
@@ -21,7 +22,10 @@ export type LoadOutcome =
       readonly expired: number;
       /** Auxiliary fields of the file by name. */
       readonly aux: ReadonlyMap<string, string>;
-      /** Length of the RDB data. In an append-only file that begins with it, commands follow from here. */
+      /**
+       * Length of the RDB data in bytes. In an append-only file with an RDB preamble, the commands start at this
+       * position.
+       */
       readonly bytes: number;
       /** With the option `check`: the memory that keys and values would need. */
       readonly valueBytes: number;
@@ -29,11 +33,14 @@ export type LoadOutcome =
   | LoadFailure;
 
 /**
- * For the base of an append-only file, `keepExpired` is needed: later commands of the file may refer to an expired key,
- * and such a key is not deleted from the replicas either.
+ * Options for loading an RDB file. The base file of an append-only file needs `keepExpired`, because later commands in
+ * the log may refer to an expired key, and such a key is not deleted on the replicas either.
  */
 export interface LoadOptions extends RdbReadOptions {
-  /** The libraries in memory stay. One that the file has, too, is an error without `merge`. */
+  /**
+   * Keeps the function libraries that are already loaded. A library that is also in the file causes an error unless
+   * `merge` is set.
+   */
   readonly keepLibraries?: boolean;
 }
 
@@ -41,9 +48,9 @@ export interface LoadOptions extends RdbReadOptions {
 export interface LibraryStore {
   /** RDB records of all libraries. */
   readonly records: Uint8Array;
-  /** Replaces all libraries by those with this code. Returns lines for the log about those that cannot be used. */
+  /** Replaces all libraries with the given source codes. Returns log lines about any libraries that cannot be used. */
   replace(codes: readonly Uint8Array[]): string[];
-  /** Adds the libraries with this code: all of them, or none. Returns an error text. */
+  /** Adds libraries from their source codes, either all or none. Returns an error message on failure. */
   restore(
     codes: readonly Uint8Array[],
     policy: "append" | "replace",
@@ -65,7 +72,7 @@ export interface LoadProgress {
  * the event loop (`load`), or chunks are passed in as they arrive (`begin`, `push`, `finish`).
  */
 export class DatasetLoader {
-  /** Gets the auxiliary fields of each file whose keys were stored. */
+  /** Notified with the auxiliary fields of each RDB file that was actually loaded, as opposed to only checked. */
   readonly loaded = new Observers<ReadonlyMap<string, string>>();
   private startedMs = 0;
   private totalBytes = 0;
@@ -78,9 +85,12 @@ export class DatasetLoader {
   /** The last three digits of the file's signature. */
   private version = "";
   private options: LoadOptions = {};
-  /** Keys of the last load that were left out because their types are not available. */
+  /** Number of keys that the last load skipped because their types are not supported. */
   leftOutKeys = 0;
-  /** True after a load that has cost a replica its data. Its files are the only copy then, and must not be replaced. */
+  /**
+   * True if a replica deleted its data for a load that then failed. Its files are now its only copy, and must not be
+   * overwritten.
+   */
   hasLostData = false;
 
   constructor(
@@ -89,7 +99,7 @@ export class DatasetLoader {
       readonly clock: Clock;
       readonly log: Logger;
       readonly soon: (action: () => void) => void;
-      /** Called when deletions of keys that were left out are in the journal. */
+      /** Called when the load has added deletions of skipped keys to the journal. */
       readonly onJournal: () => void;
       readonly pace?: Pace;
       readonly libraries: LibraryStore;
@@ -105,7 +115,10 @@ export class DatasetLoader {
     return this.active;
   }
 
-  /** True while a file is read that does not touch the data set. */
+  /**
+   * True during a load that leaves the current data set untouched, because it only checks the file or loads into
+   * separate databases.
+   */
   get leavesData(): boolean {
     return this.active && (this.options.aside === true || this.options.check === true);
   }
@@ -279,8 +292,9 @@ export class DatasetLoader {
 }
 
 /**
- * Returns the replication history from a file's auxiliary fields; null if there is none. `databases` is the number of
- * databases here: a stream in a higher one continues in database 0, as in Redis.
+ * Returns the replication ID, offset and selected database from a file's auxiliary fields, or null if they are missing
+ * or invalid. `databases` is this server's number of databases. As in Redis, a selected database beyond that range is
+ * replaced by 0.
  */
 export function historyOf(
   aux: ReadonlyMap<string, string>,

@@ -5,7 +5,7 @@ import type { Configuration } from "../../config/configuration.ts";
  * say. These directives are for tests that need a long load or save, such as those of Redis.
  */
 export class Pace {
-  /** Delays of less than a millisecond add up here. */
+  /** Accumulates delays until they add up to a whole millisecond. */
   private owedMs = 0;
 
   constructor(
@@ -16,23 +16,26 @@ export class Pace {
     },
   ) {}
 
-  /** Returns how many bytes of a file may be loaded between two looks at the clock; at most `usual`. */
+  /** Returns how many bytes to load before checking the clock again, at most `usual`. */
   loadBytes(usual: number): number {
     return Math.min(usual, this.configuration.get("loading-process-events-interval-bytes"));
   }
 
-  /** Waits after this many keys or commands were loaded. */
+  /** Sleeps for the `key-load-delay` of this many loaded keys or commands. */
   afterLoading(keys: number): void {
     const milliseconds = this.delayMs(this.configuration.get("key-load-delay"), keys);
     if (milliseconds > 0) this.system.sleepSync(milliseconds);
   }
 
-  /** True if each key takes some time to save. */
+  /** True if `rdb-key-save-delay` adds a delay for each saved key. */
   get savesSlowly(): boolean {
     return this.configuration.get("rdb-key-save-delay") !== 0;
   }
 
-  /** Waits after this many keys were saved, or calls `next` later if it is given. Returns false without a delay. */
+  /**
+   * Applies the `rdb-key-save-delay` of this many saved keys: sleeps, or schedules `next` after the delay if it is
+   * given. Returns false, without calling `next`, if no delay is due.
+   */
   afterSaving(keys: number, next?: () => void): boolean {
     const milliseconds = this.delayMs(this.configuration.get("rdb-key-save-delay"), keys);
     if (milliseconds === 0) return false;

@@ -1,3 +1,4 @@
+/** RDB persistence: decides when the node saves and loads its RDB file, and implements the commands that do so. */
 import { SnapshotForm, Stat } from "../../../assembly/abi.ts";
 import { Gate } from "../../../assembly/settings.ts";
 import {
@@ -66,7 +67,7 @@ export class Persistence {
   private progressLoggedMs = 0;
   /** `Clock.steadyMs` of the last successful save, or of the start. */
   private savedMs: number;
-  /** The same in wall clock time. */
+  /** Wall clock time of the last successful save, or of startup if there was none. */
   lastSaveMs: number;
 
   constructor(
@@ -94,7 +95,7 @@ export class Persistence {
   get facts(): PersistenceFacts {
     const { loader, snapshots } = this.modules;
     const nowMs = this.node.clock.nowMs();
-    // A full synchronization of replicas counts, as in Redis.
+    // As in Redis, a snapshot for a replica's full synchronization also counts as a save in progress.
     const saving = this.saving || (snapshots.running && !this.modules.appendOnly.facts.rewriting);
     return {
       loading: this.isLoading,
@@ -125,13 +126,19 @@ export class Persistence {
     return this.saving || this.replacingFile || this.isLoading || this.modules.snapshots.running;
   }
 
-  /** Why no background save can start now: another one, a rewrite of the append-only file, or nothing. */
+  /**
+   * What prevents a background save from starting now: another save, or a rewrite of the append-only file. Undefined if
+   * nothing does.
+   */
   get obstacle(): "save" | "rewrite" | undefined {
     if (!this.saving && this.modules.appendOnly.facts.rewriting) return "rewrite";
     return this.isBusy ? "save" : undefined;
   }
 
-  /** Returns true, and logs why, if the file is all that a replica has left of its data. */
+  /**
+   * Returns true, and logs a warning, if the RDB file must not be overwritten because it is this replica's only
+   * remaining copy of its data.
+   */
   private keepsOldFile(): boolean {
     const { hasLostData } = this.modules.loader;
     if (hasLostData) {
@@ -142,7 +149,8 @@ export class Persistence {
 
   /** SAVE: blocks until the file is written. */
   saveNow(): SaveRefusal | undefined {
-    // The engine takes one snapshot at a time. SAVE may block, so that of a rewrite is completed first.
+    // The engine takes only one snapshot at a time. SAVE is allowed to block, so it first completes the snapshot of a
+    // running rewrite.
     if (this.obstacle === "rewrite") this.modules.snapshots.completeNow();
     if (this.isBusy) return "busy";
     if (this.keepsOldFile()) return "failed";
@@ -151,8 +159,8 @@ export class Persistence {
   }
 
   /**
-   * BGSAVE: writes the file between turns of the event loop. If the file cannot be created, the save has started and
-   * failed, as in Redis, where the child process finds this.
+   * Implements BGSAVE, which writes the file between turns of the event loop. If the file cannot be created, the save
+   * is reported as started and then fails. Redis behaves the same way, because only its child process sees that error.
    */
   saveInBackground(): SaveRefusal | undefined {
     const { node, modules } = this;
@@ -180,7 +188,7 @@ export class Persistence {
     return undefined;
   }
 
-  /** Starts a background save when nothing else uses the engine's snapshot, and no transaction runs. */
+  /** Schedules a background save, which starts once no other snapshot and no transaction is running. */
   scheduleSave(): void {
     this.scheduled = true;
     this.node.system.hurryCron();
@@ -305,7 +313,7 @@ export class Persistence {
    * points, the existing RDB file is replaced, too (flushAllDataAndResetRDB).
    */
   onFlushed(): void {
-    // A FLUSHALL in the append-only file is older than the RDB file.
+    // Ignore a FLUSHALL that is replayed from the append-only file, because the RDB file was saved after it.
     if (this.isLoading) return;
     this.abortSave();
     if (this.node.configuration.get("save").length > 0) this.saveEmptyData();
@@ -316,7 +324,10 @@ export class Persistence {
     this.stopSave("its data was deleted");
   }
 
-  /** Puts off a running save or rewrite, unless the log is worthless without it. */
+  /**
+   * Aborts and reschedules a running save or rewrite, so that a more urgent snapshot can start. A rewrite is left
+   * running if the append-only file is unusable without it.
+   */
   giveWay(): void {
     const { rewriter, isOutdated } = this.modules.appendOnly;
     this.scheduled ||= this.saving;
@@ -340,7 +351,8 @@ export class Persistence {
 
   /** Replaces the RDB file with the one received from the primary. `done` receives the reason if that fails. */
   replaceFile(file: SnapshotFile, done: (failure: string | undefined) => void): void {
-    // Clients get -LOADING errors until `done`. For a small file they should get none.
+    // Clients get -LOADING errors until `done` is called. A small file is committed synchronously, so that they see
+    // none.
     if (file.length <= loadChunkBytes) {
       done(file.commitNow(this.path));
       return;
@@ -380,7 +392,7 @@ export class Persistence {
     this.applyGate();
   }
 
-  /** Called when `SaveCheck` has found that the file cannot be saved, or that it can again. */
+  /** Called when `SaveCheck` finds that the RDB file cannot be saved, or that saving is possible again. */
   noteSavable(isSavable: boolean): void {
     this.lastSaveOk = isSavable;
     this.applyGate();
@@ -470,7 +482,10 @@ export class Persistence {
   }
 }
 
-/** Returns the line with which Redis exits because of a file whose beginning is valid. */
+/**
+ * Returns the last line that Redis logs before exiting over a bad RDB file. There is none if the signature or version
+ * was wrong.
+ */
 function endingLines({ reason }: LoadFailure): string[] {
   const isOtherFile = reason === "signature" || reason === "version";
   return isOtherFile ? [] : ["Terminating server after rdb file reading failure."];

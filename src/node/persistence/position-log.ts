@@ -1,15 +1,19 @@
+/**
+ * Records durable mode's term and offset in the append-only file, and reports when they are on disk. Used by
+ * `AppendOnly`.
+ */
 import type { PositionMark } from "../../persistence/position-marks.ts";
 import { RunningSum } from "../../persistence/position-sums.ts";
 import type { AofWriter } from "./aof-writer.ts";
 import type { AppendFile } from "./append-files.ts";
 
-/** The durable mode, as the append-only file sees it. */
+/** The callbacks through which the append-only file talks to durable mode. */
 export interface PositionOwner {
-  /** Called after each load, with the last mark of the loaded files if these are whole. */
+  /** Called after each load. `mark` is the last position mark in the files, or undefined if they are not intact. */
   onLoaded(mark: PositionMark | undefined): void;
-  /** Passes all writes so far to the file, and returns their position. */
+  /** Flushes all pending writes to the file, and returns the term and offset that they reach. */
   takePosition(): PositionMark;
-  /** A restart would find this position, or one with the same data. */
+  /** Called when this position is on disk: a restart would recover it, or an equivalent position with the same data. */
   onSynced(position: PositionMark): void;
 }
 
@@ -20,16 +24,20 @@ interface Log {
 }
 
 /**
- * Syncs the append-only file without pause, each time with a mark of its position. Syncs run in the background, so a slow
- * disk stops nothing else. All writes that arrive during one share the next.
+ * Implements group commit for durable mode. It syncs the append-only file back to back, and appends a mark with the
+ * current term and offset before each sync. Syncs run in the background, so a slow disk blocks nothing else. All writes
+ * that arrive during one sync are covered by the next.
  */
 export class PositionLog {
   /** The last mark in the current file, and where it ends. */
   private last: (PositionMark & { readonly end: number }) | undefined;
-  /** Counts the files, and says which one has a mark on disk. */
+  /**
+   * `fileNumber` increases with each new file. `securedNumber` is the number of the latest file that has a position
+   * mark on disk.
+   */
   private fileNumber = 0;
   private securedNumber = -1;
-  /** False only while a sync is running that will report the latest position by itself. */
+  /** Whether `onFree` must call `sync` again. False only while the running sync already covers the latest position. */
   private isSyncOwed = true;
 
   constructor(
@@ -45,14 +53,20 @@ export class PositionLog {
     this.isSyncOwed = true;
   }
 
-  /** Must be called when the writer is free again. If the sync that has just ended covers everything, nothing is left to do. */
+  /**
+   * Must be called when the writer finishes a background sync. Starts the next sync, unless the finished one covered
+   * everything.
+   */
   onFree(): void {
     const isDone = !this.isSyncOwed && this.log.writer?.isDirty === false;
     this.isSyncOwed = true;
     if (!isDone) this.sync();
   }
 
-  /** Must be called after the position has changed. */
+  /**
+   * Marks the current position in the file and starts a sync, as soon as the writer is free. Must be called whenever
+   * the position changes.
+   */
   sync(): void {
     const { log, fileNumber } = this;
     const { writer } = log;
@@ -61,7 +75,8 @@ export class PositionLog {
     const position = this.mark(writer);
     const report = (): void => {
       this.securedNumber = Math.max(this.securedNumber, fileNumber);
-      // After a full synchronization, a restart finds the old files until the new ones are complete.
+      // Report the position only if a restart would load this file. After a full synchronization, a restart loads the
+      // old files until the new ones are complete.
       if (log.writer === writer && log.isCurrent && writer.isInPlace())
         this.owner.onSynced(position);
     };
@@ -71,7 +86,10 @@ export class PositionLog {
     } else report();
   }
 
-  /** Makes sure that the current file has a mark on disk, so that earlier ones may go. Returns false if that fails. */
+  /**
+   * Ensures that the current file has a position mark on disk, so that earlier files can be deleted. Returns false on
+   * failure.
+   */
   secure(): boolean {
     const { writer } = this.log;
     if (writer === undefined || this.securedNumber === this.fileNumber) return true;
@@ -79,7 +97,10 @@ export class PositionLog {
     return writer.syncNow();
   }
 
-  /** The last mark, if no write follows it. The journal must have been taken. */
+  /**
+   * The last position mark, or undefined if a write follows it in the file. The journal must be flushed to the writer
+   * first.
+   */
   get endMark(): PositionMark | undefined {
     return this.last?.end === this.log.writer?.endBytes ? this.last : undefined;
   }
@@ -89,7 +110,7 @@ export class PositionLog {
     return this.last?.end;
   }
 
-  /** Returns the mark that a file must end with when it is cut at this length. */
+  /** Returns the position mark to append after truncating the file to this length. */
   lineAt(length: number): Uint8Array {
     return new RunningSum(length).line(this.owner.takePosition());
   }
@@ -99,11 +120,14 @@ export class PositionLog {
     return file.append(this.lineAt(file.length)) ?? file.syncNow();
   }
 
-  /** Pings change only the offset. They get no mark, so an idle node writes nothing. */
+  /**
+   * Appends a position mark if needed, and returns the current position. No mark is written if only pings have advanced
+   * the offset, so an idle node does not write to disk.
+   */
   private mark(writer: AofWriter): PositionMark {
     const position = this.owner.takePosition();
     if (this.endMark?.term === position.term) return position;
-    // The mode may have been turned on after the file was opened.
+    // The checksum is missing if durable mode was turned on after the file was opened.
     writer.sum ??= new RunningSum(writer.endBytes);
     this.log.annotate(writer.sum.line(position));
     this.last = { ...position, end: writer.endBytes };

@@ -3,13 +3,14 @@ import { judgeRoom, type Room, type RoomFacts } from "../../persistence/room.ts"
 import type { BareNode } from "../bare-node.ts";
 
 /**
- * Keeps the room that a rewrite needs (`src/persistence/room.ts`). It looks at the disk as the log grows. Writes that would
- * take the room of a rewrite wait for its end: of one that runs, or that only waits for another snapshot.
+ * Preserves the disk space that a rewrite needs (see `src/persistence/room.ts`) by checking the free space as the log
+ * grows. If further writes would use up that space, they are paused until the rewrite finishes. This applies both to a
+ * running rewrite and to one that is only waiting for another snapshot.
  */
 export class RoomGuard {
   private room: Room = { headroom: Number.POSITIVE_INFINITY, isDue: false, missingBytes: 0 };
   private looked = { atMs: Number.NEGATIVE_INFINITY, fileBytes: 0 };
-  /** The size of the files at which the next look is due. */
+  /** The total size of the append-only files at which free disk space is next checked. */
   private nextBytes = roomLookBytesMin;
   private holdsWrites = false;
 
@@ -21,12 +22,15 @@ export class RoomGuard {
       /** Begins a rewrite if one is due. */
       readonly check: () => void;
       readonly isRewriting: () => boolean;
-      /** True if a rewrite is due, but the engine takes another snapshot. */
+      /** Returns true if a rewrite is due but cannot start, because the engine is busy with another snapshot. */
       readonly isBlocked: () => boolean;
     },
   ) {}
 
-  /** An idle node does not look at its disk. */
+  /**
+   * True if low disk space calls for a rewrite. The last result is reused while the files have not grown, so an idle
+   * node does not poll its disk.
+   */
   get isDue(): boolean {
     return (this.modules.fileBytes() === this.looked.fileBytes ? this.room : this.recent()).isDue;
   }
@@ -35,14 +39,17 @@ export class RoomGuard {
     return this.recent().missingBytes;
   }
 
-  /** Called after each write. A tenth of a second until the next cron would be too long. */
+  /**
+   * Called after each write, to check free space once the files have grown enough. Waiting 100 ms for the next cron
+   * could be too late.
+   */
   onWritten(fileBytes: number): void {
     if (fileBytes < this.nextBytes) return;
     this.nextBytes = Number.POSITIVE_INFINITY;
     this.node.system.soon(() => this.guard());
   }
 
-  /** Must be called before the rewrite takes room. */
+  /** Measures the free disk space. Must be called before the rewrite starts to use any. */
   onRewriteBegun(): void {
     this.look();
   }
@@ -70,7 +77,8 @@ export class RoomGuard {
     }
     const { headroom } = this.room;
     if (modules.isRewriting()) {
-      // A short rewrite need not stop the writes at once. They may add data, which the next one must write, too.
+      // Let writes use half of the headroom before pausing them, so that a short rewrite causes no pause. The rest is
+      // kept because these writes may add data that the next rewrite must store too.
       this.nextBytes = this.looked.fileBytes + Math.max(headroom / 2, roomLookBytesMin);
       if (modules.fileBytes() < this.nextBytes) return;
     } else if (headroom > 0 || !modules.isBlocked()) return;
@@ -82,7 +90,10 @@ export class RoomGuard {
     node.pauses.begin("room", "write", Number.MAX_SAFE_INTEGER);
   }
 
-  /** During a rewrite, its file has a part of the room. What was known before it then stays. */
+  /**
+   * Returns the disk space assessment, and refreshes it if it is old. It is not refreshed during a rewrite, whose
+   * temporary file would distort the result.
+   */
   private recent(): Room {
     const isOld = this.node.clock.steadyMs() - this.looked.atMs >= roomLookPeriodMs;
     return isOld && !this.modules.isRewriting() ? this.look() : this.room;

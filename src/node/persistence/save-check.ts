@@ -3,9 +3,10 @@ import type { Commons } from "../commons.ts";
 import type { Persistence } from "./persistence.ts";
 
 /**
- * Finds out that the RDB file can never be saved before clients rely on it, instead of at the first save point: at the
- * start, and when save points are switched on. That counts as a failed save, so writes are refused
- * (`stop-writes-on-bgsave-error`). No save follows without writes, so the check is repeated until it passes.
+ * Checks that the RDB file can be saved, at startup and when save points are turned on. A problem is thus found before
+ * clients rely on the file, instead of at the first save point. A failed check counts as a failed save, so writes are
+ * refused (`stop-writes-on-bgsave-error`). Without writes, no later save would clear the error, so the check is
+ * repeated until it passes.
  */
 export class SaveCheck {
   private isFailing = false;
@@ -15,7 +16,7 @@ export class SaveCheck {
     private readonly node: Commons,
     private readonly modules: {
       readonly persistence: Pick<Persistence, "path" | "noteSavable">;
-      /** Returns why no file can be saved under this path. */
+      /** Returns the reason why a file cannot be saved at this path, or undefined if it can. */
       readonly obstacle: (path: string) => string | undefined;
     },
   ) {}
@@ -34,7 +35,7 @@ export class SaveCheck {
     const reason = configuration.get("save").length > 0 ? obstacle(persistence.path) : undefined;
     if ((reason !== undefined) === this.isFailing) return;
     this.isFailing = reason !== undefined;
-    // A replica cannot refuse writes: it would end.
+    // Do not flag a disk error on a replica: it cannot refuse its primary's writes, so the process would abort.
     const refuses = this.isFailing && !journal.stream.isReplica;
     persistence.noteSavable(!refuses);
     if (reason === undefined) {

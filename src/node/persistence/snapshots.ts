@@ -1,3 +1,4 @@
+/** Drives the engine's incremental snapshots, on which saves, rewrites and full synchronizations are built. */
 import { Family, SnapshotForm } from "../../../assembly/abi.ts";
 import {
   snapshotSliceMs,
@@ -13,13 +14,13 @@ import type { Pace } from "./pace.ts";
 
 export interface SnapshotContent {
   readonly form: SnapshotForm;
-  /** One bit for each slot that is saved; all of them if this is missing. */
+  /** Bitmap of the hash slots to save. By default, all slots are saved. */
   readonly slots?: Uint8Array;
-  /** Redis if this is missing. */
+  /** Whether to write the formats of Redis (the default) or Valkey. */
   readonly family?: Family;
 }
 
-/** The beginning of a file, and what follows it. */
+/** The header of a snapshot file, together with the options for the content that follows it. */
 export interface SnapshotStart extends SnapshotContent {
   readonly header: Uint8Array;
 }
@@ -28,7 +29,10 @@ export interface SnapshotStart extends SnapshotContent {
 export interface SnapshotSink {
   /** False when the sink takes no more bytes for now. `Snapshots.resume` must be called when it does again. */
   readonly ready: boolean;
-  /** Any other snapshot ends this one, so nobody has to wait for it or to know about it. */
+  /**
+   * True for a low-priority snapshot that is aborted as soon as another one starts, so other code never has to wait for
+   * it or know about it.
+   */
   readonly givesWay?: boolean;
   /** Writes bytes, which are valid only during the call. If that fails, returns the reason; the snapshot then ends. */
   write(bytes: Uint8Array): string | undefined;
@@ -38,10 +42,10 @@ export interface SnapshotSink {
 }
 
 /**
- * Snapshots without fork, one at a time, in slices of about a millisecond between turns of the event loop. A snapshot
- * contains the data set as it was at `start`: a value is saved before it changes. If a value is too large for that, the
- * client that changes it waits until the snapshot has saved it. Meanwhile slices are longer and do not wait for the
- * sink.
+ * Takes snapshots without forking, one at a time, in slices of about a millisecond between turns of the event loop. A
+ * snapshot contains the data set as of `start`, because each value is saved before it is modified. If a value is too
+ * large to save on the spot, the client that wants to modify it waits until it has been saved. While a client waits,
+ * slices are longer and ignore backpressure from the sink.
  */
 export class Snapshots {
   /** When the last snapshot was started. */
@@ -53,7 +57,7 @@ export class Snapshots {
   private clientsWaiting = false;
   /** Approximate number of bytes to encode per step, adjusted to the time that steps take. */
   private stepBytes = snapshotStepBytesMin;
-  /** The delay (`Pace`) that the next step waits for, if there is one. */
+  /** A token for the artificial delay (`Pace`) that the next step is waiting for, if any. */
   private delay: object | undefined;
 
   constructor(
@@ -66,7 +70,7 @@ export class Snapshots {
       /** Called when a snapshot for Valkey is complete. */
       readonly onValkeyEnd?: () => void;
       readonly pace?: Pace;
-      /** Called with the time of each slice, in milliseconds. */
+      /** Called with the duration of each slice, in milliseconds. */
       readonly onSlice?: (tookMs: number) => void;
     },
   ) {}
@@ -95,7 +99,10 @@ export class Snapshots {
     return true;
   }
 
-  /** Clients that have waited continue only in the next slice, because the caller relies on the data staying as it is. */
+  /**
+   * Aborts a low-priority snapshot. Clients that were waiting for it resume only in the next slice, because the caller
+   * relies on the data not changing.
+   */
   private giveWay(sink: SnapshotSink): void {
     this.sink = undefined;
     this.modules.engine.snapshot.end();
@@ -192,7 +199,7 @@ export class Snapshots {
     const { sink } = this;
     if (sink === undefined) return;
     const savedBefore = engine.snapshot.savedKeys;
-    // With one byte, a step saves one key, and the end of the file is a step of its own.
+    // With a budget of one byte, each step saves a single key, and the end of the file takes a separate step.
     const budget = pace?.savesSlowly === true ? 1 : this.stepBytes;
     const more = this.runTimed(() => engine.snapshot.next(budget));
     const savedKeys = engine.snapshot.savedKeys - savedBefore;
@@ -214,7 +221,7 @@ export class Snapshots {
     this.releaseClients();
   }
 
-  /** Waits as long as `rdb-key-save-delay` says after so many keys. */
+  /** Applies the delay that `rdb-key-save-delay` prescribes for this many saved keys. */
   private rest(savedKeys: number, blocking: boolean): void {
     const { pace } = this.modules;
     if (blocking) {
@@ -244,7 +251,9 @@ export class Snapshots {
     return result;
   }
 
-  /** Releases the waiting clients once the engine holds none for the snapshot. */
+  /**
+   * Resumes the waiting clients once the engine reports that none of them needs to wait for the snapshot any longer.
+   */
   private releaseClients(): void {
     if (!this.clientsWaiting || this.modules.engine.snapshot.hasWaitingClient) return;
     this.clientsWaiting = false;

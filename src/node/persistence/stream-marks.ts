@@ -15,24 +15,32 @@ import type { AofWriter } from "./aof-writer.ts";
 
 const noBytes = new Uint8Array();
 
-/** Writes the journal with the marks of `aof-marks.ts` and `check-marks.ts`. Only a cluster has a use for them. */
+/**
+ * Appends the journal to the append-only file, interleaved with the annotations ("marks") that record replication
+ * offsets and checksums (`aof-marks.ts`, `check-marks.ts`). Marks are written only in cluster mode.
+ */
 export class StreamMarks {
-  /** The point of the replication stream that the loaded files reach. */
+  /** The replication ID and offset at which the loaded files end. */
   loadedPoint: FilePoint | undefined;
-  /** The data is no longer that of this point. */
+  /** True once `loadedPoint` no longer describes the data in memory. */
   hasNewHistory = false;
-  /** The stream offset from which on the loaded commands had no checksum (`unverified-end.ts`). */
+  /**
+   * The replication offset after which the loaded commands were not covered by a checksum (see `unverified-end.ts`).
+   */
   unverifiedFrom: number | undefined;
-  /** The last commands of the loaded files. */
+  /** The offset, length and CRC of the last uninterrupted run of commands in the loaded files. */
   lastLoadedRun: RangeSum | undefined;
-  /** True if the loaded files already state that offset. */
+  /** True if the loaded files already contain an `#UNVERIFIED` line for `unverifiedFrom`. */
   private isUnverifiedRecorded = false;
-  /** Set by a rewind, which has verified the commands before its cut, although it may have cut off their checksum. */
+  /**
+   * True after a rollback has truncated the file. The rollback verified the remaining commands, even though it may have
+   * removed the mark with their checksum.
+   */
   isCutVerified = false;
   /** The loaded files contain writes that a client has sent to this node while it was a replica. */
   hasLoadedClientWrites = false;
   readonly index = new StreamIndex();
-  /** The current file, and the database that it has selected. */
+  /** The name of the current incremental file, and the database that is selected at its end. */
   name = "";
   database = 0;
   private marks: AofMarks | undefined;
@@ -40,14 +48,15 @@ export class StreamMarks {
 
   constructor(private readonly node: BareNode) {}
 
-  /** True if the files are to be a record of the stream. */
+  /** True if the files must mirror the replication stream, so that it can be read back from them. */
   get keepsStream(): boolean {
     return hasCheckedLog(this.node.configuration);
   }
 
   onLoaded({ point, kind }: Worth, database: number, facts: LogFacts): void {
     const { unverified } = facts;
-    // Restored files must not get a new line yet: after a crash, the next start recognizes them by their digest.
+    // Files restored from a backup must not get an `#UNVERIFIED` line yet. That would change their digest, by which the
+    // next startup recognizes them after a crash.
     const isEndAccepted = this.isCutVerified || isRestore(kind);
     this.unverifiedFrom = isEndAccepted ? unverified?.recordedFrom : unverified?.from;
     this.lastLoadedRun = unverified?.lastRun;
@@ -61,7 +70,10 @@ export class StreamMarks {
     if (point === undefined || !("ancestors" in point)) this.index.end();
   }
 
-  /** Called when the writer begins with a file. Each is loaded from database 0 on. */
+  /**
+   * Called when the writer starts on a file. A new file may need a SELECT, because the replay of each file starts in
+   * database 0.
+   */
   onFile(writer: AofWriter | undefined, name: string, isEmpty: boolean): void {
     this.name = name;
     if (writer === undefined || !this.keepsStream) return;
@@ -75,19 +87,22 @@ export class StreamMarks {
   markClientWrites(writer: AofWriter | undefined): void {
     const line = apartLine(this.node.journal.stream.replicationId, true);
     const { loadedPoint: point } = this;
-    // No check mark may claim the lineage of the loaded files any more.
+    // Drop the ancestors from `loadedPoint`, so that no later check mark claims that the data still matches the loaded
+    // replication history.
     this.loadedPoint = point && { replid: point.replid, offset: point.offset };
     this.skip(line.length);
     writer?.append(line);
   }
 
-  /** Called when the data is no longer that of the loaded files. */
+  /** Called when the data that was loaded from the files has been replaced. */
   onReplaced(): void {
     this.hasNewHistory = true;
     this.unverifiedFrom = undefined;
   }
 
-  /** See `StreamLog`. */
+  /**
+   * Records in the file that the commands loaded without a checksum are now accepted. See `StreamLog.acceptUnverified`.
+   */
   acceptUnverified(writer: AofWriter | undefined): void {
     if (this.unverifiedFrom === undefined) return;
     this.unverifiedFrom = undefined;
@@ -97,26 +112,32 @@ export class StreamMarks {
     writer?.append(line);
   }
 
-  /** Called for each new file, and each new base. `bytes` is the size of the files before the current one. */
+  /**
+   * Resets the offset marks for each new incremental or base file. `bytes` is the total size of the files before the
+   * current one.
+   */
   reset({ base, increments }: AofManifest, baseSequence: number, bytes: number): void {
     if (!this.node.configuration.get("cluster-enabled")) return;
-    // An RDB file shows by itself whether it is whole.
+    // Only earlier files of commands need their size recorded. A truncated RDB file can be detected without it.
     const hasCommands = increments.length > 1 || base?.name.endsWith(".rdb") === false;
     this.marks = new AofMarks(hasCommands ? { baseSequence, bytes } : undefined);
   }
 
-  /** Called when this replica has executed these bytes of its primary. */
+  /** Called when this replica has executed these bytes of its primary's replication stream. */
   onExecuted(bytes: Uint8Array): void {
     if (this.index.tail !== undefined)
       this.matcher.add(bytes, this.node.journal.stream.streamOffset);
   }
 
-  /** `isStream` is false if a primary's stream has got other bytes than these. */
+  /**
+   * Appends journal bytes to the file, with any marks that they need. `isStream` is false if this primary sent
+   * different bytes to its replicas.
+   */
   append(writer: AofWriter, bytes: Uint8Array, isStream: boolean): void {
     const { engine, journal } = this.node;
     const { stream } = journal;
     const start = stream.streamOffset - bytes.length;
-    // Nearly every write of a primary takes this way.
+    // Fast path for nearly all writes on a primary: the bytes directly continue the stream, so no mark is needed.
     if (
       isStream &&
       !stream.isReplica &&
@@ -150,7 +171,8 @@ export class StreamMarks {
     const journaled = engine.journal.database;
     this.database = match?.database ?? (journaled < 0 ? this.database : journaled);
     if (journaled >= 0 && journaled !== this.database) engine.journal.forgetDatabase();
-    // A replica may be in the middle of a command, which its offset does not count yet. `settle` begins its next record.
+    // Only a primary resumes mirroring the stream right away. A replica may be in the middle of a command that its
+    // offset does not include yet, so it resumes later, in `settle`.
     if (match === undefined && !journal.stream.isReplica) this.write(writer);
   }
 
@@ -160,7 +182,10 @@ export class StreamMarks {
     return { pieces: [{ offset: offset - bytes.length, bytes }], database: undefined };
   }
 
-  /** Appends a mark if one is due. With `closesSpan`, it has the checksum of all that was written. */
+  /**
+   * Appends a mark if one is due. With `closesSpan`, also appends one if any written commands are not yet covered by a
+   * checksum.
+   */
   write(writer: AofWriter | undefined, closesSpan = false): void {
     if (writer === undefined) return;
     const { stream } = this.node.journal;
@@ -172,7 +197,7 @@ export class StreamMarks {
     const { index, matcher } = this;
     const goesOn = index.tailOf(lineage) !== undefined;
     if (!goesOn) matcher.clear();
-    // At each check mark, the file has selected the database of the stream.
+    // At every check mark, the file must have the same database selected as the replication stream.
     if (stream.isReplica && !goesOn) {
       this.markRoughly(writer, 0);
       this.select(writer, stream.streamDatabase);
@@ -181,7 +206,10 @@ export class StreamMarks {
     this.check(writer, { ...lineage, offset }, closesSpan && index.tail?.spanBytes !== 0);
   }
 
-  /** Called regularly, between two commands. A replica passes on what has come without a write, or begins a record. */
+  /**
+   * Called periodically between commands. On a replica, processes stream bytes that arrived without causing a write,
+   * such as pings, or starts mirroring the stream in the file if it is not doing so yet.
+   */
   settle(writer: AofWriter | undefined): void {
     const { journal } = this.node;
     const { stream } = journal;
@@ -193,12 +221,15 @@ export class StreamMarks {
     else this.append(writer, noBytes, true);
   }
 
-  /** Gives the last writes their checksum. */
+  /** Appends a check mark with the checksum of the writes since the previous mark, if there are any. */
   closeSpan(writer: AofWriter | undefined): void {
     if (this.index.tail?.spanBytes) this.write(writer, true);
   }
 
-  /** The files must not be read back any more, from before this point. */
+  /**
+   * Prevents everything written so far from being read back as replication stream, and starts mirroring the stream
+   * afresh.
+   */
   endRecord(writer: AofWriter | undefined): void {
     this.index.end();
     this.write(writer);
@@ -224,7 +255,10 @@ export class StreamMarks {
     writer.append(concat([line, rough]));
   }
 
-  /** A primary's stream already has the `nextBytes` that will follow the mark. */
+  /**
+   * Writes a plain `#REPL` offset mark, without a checksum, if one is due. `nextBytes` is the length of the write that
+   * will follow the mark, which a primary's stream offset already includes.
+   */
   private markRoughly(writer: AofWriter, nextBytes: number): void {
     const { marks, index } = this;
     if (marks === undefined) return;
@@ -233,13 +267,17 @@ export class StreamMarks {
     const replid = kept?.replid ?? replicationId;
     const offset = kept?.offset ?? Math.max(0, streamOffset - nextBytes);
     const position = writer.endBytes;
-    // It ends a record, so it must be written then.
+    // If the file has been mirroring the stream, the mark is mandatory, because it tells readers that the mirroring
+    // ends here.
     const isDue = index.tail !== undefined || !marks.implies(position, replid, offset, !isReplica);
     index.end();
     if (isDue) writer.append(marks.next(position, replid, offset));
   }
 
-  /** A new process has a new ID, and a replica counts from 0. Until the stream moves, the data is still where the files were. */
+  /**
+   * Returns `loadedPoint` as long as the stream has not advanced since the load. It describes the data better than the
+   * live values do, because a restarted process has a new replication ID and a replica's offset starts at 0.
+   */
   private get keptPoint(): FilePoint | undefined {
     const { loadedPoint: point } = this;
     const { streamOffset, isReplica } = this.node.journal.stream;

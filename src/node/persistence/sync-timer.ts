@@ -1,14 +1,20 @@
 /**
- * Decides when the append-only file is synced under `appendfsync everysec`. The cron's rounds may be a second apart, so a
- * file with new writes gets a timer of its own. Under a steady load the syncs move into the rounds, which saves a wake-up.
+ * Decides when `AppendOnly` syncs its file under `appendfsync everysec`. Cron rounds can be a second apart, so new
+ * writes get a dedicated timer. Under steady load the syncs are aligned with the cron rounds, which saves a wake-up.
  */
 import { aofSyncPeriodMs, cronSlackMs } from "../../base/limits.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { AofWriter } from "./aof-writer.ts";
 
-/** The first write after a quiet time waits this long for its sync, so that the next ones share it. */
+/**
+ * The first write after an idle period waits this long for its sync, so that the writes that follow can share that
+ * sync.
+ */
 const syncDelayMs = 100;
-/** A round replaces the timer if it comes at most this much later. Rounds may also be this much less than a period apart. */
+/**
+ * No timer is set if a cron round will run at most this long after the timer would fire. A round may also sync this
+ * much before a full sync period has passed.
+ */
 const toleranceMs = 50;
 
 interface SyncedFile {
@@ -17,7 +23,7 @@ interface SyncedFile {
 }
 
 export class SyncTimer {
-  /** True if a timer or the next round will take care of the writes so far. */
+  /** True if a timer or the next cron round is already scheduled to handle the writes so far. */
   isPlanned = false;
   private isLeftToRound = false;
   private lastRoundMs = Number.POSITIVE_INFINITY;

@@ -25,17 +25,23 @@ type DownstreamEffect = EffectOf<
   | "releaseSpool"
 >;
 
-/** Our replicas, and the other clients that the core answers: their commands, their snapshots, and their end. */
+/**
+ * Connects the replication core to our replicas and to other clients that send replication commands. Handles their
+ * commands, snapshots and disconnections.
+ */
 export class Downstream {
-  /** Ids of the clients that the core knows. */
+  /** IDs of the clients that have sent a command to the replication core, which must be told when they disconnect. */
   private readonly knownClientIds = new Set<number>();
-  /** The command that is running: what the core sends to its client is appended to the other replies. */
+  /**
+   * The command being executed, if any. What the core sends to this command's client is appended to that client's
+   * pending replies.
+   */
   private call: HostCommand | undefined;
   /** Id of the running snapshot for replicas; 0 if there is none. */
   private snapshotId = 0;
-  /** The replicas that `warnOfLaterCommands` has named last. */
+  /** The replica names in the last warning from `warnOfLaterCommands`, kept to avoid repeating it. */
   private warnedOf = "";
-  /** The same for `warnOfModules`. */
+  /** For each module, the replica names in the last warning from `warnOfModules`, kept to avoid repeating it. */
   private readonly namedForModule = new Map<BuiltInModule, string>();
 
   constructor(
@@ -130,12 +136,12 @@ export class Downstream {
   private attach(clientId: number): void {
     const client = this.node.clients.get(clientId);
     if (client !== undefined) this.outputs.attach(client);
-    // This stays on when the replica has left: it may return, and continue from the backlog.
+    // This setting stays on after the older replica disconnects, because it may return and resume from the backlog.
     if (this.modules.olderReplicas().length > 0)
       this.node.engine.setSetting(Setting.OlderReplicas, 1);
   }
 
-  /** Called regularly. */
+  /** Called periodically. Warns if clients use stream commands that some replicas may be too old to support. */
   warnOfLaterCommands(): void {
     const { engine, log } = this.node;
     if (engine.counters.takeStat(Stat.LaterEffect) === 0) return;
@@ -147,7 +153,10 @@ export class Downstream {
     );
   }
 
-  /** Called regularly, and for each part of a snapshot: a replica may leave as soon as it meets a value of a module. */
+  /**
+   * Warns about replicas that may not support the module types in use. Called periodically, and also for each chunk of
+   * a snapshot, because such a replica may disconnect as soon as it reads a module value.
+   */
   warnOfModules(): void {
     const { engine, log } = this.node;
     const types = engine.counters.takeStat(Stat.ModuleTypesWritten);
@@ -208,7 +217,7 @@ export class Downstream {
     this.modules.dispatch({ kind: "snapshotFailed", snapshotId, reason });
   }
 
-  /** Returns the sink, with warnings about the replicas that may be too old for the data. */
+  /** Wraps the sink so that it logs warnings about replicas that may be too old to load the data. */
   private watched(sink: SnapshotSink, snapshotId: number, family: Family): SnapshotSink {
     return {
       get ready() {

@@ -1,4 +1,7 @@
-/** Connects the rules of lazy replicas (`src/replication/lazy-rules.ts`) with a node's clients and its link to the primary. */
+/**
+ * Connects the lazy replica protocol (`src/replication/lazy-rules.ts`) to a node's clients and its link to the primary.
+ * A lazy replica executes the replication stream in batches instead of waking up for every write.
+ */
 import type { ReplicationCore } from "../../replication/core.ts";
 import type { ReplicationEvent } from "../../replication/events.ts";
 import {
@@ -23,7 +26,10 @@ interface Replication {
 
 interface ClusterSide {
   nodeId(): string;
-  /** The engine's current command is a published message (`stream-publisher.ts`). */
+  /**
+   * Called when the engine's current command is a pub/sub message that arrived over the replication link (see
+   * `stream-publisher.ts`).
+   */
   onPublication(type: "publish" | "publishShard"): void;
 }
 
@@ -52,14 +58,16 @@ export class LazyLink implements LazyReading {
   }
 
   /**
-   * Handles the engine's current command, a REPLCONF, if it is an acknowledgement, a grant or a published message. These
-   * are all that a quiet link carries, so they avoid the general path of host commands. Returns false for any other.
+   * Fast path for the REPLCONF that the engine is executing, if it is an acknowledgement, a grant of lazy reading or a
+   * pub/sub message. A quiet link carries nothing else, so these bypass the general dispatch of host commands. Returns
+   * false for any other REPLCONF.
    */
   runReplconf(client: Client): boolean {
     const { replication } = this;
     const given = this.node.engine.arguments;
     if (client.kind === "replica") {
-      // `ACK -` carries the answer to a comparison of the data, which takes the general path.
+      // `REPLCONF ACK -` is not an acknowledgement but a replica's answer in a data comparison, so it takes the general
+      // path.
       const isAck = given.count >= 3 && given.latin1(1) === "ACK" && given.latin1(2) !== "-";
       if (!isAck) return false;
       replication.handle({ kind: "replconf", clientId: client.id, args: given.texts().slice(1) });
@@ -82,7 +90,8 @@ export class LazyLink implements LazyReading {
     const { publisher, monitors, tracking, clients, configuration, pauses } = this.node;
     const { core, upstream } = this.replication;
     return {
-      // A paused replica stops its stream at the first write, and published messages would wait behind that write.
+      // A paused replica must not be lazy: it stops executing the stream at the first write, and pub/sub messages would
+      // be stuck behind that write.
       canCatchUp: upstream.canReadLazily && !pauses.isInForce,
       listenerCount:
         publisher.subscribers.size +

@@ -1,27 +1,38 @@
-/** What a replica does to keep its data while it is not certain that the data of its primary fits into memory. */
+/**
+ * Helpers with which `ReplicaSync` estimates whether the primary's data set will fit into memory, and saves the
+ * replica's old data in case it does not.
+ */
 
 import type { BareNode } from "../bare-node.ts";
 import type { SnapshotFile, SnapshotFiles } from "../persistence/files.ts";
 import { snapshotHeader } from "../persistence/header.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
 
-/** Tables, partly filled pages and clients need at most so much beside keys and values. */
+/**
+ * Upper estimate of the memory overhead for tables, partly filled pages and clients: a fraction of the size of keys and
+ * values, plus a fixed amount per key.
+ */
 const overheadShare = 0.35;
 const overheadBytesPerKey = 32;
 
-/** Returns the bytes that a data set may need at most, from those of its keys and values. */
+/**
+ * Returns an upper estimate of a data set's total memory, given the size of its keys and values and the number of keys.
+ */
 export function bytesAtMost(valueBytes: number, keys: number): number {
   return valueBytes * (1 + overheadShare) + keys * overheadBytesPerKey;
 }
 
-/** Only memory that the old data has is certain to be there: the system may refuse more, whatever its limits say. */
+/**
+ * Returns true if the new data needs much more memory than the old data uses. Only memory that is already in use is
+ * guaranteed: the operating system may refuse more, regardless of its stated limits.
+ */
 export function isMuchMore({ engine }: BareNode, valueBytes: number): boolean {
   return valueBytes > engine.usedMemory * (1 + overheadShare);
 }
 
 /**
- * Writes the data set to a file without a name. `done` receives it, or the reason of a failure. `snapshots.abort` ends
- * the work; the caller then discards the file that is returned.
+ * Starts writing the data set to an unnamed temporary file, and returns that file. `done` is called at the end, with
+ * the reason if it failed. To cancel, call `snapshots.abort` and discard the file.
  */
 export function copyOldData(
   node: BareNode,

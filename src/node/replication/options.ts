@@ -1,9 +1,10 @@
+/** Translates the node's configuration into the options of the replication core. Used by `NodeReplication`. */
 import { streamMemoryBytesMax } from "../../base/limits.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { ReplicationOptions } from "../../replication/events.ts";
 import { type PeerParts, peerLogin } from "../access/secret-users.ts";
 
-/** Directives that the core uses. CONFIG SET of one of them sends it a `configure` event. */
+/** The directives that the replication core uses. Changing one with CONFIG SET sends the core a `configure` event. */
 export const replicationDirectives = [
   "port",
   "tls-port",
@@ -28,12 +29,16 @@ export const replicationDirectives = [
   "file-family",
 ] as const;
 
-/** Directives that only open or close a gate. */
+/**
+ * Directives that the core does not use. They only affect a gate, which is a condition under which the engine rejects
+ * commands.
+ */
 export const replicaGateDirectives = ["replica-serve-stale-data"] as const;
 
 /**
- * Returns how much of the stream is kept in memory for slow replicas: less if `client-output-buffer-limit replica` allows
- * less. What exceeds it goes to files, so the limit closes a replica only if that fails.
+ * Returns how many bytes of the stream may be kept in memory for slow replicas, at most half of
+ * `client-output-buffer-limit replica`. The excess is spilled to files, so that limit disconnects a replica only if
+ * spilling fails.
  */
 function streamMemoryBytes(configuration: Configuration): number {
   const { hardBytes, softBytes } = configuration.get("client-output-buffer-limit").slave;

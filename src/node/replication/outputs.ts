@@ -28,11 +28,14 @@ interface SpoolReader {
  */
 export class ReplicaOutputs {
   private readonly attached = new Map<number, Client>();
-  /** Replicas that receive the stream. A change replaces the array. */
+  /**
+   * The replicas that are receiving the replication stream. The array is replaced on every change, never modified in
+   * place.
+   */
   streaming: readonly Client[] = [];
   private readonly readers = new Map<number, SpoolReader>();
   private readonly spools = new Map<number, Spool>();
-  /** Unsent bytes of replicas that receive a snapshot, from the last check. */
+  /** For each replica that is receiving a snapshot, by client ID: its number of unsent bytes at the last check. */
   private readonly unsent = new Map<number, number>();
 
   constructor(
@@ -109,7 +112,10 @@ export class ReplicaOutputs {
     this.modules.onWritable();
   }
 
-  /** Called by every cron call: checks output limits, and whether replicas still accept data of a snapshot. */
+  /**
+   * Called from the cron. Enforces output buffer limits, and checks whether snapshot transfers are still making
+   * progress.
+   */
   check(): void {
     const core = this.modules.core();
     for (const client of [...this.attached.values()]) {

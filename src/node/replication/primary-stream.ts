@@ -1,3 +1,4 @@
+/** Feeds the replication stream to a replica's engine, and reports which bytes were executed. Used by `Upstream`. */
 import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
 import { assert } from "../../base/assert.ts";
 import { ByteQueue } from "../../base/bytes/byte-queue.ts";
@@ -12,29 +13,38 @@ import { SocketlessLink } from "../clients/socketless-link.ts";
 export interface PrimarySocket extends LinkSocket {
   readonly remoteAddress: string;
   readonly localAddress: string;
-  /** -1 if there is none. */
+  /** The socket's file descriptor, or -1 if it has none. */
   readonly fileDescriptor: number;
   /** Like `write`, but the memory may change after the call: what the socket does not accept is copied. */
   send(memory: Uint8Array, offset: number, length: number): void;
   /** Stops reading. Data that was already read may still arrive. */
   pauseReading(): void;
   resumeReading(): void;
-  /** Begins lazy reading, or ends it. Only an open connection in our own event loop has this. */
+  /**
+   * Turns lazy reading on, or off if passed undefined. With lazy reading, small amounts of input do not wake the
+   * process. Available only on an open connection in Atoll's own event loop.
+   */
   readonly readLazily?: ((reading: LazyReading | undefined) => void) | undefined;
 }
 
 /** What the event loop needs to read the stream lazily. */
 export interface LazyReading {
-  /** A turn must begin when this many bytes have arrived. */
+  /** The event loop must wake up once this many unread bytes have arrived. */
   readonly bytesMax: number;
-  /** Called before each wait. Returns false if it has ended the lazy reading instead. */
+  /**
+   * Called each time before the event loop sleeps. If lazy reading is no longer allowed, turns it off and returns
+   * false.
+   */
   maySleep(): boolean;
 }
 
-/** The longest time for which a lazy replica catches up without a break. Its cron wakes it about this often. */
+/**
+ * The longest time that a lazy replica may spend executing accumulated input without serving clients. The cron wakes it
+ * at about this interval.
+ */
 const catchUpMsMax = 1000;
 
-/** Events of the stream. */
+/** Callbacks through which `PrimaryStream` reports progress and failures. */
 export interface PrimaryStreamEvents {
   /** These bytes have been executed: whole commands and whole transactions. Valid only during the call. */
   onApplied(bytes: Uint8Array): void;
@@ -61,7 +71,10 @@ export interface PrimaryStreamEvents {
  *   socket -> `waiting` -> the engine -> `unexecuted` -> `onApplied`
  */
 export class PrimaryStream {
-  /** The database that the stream has selected. Kept when the link closes, because a resumed stream continues there. */
+  /**
+   * The database selected by the replication stream. It is remembered when the link closes, because a resumed stream
+   * continues in the same database.
+   */
   database = 0;
   private client: Client | undefined;
   private socket: PrimarySocket | undefined;
@@ -73,7 +86,7 @@ export class PrimaryStream {
    * Input that the engine has received but not executed: parts of a command or transaction that is still incomplete.
    */
   private unexecuted = new ByteQueue();
-  /** The piece that is being executed, and how many of its bytes have been reported. */
+  /** The piece of input being executed, and how many of its bytes have been reported to `onApplied`. */
   private currentPiece: Uint8Array | undefined;
   private pieceReportedBytes = 0;
   /** True when a later turn will continue with the waiting input. */
@@ -81,9 +94,9 @@ export class PrimaryStream {
   /** Monotonic time in milliseconds until which the current turn may execute the stream. */
   private endMs = 0;
   private turn = 0;
-  /** Number of bytes of this client's input that have been reported. */
+  /** How many bytes of the stream client's input `reportExecuted` has processed so far. */
   private reportedBytes = 0;
-  /** The commands since the last report that must not be reported, as ranges of this client's input. */
+  /** Byte ranges of the stream client's input that must not be passed to `onApplied` (see `skipCurrent`). */
   private skipped: { readonly start: number; readonly end: number }[] = [];
   private isLazy = false;
   /** While `isLazy`: the monotonic time at which the last input was executed. */
@@ -130,7 +143,7 @@ export class PrimaryStream {
     return true;
   }
 
-  /** Drops input that was not executed: the primary will send it again. */
+  /** Ends the stream and discards input that has not been executed. The primary will send it again. */
   end(): void {
     const { client } = this;
     if (client === undefined) return;
@@ -159,14 +172,15 @@ export class PrimaryStream {
   }
 
   /**
-   * Executes more of the stream. If `kept` is true, the bytes do not change later; otherwise they are valid only during
-   * the call.
+   * Executes more of the stream. If `kept` is true, the chunk can be retained without copying. Otherwise it is valid
+   * only during the call.
    */
   execute(chunk: Uint8Array, kept = false): void {
     if (this.client === undefined) return;
     const { clock } = this.node;
     if (this.isLazy && !this.hasWaitingInput) {
-      // An eager replica could have worked on this input all the time. No client may get in before we have done as much.
+      // An eager replica could have been executing this input the whole time that we slept. Allow the stream the same
+      // amount of time before any other client is served.
       const nowMs = clock.monotonicMs();
       this.client.keepsTurnUntilMs = nowMs + Math.min(nowMs - this.idleSinceMs, catchUpMsMax);
     }
@@ -184,8 +198,9 @@ export class PrimaryStream {
   }
 
   /**
-   * Returns true if the turn has time left for new input. The runtime's loop does not count its turns, and reads a busy socket
-   * many times in one: there, input that arrives less than `inputSliceMs` after a used-up slice belongs to the same turn.
+   * Returns true if the current event loop turn has time left for new input. The runtime's built-in loop has no turn
+   * counter, and reads a busy socket many times per turn. With that loop, input that arrives within `inputSliceMs` of
+   * an exhausted time slice is treated as part of the same turn.
    */
   private hasTimeLeft(): boolean {
     if (this.scheduled || this.hasWaitingInput) return false;
@@ -245,9 +260,10 @@ export class PrimaryStream {
     const { client } = this;
     const { clock } = this.node;
     this.endMs = clock.monotonicMs() + inputSliceMs;
-    // If the engine stopped in the middle of a piece, `onPieceCompleted` is called first.
+    // If the engine stopped in the middle of a piece, wait: `onPieceCompleted` will schedule this method again.
     if (this.waiting.length === 0 || client?.state !== ClientState.Ready) return;
-    // Each turn may read a chunk. With only one executed per turn, all later input would be copied and wait, too.
+    // Execute as many chunks as time allows. Each turn may read a new chunk, so executing only one per turn would never
+    // drain the queue, and all later input would have to be copied into it.
     for (let oldest = this.waiting[0]; oldest !== undefined; oldest = this.waiting[0]) {
       const taken = this.executeSlice(oldest);
       if (this.client !== client) return;
@@ -264,7 +280,10 @@ export class PrimaryStream {
     else if (!this.hasWaitingInput) this.events.onIdle();
   }
 
-  /** While a command of the stream runs on the host: the errors of earlier ones that `onError` has yet to get. */
+  /**
+   * Errors from earlier stream commands that have not been passed to `onError` yet. Only meaningful while a stream
+   * command is being handled by the host, outside the engine.
+   */
   get unreportedErrors(): readonly string[] {
     const { replies } = this.node.engine;
     return replies.length === 0 ? [] : errorsIn(replies.view());
@@ -275,7 +294,7 @@ export class PrimaryStream {
     return client !== undefined && this.node.engine.consumed(client.handle) !== this.reportedBytes;
   }
 
-  /** The running host command, which has this length, will not be passed to `onApplied`. */
+  /** Excludes the host command being executed, which is `length` bytes long, from the bytes passed to `onApplied`. */
   skipCurrent(length: number): void {
     if (this.client === undefined) return;
     const start = this.node.engine.consumed(this.client.handle);
@@ -329,7 +348,10 @@ function errorsIn(replies: Uint8Array): readonly string[] {
   return lines.filter((line) => line.startsWith("-")).map((line) => line.slice(1));
 }
 
-/** The link of the stream's client: a primary gets no replies. The stream limits the waiting input itself. */
+/**
+ * The stand-in connection of the client that executes the stream. It sends no replies to the primary, and needs no flow
+ * control, because `PrimaryStream` limits the queued input itself.
+ */
 class StreamLink extends SocketlessLink<PrimarySocket> {
   constructor(
     socket: PrimarySocket,
@@ -349,7 +371,7 @@ class StreamLink extends SocketlessLink<PrimarySocket> {
     for (const text of errorsIn(bytes.subarray(from, from + length))) this.events.onError(text);
   }
 
-  /** Called when the parser has failed, memory is short, or the stream contained QUIT: it cannot continue. */
+  /** Called when the stream cannot continue, because of a protocol error, a lack of memory, or a QUIT command. */
   override closeAfterSending(): void {
     this.events.onBroken();
   }

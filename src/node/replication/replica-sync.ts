@@ -1,3 +1,6 @@
+/**
+ * The replica's side of a full synchronization: stores, checks and loads the primary's RDB file. Used by `Upstream`.
+ */
 import { Gate } from "../../../assembly/settings.ts";
 import type { LoadFailure } from "../../engine/load-failure.ts";
 import type { BareNode } from "../bare-node.ts";
@@ -18,31 +21,37 @@ export interface ReplicaSyncEvents {
   onFailed(linkId: number, reason: string): void;
   /** Called when the old data was deleted but the new data could not be loaded completely. */
   onDataLost(reason: string): void;
-  /** Called before the files of the old data are replaced, by a data set with so many keys. */
+  /** Called before the files of the old data are replaced. `keys` is the number of keys in the new data set. */
   onReplacing(hadKeys: boolean, keys: number): void;
 }
 
 /**
- * Receives an RDB file from our primary, and keeps the old data until the new data is known to load:
+ * Receives an RDB file from our primary, and keeps the old data until it is clear that the new data can be loaded:
  *
- *   1. It is written to a temporary file, and then decoded without storing anything. The old data is still served.
- *   2. If it may not fit into memory, the old data is written to a file, from which it returns after a failure.
- *   3. The databases are emptied and the file is loaded; meanwhile clients get -LOADING errors.
- *   4. The file replaces the RDB file, so that a restart finds it.
+ *   1. The RDB data is written to a temporary file and validated by a dry run. The old data is still served.
+ *   2. If the new data may not fit into memory, the old data is saved to a file, to be restored if the load fails.
+ *   3. The databases are emptied and the new file is loaded. Clients get -LOADING errors in the meantime.
+ *   4. The new file replaces the node's RDB file, so that a restart finds it.
  *
- * With `on-empty-db` and no data, it is loaded while it arrives. With `swapdb` it is loaded beside the old data, which
- * stays if that fails. If the old data is an earlier state of the same history, clients may read it meanwhile.
+ * With `repl-diskless-load on-empty-db` and no existing data, the RDB data is loaded as it arrives. With `swapdb` it is
+ * loaded alongside the old data, which is kept if the load fails. If the old data is an earlier state of the same
+ * replication history, clients may read it during that load.
  */
 export class ReplicaSync {
   private linkId = 0;
   private file: SnapshotFile | undefined;
   /** True if the file is kept after the load. */
   private keepsFile = false;
-  /** How the data is loaded while it arrives; undefined if it is not. */
+  /**
+   * The target of a diskless load: the live databases, or separate ones ("aside"). Undefined if no diskless load is
+   * running.
+   */
   private directly: "into the databases" | "aside" | undefined;
   /** The last data set did not fit into memory beside the old one. */
   private lacksMemory = false;
-  /** What was deleted for the load that is running; undefined before that. */
+  /**
+   * Whether the databases held any data when they were emptied for the current load. Undefined until they are emptied.
+   */
   private flushed: "data" | "nothing" | undefined;
   private oldData: SnapshotFile | undefined;
   /** True while `oldData` is being written. */
@@ -101,7 +110,8 @@ export class ReplicaSync {
   private beginFile(): void {
     const { configuration } = this.node;
     const isPersistent = configuration.get("save").length > 0 || configuration.get("appendonly");
-    // In a site and in the durable mode, the new append-only file needs that room.
+    // In a site or in durable mode, the received RDB file is not kept without save points, because the new append-only
+    // file needs the disk space.
     const isSpare =
       hasCheckedLog(configuration) &&
       configuration.get("appendonly") &&
@@ -151,7 +161,7 @@ export class ReplicaSync {
     const capacity = node.diagnostics.memoryWatch.capacityBytes;
     node.gates.set(Gate.AsyncLoading, false);
     if (!outcome.ok) {
-      // A large value may fit when the old data is gone.
+      // Running out of memory during the check is not final: a large value may fit once the old data has been deleted.
       if (outcome.reason === "memory") this.copyAndLoad(file);
       else this.fail(outcome.detail);
       return;
@@ -188,7 +198,10 @@ export class ReplicaSync {
     this.modules.appendOnly.restart();
   }
 
-  /** `fitsBeside`: there is memory for both data sets, so the old one may be freed lazily. */
+  /**
+   * Deletes the old data and loads the file. `fitsBeside` means that both data sets fit into memory at once, so the old
+   * one may be freed lazily.
+   */
   private load(file: SnapshotFile, fitsBeside: boolean): void {
     const { node, modules } = this;
     const prepare = (): void => {
@@ -211,7 +224,7 @@ export class ReplicaSync {
     if (this.keepsFile || modules.appendOnly.isOn)
       this.beforeReplacing(this.flushed === "data", outcome.keys);
     if (!this.keepsFile) {
-      // As in Redis, an older file disappears, too: its data is outdated now.
+      // As in Redis, also delete any existing RDB file, because its data is now outdated.
       modules.files.remove(path);
       this.finish(outcome);
       return;
@@ -238,7 +251,7 @@ export class ReplicaSync {
     });
   }
 
-  /** Ends the synchronization at any point. */
+  /** Aborts the synchronization, whatever stage it has reached, and cleans up. */
   abort(): void {
     const { node, modules, directly, flushed } = this;
     this.file?.discard();
@@ -257,12 +270,12 @@ export class ReplicaSync {
     node.gates.set(Gate.Loading, false);
     if (flushed === undefined) return;
     node.engine.flush(-1, false);
-    // The files of a durable copy have a position, even without keys.
+    // In durable mode the files must be protected even if they contain no keys, because they record a term and offset.
     modules.loader.hasLostData ||= flushed === "data" || node.configuration.get("cluster-durable");
     modules.events.onDataLost("it has no data, because a load of its master's data did not end");
   }
 
-  /** Whatever this node has is the data from now on. */
+  /** Called on promotion to primary. Whatever is in memory is now authoritative, and may overwrite the files. */
   onPromoted(): void {
     this.beforeReplacing(false, 0);
     this.modules.loader.hasLostData = false;

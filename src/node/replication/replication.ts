@@ -1,3 +1,4 @@
+/** Connects the replication state machine in `src/replication/` to the node's engine, sockets and files. */
 import { Frame, Stat } from "../../../assembly/abi.ts";
 import { unreachable } from "../../base/assert.ts";
 import type { Prng } from "../../base/prng.ts";
@@ -35,10 +36,13 @@ import { applyGates, applyRole, roleReply } from "./role.ts";
 import { StreamFiles } from "./stream-files.ts";
 import { Upstream } from "./upstream.ts";
 
-/** What a snapshot that is not for replicas is taken for. */
+/** The purposes of a snapshot, other than synchronizing replicas. */
 type SnapshotPurpose = "save" | "rewrite" | "migration";
 
-/** These events come every second, or with each durable write. If they lead only to acknowledgements, the role, the links and the gates are unchanged. */
+/**
+ * Frequent events, which occur every second or with every durable write. If one produces only acknowledgements, the
+ * role, links and gates are unchanged and need not be refreshed.
+ */
 const routineEvents: ReadonlySet<ReplicationEvent["kind"]> = new Set([
   "tick",
   "replconf",
@@ -67,38 +71,47 @@ export interface ReplicationModules {
  * the backlog.
  */
 export class NodeReplication implements ReplicationStream {
-  /** A synchronization is complete or has failed. At the next tick the link may be down again, as if there had been none. */
+  /**
+   * Notified as soon as a synchronization completes or fails. Polling at the next tick could miss it, because the link
+   * may be down again by then.
+   */
   readonly synchronized = new Observers();
-  /** A replica has acknowledged an offset. */
+  /** Notified when a replica has acknowledged an offset. */
   readonly acknowledged = new Observers();
-  /** An effect of the core is about to be performed. */
+  /** Notified just before each effect of the replication core is performed. */
   readonly performing = new Observers<ReplicationEffect>();
-  /** The data is loaded, and the first link is about to be opened. */
+  /** Notified when the data has been loaded, just before the first replication link is opened. */
   readonly beginning = new Observers();
   core: ReplicationCore;
-  /** As the core says. Every write reads it. */
+  /** A cached copy of `core.isReplica`, because every write reads it. */
   isReplica = false;
   readonly restart: Restart;
   readonly lazyLink: LazyLink;
   private readonly outputs: ReplicaOutputs;
   readonly upstream: Upstream;
   readonly downstream: Downstream;
-  /** True once the data set has been loaded at the start: from then on there may be links. */
+  /** True once the data set has been loaded at startup. No replication link is opened before that. */
   private dataLoaded = false;
   /**
-   * False if the loaded data does not match the history in the RDB file: expired keys were left out, and the stream
-   * with their deletions ended when the role changed.
+   * False if the loaded data no longer matches the replication ID and offset in the RDB file. This happens when the
+   * load skipped expired keys, and a role change then discarded the stream that held their deletions.
    */
   private dataMatchesHistory = true;
-  /** There was no file at the start. */
+  /** True if there was neither an RDB file nor an append-only file at startup. */
   private startedEmpty = false;
-  /** The primary that was chosen before `begin`. */
+  /** The primary to follow once the data has been loaded and `begin` is called, or null to start as a primary. */
   private primaryAtStart: PrimaryChoice | null;
-  /** There may be two: one can begin while the file of the last one is still being synced. */
+  /**
+   * The snapshots in progress that are not for replicas. There can be two, because one may start while the previous
+   * one's file is still being synced.
+   */
   private readonly otherSnapshots = new Set<SnapshotPurpose>();
   private flushPending = false;
   private ackRequestDue = false;
-  /** The PING of `unsentOffset`. It is "owed" while pings are paused. */
+  /**
+   * The state of the PING that `unsentOffset` adds to the stream. "owed" means that it must be added once pings are no
+   * longer paused.
+   */
   private ping: "none" | "unsent" | "owed" = "none";
   private goodReplicas = 0;
   private readonly checkWaits = (): void =>
@@ -145,9 +158,12 @@ export class NodeReplication implements ReplicationStream {
   }
 
   /**
-   * Called when the data set has been loaded at the start. `restored` is the replication history from the RDB file;
-   * `hasFile` is false if there was neither that file nor an append-only file; `reached` is how far the latter goes.
-   * `beginsHistory` is true if the files were restored: no replica is ahead of them, and none continues from them.
+   * Starts replication once the data set has been loaded at startup.
+   * - `restored` is the replication history from the RDB file.
+   * - `hasFile` is false if there was neither an RDB file nor an append-only file.
+   * - `reached` is the replication ID and offset at which the append-only file ends.
+   * - `beginsHistory` is true if the files were restored from a backup. No replica then counts as ahead of them, and
+   *   none may resynchronize partially.
    */
   begin(
     restored: SavedHistory | null,
@@ -175,7 +191,7 @@ export class NodeReplication implements ReplicationStream {
     this.handle({ kind: "tick" });
   }
 
-  /** Returns to the state before `begin`, and returns the core that has ended. */
+  /** Shuts down the replication core and replaces it with a new one that waits for `begin`. Returns the old core. */
   private replaceCore(): ReplicationCore {
     const { core } = this;
     this.handle({ kind: "end" });
@@ -203,9 +219,12 @@ export class NodeReplication implements ReplicationStream {
     return core;
   }
 
-  // For the cluster and for persistence.
+  // Methods that the cluster and persistence code call.
 
-  /** Starts to follow this primary. Does nothing if the node already does. With a node ID, the node at the address must have it. */
+  /**
+   * Starts replicating from this primary, unless the node already does. If a node ID is given, the server at that
+   * address must have that ID.
+   */
   startReplicating(primary: PrimaryChoice): void {
     if (this.dataLoaded) this.handle({ kind: "setPrimary", ...primary });
     else this.setPrimaryAtStart(primary);
@@ -213,21 +232,25 @@ export class NodeReplication implements ReplicationStream {
 
   becomePrimary(): void {
     const { appendOnly } = this.modules;
-    // The file must have the end of the stream before our own follows.
+    // Write the rest of the old primary's stream to the append-only file before our own writes follow it.
     appendOnly.marks.settle(appendOnly.writer);
     if (this.dataLoaded) this.handle({ kind: "unsetPrimary" });
     else this.setPrimaryAtStart(null);
   }
 
-  /** During a manual failover writes are paused, and the offset that the replica must reach must not change. */
+  /**
+   * Pauses or resumes pings to replicas. During a manual failover, they must not move the offset that the replica has
+   * to reach.
+   */
   pausePings(paused: boolean): void {
     this.handle({ kind: "pingsPaused", paused });
     if (!paused && this.ping === "owed") this.unsentOffset();
   }
 
   /**
-   * On a primary: returns an offset that no replica has been sent yet, so whoever acknowledges it does so after this moment.
-   * If no write waits to be sent, a PING makes that offset. All callers of a turn share it.
+   * On a primary, returns an offset that has not been sent to any replica yet, so any acknowledgement of it must be
+   * later than this call. If no write is waiting to be sent, a PING is added to create such an offset. All callers in
+   * one event loop turn share that PING.
    */
   unsentOffset(): number {
     const { history } = this.core;
@@ -287,7 +310,7 @@ export class NodeReplication implements ReplicationStream {
     return this.core.linkUp;
   }
 
-  /** Why this replica knows that it lacks data of its primary. */
+  /** The reason why this replica is known to be missing some of its primary's data, or undefined. */
   get shortfall(): string | undefined {
     return this.core.shortfall;
   }
@@ -311,7 +334,7 @@ export class NodeReplication implements ReplicationStream {
   }
 
   get writtenOffset(): number {
-    // On a replica the journal is only for its append-only file.
+    // A replica's journal feeds only its append-only file, so it does not count towards the replication offset.
     const waiting = this.isReplica ? 0 : this.node.engine.memory.frame[Frame.JournalLength]!;
     return this.core.history.offset + waiting;
   }
@@ -336,7 +359,10 @@ export class NodeReplication implements ReplicationStream {
     return this.core.hasClientWrites;
   }
 
-  /** Called before the append-only file gets a client's write. Replicas outside of a site may differ, as in Redis. */
+  /**
+   * Records that a client has written directly to this replica, before that write reaches the append-only file. Outside
+   * a site this does nothing, because writable replicas may diverge there, as in Redis.
+   */
   onClientWrite(): void {
     const { marks, writer, stream } = this.modules.appendOnly;
     if (!this.isReplica || !stream.isKept || this.hasClientWrites) return;
@@ -358,7 +384,7 @@ export class NodeReplication implements ReplicationStream {
     if (this.node.journal.feedsReplicas && !this.flushPending) this.flushSoon();
   }
 
-  /** Returns INFO replication after the title. */
+  /** Returns the replication section of INFO without its heading line. */
   infoText(): string {
     this.node.journal.take();
     const text = this.core.infoReplication(this.node.clock.steadyMs());
@@ -380,7 +406,8 @@ export class NodeReplication implements ReplicationStream {
   }
 
   onFsynced(): void {
-    // A sync may come in the middle of a write to a socket, where no client must continue.
+    // Check the waiting clients later. A sync can happen in the middle of a socket write, where no client may be
+    // resumed.
     this.node.system.soon(this.checkWaits);
     if (this.isReplica) {
       this.handle({ kind: "fsynced", offset: this.modules.appendOnly.fsyncedOffset() ?? null });
@@ -399,13 +426,16 @@ export class NodeReplication implements ReplicationStream {
   flushWholeStream(): boolean {
     const { core, outputs, node } = this;
     node.journal.take();
-    // A published message may tell of a write, so it waits for the file as a reply does.
+    // A pub/sub message may reveal a write, so like a reply it must wait until the append-only file has that write.
     node.journal.barrier.pass();
     if (!core.isAllSent) outputs.flush(core);
     return core.isAllSent && outputs.heldBytes === 0;
   }
 
-  /** Sends the replicas a command that neither offset nor backlog gets. They must expect it: see `stream-publisher.ts`. */
+  /**
+   * Sends the replicas a command that does not count towards the offset and is not stored in the backlog. The replicas
+   * must be expecting such commands (see `stream-publisher.ts`).
+   */
   sendUncounted(command: Uint8Array): void {
     for (const client of this.outputs.streaming) this.outputs.send(client, command);
   }
@@ -419,7 +449,10 @@ export class NodeReplication implements ReplicationStream {
     this.handle({ kind: "changeReplid" });
   }
 
-  /** Pings and acknowledgements go once a second, and some settings leave them little margin. */
+  /**
+   * How much longer than its usual interval the cron may sleep. Pings and acknowledgements are due once a second, and
+   * some settings tolerate little delay.
+   */
   get slackMs(): number {
     if (!this.isReplica && this.outputs.count === 0) return Number.POSITIVE_INFINITY;
     const { clock, cron } = this.node;
@@ -440,15 +473,17 @@ export class NodeReplication implements ReplicationStream {
   }
 
   /**
-   * Returns true if we have restarted without the last writes of our history, and this replica has them.
-   * `lastReplid` is the ID that replicas were told last before the restart. `wasStopped`: our files were complete then.
+   * Returns true if this node lost its latest writes in a restart, and the requesting replica has them. `lastReplid` is
+   * the last replication ID that replicas were given before the restart. `wasStopped` means that the node shut down
+   * cleanly, with complete files.
    */
   isBehind({ replid, offset }: SyncRequest, lastReplid: string, wasStopped = false): boolean {
     const position = Number(offset) - 1;
     const history = replid.replace(/^\?/, "");
     if (history === "") return false;
     if (this.startedEmpty) return position > 0 && this.node.engine.isEmpty;
-    // The point of a replica's file may be ahead by mere pings.
+    // An ID prefixed with "?" comes from the replica's file. After our clean shutdown, its offset can be ahead merely
+    // because of pings.
     if (history !== replid && wasStopped) return false;
     return this.core.isBehind(history, position, lastReplid);
   }
@@ -461,12 +496,13 @@ export class NodeReplication implements ReplicationStream {
     this.handle({ kind: "writesMissed", silenceMs });
   }
 
-  // The core.
+  // Passing events to the replication core, and performing its effects.
 
   handle(event: ReplicationEvent): void {
     this.node.journal.take();
     this.reportRepair();
-    // Without an append-only file, a replica has no journal.
+    // Check for client writes here too: a replica without an append-only file has no journal, so `onJournal` never
+    // runs.
     this.pollClientWrites();
     const { linkUp, shortfall } = this.core;
     const { isLazy } = this.core.lazy;
@@ -487,7 +523,10 @@ export class NodeReplication implements ReplicationStream {
     if (this.outputs.streaming.length > 0) this.onJournalWaiting();
   }
 
-  /** A repair in the files of the start counts too, because replicas may continue from those files. */
+  /**
+   * Tells the core if a command has restored hidden samples of a time series. Commands replayed from the files at
+   * startup count too, because replicas may resume from those files.
+   */
   private reportRepair(): void {
     const { counters } = this.node.engine;
     if (!this.dataLoaded || counters.takeStat(Stat.SeriesRepaired) === 0) return;
@@ -585,8 +624,8 @@ export class NodeReplication implements ReplicationStream {
     this.node.journal.take();
     this.reportRepair();
     this.flushPending = false;
-    // REPLCONF GETACK is part of the stream, which must not grow while writes are paused.
-    // Nor may it overtake the writes of a running script: held output already waits for their offsets.
+    // REPLCONF GETACK is part of the stream, which must not grow while writes are paused. It must also not be inserted
+    // ahead of a running script's writes, because held replies are already waiting for the offsets of those writes.
     const { pauses, engine } = this.node;
     if (this.ackRequestDue && !pauses.isInForce && engine.journal.wholeLength === 0) {
       this.ackRequestDue = false;

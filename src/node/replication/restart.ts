@@ -8,13 +8,13 @@ import type { Persistence } from "../persistence/persistence.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
 
 /**
- * A replica takes back its last writes. Memory cannot undo them, so it cuts them off its file, and goes through the load of
- * a start again. Its process, its clients and its place in the cluster stay.
+ * Rolls back a replica's latest writes. They cannot be undone in memory, so the append-only file is truncated and then
+ * reloaded as at startup. The process keeps running, and keeps its clients and its place in the cluster.
  */
 export class Restart {
-  /** All links are closed. Nothing may open one before the files are loaded. */
+  /** Notified when all replication links have been closed. None may be opened until the files are reloaded. */
   readonly suspended = new Observers();
-  /** The databases are empty: the files must be loaded as at the start. */
+  /** Notified when the databases have been emptied. The observer must then load the files as at startup. */
   readonly loading = new Observers();
   private isRunning = false;
   private copyNeed: ReplicationEvent | undefined;
@@ -25,7 +25,7 @@ export class Restart {
       readonly appendOnly: AppendOnly;
       readonly persistence: Persistence;
       readonly snapshots: Snapshots;
-      /** Ends the core, and returns it. The next one waits for the load. */
+      /** Shuts down the replication core and returns it. Its replacement stays idle until the files are loaded. */
       readonly replaceCore: () => ReplicationCore;
     },
   ) {}
@@ -35,10 +35,11 @@ export class Restart {
     if (this.isRunning) return;
     this.isRunning = true;
     node.gates.set(Gate.Loading, true);
-    // The engine or the core is in the middle of a call now.
+    // Deferred, because the engine or the replication core is in the middle of a call.
     node.system.soon(() => this.suspend());
     const load = (isCut: boolean): void => {
-      // A stream that has failed would do so again.
+      // Allow a partial resync only after a successful rollback to an offset. "lastPosition" means that the stream
+      // failed, and replaying it would fail again.
       if (isCut && after !== "lastPosition") this.copyNeed = undefined;
       node.engine.flush(-1, false);
       node.libraries.replace([]);
@@ -47,7 +48,10 @@ export class Restart {
     modules.appendOnly.takeBack(after, (isCut) => node.system.soon(() => load(isCut)));
   }
 
-  /** Called when the files are loaded. Returns the event that tells the new core not to continue from them. */
+  /**
+   * Called when the files have been reloaded. If a full synchronization is required, returns the event that tells the
+   * new core so.
+   */
   end(): ReplicationEvent | undefined {
     const { copyNeed } = this;
     this.isRunning = false;
@@ -58,7 +62,7 @@ export class Restart {
   private suspend(): void {
     const { node, modules } = this;
     this.copyNeed = modules.replaceCore().copyNeed;
-    // The end of a transfer opens it.
+    // Set the loading gate again, because shutting down the core aborts any RDB transfer, which clears the gate.
     node.gates.set(Gate.Loading, true);
     modules.persistence.abortSave();
     modules.snapshots.fail("the data is loaded again");

@@ -12,7 +12,7 @@ const unblocked = error(
   "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)",
 );
 
-/** Applies a role that may have changed to the node. */
+/** Applies the core's current role to the node. Called whenever the role may have changed. */
 export function applyRole(node: BareNode, core: ReplicationCore): void {
   const replica = core.isReplica;
   node.log.role = replica ? "S" : "M";
@@ -32,7 +32,10 @@ export function applyRole(node: BareNode, core: ReplicationCore): void {
   }
 }
 
-/** Opens and closes the gates that depend on replicas and on the link to the primary. */
+/**
+ * Updates the gates that reject commands because of the replication state: too few replicas, a lost link to the
+ * primary, or a read-only replica.
+ */
 export function applyGates(node: BareNode, core: ReplicationCore, goodReplicas: number): void {
   const { configuration } = node;
   const least = configuration.get("min-replicas-to-write");

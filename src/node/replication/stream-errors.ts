@@ -1,8 +1,11 @@
-/** Tells why a command that succeeded on the primary may have failed on a writable replica. */
+/**
+ * Classifies errors from commands in the replication stream. `Upstream` uses this to tell whether a writable replica's
+ * own writes can explain why a command failed there after succeeding on the primary.
+ */
 
 /**
- * Errors about the value of a key or about a library. All others concern the command itself, such as a name or an option
- * of a later version, or the server.
+ * Errors that depend on the value of a key or on a function library. All other errors concern the server or the command
+ * itself, for example a command name or option from a newer version.
  */
 const dataErrors = [
   /^(WRONGTYPE|BUSYKEY|BUSYGROUP|NOGROUP|INVALIDOBJ) /,
@@ -12,15 +15,16 @@ const dataErrors = [
   /^ERR The (ID specified in X\w+|entries_added specified in XSETID) is (equal or )?smaller/,
   /^ERR The (stream has exhausted|XGROUP subcommand requires the key to exist)/,
   /^ERR (Library|Function) .*(already exists|not found)/,
-  // JSON. The limits of size and depth are not here: a primary of another kind may have higher ones.
+  // JSON errors. Size and depth limit errors are excluded, because a primary that runs other software may simply have
+  // higher limits.
   /^ERR (could not perform this operation on a key|new objects must be created at the root)/,
   /^ERR (Path does not exist|wrong static path|index out of bounds)/,
   /^ERR (result is not a number|numeric overflow)/,
-  // Time series. Not the limits of labels and rules, for the same reason.
+  // Time series errors. Errors about label and rule limits are excluded, because the primary may have higher limits.
   /^ERR (WRONGTYPE |TSDB: (the key (does not exist|is not a TSDB key)|key already exists))/,
   /^ERR TSDB: (Timestamp is older|timestamp must be equal|Error at upsert|cannot increment)/,
   /^ERR TSDB: (the \w+ key already has a|compaction rule does not exist)/,
-  // Bloom filters. Not a layer that is too large, for the same reason.
+  // Bloom filter errors. The error for an oversized layer is excluded, because the primary may have a higher limit.
   /^ERR (item exists|not found)/,
 ];
 

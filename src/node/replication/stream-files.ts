@@ -1,27 +1,32 @@
+/** Implements `StreamSpill`, the replication backlog's overflow storage, with temporary files. */
 import { loadChunkBytes, streamFileBytes, streamFilesBytesMax } from "../../base/limits.ts";
 import type { Logger } from "../../base/log.ts";
 import type { StreamSpill } from "../../replication/stream-spill.ts";
 import type { SnapshotFile, SnapshotFiles, SnapshotSource } from "../persistence/files.ts";
 
-/** A file with the stream from `start` to `end`. */
+/** A temporary file that holds the replication stream from position `start` to `end`. */
 interface Part {
   readonly start: number;
   end: number;
   readonly file: SnapshotFile;
-  /** Opened for the first read. */
+  /** The reader for the file, which is opened on first use. */
   source: SnapshotSource | undefined;
-  /** Nothing is appended any more: the file is long enough, or a write has failed and left a part of its bytes. */
+  /**
+   * True if nothing more may be appended, because the file has reached its size limit or a failed write left partial
+   * data in it.
+   */
   full: boolean;
 }
 
 /**
- * The part of the replication stream that slow replicas still need and that memory should not hold, in temporary files.
- * So a replica that loads a large data set, or has a slow connection, continues from there. In Redis it is closed when
- * its output exceeds `client-output-buffer-limit`, needs another full synchronization, and may never finish one.
+ * Stores in temporary files the part of the replication stream that slow replicas still need and that is too large for
+ * memory. A replica that is loading a large data set, or has a slow connection, catches up from these files. Redis
+ * instead disconnects such a replica when it exceeds `client-output-buffer-limit`, so it needs another full
+ * synchronization and may never complete one.
  */
 export class StreamFiles implements StreamSpill {
   private parts: Part[] = [];
-  /** A write has failed. The next attempt follows when this many more bytes were refused. */
+  /** After a failed write, the number of bytes still to be refused before writing is tried again. */
   private refuseBytes = 0;
 
   constructor(
@@ -71,7 +76,7 @@ export class StreamFiles implements StreamSpill {
     }
   }
 
-  /** Returns the reason if that fails. */
+  /** Appends the bytes to the newest file, or to a new one if that is full. Returns the reason on failure. */
   private write(position: number, bytes: Uint8Array): string | undefined {
     let part = this.parts.at(-1);
     if (part === undefined || part.full) {

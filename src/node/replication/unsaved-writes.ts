@@ -5,8 +5,8 @@ import type { Commons } from "../commons.ts";
 const warningPeriodMs = 10_000;
 
 /**
- * What a replica does when its primary writes while it cannot save to its own disk. Its clients' writes would be refused.
- * Those of the primary cannot be: the process ends, or continues with `replica-ignore-disk-write-errors yes`.
+ * Handles writes from the primary while this replica cannot write to its own disk. Unlike client writes, they cannot be
+ * refused, so the process aborts unless `replica-ignore-disk-write-errors yes` is set.
  */
 export class UnsavedWrites {
   private writes = 0;

@@ -1,3 +1,4 @@
+/** Performs the replication core's effects on the link to our primary. Used by `NodeReplication`. */
 import { Frame } from "../../../assembly/abi.ts";
 import { unreachable } from "../../base/assert.ts";
 import type { ReplicationCore } from "../../replication/core.ts";
@@ -17,7 +18,6 @@ import { ReplicaSync } from "./replica-sync.ts";
 import { isDataError, withoutData } from "./stream-errors.ts";
 import { UnsavedWrites } from "./unsaved-writes.ts";
 
-/** Starts to connect. Events follow only after this has returned. */
 /** Effects that concern our primary. */
 export type UpstreamEffect = Extract<
   ReplicationEffect,
@@ -51,15 +51,21 @@ interface Link {
  * the engine and then to the backlog, without events of the core.
  */
 export class Upstream {
-  /** How far the append-only file went that was loaded at the start; 0 once its data is replaced. */
+  /**
+   * The replication offset at the end of the append-only file that was loaded at startup. Reset to 0 once that data is
+   * replaced.
+   */
   offsetAtStart = 0;
-  /** More of the stream was executed, and no command of it has failed. */
+  /** Notified when more of the stream has been executed, as long as none of its commands has failed. */
   readonly executed = new Observers();
-  /** The old data is deleted, and the new data has not come. */
+  /** Notified when a full synchronization has deleted the old data but failed to load the new data. */
   readonly dataLost = new Observers();
-  /** A transaction of the stream has run in part, so the data is in a state that the primary's never had. */
+  /**
+   * Notified when a replicated transaction was only partly applied, leaving the data in a state that never existed on
+   * the primary.
+   */
   readonly diverged = new Observers();
-  /** A copy of all data is about to replace the files. */
+  /** Notified just before a full synchronization replaces this node's data files. */
   readonly replacing = new Observers();
   private readonly stream: PrimaryStream;
   private readonly sync: ReplicaSync;
@@ -138,7 +144,10 @@ export class Upstream {
     this.stream.readLazily(reading);
   }
 
-  /** Leaves the running command of the stream, which has this length, out of the offset and the backlog. */
+  /**
+   * Excludes the stream command being executed, which is `length` bytes long, from the replication offset and the
+   * backlog.
+   */
   skipCurrent(length: number): void {
     this.stream.skipCurrent(length);
     this.modules.core().streamSkipped(length);
@@ -148,20 +157,23 @@ export class Upstream {
     this.sync.onPromoted();
   }
 
-  /** False if a command of the stream has failed, or may have. The data then differs from what the offset says. */
+  /**
+   * False if a command in the stream has failed or may have failed. The data then does not match the replication
+   * offset.
+   */
   get isSound(): boolean {
     const { link, stream } = this;
     return link?.isBroken !== true && !(stream.hasUnreported && stream.unreportedErrors.length > 0);
   }
 
-  /** Lets the offset catch up with the data, unless a command has failed. */
+  /** Advances the replication offset over the commands executed so far, unless one of them has failed. */
   reportExecuted(): void {
     if (this.isSound) this.stream.reportExecuted();
   }
 
   /**
-   * Handles REPLCONF GETACK in the stream. The reply contains the offset before this command, as in Redis. There is none
-   * after a command that has failed: WAIT must not count this replica.
+   * Handles REPLCONF GETACK in the stream. As in Redis, the reply contains the offset before this command. No reply is
+   * sent if an earlier command has failed, because WAIT must not count this replica.
    */
   acknowledge(): void {
     if (!this.stream.unreportedErrors.every((text) => this.mayBeMeant(text))) return;
@@ -257,7 +269,8 @@ export class Upstream {
   /** Ends the link, for any reason. */
   private endLink(reason: string): void {
     const { link } = this;
-    // To the core it would be a link that was lost, and that can continue after the command that has failed.
+    // If the stream is broken, `abortStream` reports that. Reporting an ordinary disconnect here would let the core
+    // resume after the failed command.
     if (link === undefined || link.isBroken) return;
     this.stream.reportExecuted();
     this.dropLink();
@@ -286,7 +299,10 @@ export class Upstream {
       this.abortStream(`one of its commands failed: ${withoutData(text)}`);
   }
 
-  /** A writable replica may differ on purpose, because of its clients' writes. In a cluster they are redirected. */
+  /**
+   * Returns true if the error may be the expected result of client writes to a writable replica. This does not apply in
+   * a cluster, where such writes are redirected.
+   */
   private mayBeMeant(errorText: string): boolean {
     const { configuration } = this.node;
     const hasOwnWrites =
@@ -295,8 +311,8 @@ export class Upstream {
   }
 
   /**
-   * Keeps our files if the new data does not seem to be a later state of ours. The primary may have been restored, or
-   * have lost its data: a replica cannot tell.
+   * Preserves a copy of our data files if the incoming data seems to be older than ours, or is empty. A replica cannot
+   * tell whether its primary was deliberately restored from a backup or has lost its data.
    */
   private onReplacing(hadKeys: boolean, keys: number): void {
     const core = this.modules.core();
@@ -317,7 +333,7 @@ export class Upstream {
     if (link === undefined || link.isBroken) return;
     link.isBroken = true;
     const { linkId } = link;
-    // The stream's client or the core is in the middle of a call now.
+    // Deferred, because the stream's client or the replication core is in the middle of a call.
     this.node.execution.onTurnEnd(() => {
       this.modules.dispatch({ kind: "streamBroken", linkId, reason, resumable });
     });

@@ -1,15 +1,19 @@
 /**
- * Compares the data of a primary and its replicas. The rules are:
+ * The state machine that checks whether a primary and its replicas hold the same data. Its rules are:
  *
- * 1. The primary puts an order into its stream. Each node digests its data as it is at that place, and answers.
+ * 1. The primary puts a digest request (an `Order`) into the replication stream. Each node computes a digest of its
+ *    data as of that point in the stream, and answers.
  * 2. A round has a result only if every node that was asked has answered.
- * 3. A difference counts only if a second round finds one too. That round also lists the keys of some differing buckets.
- * 4. A replica is outvoted if more nodes have the primary's version than any other version. Only such a replica gets a new
- *    copy, only one in each round, and each of them at most once a day. Nothing else is ever overwritten.
- * 5. All nodes learn the result, so it outlasts a failover. A node counts as different until it agrees in a later round, or
- *    leaves the shard.
- * 6. If all nodes were compared and none was outvoted, they are in dispute, and only the operator settles that. A failover or
- *    an ordinary full copy can give the primary's version a majority later, but that is no evidence for it.
+ * 3. A difference counts only if a second round also finds one. That round also lists the keys in some differing
+ *    buckets.
+ * 4. A replica that differs is "outvoted" if more nodes have the primary's version than any other version. Only
+ *    outvoted replicas are repaired by a full sync: one per round, and each at most once a day. Nothing else is ever
+ *    overwritten.
+ * 5. All nodes are told the result, so it survives a failover. A node counts as different until it matches in a later
+ *    round, or leaves the shard.
+ * 6. If all nodes were compared and they differ, but none was outvoted, the data is "in dispute", and only the operator
+ *    can resolve that. A failover or an ordinary full sync may later give the primary's version a majority, but that
+ *    does not show that this version is right.
  */
 import { assert, unreachable } from "../../base/assert.ts";
 import type { Prng } from "../../base/prng.ts";
@@ -20,7 +24,7 @@ import { Schedule } from "./schedule.ts";
 
 /** What a node remembers across restarts. */
 export interface ComparisonRecord {
-  /** The wall clock time at which a comparison last gave this node a new copy. */
+  /** The wall clock time at which this node was last repaired by a full sync because of a comparison. */
   readonly repairedMs?: number | undefined;
   readonly isDisputed?: boolean | undefined;
 }
@@ -31,7 +35,7 @@ export interface ComparisonFacts {
   isOn(): boolean;
   /** The IDs of all nodes of the shard, including this one and those that have failed. */
   memberIds(): readonly string[];
-  /** On a primary: the client IDs of the online replicas that can compare. */
+  /** On a primary, returns the client IDs of the online replicas that support data comparison. */
   partners(): readonly number[];
   /** False while the stream must not grow, as during a manual failover. */
   maySend(): boolean;
@@ -45,18 +49,21 @@ export type ComparisonEvent =
   | Order
   | Result
   | { readonly kind: "tick" | "request" }
-  /** A copy of all data is about to replace the data of this replica. */
+  /** A full synchronization is about to replace this replica's data. */
   | { readonly kind: "replaced" }
-  /** The effect "digest" has ended. */
+  /** This node has finished the digest that the "digest" effect requested, or was too busy to compute it. */
   | { readonly kind: "digested"; readonly roundId: string; readonly digest: Digest | "busy" }
   | { readonly kind: "answer"; readonly clientId: number; readonly answer: Answer };
 
 export type ComparisonEffect =
   | { readonly kind: "stream"; readonly message: Order | Result }
-  /** No write may run between the order's place in the stream and the start of this digest. */
+  /**
+   * Compute a digest of the data. No write may run between the order's position in the stream and the start of the
+   * digest.
+   */
   | { readonly kind: "digest"; readonly order: Order }
   | { readonly kind: "answer"; readonly answer: Answer }
-  /** The result is worth a line in the log. */
+  /** Log this result, because the set of differing nodes has changed or a replica is being repaired. */
   | { readonly kind: "report"; readonly result: Result }
   | { readonly kind: "save"; readonly record: ComparisonRecord }
   | { readonly kind: "keepFiles" }
@@ -66,20 +73,23 @@ interface Round {
   readonly order: Order;
   readonly isSecond: boolean;
   readonly begunMs: number;
-  /** By client ID. The primary's own answer is the first. */
+  /** The answers by client ID, undefined while outstanding. The first entry is the primary's own. */
   readonly answers: Map<number, Answer | undefined>;
 }
 
 type Vote = Answer & { readonly digest: Digest };
 
 const OWN_CLIENT_ID = -1;
-/** A digest of 4 GB takes some minutes on a slow and busy core. */
+/** The timeout for a round. It is generous because digesting 4 GB takes several minutes on a slow, busy CPU core. */
 const ROUND_MS_MAX = 30 * 60_000;
 const FAILING_MS_MAX = 2 * dayMs;
 
 export class ComparisonCore {
   last: Result | undefined;
-  /** Only the primary that has made the last comparison knows these two. */
+  /**
+   * The keys that differ, and whether the function libraries do. Known only on the primary that ran the last
+   * comparison.
+   */
   keys: readonly ListedKey[] = [];
   doFunctionsDiffer = false;
   /** Why the last attempt had no result. */
@@ -97,7 +107,7 @@ export class ComparisonCore {
     private readonly facts: ComparisonFacts,
     private readonly random: Prng,
   ) {
-    // A dispute from before the start counts as a difference until the next result.
+    // If an unresolved difference was recorded before the restart, report this node as differing until the next result.
     if (facts.record().isDisputed) this.differing = [facts.nodeId()];
   }
 
@@ -112,7 +122,7 @@ export class ComparisonCore {
     return members.length < 2 ? [] : this.differing.filter((id) => members.includes(id));
   }
 
-  /** This replica was outvoted in the last round, and has not got a new copy since. */
+  /** True if this replica differed from the prevailing version in the last round, and has not had a full sync since. */
   get isOutvoted(): boolean {
     return this.wasOutvoted && this.facts.isOn();
   }
@@ -145,7 +155,10 @@ export class ComparisonCore {
     }
   }
 
-  /** Only a tick adds to the stream, because other events may come in the middle of a transaction. */
+  /**
+   * Starts and advances rounds. Only ticks write to the replication stream, because other events may arrive in the
+   * middle of a transaction.
+   */
   private onTick(nowMs: number): ComparisonEffect[] {
     const { facts, round, schedule } = this;
     const partners = facts.isOn() ? facts.partners() : [];
@@ -239,7 +252,7 @@ export class ComparisonCore {
   private onAnswer(clientId: number, answer: Answer): void {
     const { round, facts } = this;
     if (round?.order.roundId !== answer.roundId || !round.answers.has(clientId)) return;
-    // Each replica of the shard has one vote, also if a copy of its card runs in another box.
+    // Count one vote per node ID of the shard, even if a clone of a replica's storage card is running in another box.
     const votedIds = [facts.nodeId(), ...[...round.answers.values()].map((each) => each?.nodeId)];
     if (facts.memberIds().includes(answer.nodeId) && !votedIds.includes(answer.nodeId))
       round.answers.set(clientId, answer);
@@ -249,7 +262,8 @@ export class ComparisonCore {
   private onResult(result: Result): ComparisonEffect[] {
     const before = this.differingIds;
     const comparedIds = result.versions.flat();
-    // In a dispute, any node that is away may have the other version, such as a former primary.
+    // While a difference is unresolved, any node that missed this round, such as a former primary, may hold the other
+    // version.
     const suspects = this.facts.record().isDisputed ? this.facts.memberIds() : before;
     const absentIds = suspects.filter((id) => !comparedIds.includes(id));
     this.differing = [...absentIds, ...result.versions.slice(1).flat()].sort();
@@ -261,7 +275,8 @@ export class ComparisonCore {
     this.failingSinceMs = undefined;
     const isNews = before.join() !== this.differingIds.join() || result.repairedId !== undefined;
     const effects: ComparisonEffect[] = isNews ? [{ kind: "report", result }] : [];
-    // A replica that catches up may meet an old result, which says nothing about the data that it has loaded since.
+    // Act only on the round that this node answered. A replica that is catching up may read an old result, which says
+    // nothing about the data that it has loaded since.
     return result.roundId === this.answeredRoundId ? [...effects, ...this.obey(result)] : effects;
   }
 
@@ -279,8 +294,9 @@ export class ComparisonCore {
   }
 
   /**
-   * The old files may have the only copy of their version, whatever has caused the transfer. Afterwards, neither the last
-   * result nor a dispute describes this node, so a second transfer leaves the kept files alone.
+   * Called before any full sync, whatever its cause. If the nodes differed, the old files are preserved, because they
+   * may be the only copy of their version. The last result and any dispute no longer apply to this node and are
+   * cleared, so a second full sync does not overwrite the preserved files.
    */
   private onReplaced(): ComparisonEffect[] {
     const { facts } = this;

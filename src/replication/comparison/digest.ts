@@ -2,11 +2,14 @@
 import { DIGEST_BUCKETS, DIGEST_KEY_BYTES_MAX } from "../../../assembly/abi.ts";
 import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 
-/** All texts in this folder have one character for each byte. */
+/**
+ * The digest of one node's data. Like all strings in this directory, its fields hold binary data with one character per
+ * byte.
+ */
 export interface Digest {
-  /** Eight bytes for each bucket. */
+  /** The concatenated checksums of all key buckets, eight bytes each. */
   readonly sums: string;
-  /** The keys of the buckets that were asked for. */
+  /** The encoded hashes and names of the keys in the buckets that the primary asked to have listed. */
   readonly listing: string;
   /** A hash of the function libraries. */
   readonly functions: string;
@@ -14,16 +17,18 @@ export interface Digest {
 
 export interface ListedKey {
   readonly database: number;
-  /** A long name is cut, and ends with three dots. */
+  /** The key name. A long name is truncated and ends with "...". */
   readonly name: string;
 }
 
 export const SUMS_BYTES = DIGEST_BUCKETS * 8;
-/** A node sends no listing that is longer. The comparison then names no keys. */
+/**
+ * The maximum size of a key listing. A node does not send a longer one, and the comparison then reports no key names.
+ */
 export const LISTING_BYTES_MAX = 768 << 10;
 /** A comparison names at most this many keys. */
 const NAMED_KEYS_MAX = 10;
-/** Only as many buckets are listed as are expected to hold this many keys, but at least one. */
+/** The target number of keys in a listing. It limits how many buckets are listed, but at least one always is. */
 const LISTED_KEYS = 2000;
 const RECORD_HEAD_BYTES = 16;
 
@@ -57,10 +62,16 @@ export function differingKeys(digests: readonly Digest[]): ListedKey[] {
   return [...found.values()].slice(0, NAMED_KEYS_MAX);
 }
 
-/** Stands for a listing that was too long. It is shorter than any record. */
+/**
+ * The placeholder for a listing that was too long. It cannot be confused with a real listing, because it is shorter
+ * than any record.
+ */
 const OVERFLOW = "!";
 
-/** Collects the engine's output, which arrives in parts, within the bound for listings. */
+/**
+ * Collects the engine's digest output, which arrives in chunks. Discards the key listing if it exceeds
+ * `LISTING_BYTES_MAX`.
+ */
 export class DigestCollector {
   private output = "";
   private hasOverflowed = false;

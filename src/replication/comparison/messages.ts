@@ -1,26 +1,36 @@
 /**
- * The messages of a comparison. They are further arguments of two commands whose other receivers ignore such arguments
- * and send no reply, so earlier releases, Redis and Valkey may be in the same shard:
+ * Encodes and parses the messages of a data comparison. They travel as extra arguments of two existing commands.
+ * Servers that do not know these arguments ignore them without replying, so earlier releases, Redis and Valkey can be
+ * in the same shard:
  *
  *   in the stream    REPLCONF GETACK * compare1 <order or result>
  *   from a replica   REPLCONF ACK - compare1 <answer>
  *
- * Like pings, they reach no append-only file.
+ * Like pings, these messages are never written to an append-only file.
  */
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { type Digest, LISTING_BYTES_MAX, SUMS_BYTES } from "./digest.ts";
 
-/** Replicas announce this capability. Its number must change with the messages or with the engine's hashes. */
+/**
+ * The capability that replicas announce if they support comparisons. Increase its version number whenever the messages
+ * or the engine's hashes change.
+ */
 export const COMPARISON_CAPABILITY = "compare1";
 
-/** Asks for the digest of the data at the place in the stream where the order stands. */
+/**
+ * The primary's request that each node compute a digest of its data as of this message's position in the replication
+ * stream.
+ */
 export interface Order {
   readonly kind: "order";
   readonly roundId: string;
   /** The primary's wall clock time. */
   readonly timeMs: number;
   readonly listedBuckets: readonly number[];
-  /** One bit for each slot that the primary serves. Each node deletes the keys of other slots at its own pace. */
+  /**
+   * Bitmap of the slots that the primary serves. Only these are compared, because each node deletes the keys of other
+   * slots at its own pace.
+   */
   readonly slots: string;
 }
 
@@ -30,16 +40,22 @@ export interface Result {
   readonly timeMs: number;
   /** The IDs of the nodes, grouped by equal data. The primary's group is the first. */
   readonly versions: readonly (readonly string[])[];
-  /** The replica that must get a new copy. */
+  /** The node ID of the replica that must be repaired by a full sync, if any. */
   readonly repairedId: string | undefined;
 }
 
 export interface Answer {
   readonly roundId: string;
   readonly nodeId: string;
-  /** False if a comparison has given this node a new copy within the last day, or if its data is in dispute. */
+  /**
+   * Whether this node may be repaired by a full sync. False if it was already repaired within the last day, or if an
+   * earlier difference is waiting for the operator to resolve it.
+   */
   readonly acceptsCopy: boolean;
-  /** "busy": the node needed its snapshot for something else. "off": its directive forbids comparisons. */
+  /**
+   * The digest, or the reason why there is none: "busy" if the node had to take a snapshot for another purpose, "off"
+   * if comparisons are disabled in its configuration.
+   */
   readonly digest: Digest | "busy" | "off";
 }
 

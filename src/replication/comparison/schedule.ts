@@ -1,11 +1,11 @@
 /**
- * Decides when a primary begins a comparison by itself: once a day, and soon after a replica has connected, after a failed
- * attempt, or after a difference. A pause that doubles bounds the cost of a link that keeps breaking.
+ * Decides when a primary starts a data comparison automatically: once a day, and soon after a replica connects, an
+ * attempt fails, or a difference is found. Exponential backoff limits the cost when a link keeps breaking.
  */
 import { backOff } from "../../base/backoff.ts";
 import { dayMs } from "../../base/text/duration.ts";
 
-/** The shortest wait lets a node that has returned catch up first. */
+/** The minimum delay before a comparison, which gives a reconnected node time to catch up. */
 const PAUSE_MS_MIN = 60_000;
 const PAUSE_MS_MAX = 3_600_000;
 
@@ -22,7 +22,10 @@ export class Schedule {
     this.dueMs = Math.min(this.dueMs, Math.max(nowMs + PAUSE_MS_MIN, this.begunMs + this.pauseMs));
   }
 
-  /** A comparison that an operator has asked for does not lengthen the pause. */
+  /**
+   * Records that a comparison has started, and schedules the next one. Comparisons that an operator requested do not
+   * increase the backoff.
+   */
   onBegun(nowMs: number): void {
     if (nowMs - this.begunMs > 2 * PAUSE_MS_MAX) this.pauseMs = PAUSE_MS_MIN;
     else if (this.isDue(nowMs)) this.pauseMs = backOff(this.pauseMs, PAUSE_MS_MAX);
