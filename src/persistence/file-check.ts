@@ -175,7 +175,14 @@ export class FileCheckCore {
     this.failure = pass.hasUsedCache ? "the page cache cannot be bypassed" : this.facts.omission();
     this.dueMs = nowMs + checkEveryMs;
     this.retryAfterMs = hourMs;
-    return hadDamage ? [{ kind: "log", text: "The damaged files are replaced and checked." }] : [];
+    return hadDamage
+      ? [
+          {
+            kind: "log",
+            text: "The damaged files have been replaced, and the new files passed the check.",
+          },
+        ]
+      : [];
   }
 
   /** Ends a pass that has found damage or has given up. The pause before the next check doubles each time. */

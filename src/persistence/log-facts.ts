@@ -57,7 +57,8 @@ export function* readLogFacts(
 ): Generator<void, LogFacts> {
   const { manifest, manifestText, voidName } = folder;
   let change =
-    voidName && `${voidName} says that another program has changed the append-only files`;
+    voidName &&
+    `The marker file ${voidName} says that another program has changed the append-only files`;
   if (["cut", "changed"].includes(wholenessOf(manifestText, manifestComment)))
     change ??= "The manifest of the append only file does not match its checksum";
   let point: StreamPoint | undefined;

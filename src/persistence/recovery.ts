@@ -116,13 +116,13 @@ interface Case {
 const noPoint: StreamPoint = { replid: "", offset: 0 };
 
 const lossText = (part: string): string =>
-  `The append-only file has lost its ${part} since the last shutdown. This is no restore: a node with more data wins`;
+  `The append-only file has lost its ${part} since the last shutdown. Treating this as data loss, not as a restore. If another node has more data, its copy will be used`;
 /**
  * The advice is for the next attempt. A startup that detects a loss discards the shutdown record, so touching the
  * directory afterwards has no effect.
  */
 const shortenedText = (part: string): string =>
-  `${lossText(part)}. To restore by shortening it, touch its folder between the change and the start`;
+  `${lossText(part)}. For a deliberate truncation to count as a restore, run 'touch' on the file's folder after truncating it and before starting the node`;
 
 const isWrittenAgain = (print: DataPrint | undefined, stop: Stop | undefined): boolean =>
   print !== undefined && stop !== undefined && print.modifiedMs > stop.timeMs;
@@ -136,7 +136,7 @@ const cases: readonly Case[] = [
     applies: ({ mark, copy, log }) =>
       mark !== undefined && mark.term > (copy?.term ?? 0) && (!log?.hasChangedMarks || !copy?.term),
     reason: ({ mark, copy }) =>
-      `nodes.conf has term ${copy?.term}, but the append-only file has term ${mark?.term}: one is damaged or old. Remove nodes.conf, and add the node to its cluster again`,
+      `nodes.conf has term ${copy?.term}, but the append-only file has term ${mark?.term}: one of the two files is damaged or outdated. Remove nodes.conf, and add the node to its cluster again`,
   },
   {
     // This case comes before the checksum case, because an operator may deliberately edit a file to remove a command.
@@ -144,7 +144,9 @@ const cases: readonly Case[] = [
     kind: "restoredLog",
     applies: ({ isOtherLog, loss }) => isOtherLog && loss === undefined,
     reason: ({ log }) =>
-      log?.change ? `${log.change}. Unless you have edited it, restore another` : "",
+      log?.change
+        ? `${log.change}. Unless you edited the file yourself, the restored backup is damaged: restore a different one`
+        : "",
   },
   {
     // A changed RDB file indicates a restore only if the append-only file is unchanged. A fault that truncated the
@@ -191,14 +193,15 @@ const cases: readonly Case[] = [
     name: "log fails its checks",
     kind: "changed",
     applies: ({ log }) => log?.change !== undefined,
-    reason: ({ log }) => `${log?.change}. Unless this is a restore, a node with whole files wins`,
+    reason: ({ log }) =>
+      `${log?.change}. Unless this is a restore, the data of a node with intact files will be used instead, if there is one`,
   },
   {
     name: "commands failed",
     kind: "behind",
     applies: ({ log }) => log?.lacksWrites === true,
     reason: () =>
-      "Commands of the append only file have failed. A node that has all its writes wins",
+      "Some commands in the append only file failed during loading. If another node has all of these writes, its copy will be used",
   },
   {
     name: "end lost",
@@ -213,13 +216,14 @@ const cases: readonly Case[] = [
     applies: ({ log, mark, copy }) =>
       log !== undefined && (mark?.term ?? 0) < (copy?.heldTerm ?? 0),
     reason: ({ copy }) =>
-      `The append-only file lacks term ${copy?.heldTerm}. This copy counts again when it has the data of another`,
+      `The append-only file is missing the writes of election term ${copy?.heldTerm}. This node will count towards the durable majority again once it has synchronized with another node`,
   },
   {
     name: "log ends too early",
     kind: "behind",
     applies: ({ log, servedFrom }) => log !== undefined && endsBefore(pointOf(log), servedFrom),
-    reason: () => "The append-only file ends before a point that nodes.conf knows",
+    reason: () =>
+      "The append-only file ends before the replication offset recorded in nodes.conf, so it may be missing writes",
   },
   // Files flagged as possibly incomplete stay flagged across further shutdowns and crashes.
   {

@@ -29,11 +29,15 @@ export function planCatchUp(
   canServe: (offset: number) => boolean,
 ): CatchUp {
   const offset = commonOffset(own, { ...asked, ancestors: claim.ancestors });
-  if (offset < 0) return { kind: "copy", reason: "its data is of another history" };
+  if (offset < 0)
+    return { kind: "copy", reason: "its data belongs to an unrelated replication history" };
   if (!canServe(offset))
-    return { kind: "copy", reason: `neither memory nor files have the stream from ${offset} on` };
+    return {
+      kind: "copy",
+      reason: `neither the backlog nor the append-only files reach back to offset ${offset}`,
+    };
   if (offset === asked.offset) return { kind: "continue", offset };
   if (offset < claim.offset)
-    return { kind: "copy", reason: `it cannot take back its writes after ${offset}` };
+    return { kind: "copy", reason: `it cannot roll back its writes after offset ${offset}` };
   return { kind: "rewind", offset };
 }

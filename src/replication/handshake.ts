@@ -154,7 +154,10 @@ export class Handshake {
         return this.onNodeId(reply);
       case "term":
         if (!reply.startsWith("-")) return more;
-        this.context.log("warning", `The MASTER lacks the durable mode: ${reply}`);
+        this.context.log(
+          "warning",
+          `Cannot replicate, because the MASTER does not support durable mode: ${reply}`,
+        );
         return failed;
       case "listening-port":
       case "ip-address":

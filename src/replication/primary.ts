@@ -122,7 +122,9 @@ export class PrimarySide implements SnapshotReplicas {
     }
     const link = this.newLink(event);
     if (!this.isOfOurTerm(link)) {
-      refuse("NOMASTERLINK This node does not lead the term of the durable mode");
+      refuse(
+        "NOMASTERLINK This node is not the durable mode's leader for the replica's election term",
+      );
       return;
     }
     if (isFiltered(link.traits.filter) && !link.traits.capaEof) {
@@ -405,8 +407,9 @@ export class PrimarySide implements SnapshotReplicas {
     const { history } = context;
     const { claim } = link.traits;
     if (lacksHiddenSamples(link) && offset > 0 && offset - 1 <= history.repairOffset) {
-      const reason = "a time series was repaired, and the replica keeps no hidden samples";
-      context.log("notice", `Replica ${linkName(link)} needs all data: ${reason}`);
+      const reason =
+        "hidden samples of a time series were restored, and this replica does not keep hidden samples";
+      context.log("notice", `Replica ${linkName(link)} needs a full sync: ${reason}`);
       return false;
     }
     if (claim !== undefined) {
@@ -414,7 +417,7 @@ export class PrimarySide implements SnapshotReplicas {
       const plan = planCatchUp(history.lineage, asked, claim, (from) => this.canServe(from));
       if (plan.kind === "continue") this.continueFrom(link, plan.offset);
       else if (plan.kind === "rewind") context.send(link.clientId, `-REWIND ${plan.offset}\r\n`);
-      else context.log("notice", `Replica ${linkName(link)} needs all data: ${plan.reason}`);
+      else context.log("notice", `Replica ${linkName(link)} needs a full sync: ${plan.reason}`);
       return plan.kind !== "copy";
     }
     const refusal = this.partialRefusal(link, replid, offset);
@@ -544,7 +547,7 @@ export class PrimarySide implements SnapshotReplicas {
     link.isWarnedOf = true;
     this.context.log(
       "warning",
-      `${expiringFieldsText(link)}. Its data differs until it is synchronized anew`,
+      `${expiringFieldsText(link)}. Its data will differ from this server's until its next full sync`,
     );
   }
 
@@ -553,7 +556,10 @@ export class PrimarySide implements SnapshotReplicas {
     const name = linkName(link);
     // A replica that does not need the stream yet has the position Infinity, so it is never dropped here.
     if ((link.reader?.until ?? link.position) < (history.backlog?.start ?? 0)) {
-      this.context.log("warning", `The part of the stream that replica ${name} needs is lost`);
+      this.context.log(
+        "warning",
+        `Disconnecting replica ${name}: the part of the replication stream that it needs is no longer available`,
+      );
       this.drop(link);
       return;
     }

@@ -440,7 +440,7 @@ export class ReplicaSide {
     if (!resumable) this.leaveHistory();
     this.loseStream();
     this.context.emit({ kind: "closePrimary", linkId });
-    const lost = "the stream of the master could not be followed";
+    const lost = "the master's replication stream could not be applied";
     this.logShortfall(this.shortfall.fail(`${lost}: ${reason}`, this.context.nowMs), lost);
   }
 
@@ -583,15 +583,18 @@ export class ReplicaSide {
   private dropUnverified(offset: number): void {
     const { context } = this;
     const cutFrom = context.streamLog.reach()?.cutFrom;
-    const cause = `Our writes after offset ${offset} were not all verified by a checksum`;
+    const cause = `The writes that this replica loaded after offset ${offset} were not all verified by a checksum`;
     this.failLink();
     this.subReplicas.dropAll();
     if (cutFrom === undefined || offset < cutFrom) {
-      context.log("warning", `${cause}, and the file cannot be cut there: asking for all data.`);
+      context.log(
+        "warning",
+        `${cause}, and the append-only file cannot be truncated there: requesting a full sync.`,
+      );
       this.leaveHistory();
       return;
     }
-    context.log("notice", `${cause}: taking them back to fetch those of the master.`);
+    context.log("notice", `${cause}: rolling them back to fetch them from the master again.`);
     this.end();
     context.emit({ kind: "rewind", offset });
   }
@@ -607,7 +610,7 @@ export class ReplicaSide {
     if (offset < (context.streamLog.reach()?.quietFrom ?? lineage.offset)) {
       context.log(
         "warning",
-        `The master lacks our writes after offset ${offset}: taking them back.`,
+        `The master does not have this replica's writes after offset ${offset}: rolling them back.`,
       );
       this.end();
       context.emit({ kind: "rewind", offset });

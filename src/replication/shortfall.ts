@@ -75,4 +75,4 @@ export function leftOutText(keys: number): string {
 }
 
 export const clientWritesText =
-  "a client has written to it. It gets all data within a day, or at once after CLIENT KILL TYPE master";
+  "a client has written to it directly. It will get a full sync within a day, or at once if you run CLIENT KILL TYPE master on it";

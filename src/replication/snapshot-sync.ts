@@ -101,7 +101,7 @@ export class SnapshotSync {
     for (const link of readers) {
       this.context.log(
         "warning",
-        `Ending the snapshot for ${linkName(link)}: durable writes wait for one.`,
+        `Aborting the snapshot for ${linkName(link)}: a replica of this shard needs a snapshot first, so that durable writes can resume.`,
       );
       this.replicas.drop(link);
     }

@@ -12,6 +12,8 @@ test("without memory for two data sets, the next synchronization replaces the ol
   await replica.client.must("DEBUG", "POPULATE", 2_100_000, "old", 1000);
   await follow(replica, source);
   await settled(source, replica, 100_000);
-  expect(replica.server.log).toContain("There is no memory for two data sets.");
+  expect(replica.server.log).toContain(
+    "Not enough memory to load the master's data alongside the old data",
+  );
   expect(await replica.client.must("DBSIZE")).toBe(2_100_000);
 }, 600_000);

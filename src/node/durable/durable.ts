@@ -178,7 +178,7 @@ export class DurableWrites {
     const trouble = this.modules.trouble();
     const isFull = this.service !== "none" && this.node.clock.steadyMs() < this.refusals.untilMs;
     if (trouble === "" || !isFull) return trouble;
-    return `${trouble}; the primary refuses connections, maybe those of its replicas: check maxclients`;
+    return `${trouble}; the primary is rejecting connections, possibly from its replicas: check maxclients`;
   }
 
   get holdsReplies(): boolean {

@@ -177,7 +177,9 @@ export class HeldReplies implements Holder {
     const { log, clients } = this.node;
     const links = [...this.queues.keys()];
     if (links.length === 0) return;
-    log.warning(`Closing ${links.length} clients whose replies wait for unconfirmed writes.`);
+    log.warning(
+      `Closing ${links.length} clients whose replies wait for unconfirmed writes. Those writes may or may not survive.`,
+    );
     this.stats.closedClients += links.length;
     for (const { client } of links) clients.drop(client);
   }

@@ -266,8 +266,12 @@ export class AofDirectory {
     const { appendFiles, log } = this.modules;
     const kept = `${this.path}/${this.fileName}.cut-off`;
     const failure = appendFiles.replaceEnd(this.pathOf({ name }), length, line, kept);
-    if (failure !== undefined) log.warning(`Cannot cut ${name}: ${failure}`);
-    else log.notice(`${name} is cut at ${length}. If the disk had room, its end is in ${kept}.`);
+    if (failure !== undefined)
+      log.warning(`Cannot truncate the append-only file ${name}: ${failure}`);
+    else
+      log.notice(
+        `Truncated ${name} at byte ${length}. The removed part was saved as ${kept}, if there was enough disk space.`,
+      );
     return failure === undefined;
   }
 
@@ -281,7 +285,7 @@ export class AofDirectory {
    */
   settle(): string | undefined {
     const { appendFiles } = this.modules;
-    if (appendFiles.exists(this.lostPath)) return "writing it has failed before";
+    if (appendFiles.exists(this.lostPath)) return "a write or sync failed before the restart";
     return appendFiles.syncAll(this.paths);
   }
 
@@ -354,7 +358,7 @@ export class AofDirectory {
     // `syncAll` also syncs the parent directory, which makes the deletion durable. If the marker reappeared after a
     // power failure, the shard would lose this node as a valid copy.
     const failure = appendFiles.exists(this.voidPath)
-      ? "it is still there"
+      ? "the file still exists after the attempt to delete it"
       : appendFiles.syncAll([this.path]);
     if (failure !== undefined) log.warning(`Cannot remove ${this.voidPath}: ${failure}`);
   }
@@ -376,7 +380,9 @@ export class AofDirectory {
       if (!appendFiles.exists(path)) continue;
       const failure = appendFiles.rename(path, `${path}.unlisted`);
       if (failure !== undefined) return `Can't rename ${path}: ${failure}`;
-      log.warning(`${path} is in no manifest and was not loaded. It is kept as ${path}.unlisted.`);
+      log.warning(
+        `${path} is not listed in a manifest and was not loaded. It is kept as ${path}.unlisted.`,
+      );
     }
     return undefined;
   }

@@ -184,14 +184,14 @@ export class AofLoader {
     }
     source.close();
     log.warning(
-      `The append only file ${file.name} has a page of zeros after its last checksum, in the write at offset ${offset}. The disk has not finished its last sync.`,
+      `The append only file ${file.name} has a page of zeros after its last checksum, in the write at offset ${offset}. The last sync to disk did not complete, probably because of a power failure.`,
     );
     const fault = this.cut(file, offset);
     if (fault !== undefined) {
       this.fail(fault);
       return;
     }
-    log.warning(`That write and all later ones were moved to ${keptPath(file, offset)}.`);
+    log.warning(`The damaged write and all later ones were moved to ${keptPath(file, offset)}.`);
     this.remaining.unshift({ ...file, bytes: offset });
     this.loadNext();
   }

@@ -293,7 +293,7 @@ export class AofRewriter {
     };
     if (modules.snapshots.start(start.header, sink, start)) return;
     file.discard();
-    this.end("a snapshot is being taken already");
+    this.end("another snapshot is already in progress");
   }
 
   /**

@@ -177,7 +177,7 @@ export class AofStart {
    * they may be complete only in the page cache.
    */
   private resume(totalBytes: number): Fault {
-    const doubt = this.log.isLost ? "writing it has failed" : this.directory.settle();
+    const doubt = this.log.isLost ? "a write or sync has failed" : this.directory.settle();
     if (doubt === undefined) return this.open(totalBytes);
     this.node.log.warning(
       `The AOF file may not be completely on disk (${doubt}), so it is rewritten.`,

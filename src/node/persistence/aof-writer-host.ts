@@ -60,7 +60,7 @@ export function writerHost(
       log.warning(
         cause === "sync"
           ? `Error syncing the AOF file: ${reason}. It may lack writes, so it will be rewritten. Until then, writes are refused.`
-          : "Too many writes wait for the AOF file. It will be rewritten when the disk has room.",
+          : "The AOF file cannot be written, and the buffer of pending writes is full. Free some disk space: the file will then be rewritten.",
       );
       events.onLost();
     },

@@ -75,7 +75,7 @@ export class FileStream implements StreamLog {
         const bytes = attempt(() => reader?.read(position, until)) ?? "changed";
         if (bytes !== "changed") return bytes;
         log.warning(
-          "An append only file cannot be read as it was written; check the disk. The replica gets all data.",
+          "An append only file is unreadable or corrupt; check the disk. The replica that was catching up from it will get a full sync.",
         );
         marks.endRecord(currentWriter());
         // Report corruption only if the file could be opened. A file that fails to open may still be intact.

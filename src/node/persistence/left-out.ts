@@ -27,11 +27,13 @@ export function leftOutWarnings(leftOut: LeftOut): readonly string[] {
     );
   }
   if (moduleRecords > 0) {
-    lines.push(`Left out ${moduleRecords} records that modules keep beside their values`);
+    lines.push(
+      `Left out ${moduleRecords} records of auxiliary module data while loading the RDB file`,
+    );
   }
   if (importingKeys > 0) {
     lines.push(
-      `Left out ${importingKeys} keys of slots whose import was not complete: the node that has these slots has the keys`,
+      `Left out ${importingKeys} keys of slots whose import was not complete: the node that owns these slots still has the keys`,
     );
   }
   return lines;

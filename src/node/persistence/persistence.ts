@@ -142,7 +142,9 @@ export class Persistence {
   private keepsOldFile(): boolean {
     const { hasLostData } = this.modules.loader;
     if (hasLostData) {
-      this.node.log.warning(`Not saving: this replica has lost its data, and keeps ${this.path}.`);
+      this.node.log.warning(
+        `Not saving: this replica has lost its data in a failed full sync, so ${this.path} is kept as its only copy.`,
+      );
     }
     return hasLostData;
   }
@@ -331,7 +333,7 @@ export class Persistence {
   giveWay(): void {
     const { rewriter, isOutdated } = this.modules.appendOnly;
     this.scheduled ||= this.saving;
-    this.stopSave("durable writes wait for a snapshot");
+    this.stopSave("a replica needs a snapshot first, so that durable writes can resume");
     if (isOutdated || !rewriter.isRunning) return;
     rewriter.stop();
     rewriter.scheduled = true;

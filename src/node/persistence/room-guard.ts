@@ -84,7 +84,7 @@ export class RoomGuard {
     } else if (headroom > 0 || !modules.isBlocked()) return;
     if (this.holdsWrites) return;
     node.log.notice(
-      "The disk has little room: writes wait until the append only file is rewritten.",
+      "Disk space is low: writes wait until the append only file is rewritten. Free some space to avoid such pauses.",
     );
     this.holdsWrites = true;
     node.pauses.begin("room", "write", Number.MAX_SAFE_INTEGER);

@@ -44,11 +44,11 @@ export class SaveCheck {
     }
     const effect =
       refuses && configuration.get("stop-writes-on-bgsave-error")
-        ? "Writes are refused until it can."
-        : "All writes will be lost when the server ends.";
+        ? "Writes are refused until it can be saved."
+        : "All writes will be lost when the server stops.";
     log.warning(
       `WARNING: ${persistence.path} cannot be saved in ${configuration.get("dir")}: ${reason}. ${effect} ` +
-        "Let this user write there, or choose another 'dir'. A cache that needs no file starts with --save \"\".",
+        "Give the server's user write access there, or choose another 'dir'. For a cache that needs no file, start with --save \"\".",
     );
     this.repeat();
   }

@@ -107,7 +107,7 @@ export class Snapshots {
     this.sink = undefined;
     this.modules.engine.snapshot.end();
     this.schedule();
-    sink.failed("another snapshot is needed");
+    sink.failed("it was interrupted by a snapshot with higher priority");
   }
 
   /** Writes a whole snapshot to the file, and commits that as `path`. Blocks. Returns the reason if that fails. */
@@ -125,7 +125,7 @@ export class Snapshots {
       },
     };
     if (this.start(start.header, sink, start)) this.completeNow();
-    else sink.failed("a snapshot is being taken already");
+    else sink.failed("another snapshot is already in progress");
     return failure;
   }
 

@@ -149,7 +149,7 @@ export class Downstream {
     if (names === "" || names === this.warnedOf) return;
     this.warnedOf = names;
     log.warning(
-      `Clients use idempotent XADD, XCFGSET or XNACK, which only Atoll and Redis 8.8 have. These replicas may lack that state of streams, but get their entries: ${names}`,
+      `Clients use idempotent XADD, XCFGSET or XNACK, which only Atoll and Redis 8.8 support. These replicas receive all stream entries, but may miss the state that those commands set: ${names}`,
     );
   }
 
@@ -167,7 +167,7 @@ export class Downstream {
       if (names === "" || names === this.namedForModule.get(module)) continue;
       this.namedForModule.set(module, names);
       log.warning(
-        `These replicas may be unable to hold the ${module.values} of this server: ${names}. An earlier Atoll cannot: upgrade it. ` +
+        `These replicas may be unable to hold the ${module.values} of this server: ${names}. If they run an earlier Atoll release, upgrade them. ` +
           `Redis and Valkey need a ${module.title} module: without it they skip such writes, and cannot load a snapshot.`,
       );
     }
@@ -196,7 +196,7 @@ export class Downstream {
       functions: effect.filter.withFunctions ? node.libraries.records : new Uint8Array(),
       isValkey: effect.filter.withData && needsValkeySignature(node, family),
     });
-    let reason = "a snapshot is being taken already";
+    let reason = "another snapshot is already in progress";
     if (typeof sink === "string") reason = sink;
     else if (!effect.filter.withData) {
       node.system.soon(() => {

@@ -186,7 +186,9 @@ export class ReplicaSync {
       if (this.file !== file) return;
       this.isCopying = false;
       if (failure !== undefined) {
-        node.log.warning(`The old data cannot be written, and is deleted all the same: ${failure}`);
+        node.log.warning(
+          `Cannot save a temporary copy of the old data. The full sync deletes that data anyway: ${failure}`,
+        );
         this.discardCopy();
       }
       this.load(file, false);
@@ -272,7 +274,7 @@ export class ReplicaSync {
     node.engine.flush(-1, false);
     // In durable mode the files must be protected even if they contain no keys, because they record a term and offset.
     modules.loader.hasLostData ||= flushed === "data" || node.configuration.get("cluster-durable");
-    modules.events.onDataLost("it has no data, because a load of its master's data did not end");
+    modules.events.onDataLost("it has no data, because loading its master's data did not complete");
   }
 
   /** Called on promotion to primary. Whatever is in memory is now authoritative, and may overwrite the files. */
@@ -308,7 +310,7 @@ export class ReplicaSync {
     } else this.dropAside();
     if (this.lacksMemory) {
       node.log.warning(
-        "There is no memory for two data sets. The next one will replace the old one.",
+        "Not enough memory to load the master's data alongside the old data ('repl-diskless-load swapdb'). The next attempt will delete the old data first.",
       );
     }
     this.finish(outcome);

@@ -368,7 +368,9 @@ export class NodeReplication implements ReplicationStream {
     if (!this.isReplica || !stream.isKept || this.hasClientWrites) return;
     this.core.noteClientWrite();
     marks.markClientWrites(writer);
-    this.node.log.warning(`This replica no longer counts as a copy: ${clientWritesText}.`);
+    this.node.log.warning(
+      `This replica no longer counts as a copy of its master's data: ${clientWritesText}.`,
+    );
   }
 
   private pollClientWrites(): void {

@@ -65,7 +65,7 @@ export class Restart {
     // Set the loading gate again, because shutting down the core aborts any RDB transfer, which clears the gate.
     node.gates.set(Gate.Loading, true);
     modules.persistence.abortSave();
-    modules.snapshots.fail("the data is loaded again");
+    modules.snapshots.fail("the data is being reloaded from disk");
     this.suspended.notify();
   }
 }

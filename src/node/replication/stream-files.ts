@@ -62,7 +62,9 @@ export class StreamFiles implements StreamSpill {
       part.source ??= part.file.reread();
       const bytes = part.source.read(position - part.start, count);
       if (bytes.length > 0) return bytes;
-      this.log.warning("A temporary file with the replication stream is too short");
+      this.log.warning(
+        "A temporary file with the replication stream is too short. Replicas that still need it will get a full sync.",
+      );
     } catch (reason) {
       this.log.warning(`Cannot read the replication stream for slow replicas: ${reason}`);
     }
@@ -81,11 +83,14 @@ export class StreamFiles implements StreamSpill {
     let part = this.parts.at(-1);
     if (part === undefined || part.full) {
       const oldest = this.start ?? position;
-      if (position - oldest >= this.limits.allBytes) return "there is too much of it";
+      if (position - oldest >= this.limits.allBytes)
+        return "the temporary files have reached their total size limit";
       const file = this.files.createUnnamed("stream");
       if (typeof file === "string") return file;
       if (part === undefined) {
-        this.log.notice("A replica is far behind: its part of the stream goes to a temporary file");
+        this.log.notice(
+          "A replica is far behind: the replication stream that it still needs goes to a temporary file",
+        );
       }
       part = { start: position, end: position, file, source: undefined, full: false };
       this.parts.push(part);

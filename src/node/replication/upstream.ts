@@ -222,7 +222,7 @@ export class Upstream {
         this.modules.appendOnly.marks.hasNewHistory = true;
         // The link may have been lost while the RDB file was loaded. The core handles that next.
         if (!isOurs || this.link === undefined || stream.begin(this.link.socket)) return;
-        this.abortStream("there is not enough memory for its client", true);
+        this.abortStream("there is not enough memory for the client that executes it", true);
         return;
       case "streamData":
         this.stream.execute(effect.bytes, true);

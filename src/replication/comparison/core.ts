@@ -165,7 +165,7 @@ export class ComparisonCore {
     if (partners.some((id) => !this.partners.includes(id))) schedule.planSoon(nowMs);
     this.partners = partners;
     if (partners.length === 0) {
-      if (this.isRunning) this.fail("no replica that can compare is connected", nowMs);
+      if (this.isRunning) this.fail("no connected replica supports data comparison", nowMs);
       this.isRequested = false;
       this.failingSinceMs = undefined;
       return [];

@@ -117,7 +117,7 @@ describe("a new append-only file", () => {
     withDirectory(async (directory) => {
       await run(directory, (client) => client.must("SET", "only-copy", 1));
       rmSync(join(directory, "appendonlydir", "appendonly.aof.manifest"));
-      await run(directory, (_, server) => server.untilLogged("is in no manifest"));
+      await run(directory, (_, server) => server.untilLogged("is not listed in a manifest"));
       expect(readFileSync(`${increment(directory)}.unlisted`, "utf8")).toContain("only-copy");
     }));
 

@@ -149,7 +149,9 @@ test("files that are apart from the stream keep their offset and position, but d
 test("the hint to touch the folder comes only where that makes a restore", () => {
   for (const files of ["90:100,50:100,499:900", "89:2000,50:100"]) {
     const at = (folderMs) => judge({ aof: own("dd"), folder: folder(`${folderMs},${files}`) });
-    expect(at(100).reason).toEndWith("touch its folder between the change and the start");
+    expect(at(100).reason).toEndWith(
+      "run 'touch' on the file's folder after truncating it and before starting the node",
+    );
     expect(at(2000).kind).toBe("restoredLog");
   }
   expect(judge({ rdb: own("aa"), log: "missing" }).reason).toMatch(/lost its manifest.* wins$/);

@@ -126,7 +126,7 @@ describe("backlog", () => {
     backlog.memoryBytes = 0;
     for (let i = 0; i < 100; i++) backlog.feed(new Uint8Array(4 * kib).fill(i));
     expect(logs).toHaveLength(7);
-    expect(logs[0]).toContain("there is too much of it. It stays in memory");
+    expect(logs[0]).toContain("have reached their total size limit. It stays in memory");
     expect(backlog.memoryStart).toBe(64 * kib);
     expect(backlog.allocatedBytes).toBeGreaterThan(330 * kib);
     expect([...readAll(backlog, 0)].filter((byte, at) => byte !== at >> 12)).toEqual([]);

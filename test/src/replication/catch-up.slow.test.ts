@@ -184,7 +184,7 @@ test("a primary that cannot repeat a command of its file gives way to a replica"
   const [next] = await whole();
   expect(replicas).toContain(next);
   expect(await next.must("GET", "{a}new")).toBe("1");
-  expect(primary.log).toContain("Commands of the append only file have failed");
+  expect(primary.log).toContain("Some commands in the append only file failed");
   await expectEqualData();
 });
 

@@ -75,7 +75,7 @@ export function testUnfinishedSyncs(settled: () => Promise<ClusterMember[]>): vo
     tear(replica, photo, undefined);
     await replica.start();
     await expectEverywhere(photo);
-    expect(replica.log).not.toMatch(/taking them back|Full resync/);
+    expect(replica.log).not.toMatch(/rolling them back|Full resync/);
   });
 
   test("a primary with a hole does not win after all nodes have lost power", async () => {

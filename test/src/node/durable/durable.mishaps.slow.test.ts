@@ -284,7 +284,7 @@ test("a member that writes wait for does not wait for a backup, nor for further 
   rmSync(folderOf(first), { recursive: true });
   await first.start();
   await until(async () => /connected_slaves:3/.test(String(await primary.call("INFO"))), 20_000);
-  expect(primary.log).not.toContain("Ending the snapshot");
+  expect(primary.log).not.toContain("Aborting the snapshot");
   await second.kill();
   await backup.untilClosed(10_000);
   await primary.must("CONFIG", "SET", "rdb-key-save-delay", 0);

@@ -77,7 +77,7 @@ for (const diskless of ["yes", "no"]) {
         expect(replica.server.log).not.toContain("CRITICAL");
       }
       expect(await field(atoll, "stats", "sync_full")).toBe("2");
-      expect(atoll.server.log).not.toContain("does not tell its version");
+      expect(atoll.server.log).not.toContain("did not announce its version");
     },
   );
 }
@@ -177,7 +177,7 @@ testWithLater(
     await settled(atoll, replica);
     const expected = await contentsOf(atoll.client);
     expect(await contentsOf(replica.client)).toEqual(expected);
-    await atoll.server.untilLogged(`get their entries: 127.0.0.1:${replica.server.port}`);
+    await atoll.server.untilLogged(`that those commands set: 127.0.0.1:${replica.server.port}`);
     await run(`MIGRATE 127.0.0.1 ${target.server.port} s 0 5000`);
     expect(await contentsOf(target.client)).toEqual({ s: expected["s"] });
     expect(await target.client.must("XPENDING", "s", "g")).toContain(id);

@@ -158,7 +158,7 @@ describe("commands and gates", () => {
         await primary.client.pipeline(
           Array.from({ length: 60 }, (_, i) => ["SET", `k${i}`, value]),
         );
-        await primary.server.untilLogged("its part of the stream goes to a temporary file");
+        await primary.server.untilLogged("stream that it still needs goes to a temporary file");
         // The cron checks the limits ten times a second.
         const held = Number(await field(primary, "memory", "mem_total_replication_buffers"));
         expect(held).toBeLessThan(4_000_000);
