@@ -13,8 +13,8 @@
  * For compatibility with earlier releases, each check mark is followed by a `#REPL` mark (`aof-marks.ts`). A `#REPL`
  * mark without a preceding check mark ends the record, because its writer did not follow these rules.
  *
- * The next line precedes a write for which a primary sent its replicas different commands than it logged. From there
- * on, loading the files does not reproduce the data of that history, or of any history that continues it:
+ * The annotation shown below precedes a write for which a primary sent its replicas different commands than it logged.
+ * From there on, loading the files does not reproduce the data of that history, or of any history that continues it:
  *
  *   #APART:<replication ID>[:client] CRLF
  *

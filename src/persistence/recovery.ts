@@ -309,8 +309,8 @@ function endsBefore({ replid, offset }: StreamPoint, servedFrom: number | undefi
 /**
  * Tells accidental truncation from a restore. Returns the part that was lost, or undefined for a restore. The contents
  * cannot decide this, because a file that lost its tail can be identical to an older backup. However, restoring a
- * backup also modifies the directory, or modifies a file without shrinking it, or gives a file an earlier modification
- * time. `chown` and `chmod` do none of these things.
+ * backup also modifies the directory, or enlarges a file, or modifies any but the last file without shrinking it, or
+ * gives a file an earlier modification time. `chown` and `chmod` do none of these things.
  */
 function lossOf({ folder: before, timeMs }: Stop, now: FolderStamps): Findings["loss"] {
   // Earlier releases did not record file timestamps, so compare with the time of the shutdown instead.

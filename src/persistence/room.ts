@@ -20,7 +20,7 @@ export interface RoomFacts {
 export interface Room {
   /** How many more bytes the log may grow by. If this is negative, a rewrite may no longer fit on the disk. */
   readonly headroom: number;
-  /** A rewrite should begin now. */
+  /** True if low disk space calls for a rewrite now. */
   readonly isDue: boolean;
   /** How much additional disk space is needed for a rewrite now, or for the one after it. 0 if there is enough. */
   readonly missingBytes: number;

@@ -1,8 +1,9 @@
 /**
  * Lets a primary verify the last writes that a replica loaded after a crash, which no checksum in its file covers. The
  * replica sends `REPLCONF unverified <offset>:<length>:<CRC-32>`. If the primary's stream has the same bytes in that
- * range, it appends "verified" to `+CONTINUE`, and the replica need not truncate its file. Truncating would leave the
- * replica without valid writes while it reloads its files, and a second failure during that time could lose them.
+ * range, it appends "verified" to `+CONTINUE`, and the replica need not truncate its file. Truncating would also remove
+ * intact writes. The replica could fetch them again only after reloading its files, and a second failure during that
+ * time could lose them.
  *
  * Only clients that may run PSYNC get the answer, because checksums of short ranges would reveal the data.
  */

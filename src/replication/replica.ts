@@ -52,7 +52,7 @@ interface PrimaryAddress {
 export class ReplicaSide {
   primary: PrimaryAddress | null = null;
   state: ReplicaState = "none";
-  /** Our data is a prefix of the history in `context.history`, so PSYNC may ask to continue from it. */
+  /** True if our data is a prefix of the history in `context.history`, so PSYNC may ask to continue from it. */
   resumable = false;
   /**
    * The replication ID and offset at the end of the append-only file that was loaded at startup. Cleared once
@@ -68,7 +68,7 @@ export class ReplicaSide {
   hasClientWrites = false;
   /** The earliest time at which `replaceChangedData` may act. */
   private replacesAtMs = 0;
-  /** The offset that the primary had when the stream began. */
+  /** The offset that the primary had when the link was established. */
   private dueOffset = 0;
   /**
    * The earlier replication IDs and the offset of the last write, as the primary sent them in +FULLRESYNC for the

@@ -216,7 +216,7 @@ export class AppendOnly implements StartedLog {
     this.marks.reset(this.directory.manifest, this.baseSequence, this.olderBytes);
   }
 
-  /** True while the files are written anew after the log was switched on, or after a full synchronization. */
+  /** True while the files are being rewritten after the log was switched on, or after a full synchronization. */
   get isWritingFirstBase(): boolean {
     return this.isOutdated && !this.isLost && this.rewriter.isRunning;
   }

@@ -47,7 +47,7 @@ export class ReplicaSync {
    * running.
    */
   private directly: "into the databases" | "aside" | undefined;
-  /** The last data set did not fit into memory beside the old one. */
+  /** True if the last data set did not fit into memory alongside the old one. */
   private lacksMemory = false;
   /**
    * Whether the databases held any data when they were emptied for the current load. Undefined until they are emptied.

@@ -238,7 +238,7 @@ export class ComparisonCore {
   private onDigested(roundId: string, digest: Answer["digest"]): ComparisonEffect[] {
     const { facts } = this;
     const { repairedMs = Number.NEGATIVE_INFINITY, isDisputed } = facts.record();
-    // A time far in the future comes from a wrong clock, and must not prevent repairs for years.
+    // A recorded repair time far in the future comes from a wrong clock, and must not prevent repairs for years.
     const acceptsCopy = !isDisputed && Math.abs(facts.wallMs() - repairedMs) >= dayMs;
     const answer = { roundId, nodeId: facts.nodeId(), acceptsCopy, digest };
     this.answeredRoundId = roundId;
