@@ -154,5 +154,7 @@ test("the hint to touch the folder comes only where that makes a restore", () =>
     );
     expect(at(2000).kind).toBe("restoredLog");
   }
-  expect(judge({ rdb: own("aa"), log: "missing" }).reason).toMatch(/lost its manifest.* wins$/);
+  expect(judge({ rdb: own("aa"), log: "missing" }).reason).toMatch(
+    /lost its manifest.* its copy will be used$/,
+  );
 });
