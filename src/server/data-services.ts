@@ -52,7 +52,7 @@ export function openDataServices(node: BareNode, tls?: ServerTls, loop?: PolledL
     `${configuration.get("appenddirname")}/base`,
   ];
   for (const name of files.removeAbandoned(destinations)) {
-    log.notice(`Removed ${name}, an incomplete file left behind by an earlier process`);
+    log.notice(`Removed ${name}, an unfinished file left behind by an earlier process`);
   }
   const pace = new Pace(configuration, system);
   const onSaved = (): void => node.pauses.release();

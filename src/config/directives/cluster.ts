@@ -74,7 +74,7 @@ export const clusterDirectives = {
   "cluster-shared-users": yesOrNo(false),
   /**
    * Keeps a replica from taking over automatically if it has been out of contact with its primary for about this many node
-   * timeouts; 0 removes the restriction.
+   * timeouts; 0 lets it take over however old its data is.
    */
   "cluster-replica-validity-factor": integer(10, natural, "count", {
     alias: "cluster-slave-validity-factor",

@@ -82,7 +82,7 @@ export const persistenceDirectives = {
   "no-appendfsync-on-rewrite": yesOrNo(false),
   /** Rewrites the append-only files when they have grown by this much more than the data has; 0 disables this trigger. */
   "auto-aof-rewrite-percentage": integer(100, natural, "percent"),
-  /** The size that the append-only files must reach before their growth triggers a rewrite. */
+  /** The size that the append-only files must reach before their growth triggers a rewrite, unless disk space is low. */
   "auto-aof-rewrite-min-size": memory(64 * 1024 * 1024, natural64),
   /** Lets the server start when the append-only file ends in an incomplete command, which is then cut off. */
   "aof-load-truncated": yesOrNo(true),

@@ -47,7 +47,7 @@ export const replicationDirectives = {
   "replica-lazy-flush": yesOrNo(false, { alias: "slave-lazy-flush" }),
   /** Makes a replica leave eviction to its primary, instead of enforcing its own `maxmemory`. */
   "replica-ignore-maxmemory": yesOrNo(true, { alias: "slave-ignore-maxmemory" }),
-  /** Lets a replica keep applying its primary's writes when it cannot store them on disk. */
+  /** Lets a replica keep applying its primary's writes when it cannot store them on disk, instead of aborting. */
   "replica-ignore-disk-write-errors": yesOrNo(false),
   /** The rank by which sentinels choose a replica to promote; lower numbers come first, and 0 means never. */
   "replica-priority": integer(100, natural, "count", { alias: "slave-priority" }),
@@ -74,11 +74,14 @@ export const replicationDirectives = {
   }),
   /** How long a replication link may be silent before it is closed. */
   "repl-timeout": integer(60, positive, "seconds"),
-  /** How much of the replication stream a replica may miss and still resume without a full synchronization. */
+  /** How much of the replication stream stays in memory, so that a replica can resume without a full synchronization. */
   "repl-backlog-size": memory(1024 * 1024, positive64, {
     settle: (bytes) => (bytes < backlogBytesMin ? backlogBytesMin : bytes),
   }),
-  /** How long a primary keeps its replication backlog after the last replica has disconnected; 0 keeps it for ever. */
+  /**
+   * How long a primary keeps its replication backlog after the last replica has disconnected; it is kept forever with 0,
+   * and where replicas can catch up from the append-only files, as in a site.
+   */
   "repl-backlog-ttl": integer(3600, natural64, "seconds"),
   /** Makes a primary refuse writes unless this many replicas are connected and within `min-replicas-max-lag`. */
   "min-replicas-to-write": integer(0, natural, "count", { alias: "min-slaves-to-write" }),
