@@ -184,7 +184,7 @@ export class AofLoader {
     }
     source.close();
     log.warning(
-      `The append only file ${file.name} has a page of zeros after its last checksum, in the write at offset ${offset}. The last sync to disk did not complete, probably because of a power failure.`,
+      `The append only file ${file.name} has a page of zeros after its last checksum, in the write at offset ${offset}. The last sync to disk did not complete, probably because of a power cut.`,
     );
     const fault = this.cut(file, offset);
     if (fault !== undefined) {
