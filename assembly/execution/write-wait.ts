@@ -2,11 +2,10 @@
  * Decides whether a write must be delayed. `checks.ts` calls this for every write, and the engine returns
  * `Yield.Paused` if the write has to wait. There are two reasons:
  *
- *   - A large value that a snapshot has not saved completely must not change, because the file must have the data of
- *     one
- *     moment. The snapshot saves that value next, and `src/node/persistence/snapshots.ts` lets the client continue. The
- *     removal of whole keys does not wait: the snapshot keeps removed values until they are saved.
- *   - A key that MIGRATE is sending must not change. `src/node/commands/migrate.ts` lets the client continue.
+ * - A large value that a snapshot has not saved completely must not change, because the file must contain the data of a
+ *   single moment. The snapshot saves that value next, and `src/node/persistence/snapshots.ts` then resumes the client.
+ *   Deleting a whole key does not wait: the snapshot keeps deleted values until they are saved.
+ * - A key that MIGRATE is sending must not change. `src/node/commands/migrate.ts` resumes the client.
  *
  * Reads do not wait. A script that may write waits before it begins: for the snapshot of the keys that it names, and
  * for every MIGRATE, because it may change other keys, too.

@@ -2,10 +2,9 @@
  * Saves and loads time series in RDB files, as values of Redis's module type TSDB-TYPE (see `skip.ts`). Each item is an
  * unsigned integer, unless it is marked as a string (S) or a double (D).
  *
- *   key S, retention, chunk size, encoding (1 uncompressed, 2 compressed), newest time, newest value D, samples,
- *   policy,
- *   0 | 1 source S, from version 8: the limits of IGNORE (time, value D), count { label S, value S }, count { rule },
- *   count { chunk }
+ *   key S, retention, chunk size, encoding (1 uncompressed, 2 compressed), newest time, newest value D,
+ *   samples, policy, 0 | 1 source S, from version 8: the limits of IGNORE (time, value D),
+ *   count { label S, value S }, count { rule }, count { chunk }
  *
  * Atoll reads versions 0 to 9 (see `series-versions.ts`). It writes 8, which every Redis 8 reads, unless a rule needs
  * 9.

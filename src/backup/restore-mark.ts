@@ -1,6 +1,7 @@
 /**
- * Manages the marker key that shows that a restore is unfinished. The key is set atomically with the restore's first
- * deletion, so neither memory nor any data file contains the deletion without the marker.
+ * Manages the marker key that shows that a restore is unfinished. A script sets the key atomically with the restore's
+ * first deletion, so that neither memory nor a data file contains the deletion without the marker. If the script cannot
+ * run, the key is set right after FLUSHALL, provided that the user may set and delete it.
  */
 import { keyHashSlot } from "../base/redis/hash-slot.ts";
 import type { ManagedNode } from "../remote/managed-node.ts";

@@ -1,6 +1,6 @@
 /**
- * Assesses the health of a deployment for `atoll status` and the dashboard. `judge` is a pure function from the
- * collected state to a list of findings and an overall verdict.
+ * Assesses the health of a deployment for `atoll status`, `atoll recover`, the uplink and the dashboard. `judge` is a
+ * pure function from the collected state to a list of findings and an overall verdict.
  */
 
 import { counted, countText } from "../base/text/format.ts";

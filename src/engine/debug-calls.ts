@@ -5,7 +5,7 @@ import { type InspectOptions, type KeyFacts, keyFactsIn } from "./key-facts.ts";
 import type { EngineMemory } from "./memory.ts";
 import type { OutputRegion } from "./output.ts";
 
-/** Wraps the engine functions that DEBUG and MEMORY USAGE call. */
+/** Wraps the engine functions that the DEBUG subcommands call. */
 export class DebugCalls {
   constructor(
     private readonly modules: {

@@ -7,8 +7,8 @@ import { type LuaApi, LuaOutOfMemory, type LuaState } from "./api.ts";
 const shortMax = 48;
 
 /**
- * Where functions of the host build strings. It lies in Lua's memory, so that Lua's limit applies. Functions may call
- * each other: each one notes `length`, appends, and takes its part away with `push`.
+ * A string buffer in Lua's memory, so that it counts towards Lua's memory limit. Nested calls can share it: each
+ * function remembers `length`, appends its bytes, and calls `push` to move them onto the Lua stack as a string.
  */
 export class LuaOutput {
   constructor(

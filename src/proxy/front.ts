@@ -28,7 +28,10 @@ export interface RemoteWays {
   };
 }
 
-/** Chooses the way of each new plain client, lets it wait while there is none, and closes clients whose way has ended. */
+/**
+ * Chooses a route ("way") for each new plain client, and makes the client wait while no route is available. Closes
+ * clients whose route is no longer valid.
+ */
 export class PlainFront implements Front {
   timeoutCount = 0;
   private readonly clients = new Set<FrontClient>();

@@ -9,12 +9,21 @@ import type { BareNode } from "../node/bare-node.ts";
 import { ClientState } from "../node/clients/client.ts";
 import { forwarderPrefix } from "../node/clients/plain-client.ts";
 
-/** A blank line: it needs no right, and every server skips it when its turn comes. */
+/**
+ * The request to withdraw paused commands. It is a line of white space, so it needs no ACL permission, and every server
+ * ignores it when parsing reaches it.
+ */
 export const recallRequest: Uint8Array = latin1(" \t  \t\t \t   \t\t\t \n");
-/** No command without a reply has run, or will run. It is a push, which no script can return. */
+/**
+ * Confirms that none of the link's unanswered commands has run or will run. It is a RESP3 push message, which no script
+ * can return.
+ */
 export const recallNotice = ">1\r\n+recalled\r\n";
 
-/** The owner's side. A piece of a value may end like the request; the commands are then only sent again. */
+/**
+ * Answers recall requests on the node that owns the keys. A chunk of a value may happen to end with the same bytes as
+ * the request. That is harmless, because the commands are merely sent again.
+ */
 export function grantRecalls({ execution, clients, system }: BareNode): void {
   execution.pausedInput.add(({ client, chunk }) => {
     if (!client.name.startsWith(forwarderPrefix)) return;

@@ -1,5 +1,5 @@
 /**
- * Represents a node for the cluster manager (`atoll cluster`): the connection to the node, and the line of CLUSTER
+ * Represents a node for `atoll cluster`, backups and other tools: the connection to the node, and the line of CLUSTER
  * NODES in which it describes itself.
  */
 

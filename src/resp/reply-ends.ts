@@ -1,4 +1,7 @@
-/** Finds the boundaries between RESP replies without decoding them, so that the proxy can relay them unchanged. */
+/**
+ * Finds the boundaries between RESP replies without decoding them. The proxy, the HTTP port and the benchmark use it to
+ * relay or count replies.
+ */
 
 const carriageReturn = 0x0d;
 const lineFeed = 0x0a;
@@ -22,7 +25,10 @@ export enum ReplyMark {
   Attribute = 0x7c,
 }
 
-/** Finds where replies end in RESP that arrives in any pieces. Unlike `ReplyReader` it keeps and creates nothing. */
+/**
+ * Scans a RESP stream, which may be split anywhere, for the end of each reply. Unlike `ReplyReader`, it buffers no
+ * input and creates no values.
+ */
 export class ReplyEnds {
   /** Once this is set, the results mean nothing. */
   isInvalid = false;

@@ -22,8 +22,8 @@ import { NodeReplication } from "../node/replication/replication.ts";
 import type { Connect } from "../resp/link.ts";
 
 /**
- * Creates a data node together with its replication and persistence, and exposes the parts that the cluster and startup
- * code need.
+ * The result of `openDataServices`: a node with replication and persistence, and the services that the cluster and
+ * startup code need.
  */
 export interface DataServices {
   readonly node: DataNode;

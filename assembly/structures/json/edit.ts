@@ -1,11 +1,12 @@
 /**
  * Applies any number of edits to a JSON document atomically: either all take effect or none does.
  *
- *   1. The command adds edits, while the document stays as it is. Two of one owner are the same, or do not overlap.
- *   2. `planEdits` turns them into splices of bytes, also for the headers around them. It drops an
- *      edit that is repeated, or that lies in what another one removes. It shifts the marks of
- *      outlines at once, so after a fault the document loses its outlines.
- *   3. `applyEdits` takes the memory, and then moves each part between two splices once.
+ * 1. The command collects edits without changing the document. Two edits of the same string or container must either be
+ *    identical or not overlap.
+ * 2. `planEdits` converts the edits to byte splices, including those that update the enclosing headers. It drops
+ *    duplicate edits, and edits inside a range that another edit removes. It adjusts the lookup indexes (`outline.ts`)
+ *    immediately, so these are discarded after an error.
+ * 3. `applyEdits` allocates the memory, and then moves each range between two splices once.
  */
 
 import { copyBytes } from "../../base/bytes";

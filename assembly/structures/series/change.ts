@@ -4,16 +4,15 @@
  *
  * Retention has two limits, which both follow from the samples, the rules and the holds alone:
  *
- *   visibleFrom   the newest time less the retention. Reads hide what is older
- *   keptFrom      the same for the second newest time, so that one sample from a wrong clock can be deleted again.
- *                 With rules, the beginning of that time's bucket, so that a late sample can be summed up with all
- *                 others
+ *   visibleFrom   the newest timestamp minus the retention. Reads hide older samples.
+ *   keptFrom      the second newest timestamp minus the retention, so that one sample from a wrong clock can be
+ *                 deleted without loss. With compaction rules, it is rounded down to the start of its bucket, so
+ *                 that a late sample can be aggregated with all other samples of that bucket.
  *
  * A hold (`holds.ts`) either makes `keptFrom` use an earlier, longer retention, or keeps a span of time before it.
  *
- * Other samples before `keptFrom` are freed in whole chunks, and a replica's chunks differ from ours. So nothing may
- * depend on
- * these samples: whatever can move `keptFrom` back calls `dropOutdated` first.
+ * Other samples before `keptFrom` are freed in whole chunks, and a replica's chunk boundaries differ from ours. So no
+ * result may depend on these samples: any operation that can move `keptFrom` back calls `dropOutdated` first.
  */
 
 import { HoldCause, Stat } from "../../abi";

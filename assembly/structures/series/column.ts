@@ -1,13 +1,14 @@
 /**
- * A column is a sequence of 64-bit integers: the times of a chunk, or its values. Each integer is predicted as the one
- * before plus `step`. The miss is a multiple of `unit`. It is divided by that, its sign moves to the lowest bit, and the
- * result is written in a Rice code (Rice and Plaunt, 1971):
+ * A column is a compressed sequence of 64-bit integers: the timestamps of a chunk, or its values. Each integer is
+ * predicted as the previous one plus `step`. The prediction error (the "miss") is a multiple of `unit`. It is divided
+ * by `unit`, its sign is moved to the lowest bit, and the result is written in a Rice code (Rice and Plaunt, 1971):
  *
  *   usual       q zeros, a one, `width` bits       the result is q * 2^width + these bits, with q below 16
  *   large       16 zeros, 7 bits for n, n bits
  *   exception   16 zeros, 7 bits for 65, 64 bits   a double that has no integer; the prediction stays
  *
- * A column without a miss has no bits at all. All arithmetic wraps around, so any integers return.
+ * If every prediction is exact, the column takes no bits at all. All arithmetic wraps around, so any sequence of
+ * integers is decoded without loss.
  */
 import { Bits } from "./bits";
 

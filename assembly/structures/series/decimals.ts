@@ -1,9 +1,10 @@
 /**
- * Turns doubles into integers. Sensors send decimals, and 21.37 is 2137 with two places. The idea is that of "ALP:
- * Adaptive Lossless floating-Point Compression" (2023).
+ * Converts sample values losslessly from doubles to integers for compression. Sensors send decimals, so 21.37 is stored
+ * as 2137 with two decimal places. The idea is from "ALP: Adaptive Lossless floating-Point Compression" (2023).
  *
- * A reading that has passed through a 32-bit float arrives as 21.3700008392334. It is stored as 2137 too, and the chunk's
- * `Form` says how to repeat the rounding. A scheme is the sum of a form and a number of places, or `RAW`.
+ * A reading that has passed through a 32-bit float arrives as 21.3700008392334. It is also stored as 2137, and the
+ * chunk's `Form` says how to reproduce the rounding. A "scheme" is a `Form` plus the number of decimal places, or
+ * `RAW`.
  */
 import { timesPowerOfTen } from "../../protocol/double";
 import { CODE_BITS_MAX } from "./column";

@@ -1,11 +1,10 @@
 /**
- * The cursor of CLUSTERSCAN, in Valkey's form: `fingerprint-{tag}-hash`. The tag hashes to the slot in which the walk
- * continues, so clients and nodes route the cursor as a key. The hash is the position in that slot. It depends on a
- * node's secret seed, so it counts only where the fingerprint is the node's own: any other node begins the slot again.
+ * The cursor of CLUSTERSCAN, in Valkey's format: `fingerprint-{tag}-hash`. The tag hashes to the slot in which the scan
+ * continues, so clients and nodes route the cursor like a key. The hash is the position within that slot. It depends on
+ * a node's secret seed, so it is valid only on the node with that fingerprint; any other node restarts the slot.
  *
- * While MIGRATE moves a slot, its keys are on two nodes, and move in one direction. So the walk goes through those of the
- * source first, and then through those of the target. For that part the fingerprint begins with `+`, and the source
- * replies ASK.
+ * While MIGRATE moves a slot, its keys are on two nodes, and move only from the source to the target. So the source is
+ * scanned first, and then the target. In the second phase the fingerprint begins with `+`, and the source replies ASK.
  */
 import { Arg } from "../../base/frame";
 import { hashSeed } from "../../base/hash";

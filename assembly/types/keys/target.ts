@@ -1,4 +1,4 @@
-/** Deletes the destination key of a command whose result to store is empty. */
+/** A helper for the commands that store their result in a destination key. */
 import { Notify } from "../../abi";
 import { Database, find } from "../../keyspace/database";
 import { Journal } from "../../keyspace/journal";

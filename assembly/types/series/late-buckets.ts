@@ -2,11 +2,10 @@
  * Avoids re-aggregating a large compaction bucket for each of many late (out-of-order) samples in one TS.MADD,
  * transaction or script.
  *
- * The first late sample sums up its bucket at once, and the bucket is listed here. For further samples only the
- * bucket's
- * value is postponed; marks and notifications are not. That value follows from the samples alone, and it is computed
- * before anything can read it. So the results do not depend on when that happens, and a replica need not postpone the
- * same sums.
+ * The first late sample re-aggregates its bucket immediately, and adds the bucket to a list. For further samples,
+ * computing the bucket's value is deferred, but marks and notifications are not. The value depends only on the samples,
+ * and is computed before anything can read it. The results are therefore the same whenever that happens, and a replica
+ * need not defer the same buckets.
  *
  * The list points to series and rules. It is emptied before any command runs that does not add samples.
  */

@@ -1,14 +1,16 @@
 /**
  * TS.RANGE, TS.MRANGE, their reverse forms, TS.MGET and TS.QUERYINDEX.
  *
- * A query first becomes a user of all series that may match, in one step. So it sees the data of that moment, although
- * all the rest is done in slices between other clients' commands:
+ * A query first takes a reference to every series that may match, in one step. It therefore sees the data of that
+ * moment, although the following stages run in time slices between other clients' commands. They build an intermediate
+ * result, called a "part":
  *
  *   Measure                           a reply that cannot fit is refused (`reply-size.ts`)
  *   BeginSeries, Evaluate             the rows of each matching series go into the part (`evaluate.ts`)
  *   Order, NextRecord, Reduce, Rows   the part becomes the reply (`results.ts`)
  *
- * In a cluster, each shard runs the first half, and the node that was asked runs the second on all parts (`coverage.ts`).
+ * In a cluster, each shard runs the stages up to Evaluate. The node that received the query then runs the remaining
+ * stages on the parts of all shards (`coverage.ts`).
  */
 import { ClientFlag, Region } from "../../abi";
 import { ClientState } from "../../base/client";

@@ -1,9 +1,10 @@
 /**
- * Trimming with KEEPREF, DELREF or ACKED. It is journaled as commands of Redis 7.0: XACK for a reference, XDEL for an
- * entry behind one that stays, and XTRIM for the entries at the front. Behaviour: Redis 8.8 t_stream.c.
+ * Trims a stream with KEEPREF, DELREF or ACKED. The effects are journaled as Redis 7.0 commands: XACK for each removed
+ * pending entry, XDEL for each deleted entry that follows a retained one, and XTRIM for the entries at the front.
+ * Behaviour: Redis 8.8 t_stream.c.
  *
- * With DELREF and ACKED, `~` only allows LIMIT. Trimming ends in the first node that is not wholly beyond the
- * threshold, even if ACKED has kept entries there.
+ * With DELREF and ACKED, the only effect of `~` is to permit LIMIT. Trimming stops in the first stream node that is not
+ * entirely beyond the threshold, even if ACKED has kept entries there.
  */
 import { ClientFlag } from "../../abi";
 import { clientFlags } from "../../base/frame";

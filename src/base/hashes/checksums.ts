@@ -2,9 +2,8 @@
  * Adds a checksum to a small file and verifies it, to detect truncation or corruption. A file without a checksum comes
  * from an earlier release or from another program.
  *
- * A text announces its checksum in its first line, so that no cut makes it look like such a file. `prefix` begins a
- * line
- * that other readers pass over.
+ * The first line of a text file announces the checksum, so that a truncated file is not mistaken for one that never had
+ * a checksum. `prefix` must make other programs ignore the line.
  *
  *   <prefix> hasChecksum 1
  *   ...

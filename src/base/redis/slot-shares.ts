@@ -1,6 +1,6 @@
 /**
- * Calculates how a rebalance distributes the slots. `atoll cluster` carries out this plan, and the dashboard previews
- * it.
+ * Calculates how a rebalance distributes the slots. `atoll cluster` and a site's keeper move slots accordingly, and the
+ * dashboard previews the result.
  */
 
 /** In percent of a node's slots. */

@@ -1,7 +1,7 @@
 /**
- * Detects characters, such as typographic quotes, that slip into a configuration line when it is copied from a web page
- * or typed in a word processor. The warnings never quote the line, because it may contain a password. Lines have one
- * character per byte.
+ * Detects characters, such as typographic quotes, that slip into a line of a file or a piped command when it is copied
+ * from a web page or typed in a word processor. The warnings never quote the line, because it may contain a password.
+ * Lines have one character per byte.
  */
 import { fromByteText } from "../bytes/bytes.ts";
 import { cleanText, outsideQuotes } from "./saved-text.ts";

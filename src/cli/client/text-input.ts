@@ -1,6 +1,6 @@
 /**
- * Converts standard input that an editor or a shell has saved into plain text. It is the streaming counterpart of
- * `cleanText`.
+ * Normalizes the encoding and line endings of standard input, which may come from a file saved as UTF-16 or with a byte
+ * order mark. It is the streaming counterpart of `cleanText`.
  */
 import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import { inputHeadBytesMax } from "../../base/limits.ts";

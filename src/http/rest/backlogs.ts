@@ -8,7 +8,7 @@ interface Stream {
   onOverflow(reason: string): void;
 }
 
-/** The memory of all events that wait for their peers. They leave half of the port's memory to requests. */
+/** Accounts for the unsent events of all streams. It leaves half of the HTTP port's memory for requests. */
 export class Backlogs {
   private readonly bytesOf = new Map<Stream, number>();
   private totalBytes = 0;

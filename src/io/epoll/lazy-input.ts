@@ -4,12 +4,10 @@
  * the start of the next iteration, whatever triggers that.
  *
  * The input cannot simply stay in the socket. Linux delays its ACKs for small segments that nobody reads, and a sender
- * stops after a congestion window, which is ten segments at first. The rest of a burst would then wait on the primary's
- * machine for about 40 ms. So the low-water mark (SO_RCVLOWAT) is less than ten of the shortest writes, and the read
- * that
- * follows makes the system send its ACK. The end or reset of a connection is reported whatever the mark is, and the
- * bytes
- * before it can still be read.
+ * stops after one congestion window, which is initially ten segments. The rest of a burst would then wait on the
+ * primary's machine for about 40 ms. So the low-water mark (SO_RCVLOWAT) is set below the size of ten minimal writes,
+ * and the read that it triggers makes the kernel send its ACK. A closed or reset connection is reported regardless of
+ * the mark, and the bytes received before that can still be read.
  */
 import { drainMicrotasks } from "bun:jsc";
 import type { LazyReading } from "../../node/replication/primary-stream.ts";

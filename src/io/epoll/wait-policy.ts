@@ -3,9 +3,10 @@
  * microseconds. A wake-up costs both sides more than that: a context switch here, and on the sender's side an interrupt
  * to another processor, which is expensive on virtual machines.
  *
- * With many clients, the loop naps for a moment without being woken. Several requests arrive meanwhile, and no client pays
- * for a wake-up. When that has failed several times, it sleeps at once, and tries again occasionally. With few clients it
- * always sleeps: polling would answer sooner, but take more processor time.
+ * With many clients, the loop takes a brief "nap" that incoming requests do not interrupt. Several requests arrive
+ * meanwhile, and no client pays for a wake-up. After several unsuccessful naps, the loop goes straight to sleep, and
+ * only occasionally tries a nap again. With few clients it always sleeps: polling would answer sooner, but take more
+ * processor time.
  */
 
 /** From this number of clients active within a millisecond on, a nap collects several requests. */

@@ -1,14 +1,16 @@
 /**
- * Changes the content of a file that cannot be replaced by another one: it is a mount point (Docker's `-v file:file`),
- * or the disk is full. A power failure at any point leaves the old or the new content.
+ * Overwrites a file in place when it cannot be replaced, because it is a mount point (Docker's `-v file:file`) or the
+ * disk is full. After a power failure at any point, either the old or the new content is recovered.
  *
- *   1. If the file grows, it is extended with line feeds, which its readers ignore. Without room, it ends here.
- *   2. If it has more than one block, its first bytes are replaced by a mark, and then all other blocks are written.
- *   3. The first block is written, which removes the mark.
+ * 1. If the file must grow, it is extended with line feeds, which its readers ignore. If the disk has no room for them,
+ *    the operation fails here.
+ * 2. If the file has more than one block, its first bytes are replaced by an "INCOMPLETE" marker, and then all other
+ *    blocks are written.
+ * 3. The first block is written, which removes the marker.
  *
- * Each step is on disk before the next one begins. Step 2 needs a durable copy of the new content, `<name>.pending`,
- * from which `finishOverwrite` completes a marked file. A file without the mark is whole, so an old copy never
- * replaces what an operator has put there. Functions here throw the system's errors.
+ * Each step is synced before the next one begins. Step 2 needs a durable copy of the new content, `<name>.pending`,
+ * from which `finishOverwrite` completes a marked file. A file without the marker is complete and is left alone, so a
+ * stale copy never replaces what an operator has put there. The functions here throw system errors.
  */
 import {
   closeSync,

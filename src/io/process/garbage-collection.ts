@@ -30,8 +30,9 @@ export class GarbageWatch {
 }
 
 /**
- * Collects what REST requests and forwarded commands leave, for the same reason. It does not wait for the cron, because a
- * hundred megabytes can pass between two calls. Memory that is used again so soon is also faster than new pages.
+ * Collects the garbage left by REST requests and forwarded commands, which the runtime would collect too late (see
+ * `GarbageWatch`). It does not wait for the cron, because a hundred megabytes can accumulate between two cron runs.
+ * Reusing memory this soon is also faster than taking new pages.
  */
 export class TrafficGarbage {
   private youngBytes = 0;

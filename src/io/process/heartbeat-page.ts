@@ -2,9 +2,9 @@
  * A page of memory shared between a node and the box process that supervises it. Each side writes its heartbeat there,
  * and reads the other's only when it is awake anyway, so heartbeats cause no wake-ups.
  *
- * The node creates the page with memfd_create(2), so it is on no disk and disappears with the processes. The box opens
- * it
- * through /proc, which only the node's own user may do. Each word has one writer, and is read and written atomically.
+ * The node creates the page with memfd_create(2), so it has no file on disk and disappears with the processes. The box
+ * opens it through /proc, which only the node's own user may do. Each word has one writer, and is read and written
+ * atomically.
  */
 import { FFIType, ptr } from "bun:ffi";
 import { ftruncateSync, readlinkSync } from "node:fs";

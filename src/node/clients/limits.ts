@@ -22,11 +22,12 @@ const limitBytesMin = 128 * 1024;
 const closingFactor = 9 / 8;
 
 /**
- * Closes clients that use too much memory: one whose unsent replies exceed `client-output-buffer-limit`, and the largest
- * ones while all together exceed `maxmemory-clients`. A client is counted when it may have grown, so the total can be too
- * high. All are counted again before one is closed.
+ * Closes clients that use too much memory: any client whose unsent replies exceed `client-output-buffer-limit`, and the
+ * largest clients while the total exceeds `maxmemory-clients`. A client's memory is measured when it may have grown, so
+ * the running total can be too high. All clients are therefore measured again before one is closed.
  *
- * Whatever these two say, all clients together stay within the node's share of the machine: see `roomBytes`.
+ * Regardless of these two directives, all clients together stay within the node's share of the machine's memory: see
+ * `roomBytes`.
  */
 export class ClientLimits {
   /** Hard limit of `client-output-buffer-limit normal`; Infinity if there is none. */

@@ -6,8 +6,8 @@ import { quotedByte } from "../../config/quoting.ts";
 type Send = (bytes: Uint8Array, length: number) => void;
 
 /**
- * Writes the lines of MONITOR in pieces, through one buffer. As a text, a line would need sixty times the memory of a
- * binary argument.
+ * Writes each MONITOR line in pieces through one fixed buffer. Building the line as a string would take sixty times as
+ * much memory as a binary argument itself.
  */
 export class MonitorLine {
   private readonly buffer = new Uint8Array(monitorPieceBytes);

@@ -18,8 +18,8 @@ export function requestBytesMax(engine: Engine): number {
 }
 
 /**
- * A copy of the command that the engine has left to the host. Most handlers need their arguments only as texts. These
- * repeat from call to call, so the engine has them ready, while each array of bytes would be a new object.
+ * A copy of the command that the engine has handed to the host. Most handlers need their arguments only as strings. The
+ * same strings recur from call to call and are cached, whereas each byte array would be a new allocation.
  */
 export class YieldedCommand implements HostCommand {
   readonly id: Command;

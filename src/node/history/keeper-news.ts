@@ -13,7 +13,7 @@ export interface News {
 
 export const noNews: News = { state: "absent", text: "" };
 
-/** What the process of this node's box has last said with CLUSTER KEEPER. The node only shows it. */
+/** The latest status that this node's box process has sent with CLUSTER KEEPER. The node keeps it for display only. */
 export class KeeperNews {
   /** Undefined on a node that has never been told anything. */
   latest: News | undefined;

@@ -18,8 +18,8 @@ export interface Gauges {
 }
 
 /**
- * Samples the node for the curves of the last hour and day. It uses the calls that the cron makes anyway. Its times are
- * those of the steady clock, so a date that is set later moves the whole curve.
+ * Samples the node's metrics for the charts of the last hour and the last day. The cron drives it, so it needs no
+ * timer. Samples are timed by the steady clock, so a later change of the wall clock shifts the whole chart.
  */
 export class Recorder {
   private readonly rings = {

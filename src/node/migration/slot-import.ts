@@ -12,9 +12,9 @@ const checkPeriodMs = 10;
 const tooLarge = "The keys do not fit into 'maxmemory'";
 
 /**
- * The target's side of a slot migration (`slot-export.ts`). The source's commands run as those of a primary: without
- * checks of slots, and only errors are answered. Until this node owns the slots, no client can access their keys
- * (`copies.ts`). When the connection ends before that, the keys are deleted.
+ * The target's side of a slot migration (`slot-export.ts`). The source's commands run as if they came from a primary:
+ * slot ownership is not checked, and only errors get a reply. Until this node owns the slots, no client can access
+ * their keys (`copies.ts`). If the connection ends before that, the keys are deleted.
  */
 export class SlotImport {
   /** When MARK was last answered, on the monotonic clock. */

@@ -26,9 +26,10 @@ import { Routes } from "./routes.ts";
 import { pushWords, subscriptionBytes, type Topic, type TopicKind, Topics } from "./topics.ts";
 
 /**
- * Pub/sub of this node. Each message is encoded once for all receivers. The current client gets its messages after the
- * reply to its command, transaction or script; before Redis 7.2, at once. Others get theirs together in one write: after
- * all sockets that are readable now have been read, or before their next reply.
+ * Delivers pub/sub messages to this node's clients. Each message is encoded once for all receivers. The current client
+ * gets its messages after the reply to its command, transaction or script, or immediately if the node reports a Redis
+ * version before 7.2. Every other client gets its messages batched in one write, either after all currently readable
+ * sockets have been read, or before its next reply.
  */
 export class Publisher {
   /** `notify-keyspace-events`, as a sum of `Notify` bits. */

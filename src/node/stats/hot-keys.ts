@@ -20,8 +20,9 @@ interface Window extends HotKeyOptions {
 }
 
 /**
- * The most used keys, for HOTKEYS. The engine's samples are counted in windows of equal length, and the last complete
- * window is reported. No timer is needed: each sample and each question first ends the window if its time is over.
+ * Counts the key accesses that the engine has sampled, in time windows of equal length. HOTKEYS reports the last
+ * complete window. No timer is needed, because each sample and each query first closes the current window if it has
+ * elapsed.
  */
 export class HotKeys {
   /** Undefined while no keys are counted. */

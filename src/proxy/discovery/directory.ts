@@ -1,13 +1,12 @@
 /**
  * Decides which address a site's Sentinel port gives to clients. The rules are:
  *
- * 1. It names the plain port of the primary that has slot 0. The cluster elects that primary, so all boxes agree on it.
- * 2. If that node has no plain port, as on a box of an earlier release, it names the node with the lowest ID that has
- *    one
- *    and has not failed. Every plain port leads to the same data.
- * 3. It names nothing unless this node hears the majority, the primary and the chosen node, and knows the ports of all
- *    nodes
- *    that could come before it.
+ * 1. The answer is the plain port of the primary that owns slot 0. The cluster elects that primary, so all boxes agree
+ *    on it.
+ * 2. If that node has no plain port, as on a box of an earlier release, the answer is the node with the lowest ID that
+ *    has a plain port and has not failed. Every plain port serves the same data.
+ * 3. There is no answer unless this node can reach the majority, the primary and the chosen node, and knows the ports
+ *    of all nodes that could take precedence over the chosen one.
  */
 import type { ClusterQueries, Endpoint, Origin } from "../../cluster/commands/queries.ts";
 import type { NodePorts } from "../../resp/node-ports.ts";

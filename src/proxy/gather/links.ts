@@ -28,8 +28,9 @@ interface Channel {
 }
 
 /**
- * The links of all queries. Each carries one request at a time, so a slow query holds up no other. A link is used again for
- * a while, which saves most handshakes. Then it ends: the other node judges the login anew, and an idle server has no links.
+ * The connection pool shared by all cross-shard queries. Each link carries one request at a time, so a slow query does
+ * not delay others. A link is reused for `queryLinkLifeMs`, which saves most handshakes. It is then closed, so that the
+ * other node checks the login again, and so that an idle server keeps no links open.
  */
 export class QueryLinks {
   /** The one that has waited longest comes first. */

@@ -52,15 +52,17 @@ const clusterNodes = ["CLUSTER", "NODES"].map(latin1);
 const silent = "does not answer";
 
 /**
- * One query. It must not miss a series that exists from its beginning to its end, wherever that moves meanwhile. So the
- * bus only says whom to ask, and a slot counts as covered in one of two ways:
+ * One cross-shard query. It must find every series that exists throughout the query, even one that migrates meanwhile.
+ * The slot map from the cluster bus therefore only determines which nodes are asked. A slot counts as covered in two
+ * cases:
  *
- * - A node owned it, and was sending no keys away, at the moment whose data its part shows.
- * - The owner was sending its keys away, and the target had the slot at such a moment. The target is asked after the owner
- *   has answered. A key is deleted only when the target has it, so one of them has seen it.
+ * - A node owned the slot, and was not migrating its keys away, when it selected the data for its partial result.
+ * - The owner was migrating the slot's keys away, and the target's partial result covers the slot. The target is asked
+ *   after the owner has answered. The owner deletes a key only once the target has it, so at least one of them has seen
+ *   each key.
  *
- * A node without time series has no part, and shows its slots in CLUSTER NODES. The slots that a round leaves uncovered are
- * asked for again, until the patience ends.
+ * A node that does not support time series returns no partial result, so its slots are read from CLUSTER NODES. Slots
+ * that remain uncovered after a round of requests are retried for up to `Shards.patienceMs`.
  */
 export class Query {
   private readonly identity: Identity;

@@ -28,8 +28,8 @@ export interface SpreadParts {
 }
 
 /**
- * What a command of several steps works with. It has its client to itself: earlier commands have their replies, and later
- * ones wait. When the client is closed, the open promises are never resolved.
+ * The context in which a multi-step command sends its requests. No other command of the same client runs meanwhile:
+ * earlier ones have been answered, and later ones wait. If the client is closed, pending promises are never resolved.
  */
 export class Asker {
   /** Bytes of replies that the command keeps until it has all. */

@@ -24,7 +24,7 @@ export interface ScriptText {
   readonly text: string;
 }
 
-/** A command, or a whole transaction, on its way to an owner. */
+/** A command, or a whole transaction, that is being forwarded to the node that owns its keys. */
 export class Call {
   state: CallState = CallState.Waiting;
   /** Where its key is in `bytes`; both 0 unless it has exactly one. */

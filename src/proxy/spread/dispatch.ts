@@ -35,7 +35,7 @@ const topicKinds: Readonly<Record<string, TopicKind>> = {
   ssubscribe: "shardChannel",
 };
 
-/** Starts each command of a plain client in its place. */
+/** Starts each command of one plain client, either on this node or by forwarding it. */
 export class Dispatch {
   readonly transaction: Transaction;
 

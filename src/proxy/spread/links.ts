@@ -32,7 +32,10 @@ export class Lanes {
   constructor(readonly profile: Profile) {}
 }
 
-/** All links of this node to owners. It ends those whose owner is gone, and those that nobody needs. */
+/**
+ * All forwarding links of this node. Closes links to nodes that have stopped responding, and shared links that have
+ * been idle for too long.
+ */
 export class Links {
   private readonly lanes = new Map<string, Lanes>();
   /** Since when each link has not been used; undefined for a private one, which its client closes. */

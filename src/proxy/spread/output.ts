@@ -11,8 +11,8 @@ interface OutputEvents {
 }
 
 /**
- * All output to one plain client, gathered so that it leaves in few writes. This is also the link of the client's record
- * on this node, so the limits on output and memory apply to forwarded replies, too.
+ * Collects all output for one plain client, so that it is sent in few writes. It is also the `ClientLink` of the
+ * client's local `Client` object, so the node's output buffer and memory limits also apply to forwarded replies.
  */
 export class Output implements ClientLink {
   readonly remoteAddress: string;

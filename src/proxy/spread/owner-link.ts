@@ -89,11 +89,12 @@ export const multi: Uint8Array = encodeCommand(["MULTI"]);
 export const exec: Uint8Array = encodeCommand(["EXEC"]);
 
 /**
- * A connection to one owner, as one user. It copies commands to the owner and replies back, and finds only where the
- * replies end. No command is sent before the login has succeeded: it would run as the user `default`.
+ * A connection to a node that owns keys (the "owner"), logged in as one user. It relays commands and replies, and
+ * parses the replies only to find where they end. No command is sent until the login has succeeded, because it would
+ * otherwise run as the user `default`.
  *
- * The owner answers in order, so each reply belongs to the oldest entry. A reply that fits none ends the link: all later
- * ones could go to the wrong clients.
+ * The owner answers in order, so each reply belongs to the oldest pending `Entry`. An unexpected reply closes the link,
+ * because all later replies could go to the wrong clients.
  */
 export class OwnerLink {
   /** Why the link has ended. */

@@ -39,16 +39,17 @@ export interface PipelineClient {
 }
 
 /**
- * The forwarded commands of one client. They travel side by side, and their replies leave in order.
+ * The forwarded commands ("calls") of one client. Several can be in flight at once, and the client receives their
+ * replies in the order of the commands.
  *
- * When one is refused, no more are sent until all others are back. Then those that have not run are sent again, one at
- * a time. So none overtakes another on the same key, and no write runs twice.
+ * When a node refuses a call, no further calls are sent until all calls in flight have returned. Those that have not
+ * run are then resent one at a time. So commands on the same key are never reordered, and no write runs twice.
  *
- * The rules:
- * - Only the first open call gives its reply to the client (`shift`).
- * - A call is on one link at most, which reports its fate once (`send`, `takeBack`).
- * - A write is sent again only if it has surely not run: it was refused, or never left. If that is unknown, no reply
- *   would be true, so the client is closed after the earlier replies (`abandon`).
+ * Invariants:
+ * - Only the oldest outstanding call may deliver its reply to the client (`shift`).
+ * - A call is in flight on at most one link, which reports its outcome exactly once (`send`, `takeBack`).
+ * - A write is resent only if it has certainly not run, because it was refused or never sent. If its outcome is
+ *   unknown, any reply could be wrong, so the client is disconnected after the earlier replies (`abandon`).
  */
 export class Pipeline implements Caller {
   /** Bytes of replies that wait for earlier ones. */

@@ -17,7 +17,10 @@ const unauthenticatedBulkMax = 16 * 1024;
 const keptBoundsMax = 256;
 const noBytes: Uint8Array = new Uint8Array(0);
 
-/** A command as an array of bulk strings, from `start` to `end` of bytes that never change. */
+/**
+ * A command encoded as a RESP array of bulk strings. It occupies `bytes` from `start` to `end`, and that range is never
+ * overwritten.
+ */
 export class Request {
   bytes = noBytes;
   start = 0;
@@ -61,8 +64,9 @@ export class Request {
 }
 
 /**
- * Splits a client's input into commands. Many clients share a link, so an owner must never split the bytes differently:
- * whatever is not in the one regular form is encoded anew.
+ * Splits a client's input into commands. Many clients share a link, so the receiving node must find exactly the same
+ * command boundaries. Any command that is not in canonical RESP form, such as an inline command, is therefore
+ * re-encoded.
  */
 export class RequestReader {
   /** The input has a protocol error. `rest` begins with that command. */

@@ -16,7 +16,10 @@ export interface Shard {
   readonly slot: number;
 }
 
-/** Which node has which slot and whether it is alive, as far as the bus has told this node. */
+/**
+ * Tells which node owns each slot and whether that node is responding, according to what this node has learnt from the
+ * cluster bus.
+ */
 export class Shards {
   /** Grows whenever a command may take another way than the one before it. */
   version = 0;

@@ -18,13 +18,15 @@ export interface Sharing {
 }
 
 /**
- * A link of many clients, which gives each what it would have on a connection of its own.
+ * A link that many clients share, but that behaves for each of them like a dedicated connection.
  *
- * The owner judges each client's login. A connection stays logged in when its user is disabled or gets another password. So a
- * client that is newer than the last check waits for the next one. That runs on another link: a failed login would not stop
- * the commands after it, and half of one would leave the rights of this node.
+ * The remote node must accept each client's login, but a connection stays logged in when its user is disabled or gets a
+ * new password. So the commands of a client that logged in after the last check wait until the login has been checked
+ * again. That check uses a separate link, because a failed login would not stop the commands behind it, and a
+ * half-completed login would leave the link with this node's own permissions.
  *
- * A paused write holds no reads of others. While a write stands still at the front, reads take a bypass.
+ * A paused write must not delay the reads of other clients. While a write is stalled at the head of the queue, reads
+ * are sent over a second link, the "bypass".
  */
 export class SharedLink extends OwnerLink {
   /** When the last login was sent that the owner has accepted. */

@@ -36,7 +36,10 @@ export interface SharedParts extends SpreadParts {
 
 const silent = ClientFlag.ReplyOff | ClientFlag.ReplySkip;
 
-/** A plain client of a cluster with several shards: decides when its next command starts, and when it is read. */
+/**
+ * A plain client of a cluster with several shards. Decides when the client's next command may start, and when to pause
+ * and resume reading its input.
+ */
 export class SpreadClient implements PlainClient, PipelineClient, Turns {
   replyBytesMax = 0;
   joinedBytes = 0;

@@ -34,8 +34,9 @@ interface Watch {
 }
 
 /**
- * WATCH, and the commands between MULTI and EXEC. This node's own client is in MULTI, too, and queues those without
- * keys. A transaction with keys is sent whole to the owner of their one slot.
+ * Holds one client's WATCH state and the commands between MULTI and EXEC. The client's local counterpart (`Home`) also
+ * enters MULTI, and queues the keyless commands. If the transaction has keys, they must all be in one slot, and the
+ * whole transaction is sent to that slot's owner.
  */
 export class Transaction {
   /** MULTI, and the commands so far. */

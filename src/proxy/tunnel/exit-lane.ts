@@ -19,8 +19,9 @@ export interface ExitWire extends LaneWire {
 }
 
 /**
- * The link of a carried client at the primary. Replies without credit are its pending bytes. While reading is paused it
- * gives no credit, so at most a window of requests still arrives, which the node holds as for any client.
+ * The `ClientLink` of a tunnelled client on the primary. Replies that wait for flow-control credit count as its pending
+ * output. While reading is paused, the lane grants no credit, so at most one window of requests can still arrive. The
+ * node buffers those as it does for any client.
  */
 export class ExitLane extends Lane implements ClientLink {
   readonly remoteAddress: string;

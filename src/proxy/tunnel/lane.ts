@@ -18,11 +18,12 @@ export interface LaneWire {
 const creditBytesMin = windowBytes / 4;
 
 /**
- * One client at one end of a tunnel, with its flow control. It sends only as many bytes as the other end has given credit
- * for. So each end can always read the shared connection, and a slow client holds up no other.
+ * One client's channel at one end of a tunnel, with credit-based flow control: it sends only as many bytes as the other
+ * end has granted. Each end can therefore always keep reading the shared connection, and a slow client does not delay
+ * the others.
  *
- * In each direction, the sender's credit, the bytes and credit that are on their way, and the receiver's `owedBytes` add up
- * to `windowBytes`. A peer that breaks this rule ends the tunnel, not the process.
+ * In each direction, the sender's credit, the data and credit in flight, and the receiver's `owedBytes` add up to
+ * `windowBytes`. If the peer violates this rule, the tunnel is closed, but the process keeps running.
  */
 export abstract class Lane implements ByteWriter {
   protected readonly unsent = new SendQueue();
