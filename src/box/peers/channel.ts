@@ -4,6 +4,7 @@
  *
  * If that answer has `hasHeartbeats` set, the connecting side may also send heartbeats, which get no answer. A
  * heartbeat is a record of eight bytes: the sender's time in milliseconds, as a big-endian double.
+ * A box that sets this field also accepts shortened reports (`deltas.ts`), in either direction.
  */
 
 import { tlsWriteBytesMax } from "../../base/limits.ts";
@@ -11,6 +12,7 @@ import type { BoxReport } from "../../keeper/report.ts";
 import { type Role, SealedLink, type SealFault } from "../../secret/sealed.ts";
 import { includesSecret } from "../../secret/secret.ts";
 import type { TlsSession } from "../../tls/session.ts";
+import { ReportDeltas } from "./deltas.ts";
 import { boxReportBytesMax } from "./limits.ts";
 import { type LinkSettings, type Silence, silences } from "./settings.ts";
 
@@ -36,6 +38,8 @@ export class Channel {
   private readonly heartbeat = Buffer.alloc(HEARTBEAT_BYTES);
   private readonly seal: SealedLink;
   private session: TlsSession | undefined;
+  private readonly deltas = new ReportDeltas();
+  private peerAcceptsDeltas = false;
   private isEnded = false;
 
   constructor(
@@ -64,7 +68,8 @@ export class Channel {
   }
 
   send(report: BoxReport): void {
-    this.sendRecord(this.settings.codec.encode(report));
+    const bytes = this.settings.codec.encode(report);
+    this.sendRecord(this.peerAcceptsDeltas ? this.deltas.shorten(bytes) : bytes);
   }
 
   sendHeartbeat(wallMs: number): void {
@@ -125,7 +130,9 @@ export class Channel {
         owner.onHeartbeat(this.heartbeat.readDoubleBE());
         continue;
       }
-      const report = this.settings.codec.decode(record);
+      const bytes = this.deltas.restore(record);
+      const report = bytes && this.settings.codec.decode(bytes);
+      this.peerAcceptsDeltas ||= report?.hasHeartbeats === true;
       if (report === undefined) owner.onFault(silences.unreadable);
       else owner.onReport(report);
     }
