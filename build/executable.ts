@@ -74,7 +74,9 @@ export async function buildExecutable(target?: Target, say = quiet): Promise<str
 const SHARED_FLAGS = [
   "--compile",
   // Bytecode fits every processor, for one version of the runtime. With splitting, a server does not load the tools.
-  ...["--bytecode", "--format=esm", "--splitting"],
+  "--bytecode",
+  "--format=esm",
+  "--splitting",
   // Compile almost nothing until there is load: src/io/process/compiler-policy.ts.
   "--compile-jit-policy=1000",
   "--minify",

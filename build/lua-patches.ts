@@ -28,26 +28,40 @@ const i32Load = (offset: number): Code => [0x28, 2, offset];
 const i32Load8 = (offset: number): Code => [0x2d, 0, offset];
 const i64Store: Code = [0x37, 0, 0];
 const ifThen = (...body: Code): Code => [0x04, 0x40, ...body, 0x0b];
-const [i32IsZero, i32Add, i32ShiftRight, i64Add] = [0x45, 0x6a, 0x76, 0x7c];
-const [f64FromI32, f64FromI64, f64Subtract] = [0xb7, 0xb9, 0xa1];
+const i32IsZero = 0x45;
+const i32Add = 0x6a;
+const i32ShiftRight = 0x76;
+const i64Add = 0x7c;
+const f64FromI32 = 0xb7;
+const f64FromI64 = 0xb9;
+const f64Subtract = 0xa1;
 const f64One: Code = [0x44, ...new Uint8Array(Float64Array.of(1).buffer)];
 /** These two give the nearest integer for a number that is out of range. */
 const i32FromF64: Code = [0xfc, 2];
 const i64FromF64: Code = [0xfc, 6];
 
-const [checkNumber, optionalNumber, checkInteger, optionalInteger] = [82, 83, 84, 85];
+const checkNumber = 82;
+const optionalNumber = 83;
+const checkInteger = 84;
+const optionalInteger = 85;
 const lexError = 264;
 const sprintf = 470;
 /** Offsets in `Proto`. */
-const [numParams, maxStackSize] = [73, 75];
+const numParams = 73;
+const maxStackSize = 75;
 
 /**
  * Turns a number into a position in a string. What does not fit into 32 bits is beyond any string, so the nearest
  * integer will do. Adding 1 makes numbers from 2^63 on negative, as they are for Redis on x86-64.
  */
 const toPosition: Code = [
-  ...[...i64FromF64, ...i64Const(1n), i64Add],
-  ...[f64FromI64, ...f64One, f64Subtract, ...i32FromF64],
+  ...i64FromF64,
+  ...i64Const(1n),
+  i64Add,
+  f64FromI64,
+  ...f64One,
+  f64Subtract,
+  ...i32FromF64,
 ];
 const optionalPosition: Code = [f64FromI32, ...call(optionalNumber), ...toPosition];
 
@@ -65,8 +79,11 @@ const patches: readonly Patch[] = [
     target: ["luaD_precall", 209],
     old: [...localTee(11), ...i32Load8(maxStackSize)],
     new: [
-      ...[...localTee(11), ...i32Load8(maxStackSize)],
-      ...[...localGet(11), ...i32Load8(numParams), i32Add],
+      ...localTee(11),
+      ...i32Load8(maxStackSize),
+      ...localGet(11),
+      ...i32Load8(numParams),
+      i32Add,
     ],
   },
   // `[[` in a long string or comment is text in Redis. This removes the error "nesting of [[...]] is deprecated".
@@ -81,7 +98,10 @@ const patches: readonly Patch[] = [
     target: ["luaO_pushvfstring", 321],
     old: call(sprintf),
     new: [
-      ...[...call(sprintf), ...localGet(4), ...i32Load(0), i32IsZero],
+      ...call(sprintf),
+      ...localGet(4),
+      ...i32Load(0),
+      i32IsZero,
       ...ifThen(...localGet(3), ...i64Const(textWord("(nil)")), ...i64Store),
     ],
   },

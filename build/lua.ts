@@ -28,9 +28,19 @@ const features = [
  * that stack, which Lua's limit of 200 nested C calls keeps out of reach.
  */
 const bridgeFlags = [
-  ...["-O1", "--noAssert", "--runtime", "stub", "--use", "abort="],
-  ...["--importMemory", "--noExportMemory", "--zeroFilledMemory"],
-  ...["--memoryBase", "32768", "--lowMemoryLimit", "262144"],
+  "-O1",
+  "--noAssert",
+  "--runtime",
+  "stub",
+  "--use",
+  "abort=",
+  "--importMemory",
+  "--noExportMemory",
+  "--zeroFilledMemory",
+  "--memoryBase",
+  "32768",
+  "--lowMemoryLimit",
+  "262144",
 ];
 
 /** Functions of Lua, by their numbers as in `lua-patches.ts`, and those of the bridge that take their place. */
@@ -41,7 +51,8 @@ const exposed = { 471: "sprintf" };
 export async function linkLua(output: string): Promise<void> {
   const sources = join(root, "assembly", "lua");
   const directory = mkdtempSync(join(tmpdir(), "atoll-lua-"));
-  const [lua, bridge] = [join(directory, "lua.wasm"), join(directory, "bridge.wasm")];
+  const lua = join(directory, "lua.wasm");
+  const bridge = join(directory, "bridge.wasm");
   const env = join(sources, "env.wat");
   try {
     await runTool(

@@ -19,8 +19,15 @@ const progressEveryMs = 5_000;
 const bunBytesMin = 1_000_000;
 /** The options of an npm that runs this script, such as `-g` or `--omit=dev`, are in the environment. These win. */
 const installFlags = [
-  ...["--global=false", "--location=project", `--prefix=${root}`, "--dry-run=false"],
-  ...["--include=dev", "--include=optional", "--no-audit", "--no-fund", "--loglevel=error"],
+  "--global=false",
+  "--location=project",
+  `--prefix=${root}`,
+  "--dry-run=false",
+  "--include=dev",
+  "--include=optional",
+  "--no-audit",
+  "--no-fund",
+  "--loglevel=error",
 ];
 
 const tasks = {

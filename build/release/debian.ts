@@ -48,8 +48,15 @@ export async function buildDebianPackage(
     postrm: fill("postrm"),
   });
   await runProgram([
-    ...["env", `SOURCE_DATE_EPOCH=${facts.seconds}`, "dpkg-deb", "--root-owner-group"],
+    "env",
+    `SOURCE_DATE_EPOCH=${facts.seconds}`,
+    "dpkg-deb",
+    "--root-owner-group",
     // Every dpkg reads gzip, and a small machine needs little memory for it.
-    ...["-Zgzip", "-z6", "--build", tree, join(output, `${name}.deb`)],
+    "-Zgzip",
+    "-z6",
+    "--build",
+    tree,
+    join(output, `${name}.deb`),
   ]);
 }

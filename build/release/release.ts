@@ -46,7 +46,8 @@ async function buildRelease(say: Say): Promise<string> {
 
   mkdirSync(outputDirectory, { recursive: true });
   const work = mkdtempSync(join(outputDirectory, "release-"));
-  const [fresh, output] = [join(work, "files"), join(outputDirectory, "release")];
+  const fresh = join(work, "files");
+  const output = join(outputDirectory, "release");
   try {
     mkdirSync(fresh);
     for (const { target, architecture } of SYSTEMS) {
@@ -75,9 +76,19 @@ async function buildArchive(
   const name = `atoll-${facts.version}-${facts.target}`;
   writeContents(join(work, name), "/usr/local", facts.executable);
   await runProgram([
-    ...["tar", "--create", "--gzip", "--sort=name", `--mtime=@${facts.seconds}`],
-    ...["--owner=0", "--group=0", "--numeric-owner"],
-    ...["--file", join(output, `${name}.tar.gz`), "--directory", work, name],
+    "tar",
+    "--create",
+    "--gzip",
+    "--sort=name",
+    `--mtime=@${facts.seconds}`,
+    "--owner=0",
+    "--group=0",
+    "--numeric-owner",
+    "--file",
+    join(output, `${name}.tar.gz`),
+    "--directory",
+    work,
+    name,
   ]);
 }
 

@@ -96,7 +96,8 @@ function allowedCommands({ allCommands, commands }: Selector) {
     }
   }
   for (const [name, counterpart] of counterparts) {
-    const [own, old] = [bitOf(name), bitOf(counterpart)];
+    const own = bitOf(name);
+    const old = bitOf(counterpart);
     if (((bitmap[old.at] as number) & old.bit) === 0 && !isNamed({ commands }, name))
       bitmap[own.at] = (bitmap[own.at] as number) & ~own.bit;
   }

@@ -115,7 +115,8 @@ export async function capture(
       );
     // The mark comes last, so that it shows a restore that begins meanwhile.
     for (const shard of shards.toSorted((one, other) => +holdsMark(one) - +holdsMark(other))) {
-      const [{ node }, file] = [shard, shards.indexOf(shard)];
+      const { node } = shard;
+      const file = shards.indexOf(shard);
       const findsMark = mustSearch && holdsMark(shard) ? markFinder() : undefined;
       const writer = new PieceWriter(packer, file, (name, parts) => spool.save(name, parts));
       reader.begin(`The data of ${node.address}`, true);

@@ -80,7 +80,8 @@ export async function makeBackup(
   if (cut !== undefined) await makeRoom();
   const shards = await settledShards(tool, address);
   if (!isSpared(shards, ageMsMin === undefined && series.last?.id !== (cut?.id ?? ""))) {
-    const [{ spool, entries }, secret] = [series, secrets?.at(-1)];
+    const { spool, entries } = series;
+    const secret = secrets?.at(-1);
     const number = nextNumber(entries);
     await series.send(
       await capture(tool, { address, shards, spool, secret, number, keep, origin, configuration }),

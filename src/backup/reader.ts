@@ -93,7 +93,9 @@ export class BackupReader {
 
   /** Begins a file. With `check`, nothing of it is kept. */
   begin(name: string, check: boolean): void {
-    [this.name, this.head, this.status] = [name, "", LoadStatus.More];
+    this.name = name;
+    this.head = "";
+    this.status = LoadStatus.More;
     this.engine.rdbReader.begin(this.nowMs, { check });
   }
 

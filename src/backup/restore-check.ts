@@ -97,7 +97,9 @@ export function rehearse(
   });
   const stored = sum(sources.map(({ keys }) => keys));
   const count = tool.begin("Assigning", stored, "keys");
-  let [expired, foreign, weight] = [0, 0, 0];
+  let expired = 0;
+  let foreign = 0;
+  let weight = 0;
   for (const part of parts) {
     for (const shares of sharesOf(reader, part, shards)) {
       foreign += shares.get(undefined)?.length ?? 0;

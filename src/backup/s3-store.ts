@@ -164,7 +164,12 @@ export class S3Store implements Store {
     const { accessKeyId, secretAccessKey, sessionToken, authorities } = this.access;
     const url = `${this.base}/${query ?? encoded(this.prefix + name).replaceAll("%2F", "/")}`;
     const { headers } = await new AwsV4Signer({
-      ...{ method, url, accessKeyId, secretAccessKey, service: "s3", region: this.region },
+      method,
+      url,
+      accessKeyId,
+      secretAccessKey,
+      service: "s3",
+      region: this.region,
       ...(sessionToken && { sessionToken }),
       datetime: new Date(Date.now() + this.skewMs).toISOString().replace(/[:-]|\.\d+/g, ""),
       // The server checks what it gets. Buckets with locked objects demand MD5 for that.
@@ -174,7 +179,10 @@ export class S3Store implements Store {
       },
     }).sign();
     const response = await fetch(url, {
-      ...{ method, headers, body: body ?? null, timeout: false },
+      method,
+      headers,
+      body: body ?? null,
+      timeout: false,
       ...(authorities && { tls: { ca: authorities } }),
       redirect: "manual",
       signal: silence.signal,

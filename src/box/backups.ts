@@ -151,7 +151,9 @@ export class BoxBackups {
     // request.
     if (plan === undefined || this.schedule.report?.doing === undefined) return;
     this.start(plan, false, [
-      ...[addressText(options.bind ?? "127.0.0.1", port), plan.target, ...plan.words],
+      addressText(options.bind ?? "127.0.0.1", port),
+      plan.target,
+      ...plan.words,
       ...["--secret-file", resolve(options.secretFile)],
       ...["--work-dir", join(this.directory, WORK_FOLDER)],
       ...(plan.hasConfiguration ? ["--with-configuration", "--dir", this.directory] : []),

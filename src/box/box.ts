@@ -556,7 +556,10 @@ export class Box {
     const { ending, keeper, nodes, runId, restartProblem } = this;
     const running = this.hasLooked ? "running" : "starting";
     return {
-      ...{ pid: process.pid, runId, version: atollVersion, port: this.start.options.port },
+      pid: process.pid,
+      runId,
+      version: atollVersion,
+      port: this.start.options.port,
       phase: ending === undefined ? running : ending === "restart" ? "restarting" : "stopping",
       outlook: this.outlook,
       health: this.health,

@@ -246,7 +246,8 @@ function mismatch(
     return `${contains} that ${remedy}. To change that, run atoll leave, and join again with an empty directory`;
   }
   for (const name of ["shards", "replicas"] as const) {
-    const [was, wanted] = [shape[name], options.shape[name]];
+    const was = shape[name];
+    const wanted = options.shape[name];
     if (wanted === undefined || wanted === was) continue;
     const created = was === undefined ? `without --${name}` : `with --${name} ${was}`;
     return `${contains} of a cluster that was created ${created}, which cannot change; omit --${name} ${wanted}`;

@@ -140,10 +140,8 @@ export function writeNodeConfig(
     `cluster-bus-site ${site.id}`,
     `${LAST_DIRECTIVE} yes`,
   ];
-  const [path, copy] = [
-    join(place.directory, configName(place)),
-    join(place.directory, DAMAGED_COPY),
-  ];
+  const path = join(place.directory, configName(place));
+  const copy = join(place.directory, DAMAGED_COPY);
   if (isDamaged) attempt(() => copyFileSync(path, copy));
   if (share !== undefined)
     writeIfChanged(

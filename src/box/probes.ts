@@ -52,7 +52,9 @@ export function serveProbes(
         ...options,
         exclusive: true,
         socket: {
-          ...{ open, data, timeout: drop },
+          open,
+          data,
+          timeout: drop,
           close: (socket) => void requests.delete(socket),
           error: (_, reason) => throwIfBug(reason),
         },

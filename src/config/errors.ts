@@ -96,7 +96,8 @@ export function configErrorText(error: ConfigError): string {
       return `argument(s) must be one of the following: ${error.choices.join(", ")}`;
     case "out-of-range": {
       const base = error.octal ? 8 : 10;
-      const [low, high] = [error.minimum.toString(base), error.maximum.toString(base)];
+      const low = error.minimum.toString(base);
+      const high = error.maximum.toString(base);
       return `argument must be between ${low} and ${high} inclusive`;
     }
     case "percent-too-high":

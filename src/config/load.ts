@@ -195,7 +195,8 @@ class Loader {
   private rename(source: string, target: string): ConfigError | undefined {
     const { fileOnly, environment } = this.configuration;
     const exists = (name: string): boolean => this.renamed.get(name) ?? environment.isCommand(name);
-    const [from, to] = [source.toLowerCase(), target.toLowerCase()];
+    const from = source.toLowerCase();
+    const to = target.toLowerCase();
     if (!exists(from)) return { code: "rename-unknown" };
     // The old name is free now, so a command may be renamed to itself.
     if (to !== "" && to !== from && exists(to)) return { code: "rename-taken" };

@@ -214,7 +214,8 @@ export function primaryAddress(flags: DirectiveFlags): Directive<PrimaryAddress 
     multiple: true,
     parse(words): Parsed<PrimaryAddress | undefined> {
       if (words.length !== 2) return failure({ code: "argument-count" });
-      const [host, portText] = [words[0]!, words[1]!];
+      const host = words[0]!;
+      const portText = words[1]!;
       if (host.toLowerCase() === "no" && portText.toLowerCase() === "one") {
         return success(undefined);
       }

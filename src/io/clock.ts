@@ -45,7 +45,9 @@ export class SystemClock implements Clock {
   }
 
   follow(bootMs: number): number | undefined {
-    const [startedMs, upMs, systemMs] = [this.monotonicMs(), uptimeMs(), Date.now()];
+    const startedMs = this.monotonicMs();
+    const upMs = uptimeMs();
+    const systemMs = Date.now();
     // The process may have stood still between the two readings.
     if (upMs === undefined || this.monotonicMs() - startedMs >= siteToleranceMs) return undefined;
     const errorMs = Math.round(systemMs - bootMs - upMs);

@@ -21,7 +21,8 @@ export function nextMove(shards: readonly Shard[], dissolved = 0): Task | Wait |
   }));
   const [transfer] = transfersOf(sharesOf(holders, slotTolerance) ?? []);
   if (transfer === undefined) return undefined;
-  const [source, target] = [transfer.source.primary, transfer.target.primary];
+  const source = transfer.source.primary;
+  const target = transfer.target.primary;
   const bytesPerSlot = source.usedBytes / countOf(source.slots);
   const count = Math.max(1, Math.min(transfer.count, Math.floor(moveBytesMax / bytesPerSlot)));
   const bytes = count * bytesPerSlot;

@@ -314,7 +314,8 @@ export class Survey {
       const nodes = box === undefined ? [] : this.nodesOf(box);
       const troubles = [diskTrouble ?? [], clockTrouble ?? []].flat();
       const silence = this.silent.find((box) => box.member.id === id)?.silence;
-      const [isOwn, isLeaving] = [id === this.own.id, state === "leaving"];
+      const isOwn = id === this.own.id;
+      const isLeaving = state === "leaving";
       return {
         name,
         isOwn,

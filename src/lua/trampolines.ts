@@ -24,7 +24,14 @@ export function trampolines(
   const exports = functions.map((_, at) => [...name(`${at}`), functionKind, ...unsigned(at)]);
   const module = new WebAssembly.Module(
     new Uint8Array([
-      ...[0x00, 0x61, 0x73, 0x6d, 0x01, 0x00, 0x00, 0x00],
+      0x00,
+      0x61,
+      0x73,
+      0x6d,
+      0x01,
+      0x00,
+      0x00,
+      0x00,
       ...part(section.types, vector([type])),
       ...part(section.imports, vector(imports)),
       ...part(section.exports, vector(exports)),

@@ -79,7 +79,9 @@ export class StreamMatcher {
     this.dropMatched();
     const stream = this.executed.buffer.subarray(0, this.executed.length);
     const pieces: Piece[] = [];
-    let [pieceStart, at, own] = [0, 0, 0];
+    let pieceStart = 0;
+    let at = 0;
+    let own = 0;
     let selected: number | undefined = database;
     const endPiece = (): void => {
       const offset = this.end - stream.length + pieceStart;

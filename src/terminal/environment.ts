@@ -8,7 +8,8 @@ import { attempt } from "../base/attempt.ts";
 export function clientVariable(
   name: "AUTH" | "CLUSTER_YES" | "HISTFILE" | "RCFILE",
 ): string | undefined {
-  const [redis, valkey] = [process.env[`REDISCLI_${name}`], process.env[`VALKEYCLI_${name}`]];
+  const redis = process.env[`REDISCLI_${name}`];
+  const valkey = process.env[`VALKEYCLI_${name}`];
   const isValkey = [process.argv0, process.argv[2]].some((word) => word?.endsWith("valkey-cli"));
   return isValkey ? (valkey ?? redis) : (redis ?? valkey);
 }

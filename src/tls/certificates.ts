@@ -120,7 +120,8 @@ function keyOfSeed(seed: Uint8Array): KeyObject {
   const pair = createECDH("prime256v1");
   pair.setPrivateKey(secret);
   const point = pair.getPublicKey();
-  const [x, y] = [point.toString("base64url", 1, 33), point.toString("base64url", 33)];
+  const x = point.toString("base64url", 1, 33);
+  const y = point.toString("base64url", 33);
   const key = { kty: "EC", crv: "P-256", d: secret.toString("base64url"), x, y };
   return createPrivateKey({ key, format: "jwk" });
 }

@@ -179,7 +179,8 @@ export function witnessOf(
  * Returns the smallest range that covers all `spans`, cut off at `through`, because later items will be sent anyway.
  */
 function joined(spans: readonly (Span | undefined)[], through: Position): Span | undefined {
-  let [from, to] = [through + 1n, nowhere];
+  let from = through + 1n;
+  let to = nowhere;
   for (const span of spans) {
     if (span !== undefined && span.from < from) from = span.from;
     if (span !== undefined && span.to > to) to = span.to;

@@ -31,7 +31,8 @@ beforeAll(async () => {
 }, 120_000);
 
 async function buildsOf(name: Build["name"]): Promise<{ pressed: Build; replica: Build }> {
-  const [first, second] = [await loadBuilds(), await loadBuilds()];
+  const first = await loadBuilds();
+  const second = await loadBuilds();
   return {
     pressed: first.find((build) => build.name === name) as Build,
     replica: second.find((build) => build.name === "engine-release") as Build,

@@ -71,7 +71,8 @@ async function rowOf(megabytes: number, rounds: number, programs: Programs): Pro
     (await runLoad(programs.benchmark, server, { args, pipeline: 1, requests: 10_000 })).p99Ms;
   const found = { none: [], Reading: [], Uploading: [] } as Record<string, number[]>;
   const run = async (tool: string, option: string, isLoaded: boolean) => {
-    const [before, startedMs] = [ownMegabytes(server.pid), performance.now()];
+    const before = ownMegabytes(server.pid);
+    const startedMs = performance.now();
     const line = `${tool} 127.0.0.1:${server.port} s3://bucket --key-file key ${option}`;
     const child = Bun.spawn([programs.atoll[0], ...line.split(" ")], {
       cwd: rig.home,
@@ -80,7 +81,8 @@ async function rowOf(megabytes: number, rounds: number, programs: Programs): Pro
     });
     const peaks = { server: 0, tool: 0, all: 0 };
     const timer = setInterval(() => {
-      const [added, own] = [ownMegabytes(server.pid) - before, ownMegabytes(child.pid)];
+      const added = ownMegabytes(server.pid) - before;
+      const own = ownMegabytes(child.pid);
       for (const [name, value] of Object.entries({ server: added, tool: own, all: added + own }))
         peaks[name] = Math.max(peaks[name], value);
     }, 10);

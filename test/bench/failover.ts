@@ -68,7 +68,8 @@ async function rowsOf(loss: Loss, count: number): Promise<string[][]> {
   // The timeout of a silent node begins with the next ping.
   const noticedMs = nodeTimeoutMs * (isSilent ? 1.5 : 1);
   const row = (percent: number, barMs: number): string[] => {
-    const [theirs, ours] = [percentile(redis, percent), percentile(atoll, percent)];
+    const theirs = percentile(redis, percent);
+    const ours = percentile(atoll, percent);
     const bar = verdict(ours <= barMs, `<= ${barMs}`);
     return [`${name}, p${percent}`, String(theirs), String(ours), times(ours / theirs), bar];
   };

@@ -90,11 +90,10 @@ class Setup {
   async throughAtoll(role: "replica" | "primary"): Promise<Way> {
     const { server: owner } = await this.node("cluster");
     const { server: entry, plainPort } = await this.node("standalone");
-    const [atOwner, atEntry] = [await owner.connect(), await entry.connect()];
-    const [ownerId, entryId] = [
-      await atOwner.text("CLUSTER", "MYID"),
-      await atEntry.text("CLUSTER", "MYID"),
-    ];
+    const atOwner = await owner.connect();
+    const atEntry = await entry.connect();
+    const ownerId = await atOwner.text("CLUSTER", "MYID");
+    const entryId = await atEntry.text("CLUSTER", "MYID");
     await atOwner.call("CLUSTER", "MEET", "127.0.0.1", String(entry.port));
     for (const [client, id] of [
       [atOwner, entryId],
@@ -230,7 +229,8 @@ async function memoryRow({ name, entry, port }: Way): Promise<string[]> {
     return entry.residentBytes;
   };
   try {
-    const [few, many] = [await residentWith(CLIENTS), await residentWith(10 * CLIENTS)];
+    const few = await residentWith(CLIENTS);
+    const many = await residentWith(10 * CLIENTS);
     const each = ((many - few) / (9 * CLIENTS)).toFixed(0);
     return [
       name,

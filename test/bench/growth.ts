@@ -52,7 +52,8 @@ export async function measureGrowth({ only }: { only: RegExp }, programs: Progra
         const client = await nodes.connect(0);
         const commands = await prepare(count, client);
         const { pid } = nodes.member(0);
-        const [growth, beforeMs] = [watchPeak(pid), cpuMsOf(pid)];
+        const growth = watchPeak(pid);
+        const beforeMs = cpuMsOf(pid);
         await runAll(client, commands);
         row.push((((cpuMsOf(pid) - beforeMs) * 1000) / count).toFixed(1), growth().toFixed(0));
       } finally {

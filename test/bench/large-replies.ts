@@ -69,7 +69,9 @@ async function measureRow(way: (typeof WAYS)[number], reply: LargeReply): Promis
   ];
   const { shards, isOwner, send } = way;
   const nodes = await PlainCluster.start({
-    ...{ shards, replicas: shards === 1 && !isOwner ? 1 : 0, nodeTimeoutMs: 15_000 },
+    shards,
+    replicas: shards === 1 && !isOwner ? 1 : 0,
+    nodeTimeoutMs: 15_000,
     ownArgs: [0, 1].map((at) => [...args, ...dashboardArgs(firstHttpPort + at)]),
   });
   try {
@@ -77,7 +79,9 @@ async function measureRow(way: (typeof WAYS)[number], reply: LargeReply): Promis
     const at = isOwner ? ownerAt : 1 - ownerAt;
     const owner = nodes.member(ownerAt);
     const entrance = {
-      ...{ port: owner.port, plainPort: nodes.plainPort(at), httpPort: firstHttpPort + at },
+      port: owner.port,
+      plainPort: nodes.plainPort(at),
+      httpPort: firstHttpPort + at,
       owner: `127.0.0.1:${owner.port}`,
     };
     await send([["EXISTS", largeKey]], entrance);

@@ -26,7 +26,8 @@ const atomically: Move = (cluster) =>
     .must("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 0, SLOTS - 1, "NODE", cluster.member(1).id);
 
 const keyByKey: Move = (cluster) => {
-  const [source, target] = [cluster.member(0), cluster.member(1)];
+  const source = cluster.member(0);
+  const target = cluster.member(1);
   const options = `--cluster-from ${source.id} --cluster-to ${target.id} --cluster-slots ${SLOTS} --cluster-yes`;
   return outputOf([
     requireTool("redis-cli"),
@@ -42,7 +43,8 @@ async function measure(kind: NodeKind, move: Move, keys: number): Promise<number
   const cluster = await TestCluster.start({ kinds: [kind, kind], nodeTimeoutMs: 15_000 });
   try {
     await cluster.form(2);
-    const [source, target] = [cluster.member(0), cluster.member(1)];
+    const source = cluster.member(0);
+    const target = cluster.member(1);
     const tags = [...Array(100_000).keys()].filter((tag) => hashSlot(String(tag)) < SLOTS);
     const set = (at: number) => [
       "SET",
@@ -83,7 +85,9 @@ export async function measureMigration({ rounds, keys }: Size): Promise<void> {
     found.atoll.push(await measure("atoll", keyByKey, keys));
     found.atomic.push(await measure("atoll", atomically, keys));
   }
-  const [redis, atoll, atomic] = [median(found.redis), median(found.atoll), median(found.atomic)];
+  const redis = median(found.redis);
+  const atoll = median(found.atoll);
+  const atomic = median(found.atomic);
   const bar = verdict(atoll / atomic >= GAIN_MIN, `<= ${(atoll / GAIN_MIN).toFixed(0)}`);
   progress("");
   say(`\nMoving ${keys} keys of ${VALUE_BYTES} bytes in ${SLOTS} slots\n\n`);

@@ -68,7 +68,8 @@ async function run(server: BenchServer, ...command: readonly string[]): Promise<
   const startedAt = performance.now();
   const cpuBefore = server.cpuMs;
   const reply = await client.text(...command);
-  const [wallMs, cpuMs] = [performance.now() - startedAt, server.cpuMs - cpuBefore];
+  const wallMs = performance.now() - startedAt;
+  const cpuMs = server.cpuMs - cpuBefore;
   client.close();
   if (reply !== "OK") throw new Error(`${server.name}: ${command.join(" ")}: ${reply}`);
   const file = statSync(join(server.directory, "dump.rdb"), { throwIfNoEntry: false });

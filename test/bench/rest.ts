@@ -38,7 +38,8 @@ export async function measureRest(
     if (Bun.which(name) === null) throw new Error(`${name} is not installed`);
   const pair = await startPair("standalone", programs);
   const { directory } = pair.redis;
-  const [webdisPort, httpPort] = [freePort(), freePort()];
+  const webdisPort = freePort();
+  const httpPort = freePort();
   const webdis = startWebdis(directory, webdisPort, pair.redis.port);
   try {
     const client = await pair.atoll.connect();

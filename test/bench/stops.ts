@@ -79,9 +79,11 @@ async function measure(kind: NodeKind, stops: number): Promise<number[]> {
 
 export async function measureStops({ rounds }: Size): Promise<void> {
   progress("orderly stops");
-  const [redis, atoll] = [await measure("redis", rounds), await measure("atoll", rounds)];
+  const redis = await measure("redis", rounds);
+  const atoll = await measure("atoll", rounds);
   const cells = (percent: number): string[] => {
-    const [theirs, ours] = [percentile(redis, percent), percentile(atoll, percent)];
+    const theirs = percentile(redis, percent);
+    const ours = percentile(atoll, percent);
     return [String(theirs), String(ours), times(ours / theirs)];
   };
   const bar = verdict(percentile(atoll, 50) <= MEDIAN_MS_MAX, `<= ${MEDIAN_MS_MAX}`);

@@ -39,7 +39,8 @@ async function withServer(env: object, body: (port: string) => Promise<void>): P
 
 test("--version, INFO and the log name the commit, in the forms of Redis", async () => {
   const commit = findCommit();
-  const [sha, dirty] = [commit?.id.slice(0, 8) ?? "00000000", commit?.isDirty ? 1 : 0];
+  const sha = commit?.id.slice(0, 8) ?? "00000000";
+  const dirty = commit?.isDirty ? 1 : 0;
   expect(await outputOf([atoll, "--version"])).toStartWith(
     `Redis server v=7.4.0 sha=${sha}:${dirty} malloc=`,
   );
@@ -100,7 +101,8 @@ describe("the variables of the runtime", () => {
   });
 
   test("BUN_OPTIONS loads no code", async () => {
-    const [script, mark] = [join(directory, "other.js"), join(directory, "mark")];
+    const script = join(directory, "other.js");
+    const mark = join(directory, "mark");
     writeFileSync(script, `require("fs").writeFileSync(${JSON.stringify(mark)}, "")`);
     const env = { BUN_OPTIONS: `--preload ${script}` };
     expect(await runProgram([atoll, "--version"], { env })).toMatchObject({ code: 1, output: "" });

@@ -10,7 +10,8 @@ const file = /\$\d+\r\nREDIS00.*?k.v\xff.{8}|\$EOF:(\w{40})\r\nREDIS00.*\1/s;
 async function transcript(server: TestServer, lines: readonly string[]): Promise<string> {
   const writer = await server.connect();
   await writer.must("SET", "k", "v");
-  let [text, isClosed] = ["", false];
+  let text = "";
+  let isClosed = false;
   const socket = await Bun.connect({
     hostname: "127.0.0.1",
     port: server.port,

@@ -128,12 +128,14 @@ testWithRedis(
     args.push(...tinyEncodings.flatMap(([name, value]) => [`--${name}`, value]));
     const servers = await Promise.all([startServer({ args }), startServer({ args, real: true })]);
     try {
-      const [ours, theirs] = [new Side(), new Side()];
+      const ours = new Side();
+      const theirs = new Side();
       await Promise.all([ours.open(servers[0]), theirs.open(servers[1])]);
       const prng = new Prng(seed);
       const source = { prng, values: new Values(prng, false) };
       for (let done = 0; done < count; ) {
-        const [client, lines] = [prng.below(subscriber), pipeline(source)];
+        const client = prng.below(subscriber);
+        const lines = pipeline(source);
         const [got, wanted] = await Promise.all([
           ours.run(client, lines),
           theirs.run(client, lines),

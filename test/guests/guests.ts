@@ -119,7 +119,8 @@ async function loadFiles(job: string): Promise<string> {
 
 /** Runs a guest until its script ends. `job` is shared with it, and its disk forgets all changes. */
 async function boot(guest: Guest, job: string, log: string, showsAll: boolean): Promise<void> {
-  const [system, disk] = [await kernel(...guest.kernel), await guest.disk(guest.kernel[1])];
+  const system = await kernel(...guest.kernel);
+  const disk = await guest.disk(guest.kernel[1]);
   const tree = join(job, "initrd");
   cpSync(join(system, "initrd"), tree, { recursive: true });
   cpSync(join(import.meta.dir, "init.sh"), join(tree, "init"));

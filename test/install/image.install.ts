@@ -13,7 +13,8 @@ import { SLOW_MS } from "./slow.ts";
 const dockerfile = readFileSync(join(root, "Dockerfile"), "utf8");
 const instruction = (name: string): string =>
   JSON.parse(new RegExp(`^${name} (\\[.*\\])$`, "m").exec(dockerfile)?.[1] ?? "[]").join(" ");
-const [entryPoint, healthCheck] = [instruction("ENTRYPOINT"), instruction("  CMD")];
+const entryPoint = instruction("ENTRYPOINT");
+const healthCheck = instruction("  CMD");
 
 let system: ScratchRoot;
 
@@ -96,7 +97,8 @@ describeWith(
       expect(await system.run("redis-cli ping")).toMatchObject({ code: 1 });
     });
 
-    const [redis, atoll] = ["/usr/bin/redis-server", "/usr/local/lib/atoll/atoll server"];
+    const redis = "/usr/bin/redis-server";
+    const atoll = "/usr/local/lib/atoll/atoll server";
     test.each([
       ["the image redis", "chown 999:999 /data", asUser(999), redis, "077", 999],
       [

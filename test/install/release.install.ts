@@ -157,7 +157,8 @@ function lifeOfPackage(): void {
   async function startSiteUnit(address: string) {
     const unit = await system.sh("cat /usr/lib/systemd/system/atoll-site.service");
     const value = (key: string) => new RegExp(`^${key}=(.*)`, "m").exec(unit)![1]!;
-    const [data, options] = [`/var/lib/${value("StateDirectory")}`, value("EnvironmentFile")];
+    const data = `/var/lib/${value("StateDirectory")}`;
+    const options = value("EnvironmentFile");
     const runtime = `/run/${value("RuntimeDirectory")}`;
     const socket = `--plain-socket ${runtime}/atoll.sock --socket-group users --socket-user default`;
     const box = await startBox(

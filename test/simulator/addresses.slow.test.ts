@@ -4,7 +4,6 @@
 import { expect } from "bun:test";
 import { formCluster, must, rotateAddresses } from "./layout.ts";
 import { scenario } from "./scenario.ts";
-import type { SimNode } from "./sim-node.ts";
 import type { Simulation } from "./simulation.ts";
 
 const oneEach = ["A", "B", "C"];
@@ -51,7 +50,8 @@ scenario("all nodes restarted with permuted addresses", { runs: 4 }, (simulation
 
 scenario("a primary's new address is first reported by other nodes", { runs: 4 }, (simulation) => {
   formCluster(simulation, oneEach);
-  const [primary, replica] = [simulation.node("A"), simulation.node("D")] as [SimNode, SimNode];
+  const primary = simulation.node("A");
+  const replica = simulation.node("D");
   // The primary's messages do not reach its replica, which can learn the new address only by gossip.
   simulation.network.blockOneWay(primary, replica);
   primary.crash();
@@ -82,7 +82,8 @@ scenario(
   { runs: 4 },
   (simulation) => {
     formCluster(simulation, oneEach);
-    const [lost, replica] = [simulation.node("C"), simulation.node("D")] as [SimNode, SimNode];
+    const lost = simulation.node("C");
+    const replica = simulation.node("D");
     const { id } = lost;
     lost.crash();
     lost.wipe();

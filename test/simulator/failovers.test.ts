@@ -36,7 +36,8 @@ scenario(
 
 scenario("CLUSTER FAILOVER before the voters know the new replica", { runs: 3 }, (simulation) => {
   formCluster(simulation, []);
-  const [primary, added] = [simulation.node("A"), simulation.add("D")];
+  const primary = simulation.node("A");
+  const added = simulation.add("D");
   const others = [simulation.node("B"), simulation.node("C")];
   // The gossip about it is late.
   for (const { core } of others)
@@ -54,7 +55,8 @@ scenario("CLUSTER FAILOVER before the voters know the new replica", { runs: 3 },
 
 scenario("all voters forget a failed primary before its election", { runs: 2 }, (simulation) => {
   formCluster(simulation, oneEach);
-  const [failed, successor] = [simulation.node("A"), simulation.node("D")];
+  const failed = simulation.node("A");
+  const successor = simulation.node("D");
   failed.crash();
   while (successor.core.queries.node(failed.id)?.isFailed !== true) simulation.step();
   for (const name of "BC") must(simulation.node(name), { kind: "forget", nodeId: failed.id });
@@ -63,7 +65,8 @@ scenario("all voters forget a failed primary before its election", { runs: 2 }, 
 
 scenario("a replaced primary is heard before its successor", { runs: 2 }, (simulation) => {
   formCluster(simulation, oneEach);
-  const [successor, observer] = [simulation.node("D"), simulation.node("C")];
+  const successor = simulation.node("D");
+  const observer = simulation.node("C");
   simulation.network.blockOneWay(successor, observer);
   must(successor, { kind: "failover", mode: "normal" });
   simulation.run(500);
@@ -74,7 +77,8 @@ scenario("a replaced primary is heard before its successor", { runs: 2 }, (simul
 
 scenario("a replica has missed its dead primary's last config epoch", { runs: 4 }, (simulation) => {
   formCluster(simulation, oneEach);
-  const [failed, successor] = [simulation.node("A"), simulation.node("D")];
+  const failed = simulation.node("A");
+  const successor = simulation.node("D");
   const epochAt = (name: string) =>
     simulation.node(name).core["context"].state.find(failed.id).configEpoch;
   simulation.network.block(failed, successor);

@@ -59,7 +59,8 @@ scenario("all return at other addresses, and are met there", options, (simulatio
   simulation.until("D is synchronized", 3000, () => d.data.linkUp);
   simulation.run(2000);
   const { nodes } = simulation;
-  const [portA, portB] = [a.port, b.port];
+  const portA = a.port;
+  const portB = b.port;
   for (const node of nodes) node.crash();
   for (const node of nodes) node.moveTo(node.port + 200);
   a.moveTo(portB);

@@ -10,7 +10,8 @@ const knows = (node: SimNode, other: SimNode): boolean =>
 
 /** B is told to meet A. It gets to know A, but its own answers to A come too late. */
 function meetHalfway(simulation: Simulation): [SimNode, SimNode] {
-  const [a, b] = [simulation.add("A"), simulation.add("B")];
+  const a = simulation.add("A");
+  const b = simulation.add("B");
   must(b, { kind: "meet", ip: "127.0.0.1", port: String(a.port), busPort: null });
   while (!knows(b, a)) simulation.step();
   simulation.network.blockOneWay(b, a);
@@ -31,7 +32,8 @@ scenario(
   "the same while nobody hears that the connection has ended",
   { runs: 12 },
   (simulation) => {
-    const [a, b] = [simulation.add("A"), simulation.add("B")];
+    const a = simulation.add("A");
+    const b = simulation.add("B");
     must(b, { kind: "meet", ip: "127.0.0.1", port: String(a.port), busPort: null });
     const hasConnected = (): boolean =>
       b.core.queries
@@ -61,7 +63,8 @@ for (const downMs of [5000, 70_000]) {
   const name = `a node that was down for ${downMs} ms has missed a FORGET: it is told`;
   scenario(name, { runs: 1, isQuick: true }, (simulation) => {
     formCluster(simulation, ["A", "B"]);
-    const [late, gone] = [simulation.node("D"), simulation.node("E")];
+    const late = simulation.node("D");
+    const gone = simulation.node("E");
     late.crash();
     gone.crash();
     must(simulation.node("A"), { kind: "forget", nodeId: gone.id });
@@ -76,7 +79,8 @@ for (const downMs of [5000, 70_000]) {
 
 scenario("a forgotten node that is met again stays", { runs: 1, isQuick: true }, (simulation) => {
   formCluster(simulation, ["A"]);
-  const [a, back] = [simulation.node("A"), simulation.node("D")];
+  const a = simulation.node("A");
+  const back = simulation.node("D");
   must(a, { kind: "forget", nodeId: back.id });
   simulation.run(1000);
   must(a, { kind: "meet", ip: "127.0.0.1", port: String(back.port), busPort: null });
@@ -119,7 +123,8 @@ scenario(
 );
 
 scenario("a node that is reset just after a MEET is not met again", { runs: 12 }, (simulation) => {
-  const [first, second] = [simulation.add("A"), simulation.add("B")];
+  const first = simulation.add("A");
+  const second = simulation.add("B");
   must(second, { kind: "meet", ip: "127.0.0.1", port: String(first.port), busPort: null });
   simulation.until(
     "they know each other",

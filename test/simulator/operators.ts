@@ -41,7 +41,8 @@ export function failover(simulation: Simulation, node: SimNode): void {
 
 function replicate(simulation: Simulation): void {
   const { prng, nodes } = simulation;
-  const [node, target] = [prng.pick(nodes), prng.pick(nodes)];
+  const node = prng.pick(nodes);
+  const target = prng.pick(nodes);
   const dbEmpty = node.data.values.size === 0;
   command(simulation, node, { kind: "replicate", nodeId: target.id, dbEmpty });
 }

@@ -2,7 +2,6 @@
 import { expect } from "bun:test";
 import { formCluster, introduceStrangers, must } from "./layout.ts";
 import { scenario } from "./scenario.ts";
-import type { SimNode } from "./sim-node.ts";
 import type { Simulation } from "./simulation.ts";
 
 const oneEach = ["A", "B", "C"];
@@ -12,7 +11,8 @@ const oneEach = ["A", "B", "C"];
  * must not be lost.
  */
 function replaceAndReturn(simulation: Simulation): void {
-  const [old, replica] = [simulation.node("A"), simulation.node("D")] as [SimNode, SimNode];
+  const old = simulation.node("A");
+  const replica = simulation.node("D");
   old.crash();
   simulation.network.heal();
   simulation.until("D serves", 20_000, () => replica.serves(100));
@@ -53,7 +53,8 @@ scenario(
   { runs: 8 },
   (simulation) => {
     formCluster(simulation, oneEach);
-    const [old, replica] = [simulation.node("A"), simulation.node("D")] as [SimNode, SimNode];
+    const old = simulation.node("A");
+    const replica = simulation.node("D");
     must(old, { kind: "bumpEpoch" });
     // What it sends in this moment arrives; the next ping would come too late.
     simulation.run(50);
@@ -88,7 +89,8 @@ scenario(
   { runs: 8 },
   (simulation) => {
     formCluster(simulation, oneEach);
-    const [old, replica] = [simulation.node("A"), simulation.node("D")] as [SimNode, SimNode];
+    const old = simulation.node("A");
+    const replica = simulation.node("D");
     simulation.run(15_000);
     old.crash();
     old.wipe();
@@ -105,7 +107,8 @@ scenario(
   { runs: 8 },
   (simulation) => {
     formCluster(simulation, oneEach);
-    const [old, replica] = [simulation.node("A"), simulation.node("D")] as [SimNode, SimNode];
+    const old = simulation.node("A");
+    const replica = simulation.node("D");
     simulation.run(5000);
     old.crash();
     old.loseData();
@@ -147,7 +150,8 @@ scenario(
   { runs: 2, directives: { nodeTimeoutMs: 5000 } },
   (simulation) => {
     formCluster(simulation, oneEach);
-    const [primary, replica] = [simulation.node("A"), simulation.node("D")];
+    const primary = simulation.node("A");
+    const replica = simulation.node("D");
     simulation.run(1000);
     primary.crash();
     primary.loseData();
@@ -163,7 +167,8 @@ scenario(
   { runs: 4 },
   (simulation) => {
     formCluster(simulation, oneEach);
-    const [primary, replica] = [simulation.node("A"), simulation.node("D")];
+    const primary = simulation.node("A");
+    const replica = simulation.node("D");
     simulation.run(5000);
     primary.crash();
     replica.crash();

@@ -11,7 +11,8 @@ const options = { runs: 2, directives: { replicaValidityFactor: 0 } };
 /** Returns A and its replica D, which has just failed to load the data of A. */
 function failToLoad(simulation: Simulation): readonly [SimNode, SimNode] {
   formCluster(simulation, ["A", "B", "C"]);
-  const [primary, replica] = [simulation.node("A"), simulation.node("D")];
+  const primary = simulation.node("A");
+  const replica = simulation.node("D");
   simulation.run(2000);
   replica.data.loadFault = "no such type";
   replica.data.breakStream();

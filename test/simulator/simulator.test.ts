@@ -68,7 +68,8 @@ scenario(
   { runs: 6 },
   (simulation) => {
     formCluster(simulation, oneEach);
-    const [old, replica] = [simulation.node("A"), simulation.node("D")];
+    const old = simulation.node("A");
+    const replica = simulation.node("D");
     old.crash();
     const tookMs = simulation.until("D serves", 20_000, () => isPrimary(replica));
     expect(tookMs).toBeLessThanOrEqual(2000 + 2000);
@@ -206,7 +207,8 @@ scenario("primary comes back on another port", { runs: 3 }, (simulation) => {
 
 scenario("CLUSTER FAILOVER: no write is lost, nobody else moves", { runs: 4 }, (simulation) => {
   formCluster(simulation, oneEach);
-  const [old, replica] = [simulation.node("A"), simulation.node("D")];
+  const old = simulation.node("A");
+  const replica = simulation.node("D");
   must(replica, { kind: "failover", mode: "normal" });
   simulation.until("D serves", 3000, () => isPrimary(replica));
   expect(replica.data.values.get(100)?.atMs).toBeGreaterThanOrEqual(
@@ -234,7 +236,8 @@ scenario(
   { runs: 4 },
   (simulation) => {
     formCluster(simulation, oneEach);
-    const [old, replica] = [simulation.node("A"), simulation.node("D")];
+    const old = simulation.node("A");
+    const replica = simulation.node("D");
     must(replica, { kind: "failover", mode: "normal" });
     simulation.until("D serves", 3000, () => isPrimary(replica));
     simulation.until("A follows", 3000, () => old.core.queries.primaryId === replica.id);
@@ -258,7 +261,8 @@ scenario(
   { runs: 2 },
   (simulation) => {
     formCluster(simulation, oneEach);
-    const [primary, replica] = [simulation.node("A"), simulation.node("D")];
+    const primary = simulation.node("A");
+    const replica = simulation.node("D");
     simulation.network.block(primary, replica);
     must(replica, { kind: "failover", mode: "normal" });
     simulation.run(6000);
@@ -296,7 +300,8 @@ scenario(
   { runs: 3 },
   (simulation) => {
     formCluster(simulation, oneEach);
-    const [old, replica] = [simulation.node("A"), simulation.node("D")];
+    const old = simulation.node("A");
+    const replica = simulation.node("D");
     must(old, { kind: "bumpEpoch" });
     simulation.run(3000);
     replica.crash();
@@ -341,7 +346,8 @@ scenario(
   { runs: 4, directives: { nodeTimeoutMs: 2000, replicaValidityFactor: 0 } },
   (simulation) => {
     formCluster(simulation, ["A"]);
-    const [primary, fresh] = [simulation.node("B"), simulation.node("D")];
+    const primary = simulation.node("B");
+    const fresh = simulation.node("D");
     must(fresh, { kind: "replicate", nodeId: primary.id, dbEmpty: false });
     simulation.run(200);
     primary.crash();
@@ -388,7 +394,8 @@ scenario("orphaned primary: a spare replica migrates to it", { runs: 3 }, (simul
 
 scenario("slot moved by SETSLOT while a primary crashes", { runs: 3 }, (simulation) => {
   formCluster(simulation, oneEach);
-  const [source, target] = [simulation.node("A"), simulation.node("B")];
+  const source = simulation.node("A");
+  const target = simulation.node("B");
   const set = (node: SimNode, ...action: string[]): void =>
     must(node, { kind: "setSlot", slot: "101", action, keysInSlot: 0 });
   set(target, "IMPORTING", source.id);

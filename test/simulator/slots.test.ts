@@ -10,7 +10,8 @@ scenario(
   { runs: 3 },
   (simulation) => {
     formCluster(simulation, oneEach);
-    const [target, source] = [simulation.node("A"), simulation.node("C")];
+    const target = simulation.node("A");
+    const source = simulation.node("C");
     must(source, { kind: "delSlots", slots: ["16000"] });
     simulation.run(3000);
     must(target, { kind: "delSlots", slots: ["16000"] });

@@ -7,7 +7,8 @@ import type { Simulation } from "./simulation.ts";
 
 /** A has all slots, B replicates it, and W votes. */
 function formPair(simulation: Simulation): { first: SimNode; second: SimNode; witness: SimNode } {
-  const [first, second] = [simulation.add("A"), simulation.add("B")];
+  const first = simulation.add("A");
+  const second = simulation.add("B");
   const witness = simulation.add("W", { isWitness: true });
   must(first, { kind: "addSlotsRange", bounds: ["0", "16383"] });
   for (const [i, node] of simulation.nodes.entries()) {
@@ -29,7 +30,8 @@ function formPair(simulation: Simulation): { first: SimNode; second: SimNode; wi
 
 scenario("either data node may die: the other serves all slots", { runs: 6 }, (simulation) => {
   const { first, second } = formPair(simulation);
-  let [primary, replica] = [first, second];
+  let primary = first;
+  let replica = second;
   for (let round = 0; round < 8; round++) {
     primary.crash();
     // Detection takes the node timeout of 2 s.

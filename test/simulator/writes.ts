@@ -85,7 +85,10 @@ export class Writes {
     for (let write = later; write !== earlier; write = write.previous) {
       if (write === null) throw new BrokenInvariant(`write ${earlier?.id} was seen, and is lost`);
     }
-    if (isLatest) [this.lastSeen, this.seenTerm] = [value, term];
+    if (isLatest) {
+      this.lastSeen = value;
+      this.seenTerm = term;
+    }
   }
 
   note(write: Write): void {

@@ -83,7 +83,8 @@ const { values } = parseArgs({
 const number = (text: string): number => (/^\d+$/.test(text) ? Number(text) : fail(usage));
 const known = values.durable ? durableFaultNames : faultNames;
 const names = (values.only?.split(",") ?? known) as FaultName[];
-const [seed, shards] = [number(values.seed), number(values.shards)];
+const seed = number(values.seed);
+const shards = number(values.shards);
 if (values.help || ![1, 3].includes(shards) || names.some((name) => !known.includes(name)))
   fail(usage);
 if (values["without-mode"] && !values.durable) fail(usage);

@@ -143,7 +143,10 @@ export async function soakDurableSite(options: DurableOptions): Promise<number> 
   const seconds = (milliseconds: number): string => `${(milliseconds / 1000).toFixed(1)} s`;
   const age = (): string => seconds(performance.now() - startedMs);
   const deck: string[] = [];
-  let [number, breaches, verdicts, longestMs] = [0, 0, 0, 0];
+  let number = 0;
+  let breaches = 0;
+  let verdicts = 0;
+  let longestMs = 0;
   const isOver = () => number >= count || signal?.aborted || (breaches > 0 && !keepsGoing);
   while (!isOver()) {
     await using days = await BadDays.create(random.uint32(), { ...options.site, args });

@@ -15,7 +15,8 @@ const lengthMs = Number(process.env["SOAK_MINUTES"] ?? 5) * 60_000;
 test(
   `time series (ATOLL_SEED=${soakSeed})`,
   async () => {
-    const [modelled, fuzzed] = [await startEngines(), await startEngines()];
+    const modelled = await startEngines();
+    const fuzzed = await startEngines();
     let seed = soakSeed;
     for (const endMs = Date.now() + lengthMs; Date.now() < endMs; seed++) {
       try {

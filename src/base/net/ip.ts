@@ -40,7 +40,8 @@ function normalIpv6(text: string): string | null {
 export function ipv6Words(text: string): number[] | null {
   const halves = text.split("::");
   if (halves.length > 2) return null;
-  const [head, tail] = [halfWords(halves[0] ?? ""), halfWords(halves[1] ?? "")];
+  const head = halfWords(halves[0] ?? "");
+  const tail = halfWords(halves[1] ?? "");
   if (head === null || tail === null) return null;
   const gap = 8 - head.length - tail.length;
   if (halves.length === 1) return gap === 0 ? head : null;

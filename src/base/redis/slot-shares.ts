@@ -66,7 +66,8 @@ export function transfersOf<Node>(shares: readonly Share<Node>[]): Transfer<Node
   const open = shares.map((share) => ({ ...share }));
   const transfers: Transfer<Node>[] = [];
   for (let to = 0, from = open.length - 1; to < from; ) {
-    const [target, source] = [open[to]!, open[from]!];
+    const target = open[to]!;
+    const source = open[from]!;
     const count = Math.min(Math.abs(target.surplus), Math.abs(source.surplus));
     if (count > 0) transfers.push({ source: source.node, target: target.node, count });
     target.surplus += count;

@@ -19,7 +19,9 @@ const packLimits = { depthMax: 16, elementsMax: boxReportBytesMax / 4, allowsMap
 const blankClock = { wallMs: 0.5, siteMs: 0.5 };
 const clockPattern = /^\xa5clock\x82\xa6wallMs\xcb.{8}\xa6siteMs\xcb.{8}$/s;
 /** Offsets of the clock field and of its two numbers, counted back from the end of a report. */
-const [CLOCK_AT, WALL_AT, SITE_AT] = [39, 24, 8];
+const CLOCK_AT = 39;
+const WALL_AT = 24;
+const SITE_AT = 8;
 
 interface Received {
   readonly length: number;

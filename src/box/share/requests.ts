@@ -260,7 +260,8 @@ function settingChanges(before: SiteText, after: SiteText, { ownDirectives }: Sh
   const shown = (value: string | undefined): string =>
     value === undefined ? "(not set)" : asArgument(value);
   return [...new Set([...after.settings.keys(), ...before.settings.keys()])].flatMap((name) => {
-    const [from, to] = [before.settings.get(name), after.settings.get(name)];
+    const from = before.settings.get(name);
+    const to = after.settings.get(name);
     const restart = findDirective(name)?.directive.flags.immutable
       ? "; takes effect after atoll restart on each box"
       : "";
@@ -274,7 +275,8 @@ function settingChanges(before: SiteText, after: SiteText, { ownDirectives }: Sh
 function userChanges(before: SiteText, after: SiteText, host: ShareHost): string[] {
   const ownUsers = new Set(host.usersOfBoxes().flat());
   return [...new Set([...after.users.keys(), ...before.users.keys()])].flatMap((name) => {
-    const [from, to] = [before.users.get(name), after.users.get(name)];
+    const from = before.users.get(name);
+    const to = after.users.get(name);
     if (String(from) === String(to) || (from === null && !to)) return [];
     const added = ownUsers.has(name) ? "replaces the user defined in a box's local files" : "added";
     const removed = name === "default" ? "reverts to each box's local definition" : "deleted";

@@ -27,7 +27,8 @@ export class LatencyHistogram {
 
   /** Each latency counts as the middle of its bucket. */
   get mean(): number {
-    let [sum, before] = [0, 0];
+    let sum = 0;
+    let before = 0;
     for (const { lowest, highest, cumulative } of this.counts.buckets()) {
       sum += ((lowest + highest + 1) / 2) * (cumulative - before);
       before = cumulative;

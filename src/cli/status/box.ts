@@ -219,7 +219,8 @@ async function statusWithoutBox(
   { problem, isDown }: NoReply,
   json: boolean,
 ): Promise<DirectoryStatus | number> {
-  const [file, left] = [readBoxFile(directory), leftNodes(directory)];
+  const file = readBoxFile(directory);
+  const left = leftNodes(directory);
   if (typeof file !== "object" || typeof left === "string") {
     return reportError("status", typeof file === "string" ? file : problem);
   }

@@ -154,7 +154,9 @@ export class UpRun {
     const shown = relative(currentDirectory() ?? this.directory, this.directory);
     const directory = shown === "" || shown.startsWith("..") ? this.directory : `./${shown}`;
     const access = (port: number): string[] => [
-      ...[...(host === "127.0.0.1" ? [] : ["-h", host]), "-p", String(port)],
+      ...(host === "127.0.0.1" ? [] : ["-h", host]),
+      "-p",
+      String(port),
       ...(this.layout.tls ? clientArguments(directory) : []),
       ...(this.topology.password === undefined ? [] : ["--askpass"]),
     ];

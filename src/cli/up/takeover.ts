@@ -41,7 +41,10 @@ export async function promoteFreshest(
   let most = 0;
   for (const replica of replicas) {
     const offset = infoNumber(await replicationInfo(replica, password), "slave_repl_offset") ?? 0;
-    if (offset > most) [best, most] = [replica, offset];
+    if (offset > most) {
+      best = replica;
+      most = offset;
+    }
   }
   const client = best && (await connectTo(best, password));
   // The command may fail, or the node may already be a primary. The caller's next look shows the result.

@@ -80,7 +80,10 @@ export class Reporter {
     const wasCut = this.isCut;
     this.isCut = verdict.state === "offline";
     if (this.isCut && !wasCut && before !== undefined) return;
-    if (verdict.state !== before) [this.state, this.sinceMs] = [verdict.state, nowMs];
+    if (verdict.state !== before) {
+      this.state = verdict.state;
+      this.sinceMs = nowMs;
+    }
     const standing = this.standing(verdict, findings, nowMs);
     void this.status.update(standing, nowMs);
     this.log(standing, before, nowMs);

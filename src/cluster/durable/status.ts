@@ -89,7 +89,8 @@ export function statusText(status: Status): string {
   return `${hardStateText(status)};${rest.join()}${quietFrom === undefined ? "" : `;${quietFrom}`}`;
 }
 
-const [count, id] = ["\\d{1,15}", "[0-9a-z]{40}"];
+const count = "\\d{1,15}";
+const id = "[0-9a-z]{40}";
 const idList = `${id}(?::${id}){2,${listedVotersMax - 1}}`;
 const hardStatePattern = new RegExp(
   `^(${count}),(${id})?,(${count}),(${count}),(${count}),(${idList})?$`,

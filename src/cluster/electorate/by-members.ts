@@ -49,7 +49,8 @@ export class MemberElectorate extends RoleElectorate {
    * otherwise null.
    */
   override refusal(candidate: ClusterNode, request: BusMessage): string | null {
-    const [own, other] = [this.core.status, this.core.peers.get(candidate.id)];
+    const own = this.core.status;
+    const other = this.core.peers.get(candidate.id);
     if (!canLead(other)) return "it has no durable data";
     if (own.position === null) return "I cannot compare its data with mine";
     if (hasMoreData(own, other)) return "it lacks data that I have";

@@ -53,7 +53,8 @@ export function noteOffset(
  * its last sample, or 0 if that is unknown.
  */
 function offsetDue({ offsetSamples }: ClusterNode): number {
-  const [first, last] = [offsetSamples[0], offsetSamples.at(-1)];
+  const first = offsetSamples[0];
+  const last = offsetSamples.at(-1);
   if (first === undefined || last === undefined) return 0;
   return last.atMs - first.atMs >= lagMsMax - offsetSamplePeriodMs ? first.offset : 0;
 }

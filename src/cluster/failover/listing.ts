@@ -205,7 +205,8 @@ export function dropList(context: ClusterContext): void {
 /** Adopts a voter list. The order of effects ensures that it is saved in nodes.conf before any message carries it. */
 function setList(context: ClusterContext, list: VoterList | null): void {
   const { state } = context;
-  const [before, count] = [state.voterList?.ids.length ?? 0, list?.ids.length ?? 0];
+  const before = state.voterList?.ids.length ?? 0;
+  const count = list?.ids.length ?? 0;
   state.voterList = list;
   chooseElectorate(context);
   context.due.save = true;

@@ -58,7 +58,10 @@ export class Policy {
 
   judge(commands: readonly Words[], circumstances: Circumstances): Plan | Failure {
     const parts: Words[][] = [[]];
-    let [readsReplica, mayLeaveState, isInTransaction, isAsking] = [false, false, false, false];
+    let readsReplica = false;
+    let mayLeaveState = false;
+    let isInTransaction = false;
+    let isAsking = false;
     let setsState = false;
     for (const [at, words] of commands.entries()) {
       const row = rowOf(this.own, words) ?? rowOf(this.original, words);

@@ -107,8 +107,14 @@ export class Sessions {
     const isLocalOnly = node.access.user(user)?.passwords === "nopass";
     const nowMs = node.clock.steadyMs();
     const session: Session = {
-      ...{ token, user, password, isLocalOnly, network: networkOf(peer.remoteIp) },
-      ...{ startedMs: nowMs, usedMs: nowMs, hasEnded: false },
+      token,
+      user,
+      password,
+      isLocalOnly,
+      network: networkOf(peer.remoteIp),
+      startedMs: nowMs,
+      usedMs: nowMs,
+      hasEnded: false,
       needsDirective: !peer.isDashboardOnly,
       holds: isLocalOnly ? () => admitsAnyone(node, user) : passwordCheck(node, user, password),
     };

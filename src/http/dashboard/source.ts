@@ -21,8 +21,12 @@ export interface Source {
 }
 
 const proxyHeaders = [
-  ...["forwarded", "via", "x-real-ip"],
-  ...["x-forwarded-for", "x-forwarded-host", "x-forwarded-proto"],
+  "forwarded",
+  "via",
+  "x-real-ip",
+  "x-forwarded-for",
+  "x-forwarded-host",
+  "x-forwarded-proto",
 ];
 
 /** Throws if another page may have made the browser send the request. */

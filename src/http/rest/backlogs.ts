@@ -22,7 +22,8 @@ export class Backlogs {
     const ownBytes = (bytesOf.get(stream) ?? 0) + bytes;
     const fits = (): boolean => this.totalBytes + 2 * bytes <= memory.roomBytes;
     while (ownBytes > modestClientBytes && !fits()) {
-      let [largest, largestBytes] = [stream, ownBytes];
+      let largest = stream;
+      let largestBytes = ownBytes;
       for (const entry of bytesOf) if (entry[1] > largestBytes) [largest, largestBytes] = entry;
       largest.onOverflow("memory is short, and this stream has the most unread events");
       if (largest === stream) return false;

@@ -42,9 +42,16 @@ const harmless: ReadonlySet<string> = new Set(["ping", "echo", "time"]);
  * even a read-only script can list keys, call administrative commands, and keep the server busy.
  */
 const tooMighty: ReadonlySet<string> = new Set([
-  ...["keys", "scan", "clusterscan", "randomkey"],
-  ...["ts.mrange", "ts.mrevrange", "ts.mget", "ts.queryindex"],
-  ...["eval_ro", "lolwut"],
+  "keys",
+  "scan",
+  "clusterscan",
+  "randomkey",
+  "ts.mrange",
+  "ts.mrevrange",
+  "ts.mget",
+  "ts.queryindex",
+  "eval_ro",
+  "lolwut",
 ]);
 
 export function judge(commands: CommandTable, words: Words, isReadOnly: boolean): Permission {

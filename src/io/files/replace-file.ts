@@ -51,7 +51,8 @@ export function followLinks(path: string): string {
  * template or a backup, is replaced itself.
  */
 export function destinationOf(path: string): string {
-  const [own, target] = [absolutePath(path), followLinks(path)];
+  const own = absolutePath(path);
+  const target = followLinks(path);
   return own !== target && (isReadOnly(target) || isReadOnly(dirname(target))) ? own : target;
 }
 

@@ -28,7 +28,10 @@ export class RequestReader {
         major === 1
           ? request.setHead(this.scheme, target ?? this.earlyTarget, fields ?? this.earlyFields)
           : { status: 505, cause: "Use HTTP/1.1 or HTTP/1.0." };
-      if (fields === undefined) [this.earlyFields, this.earlyTarget] = [[], ""];
+      if (fields === undefined) {
+        this.earlyFields = [];
+        this.earlyTarget = "";
+      }
       this.open = request;
       this.requests.push(request);
     },

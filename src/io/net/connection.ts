@@ -59,7 +59,8 @@ export class Connection<Client> implements ClientLink, ClientSocketEvents {
     this.host.replyBarrier?.pass();
     let taken = this.pendingBytes === 0 ? this.socket.writeParts?.(memory, parts) : undefined;
     for (let at = 0; at < parts.length && !this.socketClosed; at += 2) {
-      const [offset, length] = [parts[at]!, parts[at + 1]!];
+      const offset = parts[at]!;
+      const length = parts[at + 1]!;
       if (taken === undefined) this.send(memory, offset, length);
       else {
         if (taken < length) this.keep(memory, offset + taken, length - taken);

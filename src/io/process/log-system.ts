@@ -27,7 +27,8 @@ export function loadLogSystem(): LogSystem {
   const time = new BigInt64Array(new ArrayBuffer(8));
   // `struct tm` starts with seconds, minutes, hours, day, month and years since 1900, each an int.
   const parts = new Int32Array(new ArrayBuffer(64));
-  const [timePtr, partsPtr] = [ptr(time), ptr(parts)];
+  const timePtr = ptr(time);
+  const partsPtr = ptr(parts);
   return {
     localTime: (nowMs) => {
       time[0] = BigInt(Math.floor(nowMs / 1000));

@@ -69,7 +69,8 @@ export function reserveForHttp(configuration: Configuration, log: Logger): void 
   const limit = openFilesMax();
   const available = limit - reserved - httpSpareConnectionsMax;
   const reduce = (name: "maxclients" | "http-max-connections", room: number): void => {
-    const [wanted, possible] = [configuration.get(name), Math.max(1, Math.floor(room))];
+    const wanted = configuration.get(name);
+    const possible = Math.max(1, Math.floor(room));
     if (wanted <= possible) return;
     configuration.overwrite(name, BigInt(possible));
     log.warning(

@@ -195,7 +195,8 @@ export class StartFiles {
     if (!this.isLoaded) return;
     const { files, isInSite, queries } = this.modules;
     const { kind } = this.worth;
-    const [rdb, aof] = [files.describe("rdb"), files.describe("aof")];
+    const rdb = files.describe("rdb");
+    const aof = files.describe("aof");
     const folder = isInSite ? files.describeFolder() : undefined;
     // The recorded shutdown time must not precede the files' modification times, and a file server's clock may be ahead
     // of ours.

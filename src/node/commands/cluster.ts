@@ -125,7 +125,8 @@ const handlers: Readonly<Record<string, ClusterHandler>> = {
   verify,
   meet: (cluster, call) => {
     if (call.count !== 4 && call.count !== 5) return subcommandSyntaxError(call);
-    const [host, port] = [call.text(2), call.text(3)];
+    const host = call.text(2);
+    const port = call.text(3);
     const busPort = call.count === 5 ? call.text(4) : null;
     const meetAt = (ip: string): ReplyValue => admin(cluster, { kind: "meet", ip, port, busPort });
     const isName = isHostName(host) && /[a-z]/i.test(host);

@@ -98,7 +98,8 @@ const graphSteps = "_o#";
 
 function graph(event: string, { samples, worst }: LatencySeries, nowSeconds: number): string {
   const values = samples.map(({ milliseconds }) => milliseconds);
-  const [low, high] = [Math.min(...values), Math.max(...values)];
+  const low = Math.min(...values);
+  const high = Math.max(...values);
   const lines = [
     `${event} - high ${high} ms, low ${low} ms (all time high ${worst} ms)`,
     "-".repeat(graphColumns),

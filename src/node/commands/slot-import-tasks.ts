@@ -19,7 +19,8 @@ import type { HostCall } from "./host-call.ts";
 
 export function slotImportTasks(cluster: ClusterRuntime, call: HostCall): HostReply {
   const { migrations } = cluster;
-  const [action, selector] = [call.word(2), call.word(3)];
+  const action = call.word(2);
+  const selector = call.word(3);
   if (action === "import") return importSlots(cluster, call);
   if (action !== "status" && action !== "cancel") return error("ERR unknown argument");
   const isAll =
@@ -38,7 +39,8 @@ function importSlots(cluster: ClusterRuntime, call: HostCall): HostReply {
   if (call.count < 5 || call.count % 2 === 0) return wrongArity;
   const ranges: SlotRange[] = [];
   for (let at = 3; at < call.count; at += 2) {
-    const [first, last] = [call.integer(at), call.integer(at + 1)];
+    const first = call.integer(at);
+    const last = call.integer(at + 1);
     if (first === undefined || last === undefined) return badSlot;
     if (Math.min(first, last) < 0 || Math.max(first, last) >= SLOT_COUNT) return badSlot;
     if (first > last) {

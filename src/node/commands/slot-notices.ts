@@ -102,7 +102,8 @@ function slotsToTrim(call: HostCall): number[] | ReplyValue {
     return error("ERR invalid number of ranges");
   const slots = new Set<number>();
   for (let at = 3; at < call.count; at += 2) {
-    const [first, last] = [call.integer(at) ?? -1, call.integer(at + 1) ?? -1];
+    const first = call.integer(at) ?? -1;
+    const last = call.integer(at + 1) ?? -1;
     if (Math.min(first, last) < 0 || Math.max(first, last) >= SLOT_COUNT) {
       return error("ERR Invalid or out of range slot");
     }

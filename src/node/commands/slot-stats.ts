@@ -20,7 +20,8 @@ export function slotStats(cluster: ClusterRuntime, call: HostCall): HostReply {
 }
 
 function byRange(cluster: ClusterRuntime, call: HostCall): HostReply {
-  const [first, last] = [slotAt(call, 3), slotAt(call, 4)];
+  const first = slotAt(call, 3);
+  const last = slotAt(call, 4);
   if (first === undefined || last === undefined) return error("ERR Invalid or out of range slot");
   if (first > last) {
     return error(`ERR Start slot number ${first} is greater than end slot number ${last}`);

@@ -158,7 +158,8 @@ export class DurableWrites {
   }
 
   private forgetOffsets(): void {
-    const [state, held] = [this.modules.state(), this.held];
+    const state = this.modules.state();
+    const held = this.held;
     state.writtenOffset = state.readOffset = held.writtenOffset = held.readOffset = 0;
   }
 

@@ -23,9 +23,24 @@ import { YieldedCommand } from "./yielded-command.ts";
  * node keep delaying its cron; any other host command makes the next run happen on schedule.
  */
 const leavesNoWork: ReadonlySet<string> = new Set([
-  ...["auth", "hello", "quit", "client|setname", "client|setinfo", "info", "time", "replconf"],
-  ...["cluster|info", "cluster|nodes", "cluster|slots", "cluster|shards", "config|get"],
-  ...["cluster|getslotmigrations", "cluster|keeper", "acl|list", "publish", "spublish"],
+  "auth",
+  "hello",
+  "quit",
+  "client|setname",
+  "client|setinfo",
+  "info",
+  "time",
+  "replconf",
+  "cluster|info",
+  "cluster|nodes",
+  "cluster|slots",
+  "cluster|shards",
+  "config|get",
+  "cluster|getslotmigrations",
+  "cluster|keeper",
+  "acl|list",
+  "publish",
+  "spublish",
 ]);
 
 /** Runs commands that the engine leaves to the host: those that do not access data. */

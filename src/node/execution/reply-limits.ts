@@ -14,9 +14,22 @@ const slackBytes = 1024 * 1024;
 
 /** These reply what they remove. That frees as much memory as it takes, and a refusal would lose data. */
 const removals: ReadonlySet<Command> = new Set([
-  ...[Command.LPop, Command.RPop, Command.LMPop, Command.BLPop, Command.BRPop, Command.BLMPop],
-  ...[Command.ZPopMin, Command.ZPopMax, Command.ZMPop, Command.BZPopMin, Command.BZPopMax],
-  ...[Command.BZMPop, Command.SPop, Command.GetDel, Command.HGetDel, Command.GetSet],
+  Command.LPop,
+  Command.RPop,
+  Command.LMPop,
+  Command.BLPop,
+  Command.BRPop,
+  Command.BLMPop,
+  Command.ZPopMin,
+  Command.ZPopMax,
+  Command.ZMPop,
+  Command.BZPopMin,
+  Command.BZPopMax,
+  Command.BZMPop,
+  Command.SPop,
+  Command.GetDel,
+  Command.HGetDel,
+  Command.GetSet,
 ]);
 
 export class ReplyLimits {

@@ -61,7 +61,8 @@ export function parseRanges(words: readonly string[]): SlotRange[] | string {
   const ranges: SlotRange[] = [];
   if (words.length === 0 || words.length % 2 === 1) return invalidSlot;
   for (let at = 0; at < words.length; at += 2) {
-    const [first, last] = [slotOf(words[at]), slotOf(words[at + 1])];
+    const first = slotOf(words[at]);
+    const last = slotOf(words[at + 1]);
     if (first === undefined || last === undefined) return invalidSlot;
     if (first > last) {
       return `ERR Start slot number ${first} is greater than end slot number ${last}.`;

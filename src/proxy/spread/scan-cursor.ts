@@ -79,7 +79,8 @@ const laterForm: CursorForm = {
 /** Returns the form of the server with this INFO; undefined if it walks all its keys in no order of slots. */
 export function cursorFormOf(info: string): CursorForm | undefined {
   if (infoVersion(info, "atoll") !== undefined) return atollForm;
-  const [valkey = 0, redis = 0] = [infoVersion(info, "valkey"), infoVersion(info, "redis")];
+  const valkey = infoVersion(info, "valkey") ?? 0;
+  const redis = infoVersion(info, "redis") ?? 0;
   return valkey >= 800 || redis >= 704 ? laterForm : undefined;
 }
 

@@ -23,7 +23,8 @@ export function undoingLine([first = "", group = "", command = ""]: readonly str
   | string
   | undefined {
   const name = usualName(first);
-  const [own, ofGroup] = [ownSettings.get(name), groupSettings.get(name)];
+  const own = ownSettings.get(name);
+  const ofGroup = groupSettings.get(name);
   if (own !== undefined) return lineText([name, own.initial]);
   if (ofGroup !== undefined) return lineText([name, group, ofGroup.initial]);
   return name === "rename-command" ? lineText([name, group, command, command]) : undefined;

@@ -120,7 +120,8 @@ function lookAt(context: Context, group: Group, address: Address): Server[] {
 
 /** Returns true if our primary is this very server, or has its data from it. */
 function isTruePrimary(context: Context, { primary }: Group, server: Server): boolean {
-  const [ours, theirs] = [primary.info, server.info];
+  const ours = primary.info;
+  const theirs = server.info;
   if (ours === undefined || theirs === undefined || !isReachable(primary) || !isReachable(server))
     return false;
   if (ours.role === "master") return ours.runId === theirs.runId;
@@ -130,7 +131,8 @@ function isTruePrimary(context: Context, { primary }: Group, server: Server): bo
 /** Returns true if we should give up our primary for the one that another sentinel names. */
 function isBetter(context: Context, group: Group, other: Server): boolean {
   const { primary } = group;
-  const [ours, theirs] = [isWorkingPrimary(context, primary), isWorkingPrimary(context, other)];
+  const ours = isWorkingPrimary(context, primary);
+  const theirs = isWorkingPrimary(context, other);
   if (ours && theirs) return comparePrimaries(context, group, primary, other) < 0;
   // Ours must be known not to work. A late reply is no reason.
   if (theirs) return primary.downSinceMs !== 0 || primary.role === "slave";
@@ -145,7 +147,8 @@ function isBetter(context: Context, group: Group, other: Server): boolean {
  */
 function comparePrimaries(context: Context, group: Group, first: Server, second: Server): number {
   assert(hasInfo(first) && hasInfo(second), "a working primary has answered INFO");
-  const [left, right] = [first.info, second.info];
+  const left = first.info;
+  const right = second.info;
   // One server under two addresses must not become its own replica.
   if (left.runId === right.runId) return 0;
   const continues = (later: ServerInfo, earlier: ServerInfo): number =>
@@ -172,7 +175,8 @@ function comparePrimaries(context: Context, group: Group, first: Server, second:
 function move(context: Context, group: Group, next: Server, isTruth: boolean): void {
   assert(group.failover === undefined, "a leader keeps its primary until its failover ends");
   const { primary, name } = group;
-  const [from, to] = [context.label(primary.address), context.label(next.address)];
+  const from = context.label(primary.address);
+  const to = context.label(next.address);
   const advice =
     group.configEpoch === 0
       ? ` 'sentinel monitor ${name}' must name the same primary on all sentinels, not each sentinel's local server.`

@@ -69,8 +69,10 @@ export function onHello(context: Context, text: string): Group | undefined {
     return group;
   }
   const [host, port, id = "", current, , primaryHost, primaryPort, configured] = fields;
-  const [sender, primary] = [addressOf(host, port), addressOf(primaryHost, primaryPort)];
-  const [currentEpoch, epoch] = [parseEpoch(current), parseEpoch(configured)];
+  const sender = addressOf(host, port);
+  const primary = addressOf(primaryHost, primaryPort);
+  const currentEpoch = parseEpoch(current);
+  const epoch = parseEpoch(configured);
   if (!sender || !primary || currentEpoch === undefined || epoch === undefined) return undefined;
   if (!isSentinelId(id)) return undefined;
   const peer = learnPeer(context, group, id, sender);

@@ -14,12 +14,11 @@ class Heap {
   readonly check: () => boolean;
 
   constructor(readonly build: Build) {
-    const [alloc, resize] = [entry(build, "alloc"), entry(build, "resize")];
-    const [usable, used, can] = [
-      entry(build, "usableSize"),
-      entry(build, "usedMemory"),
-      entry(build, "canAllocate"),
-    ];
+    const alloc = entry(build, "alloc");
+    const resize = entry(build, "resize");
+    const usable = entry(build, "usableSize");
+    const used = entry(build, "usedMemory");
+    const can = entry(build, "canAllocate");
     const check = entry(build, "checkMemory");
     this.alloc = (size) => alloc(size) >>> 0;
     this.free = entry(build, "free");
@@ -246,7 +245,8 @@ test("works at addresses above 2 GiB", async () => {
   const big = heap.alloc(2_100 << 20);
   const above = heap.alloc(100);
   const large = heap.alloc(100_000);
-  const [low, high] = [Math.min(above, large), Math.max(above, large)];
+  const low = Math.min(above, large);
+  const high = Math.max(above, large);
   expect(high).toBeGreaterThan(2 ** 31);
   expect(low).toBeGreaterThan(0);
   expect(heap.resize(large, 100_000, 300_000)).toBeGreaterThan(0);

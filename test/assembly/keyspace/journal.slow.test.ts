@@ -97,7 +97,8 @@ interface Pair {
 }
 
 async function pairs(): Promise<Pair[]> {
-  const [primaries, replicas] = [await startEngines(16, 1), await startEngines(16, 99)];
+  const primaries = await startEngines(16, 1);
+  const replicas = await startEngines(16, 99);
   return primaries.map((primary, index) => ({ primary, replica: replicas[index] as Instance }));
 }
 
@@ -164,9 +165,11 @@ test("replaying the journal gives the same data", async () => {
       primary.engine.expireCycle(client.nowMs, 100_000);
       client.take();
       link.feed(Buffer.from(client.journalText(), "latin1"));
-      const [ours, theirs] = [contents(primary, client.nowMs), contents(replica, client.nowMs)];
+      const ours = contents(primary, client.nowMs);
+      const theirs = contents(replica, client.nowMs);
       if (ours !== theirs) {
-        const [left, right] = [ours.split("\n"), theirs.split("\n")];
+        const left = ours.split("\n");
+        const right = theirs.split("\n");
         const at = left.findIndex((line, index) => line !== right[index]);
         throw new Error(`${where}: ${left[at]?.slice(0, 200)} became ${right[at]?.slice(0, 200)}`);
       }

@@ -211,7 +211,8 @@ const watchCases: readonly WatchCase[] = [
 test("WATCH aborts a transaction only after relevant changes", async () => {
   for (const instance of await startEngines()) {
     for (const { name, before, between, wait, watched, stops } of watchCases) {
-      const [first, second] = [new Session(instance), new Session(instance)];
+      const first = new Session(instance);
+      const second = new Session(instance);
       for (const argv of before ?? []) second.call(...argv);
       expect(first.call("WATCH", ...(watched ?? ["k"]))).toBe("OK");
       first.nowMs += wait ?? 0;

@@ -107,7 +107,8 @@ test("the engine's memory may grow in the middle of a script", async () => {
 test("in a pipeline, only the first key of a script has the slot and hash that were prefetched", async () => {
   const script =
     "redis.call('INCR', KEYS[1]) redis.call('INCR', ARGV[1]) redis.call('INCR', KEYS[1] .. '!')";
-  const [keys, others] = [texts("k", 50), texts("o", 50)];
+  const keys = texts("k", 50);
+  const others = texts("o", 50);
   await client.pipeline(keys.map((key, index) => ["EVAL", script, 1, key, String(others[index])]));
   const all = [...keys, ...others, ...keys.map((key) => `${key}!`)];
   expect(await client.must("MGET", ...all)).toEqual(all.map(() => "1"));

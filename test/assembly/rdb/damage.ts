@@ -47,11 +47,9 @@ function damage(file: Buffer, prng: Prng): Buffer {
   for (let changes = 1 + prng.below(4); changes > 0; changes--) {
     const at = 9 + prng.below(result.length - 9);
     const end = Math.min(result.length, at + 1 + prng.below(12));
-    const [before, run, after] = [
-      result.subarray(0, at),
-      result.subarray(at, end),
-      result.subarray(end),
-    ];
+    const before = result.subarray(0, at);
+    const run = result.subarray(at, end);
+    const after = result.subarray(end);
     const kind = prng.below(7);
     if (kind === 0) result[at]! ^= 1 << prng.below(8);
     else if (kind === 1) result[at] = prng.below(256);

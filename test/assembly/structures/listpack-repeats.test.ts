@@ -3,7 +3,8 @@ import { expect } from "bun:test";
 import { signed } from "../../support/engine/payload.ts";
 import { testEngines } from "../../support/engine/transcript.ts";
 
-const [HASH, SORTED_SET] = [16, 17];
+const HASH = 16;
+const SORTED_SET = 17;
 
 /** Each element is an integer below 128. */
 function payload(type: number, elements: readonly number[]): Buffer {

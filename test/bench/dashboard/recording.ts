@@ -61,7 +61,8 @@ export class Recording {
   ) {}
 
   rewind(): void {
-    [this.playedMs, this.sentCount] = [0, 0];
+    this.playedMs = 0;
+    this.sentCount = 0;
   }
 
   /** Plays until `work` has ended. Throws if the node refuses a call. */

@@ -66,7 +66,9 @@ const digitsOf = (number: number): string => String(number).padStart(12, "0");
 async function callFor(store: Store, clients: number, lengthMs: number, kind: Kind = "puts") {
   const keys = kind === "puts" ? KEYSPACE : READ_KEYS;
   const waitsUs: number[] = [];
-  const [bytes, cpuMs, startedMs] = [writtenBytes(store), cpuMsOf(process.pid), performance.now()];
+  const bytes = writtenBytes(store);
+  const cpuMs = cpuMsOf(process.pid);
+  const startedMs = performance.now();
   const loops = store[kind].slice(0, clients).map(async (call) => {
     while (performance.now() < startedMs + lengthMs) {
       const digits = digitsOf(Math.floor(Math.random() * keys));
@@ -204,7 +206,8 @@ async function pauseMs(programs: Programs, nodeTimeoutMs: number, victim: number
     return reply === "OK";
   };
   process.kill(shard.pids[victim], "SIGKILL");
-  let [lastMs, longestMs] = [performance.now(), 0];
+  let lastMs = performance.now();
+  let longestMs = 0;
   // The moment at which the others declare the failure belongs to it.
   const endMs = lastMs + nodeTimeoutMs + 1000;
   while (lastMs < endMs) {

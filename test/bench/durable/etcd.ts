@@ -82,7 +82,9 @@ async function connectGrpc(
     while (rest.length >= HEAD_BYTES) {
       const end = HEAD_BYTES + rest.readUIntBE(0, 3);
       if (rest.length < end) return;
-      const [type, flags, stream] = [rest[3], rest[4], rest.readUInt32BE(5)];
+      const type = rest[3];
+      const flags = rest[4];
+      const stream = rest.readUInt32BE(5);
       if (type === Frame.settings && flags === 0) socket.write(frame(type, Flag.ack, 0, ""));
       if (type === Frame.ping)
         socket.write(frame(type, Flag.ack, 0, rest.toString("latin1", HEAD_BYTES, end)));

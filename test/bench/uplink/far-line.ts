@@ -23,7 +23,9 @@ export class FarLine implements AsyncDisposable {
 
   /** `delayMs` is that of each direction. */
   async open(kilobits: number, delayMs: number) {
-    const [site, centre, socket] = [`${this.name}s`, `${this.name}c`, join(this.directory, "hub")];
+    const site = `${this.name}s`;
+    const centre = `${this.name}c`;
+    const socket = join(this.directory, "hub");
     const start = (...words: string[]) =>
       this.children.push(Bun.spawn(words, { stdio: ["pipe", "ignore", "ignore"] }));
     const exists = (tap: string) => Bun.file(`/sys/class/net/${tap}/address`).exists();

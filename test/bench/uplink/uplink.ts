@@ -36,10 +36,8 @@ class Rig extends AsyncDisposableStack {
 
   /** The client comes through a unix socket, which also reaches into a namespace. */
   async server(args: readonly string[] = [], wrapper: readonly string[] = []) {
-    const [port, folder] = [
-      freePort(),
-      this.adopt(new TestAuthority(), (it) => it.remove()).directory,
-    ];
+    const port = freePort();
+    const folder = this.adopt(new TestAuthority(), (it) => it.remove()).directory;
     const unix = join(folder, "socket");
     const words = [
       "--port",
@@ -93,10 +91,8 @@ class Rig extends AsyncDisposableStack {
     const tls = ["--tls-port", "6380", "--tls-auth-clients", "no", "--protected-mode", "no"];
     const site = await this.server([], line.at("s"));
     const centre = await this.server([...tls, ...authority.serverArguments], line.at("c"));
-    const [url, trust] = [
-      `rediss://${FarLine.centreHost}:6380`,
-      ["--centre-cacert", authority.path("ca.crt")],
-    ];
+    const url = `rediss://${FarLine.centreHost}:6380`;
+    const trust = ["--centre-cacert", authority.path("ca.crt")];
     const start = (...args: string[]) =>
       this.uplink(`127.0.0.1:${site.port}`, url, [...trust, ...args], line.at("s"));
     return { line, site: site.client, centre: centre.client, start };
@@ -178,7 +174,8 @@ async function slowSensor(rig: Rig): Promise<Row[]> {
 
 /** A day in fast motion: each round finds the readings of five seconds. */
 async function outage(rig: Rig): Promise<Row[]> {
-  const [site, centre] = [await rig.server(), await rig.server()];
+  const site = await rig.server();
+  const centre = await rig.server();
   const line = rig.adopt(new FaultyLine(centre.port), (it) => it.close());
   const { pid } = rig.uplink(`127.0.0.1:${site.port}`, line.url, ["--interval", "10ms"]);
   let second = 0;
@@ -236,7 +233,8 @@ async function cost(rig: Rig, kind: Kind, isSite: boolean): Promise<Row[]> {
   const targets = [await target(false), await target(true)];
   const run = async (seconds: number) => {
     const cpuMs = () => targets.map(({ pids }) => pids.reduce((sum, pid) => sum + cpuMsOf(pid), 0));
-    const [before, startedMs] = [cpuMs(), performance.now()];
+    const before = cpuMs();
+    const startedMs = performance.now();
     for (let at = 0; at < 2 * SENSORS * seconds; at++) {
       const earlyMs = startedMs + (at * 500) / SENSORS - performance.now();
       if (earlyMs > 0) await pace(earlyMs);

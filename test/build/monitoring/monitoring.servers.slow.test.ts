@@ -63,7 +63,8 @@ afterAll(async () => {
 
 /** Starts a node whose client may speak as its box. */
 async function startBoxed() {
-  const [path, secret] = [authority.path(`${crypto.randomUUID()}.key`), crypto.randomUUID()];
+  const path = authority.path(`${crypto.randomUUID()}.key`);
+  const secret = crypto.randomUUID();
   writeFileSync(path, secret, { mode: 0o600 });
   const closed = ["--cluster-bus-secret-file", path, "--cluster-secret-users", "yes"];
   const node = await HttpNode.start("--cluster-enabled", "yes", "--http-auth", "none", ...closed);

@@ -40,7 +40,8 @@ export class Comparer {
 
   private firstDifference(queue: Queue, left: Buffer[], right: Buffer[]): Texts | undefined {
     for (const [at, args] of queue.entries()) {
-      const [one, other] = [left[at] as Buffer, right[at] as Buffer];
+      const one = left[at] as Buffer;
+      const other = right[at] as Buffer;
       if (!this.tolerance.accepts(args, one, other, sameInTransaction)) {
         return textsOf(one, other, `for ${showText(args.join(" "))}: `);
       }
@@ -120,7 +121,8 @@ function same(args: readonly string[], real: Buffer, atoll: Buffer): boolean {
     case "memory":
       return sub === "usage" && real[0] === COLON;
     case "dump": {
-      const [one, other] = [bulkOf(real), bulkOf(atoll)];
+      const one = bulkOf(real);
+      const other = bulkOf(atoll);
       return one !== undefined && other !== undefined && samePayload(one, other);
     }
     case "lastsave":
@@ -156,7 +158,8 @@ function same(args: readonly string[], real: Buffer, atoll: Buffer): boolean {
     default: {
       // Runs with several shards change the hash tag.
       const digits = args[1]?.slice(3) === distancesKey.slice(3) ? DISTANCE_DIGITS : undefined;
-      const [one, other] = [real.toString("latin1"), atoll.toString("latin1")];
+      const one = real.toString("latin1");
+      const other = atoll.toString("latin1");
       return isSortedSet(name) && sameNumbers(one, other, digits);
     }
   }
@@ -165,7 +168,8 @@ function same(args: readonly string[], real: Buffer, atoll: Buffer): boolean {
 /** Returns whether both replies have the same number of items. Which ones they are is random. */
 function sameChoice(real: Buffer, atoll: Buffer): boolean {
   if (real[0] === MINUS || real[0] === COLON) return false;
-  const [left, right] = [itemsOf(real), itemsOf(atoll)];
+  const left = itemsOf(real);
+  const right = itemsOf(atoll);
   if (left === undefined || right === undefined) return left === right;
   return left.length === right.length;
 }
@@ -199,14 +203,16 @@ const COLON = 0x3a;
 
 function near(real: Buffer, atoll: Buffer, tolerance: number): boolean {
   if (real[0] !== COLON) return false;
-  const [one, other] = [Number(real.toString("latin1", 1)), Number(atoll.toString("latin1", 1))];
+  const one = Number(real.toString("latin1", 1));
+  const other = Number(atoll.toString("latin1", 1));
   // Negative numbers have a special meaning.
   if (one < 0 || other < 0) return false;
   return Math.abs(one - other) <= tolerance;
 }
 
 function allNear(real: Buffer, atoll: Buffer, tolerance: number): boolean {
-  const [left, right] = [itemsOf(real), itemsOf(atoll)];
+  const left = itemsOf(real);
+  const right = itemsOf(atoll);
   if (left === undefined || right === undefined || left.length !== right.length) return false;
   return left.every((one, at) => {
     const other = right[at] as Buffer;
@@ -215,7 +221,8 @@ function allNear(real: Buffer, atoll: Buffer, tolerance: number): boolean {
 }
 
 function sameItems(real: Buffer, atoll: Buffer): boolean {
-  const [left, right] = [itemsOf(real), itemsOf(atoll)];
+  const left = itemsOf(real);
+  const right = itemsOf(atoll);
   if (left === undefined || right === undefined || left.length !== right.length) return false;
   const sorted = (items: Buffer[]): string =>
     items
@@ -235,7 +242,8 @@ function sameButTies(args: readonly string[], real: Buffer, atoll: Buffer): bool
 
 /** Returns whether both replies have the same number of items of the same kinds. Their values are random. */
 function sameShape(real: Buffer, atoll: Buffer): boolean {
-  const [left, right] = [itemsOf(real), itemsOf(atoll)];
+  const left = itemsOf(real);
+  const right = itemsOf(atoll);
   if (left === undefined || right === undefined) return left === right && real[0] !== MINUS;
   return (
     left.length === right.length &&
@@ -248,7 +256,8 @@ function sameShape(real: Buffer, atoll: Buffer): boolean {
  * part.
  */
 function sameScan(real: Buffer, atoll: Buffer): boolean {
-  const [left, right] = [itemsOf(real), itemsOf(atoll)];
+  const left = itemsOf(real);
+  const right = itemsOf(atoll);
   const [next, found] = left ?? [];
   const [otherNext, otherFound] = right ?? [];
   if (found === undefined || otherFound === undefined) return false;
@@ -262,7 +271,8 @@ const isLastScan = (reply: Buffer): boolean => `${itemsOf(reply)?.[0]}` === END_
 
 /** Compares pairs in any order. CONFIG GET replies in the order of a hash table with a random seed. */
 function samePairs(real: Buffer, atoll: Buffer): boolean {
-  const [left, right] = [itemsOf(real), itemsOf(atoll)];
+  const left = itemsOf(real);
+  const right = itemsOf(atoll);
   if (left === undefined || right === undefined || left.length !== right.length) return false;
   const sorted = (items: Buffer[]): string => {
     const pairs: string[] = [];
@@ -280,7 +290,8 @@ function withoutNumbers(reply: Buffer): string {
  * Compares CLUSTER replies without epochs. These depend on the order of the random node IDs and on the time of pings.
  */
 function sameCluster(sub: string, real: Buffer, atoll: Buffer): boolean {
-  const [one, other] = [real.toString("latin1"), atoll.toString("latin1")];
+  const one = real.toString("latin1");
+  const other = atoll.toString("latin1");
   const facts = (text: string): string =>
     (text.match(/cluster_(state|slots_\w+|known_nodes|size):\w+/g) ?? []).join();
   switch (sub) {

@@ -159,7 +159,8 @@ export function contentDifference(
 ): [string, string] | undefined {
   const [one, other] = contents;
   const differing = [...new Set([...one.keys(), ...other.keys()])].filter((fact) => {
-    const [left, right] = [one.get(fact), other.get(fact)];
+    const left = one.get(fact);
+    const right = other.get(fact);
     const areTimes = typeof left === "number" && typeof right === "number";
     return (areTimes ? Math.abs(left - right) > toleranceMs : left !== right) && !isLeftOut(fact);
   });

@@ -10,7 +10,8 @@ const DAY_MS = 86_400_000;
 
 export function samePayload(real: Buffer, atoll: Buffer): boolean {
   if (real[0] === STREAM && atoll[0] === STREAM) {
-    const [one, other] = [streamParts(real), streamParts(atoll)];
+    const one = streamParts(real);
+    const other = streamParts(atoll);
     // Only recent times come from the servers' clocks.
     const isSame = (timeMs: number, at: number): boolean =>
       Math.abs(timeMs - other.timesMs[at]!) <= (timeMs > Date.now() - DAY_MS ? TOLERANCE_MS : 0);

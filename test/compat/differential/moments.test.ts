@@ -22,7 +22,8 @@ test("counts beside the times must be equal", () => {
 });
 
 test("CLAIM 0 may take the entries in any order", () => {
-  const [one, two] = ["*4 $3 1-0 *0 :7 :1", "*4 $3 2-0 *0 :9 :1"];
+  const one = "*4 $3 1-0 *0 :7 :1";
+  const two = "*4 $3 2-0 *0 :9 :1";
   const replies = [reply(`*2 ${one} ${two}`), reply(`*2 ${two} ${one}`)] as const;
   expect(sameClaims(["CLAIM", "0"], ...replies)).toBe(true);
   expect(sameClaims(["CLAIM", "5"], ...replies)).toBe(false);

@@ -11,7 +11,8 @@ const timeInInfo = /((?<=\r\n(?:idle|inactive)\r\n:)\d+|(?<=\r\n:)\d{13})(?=\r\n
 
 function sameButTimes(real: string, atoll: string, time: RegExp): boolean {
   // The times get the odd positions.
-  const [left, right] = [real.split(time), atoll.split(time)];
+  const left = real.split(time);
+  const right = atoll.split(time);
   const isSame = (part: string, at: number): boolean =>
     at % 2 === 0 ? part === right[at] : Math.abs(Number(part) - Number(right[at])) <= TOLERANCE_MS;
   return left.length === right.length && left.every(isSame);

@@ -214,7 +214,8 @@ export class Pair {
     const [real, atoll] = await Promise.all([ask(0, allowed), answered]);
     const comparer = this.comparers[client] as Comparer;
     for (const [index, step] of batch.entries()) {
-      const [one, other] = [real?.[index] ?? silence, atoll?.[index] ?? silence];
+      const one = real?.[index] ?? silence;
+      const other = atoll?.[index] ?? silence;
       if (one === silence)
         return { at: from + index, real: `${one}`, atoll: other.toString("latin1") };
       const verdict = verdicts[index];
@@ -364,7 +365,8 @@ export class Pair {
     const copy = "{t}restored";
     const [real, atoll] = await Promise.all([0, 1].map((side) => this.one(side, ["DUMP", key])));
     if (real === undefined || atoll === undefined) return ["", "no reply"];
-    const [ofReal, ofAtoll] = [bulkOf(real), bulkOf(atoll)];
+    const ofReal = bulkOf(real);
+    const ofAtoll = bulkOf(atoll);
     if (ofReal === undefined || ofAtoll === undefined) {
       return [real.toString("latin1"), atoll.toString("latin1")];
     }

@@ -127,7 +127,8 @@ function xGroup(source: Source): string[] {
   const { values: v, prng } = source;
   const read = prng.chance(0.15) ? [v.word("entriesread"), small(source)] : [];
   const start = prng.pick(["$", "0", "0", id(source)]);
-  const [key, name] = [v.key(), group(source)];
+  const key = v.key();
+  const name = group(source);
   switch (prng.below(10)) {
     case 0:
       return [v.word("xgroup"), v.word("setid"), key, name, start, ...read];

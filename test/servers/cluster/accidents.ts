@@ -137,7 +137,8 @@ async function moveSlots(cluster: TestCluster, random: Prng, isOver: () => boole
       slots.reduce((sum, { first, last }) => sum + last - first + 1, 0);
     const primaries = nodes.filter(({ slots }) => slots.length > 0);
     primaries.sort((left, right) => count(left) - count(right));
-    const [to, from] = [primaries[0], primaries.at(-1)];
+    const to = primaries[0];
+    const from = primaries.at(-1);
     const source = cluster.runningMembers.find(({ id }) => id === from?.id);
     if (from === undefined || to === undefined || source === undefined) continue;
     const { first, last } = random.pick(from.slots);

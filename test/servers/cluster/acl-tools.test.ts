@@ -32,7 +32,8 @@ test("atoll ping logs in as a user", async () => {
 });
 
 test("reshard moves keys one by one when nodes may not send slots to each other", async () => {
-  const [source, target] = [cluster.member(0), cluster.member(1)];
+  const source = cluster.member(0);
+  const target = cluster.member(1);
   const inFirstSlot = "06S";
   await source.must("SET", inFirstSlot, "value");
   const move = `--from ${source.id} --to ${target.id} --slots 2 --yes`;

@@ -47,11 +47,9 @@ test("a cluster fails over after its clocks were set back, and shows the new tim
 test("timeouts end and save points are reached after the clock was set back", async () => {
   const server = await startServer({ preload, args: ["--save", "2 1"] });
   try {
-    const [popper, waiter, writer] = [
-      await server.connect(),
-      await server.connect(),
-      await server.connect(),
-    ];
+    const popper = await server.connect();
+    const waiter = await server.connect();
+    const writer = await server.connect();
     const replies = [popper.call("BLPOP", "list", 2), waiter.call("WAIT", 1, 2000)];
     await writer.must("CLIENT", "PAUSE", 2000, "WRITE");
     replies.push(writer.call("SET", "key", "value"));

@@ -11,7 +11,8 @@ import { SecretFiles } from "../../support/cluster/secrets.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { until } from "../../support/servers/server.ts";
 
-export const [older, newer] = [newSecretText(), newSecretText()];
+export const older = newSecretText();
+export const newer = newSecretText();
 export const passwordOf = (text: string): string => clientsPassword(new Secret(text));
 export const atolls = (count: number): "atoll"[] => new Array(count).fill("atoll");
 

@@ -164,7 +164,8 @@ test("no secret or password is stored or shown, and saved users leave the port c
   });
   try {
     const password = nodesPassword(secretsOf([older]), "");
-    const [client, monitor] = [await server.connect(), await server.connect()];
+    const client = await server.connect();
+    const monitor = await server.connect();
     await monitor.must("AUTH", passwordOf(older));
     await monitor.must("MONITOR");
     await client.must("AUTH", nodesUser, password);
@@ -203,7 +204,8 @@ test("no secret or password is stored or shown, and saved users leave the port c
 });
 
 test("no port is open while the data is loaded, nor after any change of the users", async () => {
-  const [plainPort, httpPort] = [freePort(), freePort()];
+  const plainPort = freePort();
+  const httpPort = freePort();
   const args = [
     ...[...files.argumentsFor("ports", older), "--cluster-secret-users", "yes"],
     ...["--aclfile", files.write("open-users", "user default on nopass ~* &* +@all")],

@@ -82,7 +82,8 @@ describe("cluster-databases", () => {
   });
 
   test("a transaction in a migrating slot looks for its keys in the selected database", async () => {
-    const [source, target] = [member(0), member(1)];
+    const source = member(0);
+    const target = member(1);
     await say(source, "SELECT 2", "SET b 1");
     await target.must("CLUSTER", "SETSLOT", SLOT, "IMPORTING", source.id);
     await source.must("CLUSTER", "SETSLOT", SLOT, "MIGRATING", target.id);
@@ -102,16 +103,16 @@ describe("cluster-databases", () => {
   });
 
   test("slots move with the keys of all databases: at once, and key by key", async () => {
-    const [first, second, replica] = [member(0), member(1), member(2)];
+    const first = member(0);
+    const second = member(1);
+    const replica = member(2);
     const lines = Array.from({ length: DATABASES }, (_, database) => [
       `SELECT ${database}`,
       ...Array.from({ length: 50 + database }, (_, number) => `SET {b}${number} ${database}`),
     ]);
     await say(first, ...lines.flat());
-    const [all, none] = [
-      [50, 51, 52, 53],
-      [0, 0, 0, 0],
-    ];
+    const all = [50, 51, 52, 53];
+    const none = [0, 0, 0, 0];
     await until(async () => String(await countAll(replica)) === String(all));
 
     // Writes continue in all databases while the slot moves.

@@ -116,7 +116,8 @@ async function moveByFailovers(kind: LaterServer): Promise<void> {
 async function moveBySlots(kind: LaterServer): Promise<void> {
   const kinds = [kind, "atoll", "atoll", kind, kind] as const;
   const cluster = await TestCluster.start({ kinds, nodeTimeoutMs: scaled(5000) });
-  const [old, atoll] = [cluster.member(0), cluster.member(1)];
+  const old = cluster.member(0);
+  const atoll = cluster.member(1);
   const slotCount = effort(3, orSoak(10, 50));
   const reshard = async (tool: string[], from: ClusterMember, to: ClusterMember): Promise<void> => {
     const options = { from: from.id, to: to.id, slots: slotCount };

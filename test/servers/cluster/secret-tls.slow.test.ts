@@ -63,10 +63,8 @@ function ping(port: number, options: object): Promise<string> {
 test.each(["openssl", "built-in"])(
   "links that begin with accept are encrypted, and outlast the switch (%s)",
   async (ATOLL_TLS) => {
-    const [primary, replica] = [
-      await start("accept", [], { ATOLL_TLS }),
-      await start("accept", [], { ATOLL_TLS }),
-    ];
+    const primary = await start("accept", [], { ATOLL_TLS });
+    const replica = await start("accept", [], { ATOLL_TLS });
     await pair(primary, replica);
     await primary.says("links_encrypted:2", "CLUSTER", "INFO");
     await primary.says("slave", "CLUSTER", "NODES");
@@ -106,7 +104,8 @@ test.each(["openssl", "built-in"])(
 );
 
 test("accept follows a node without TLS, and yes ends that", async () => {
-  const [primary, replica] = [await start("no"), await start("accept")];
+  const primary = await start("no");
+  const replica = await start("accept");
   await pair(primary, replica);
   await replica.client.must("CONFIG", "SET", "cluster-secret-tls", "yes");
   await replica.says("master_link_status:down", "INFO");
@@ -135,7 +134,8 @@ test("the operator's algorithms do not apply between nodes", async () => {
 });
 
 test("MIGRATE still reaches a server outside of the cluster", async () => {
-  const [node, outside] = [await start("yes"), await startServer()];
+  const node = await start("yes");
+  const outside = await startServer();
   servers.push(outside);
   await node.client.must("CLUSTER", "ADDSLOTSRANGE", 0, 16383);
   await node.says("OK", "SET", "k", "v");

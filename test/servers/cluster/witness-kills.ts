@@ -38,7 +38,8 @@ export async function runWitnessKills({ rounds, seed }: KillOptions): Promise<nu
       // The first one is a primary, so that there is at least one failover.
       const first = (await isPrimary(pair[0])) ? 0 : 1;
       const victim = round === 0 ? first : random.below(2);
-      const [lost, left] = [pair[victim]!, pair[1 - victim]!];
+      const lost = pair[victim]!;
+      const left = pair[1 - victim]!;
       const wasPrimary = await isPrimary(lost);
       await lost.kill();
       // Sometimes the node is back before the others suspect it. It has lost its data, so it must not stay the primary.

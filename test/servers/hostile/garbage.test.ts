@@ -89,7 +89,8 @@ describe("invalid input", () => {
 
   /** Returns the figures that must not grow. */
   async function held() {
-    const [clients, memory] = [await node.fields("clients"), await node.fields("memory")];
+    const clients = await node.fields("clients");
+    const memory = await node.fields("memory");
     return {
       descriptors: readdirSync(`/proc/${node.pid}/fd`).length,
       clients: Number(clients.get("connected_clients")),

@@ -35,11 +35,19 @@ export class HostileMembers {
   private frame(): Uint8Array {
     const { prng } = this;
     const header = {
-      ...{ sender: this.id(), currentEpoch: this.epoch(), configEpoch: this.epoch() },
-      ...{ replicationOffset: this.epoch(), slots: this.slots(), myIp: prng.pick(ips) },
-      ...{ primaryId: prng.chance(0.6) ? "" : this.id(), port: this.port(), busPort: this.port() },
-      ...{ plainPort: prng.pick([0, this.port()]), flags: this.flags() },
-      ...{ state: prng.pick(["ok", "fail"] as const), messageFlags: prng.below(4) },
+      sender: this.id(),
+      currentEpoch: this.epoch(),
+      configEpoch: this.epoch(),
+      replicationOffset: this.epoch(),
+      slots: this.slots(),
+      myIp: prng.pick(ips),
+      primaryId: prng.chance(0.6) ? "" : this.id(),
+      port: this.port(),
+      busPort: this.port(),
+      plainPort: prng.pick([0, this.port()]),
+      flags: this.flags(),
+      state: prng.pick(["ok", "fail"] as const),
+      messageFlags: prng.below(4),
     };
     const bytes = encodeMessage({ ...header, body: this.body() }).slice();
     if (prng.chance(0.01)) return bytes.subarray(0, prng.below(bytes.length));
@@ -66,7 +74,8 @@ export class HostileMembers {
       case 3:
         return { type: prng.pick(bodiless) };
       case 4: {
-        const [channel, message] = [prng.bytes(prng.below(30)), prng.bytes(prng.below(3000))];
+        const channel = prng.bytes(prng.below(30));
+        const message = prng.bytes(prng.below(3000));
         return runOf(prng.pick(["publish", "publishShard"] as const), [channel, message]);
       }
       default:
@@ -77,9 +86,14 @@ export class HostileMembers {
   private ping(): MessageBody {
     const { prng } = this;
     const gossip = Array.from({ length: prng.below(6) }, () => ({
-      ...{ nodeId: this.id(), pingSentSeconds: prng.below(2 ** 32), ip: prng.pick(ips) },
-      ...{ pongReceivedMs: prng.below(2 ** 32) * 1000, port: this.port(), busPort: this.port() },
-      ...{ flags: this.flags(), plainPort: this.port() },
+      nodeId: this.id(),
+      pingSentSeconds: prng.below(2 ** 32),
+      ip: prng.pick(ips),
+      pongReceivedMs: prng.below(2 ** 32) * 1000,
+      port: this.port(),
+      busPort: this.port(),
+      flags: this.flags(),
+      plainPort: this.port(),
     }));
     const type = prng.pick(["ping", "ping", "pong", "meet"] as const);
     const hostname = prng.pick(["", "a.b", "x".repeat(255)]);

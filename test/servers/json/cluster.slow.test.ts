@@ -116,7 +116,8 @@ test("no slot is offered to a target whose ACK overtakes its error, as in releas
   await until(async () => (await source.viewOf(target))?.port === earlier.port, WAIT_MS);
   beforeAck = () => writeDocument(source, "b");
   for (const place of ["among the last writes", "in the snapshot"]) {
-    [received, isErrorDue] = ["", false];
+    received = "";
+    isErrorDue = false;
     expect(await migrate(source, target), place).toContain("unknown command");
     expect(received, place).not.toContain("PAUSED");
   }

@@ -4,7 +4,8 @@ import { RESP_TYPES } from "redis";
 import { expectAllTried } from "./offered.ts";
 
 export async function expectBloomCalls(client): Promise<void> {
-  const [key, copy] = ["seen", "seen:copy"];
+  const key = "seen";
+  const copy = "seen:copy";
   for (const each of [key, copy]) await client.del(each);
   const info = {
     Capacity: 10,

@@ -145,11 +145,9 @@ export class DamageRun {
     const { random } = this;
     const at = random.below(bytes.length);
     const end = Math.min(bytes.length, at + 1 + random.below(20));
-    const [start, run, rest] = [
-      bytes.subarray(0, at),
-      bytes.subarray(at, end),
-      bytes.subarray(end),
-    ];
+    const start = bytes.subarray(0, at);
+    const run = bytes.subarray(at, end);
+    const rest = bytes.subarray(end);
     switch (random.below(6)) {
       case 0:
         return bytes.subarray(0, at);

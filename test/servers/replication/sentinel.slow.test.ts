@@ -28,7 +28,9 @@ testWithRedis(
   "a replica follows the new primary, also when it starts again",
   async () => {
     const start = (): Promise<Peer> => peers.start("atoll", [], undefined, undefined, "save 60 1");
-    const [first, second, third] = [await start(), await start(), await start()];
+    const first = await start();
+    const second = await start();
+    const third = await start();
     for (const replica of [second, third]) {
       await follow(replica, first);
       await settled(first, replica);

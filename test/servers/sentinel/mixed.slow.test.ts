@@ -94,7 +94,8 @@ testWithRedis(
   () =>
     TestGroup.run({ servers: ["redis"], sentinels: ["atoll"] }, async (group) => {
       const [primary, sentinel] = group.members as [DataServer, SentinelProcess];
-      const [early, late] = ["a".repeat(40), "b".repeat(40)];
+      const early = "a".repeat(40);
+      const late = "b".repeat(40);
       for (const [index, next] of (["atoll", "redis", "atoll"] as const).entries()) {
         const epoch = index + 1;
         expect(await askForVote(sentinel, primary, epoch, early)).toEqual([early, epoch]);

@@ -81,7 +81,8 @@ test("a node whose idle peer dies does not wait for a late tick to notice it", a
   });
   try {
     await cluster.form(2);
-    const [observer, peer] = [cluster.member(0), cluster.member(1)];
+    const observer = cluster.member(0);
+    const peer = cluster.member(1);
     const count = (text: string): number => observer.log.split(text).length;
     const lateTicks = count("a timer with slack");
     await observer.must("PING");

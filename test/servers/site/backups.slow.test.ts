@@ -66,7 +66,8 @@ for (const kind of orSoak(["MinIO"], ["MinIO", "a folder"])) {
       writeFileSync(rig.path("backup.key"), site.newSecret());
       const keys = Array.from({ length: 2000 }, (_, at) => `key${at}`);
       await Promise.all(keys.map((key, at) => client.set(key, at, "PXAT", FAR_MS + at)));
-      let [isLoaded, written] = [true, 0];
+      let isLoaded = true;
+      let written = 0;
       const load = (async () => {
         for (; isLoaded; await pace(orSoak(5, 0))) written = await client.rpush("load", written);
       })();
@@ -165,7 +166,8 @@ testWithWeather(
   async () => {
     await using rig = new BackupRig();
     const { site } = await found(rig, "--shards", "1");
-    const [target, keyFile] = [rig.path("own", "saved"), rig.path("own", "backup.key")];
+    const target = rig.path("own", "saved");
+    const keyFile = rig.path("own", "backup.key");
     const own = (at: number, name: string) => rig.path(`box${at}`, name);
     for (const name of ["share", "own"]) mkdirSync(rig.path(name));
     for (const [at, { pid }] of site.boxes.entries()) {

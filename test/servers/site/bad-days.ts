@@ -271,7 +271,8 @@ export async function soakSite(options: SoakOptions): Promise<number> {
   const startedMs = performance.now();
   const outcomes: Outcome[] = [];
   const deck: FaultName[] = [];
-  let [number, breaches] = [0, 0];
+  let number = 0;
+  let breaches = 0;
   const report = (name: string, outcome: Outcome): void => {
     outcomes.push(outcome);
     const { outageMs, lostMs, cut, status } = outcome;
@@ -296,7 +297,8 @@ export async function soakSite(options: SoakOptions): Promise<number> {
         const shortMs = random.below(SHORT_FAULT_MS_MAX);
         const lastsMs = random.chance(LONG_FAULT_CHANCE) ? LONG_FAULT_MS : shortMs;
         const cutsAfterwards = random.chance(CUT_WHEN_HEALTHY_CHANCE);
-        [number, name] = [number + 1, fault];
+        number = number + 1;
+        name = fault;
         await calmDown(number, options.calmMs);
         report(name, await days.strike(fault, { lastsMs }));
         if (cutsAfterwards) report("(afterwards)", await days.strikeWhenHealthy());

@@ -50,7 +50,8 @@ test(
     const plainPort = site.port + 10;
     for (const box of site.boxes) box.args = [...box.args, "--plain-port", String(plainPort)];
     await site.found();
-    const [steps, before] = [site.steps, await site.look()];
+    const steps = site.steps;
+    const before = await site.look();
     await elapse(STEADY_MS);
     expect(site.steps).toEqual(steps);
 
@@ -81,8 +82,10 @@ test(
   async () => {
     await using site = await TestSite.create({ nodeTimeoutMs: scaled(2000) });
     await site.found();
-    const [old, next] = [site.secret, site.newSecret()];
-    const [steps, before] = [site.steps, await site.look()];
+    const old = site.secret;
+    const next = site.newSecret();
+    const steps = site.steps;
+    const before = await site.look();
     await underLoad(site, 0, async () => {
       for (const secrets of [[old, next], [next]]) {
         for (const box of site.boxes) {

@@ -62,7 +62,8 @@ test(
     });
     expect(await state()).toBeUndefined();
 
-    let [isSwitching, count] = [true, 0];
+    let isSwitching = true;
+    let count = 0;
     const write = async () => {
       while (isSwitching) expect(await primary.must("INCR", "count")).toBe(++count);
     };

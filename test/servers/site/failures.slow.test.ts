@@ -151,7 +151,9 @@ test(
   async () => {
     await using site = await TestSite.create({ boxes: 4 });
     await site.found();
-    const [first, lost, spare] = [site.box(0), site.box(2), site.box(3)];
+    const first = site.box(0);
+    const lost = site.box(2);
+    const spare = site.box(3);
     const ids = lost.nodes.map(({ id }) => id);
     await underLoad(site, 1, async () => {
       await lost.losePower();

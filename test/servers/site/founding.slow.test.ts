@@ -93,7 +93,8 @@ test(
   "a box with another secret, or of another site, changes nothing",
   async () => {
     await using site = await TestSite.create({ boxes: 6 });
-    const [ours, theirs] = [site.boxes.slice(0, 3), site.boxes.slice(3)];
+    const ours = site.boxes.slice(0, 3);
+    const theirs = site.boxes.slice(3);
     const listOf = (boxes: readonly TestBox[]): string => boxes.map(({ name }) => name).join();
     const stray = site.box(3);
     await site.found();

@@ -41,11 +41,9 @@ testWithApi(
           await child.exited;
         },
       );
-    const [store, peer, port] = [
-      `http://127.0.0.1:${freePort()}`,
-      `http://127.0.0.1:${freePort()}`,
-      freePort(),
-    ];
+    const store = `http://127.0.0.1:${freePort()}`;
+    const peer = `http://127.0.0.1:${freePort()}`;
+    const port = freePort();
     const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
     writeFileSync(join(cwd, "key"), privateKey.export({ type: "sec1", format: "pem" }));
     writeFileSync(join(cwd, "tokens"), "token,admin,admin,system:masters\n");

@@ -105,7 +105,8 @@ for (const isDurable of [true, false]) {
       await untilStatus(site, /^Uplink .*; stopped for .*password file/m);
       writeFileSync(passwordFile, `${PASSWORD}\n`, { mode: 0o600 });
 
-      let [isLoaded, written] = [true, 0];
+      let isLoaded = true;
+      let written = 0;
       const write = (name: string) => [
         client.xadd(`events:${name}`, "*", "number", written),
         client.call("TS.ADD", `readings:${name}`, written + 1, written, "ON_DUPLICATE", "LAST"),

@@ -147,7 +147,10 @@ class World {
     const { copies, lastWrite } = this;
     this.writeShare = 0.5;
     this.faults = this.late.length = 0;
-    for (const copy of copies) [copy.pace, copy.keepsLink] = [99, false];
+    for (const copy of copies) {
+      copy.pace = 99;
+      copy.keepsLink = false;
+    }
     this.elect(primary, copies);
     for (let round = 0; (this.seen.at(-1) ?? 0) <= lastWrite; round++) {
       if (round === 200) this.note();

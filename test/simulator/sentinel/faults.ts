@@ -72,7 +72,8 @@ const faults: Readonly<Record<string, (world: World) => void>> = {
   },
   "some ways are blocked in one direction": (world) => {
     for (let i = 0; i < 3; i++) {
-      const [source, target] = [world.prng.pick(world.processes), world.prng.pick(world.processes)];
+      const source = world.prng.pick(world.processes);
+      const target = world.prng.pick(world.processes);
       world.note(`blocked: ${source.name} to ${target.name}`);
       if (source.name !== target.name) world.network.blockOneWay(source, target);
     }

@@ -11,7 +11,8 @@ export function texts(site: Site): void {
   const { world, boxes } = site;
   const { prng } = world;
   const words = new Map<string, string>();
-  const [confirmed, refused] = [new Set<string>(), new Set<string>()];
+  const confirmed = new Set<string>();
+  const refused = new Set<string>();
   const edit = (box: SimBox): string => {
     const word = `<${words.size}>`;
     const earlier = [...confirmed];

@@ -39,7 +39,8 @@ async function reachOf(member: ClusterMember, rules: string): Promise<string> {
   const client = await member.running.connect();
   await client.must("AUTH", "app", "any");
   const isAllowed = async (words) => !String(await client.call(...words)).includes("NOPERM");
-  const [lists, trims] = [await isAllowed(["CLUSTERSCAN", 0]), await isAllowed(trimSlots)];
+  const lists = await isAllowed(["CLUSTERSCAN", 0]);
+  const trims = await isAllowed(trimSlots);
   await client.call(...flushSlot);
   client.close();
   const erases = (await member.must("EXISTS", "other")) === 0;

@@ -130,7 +130,8 @@ test("ACL LOAD changes everything or nothing; ACL SAVE keeps the file private", 
   writeFileSync(path("users.acl"), "user ann on nopass +ping\n");
   chmodSync(path("users.acl"), 0o600);
   const { server, client } = await start("aclfile users.acl\n");
-  const [ann, listener] = [await server.connect(), await server.connect()];
+  const ann = await server.connect();
+  const listener = await server.connect();
   await ann.must("AUTH", "ann", "x");
   await listener.must("SUBSCRIBE", "news");
   writeFileSync(path("users.acl"), "user bob on\nuser bob off\nann\n");

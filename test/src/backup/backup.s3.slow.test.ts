@@ -35,10 +35,12 @@ testWithMinio(
   async () => {
     await using rig = new BackupRig();
     const { port } = await rig.minio();
-    const [source, copy] = [await rig.server(), await rig.server()];
+    const source = await rig.server();
+    const copy = await rig.server();
     const random = new Prng(testSeed);
     const sent: string[] = [];
-    let [faults, left] = [0, 0];
+    let faults = 0;
+    let left = 0;
     let child: Bun.Subprocess;
     const faulty = await listen(rig, (socket) => {
       const far = connect(port, "127.0.0.1").on("error", () => socket.destroy());
@@ -123,7 +125,8 @@ unless(missingMinio ?? missingProgram("cc"), test)(
     const setClock = (errorMs: number) =>
       writeFileSync(clock.CLOCK_OFFSET, BigInt64Array.of(BigInt(errorMs)));
     setClock(60_000 - Date.now());
-    const [right, wrong] = [await rig.server(), await rig.server({ env: clock })];
+    const right = await rig.server();
+    const wrong = await rig.server({ env: clock });
     await right.ask("SET key first");
     await wrong.ask(`SET key second PXAT ${Date.now() + 3_600_000}`);
     await rig.must(`backup ${right.address} ${target} --name a`);

@@ -124,7 +124,8 @@ test("--if-older creates no folder, and sees each kind of change", async () => {
 test("a changed byte, a lost piece and a wrong key are found before anything is deleted", async () => {
   await using rig = new BackupRig();
   const { address, ask, client } = await rig.server();
-  const [old, next] = [newSecretText(), newSecretText()];
+  const old = newSecretText();
+  const next = newSecretText();
   for (const [name, text] of Object.entries({ old, next, both: `${old}\n${next}` }))
     writeFileSync(rig.path(name), text);
   await client.must("SET", "key", noise(5_000_000, 1));
@@ -183,10 +184,8 @@ test("a restore that one primary would refuse changes none", async () => {
 describeWithRedis("Redis 7.0", () => {
   test("keeps its data if the backup would fit only into Atoll", async () => {
     await using rig = new BackupRig();
-    const [source, old] = [
-      await rig.server(),
-      await rig.server({ real: true, args: ["--maxmemory", "6mb"] }),
-    ];
+    const source = await rig.server();
+    const old = await rig.server({ real: true, args: ["--maxmemory", "6mb"] });
     await source.client.must(
       "EVAL",
       "for i = 1, 100000 do redis.call('zadd', i % 50, i, i) end",
@@ -200,7 +199,8 @@ describeWithRedis("Redis 7.0", () => {
 
   test("keeps its data if it cannot read a value of the backup", async () => {
     await using rig = new BackupRig();
-    const [source, old] = [await rig.server(), await rig.server({ real: true })];
+    const source = await rig.server();
+    const old = await rig.server({ real: true });
     await source.ask("HSETEX h EX 900 FIELDS 1 f v");
     await old.ask("SET key kept");
     await rig.must(`backup ${source.address} target`);

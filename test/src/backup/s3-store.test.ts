@@ -57,8 +57,10 @@ test("a download goes on beyond its deadline while bytes flow", async () => {
 
 test("so does an upload", async () => {
   // The body is more than the kernel's buffers take. It may be silent for 65 timeouts, and needs about 160.
-  const [timeoutMs, body] = [scaled(15), new Uint8Array(16 << 20)];
-  let [tries, flows] = [0, 0];
+  const timeoutMs = scaled(15);
+  const body = new Uint8Array(16 << 20);
+  let tries = 0;
+  let flows = 0;
   const server = createRawServer((socket) => {
     let left = body.length;
     tries++;

@@ -267,7 +267,8 @@ describe("the life of a site", () => {
   });
 
   step("restart runs the new executable in the same process", async () => {
-    const [box, node] = [site.pid(0), site.pid(0, 0)];
+    const box = site.pid(0);
+    const node = site.pid(0, 0);
     writeFileSync(site.link, `#!/bin/sh\necho $$ > started\nexec ${program} "$@"\n`);
     expect(await site.ask(0, "restart")).toMatchObject({ code: 0, errors: "" });
     expect([Number(readFileSync(site.path("started"), "utf8")), site.pid(0)]).toEqual([box, box]);

@@ -18,7 +18,8 @@ async function settled(watch, nowMs, isSuspect = false) {
 
 test("a disk is probed once a minute, and every 2 s while it is suspect or fails", async () => {
   const directory = newFolder();
-  const [watch, probe] = [new DiskWatch(directory), join(directory, PROBE_FILE)];
+  const watch = new DiskWatch(directory);
+  const probe = join(directory, PROBE_FILE);
   const fails = "has a failing disk (EISDIR)";
   expect([await settled(watch, 0), existsSync(probe)]).toEqual([undefined, false]);
   mkdirSync(probe);
@@ -34,7 +35,8 @@ test("a disk is probed once a minute, and every 2 s while it is suspect or fails
 
 test("a call that has not returned after 2 s is trouble, and blocks no round", async () => {
   const directory = newFolder();
-  const [watch, probe] = [new DiskWatch(directory), join(directory, PROBE_FILE)];
+  const watch = new DiskWatch(directory);
+  const probe = join(directory, PROBE_FILE);
   // Opening a pipe waits for its reader.
   Bun.spawnSync(["mkfifo", probe]);
   watch.trouble(0, false);

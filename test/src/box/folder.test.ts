@@ -165,7 +165,8 @@ test("a box that has left ends at once, with exit code 0", async () => {
 });
 
 test("commands use the service's directory only if it has a box and there is no local one", () => {
-  const [service, local] = [member(), newFolder()];
+  const service = member();
+  const local = newFolder();
   const missing = join(local, "missing");
   expect(defaultDirectory(missing, service)).toBe(service);
   expect(defaultDirectory(local, service)).toBe(local);

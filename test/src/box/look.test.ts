@@ -26,12 +26,23 @@ test("the figures of a node", () => {
     db3: "keys=2,expires=0",
   };
   expect(look(busy, ["success", "streaming"])).toMatchObject({
-    ...{ port: 7001, usedBytes: 5, limitBytes: 9, evicts: true, isOk: true },
-    ...{ isPaused: true, hasKeys: true, isMoving: true, isSynchronized: true },
+    port: 7001,
+    usedBytes: 5,
+    limitBytes: 9,
+    evicts: true,
+    isOk: true,
+    isPaused: true,
+    hasKeys: true,
+    isMoving: true,
+    isSynchronized: true,
   });
   const idle = { maxmemory_policy: "noeviction", cluster_state: "fail", cluster_keeper_paused: 0 };
   expect(look(idle, ["success", "failed", "cancelled"])).toMatchObject({
-    ...{ evicts: false, isOk: false, isPaused: false, hasKeys: false, isMoving: false },
+    evicts: false,
+    isOk: false,
+    isPaused: false,
+    hasKeys: false,
+    isMoving: false,
   });
 });
 

@@ -10,7 +10,12 @@ import { boxOptions, boxRecord } from "../../support/site/box-folder.ts";
 const node = (id: string, port: number, more: Partial<NodeReport> = {}) =>
   ({ id, port, slots: [], isOk: true, usedBytes: 2 ** 20, ...more }) as NodeReport;
 const box = (name: string, more: Partial<BoxLine>): BoxLine => ({
-  ...{ name, isOwn: false, isWitness: false, isLeaving: false, nodes: [], absent: [] },
+  name,
+  isOwn: false,
+  isWitness: false,
+  isLeaving: false,
+  nodes: [],
+  absent: [],
   ...more,
 });
 const own = box("a:7000", {

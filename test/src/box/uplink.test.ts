@@ -13,7 +13,9 @@ afterEach(() => jest.useRealTimers());
 
 /** A box whose tools and node are pretended. */
 function pretendedBox() {
-  const [tools, log, calls] = [[], [], []];
+  const tools = [];
+  const log = [];
+  const calls = [];
   const duty = new UplinkDuty();
   const startTool = (start) => {
     const { promise, resolve } = Promise.withResolvers();

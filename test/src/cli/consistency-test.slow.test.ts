@@ -26,7 +26,8 @@ test("reads and writes are counted, and so are lost writes", async () => {
     for (const member of cluster.members) await member.must("FLUSHALL");
     await seen(/ W \(0 err\) \| \d+ lost \| $/m);
     // The node of the command line leaves the cluster. The others continue without errors.
-    const [first, second] = [cluster.member(0), cluster.member(1)];
+    const first = cluster.member(0);
+    const second = cluster.member(1);
     const drain = ["rebalance", second.address, "--cluster-weight", `${first.id}=0`];
     expect(await runAtollClient(["--cluster", ...drain])).toMatchObject({ code: 0 });
     await runAtollClient(["--cluster", "del-node", second.address, first.id]);

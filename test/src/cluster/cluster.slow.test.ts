@@ -140,7 +140,8 @@ describe("operating a cluster", () => {
     // The seventh node is the second replica of the first primary.
     await cluster.form(3, (index) => (index === 6 ? 0 : index - 3));
     await cluster.callCluster("SET", keyOfShare(1), "to be copied");
-    const [first, orphan] = [cluster.member(0), cluster.member(1)];
+    const first = cluster.member(0);
+    const orphan = cluster.member(1);
     await cluster.member(4).kill();
     let migrated: ClusterMember | undefined;
     await until(
@@ -170,7 +171,8 @@ describe("operating a cluster", () => {
   test("cluster-require-full-coverage and cluster-allow-reads-when-down apply when a slot is not served", async () => {
     const [first, second, third] = await start(3);
     await cluster.form(3);
-    const [key, lost] = [keyOfShare(0), keyOfShare(1)];
+    const key = keyOfShare(0);
+    const lost = keyOfShare(1);
     expect(await first!.call("SET", key, "here")).toBe("OK");
     expect(await second!.call("CLUSTER", "DELSLOTS", hashSlot(lost))).toBe("OK");
     for (const member of [first!, third!]) {

@@ -88,14 +88,20 @@ test("messages that arrive together cause one save, before the replies", () => {
   teller.hear(a, ping("ping"));
   const known = teller.core.queries.config().nodes.find(({ id }) => id === a)!;
   const messages = [6, 7, 8].map((epoch) => ({
-    ...{ sender: a, currentEpoch: epoch, configEpoch: epoch, replicationOffset: 50, myIp: "" },
-    ...{ slots: known.slots, primaryId: "", port: known.port, plainPort: 0, messageFlags: 0 },
-    ...{
-      busPort: known.busPort,
-      flags: NodeFlag.primary,
-      state: "ok" as const,
-      body: ping("ping"),
-    },
+    sender: a,
+    currentEpoch: epoch,
+    configEpoch: epoch,
+    replicationOffset: 50,
+    myIp: "",
+    slots: known.slots,
+    primaryId: "",
+    port: known.port,
+    plainPort: 0,
+    messageFlags: 0,
+    busPort: known.busPort,
+    flags: NodeFlag.primary,
+    state: "ok" as const,
+    body: ping("ping"),
   }));
   const effects = teller.handle({ kind: "messages", linkId: -1, messages });
   expect(kinds(effects)).toEqual(["saveConfig", "send pong", "send pong", "send pong"]);

@@ -11,7 +11,8 @@ test("changes that peers report are saved with the next tick", async () => {
     startServer({ directory, cluster: true, args: ["--enable-debug-command", "yes"] }),
     startServer({ cluster: true }),
   ]);
-  const [client, other] = [await node.connect(), await peer.connect()];
+  const client = await node.connect();
+  const other = await peer.connect();
   const nodes = async (): Promise<string> => String(await client.must("CLUSTER", "NODES"));
   // A new epoch is saved at once. The peer needs none for its imports, because it has the greatest.
   await client.must("CLUSTER", "SET-CONFIG-EPOCH", 1);
@@ -36,7 +37,8 @@ test("changes that peers report are saved with the next tick", async () => {
   const written = async (): Promise<number> =>
     Number(/nodes_conf\w*:\D*(\d+)/.exec(String(await client.must("INFO", "persistence")))?.[1]);
   await client.must("DEBUG", "PAUSE-CRON", 1);
-  const [before, ownId] = [await written(), String(await client.must("CLUSTER", "MYID"))];
+  const before = await written();
+  const ownId = String(await client.must("CLUSTER", "MYID"));
   // Each of these is announced at once.
   for (let slot = 0; slot < 200; slot++) {
     await other.must("CLUSTER", "SETSLOT", slot, "IMPORTING", ownId);

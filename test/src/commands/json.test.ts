@@ -118,7 +118,8 @@ test("metrics count the commands by their names", async () => {
 });
 
 test("the client measures documents, and has help", async () => {
-  const [size, memory] = [await call("JSON.DEBUG MEMORY k"), await call("MEMORY USAGE k")];
+  const size = await call("JSON.DEBUG MEMORY k");
+  const memory = await call("MEMORY USAGE k");
   expect(await cli("--bigkeys")).toContain(`Biggest ReJSON-RL found '"k"' has ${size} bytes`);
   expect(await cli("--memkeys")).toContain(`Biggest ReJSON-RL found '"k"' has ${memory} bytes`);
   expect(await cli("--keystats")).toContain(`"k" has ${size}B`);

@@ -188,7 +188,8 @@ describe("random configuration files", () => {
       const lines = Array.from({ length: 1 + random.below(4) }, () => randomLine(random));
       const text = lines.join("\n");
       writeFileSync(file, Buffer.from(text, "latin1"));
-      const [atoll, redis] = [atollVerdict(file), redisVerdict(file)];
+      const atoll = atollVerdict(file);
+      const redis = redisVerdict(file);
       if (atoll !== redis) differences.push({ text, atoll, redis });
     }
     expect({ seed, differences }).toEqual({ seed, differences: [] });

@@ -83,7 +83,8 @@ test("connections above the limit are refused, the others stay, and health check
     };
     sockets.push(await Bun.connect({ hostname: "127.0.0.1", port: node.httpPort, socket }));
   }
-  const [admitted, refused] = [flood.slice(0, 500), flood.slice(500)];
+  const admitted = flood.slice(0, 500);
+  const refused = flood.slice(500);
   for (const socket of sockets) socket.write("GET /other HTTP/1.1\r\nHost: a\r\n\r\n");
   await until(() => refused.every(({ isClosed }) => isClosed));
   await until(() => admitted.every(({ reply }) => reply.startsWith("HTTP/1.1 404 ")));

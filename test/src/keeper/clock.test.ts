@@ -3,8 +3,11 @@ import { SiteClock } from "../../../src/keeper/clock.ts";
 import { surveyOf, usual } from "./sites.ts";
 
 const right = Date.UTC(2027, 5, 1);
-const [hour, year] = [3_600_000, 365 * 86_400_000];
-const [ahead, behind, unset] = [right + year, right - hour, 9000];
+const hour = 3_600_000;
+const year = 365 * 86_400_000;
+const ahead = right + year;
+const behind = right - hour;
+const unset = 9000;
 
 /** Each other box is its clock, or its clock and the time that it keeps; "off"; "late" without a clock; or "old" for release 0.1.0. */
 function compare(clock, own, ...others) {

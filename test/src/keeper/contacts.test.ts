@@ -6,7 +6,8 @@ import { answer, emptyReport, member } from "./sites.ts";
 const list = ["a:7000", "b:7000"];
 const newContacts = (): Contacts =>
   new Contacts({ list, port: 7000, isWitness: false, shape: {}, nodeTimeoutMs: 1000 });
-const [a, b] = [emptyReport("a"), emptyReport("b")];
+const a = emptyReport("a");
+const b = emptyReport("b");
 
 test("a box calls its list and the members, each once", () => {
   expect(newContacts().all([member("b"), member("d")])).toEqual([...list, "d:7000"]);

@@ -282,7 +282,8 @@ describe("after the loss of a disk", () => {
   });
 
   test("a founding continues by itself only while no client has written", () => {
-    const [boxes, site] = [{ ...emptied, a: "X -" }, { wasWhole: false }];
+    const boxes = { ...emptied, a: "X -" };
+    const site = { wasWhole: false };
     const nodes = { all: { hasKeys: false } };
     expect(next(boxes, { site, nodes })).toBe("let c replace the lost box of the same name");
     expect(next(boxes, { site })).toContain("those slots back empty");

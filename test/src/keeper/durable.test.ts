@@ -21,7 +21,8 @@ function durable(facts = {}, nodes = {}) {
 }
 
 test("the mode only turns on", () => {
-  const [off, on] = [siteOf(three), siteOf(three, site)];
+  const off = siteOf(three);
+  const on = siteOf(three, site);
   expect([mergeSites(off, on).isDurable, mergeSites(on, off).isDurable]).toEqual([true, true]);
 });
 

@@ -40,7 +40,8 @@ test.each(["", "xyz"])("a box with the ID %p founds nothing", (id) => {
 });
 
 test("the majority is not enough", () => {
-  const [a, b] = [emptyReport("a"), emptyReport("b")];
+  const a = emptyReport("a");
+  const b = emptyReport("b");
   const silent = { contact: "c:7000", silence: "refuses the connection" };
   expect(searchSite(a, [answer(a), answer(b), silent])).toEqual({
     kind: "wait",

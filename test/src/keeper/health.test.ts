@@ -134,7 +134,8 @@ test("many reasons are counted", () => {
 });
 
 test("a link is not blamed at once for a box that another has only not missed yet", () => {
-  const [boxes, details] = [{ ...usual, c: "silent Z y" }, { boxes: { b: { silentIds: [] } } }];
+  const boxes = { ...usual, c: "silent Z y" };
+  const details = { boxes: { b: { silentIds: [] } } };
   expect(verdict(boxes, details)).not.toContain("link");
   expect(verdict(boxes, { ...details, overdue: ["cut"] })).toContain(
     "the link between a and c is broken",

@@ -17,8 +17,11 @@ import {
 } from "./sites.ts";
 
 const settings = {
-  ...{ list: ["a:7000", "b:7000", "c:7000"], port: 7000 },
-  ...{ isWitness: false, shape: {}, nodeTimeoutMs: 5000 },
+  list: ["a:7000", "b:7000", "c:7000"],
+  port: 7000,
+  isWitness: false,
+  shape: {},
+  nodeTimeoutMs: 5000,
 };
 const steadyMs = 10_000;
 const backing = { backs: "run-a" };

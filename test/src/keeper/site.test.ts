@@ -3,10 +3,8 @@ import { mergeSites, shortName } from "../../../src/keeper/site.ts";
 import { member, siteOf, usual } from "./sites.ts";
 
 test("copies merge in either order: later entries win, and a box that is gone stays so", () => {
-  const [later, gone] = [
-    member("a", { version: 2, state: "leaving" }),
-    member("b", { state: "gone" }),
-  ];
+  const later = member("a", { version: 2, state: "leaving" });
+  const gone = member("b", { state: "gone" });
   const left = siteOf(usual, { members: [later, gone], wasWhole: false, abandoned: ["Y"] });
   const members = [member("a"), member("b", { version: 9 }), member("c")];
   const right = siteOf(usual, { members, abandoned: ["X"] });

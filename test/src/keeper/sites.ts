@@ -74,9 +74,19 @@ function slotsOf(boxes: Boxes): Map<string, NodeReport["slots"]> {
 
 export function emptyReport(id: string, changes: Partial<BoxReport> = {}): BoxReport {
   return {
-    ...{ id, runId: `run-${id}`, name: `${id[0]}:7000`, port: 7000, isWitness: false },
-    ...{ list: ["a:7000", "b:7000", "c:7000"], shape: {}, nodes: [], absent: [] },
-    ...{ freeBytes: 4096 * megabyte, wantsRestart: false, wantsTurn: false, ...changes },
+    id,
+    runId: `run-${id}`,
+    name: `${id[0]}:7000`,
+    port: 7000,
+    isWitness: false,
+    list: ["a:7000", "b:7000", "c:7000"],
+    shape: {},
+    nodes: [],
+    absent: [],
+    freeBytes: 4096 * megabyte,
+    wantsRestart: false,
+    wantsTurn: false,
+    ...changes,
   };
 }
 
@@ -98,10 +108,21 @@ export function reportsOf(boxes: Boxes, details: Details = {}): BoxReport[] {
       const isSynchronized = primaryId !== undefined && !word.endsWith("?");
       const hasKeys = ownerIds.includes(isSynchronized ? primaryId : word[0]!);
       const node = {
-        ...{ id: slots ? word[0]! : `${id}${i}`, port, primaryId, slots: slots ?? [] },
-        ...{ isOk: true, isSynchronized, hasKeys, isMoving: false, hasOpenSlots: false },
-        ...{ usedBytes: (hasKeys ? 100 : 1) * megabyte, limitBytes: 4096 * megabyte },
-        ...{ evicts: false, isPaused: false, unowned: [], layout: 1 },
+        id: slots ? word[0]! : `${id}${i}`,
+        port,
+        primaryId,
+        slots: slots ?? [],
+        isOk: true,
+        isSynchronized,
+        hasKeys,
+        isMoving: false,
+        hasOpenSlots: false,
+        usedBytes: (hasKeys ? 100 : 1) * megabyte,
+        limitBytes: 4096 * megabyte,
+        evicts: false,
+        isPaused: false,
+        unowned: [],
+        layout: 1,
       };
       return [{ ...node, ...details.nodes?.["all"], ...details.nodes?.[`${id}:${port}`] }];
     });
@@ -134,8 +155,18 @@ export function next(boxes: Boxes, details: Details = {}): string | undefined {
 
 export function line(id: string, changes: Partial<NodeLine> = {}): NodeLine {
   return {
-    ...{ id, host: "10.0.0.9", port: 7000, busPort: 17_000, flags: [], isPrimary: true, epoch: 0 },
-    ...{ primaryId: undefined, isConnected: true, slots: [], openSlots: [], ...changes },
+    id,
+    host: "10.0.0.9",
+    port: 7000,
+    busPort: 17_000,
+    flags: [],
+    isPrimary: true,
+    epoch: 0,
+    primaryId: undefined,
+    isConnected: true,
+    slots: [],
+    openSlots: [],
+    ...changes,
   };
 }
 

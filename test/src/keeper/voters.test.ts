@@ -39,6 +39,7 @@ test("a first node becomes a voter when it knows all others", () => {
 });
 
 test("a voter that the first release has dropped from an entry comes back", () => {
-  const [whole, dropped] = [siteOf(usual, { members: members(three) }), siteOf(usual)];
+  const whole = siteOf(usual, { members: members(three) });
+  const dropped = siteOf(usual);
   expect([mergeSites(dropped, whole), mergeSites(whole, dropped)]).toEqual([whole, whole]);
 });

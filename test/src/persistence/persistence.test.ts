@@ -127,7 +127,8 @@ test.each([
 });
 
 test("a replica that would get megabytes of blanks in a row is not served from the files", () => {
-  const [index, gap] = [new StreamIndex(), 20_000_000];
+  const index = new StreamIndex();
+  const gap = 20_000_000;
   const write = (offset: number, bytes = 100) => {
     const point = { replid: "a".repeat(40), ancestors: [], offset, quietFrom: offset };
     index.addMark("file", 0, index.markFor("file", point, true));

@@ -56,7 +56,9 @@ function rigWithWays(route: Route) {
 
 test("waiting clients are served as soon as there is a way, also those that have sent all", () => {
   const rig = new FrontRig(down);
-  const [stays, ended, silent] = [rig.open(), rig.open(), rig.open()];
+  const stays = rig.open();
+  const ended = rig.open();
+  const silent = rig.open();
   expect(stays.say("SET a 1") + stays.say("INCR a") + ended.say("INCR a")).toBe("");
   ended.client?.onInputEnd?.();
   silent.client?.onInputEnd?.();
@@ -82,7 +84,8 @@ test("a client that has given up waiting does not take a job later", () => {
 
 test("a waiting client is read only up to a bound, and gets one error after a limited time", () => {
   const rig = new FrontRig(down);
-  const [early, waitMs] = [rig.open(), 15_000 + plainWaitExtraMs];
+  const early = rig.open();
+  const waitMs = 15_000 + plainWaitExtraMs;
   early.say("PING", "PING");
   rig.pass(waitMs - 1);
   const late = rig.open();
@@ -117,7 +120,8 @@ test("a login is applied, and one whose user is gone opens no client", () => {
 
 test("clients share one tunnel, which ends with its primary and is opened again after a loss", () => {
   const { rig, tunnels, report } = rigWithWays(tunnelTo("old"));
-  const [first, second] = [rig.open(), rig.open()];
+  const first = rig.open();
+  const second = rig.open();
   expect(first.say("PING")).toBe("");
   report("onReady");
   expect([first.say(), second.say("PING"), tunnels.length]).toEqual(["old", "old", 1]);

@@ -3,8 +3,14 @@ import { SLOT_COUNT } from "../../../src/base/redis/hash-slot.ts";
 import { layoutOf } from "../../../src/proxy/layout.ts";
 
 const usual = {
-  ...{ firstOwner: "other" as string | null, slotCount: SLOT_COUNT, size: 1, state: "ok" },
-  ...{ isFailed: false, isSuspected: false, hasOpenSlots: false, jobState: "success" },
+  firstOwner: "other" as string | null,
+  slotCount: SLOT_COUNT,
+  size: 1,
+  state: "ok",
+  isFailed: false,
+  isSuspected: false,
+  hasOpenSlots: false,
+  jobState: "success",
 };
 
 /** Returns the way, or the reason for waiting, at the node "me". */

@@ -24,7 +24,8 @@ const acrossSlots = [
 test("a direct client gets the replies of a single server for keys of any slots", () => {
   const rig = new FrontRig();
   rig.node.engine.setSetting(Setting.ClusterDatabases, 16);
-  const [direct, single] = [rig.open(), linkClient(wholeNode())];
+  const direct = rig.open();
+  const single = linkClient(wholeNode());
   for (const line of acrossSlots)
     expect([line, direct.say(line)]).toEqual([line, single.say(line)]);
   const usual = linkClient(rig.node);
@@ -66,7 +67,10 @@ test("a local client on a replica sees a single primary, but keeps the rules of 
 test("when the way ends, paused, blocked and idle clients are closed before they run anything", () => {
   const rig = new FrontRig();
   const { node } = rig;
-  const [paused, blocked, idle, usual] = [rig.open(), rig.open(), rig.open(), linkClient(node)];
+  const paused = rig.open();
+  const blocked = rig.open();
+  const idle = rig.open();
+  const usual = linkClient(node);
   expect(blocked.say("PING", "BLPOP a b 0", "SET late 1")).toBe("+PONG\r\n");
   node.pauses.begin("failover", "write", Number.MAX_SAFE_INTEGER);
   expect(paused.say("GET a", "SET late 1", "GET a")).toBe("$-1\r\n");
@@ -95,7 +99,8 @@ test("a client whose own read finds that the node has stalled runs nothing", () 
 
 test("a client whose input has ended is closed after its replies, and does not stay blocked", () => {
   const rig = new FrontRig();
-  const [done, blocked] = [rig.open(), rig.open()];
+  const done = rig.open();
+  const blocked = rig.open();
   done.client?.receive(latin1("SET a 1\r\nGET a\r\nGET unfinish"));
   blocked.client?.receive(latin1("PING\r\nBLPOP list 0\r\n"));
   for (const link of [done, blocked]) link.client?.onInputEnd?.();

@@ -8,7 +8,9 @@ import { untilBlocked } from "../../support/servers/barriers.ts";
 import { until } from "../../support/servers/server.ts";
 
 let plain: PlainCluster;
-const [first, second, empty] = [0, 1, 2];
+const first = 0;
+const second = 1;
+const empty = 2;
 
 beforeAll(async () => {
   const args = ["--cluster-databases", "4", "--appendonly", "yes", "--enable-debug-command", "yes"];
@@ -49,7 +51,8 @@ test("every node is a single server, whose writes across slots reach replicas an
       `${"+OK\r\n".repeat(3)}+PONG\r\n`,
     );
   }
-  const [primary, replica] = [plain.member(first), plain.member(second)];
+  const primary = plain.member(first);
+  const replica = plain.member(second);
   const digest = await primary.must("DEBUG", "DIGEST");
   await until(async () => (await replica.must("DEBUG", "DIGEST")) === digest);
   // Redis would refuse SWAPDB 0 0, which changes nothing.
@@ -60,7 +63,8 @@ test("every node is a single server, whose writes across slots reach replicas an
 });
 
 test("tunnelled clients count for maxclients, and INFO and the metrics show them", async () => {
-  const [replica, httpPort] = [plain.member(second), freePort()];
+  const replica = plain.member(second);
+  const httpPort = freePort();
   await replica.must("CONFIG", "SET", "http-port", httpPort);
   const metrics = await (await fetch(`http://127.0.0.1:${httpPort}/metrics`)).text();
   expect(metrics).toContain('atoll_plain_way{way="tunnel"} 1\n');
@@ -94,7 +98,8 @@ test("a manual failover closes the clients without an error, and new ones are se
 });
 
 test("an open slot ends the way, also at a node that does not know of it", async () => {
-  const [primary, target] = [plain.member(second), plain.member(empty)];
+  const primary = plain.member(second);
+  const target = plain.member(empty);
   const clients = await Promise.all([first, second].map(blockedAt));
   await untilBlocked(primary, 2);
   await primary.must("CLUSTER", "SETSLOT", 5, "MIGRATING", target.id);
@@ -108,7 +113,8 @@ test("an open slot ends the way, also at a node that does not know of it", async
 });
 
 test("an atomic migration ends the way before it takes its first write", async () => {
-  const [primary, target] = [plain.member(second), plain.member(empty)];
+  const primary = plain.member(second);
+  const target = plain.member(empty);
   const client = await blockedAt(second);
   await untilBlocked(primary, 1);
   // The target does not answer, so the slot stays.

@@ -24,7 +24,9 @@ test("after a change of primary, the old ID is valid up to the next byte", () =>
 });
 
 test("a restarted primary returns to its file's ID only before any write or replica", () => {
-  const [untouched, written, published] = [restarted(), restarted(), restarted()];
+  const untouched = restarted();
+  const written = restarted();
+  const published = restarted();
   written.append(new Uint8Array(1));
   published.publish();
   const histories = [untouched, written, published];

@@ -10,7 +10,8 @@ test("a primary without AUTH gets no password into a reply or a log", async () =
   const plain = await PlainCluster.start({ shards: 1, empty: 1, ownArgs });
   const single = await PlainCluster.start({ shards: 1 });
   try {
-    const [primary, other] = [plain.member(0), plain.member(1)];
+    const primary = plain.member(0);
+    const other = plain.member(1);
     await other.must("ACL", "SETUSER", "app", "on", ">hidden", "~*", "+@all");
     const client = await plain.connect(1);
     const [, forwarded] = await client.pipeline([

@@ -152,7 +152,8 @@ describe("deadlines", () => {
   const late = "timeout: no reply in time";
 
   test("for connecting", () => {
-    const [slow, quick] = [setUp({ connectMsMax: 100 }), setUp({ connectMsMax: 100 })];
+    const slow = setUp({ connectMsMax: 100 });
+    const quick = setUp({ connectMsMax: 100 });
     for (const { pass } of [slow, quick]) pass(99);
     expect(slow.seen).toEqual([]);
     quick.events.onOpen();

@@ -7,15 +7,13 @@ test.each([
   least,
   {
     health: { level: "down", reason: "b has a full disk" },
-    ...{
-      isUnfit: true,
-      voterIds: ["a", "b"],
-      bootMs: -5,
-      ip: "::1",
-      machineBytes: 9,
-      shares: 2,
-      roomBytes: 0,
-    },
+    isUnfit: true,
+    voterIds: ["a", "b"],
+    bootMs: -5,
+    ip: "::1",
+    machineBytes: 9,
+    shares: 2,
+    roomBytes: 0,
   },
 ])("orders arrive as they were sent, also beside later ones", (orders) => {
   expect(ordersOfWords([...wordsOfOrders(orders), "later", "1"])).toEqual(orders);
@@ -34,6 +32,9 @@ test("a node of the first release has no facts", () => {
     .split(" ")
     .map((line) => `cluster_site_${line.replace("a_b", "a b")}\r\n`);
   expect(readSiteFacts(info.join(""))).toEqual({
-    ...{ hasVote: true, voterCount: 3, currentIds: ["a", "b"], refusal: "disk" },
+    hasVote: true,
+    voterCount: 3,
+    currentIds: ["a", "b"],
+    refusal: "disk",
   });
 });

@@ -8,7 +8,8 @@ test("INFO without a known state has no uplink", () => {
 });
 
 test("a node that gets the reports counts before one that does not", () => {
-  const [stopped, behind] = [standingOf("stopped"), standingOf("behind")];
+  const stopped = standingOf("stopped");
+  const behind = standingOf("behind");
   expect(uplinkAmong([undefined, stopped, behind])).toBe(behind);
   expect(uplinkAmong([undefined, stopped])).toBe(stopped);
   expect(uplinkAmong([undefined])).toBeUndefined();

@@ -3,7 +3,8 @@ import { createHmac } from "node:crypto";
 import { clientsPassword, nodesPassword, passwordParts } from "../../../src/secret/derived.ts";
 import { newSecretText, Secret } from "../../../src/secret/secret.ts";
 
-const [older, newer] = [new Secret("older"), new Secret("newer")];
+const older = new Secret("older");
+const newer = new Secret("newer");
 
 /** One block of RFC 5869. */
 function hkdf(key, salt, info) {

@@ -9,7 +9,9 @@ function timed(hz = 10) {
   const node = wholeNode();
   const { say } = linkClient(node);
   say(`CONFIG SET hz ${hz}`);
-  let [nowMs, rounds, wakes] = [0, 0, 0];
+  let nowMs = 0;
+  let rounds = 0;
+  let wakes = 0;
   let timers = [];
   const loop = {
     after(milliseconds, action, slackMs = 0) {

@@ -15,10 +15,12 @@ const authority = new TestAuthority();
 afterAll(() => authority.remove());
 
 test("without cluster mode it is a second port, which CONFIG SET moves and maxclients limits", async () => {
-  const [port, moved] = [freePort(), freePort()];
+  const port = freePort();
+  const moved = freePort();
   const server = await startServer({ args: ["--cluster-plain-port", String(port)] });
   try {
-    const [usual, plain] = [await server.connect(), await RespClient.connect({ port })];
+    const usual = await server.connect();
+    const plain = await RespClient.connect({ port });
     expect(await plain.call("SET", "a", "1")).toBe("OK");
     expect(await usual.call("GET", "a")).toBe("1");
 
@@ -89,7 +91,8 @@ test("the TLS port works without tls-port, and a certificate names the user", as
 });
 
 test("a port that is taken, or that the bus has, stops the start with the cause", async () => {
-  const [port, taken] = [freePort(), freePort()];
+  const port = freePort();
+  const taken = freePort();
   const other = Bun.listen({ hostname: "127.0.0.1", port: taken, socket: { data() {} } });
   const cases = [
     [taken, `Address already in use`],

@@ -127,7 +127,8 @@ describe("start", () => {
 
   test("a node keeps its files when its directory is renamed, and when `dir` changes", async () => {
     const parent = mkdtempSync(join(tmpdir(), "atoll-renamed-"));
-    const [before, after] = [join(parent, "before"), join(parent, "after")];
+    const before = join(parent, "before");
+    const after = join(parent, "after");
     mkdirSync(before);
     const args = "--appendonly yes --logfile log --pidfile pid --enable-protected-configs yes";
     const server = await startServer({ directory: before, cluster: true, args: args.split(" ") });

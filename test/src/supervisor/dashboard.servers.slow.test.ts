@@ -59,8 +59,10 @@ const statusAt = (url: string) =>
 const nodesAt = async (port: number) => (await new DashboardClient(port).call("site", null)).nodes;
 
 test("each node serves the page; a taken port is a warning, also beside another atoll up", async () => {
-  const [setup, other] = [new Setup(), new Setup()];
-  const [port, page] = [freePorts(3), freePorts(3)];
+  const setup = new Setup();
+  const other = new Setup();
+  const port = freePorts(3);
+  const page = freePorts(3);
   const output = await setup.up(
     "--nodes",
     3,
@@ -96,7 +98,9 @@ test("each node serves the page; a taken port is a warning, also beside another 
 }, 180_000);
 
 test("a node that is restarted comes up although its port has been taken", async () => {
-  const [setup, port, page] = [new Setup(), freePort(), freePort()];
+  const setup = new Setup();
+  const port = freePort();
+  const page = freePort();
   const log = join(setup.directory, "output");
   const command = setup.command("up", ...alone, "--port", port, "--dashboard-port", page);
   await using up = Bun.spawn(command, { stdout: Bun.file(log) });
@@ -116,7 +120,10 @@ test("a node that is restarted comes up although its port has been taken", async
 }, 180_000);
 
 test("the user's HTTP port stays as it is, and the page's port has nothing else", async () => {
-  const [setup, port, page, http] = [new Setup(), freePort(), freePort(), freePort()];
+  const setup = new Setup();
+  const port = freePort();
+  const page = freePort();
+  const http = freePort();
   const own = ["--http-port", http, "--http-bind", "127.0.0.2", "--http-rest", "yes"];
   await setup.up(
     ...alone,
@@ -147,7 +154,9 @@ test("the user's HTTP port stays as it is, and the page's port has nothing else"
 }, 120_000);
 
 test("with --tls it is off until it is asked for", async () => {
-  const [setup, port, page] = [new Setup(), freePorts(2), freePorts(2)];
+  const setup = new Setup();
+  const port = freePorts(2);
+  const page = freePorts(2);
   const output = await setup.up("--shards", 1, "--replicas", 1, "--port", port, "--tls");
   expect(output).toContain("Dashboard        off, because");
   expect(setup.file(port, "atoll.log")).not.toContain("dashboard");
@@ -157,7 +166,9 @@ test("with --tls it is off until it is asked for", async () => {
 }, 120_000);
 
 test("servers and sentinels have it, and their files stay without it", async () => {
-  const [setup, port, page] = [new Setup(), freePorts(6), freePorts(6)];
+  const setup = new Setup();
+  const port = freePorts(6);
+  const page = freePorts(6);
   const output = await setup.up(
     "--sentinel",
     "--port",

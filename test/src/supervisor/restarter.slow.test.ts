@@ -44,7 +44,8 @@ test("a failed start is tried again", async () => {
 /** Runs `command` as a node, again and again. */
 function restarting(command, more = {}) {
   const place = { host: "127.0.0.1", port: 1, directory: newFolder(), ...more.place };
-  const [said, starts] = [[], []];
+  const said = [];
+  const starts = [];
   const restarter = new NodeRestarter({
     nodes: new Map(),
     start: () => {

@@ -100,7 +100,8 @@ describe.each(hasOpenSsl ? ["OpenSSL", "built-in"] : ["built-in"])("%s", (librar
   test("tls-protocols, tls-ciphers and tls-prefer-server-ciphers", async () => {
     await set("tls-protocols", "tlsv1.3");
     expect(await admits({ ...tls, maxVersion: "TLSv1.2" })).toBe(false);
-    const [small, large] = ["ECDHE-ECDSA-AES128-GCM-SHA256", "ECDHE-ECDSA-AES256-GCM-SHA384"];
+    const small = "ECDHE-ECDSA-AES128-GCM-SHA256";
+    const large = "ECDHE-ECDSA-AES256-GCM-SHA384";
     await set("tls-protocols", "TLSv1.2", "tls-ciphers", `${large}:${small}`);
     expect(await admits({ ...tls, minVersion: "TLSv1.3" })).toBe(false);
     expect(await admits({ ...tls, ciphers: "ECDHE-ECDSA-CHACHA20-POLY1305" })).toBe(false);

@@ -152,7 +152,8 @@ describe("a stream", () => {
   test.each([false, true])(
     "skips nothing when only its last entry is taken back, and its ID is passed again; restart: %p",
     async (isRestarted) => {
-      const [key, now] = [`ahead:${isRestarted}`, 1.8e12];
+      const key = `ahead:${isRestarted}`;
+      const now = 1.8e12;
       const write = (from, to) => add(key, now + from, now + to, (n) => `${n - now}`);
       await write(1, 3);
       await write(6, 6);
@@ -183,7 +184,8 @@ describe("a stream", () => {
   test.each(["old", "new"])(
     "that is renamed has lost only what it no longer has, if the %s name is seen first",
     async (first) => {
-      const [from, to] = [`from:${first}`, `to:${first}`];
+      const from = `from:${first}`;
+      const to = `to:${first}`;
       await add(from, 1, 2);
       const old = await new Sender(from, "stream").settle();
       await add(from, 3, 4);
@@ -549,7 +551,8 @@ describe("a series", () => {
   test("moves on while every reading finds another late sample", async () => {
     await put("restless", [5000]);
     const sender = await new Sender("restless", "series").settle();
-    let [earliest, latest] = [2000, 2000];
+    let earliest = 2000;
+    let latest = 2000;
     for (let visits = 0; visits < 4; visits++) {
       await sender.visit(() => put("restless", [earliest--, ++latest]));
       await sender.deliver();
@@ -614,7 +617,8 @@ describe("random faults", () => {
     const start = () => new Sender(key, type, false, undefined, settings);
     const senders = [start(), start()];
     const late: Batch[] = [];
-    let [restoreCentre, restoreSite] = [await centreCopy(senders[0]!), await siteCopy(key)];
+    let restoreCentre = await centreCopy(senders[0]!);
+    let restoreSite = await siteCopy(key);
     for (let step = 0; step < 300; step++) {
       const at = random.chance(0.85) ? 0 : 1;
       const sender = senders[at]!;
@@ -643,7 +647,8 @@ describe("random faults", () => {
 
   for (const seed of seeds) {
     test(`entries arrive once and in order, also with other IDs; seed ${seed}`, async () => {
-      const [random, key] = [new Prng(seed), `once:${seed}`];
+      const random = new Prng(seed);
+      const key = `once:${seed}`;
       // Half of the runs begin below an entry of the centre, so that no ID can tell a repeat.
       const first = seed % 2 === 0 ? [] : ["old"];
       if (first.length > 0) await centre("XADD", PREFIX + key, "99999-0", "v", "old");
@@ -716,7 +721,8 @@ describe("random faults", () => {
     });
 
     test(`no entry is skipped when the site loses writes, and uses their IDs again; seed ${seed}`, async () => {
-      const [random, key] = [new Prng(seed), `skips:${seed}`];
+      const random = new Prng(seed);
+      const key = `skips:${seed}`;
       let count = 0;
       await run(random, key, "stream", () => site("XADD", key, "1-*", "v", ++count), true);
       const arrived = await valuesAt(key);
@@ -728,7 +734,8 @@ describe("random faults", () => {
     });
 
     test(`each sample arrives, also late ones and changed ones; seed ${seed}`, async () => {
-      const [random, key] = [new Prng(seed), `samples:${seed}`];
+      const random = new Prng(seed);
+      const key = `samples:${seed}`;
       let count = 0;
       const write = async () => {
         const newest = Math.max(0, ...(await samplesOf(site, key)).keys());

@@ -95,7 +95,10 @@ test("the ledger waits for a bounded number of keys that are gone, and counts th
 
 test("a centre's URL has a port and a database, but never a password", () => {
   expect(parseCentre("rediss://centre.example.org:6380/2")).toEqual({
-    ...{ host: "centre.example.org", port: 6380, hasTls: true, database: 2 },
+    host: "centre.example.org",
+    port: 6380,
+    hasTls: true,
+    database: 2,
   });
   expect(parseCentre("redis://[::1]")).toMatchObject({ host: "::1", port: 6379, hasTls: false });
   for (const url of [

@@ -2,7 +2,9 @@ import { dlopen, FFIType, ptr } from "bun:ffi";
 import { expect } from "bun:test";
 
 const { i32, ptr: pointer, u64_fast } = FFIType;
-const [AF_UNIX, SOCK_DGRAM, MSG_DONTWAIT] = [1, 2, 0x40];
+const AF_UNIX = 1;
+const SOCK_DGRAM = 2;
+const MSG_DONTWAIT = 0x40;
 
 /** Receives datagrams in place of systemd or syslog. */
 export class DatagramSocket {

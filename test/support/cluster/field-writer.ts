@@ -28,7 +28,8 @@ export class FieldWriter {
     const pool = new PlainPool(ports, PATIENT_MS);
     this.writer = new LibraryWriter("fields", PATIENT_MS, {
       set: (_name, number) => {
-        const [key, atMs] = [this.keyOf(number), String(farMs + Number(number))];
+        const key = this.keyOf(number);
+        const atMs = String(farMs + Number(number));
         return pool.call(key, "HSETEX", key, "PXAT", atMs, "FIELDS", "1", number, number);
       },
       close: () => pool.close(),

@@ -226,7 +226,8 @@ type BridgeImports = Record<
 
 /** Runs some commands as a Lua script does. */
 function runScript({ engine, prng, nowMs }: PressedEngine): void {
-  const [caller, client] = [engine.newClient(1), engine.newClient(2)];
+  const caller = engine.newClient(1);
+  const client = engine.newClient(2);
   const bridge = engine.scripts.imports as unknown as BridgeImports;
   if (caller !== 0 && client !== 0 && bridge.scriptBegin(caller, client, 0, nowMs) === 1) {
     for (let count = prng.below(4); count > 0; count--) {

@@ -91,7 +91,8 @@ export class TestNetwork {
   }
 
   private addNode(index: number, address: string): void {
-    const [space, cable] = [this.space(index), `${this.bridge}-${index}`];
+    const space = this.space(index);
+    const cable = `${this.bridge}-${index}`;
     ip(
       null,
       `netns add ${space}`,

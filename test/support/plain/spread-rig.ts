@@ -109,8 +109,12 @@ export class SpreadRig {
     dataNodeIds: () => ownerIds,
     nodesAt: ({ port }: { port: number }) => ownerIds.slice(port - 1, port),
     node: (id: string) => ({
-      ...{ host: "host", port: ownerIds.indexOf(id) + 1, isFailed: false, dataReceivedMs: 1 },
-      ...{ isSuspected: this.suspected.has(id), isPrimary: id !== "me" || this.isPrimary },
+      host: "host",
+      port: ownerIds.indexOf(id) + 1,
+      isFailed: false,
+      dataReceivedMs: 1,
+      isSuspected: this.suspected.has(id),
+      isPrimary: id !== "me" || this.isPrimary,
     }),
   };
   readonly connect = (_host: string, port: number, events: SocketEvents): OwnerEnd => {

@@ -80,10 +80,8 @@ export async function settled(primary: Peer, replica: Peer, timeoutMs = 30_000):
   let last = "";
   await until(
     async () => {
-      const [there, here] = [
-        await info(primary, "replication"),
-        await info(replica, "replication"),
-      ];
+      const there = await info(primary, "replication");
+      const here = await info(replica, "replication");
       const offset = there.get("master_repl_offset");
       last = `${here.get("master_link_status")} ${offset} ${here.get("slave_repl_offset")}`;
       // Redis counts the replica only when it has seen its saving child end, which can be after the replica's load.

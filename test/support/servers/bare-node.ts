@@ -73,9 +73,17 @@ export function linkClient(node: BareNode): LinkedClient {
   let received = "";
   const ignore = (): undefined => undefined;
   const client = node.lifecycle.open({
-    ...{ remoteAddress: "127.0.0.1:1", localAddress: "127.0.0.1:2", fileDescriptor: -1 },
-    ...{ unixSocket: false, pendingBytes: 0, pendingCount: 0, offer: () => 0 },
-    ...{ pauseReading: ignore, resumeReading: ignore, closeAfterSending: ignore, destroy: ignore },
+    remoteAddress: "127.0.0.1:1",
+    localAddress: "127.0.0.1:2",
+    fileDescriptor: -1,
+    unixSocket: false,
+    pendingBytes: 0,
+    pendingCount: 0,
+    offer: () => 0,
+    pauseReading: ignore,
+    resumeReading: ignore,
+    closeAfterSending: ignore,
+    destroy: ignore,
     send(memory, at, length) {
       received += latin1Text(memory.subarray(at, at + length));
     },

@@ -17,7 +17,10 @@ export function boxRecord(shape: Shape = {}): BoxRecord {
   const seats = ["a:7000", "b:7000", "c:7000"].map((name) => ({ name, isWitness: false }));
   const members = seats.map((seat, at) => ({
     ...seat,
-    ...{ id: String(at + 1).repeat(32), joinedAs: seat.name, generation: 1, version: 1 },
+    id: String(at + 1).repeat(32),
+    joinedAs: seat.name,
+    generation: 1,
+    version: 1,
     state: "member" as const,
   }));
   const site = { id: "f".repeat(32), shape, seats, members, wasWhole: true, abandoned: [] };

@@ -95,8 +95,12 @@ export class BackupRig extends AsyncDisposableStack {
     const port = freePort();
     const [accessKeyId, secretAccessKey] = Object.values(KEYS);
     const env = {
-      ...{ HOME: this.home, MINIO_ROOT_USER: accessKeyId, MINIO_ROOT_PASSWORD: secretAccessKey },
-      ...{ MINIO_BROWSER: "off", MINIO_UPDATE: "off", MINIO_SITE_REGION: region },
+      HOME: this.home,
+      MINIO_ROOT_USER: accessKeyId,
+      MINIO_ROOT_PASSWORD: secretAccessKey,
+      MINIO_BROWSER: "off",
+      MINIO_UPDATE: "off",
+      MINIO_SITE_REGION: region,
     };
     const child = Bun.spawn(
       [minioProgram, "server", "--quiet", "--address", `${host}:${port}`, folder],

@@ -6,7 +6,17 @@ export function standingOf(
   changes: Partial<UplinkStanding> = {},
 ): UplinkStanding {
   return {
-    ...{ state, reason: "", state_seconds: 0, lag_seconds: 0, keys: 2, failing_keys: 0 },
-    ...{ waiting: 0, lost: 0, sent: 10, sent_bytes: 900, warnings: 0, ...changes },
+    state,
+    reason: "",
+    state_seconds: 0,
+    lag_seconds: 0,
+    keys: 2,
+    failing_keys: 0,
+    waiting: 0,
+    lost: 0,
+    sent: 10,
+    sent_bytes: 900,
+    warnings: 0,
+    ...changes,
   };
 }

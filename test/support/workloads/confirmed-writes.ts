@@ -86,7 +86,8 @@ export class ConfirmedWrites {
     const connections = new Connections();
     let turn = index;
     for (let number = 0; !this.stopping; number++) {
-      const [key, value] = [`write:${index}:${number}`, String(number)];
+      const key = `write:${index}:${number}`;
+      const value = String(number);
       const range = Math.floor(hashSlot(key) / SLOTS_PER_RANGE);
       const { members } = this.cluster;
       const commands = [

@@ -57,7 +57,8 @@ export class LibraryWriter implements Writer {
 
   private async run(): Promise<void> {
     for (let number = 0; !this.stopping; ) {
-      const [key, value] = [`${this.name}:${number}`, String(number)];
+      const key = `${this.name}:${number}`;
+      const value = String(number);
       try {
         await within(
           this.library.set(key, value),

@@ -19,7 +19,9 @@ export class LineView {
   draw(line: ShownLine, columns: number): string {
     // A tab has no fixed width, and the history and the server's hints may have any control character.
     const shown = (part: keyof ShownLine): string => line[part].replace(/\p{Cc}/gu, " ");
-    const [prompt, text, hint] = [shown("prompt"), shown("text"), shown("hint")];
+    const prompt = shown("prompt");
+    const text = shown("text");
+    const hint = shown("hint");
     const width = Bun.stringWidth(prompt + text);
     const room = columns - width;
     const shownHint = room > 0 && hint !== "" ? HINT_START + hint.slice(0, room) + HINT_END : "";

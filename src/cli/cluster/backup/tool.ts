@@ -48,7 +48,8 @@ export function backupToolOf(manager: ClusterManager): BackupTool {
       say("info", `${title} (${unit}: ${total})`);
       manager.progressLines?.restart();
       manager.beginProgress(title, total, unit);
-      let [done, saidMs] = [0, performance.now()];
+      let done = 0;
+      let saidMs = performance.now();
       return (count = 1) => {
         done += count;
         manager.progress?.advance(count);

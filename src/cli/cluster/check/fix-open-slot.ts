@@ -28,7 +28,8 @@ export async function fixOpenSlot(manager: ClusterManager, slot: number): Promis
   if (open === undefined) return false;
   const { migrating, importing } = open;
   if (migrating.length === 1 && importing.length === 1) {
-    const [source, target] = [migrating[0]!, importing[0]!];
+    const source = migrating[0]!;
+    const target = importing[0]!;
     if (!(await canHoldSlots(manager, [source], target, [slot]))) return false;
     manager.log(
       "info",

@@ -66,7 +66,8 @@ export async function waitForViews(
     const views = parseViews(tool, texts);
     if (isDone(views)) break;
     if (texts.includes(undefined)) return false;
-    const [known, at] = [knowledge(views), performance.now()];
+    const known = knowledge(views);
+    const at = performance.now();
     // A replica that loads its data says nothing until it has finished.
     const isLoading = texts.some((text) => text?.startsWith("LOADING"));
     if (known > best.known || isLoading) best = { known: Math.max(known, best.known), at };

@@ -28,7 +28,8 @@ export function planSlots(tool: ClusterTool, primaries: readonly ManagedNode[]):
   tool.log("info", `>>> Performing hash slots allocation on ${tool.nodes.length} nodes...\n`);
   const startOf = (index: number): number => Math.round((SLOT_COUNT / primaries.length) * index);
   for (const [index, node] of primaries.entries()) {
-    const [first, last] = [startOf(index), startOf(index + 1) - 1];
+    const first = startOf(index);
+    const last = startOf(index + 1) - 1;
     tool.print(`Master[${index}] -> Slots ${first} - ${last}\n`);
     node.slots = new Set(numbersOf({ first, last }));
   }

@@ -35,7 +35,8 @@ export async function commonFamily(
   source: ManagedNode,
   target: ManagedNode,
 ): Promise<Family | undefined> {
-  const [from, to] = [await familyOf(manager, source), await familyOf(manager, target)];
+  const from = await familyOf(manager, source);
+  const to = await familyOf(manager, target);
   return from === to ? from : undefined;
 }
 
@@ -155,7 +156,10 @@ async function startImport(manager: ClusterManager, move: AtomicMove): Promise<J
   const { source, target, slots } = move;
   const started = await manager.tryCall(
     target,
-    ...["CLUSTER", "MIGRATION", "IMPORT", ...rangeWords(slots)],
+    "CLUSTER",
+    "MIGRATION",
+    "IMPORT",
+    ...rangeWords(slots),
   );
   if (started === undefined || started.type === "error") return started?.text ?? "no reply";
   const id = started.text;

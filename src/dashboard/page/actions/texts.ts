@@ -99,7 +99,8 @@ function ofAction(action: Action, fleet: Fleet): Forecast {
 
 function ofFailover(fleet: Fleet, replica: FleetNode, mode: FailoverMode): Forecast {
   const primary = nodeAt(fleet, replica.primary)!;
-  const [now, former] = [replica.label, primary.label];
+  const now = replica.label;
+  const former = primary.label;
   const isCluster = fleet.kind === "cluster";
   const others = replicasOf(fleet, primary).filter((node) => node !== replica);
   const sentences = [

@@ -99,7 +99,13 @@ function Lists({ inquiry, nodes, query }: ListsProps): JSX.Element {
         <>
           <LeftOut gaps={[...(seesKeys ? hot.gaps : []), ...(seesLogs ? logs.gaps : [])]} />
           {seesKeys ? (
-            <HotList {...{ inquiry, nodes, hot }} settings={values} onChanged={reload} />
+            <HotList
+              inquiry={inquiry}
+              nodes={nodes}
+              hot={hot}
+              settings={values}
+              onChanged={reload}
+            />
           ) : (
             <Card title="Hot keys">
               <MayNot see="hot keys" command="HOTKEYS GET" />

@@ -43,7 +43,10 @@ export function HotList({ inquiry, nodes, hot, settings, onChanged }: HotListPro
   const isOn = able.some((node) => Number(settingOf(node)) > 0);
   const tools = (
     <Switch
-      {...{ inquiry, changes, texts, onChanged }}
+      inquiry={inquiry}
+      changes={changes}
+      texts={texts}
+      onChanged={onChanged}
       nodes={able}
       subject="hot keys"
       directive={hotKeysDirective}

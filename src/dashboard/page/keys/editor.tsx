@@ -46,7 +46,13 @@ export function Editor({ form, onClose }: { form: Form; onClose: () => void }): 
     form.save(inputs.map((input, at) => bytesIn(input, draftAt(input, at))));
   const { title, answer, isDangerous = false } = form;
   return (
-    <Question {...{ title, answer, isDangerous, onClose }} onConfirm={save}>
+    <Question
+      title={title}
+      answer={answer}
+      isDangerous={isDangerous}
+      onClose={onClose}
+      onConfirm={save}
+    >
       {form.text && <p>{form.text}</p>}
       {inputs.map((input, at) => (
         <Field

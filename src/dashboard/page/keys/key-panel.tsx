@@ -34,7 +34,7 @@ export function KeyPanel({ desk, name }: PanelProps): JSX.Element {
             <button type="button" onClick={desk.reload}>
               Reload
             </button>
-            {exists && !desk.isReadOnly && <Buttons {...{ desk, name, summary }} />}
+            {exists && !desk.isReadOnly && <Buttons desk={desk} name={name} summary={summary} />}
           </>
         }
       >
@@ -52,7 +52,8 @@ function sizeOf({ type, length }: Summary): string {
 }
 
 function Buttons({ desk, name, summary }: PanelProps & { summary: Summary }): JSX.Element {
-  const [rename, expiry] = [renameKey(name, name), expire(name, undefined, 1)];
+  const rename = renameKey(name, name);
+  const expiry = expire(name, undefined, 1);
   const deletions = [deleteKey(name, "UNLINK"), deleteKey(name, "DEL")];
   const rights = useRights(desk.store, [rename, expiry, ...deletions]);
   const deletion = deletions.find(rights.allow);

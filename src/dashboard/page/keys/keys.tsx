@@ -35,7 +35,7 @@ export function KeysView(): JSX.Element {
   const address = { ...given, group: given.group ?? fleet.groups[0]?.name };
   const place = placeOf(fleet, address.group);
   if (place !== undefined)
-    return <Browser key={`${address.group} ${address.database}`} {...{ address, place }} />;
+    return <Browser key={`${address.group} ${address.database}`} address={address} place={place} />;
   return (
     <>
       <ViewTitle title="Keys" tools={<Groups address={address} />} />

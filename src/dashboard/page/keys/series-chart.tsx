@@ -78,7 +78,9 @@ function Drawn({ desk, all }: { desk: Desk; all: Curves }): JSX.Element {
       <Chart
         key={`${curves.length} ${isTime}`}
         label="Curves. Their numbers are in the table below."
-        {...{ strokes, drawing, isTime }}
+        strokes={strokes}
+        drawing={drawing}
+        isTime={isTime}
         height={260}
         timeWidth={90}
         onCursor={setCursor}

@@ -44,7 +44,8 @@ export function byTime(left: bigint, right: bigint): number {
 /** `ends` has the oldest and newest time of each series. A span ends at the newest, so a sensor that has stopped shows its last samples. */
 export function extentOf(ends: readonly bigint[], spanMs: number, nowMs: number): Extent {
   const sorted = ends.toSorted(byTime);
-  const [oldest = 0n, newest = 0n] = [sorted[0], sorted.at(-1)];
+  const oldest = sorted[0] ?? 0n;
+  const newest = sorted.at(-1) ?? 0n;
   const runsIntoFuture = oldest <= nowMs && newest > nowMs + dayMs;
   if (spanMs === Infinity) return { from: oldest, to: newest, runsIntoFuture };
   // One sample from a wrong clock must not push all others out of each span.
@@ -73,7 +74,8 @@ export async function readCurves(
     .map((time) => BigInt(time?.text ?? 0));
   if (ends.length === 0) return undefined;
   const extent = extentOf(ends, spanMs, nowMs);
-  const [from, to] = [`${extent.from}`, `${extent.to}`];
+  const from = `${extent.from}`;
+  const to = `${extent.to}`;
   const read = async (names: readonly string[], ...options: string[]): Promise<Point[][]> =>
     (await store.ask(names.map((key) => ["TS.RANGE", key, from, to, ...options]))).map((reply) =>
       accepted(reply).items.map(pointOf),

@@ -71,7 +71,7 @@ export function Value({ label, bytes, rest, tools }: ValueProps): JSX.Element {
         <div class="tools">{tools}</div>
       </div>
       <WhenLoaded loaded={loaded}>
-        {(part) => <Window key={offset} {...{ label, part, form, offset }} />}
+        {(part) => <Window key={offset} label={label} part={part} form={form} offset={offset} />}
       </WhenLoaded>
       {length > size && (
         <Pager

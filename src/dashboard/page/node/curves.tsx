@@ -168,7 +168,17 @@ function PlotChart(props: {
     }),
   );
   const label = `Curve: ${plot.title}. Its numbers are in the table below the curves.`;
-  return <Chart {...{ label, strokes, drawing, onCursor }} height={150} timeWidth={70} isTime />;
+  return (
+    <Chart
+      label={label}
+      strokes={strokes}
+      drawing={drawing}
+      onCursor={onCursor}
+      height={150}
+      timeWidth={70}
+      isTime
+    />
+  );
 }
 
 function Legend({ plot, index }: { plot: FilledPlot; index: number }): JSX.Element {

@@ -48,7 +48,9 @@ export function NodeView(): JSX.Element {
           mayRead ? (
             <NodeContent
               key={node.address}
-              {...{ node, span, mayList }}
+              node={node}
+              span={span}
+              mayList={mayList}
               mayAsk={mayAsk || isSentinel}
             />
           ) : (
@@ -112,8 +114,8 @@ function NodeContent(props: {
         </Notice>
       )}
       <Figures watched={watched} hasData={node.role !== "sentinel"} />
-      <CurvesCard {...{ node, watched, span, mayAsk }} />
-      <ClientsCard {...{ address, count, mayList }} />
+      <CurvesCard node={node} watched={watched} span={span} mayAsk={mayAsk} />
+      <ClientsCard address={address} count={count} mayList={mayList} />
       <RawInfo reading={reading} />
     </>
   );

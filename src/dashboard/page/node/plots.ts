@@ -122,7 +122,8 @@ export function measured(column: Column): number[] {
 export function ticksOf({ unit, lines, columns }: FilledPlot): number[] {
   const peakOf = (isLimit: true | undefined): number =>
     Math.max(0, ...columns.filter((_, at) => lines[at]?.isLimit === isLimit).flatMap(measured));
-  const [peak, limit] = [peakOf(undefined), peakOf(true)];
+  const peak = peakOf(undefined);
+  const limit = peakOf(true);
   const top = Math.max(unit.topMin, peak, limit <= 4 * peak ? limit : 0);
   let step = 2 ** Math.ceil(Math.log2(top / 4));
   if (unit.base === 1000) {

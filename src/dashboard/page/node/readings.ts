@@ -51,7 +51,8 @@ const counters: Readonly<Record<RateName, readonly string[]>> = {
 /** Rates need an earlier reading, from after the last restart and the last reset of the counters. */
 export function valuesOf(now: Reading, before: Reading | undefined): Values {
   const growth = (...names: readonly string[]): number | null => {
-    const [first, last] = [before && numberOf(before, ...names), numberOf(now, ...names)];
+    const first = before && numberOf(before, ...names);
+    const last = numberOf(now, ...names);
     return first == null || last === null || last < first ? null : last - first;
   };
   const isSameRun = before?.fields.get("run_id") === now.fields.get("run_id");

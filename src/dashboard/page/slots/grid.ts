@@ -86,7 +86,8 @@ const widthOf = (text: string): number => 14 + 7.5 * text.length;
 /** Names each owner in its longest range, unless that is shorter than a row, or other labels are in the way. */
 export function labelsOn(grid: Grid, owners: readonly Owner[]): Label[] {
   const { columns, rows, cell, ratio } = grid;
-  const [width, height] = [(columns * cell) / ratio, (rows * cell) / ratio];
+  const width = (columns * cell) / ratio;
+  const height = (rows * cell) / ratio;
   const labels: Label[] = [];
   for (const [at, { node, colour }] of owners.entries()) {
     const [first, last] = node.slots.reduce((a, b) => (b[1] - b[0] > a[1] - a[0] ? b : a));

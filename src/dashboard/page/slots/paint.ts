@@ -38,7 +38,8 @@ export function paint(canvas: HTMLCanvasElement, grid: Grid, picture: Picture): 
   if (context === null) return;
   const style = getComputedStyle(canvas);
   const fill = (slot: number, left: number, top: number, width: number, height: number): void => {
-    const [x, y] = [(slot % columns) * cell, Math.floor(slot / columns) * cell];
+    const x = (slot % columns) * cell;
+    const y = Math.floor(slot / columns) * cell;
     context.fillRect(x + left, y + top, width, height);
   };
   // Neighbours of one colour and owner are drawn as one bar, and the gaps are cut afterwards.

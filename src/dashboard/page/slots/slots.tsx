@@ -166,7 +166,8 @@ function Slots({ inquiry }: { inquiry: Inquiry }): JSX.Element {
               <p class="muted">Select a slot on the map, by a click or with the arrow keys.</p>
             ) : (
               <Details
-                {...{ inquiry, ownership }}
+                inquiry={inquiry}
+                ownership={ownership}
                 slot={selected}
                 isSettled={selected === settled}
                 use={usage?.slots[selected]}
@@ -179,7 +180,9 @@ function Slots({ inquiry }: { inquiry: Inquiry }): JSX.Element {
       <div class="columns slots-tables">
         <Owners picture={picture} onOnly={showOnly} />
         <TopSlots
-          {...{ ownership, scale, selected }}
+          ownership={ownership}
+          scale={scale}
+          selected={selected}
           isWaiting={usage === undefined || (by === "traffic" && lacksRates(usage.slots))}
           onSelect={(slot) => {
             select(slot);

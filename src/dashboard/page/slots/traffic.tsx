@@ -28,10 +28,12 @@ export function TrafficState({ inquiry, owners, usage, onChanged }: TrafficProps
     owners.filter((node) => inquiry.obstacle(node, statsCommand)?.code === code);
   const addressesOf = (isOn: boolean): Set<string | undefined> =>
     new Set(usage.slots.filter((use) => use && !use.total !== isOn).map((use) => use?.owner));
-  const [onAddresses, offAddresses] = [addressesOf(true), addressesOf(false)];
+  const onAddresses = addressesOf(true);
+  const offAddresses = addressesOf(false);
   const off = having(undefined).filter(({ address }) => offAddresses.has(address));
   const isOn = onAddresses.size > 0;
-  const [unable, denied] = [having("unknown"), having("denied")];
+  const unable = having("unknown");
+  const denied = having("denied");
   // Replicas are included, so that a failover does not end it.
   const nodes = useSurroundings().fleet.nodes.filter(
     (node) => isSilent(node) || inquiry.obstacle(node, statsCommand) === undefined,
@@ -56,7 +58,10 @@ export function TrafficState({ inquiry, owners, usage, onChanged }: TrafficProps
         )}
       </p>
       <Switch
-        {...{ inquiry, nodes, texts, onChanged }}
+        inquiry={inquiry}
+        nodes={nodes}
+        texts={texts}
+        onChanged={onChanged}
         subject="statistics"
         directive={statsDirective}
         state={{ on: isOn, off: off.length > 0 }}

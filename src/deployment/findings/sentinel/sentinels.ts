@@ -178,7 +178,9 @@ function judgePeers(watched: Watched): Finding[] {
       sentinels.filter(
         (each) => !isSame(each.place, place) && at(each.peers, place)?.contact === contact,
       );
-    const [good, silent, refused] = [seeing("good"), seeing("silent"), seeing("refused")];
+    const good = seeing("good");
+    const silent = seeing("silent");
+    const refused = seeing("refused");
     if (unasked?.code === "stranger") {
       const text = `${that} counts for the majority, but does not monitor '${name}'.`;
       add(

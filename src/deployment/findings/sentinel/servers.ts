@@ -76,7 +76,9 @@ function judgeContact(watched: Watched, place: Place): Finding[] {
     sentinels.filter(
       ({ primary, replicas }) => at([primary, ...replicas], place)?.contact === contact,
     );
-  const [good, silent, refused] = [seeing("good"), seeing("silent"), seeing("refused")];
+  const good = seeing("good");
+  const silent = seeing("silent");
+  const refused = seeing("refused");
   const unasked = at(unaskedServers, place);
   const watching = sentinels.filter(({ primary }) => isSame(primary.place, place));
   if (unasked?.code === "silent" && good.length + refused.length === 0) {

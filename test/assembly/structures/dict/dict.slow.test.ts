@@ -337,9 +337,11 @@ test("the cost of growing is spread evenly over inserts", () => {
   const build = builds.find(({ name }) => name.includes("verify")) as Build;
   const table = new Table(build);
   const stretches: { readonly at: number; readonly perInsert: number }[] = [];
-  const [first, last] = [8_000, 130_000];
+  const first = 8_000;
+  const last = 130_000;
   for (let count = 0, next = first; count < last; ) {
-    const [from, before] = [count, entry(build, "dictPlaced")() >>> 0];
+    const from = count;
+    const before = entry(build, "dictPlaced")() >>> 0;
     // If all segments were split at the same size, nearly all records would move within a range like this.
     next = Math.ceil(next * 1.05);
     for (; count < next; count++) table.set(`member:${count}`, count);

@@ -54,7 +54,8 @@ testEngines("an outline counts for its key, goes with it, and is not needed", (s
   const usage = () => session.call("MEMORY", "USAGE", "k");
   const limit = entry(session.instance.build, "limitMemoryChecks");
   session.call("JSON.SET", "k", "$", text);
-  const [before, bare] = [session.engine.usedMemory, usage()];
+  const before = session.engine.usedMemory;
+  const bare = usage();
   limit(0);
   expect(session.call("JSON.GET", "k", "m4999")).toBe("4999");
   limit(-1);
@@ -107,7 +108,8 @@ function randomChange(prng: Prng, model, isGrowing: boolean): unknown[] {
       list.splice(index, 1);
       return ["ARRPOP", `$.${place}.list`, index];
     case "trim": {
-      const [first, last] = [prng.pick([0, 1, 40]), list.length - prng.pick([1, 2, 400])];
+      const first = prng.pick([0, 1, 40]);
+      const last = list.length - prng.pick([1, 2, 400]);
       if (first > last) break;
       model[place].list = list.slice(first, last + 1);
       return ["ARRTRIM", `$.${place}.list`, first, last];
@@ -144,7 +146,8 @@ testEngines("outlines stay right through random changes", (session) => {
     session.call(`JSON.${name}`, "k", path, ...words);
     const place = prng.pick(["a", "b"]);
     const { map, list } = model[place];
-    const [member, index] = [`m${prng.below(900)}`, prng.below(list.length)];
+    const member = `m${prng.below(900)}`;
+    const index = prng.below(list.length);
     const found = session.call(
       "JSON.GET",
       "k",

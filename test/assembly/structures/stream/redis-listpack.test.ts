@@ -22,7 +22,8 @@ function* commands(random: () => number, count: number): Generator<string[]> {
     return pick(["", "-", "v"]) + String(random() >>> (random() % 32));
   };
   const ids = ["0-1"];
-  let [ms, seq] = [1n, 0n];
+  let ms = 1n;
+  let seq = 0n;
   for (let index = 1; index <= count; index++) {
     const step = index === count - 20 ? 1n << 63n : pick(STEPS);
     ms += step;

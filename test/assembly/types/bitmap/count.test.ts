@@ -51,8 +51,12 @@ for (const instance of await startEngines()) {
         const total = inBits ? bits.length : text.length;
         const [first = 0, last = 0] = ends.map((end) => (end % (total * 3 + 6)) - total - 3);
         const clip = (at: number): number => (at < 0 ? Math.max(0, at + total) : at);
-        let [from, to] = [clip(first), Math.min(clip(last), total - 1)];
-        if (first < 0 && last < 0 && first > last) [from, to] = [1, 0];
+        let from = clip(first);
+        let to = Math.min(clip(last), total - 1);
+        if (first < 0 && last < 0 && first > last) {
+          from = 1;
+          to = 0;
+        }
         const chosen = inBits ? bits.slice(from, to + 1) : bits.slice(from * 8, (to + 1) * 8);
         const inRange = from > to ? [] : chosen;
         const unit = inBits ? "BIT" : "BYTE";
@@ -62,7 +66,8 @@ for (const instance of await startEngines()) {
         );
         for (const bit of [0, 1]) {
           // BITPOS has no special rule for two negative ends.
-          const [low, high] = [clip(first), Math.min(clip(last), total - 1)];
+          const low = clip(first);
+          const high = Math.min(clip(last), total - 1);
           const start = inBits ? low : low * 8;
           const found =
             low > high ? -1 : bits.slice(start, inBits ? high + 1 : high * 8 + 8).indexOf(bit);

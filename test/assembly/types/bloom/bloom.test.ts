@@ -270,7 +270,8 @@ test("any single allocation may fail: nothing leaks, and the journal has all cha
       limitChecks(count);
       isRefused = JSON.stringify(session.call(...write)).includes("OOM");
       limitChecks(0xffff_ffff);
-      const [journal, digest] = [session.journalText(), engine.debug.digest()];
+      const journal = session.journalText();
+      const digest = engine.debug.digest();
       session.call("DEL", "new");
       session.feed(Buffer.from(journal, "latin1")).replies();
       expect(engine.debug.digest()).toBe(digest);

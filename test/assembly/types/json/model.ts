@@ -37,7 +37,8 @@ function changed(value, places: Set<string>, change, place = "") {
 function randomChange(prng: Prng) {
   const value = randomValue(prng, 2);
   const values = several(prng, 3, () => randomValue(prng, 1));
-  const [from, to] = [prng.below(4), prng.below(4)];
+  const from = prng.below(4);
+  const to = prng.below(4);
   const text = "t".repeat(prng.below(140));
   const only = (fits, change, reply = (old) => change(old).length) => [
     (old) => (fits(old) ? change(old) : old),

@@ -18,7 +18,8 @@ let nodes: [Session, Session];
 const statesOf = (node: number) => nodes[node]!.engine.slots.statesView();
 
 beforeAll(async () => {
-  const [[first], others] = [await startEngines(16, 1), await startEngines(16, 2)];
+  const [first] = await startEngines(16, 1);
+  const others = await startEngines(16, 2);
   nodes = [new Session(first!), new Session(others.at(-1)!)];
 });
 

@@ -31,7 +31,9 @@ export function gorilla(samples) {
         .reverse()
         .join("");
   };
-  let [step, leading, trailing] = [0n, 32, 32];
+  let step = 0n;
+  let leading = 32;
+  let trailing = 32;
   for (let at = 1; at < samples.length; at++) {
     const change = samples[at][0] - samples[at - 1][0] - step;
     step += change;
@@ -40,12 +42,14 @@ export function gorilla(samples) {
     put(change, STEP_BITS[ones]);
     const xor = samples[at][1] ^ samples[at - 1][1];
     const digits = xor.toString(2).padStart(64, "0");
-    const [before, after] = [Math.min(digits.indexOf("1"), 31), 63 - digits.lastIndexOf("1")];
+    const before = Math.min(digits.indexOf("1"), 31);
+    const after = 63 - digits.lastIndexOf("1");
     if (xor === 0n) out += "0";
     else if (before >= leading && after >= trailing && before + after <= leading + trailing + 11)
       out += "10";
     else {
-      [leading, trailing] = [before, after];
+      leading = before;
+      trailing = after;
       out += "11";
       put(leading, 5);
       put(63 - leading - trailing, 6);

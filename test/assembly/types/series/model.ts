@@ -34,10 +34,14 @@ const bucketOf = (time, length, alignment) =>
 
 /** The mean height of the line through `line` from `from` to `to`; undefined if it does not reach there. */
 function meanOfLine(line, from, to) {
-  let [area, covered, point] = [0, 0, line.find(([time]) => time >= from && time <= to)?.[1]];
+  let area = 0;
+  let covered = 0;
+  let point = line.find(([time]) => time >= from && time <= to)?.[1];
   for (let at = 1; at < line.length; at++) {
-    const [[t1, v1], [t2, v2]] = [line[at - 1], line[at]];
-    const [begin, end] = [Math.max(t1, from), Math.min(t2, to)];
+    const [t1, v1] = line[at - 1];
+    const [t2, v2] = line[at];
+    const begin = Math.max(t1, from);
+    const end = Math.min(t2, to);
     if (end < begin) continue;
     const height = v1 + ((v2 - v1) * ((begin + end) / 2 - t1)) / (t2 - t1);
     point ??= height;
@@ -85,7 +89,8 @@ export function expectedRange(shown, { from, to, values, name, length, alignment
 
 export function expectRows(reply, expected, isExact, command) {
   const rows = reply.map(([time, text], at) => {
-    const [value, wanted] = [Number(text), expected[at]?.[1]];
+    const value = Number(text);
+    const wanted = expected[at]?.[1];
     return [
       time,
       !isExact && Math.abs(value - wanted) <= 1e-7 * (1 + Math.abs(wanted)) ? wanted : value,
@@ -299,25 +304,22 @@ export function runModel(primary: Instance, replica: Instance, seed: number, ste
   };
 
   const append = () => {
-    const [step, jitter] = [prng.pick([1, 10, 10]), prng.pick([1, 1, 5])];
+    const step = prng.pick([1, 10, 10]);
+    const jitter = prng.pick([1, 1, 5]);
     const words = ["TS.MADD"];
     const replies = [];
     for (let count = prng.pick([1, 5, 300]); count > 0; count--) {
-      const [time, value] = [
-        model.newest + step + prng.below(jitter) + (prng.chance(0.003) ? 900 : 0),
-        next(),
-      ];
+      const time = model.newest + step + prng.below(jitter) + (prng.chance(0.003) ? 900 : 0);
+      const value = next();
       words.push("k", time, value);
       replies.push(add(time, value, "block"));
     }
     expectReply(words, replies);
   };
   const addLate = () => {
-    const [time, value, policy] = [
-      prng.chance(0.4) ? model.newest : someTime(),
-      next(),
-      prng.pick(["block", "first", "last", "min", "max", "sum"]),
-    ];
+    const time = prng.chance(0.4) ? model.newest : someTime();
+    const value = next();
+    const policy = prng.pick(["block", "first", "last", "min", "max", "sum"]);
     expectReply(["TS.ADD", "k", time, value, "ON_DUPLICATE", policy], add(time, value, policy));
   };
   const remove = () => {
@@ -406,11 +408,9 @@ export function runModel(primary: Instance, replica: Instance, seed: number, ste
         ...(options.showsEmpty ? ["EMPTY"] : []),
       );
     }
-    const [rows, count, isReverse] = [
-      expectedRange(model.shown, options),
-      prng.pick([3, 1e9]),
-      prng.chance(0.5),
-    ];
+    const rows = expectedRange(model.shown, options);
+    const count = prng.pick([3, 1e9]);
+    const isReverse = prng.chance(0.5);
     const command = [isReverse ? "TS.REVRANGE" : "TS.RANGE", ...words, "COUNT", count];
     expectRows(
       call(...command),

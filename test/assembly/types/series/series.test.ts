@@ -412,7 +412,8 @@ describe("files of Redis", () => {
   testEngines(
     "each aggregator's open bucket is read, continued, and written as it was",
     (session) => {
-      const [none, one] = [unsigned(0), unsigned(1)];
+      const none = unsigned(0);
+      const one = unsigned(1);
       const states = [
         [1, "1", double(2), double(1)],
         [8, "2", double(2), double(1)],

@@ -32,7 +32,8 @@ function replicated(session: Session, key: string): string {
 }
 
 test("a refused command changes nothing, and one that stops early journals what it did", async () => {
-  const [first, second] = [await loadBuilds(), await loadBuilds()];
+  const first = await loadBuilds();
+  const second = await loadBuilds();
   const verify = first.find((build) => build.name === "engine-verify")!;
   const pressed = new PressedEngine({ pressed: verify, replica: second[0]! }, 8);
   const { prng, nowMs, instance, twin } = pressed;

@@ -21,7 +21,8 @@ export async function recordServers() {
   const servers: Record<string, unknown[]> = {};
   let acl: object | undefined;
   for (const [name, config] of Object.entries(CONFIGS)) {
-    const [directory, port] = [newFolder(name), freePort()];
+    const directory = newFolder(name);
+    const port = freePort();
     writeFileSync(join(directory, "redis.conf"), config);
     if (name === "aof") writeFileSync(join(directory, "users.acl"), "");
     const command = [executable, "server", "redis.conf", "--port", `${port}`];

@@ -26,7 +26,8 @@ async function recordSite(name: string, args: string[], write: (site: TestSite) 
   const shared = await share(site);
   await write(site);
   await site.untilCopied();
-  const [boxes, term] = [await boxesOf(site), await termOf(site)];
+  const boxes = await boxesOf(site);
+  const term = await termOf(site);
   // No replica may take over during the stop, or the files would not have the reported roles.
   for (const node of site.members)
     await node.must("CONFIG", "SET", "shutdown-on-sigterm", "default");

@@ -28,7 +28,8 @@ test("each report is plain MessagePack, as earlier releases read and write it", 
 });
 
 test("a report with nothing new but its clock is neither encoded nor checked again", () => {
-  const [sender, receiver] = [new ReportCodec(), new ReportCodec()];
+  const sender = new ReportCodec();
+  const receiver = new ReportCodec();
   const bytes = sender.encode(at(1.5));
   const first = receiver.decode(bytes);
   receiver.decode(clockLast(at(1.5, { id: "other" })));

@@ -11,7 +11,8 @@ import { freePorts } from "../../../support/run/ports.ts";
 import { until } from "../../../support/servers/server.ts";
 import { fullReport } from "./reports.ts";
 
-const [old, fresh] = [new Secret("the old secret"), new Secret("the new secret")];
+const old = new Secret("the old secret");
+const fresh = new Secret("the new secret");
 /** Longer than a test may take: what happens has not waited for such a time. */
 const never = 1_000_000;
 const patient = {
@@ -175,7 +176,8 @@ describe("heartbeats", () => {
 
 describe("a call", () => {
   test("brings the report and plain addresses of each box, also of this one", async () => {
-    const [a, b] = [openBox("a"), openBox("b")];
+    const a = openBox("a");
+    const b = openBox("b");
     const addresses = { ip: "127.0.0.1", ownIp: "127.0.0.1", receivedMs: expect.any(Number) };
     const mapped = `[::ffff:127.0.0.1]:${b.port}`;
     expect(await a.call(mapped, a.name)).toEqual([
@@ -191,7 +193,8 @@ describe("a call", () => {
   ])(
     "of this box itself is made again after %d ms, and others each time",
     async (resolveMs, count) => {
-      const [a, b] = [openBox("a", { times: { resolveMs } }), openBox("b")];
+      const a = openBox("a", { times: { resolveMs } });
+      const b = openBox("b");
       for (const freeBytes of [1, 2, 3]) {
         a.report = fullReport({ id: "a", freeBytes });
         expect(await a.call(a.name, b.name)).toMatchObject([
@@ -204,7 +207,8 @@ describe("a call", () => {
   );
 
   test("carries a report that is larger than a socket's buffer, and fields that are undefined", async () => {
-    const [a, b] = [openBox("a"), openBox("b")];
+    const a = openBox("a");
+    const b = openBox("b");
     b.report = fullReport({ list: new Array(4000).fill("x".repeat(500)), name: undefined });
     expect((await a.call(b.name))[0].report).toEqual(b.report);
   });
@@ -220,7 +224,8 @@ describe("a call", () => {
   });
 
   test("keeps its link, until the name is no longer asked for", async () => {
-    const [a, echo] = [openBox("a"), openSealedMock((answer, bytes) => answer(bytes))];
+    const a = openBox("a");
+    const echo = openSealedMock((answer, bytes) => answer(bytes));
     for (let round = 0; round < 3; round++) expect(await a.ask(echo.name)).toBe("a");
     expect(echo).toMatchObject({ opened: 1, closed: 0 });
     await a.call();
@@ -247,7 +252,8 @@ describe("a call", () => {
   test("does not wait for a name server or a handshake", async () => {
     let lookups = 0;
     const resolve = () => new Promise(() => lookups++);
-    const [a, b] = [openBox("a", { resolve, times: { firstWaitMs: 1 } }), openBox("b")];
+    const a = openBox("a", { resolve, times: { firstWaitMs: 1 } });
+    const b = openBox("b");
     const names = ["slow.test:7000", openMock(() => {}).name];
     await a.call(...names);
     await b.call(a.name);
@@ -259,7 +265,8 @@ describe("a call", () => {
 
   test("ends when the box closes, and none follows", async () => {
     let records = 0;
-    const [a, mute] = [openBox("a"), openSealedMock(() => records++)];
+    const a = openBox("a");
+    const mute = openSealedMock(() => records++);
     const pending = a.ask(mute.name);
     await until(() => records === 1);
     a.close();
@@ -290,13 +297,15 @@ describe("a silence", () => {
   );
 
   test("ends a handshake that stands still, and dials again", async () => {
-    const [a, mute] = [openBox("a", { times: { proofMs: 5, redialMs: 1 } }), openMock(() => {})];
+    const a = openBox("a", { times: { proofMs: 5, redialMs: 1 } });
+    const mute = openMock(() => {});
     expect(await a.ask(mute.name)).toBe("does not answer");
     await until(() => mute.closed >= 2);
   });
 
   test("ends at once when a box that has started calls in", async () => {
-    const [a, port] = [openBox("a"), freeBoxPort()];
+    const a = openBox("a");
+    const port = freeBoxPort();
     expect(await a.ask(`127.0.0.1:${port}`)).toBe("refuses the connection");
     const b = openBox("b", { port });
     await b.call(a.name);
@@ -306,7 +315,8 @@ describe("a silence", () => {
   });
 
   test("ends by itself when a box is back on its port", async () => {
-    const [a, b] = [openBox("a", { times: { redialMs: 1 } }), openBox("b")];
+    const a = openBox("a", { times: { redialMs: 1 } });
+    const b = openBox("b");
     expect(await a.ask(b.name)).toBe("b");
     b.close();
     await until(async () => (await a.ask(b.name)) === "refuses the connection");
@@ -368,7 +378,8 @@ describe("a name", () => {
 
 describe("the secret", () => {
   test("is changed box by box without a silence", async () => {
-    const [a, b] = [openBox("a"), openBox("b")];
+    const a = openBox("a");
+    const b = openBox("b");
     for (const [box, secrets] of [
       [a, [old, fresh]],
       [b, [old, fresh]],
@@ -414,7 +425,9 @@ describe("the box port", () => {
   });
 
   test("closes the oldest unproven link of the address that has too many, and still serves boxes", async () => {
-    const [a, b, c] = [openBox("a"), openBox("b"), openBox("c")];
+    const a = openBox("a");
+    const b = openBox("b");
+    const c = openBox("c");
     await a.call(b.name);
     const other = dial(b, "127.0.0.2");
     await other.opened;
@@ -428,16 +441,15 @@ describe("the box port", () => {
 
   test("closes a link that proves nothing, and one that calls no more", async () => {
     await dial(openBox("b", { times: { proofMs: 1 } })).closed;
-    const [a, b] = [
-      openBox("a", { times: { redialMs: 1 } }),
-      openBox("b", { times: { idleMs: 1 } }),
-    ];
+    const a = openBox("a", { times: { redialMs: 1 } });
+    const b = openBox("b", { times: { idleMs: 1 } });
     await a.call(b.name);
     await until(() => a.news > 0);
   });
 
   test("takes no report that is too large", async () => {
-    const [a, b] = [openBox("a"), openBox("b")];
+    const a = openBox("a");
+    const b = openBox("b");
     a.report = fullReport({ doing: "x".repeat(boxReportBytesMax) });
     expect(await a.ask(b.name)).toBe("does not answer");
     expect(b.calls).toEqual([]);
@@ -445,7 +457,8 @@ describe("the box port", () => {
 });
 
 test("the clock of an answer that has waited for this process does not count", async () => {
-  const [a, b] = [openBox("a", { times: { answerMs: 5000 } }), openBox("b")];
+  const a = openBox("a", { times: { answerMs: 5000 } });
+  const b = openBox("b");
   const clock = { wallMs: 5 };
   b.report = { ...b.report, clock };
   expect((await a.call(b.name))[0].report.clock).toEqual(clock);
@@ -473,7 +486,8 @@ test("an encrypted site sends no report to a box without TLS", async () => {
 describe("the link of a box to itself", () => {
   test("is not confused with one to a copy of its folder, or to a box with the same run ID", async () => {
     const a = openBox("a", { times: { resolveMs: never } });
-    const [twin, other] = [openBox("a"), openBox("b")];
+    const twin = openBox("a");
+    const other = openBox("b");
     twin.report = { ...twin.report, runId: "another" };
     for (let round = 0; round < 2; round++)
       expect(await a.call(twin.name, other.name)).toMatchObject([
@@ -512,7 +526,8 @@ describe("the link of a box to itself", () => {
 });
 
 test("all links of a box share the reports that it has decoded", async () => {
-  const [a, b] = [openBox("a"), openBox("b")];
+  const a = openBox("a");
+  const b = openBox("b");
   const [first, second] = await a.call(b.name, `[::ffff:127.0.0.1]:${b.port}`);
   expect(first.report.nodes).toEqual(b.report.nodes);
   expect(second.report.nodes).toBe(first.report.nodes);

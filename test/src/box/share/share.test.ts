@@ -145,7 +145,8 @@ test.each([
   const base =
     "backup-target /backups\nbackup-interval 3600\nmin-replicas-to-write 1\nmaxmemory 60mb\n";
   expect((await apply(base)).refusal).toBeUndefined();
-  const [before, file] = [text, base + lines];
+  const before = text;
+  const file = base + lines;
   expect(await apply(file, true)).toMatchObject({
     refusal: undefined,
     dangers: [expect.stringContaining(danger)],

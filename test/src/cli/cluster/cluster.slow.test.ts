@@ -87,7 +87,9 @@ describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
     const keys = Array.from({ length: 50 }, (_, index) => `key${index}`);
     const [key] = keys.toSorted((left, right) => keyHashSlot(left) - keyHashSlot(right));
     const slot = keyHashSlot(key!);
-    const [owner, target, count] = [0, 1, String(slot + 1)];
+    const owner = 0;
+    const target = 1;
+    const count = String(slot + 1);
     const args = [
       "--cluster-from",
       idOf(owner),
@@ -171,7 +173,8 @@ describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
   });
 
   test("Ctrl-C during a reshard leaves the slots with their owner", async () => {
-    const [source, target] = [cluster.member(0), cluster.member(1)];
+    const source = cluster.member(0);
+    const target = cluster.member(1);
     await source.must("CONFIG", "SET", "rdb-key-save-delay", 1_000_000);
     const slots = (await source.viewOf(source))?.slots;
     const from = ["--cluster-from", source.id, "--cluster-to", target.id];

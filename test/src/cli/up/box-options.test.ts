@@ -6,9 +6,18 @@ const secret = ["--secret-file", "f"];
 
 test("the defaults", () => {
   expect(boxOptions()).toEqual({
-    ...{ list: ["a:7000", "b:7000", "c:7000"], port: 7000, isWitness: false, shape: {} },
-    ...{ nodeTimeoutMs: 5000, secretFile: "/site.key", directory: "atoll-data", detach: false },
-    ...{ bind: undefined, plainPort: undefined, dashboardPort: undefined, serverArguments: [] },
+    list: ["a:7000", "b:7000", "c:7000"],
+    port: 7000,
+    isWitness: false,
+    shape: {},
+    nodeTimeoutMs: 5000,
+    secretFile: "/site.key",
+    directory: "atoll-data",
+    detach: false,
+    bind: undefined,
+    plainPort: undefined,
+    dashboardPort: undefined,
+    serverArguments: [],
   });
 });
 

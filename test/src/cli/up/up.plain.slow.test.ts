@@ -10,7 +10,9 @@ import { runProgram } from "../../../support/run/programs.ts";
 test("one shard with plain ports: they are checked, shown, moved, and survive the primary", async () => {
   const atoll = await useExecutable();
   const directory = mkdtempSync(join(tmpdir(), "atoll-up-"));
-  const [port, plain, moved] = [freePorts(3), freePorts(3), freePorts(3)];
+  const port = freePorts(3);
+  const plain = freePorts(3);
+  const moved = freePorts(3);
   const run = (...args: (string | number)[]) => runProgram([atoll, ...args.map(String)]);
   const up = (...args: (string | number)[]) => run("up", "--detach", "--dir", directory, ...args);
   const options = [

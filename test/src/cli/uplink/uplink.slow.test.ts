@@ -61,7 +61,8 @@ class Application {
 
   async expectAll(centre: Call, uplink: TestUplink) {
     for (let key = 0; key < KEYS; key++) {
-      const [stream, series] = [`r:x${key}`, `r:t${key}`];
+      const stream = `r:x${key}`;
+      const series = `r:t${key}`;
       const hasAll = async () => Number(await centre("XLEN", PREFIX + stream)) >= this.count;
       await until(
         hasAll,
@@ -91,11 +92,9 @@ test(
       new End(withFile).start(),
       new End(withFile).start(),
     ]);
-    const [line, application, random] = [
-      lineTo(centre.port),
-      new Application(site, true),
-      new Prng(testSeed),
-    ];
+    const line = lineTo(centre.port);
+    const application = new Application(site, true);
+    const random = new Prng(testSeed);
     let uplink = startUplink(site, line.url);
     const yesterday = mkdtempSync(join(tmpdir(), "atoll-yesterday-"));
     ends.push(() => rmSync(yesterday, { recursive: true }));
@@ -150,7 +149,8 @@ testWithLater(
     const cluster = await TestCluster.start({ kinds: Array(6).fill("valkey9") });
     ends.push(() => cluster.stop());
     await cluster.form(3);
-    const [application, random] = [new Application(site, false), new Prng(testSeed)];
+    const application = new Application(site, false);
+    const random = new Prng(testSeed);
     const url = `redis://127.0.0.1:${cluster.member(1).port}`;
     let uplink = startUplink(site, url);
     const centre: Call = (...args) => cluster.callCluster(...args);
@@ -171,7 +171,8 @@ testWithLater(
       await faults[fault % faults.length]!();
       if (fault !== FAULTS >> 1) continue;
       // The replica gets no more writes, and its primary dies with what the uplink has sent since.
-      const [primary, replica] = [cluster.member(0), cluster.member(3)];
+      const primary = cluster.member(0);
+      const replica = cluster.member(3);
       const key = Array.from({ length: KEYS }, (_, at) => `${PREFIX}r:x${at}`).find(
         (name) => keyHashSlot(name) < 5461,
       )!;

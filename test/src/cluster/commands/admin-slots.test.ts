@@ -176,7 +176,8 @@ test("a node deletes all keys of a slot that has moved to another one", async ()
   const cluster = await TestCluster.start({ kinds: ["atoll", "atoll", "atoll"] });
   try {
     await cluster.form(3);
-    const [target, source] = [cluster.member(0), cluster.member(1)];
+    const target = cluster.member(0);
+    const source = cluster.member(1);
     const slot = hashSlot(tag);
     const client = await source.running.connect();
     for (let from = 0; from < keyCount; from += 2000) {

@@ -74,7 +74,10 @@ test("a primary that failed before our start is well when it replies, and is not
   config.nodes[0] = record(me, { flags: NodeFlag.myself | NodeFlag.replica, primaryId: a });
   config.nodes[1] = record(a, {
     flags: NodeFlag.primary | NodeFlag.fail,
-    ...{ configEpoch: 2, slots: slotsOf([100, 199]), port: 7001, busPort: 17_001 },
+    configEpoch: 2,
+    slots: slotsOf([100, 199]),
+    port: 7001,
+    busPort: 17_001,
   });
   const teller = new Teller(config, { nodeTimeoutMs: 5000 }).connect();
   const facts = { offset: 100, lastContactMs: teller.nowMs, linkUp: false, loading: false };

@@ -54,7 +54,8 @@ for (const { name, primary, replica: other, key, saves } of [
 ]) {
   const testOrSkip = unless(other === 4 ? missingRedis : undefined, test);
   testOrSkip(`a primary restarts ${name}`, async () => {
-    const [old, replica] = [cluster.member(primary), cluster.member(other)];
+    const old = cluster.member(primary);
+    const replica = cluster.member(other);
     await old.must("SET", `${key}1`, "saved");
     if (saves) await old.must("SAVE");
     await old.must("SET", `${key}2`, "not saved");

@@ -38,7 +38,8 @@ async function expectKept(value: string): Promise<void> {
 }
 
 test("a primary returns with a file from when it was a replica", async () => {
-  const [first, second] = [cluster.member(0), cluster.member(3)];
+  const first = cluster.member(0);
+  const second = cluster.member(3);
   const file = readFileSync(fileOf(second));
   await second.must("CLUSTER", "FAILOVER");
   await until(async () => (await second.fields("replication")).get("role") === "master", 10_000);
@@ -51,7 +52,8 @@ test("a primary returns with a file from when it was a replica", async () => {
 });
 
 test("a primary returns with a file from before it got a slot", async () => {
-  const [target, other] = [cluster.member(1), cluster.member(2)];
+  const target = cluster.member(1);
+  const other = cluster.member(2);
   const file = readFileSync(fileOf(target));
   const slot = hashSlot(key);
   const owner = cluster.members.find(({ id }) => id !== target.id && id !== other.id);

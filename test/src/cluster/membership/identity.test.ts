@@ -3,7 +3,8 @@ import { expect, test } from "bun:test";
 import { a, b, c, me, ping, Teller, threePrimaries } from "../../../support/cluster/core.ts";
 
 /** nodes.conf has 10.0.0.1, and `hear` delivers its messages to 10.0.0.9. */
-const [savedIp, newIp] = ["10.0.0.1", "10.0.0.9"];
+const savedIp = "10.0.0.1";
+const newIp = "10.0.0.9";
 const ownIp = ({ core }: Teller): string | undefined => core.queries.node(me)?.host;
 
 function restarted(): Teller {

@@ -57,7 +57,8 @@ test("a connection that is not made in time fails", async () => {
 
 test("calls share one allowance, and give back what they have taken only once", () => {
   const all = new Allowance(10);
-  const [first, second] = [new Allowance(8, all), new Allowance(8, all)];
+  const first = new Allowance(8, all);
+  const second = new Allowance(8, all);
   const batch = new Allowance(8, first);
   expect([batch.take(6), second.take(5), second.take(4)]).toEqual([true, false, true]);
   first.release();

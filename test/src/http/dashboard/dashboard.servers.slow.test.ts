@@ -106,10 +106,8 @@ test("a sentinel serves it, and has no data", async () => {
 
 test("an address that a hello has named gets no password that the sentinel would not send itself", async () => {
   const users = "user ann on >her-word +@all ~* &*\n";
-  const [primary, forged] = [
-    await startServer({ config: users }),
-    await startServer({ config: users }),
-  ];
+  const primary = await startServer({ config: users });
+  const forged = await startServer({ config: users });
   const config = `requirepass secret\n${users}sentinel monitor m 127.0.0.1 ${primary.port} 2\n`;
   const { server, client } = await startDashboard({ config, args: ["--sentinel"] });
   const other = await startServer({ config: `requirepass secret\n${users}`, args: ["--sentinel"] });

@@ -32,7 +32,11 @@ function rig(answers: Record<string, unknown>, kind = "cluster") {
     ask: async (address) => asked.push(address) && answers[address],
   };
   const nodes = Object.keys(answers).map((address) => ({
-    ...{ address, isSelf: address === "a", role: "primary", primary: null, problem: null },
+    address,
+    isSelf: address === "a",
+    role: "primary",
+    primary: null,
+    problem: null,
     facts: { product: "Atoll", uptimeSeconds: 1000 },
   }));
   const system = { after: (_, end) => setImmediate(end) };

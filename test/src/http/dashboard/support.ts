@@ -48,9 +48,17 @@ export class Neighbour extends InnerNode {
     const destroy = (): void => void setImmediate(() => events.onClose("Connection reset by peer"));
     this.dialCount++;
     const client = lifecycle.open({
-      ...{ remoteAddress: `${this.sourceIp}:1`, localAddress: "", fileDescriptor: -1 },
-      ...{ unixSocket: false, pendingBytes: 0, pendingCount: 0, offer: () => 0 },
-      ...{ pauseReading: ignore, resumeReading: ignore, closeAfterSending: destroy, destroy },
+      remoteAddress: `${this.sourceIp}:1`,
+      localAddress: "",
+      fileDescriptor: -1,
+      unixSocket: false,
+      pendingBytes: 0,
+      pendingCount: 0,
+      offer: () => 0,
+      pauseReading: ignore,
+      resumeReading: ignore,
+      closeAfterSending: destroy,
+      destroy,
       send: (memory, at, length) => events.onData(memory.subarray(at, at + length)),
     })!;
     setImmediate(() => events.onOpen());

@@ -20,7 +20,8 @@ async function differences(node: HttpNode, exporterPort: number): Promise<string
   const response = await fetch(
     `http://127.0.0.1:${exporterPort}/scrape?target=127.0.0.1:${node.port}`,
   );
-  const [theirs, ours] = [await response.text(), await node.page()];
+  const theirs = await response.text();
+  const ours = await node.page();
   expect(theirs).toContain("\nredis_up 1\n");
   const values = parseMetrics(ours);
   const types = theirs
@@ -58,7 +59,8 @@ unless(missingProgram("prometheus-redis-exporter"), test)(
       ["DEBUG", "SLEEP", 0.02],
     ]);
     await primary.set("latency-monitor-threshold", 0);
-    const [dead, id] = [`127.0.0.1 ${freePort()}`, "a".repeat(40)];
+    const dead = `127.0.0.1 ${freePort()}`;
+    const id = "a".repeat(40);
     const sentinel = await HttpNode.startSentinel(`sentinel monitor up 127.0.0.1 ${primary.port} 1
       sentinel monitor down ${dead} 2
       sentinel down-after-milliseconds down 50

@@ -119,7 +119,8 @@ test("Basic authentication and ACL tokens give a user's rights, and end with the
 });
 
 test("a token works on every node that has the same user and password", async () => {
-  const [first, second] = [new RestNode(), new RestNode()];
+  const first = new RestNode();
+  const second = new RestNode();
   first.must("ACL SETUSER app on >pass");
   const headers = bearer(tokenOf(first, "app pass"));
   second.must("ACL SETUSER app on >other +ping");

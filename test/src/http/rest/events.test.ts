@@ -79,10 +79,8 @@ test("a stream that is refused is an error with a status", async () => {
 test("a stream ends with its token, and with http-rest", async () => {
   for (const change of ["http-rest-read-only-token other", "http-rest no"]) {
     const rest = new RestNode("http-rest-read-only-token ro");
-    const [busy, quiet] = [
-      await open(rest, "/subscribe/a?_token=ro"),
-      await open(rest, "/subscribe/b?_token=ro"),
-    ];
+    const busy = await open(rest, "/subscribe/a?_token=ro");
+    const quiet = await open(rest, "/subscribe/b?_token=ro");
     const read = busy.next();
     rest.must(`CONFIG SET ${change}`);
     rest.must("PUBLISH a secret");

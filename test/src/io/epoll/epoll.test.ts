@@ -277,7 +277,8 @@ test("short writes are collected only while sockets are served, and sent in orde
 
 test("alternating writes to two sockets are sent as one write per socket, in order", async () => {
   const sender = await connect();
-  const [one, two] = [await connect(), await connect()];
+  const one = await connect();
+  const two = await connect();
   const sends = spyOn(loop.system, "sendFrom");
   const expected: string[] = [];
   sender.owner.onBytes = () => {

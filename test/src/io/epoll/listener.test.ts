@@ -2,16 +2,21 @@ import { expect, test } from "bun:test";
 import { PolledListener } from "../../../../src/io/epoll/listener.ts";
 
 test("a single connection takes one call of accept, and a burst is accepted in portions", () => {
-  let [waiting, calls] = [0, 0];
+  let waiting = 0;
+  let calls = 0;
   const system = {
-    ...{ errno: 11, peerName() {}, localName() {} },
+    errno: 11,
+    peerName() {},
+    localName() {},
     accept: () => (calls++ < waiting ? 1000 : -1),
   };
   const counts = { turns: 0 };
   const idle = { system, counts, watch: () => true, takeFromRuntime() {} };
   const own = PolledListener.open(idle, { fd: 999 }, { accepted() {} });
   const callsIn = ([turn, connections]: number[]): number => {
-    [counts.turns, waiting, calls] = [turn, connections, 0];
+    counts.turns = turn;
+    waiting = connections;
+    calls = 0;
     own.onReady();
     return calls;
   };

@@ -91,7 +91,8 @@ test("an idle peer is closed silently, and a slow one with 408", async () => {
   await slowHead.say("GET /");
   await slowBody.say(head("POST /", "Content-Length: 100000"));
   await steady.say(head("POST /", "Content-Length: 100000"));
-  let [slowOutput, steadyOutput] = ["", ""];
+  let slowOutput = "";
+  let steadyOutput = "";
   for (let second = 0; second < 25; second++) {
     expect(idle.isClosed).toBe(second > 10);
     http.pass(1);
@@ -132,7 +133,8 @@ test("a peer that does not read gets no more responses, and is closed unless it 
 test("a health check above the limit is answered, though a flood comes right behind it", async () => {
   const http = new TestHttp();
   http.configuration.set(["http-max-connections", "1"]);
-  const [admitted, probe] = [http.connect(), http.connect()];
+  const admitted = http.connect();
+  const probe = http.connect();
   probe.unread = head("GET /readyz");
   const flood = Array.from({ length: 50 }, () => http.connect());
   expect(flood.filter(({ isClosed }) => !isClosed).length).toBeLessThanOrEqual(

@@ -61,7 +61,9 @@ afterEach(() => {
 });
 
 function serve(ownLoop: boolean) {
-  const [port, tlsPort, path] = [freePort(), freePort(), authority.path("socket")];
+  const port = freePort();
+  const tlsPort = freePort();
+  const path = authority.path("socket");
   const configuration = newConfiguration();
   configuration.overwrite("bind", ["127.0.0.1"]);
   configuration.overwrite("port", BigInt(port));

@@ -35,7 +35,8 @@ async function atoll(args: readonly (string | number)[], library = ""): Promise<
 describeWithRedis("a mixed cluster over TLS", () => {
   let cluster: TestCluster;
   // The first node serves the slots of these keys.
-  const [first, second] = ["b", "f"];
+  const first = "b";
+  const second = "f";
   const value = "v".repeat(300_000);
 
   beforeAll(async () => {
@@ -59,7 +60,8 @@ describeWithRedis("a mixed cluster over TLS", () => {
   test("replicates in all directions", async () => {
     for (const key of [first, second, "c", "a"]) await cluster.callCluster("SET", key, value);
     for (const index of [0, 1, 2]) {
-      const [primary, replica] = [cluster.member(index), cluster.member(index + 3)];
+      const primary = cluster.member(index);
+      const replica = cluster.member(index + 3);
       await until(async () => (await primary.must("WAIT", 1, 500)) === 1, waitMs);
       expect(await replica.must("DBSIZE")).toBe(index === 0 ? 2 : 1);
       expect((await primary.fields("replication")).get("slave0")).toContain(`port=${replica.port}`);
@@ -87,7 +89,8 @@ describeWithRedis("a mixed cluster over TLS", () => {
   });
 
   test("each client is told the ports of its own kind", async () => {
-    const [asked, owner] = [cluster.member(1), cluster.member(0)];
+    const asked = cluster.member(1);
+    const owner = cluster.member(0);
     const port = freePorts(2);
     await asked.must("CONFIG", "SET", "port", port);
     await owner.must("CONFIG", "SET", "port", port + 1);
@@ -132,7 +135,9 @@ describeWithRedis("a mixed cluster over TLS", () => {
   });
 
   test("MIGRATE sends a key to redis-server, and a slot moves to Atoll", async () => {
-    const [source, ours, theirs] = [cluster.member(0), cluster.member(1), cluster.member(2)];
+    const source = cluster.member(0);
+    const ours = cluster.member(1);
+    const theirs = cluster.member(2);
     await theirs.must("CLUSTER", "SETSLOT", keyHashSlot(first), "IMPORTING", source.id);
     expect(await source.must("MIGRATE", theirs.host, theirs.port, first, 0, waitMs)).toBe("OK");
     expect(await theirs.must("DBSIZE")).toBe(2);

@@ -49,7 +49,8 @@ test("a missing supervisor is logged, and the server starts", async () => {
 });
 
 test("the environment determines the supervisor", () => {
-  const [systemd, upstart] = [{ NOTIFY_SOCKET: "/run/x" }, { UPSTART_JOB: "redis" }];
+  const systemd = { NOTIFY_SOCKET: "/run/x" };
+  const upstart = { UPSTART_JOB: "redis" };
   expect(findSupervisor("auto", systemd)).toBe("systemd");
   expect(findSupervisor("systemd", systemd)).toBe("systemd");
   expect(findSupervisor("no", systemd)).toBe("no");

@@ -3,7 +3,8 @@ import { loadThreadUsage } from "../../../../src/io/process/thread-usage.ts";
 
 test("the first use of new memory counts as page faults and as work", () => {
   const usage = loadThreadUsage();
-  const [faults, cpuMs] = [usage.pageFaults(), usage.cpuMs()];
+  const faults = usage.pageFaults();
+  const cpuMs = usage.cpuMs();
   // The allocator may still have pages that were used before.
   const kept: Uint8Array[] = [];
   while (usage.pageFaults() === faults && kept.length < 64)

@@ -12,7 +12,8 @@ const denied = "-NOPERM No permissions to access database\r\n";
 /** Returns an administrator, and a client of the user `ann`, who has all rights that the rules leave. */
 function withAnn(rules: string) {
   const node = wholeNode();
-  const [admin, ann] = [linkClient(node).say, linkClient(node).say];
+  const admin = linkClient(node).say;
+  const ann = linkClient(node).say;
   expect(admin(`ACL SETUSER ann on nopass ~* &* +@all ${rules}`)).toBe("+OK\r\n");
   ann("AUTH ann x");
   return { admin, ann };
@@ -67,7 +68,8 @@ test("the rules are written to files, and only for users that have them", async 
   writeFileSync(file, config);
   const other = await startServer({ args: ["--aclfile", file] });
   try {
-    const [client, otherClient] = [await server.connect(), await other.connect()];
+    const client = await server.connect();
+    const otherClient = await other.connect();
     await client.must("CONFIG", "REWRITE");
     await otherClient.must("ACL", "SAVE");
     const [, path = ""] = /config_file:(.*)\r/.exec(String(await client.must("INFO"))) ?? [];

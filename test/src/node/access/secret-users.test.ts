@@ -6,7 +6,8 @@ import { clientsPassword, nodesPassword, nodesUser } from "../../../../src/secre
 import { Secret } from "../../../../src/secret/secret.ts";
 import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 
-const [older, newer] = [new Secret("older"), new Secret("newer")];
+const older = new Secret("older");
+const newer = new Secret("newer");
 
 function nodeWith(...secrets: Secret[]) {
   const node = wholeNode();

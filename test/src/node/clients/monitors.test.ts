@@ -182,7 +182,8 @@ test("a large binary argument is shown without a large multiple of its memory", 
   const watcher = await Watcher.open(shared.server.port);
   watcher.send("MONITOR");
   await watcher.shows("+OK\r\n");
-  const [before, count] = [peakBytes(shared.server.pid), 2_000_000];
+  const before = peakBytes(shared.server.pid);
+  const count = 2_000_000;
   await shared.call("EXISTS", "\x01\x02\n".repeat(count));
   await until(() => watcher.text.endsWith('"\r\n'), 20_000);
   watcher.close();

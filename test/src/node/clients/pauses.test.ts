@@ -3,7 +3,8 @@ import { bareNode, linkClient, wholeNode } from "../../../support/servers/bare-n
 
 test("a write waits until the last pause has ended, whatever its purpose", () => {
   const node = wholeNode();
-  const [writer, operator] = [linkClient(node), linkClient(node)];
+  const writer = linkClient(node);
+  const operator = linkClient(node);
   node.pauses.begin("failover", "write", Number.MAX_SAFE_INTEGER);
   expect(writer.say("SET k v")).toBe("");
   expect(operator.say("CLIENT PAUSE 1000000 WRITE\r\nCLIENT UNPAUSE\r\nGET k")).toBe(

@@ -11,7 +11,8 @@ const args = ["--appendonly", "yes", "--cluster-allow-replica-migration", "no"];
 test("a replica that was emptied stays empty", async () => {
   const cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], args });
   try {
-    const [primary, replica] = [cluster.member(0), cluster.member(1)];
+    const primary = cluster.member(0);
+    const replica = cluster.member(1);
     await cluster.form(1);
     await until(() => replica.nodesConf.includes("fileFollows 1"));
     await primary.must("SET", "key", "value");
@@ -38,7 +39,8 @@ test.each([
     const places = [here, { ...here, preload }];
     const cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], args, places });
     try {
-      const [primary, replica] = [cluster.member(0), cluster.member(1)];
+      const primary = cluster.member(0);
+      const replica = cluster.member(1);
       await cluster.form(1);
       await until(() => replica.nodesConf.includes("fileFollows 1"));
       await primary.must("SET", "key", "value");
@@ -62,7 +64,8 @@ test("after all have lost power, a replica replaces the primary that does not re
   const cluster = await TestCluster.start({ kinds: ["atoll", "atoll", "atoll", "atoll"], args });
   try {
     await cluster.form(3);
-    const [primary, replica] = [cluster.member(0), cluster.member(3)];
+    const primary = cluster.member(0);
+    const replica = cluster.member(3);
     await until(() => replica.nodesConf.includes("fileFollows 1"));
     await primary.must("SET", "b", "value");
     await primary.must("WAITAOF", 0, 1, 0);

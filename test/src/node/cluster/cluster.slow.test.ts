@@ -100,7 +100,8 @@ describeWithTools(["redis-server"], "a cluster of redis-server and Atoll nodes",
       return !JSON.stringify(await member.must("CLUSTER", "SHARDS")).includes("loading");
     });
     for (const pair of [0, 1, 2]) {
-      const [one, other] = [cluster.member(pair), cluster.member(pair + 3)];
+      const one = cluster.member(pair);
+      const other = cluster.member(pair + 3);
       for (const [left, right] of [
         [one, other],
         [other, one],
@@ -143,7 +144,8 @@ describeWithTools(["redis-server"], "a cluster of redis-server and Atoll nodes",
 
   for (const [primaryIndex, replicaIndex] of failovers) {
     test(`kill -9: ${primaryIndex === 0 ? "ours takes over from redis-server" : "redis-server takes over from ours"}`, async () => {
-      const [primary, replica] = [cluster.member(primaryIndex), cluster.member(replicaIndex)];
+      const primary = cluster.member(primaryIndex);
+      const replica = cluster.member(replicaIndex);
       await dataIsIntact();
       await primary.kill();
       await untilPrimary(replica);
@@ -164,7 +166,8 @@ describeWithTools(["redis-server"], "a cluster of redis-server and Atoll nodes",
     [4, 1],
   ] as const) {
     test(`CLUSTER FAILOVER: member ${replicaIndex} replaces member ${primaryIndex}, by partial resynchronization`, async () => {
-      const [primary, replica] = [cluster.member(primaryIndex), cluster.member(replicaIndex)];
+      const primary = cluster.member(primaryIndex);
+      const replica = cluster.member(replicaIndex);
       const fullBefore = Number((await replica.fields("stats")).get("sync_full"));
       expect(await replica.call("CLUSTER", "FAILOVER")).toBe("OK");
       const tookMs = await untilPrimary(replica);

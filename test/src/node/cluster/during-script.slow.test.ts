@@ -107,7 +107,8 @@ test("an import of slots neither adds nor deletes keys in the middle of a script
   try {
     await pair.form(2);
     const target = pair.member(1);
-    const [stream, caller] = [await target.running.connect(), await target.running.connect()];
+    const stream = await target.running.connect();
+    const caller = await target.running.connect();
     const job = ["SOURCE", pair.member(0).id, "NAME", "a".repeat(40), "SLOTSRANGE", 0, 5000];
     await stream.must("CLUSTER", "SYNCSLOTS", "BEGIN", ...job);
     const watch = `local first = redis.call('INFO', 'keyspace')

@@ -31,7 +31,8 @@ describeWithTools(["redis-server"], "redis-server and Atoll show clients the sam
     async () => {
       cluster = await TestCluster.start({ kinds: ["redis", "atoll"] });
       await cluster.form(2);
-      const [first, second] = [cluster.member(0), cluster.member(1)];
+      const first = cluster.member(0);
+      const second = cluster.member(1);
       await first.must("CONFIG", "SET", "cluster-announce-hostname", "host0.example");
       // The second node has no hostname.
       const knows = async () => (await second.must("CLUSTER", "NODES")) as string;
@@ -173,7 +174,8 @@ describeWithTools(["redis-server"], "redis-server and Atoll show clients the sam
 test(
   "cluster-port: the bus has its own port, and other nodes are told",
   async () => {
-    const [first, second] = [freePort(), freePort()];
+    const first = freePort();
+    const second = freePort();
     cluster = await TestCluster.start({ kinds: ["atoll", "atoll"] });
     for (const [index, busPort] of [first, second].entries()) {
       const member = cluster.member(index);
@@ -181,7 +183,8 @@ test(
       (member.args as string[]).push("--cluster-port", String(busPort));
       await member.start();
     }
-    const [one, other] = [cluster.member(0), cluster.member(1)];
+    const one = cluster.member(0);
+    const other = cluster.member(1);
     await one.must("CLUSTER", "MEET", "127.0.0.1", other.port, second);
     await cluster.untilAllKnow(2);
     expect((await one.viewOf(other))?.busPort).toBe(second);
@@ -195,7 +198,8 @@ test(
   async () => {
     cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], nodeTimeoutMs: scaled(60_000) });
     await cluster.form(1);
-    const [sender, receiver] = [cluster.member(0), cluster.member(1)];
+    const sender = cluster.member(0);
+    const receiver = cluster.member(1);
     const exceeded = async (): Promise<number> =>
       Number((await sender.fields("cluster")).get("total_cluster_links_buffer_limit_exceeded"));
     const message = "x".repeat(1_000_000);

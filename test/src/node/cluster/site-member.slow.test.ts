@@ -28,7 +28,8 @@ async function startNode(directory, ...more) {
     preload,
     env: { ATOLL_BOX: "1", ATOLL_BOX_DATABASES: "16" },
   });
-  const [box, client] = [await server.connect(), await server.connect()];
+  const box = await server.connect();
+  const client = await server.connect();
   await box.must("AUTH", nodesUser, nodesPassword(secrets, ""));
   const password = clientsPassword(secrets[0]);
   await client.must("AUTH", password);

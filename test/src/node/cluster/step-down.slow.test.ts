@@ -41,7 +41,8 @@ describe("a primary that stops with failover", () => {
       `SIGTERM: a replica (${replica}) takes over, and no confirmed write is lost`,
       async () => {
         await start(replica);
-        const [primary, successor] = [cluster.member(0), cluster.member(3)];
+        const primary = cluster.member(0);
+        const successor = cluster.member(3);
         const [directive, value] = directives[replica];
         await primary.must("CONFIG", "SET", directive, value);
         const ports = cluster.members.map(({ port }) => port);

@@ -19,7 +19,8 @@ describeWithLater(["valkey9"], "later commands in a mixed cluster", () => {
     ClusterMember,
   ];
   /** The first slot is Atoll's, the second Valkey's. */
-  const [ours, theirs] = [hashSlot("b"), hashSlot("a")];
+  const ours = hashSlot("b");
+  const theirs = hashSlot("a");
   const untilCount = (member: ClusterMember, slot: number, count: number) =>
     until(async () => (await member.call("CLUSTER", "COUNTKEYSINSLOT", slot)) === count, 20_000);
   const setAll = (member: ClusterMember, keys: string[]) =>
@@ -57,7 +58,8 @@ describeWithLater(["valkey9"], "later commands in a mixed cluster", () => {
   test("FLUSHSLOT deletes many keys in slices, holds writes meanwhile, and Redis 7.0 follows", async () => {
     for (const part of numbered("{b}", 4)) await setAll(atoll, numbered(`${part}:`, 5000));
     await atoll.must("CONFIG", "SET", "notify-keyspace-events", "Kg");
-    const [listener, flusher] = [await atoll.running.connect(), await atoll.running.connect()];
+    const listener = await atoll.running.connect();
+    const flusher = await atoll.running.connect();
     await listener.must("SUBSCRIBE", "__keyspace@0__:{b}0:0");
     // The pause lines the clients up, so that the write comes right after the first slice.
     await atoll.must("CLIENT", "PAUSE", 60_000, "WRITE");

@@ -53,7 +53,8 @@ describe("CLUSTER subcommands of later versions", () => {
   });
 
   test("SLOT-STATS counts time and bytes while cluster-slot-stats-enabled is on", async () => {
-    const [owner, slot] = [third!(), hashSlot("a")];
+    const owner = third!();
+    const slot = hashSlot("a");
     const take = async (): Promise<unknown> => {
       const hottest = ["ORDERBY", "NETWORK-BYTES-IN", "LIMIT", 1] as const;
       const reply = await owner.must("CLUSTER", "SLOT-STATS", ...hottest);
@@ -190,7 +191,8 @@ testWithRedis("a shard whose primary is a Redis 7.0 has the ID of that node", as
   const cluster = await TestCluster.start({ kinds: ["redis", "atoll"] });
   try {
     await cluster.form(1);
-    const [primary, replica] = [cluster.member(0), cluster.member(1)];
+    const primary = cluster.member(0);
+    const replica = cluster.member(1);
     const shard = async () => await replica.must("CLUSTER", "MYSHARDID");
     await until(
       async () => (await shard()) === primary.id,

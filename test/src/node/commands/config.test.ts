@@ -29,7 +29,8 @@ describe("CONFIG", () => {
 
   test("GET * follows every change of a value, in both protocols", async () => {
     const server = await startServer();
-    const [old, modern] = [await server.connect(), await server.connect()];
+    const old = await server.connect();
+    const modern = await server.connect();
     await modern.must("HELLO", 3);
     const shown = async (name: string): Promise<unknown[]> => {
       const list = (await old.must("CONFIG", "GET", "*")) as Reply[];

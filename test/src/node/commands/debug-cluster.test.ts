@@ -12,7 +12,8 @@ test("DEBUG CLUSTERLINK KILL and DROP-CLUSTER-PACKET-FILTER disturb the cluster 
   const kinds = ["atoll", "atoll"] as const;
   cluster = await TestCluster.start({ kinds, args: ["--enable-debug-command", "yes"] });
   await cluster.form(2);
-  const [first, second] = [cluster.member(0), cluster.member(1)];
+  const first = cluster.member(0);
+  const second = cluster.member(1);
   const links = async (): Promise<string[]> =>
     ((await first.must("CLUSTER", "LINKS")) as string[][]).map((link) => link[1] as string);
   await until(

@@ -14,7 +14,8 @@ function filledNode() {
   const node = wholeNode((action) => actions.push(action));
   node.system.after = (delayMs, action) => void (delayMs < 100 && actions.push(action));
   addHandlers(node, [new Map([[Command.Cluster, flushSlot]])]);
-  const [flusher, other] = [linkClient(node).say, linkClient(node).say];
+  const flusher = linkClient(node).say;
+  const other = linkClient(node).say;
   for (const database of [1, 0]) {
     const pairs = Array.from({ length: 1500 }, (_, index) => `{a}${index} 1`);
     other(`SELECT ${database}\r\nMSET b 1 ${pairs.join(" ")}`);

@@ -59,7 +59,8 @@ test("it answers while the node loads, has a stale link, or its cluster is down"
 
 test("a user who may not run INFO learns nothing by it", () => {
   const node = wholeNode();
-  const [admin, user] = [linkClient(node), linkClient(node)];
+  const admin = linkClient(node);
+  const user = linkClient(node);
   admin.say("ACL SETUSER u on nopass +@all -info");
   user.say("AUTH u any");
   for (const name of ["hour", "day", "events"]) {

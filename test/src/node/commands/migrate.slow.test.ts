@@ -112,7 +112,9 @@ describe("options and errors", () => {
 test("writers of a moving key wait until it has moved; readers and others do not", async () => {
   const [{ port }, target] = await open();
   const [source, client] = await open();
-  const [mover, writer, other] = [client, await source.connect(), await source.connect()];
+  const mover = client;
+  const writer = await source.connect();
+  const other = await source.connect();
   const members = Array.from({ length: 200_000 }, (_, index) => `member ${index}`);
   for (let at = 0; at < members.length; at += 50_000) {
     await client.must("SADD", "big", ...members.slice(at, at + 50_000));

@@ -19,7 +19,8 @@ afterEach(async () => {
 });
 
 async function pair(primaryKind: Kind, replicaKind: Kind): Promise<[Peer, Peer]> {
-  const [primary, replica] = [await peers.start(primaryKind), await peers.start(replicaKind)];
+  const primary = await peers.start(primaryKind);
+  const replica = await peers.start(replicaKind);
   await follow(replica, primary);
   await settled(primary, replica);
   return [primary, replica];

@@ -63,8 +63,11 @@ test("ages grow between reports, and silence means stopped", () => {
   expect(read()).toMatchObject({ state: "offline", state_seconds: 159, lag_seconds: 149 });
   time.nowMs += 3001;
   expect(read()).toMatchObject({
-    ...{ state: "stopped", reason: "the uplink has stopped reporting" },
-    ...{ state_seconds: 3, lag_seconds: 153, waiting: 5 },
+    state: "stopped",
+    reason: "the uplink has stopped reporting",
+    state_seconds: 3,
+    lag_seconds: 153,
+    waiting: 5,
   });
   say("UPLINK REPORT state current lag_seconds 1");
   time.nowMs += 10_000;

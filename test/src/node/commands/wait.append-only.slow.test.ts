@@ -10,7 +10,8 @@ test("WAITAOF counts the base file of a full synchronization or a rewrite, but n
   const args = ["--appendonly", "yes", "--appendfsync", "no"];
   const primary = await peers.start("atoll", args);
   const replica = await peers.start("atoll", [...args, "--rdb-key-save-delay", "300000"]);
-  const [early, late] = [primary.client, await primary.server.connect()];
+  const early = primary.client;
+  const late = await primary.server.connect();
   await early.must("SET", "k", 1);
   await follow(replica, primary);
   await until(async () => (await field(replica, "persistence", "aof_rewrites")) !== "0", 20_000);

@@ -11,7 +11,8 @@ async function waitsForItself(kind: Kind): Promise<void> {
   const replica = await peers.start("redis");
   await follow(replica, primary);
   await settled(primary, replica);
-  const [mine, other] = [primary.client, await primary.server.connect()];
+  const mine = primary.client;
+  const other = await primary.server.connect();
   await mine.must("SET", "mine", 1);
   expect(await mine.must("WAIT", 1, 10_000)).toBe(1);
   await mine.must("SET", "mine", 2);

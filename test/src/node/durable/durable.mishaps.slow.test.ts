@@ -74,7 +74,8 @@ test("a changed byte in the primary's file does not reach the other copies", asy
   await crashAndDamage([members[0]]);
   const check = (at: number, ...options: string[]) =>
     Bun.$`${atollCommand()} check-aof ${options} ${logOf(members[at])}`.nothrow().quiet();
-  const [bad, good] = [await check(0), await check(1)];
+  const bad = await check(0);
+  const good = await check(1);
   expect((await check(0, "--truncate-to-timestamp", "1")).text()).toContain("checksum");
   for (const member of members) await member.start();
   expect(await (await untilWhole(shard.cluster)).call("GET", "reading")).toBe("1234 kWh");
@@ -313,7 +314,8 @@ test.each([
 ])("the held replies of clients that gave up stay within %s", async (name, limit) => {
   const [primary, ...replicas] = await start(scaled(60_000), name, limit);
   await primary.must("SETRANGE", "large", 250_000, "x");
-  const [writer, watcher] = [await primary.running.connect(), await primary.running.connect()];
+  const writer = await primary.running.connect();
+  const watcher = await primary.running.connect();
   for (const replica of replicas) replica.pause();
   const written = writer.call("SET", "a", 1);
   const figure = async (field: string) =>
@@ -339,7 +341,9 @@ test.each([
 test("the acknowledgement for a WAIT releases nothing that a running script has written", async () => {
   const [primary] = await start(scaled(20_000), "busy-reply-threshold", 300);
   const open = () => primary.running.connect();
-  const [waiter, caller, subscriber] = [await open(), await open(), await open()];
+  const waiter = await open();
+  const caller = await open();
+  const subscriber = await open();
   await subscriber.must("SUBSCRIBE", "news");
   await waiter.must("SET", "k", 1);
   // The request for acknowledgements stays due until the script begins.

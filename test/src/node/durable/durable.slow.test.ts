@@ -73,7 +73,8 @@ describe("output that could show a write waits for it", () => {
       () => sendAndEnd(shard.member(0).port, "CLUSTER COUNTKEYSINSLOT 15495\r\n"),
       async () => (await fetch(`http://127.0.0.1:${httpPort}/get/a`, { headers })).text(),
     );
-    const [value, wrong] = ["$1\r\nx\r\n", expect.stringContaining("WRONGTYPE")];
+    const value = "$1\r\nx\r\n";
+    const wrong = expect.stringContaining("WRONGTYPE");
     expect(results).toEqual(["+OK\r\n", value, wrong, ":1\r\n", value, ":1\r\n", '{"result":"x"}']);
     expect(await factsOf(shard.member(0))).toMatchObject({
       heldBytes: 0,
@@ -104,7 +105,8 @@ describe("output that could show a write waits for it", () => {
 
   test("READONLY, the directive, and commands without data need no round trip", async () => {
     const primary = await untilWhole(shard.cluster);
-    const [client, carried] = [await open(), await open(3)];
+    const client = await open();
+    const carried = await open(3);
     await client.must("SET", "stale", "x");
     for (const index of [1, 2]) shard.member(index).pause();
     try {
@@ -135,7 +137,8 @@ describe("output that could show a write waits for it", () => {
   });
 
   test("a woken BLPOP, and an EXEC that WATCH aborts", async () => {
-    const [waiter, watcher] = [await open(3), await open()];
+    const waiter = await open(3);
+    const watcher = await open();
     const popped = waiter.call("BLPOP", "jobs", 0);
     await watcher.pipeline([["WATCH", "jobs"], ["MULTI"]]);
     await until(async () => /blocked_clients:1/.test(String(await shard.member(0).call("INFO"))));
@@ -148,7 +151,9 @@ describe("output that could show a write waits for it", () => {
   });
 
   test("key events, invalidations and MONITOR", async () => {
-    const [subscriber, cache, monitor] = [await open(), await open(), await open()];
+    const subscriber = await open();
+    const cache = await open();
+    const monitor = await open();
     await subscriber.must("SUBSCRIBE", "__keyspace@0__:c");
     await cache.pipeline([
       ["HELLO", 3],
@@ -167,7 +172,8 @@ describe("output that could show a write waits for it", () => {
   });
 
   test("what leaves in the middle of a transaction or script", async () => {
-    const [client, subscriber] = [await open(), await open()];
+    const client = await open();
+    const subscriber = await open();
     await subscriber.must("SUBSCRIBE", "news");
     const script = "redis.call('SET', 'd', 1) redis.call('PUBLISH', 'news', ('x'):rep(2^20))";
     await held(call(0, "EVAL", script, 0), () => subscriber.next());
@@ -288,7 +294,8 @@ describe("a shard that was switched while it ran", () => {
 
   test("a client of a former primary gets no stale reply, also in a pipeline without keys", async () => {
     const primary = await untilWhole(shard.cluster);
-    const [fresh, stale] = [await primary.running.connect(), await primary.running.connect()];
+    const fresh = await primary.running.connect();
+    const stale = await primary.running.connect();
     await stale.must("READONLY");
     for (const client of [fresh, stale]) await client.must("KEYS", "count");
     const [heir] = others(primary);
@@ -326,7 +333,8 @@ describe("a shard that was switched while it ran", () => {
     const primary = await untilWhole(shard.cluster);
     await primary.must("SET", "cut", 1);
     await primary.must("CONFIG", "SET", "cluster-allow-reads-when-down", "no");
-    const [client, blocked] = [await primary.running.connect(), await primary.running.connect()];
+    const client = await primary.running.connect();
+    const blocked = await primary.running.connect();
     const popped = blocked.call("BLPOP", "none", 0);
     await until(async () => /blocked_clients:1/.test(String(await primary.call("INFO"))));
     await client.must("GET", "cut");
@@ -454,7 +462,8 @@ describe("a shard that was switched while it ran", () => {
     const primary = await untilWhole(shard.cluster);
     const { term } = await factsOf(primary);
     await primary.must("CONFIG", "SET", "rdb-key-save-delay", 200_000);
-    const [tool, member] = [await primary.running.connect(), await primary.running.connect()];
+    const tool = await primary.running.connect();
+    const member = await primary.running.connect();
     const offsetOf = async (client: RespClient) => {
       client.send("PSYNC ? -1\r\n");
       await until(() => /FULLRESYNC .*\r/.test(client.leftover), 20_000);

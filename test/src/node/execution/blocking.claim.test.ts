@@ -6,7 +6,8 @@ import { startServer } from "../../../support/servers/server.ts";
 test("a blocked client claims an entry that becomes idle, but not during a pause", async () => {
   const server = await startServer();
   try {
-    const [control, waiter] = [await server.connect(), await server.connect()];
+    const control = await server.connect();
+    const waiter = await server.connect();
     const wait = (idleMs = 40) =>
       waiter.must(...`XREADGROUP GROUP g b BLOCK 0 CLAIM ${idleMs} STREAMS s >`.split(" "));
     const idleOf = (reply: unknown) => (reply as number[][][][])[0]![1]![0]![2]!;

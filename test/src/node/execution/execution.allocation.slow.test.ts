@@ -11,7 +11,8 @@ const cronCalls = 100_000;
  * allocations (`gcMaxHeapSize`).
  */
 function collections(log: string, from: string, to: string): number {
-  const [start, end] = [log.indexOf(from), log.indexOf(to)];
+  const start = log.indexOf(from);
+  const end = log.indexOf(to);
   // The collector's own lines contain words such as END.
   expect(start >= 0 && start < end).toBe(true);
   return log.slice(start, end).split("Requesting GC").length - 1;

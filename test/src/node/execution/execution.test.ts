@@ -30,7 +30,8 @@ test("CLIENT REPLY drops the replies of all three kinds, but not their effects",
 
 test("a released client continues after the transaction that released it", () => {
   const node = wholeNode();
-  const [reader, writer] = [linkClient(node), linkClient(node)];
+  const reader = linkClient(node);
+  const writer = linkClient(node);
   reader.say("BLPOP k 0\r\nGET later");
   writer.say("MULTI\r\nRPUSH k x\r\nCLIENT ID\r\nSET later v\r\nEXEC");
   expect(reader.say()).toBe("*2\r\n$1\r\nk\r\n$1\r\nx\r\n$1\r\nv\r\n");
@@ -55,7 +56,8 @@ test("short and long arguments of host commands keep their bytes", () => {
 
 test("the rest of a large argument is read directly into its place", () => {
   const node = wholeNode();
-  const [writer, other] = [linkClient(node), linkClient(node)];
+  const writer = linkClient(node);
+  const other = linkClient(node);
   other.say("CONFIG SET slowlog-log-slower-than 0");
   const value = "0123456789".repeat(70_000);
   node.execution.receive(

@@ -17,9 +17,17 @@ test("it gets an error before its connection ends, and the log hides its name", 
   let replies = "";
   const ignore = () => undefined;
   const link: ClientLink = {
-    ...{ remoteAddress: "10.0.0.1:50000", localAddress: "10.0.0.2:6379", fileDescriptor: -1 },
-    ...{ unixSocket: false, pendingBytes: 0, pendingCount: 0, offer: () => 0 },
-    ...{ pauseReading: ignore, resumeReading: ignore, closeAfterSending: ignore, destroy: ignore },
+    remoteAddress: "10.0.0.1:50000",
+    localAddress: "10.0.0.2:6379",
+    fileDescriptor: -1,
+    unixSocket: false,
+    pendingBytes: 0,
+    pendingCount: 0,
+    offer: () => 0,
+    pauseReading: ignore,
+    resumeReading: ignore,
+    closeAfterSending: ignore,
+    destroy: ignore,
     send(memory, at, length) {
       replies += latin1Text(memory.subarray(at, at + length));
     },

@@ -15,7 +15,8 @@ function encoded(lines: readonly string[]): string {
 function busyNode() {
   const node = wholeNode();
   node.diagnostics.commandStats.of("publish").calls = timedCallsMin + 1;
-  const [sender, listener] = [linkClient(node), linkClient(node)];
+  const sender = linkClient(node);
+  const listener = linkClient(node);
   listener.say("SUBSCRIBE a b\r\nPSUBSCRIBE b*");
   const repeat = spyOn(node.engine, "repeat");
   return {
@@ -44,7 +45,8 @@ test("runs change no reply, message or count, wherever the input is cut", () => 
     ...["EXEC", "CLIENT REPLY SKIP", "SUBSCRIBE a", "RESET", `PUBLISH b ${"x".repeat(5000)}`],
   ];
   const prng = new Prng(1);
-  const [quick, plain] = [busyNode(), busyNode()];
+  const quick = busyNode();
+  const plain = busyNode();
   plain.repeat.mockReturnValue(false);
   for (let round = 0; round < 80; round++) {
     const lines = Array.from({ length: 30 }, (_, at) =>

@@ -5,7 +5,8 @@ import { steppedClock } from "../../../support/servers/history.ts";
 
 function rig() {
   const zeros = (names) => Object.fromEntries(names.map((name) => [name, 0]));
-  const [levels, totals] = [zeros(levelNames), zeros(rateNames)];
+  const levels = zeros(levelNames);
+  const totals = zeros(rateNames);
   const clock = Object.assign(steppedClock(), { now: 1_000_123 });
   const counts = { samples: 0 };
   const recorder = new Recorder(clock, {

@@ -58,11 +58,9 @@ test("a key that several clients watch counts once", () => {
 test("subscribers and replicas", () => {
   const { node, numbers, open } = start();
   const counts = () => numbers("connected_clients", "pubsub_clients");
-  const [first, second, third] = [
-    open("SUBSCRIBE a b"),
-    open("PSUBSCRIBE *"),
-    open("SSUBSCRIBE c"),
-  ];
+  const first = open("SUBSCRIBE a b");
+  const second = open("PSUBSCRIBE *");
+  const third = open("SSUBSCRIBE c");
   const { client: replica } = open();
   node.clients.makeReplica(replica);
   first.say("UNSUBSCRIBE a");

@@ -28,7 +28,8 @@ test("the file gets the writes between its beginning and its end, and nothing th
   const node = bareNode();
   const { journal } = node;
   const { say } = linkClient(node);
-  const [stream, file] = [reader(), reader()];
+  const stream = reader();
+  const file = reader();
   journal.streamTo({ ...journal.stream, ...stream });
   journal.setFeedsReplicas(true);
   say("SET name1 v");

@@ -59,7 +59,9 @@ describeWithTools(["redis-server"], "slots move between Atoll and redis-server",
     });
     try {
       await cluster.form(3);
-      const [giver, real, taker] = [cluster.member(0), cluster.member(1), cluster.member(2)];
+      const giver = cluster.member(0);
+      const real = cluster.member(1);
+      const taker = cluster.member(2);
       await fill(giver, 0, 80, 1000);
       const ports = cluster.members.map(({ port }) => port);
       const writers = [ioredisWriter(ports, PATIENT_MS), plainWriter(ports, PATIENT_MS)];
@@ -105,7 +107,8 @@ describeWithTools(["redis-server"], "slots move between Atoll and redis-server",
       const cluster = await TestCluster.start({ kinds: ["atoll", "redis"] });
       try {
         await cluster.form(2);
-        const [atoll, redis] = [cluster.member(0), cluster.member(1)];
+        const atoll = cluster.member(0);
+        const redis = cluster.member(1);
         const [source, target] = isExport ? [atoll, redis] : [redis, atoll];
         const [first, last] = isExport ? [0, 8191] : [8192, 16_383];
         await fill(source, first, last, 8000);
@@ -145,7 +148,8 @@ describeWithTools(["redis-server"], "slots move between Atoll and redis-server",
     });
     try {
       await cluster.form(2);
-      const [source, target] = [cluster.member(0), cluster.member(1)];
+      const source = cluster.member(0);
+      const target = cluster.member(1);
       await fill(source, 0, 299, 3000);
       const range = ["SLOTSRANGE", 0, 299, "NODE", target.id] as const;
       await source.must("CLUSTER", "MIGRATESLOTS", ...range);
@@ -164,7 +168,8 @@ describeWithTools(["redis-server"], "slots move between Atoll and redis-server",
     const cluster = await TestCluster.start({ kinds: ["atoll", "redis"] });
     try {
       await cluster.form(2);
-      const [source, target] = [cluster.member(0), cluster.member(1)];
+      const source = cluster.member(0);
+      const target = cluster.member(1);
       await fill(source, 0, 10, 20);
       await target.must("CONFIG", "SET", "maxmemory", 1);
       const range = ["SLOTSRANGE", 0, 10, "NODE", target.id] as const;
@@ -176,7 +181,9 @@ describeWithTools(["redis-server"], "slots move between Atoll and redis-server",
       expect(String(await source.must("CLUSTER", "NODES"))).not.toMatch(/\[/);
 
       // The other way, with a key that a client has written after ASK. No key has been moved yet.
-      const [taker, giver, slot] = [source, target, hashSlot("a")];
+      const taker = source;
+      const giver = target;
+      const slot = hashSlot("a");
       await taker.must("CLUSTER", "SETSLOT", slot, "IMPORTING", giver.id);
       await taker.must("ASKING");
       await taker.must("SET", "a", "confirmed");

@@ -72,7 +72,9 @@ test("a restarted target deletes its copies even if the source answers only late
 });
 
 test("after a restart of both nodes, the copies are hidden, hinder nothing, and are deleted", async () => {
-  const [left, retried, byKey] = ["{c}", "{g}", "{k}"];
+  const left = "{c}";
+  const retried = "{g}";
+  const byKey = "{k}";
   const keys = [left, retried, byKey];
   const visible = await target.must("DBSIZE");
   await target.must("CONFIG", "SET", "rdb-key-save-delay", 60_000_000);
@@ -108,7 +110,8 @@ test("after a restart of both nodes, the copies are hidden, hinder nothing, and 
 });
 
 test("after a restart of both nodes, the source deletes the keys that it had given away", async () => {
-  const [files, earlier] = [`${source.directory}/appendonlydir`, `${source.directory}/earlier`];
+  const files = `${source.directory}/appendonlydir`;
+  const earlier = `${source.directory}/earlier`;
   await source.must("SET", "s", "old");
   await untilAppended(source);
   cpSync(files, earlier, { recursive: true });

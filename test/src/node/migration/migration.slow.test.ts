@@ -66,7 +66,8 @@ for (const [kind, command, count] of [
       await cluster.untilOk();
       const isFirst = (await cluster.member(0).must("CLUSTER", "COUNTKEYSINSLOT", slot)) === 1;
       const [from, to] = isFirst ? [0, 1] : [1, 0];
-      const [source, target] = [cluster.member(from), cluster.member(to)];
+      const source = cluster.member(from);
+      const target = cluster.member(to);
       await expectSlices(clients[from]!, writing, () =>
         expectSlices(clients[to]!, reading, () => move(source, target)),
       );

@@ -12,7 +12,8 @@ test("the source gets the error before the ACK, on which it would give the slot 
   });
   try {
     await cluster.form(2);
-    const [source, target] = [cluster.member(0), cluster.member(1)];
+    const source = cluster.member(0);
+    const target = cluster.member(1);
     await target.must("ACL", "SETUSER", "limited", "on", ">secret", "+cluster");
     const sender = await target.running.connect();
     await sender.must("AUTH", "limited", "secret");

@@ -63,7 +63,9 @@ test("4000 slots move under load: no write is lost, and no client sees an error"
   });
   try {
     await cluster.form(3, () => 0);
-    const [target, source, replica] = [cluster.member(0), cluster.member(1), cluster.member(3)];
+    const target = cluster.member(0);
+    const source = cluster.member(1);
+    const replica = cluster.member(3);
     await fill(source, 20_000);
     await source.must(
       "SADD",
@@ -118,7 +120,9 @@ test("a migration that is cancelled, or whose target dies, leaves everything wit
   });
   try {
     await cluster.form(3);
-    const [target, source, other] = [cluster.member(0), cluster.member(1), cluster.member(2)];
+    const target = cluster.member(0);
+    const source = cluster.member(1);
+    const other = cluster.member(2);
     await fill(source, 30_000);
     const keys = await source.must("DBSIZE");
     const before = await target.must("DBSIZE");
@@ -149,11 +153,13 @@ test("CLUSTER MIGRATION: the node that gets the slots is told, and can cancel", 
   });
   try {
     await cluster.form(3);
-    const [target, source] = [cluster.member(0), cluster.member(1)];
+    const target = cluster.member(0);
+    const source = cluster.member(1);
     await fill(source, 500);
     const keysOf = async (member: ClusterMember): Promise<number> =>
       Number(await member.must("DBSIZE"));
-    const [held, filled] = [await keysOf(target), await keysOf(source)];
+    const held = await keysOf(target);
+    const filled = await keysOf(source);
     const errorOf = async (...words: (string | number)[]): Promise<string> =>
       ((await target.call("CLUSTER", "MIGRATION", ...words)) as ReplyError).message;
     const field = async (member: ClusterMember, id: string, name: string): Promise<unknown> => {
@@ -201,7 +207,9 @@ test("slots move only when the target's replica has their keys: it may have to r
   });
   try {
     await cluster.form(3, () => 0);
-    const [target, source, replica] = [cluster.member(0), cluster.member(1), cluster.member(3)];
+    const target = cluster.member(0);
+    const source = cluster.member(1);
+    const replica = cluster.member(3);
     await fill(source, 1000);
     replica.pause();
     expect(await migrate(source, target)).toBe("OK");
@@ -219,7 +227,8 @@ test("a primary that gives its last slots away follows their new owner, and the 
   const cluster = await TestCluster.start({ kinds: Array(3).fill("atoll") });
   try {
     await cluster.form(3);
-    const [target, source] = [cluster.member(0), cluster.member(1)];
+    const target = cluster.member(0);
+    const source = cluster.member(1);
     const [slots] = (await source.viewOf(source))?.slots ?? [];
     await fill(source, 1000);
     const range = ["SLOTSRANGE", slots!.first, slots!.last];
@@ -245,7 +254,9 @@ test("a target that has restarted without its data gets no slots before its repl
   });
   try {
     await cluster.form(3, () => 0);
-    const [target, source, replica] = [cluster.member(0), cluster.member(1), cluster.member(3)];
+    const target = cluster.member(0);
+    const source = cluster.member(1);
+    const replica = cluster.member(3);
     await fill(source, 1000);
     await target.must("SET", "{b}", "confirmed");
     expect(await target.must("WAIT", 1, 5000)).toBe(1);
@@ -275,7 +286,9 @@ test("a source that has restarted without its data gives no slots away before it
   });
   try {
     await cluster.form(3, () => 1);
-    const [target, source, replica] = [cluster.member(0), cluster.member(1), cluster.member(3)];
+    const target = cluster.member(0);
+    const source = cluster.member(1);
+    const replica = cluster.member(3);
     await source.must("SET", moving, "confirmed");
     expect(await source.must("WAIT", 1, 5000)).toBe(1);
     await source.kill();
@@ -297,7 +310,9 @@ test("a new replica waits for its synchronization while slots are being sent", a
   const cluster = await TestCluster.start({ kinds: Array(4).fill("atoll") });
   try {
     await cluster.form(3, () => null);
-    const [target, source, replica] = [cluster.member(0), cluster.member(1), cluster.member(3)];
+    const target = cluster.member(0);
+    const source = cluster.member(1);
+    const replica = cluster.member(3);
     await fill(source, 20_000);
     await source.must("CONFIG", "SET", "rdb-key-save-delay", 100);
     await migrate(source, target);

@@ -4,7 +4,9 @@ import { AofWriter } from "../../../../src/node/persistence/aof-writer.ts";
 
 test("writes wait for a sync that does not end for two seconds, and no longer", () => {
   const ignore = (): undefined => undefined;
-  let [nowMs, written, delays] = [0, 0, 0];
+  let nowMs = 0;
+  let written = 0;
+  let delays = 0;
   const writer = new AofWriter(
     { length: 0, append: () => void written++, syncNow: ignore, sync: ignore, close: ignore },
     {

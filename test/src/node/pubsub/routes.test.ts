@@ -4,7 +4,9 @@ import { Routes } from "../../../../src/node/pubsub/routes.ts";
 import { Topics } from "../../../../src/node/pubsub/topics.ts";
 
 test.each([0, 20])("routes follow the subscriptions, beside %d other patterns", (count) => {
-  const [channels, patterns, listener] = [new Topics("channel"), new Topics("pattern"), {}];
+  const channels = new Topics("channel");
+  const patterns = new Topics("pattern");
+  const listener = {};
   for (let index = 0; index < count; index++) patterns.add(`other${index}*`, listener);
   const routes = new Routes(channels, patterns);
   const found = (name: string) =>

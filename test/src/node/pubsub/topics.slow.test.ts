@@ -13,7 +13,8 @@ import { seedOr } from "../../../support/run/seed.ts";
 
 test("names exist while they have listeners", () => {
   const topics = new Topics<{ id: number }>();
-  const [one, two] = [{ id: 1 }, { id: 2 }];
+  const one = { id: 1 };
+  const two = { id: 2 };
   topics.add("a", one);
   topics.add("a", one);
   topics.add("b", one);

@@ -50,7 +50,8 @@ bothServers("repl-diskless-sync-delay and -max-replicas", async (start, startOth
   const primary = await start([
     ...["--repl-diskless-sync-delay", "60", "--repl-diskless-sync-max-replicas", "2"],
   ]);
-  const [first, second] = [await startOther(), await startOther()];
+  const first = await startOther();
+  const second = await startOther();
   await follow(first, primary);
   await until(async () => (await replicaLine(primary)).includes("state=wait_bgsave"));
   // The delay is checked once a second.
@@ -103,7 +104,8 @@ bothServers("repl-timeout of a primary and of a replica", async (start, startOth
   const args = ["--repl-timeout", "2", "--repl-ping-replica-period", "1"];
   const primary = await start(args);
   const replica = await startOther();
-  const [otherPrimary, otherReplica] = [await startOther(), await start(args)];
+  const otherPrimary = await startOther();
+  const otherReplica = await start(args);
   await follow(replica, primary);
   await follow(otherReplica, otherPrimary);
   await settled(primary, replica);

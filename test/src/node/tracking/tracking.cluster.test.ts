@@ -20,7 +20,8 @@ afterAll(() => cluster.stop());
 
 /** Moves the slot of this key from the first node to the second. */
 async function moveSlotOf(key: string): Promise<void> {
-  const [source, target] = [cluster.member(0), cluster.member(1)];
+  const source = cluster.member(0);
+  const target = cluster.member(1);
   const slot = Number(await source.must("CLUSTER", "KEYSLOT", key));
   await source.must("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", target.id);
   await until(async () => String(await source.call("GET", key)).includes("MOVED"), 20_000);

@@ -51,7 +51,9 @@ describe("three shards, a replica of the first, and a primary without slots", ()
       "reads",
     ];
     plain = await PlainCluster.start({
-      ...{ shards: 3, replicas: 1, empty: 1 },
+      shards: 3,
+      replicas: 1,
+      empty: 1,
       args: ["--cluster-databases", "2", "--cluster-allow-replica-migration", "no"],
       ownArgs: { 1: ["--http-port", String(httpPort), ...rest] },
     });
@@ -104,7 +106,8 @@ describe("three shards, a replica of the first, and a primary without slots", ()
   });
 
   test("the log names a rule whose keys a restore has put into different shards", async () => {
-    const [member, other] = [plain.member(0), plain.member(2)];
+    const member = plain.member(0);
+    const other = plain.member(2);
     const rule = [string("a"), ...[10, 0, 3, -1].map(unsigned), double(0)];
     const client = await connect(0);
     await client.must(
@@ -145,7 +148,8 @@ describe("three shards, a replica of the first, and a primary without slots", ()
   test("a user sees the keys that the asked node and their owner let it read", async () => {
     await everyNode("ACL", "SETUSER", "app", "on", ">secret", "~*", "+ts.queryindex");
     await everyNode("CONFIG", "SET", "requirepass", "other");
-    const [app, usual] = [await connect(0), await connect(0)];
+    const app = await connect(0);
+    const usual = await connect(0);
     await app.must("AUTH", "app", "secret");
     await usual.must("AUTH", "other");
     expect([await index(app), await index(usual)]).toEqual([keys, keys]);
@@ -159,7 +163,8 @@ describe("three shards, a replica of the first, and a primary without slots", ()
   });
 
   test("a slot whose keys are on two nodes shows each once, and the source's copy counts", async () => {
-    const [source, target] = [plain.member(2), plain.member(4)];
+    const source = plain.member(2);
+    const target = plain.member(4);
     const slot = keyHashSlot("open");
     expect(slot).toBeGreaterThan(10_922);
     const names = ["{open}1", "{open}2", "{open}3"];
@@ -182,7 +187,8 @@ describe("three shards, a replica of the first, and a primary without slots", ()
   test("no series is missed while its slot moves to and fro, in both ways", async () => {
     const names = Array.from({ length: 40 }, (_, at) => `{c}${100 + at}`);
     const slot = keyHashSlot("c");
-    let [source, target] = [plain.member(1), plain.member(2)];
+    let source = plain.member(1);
+    let target = plain.member(2);
     for (const key of names) await source.must(...add(key, 1, "moving"));
     let isMoving = true;
     const readers = [0, 1, 2].map(async (at) => {
@@ -220,7 +226,8 @@ describe("three shards, a replica of the first, and a primary without slots", ()
     await plain.member(0).start();
     await plain.cluster.untilOk();
     const frozen = plain.member(2);
-    const [client, leaving] = [await plain.connect(1), await connect(1)];
+    const client = await plain.connect(1);
+    const leaving = await connect(1);
     frozen.pause();
     const reply = index(client);
     leaving.send("TS.QUERYINDEX kind=room\r\n");
@@ -240,7 +247,8 @@ describe("three shards, a replica of the first, and a primary without slots", ()
 });
 
 test("over TLS and with a secret, a certificate's user has its rights on all shards", async () => {
-  const [authority, secrets] = [new TestAuthority(), new SecretFiles()];
+  const authority = new TestAuthority();
+  const secrets = new SecretFiles();
   const tls = authority.clientOptions;
   const cluster = await TestCluster.start({
     kinds: ["atoll", "atoll"],
@@ -299,7 +307,8 @@ testWithLater(
     const cluster = await TestCluster.start({ kinds: ["atoll", "valkey9"] });
     try {
       await cluster.form(2);
-      const [atoll, valkey] = [cluster.member(0), cluster.member(1)];
+      const atoll = cluster.member(0);
+      const valkey = cluster.member(1);
       await atoll.must(...add("b"));
       expect(await index(atoll)).toEqual(["b"]);
       await setSlot(atoll, keyHashSlot("a"), "IMPORTING", valkey);

@@ -205,11 +205,9 @@ for (const kind of ["redis", "redis8", "valkey9", "atoll"] as const) {
     test("SCAN, WATCH, BLPOP and subscriptions across a failover in the middle of a big slot", async () => {
       await fill();
       await client.must("CONFIG", "SET", "notify-keyspace-events", "El");
-      const [blocked, watcher, listener] = [
-        await plain.connect(3),
-        await plain.connect(3),
-        await plain.connect(3),
-      ];
+      const blocked = await plain.connect(3);
+      const watcher = await plain.connect(3);
+      const listener = await plain.connect(3);
       await listener.must("SUBSCRIBE", "__keyevent@0__:rpush");
       await listener.must("SSUBSCRIBE", "b");
       await watcher.must("WATCH", "b");

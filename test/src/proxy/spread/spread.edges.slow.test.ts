@@ -40,7 +40,8 @@ test.each(["a", "b"])("a script at the key %s gets the whole answer, or an error
 
 test.each(["a", "b"])("no way to fail makes a script at the key %s run again", async (key) => {
   const text = "READONLY You can't write against a read only replica.";
-  const [owner, counter] = [plain.member(key === "a" ? 1 : 0), `{${key}}runs`];
+  const owner = plain.member(key === "a" ? 1 : 0);
+  const counter = `{${key}}runs`;
   await owner.must("CONFIG", "RESETSTAT");
   await owner.must("CONFIG", "SET", "busy-reply-threshold", 1);
   const endings = [
@@ -109,7 +110,8 @@ test("cursors in a crowded slot fit into a double", async () => {
 });
 
 test("a failed node gets no job, and its worker waits on when it returns", async () => {
-  const [owner, frozen] = [plain.member(0), plain.member(2)];
+  const owner = plain.member(0);
+  const frozen = plain.member(2);
   const blocked = (count: string) =>
     until(async () => (await owner.fields("clients")).get("blocked_clients") === count, 30_000);
   const first = (await plain.connect(2)).call("BLPOP", "b", 0);

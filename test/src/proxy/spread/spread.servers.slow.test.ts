@@ -49,7 +49,8 @@ test("over tls-cluster, a certificate's user has its rights on the owner, with d
     }
     const { cert, key } = authority.issue("app", { usage: ["client"] });
     const connect = () => RespClient.connect({ port, tls: { ...tls, cert, key } });
-    const [client, listener] = [await connect(), await connect()];
+    const client = await connect();
+    const listener = await connect();
     await listener.must("SUBSCRIBE", "__keyevent@0__:set");
     const value = "v".repeat(300_000);
     const replies = await client.pipeline([
@@ -81,11 +82,9 @@ describe("two primaries", () => {
   afterAll(() => plain.stop());
 
   test("a long script on this node gives BUSY, can be killed, and loses no reply of another node", async () => {
-    const [runner, blocked, other] = [
-      await plain.connect(0),
-      await plain.connect(0),
-      await plain.connect(0),
-    ];
+    const runner = await plain.connect(0);
+    const blocked = await plain.connect(0);
+    const other = await plain.connect(0);
     const popped = blocked.pipeline([["BLPOP", "a", 0], ["PING"]]);
     await until(
       async () => (await plain.member(1).fields("clients")).get("blocked_clients") === "1",
@@ -121,7 +120,8 @@ describe("two primaries", () => {
   });
 
   test("in a minority, a stopped owner costs a writer its connection and a reader an error", async () => {
-    const [writer, reader] = [await plain.connect(0), await plain.connect(0)];
+    const writer = await plain.connect(0);
+    const reader = await plain.connect(0);
     await writer.must("INCR", "{a}n");
     plain.member(1).pause();
     try {

@@ -340,12 +340,11 @@ describe("rights", () => {
 });
 
 test("a slot that is half moved is served, and scanned on both nodes", async () => {
-  const [source, target] = [plain.member(2), plain.member(1)];
+  const source = plain.member(2);
+  const target = plain.member(1);
   const slot = keyHashSlot("a");
-  const [sourceId, targetId] = [
-    await source.call("CLUSTER", "MYID"),
-    await target.call("CLUSTER", "MYID"),
-  ];
+  const sourceId = await source.call("CLUSTER", "MYID");
+  const targetId = await target.call("CLUSTER", "MYID");
   const move = (key: string) => source.call("MIGRATE", target.host, target.port, key, 0, 5000);
   await client.must("MSET", "{a}1", 1, "{a}2", 2);
   await target.call("CLUSTER", "SETSLOT", slot, "IMPORTING", String(sourceId));

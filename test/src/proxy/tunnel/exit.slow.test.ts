@@ -158,7 +158,8 @@ describe("among the primary's clients", () => {
 
 test("a write that the disk refuses gets no reply, but a read in the same turn does", () => {
   const pair = Pair.ready();
-  const [writer, reader] = [pair.open(), pair.open()];
+  const writer = pair.open();
+  const reader = pair.open();
   const { barrier } = pair.primary.journal;
   writer.say("CLIENT SETNAME writer");
   writer.write("SET k 1\r\n");

@@ -141,7 +141,8 @@ describe("at the end of a client", () => {
 
   test("a blocked one takes no job that the next frame brings", () => {
     const pair = Pair.ready();
-    const [worker, producer] = [pair.open(), pair.open()];
+    const worker = pair.open();
+    const producer = pair.open();
     worker.say("BRPOP jobs 0");
     worker.lane.close();
     expect(producer.say("RPUSH jobs a\r\nLLEN jobs")).toBe(":1\r\n:1\r\n");

@@ -53,7 +53,8 @@ describe("through a replica", () => {
   });
 
   test("large values go both ways while another client reads nothing", async () => {
-    const [slow, busy] = [await plain.connect(1), await plain.connect(1)];
+    const slow = await plain.connect(1);
+    const busy = await plain.connect(1);
     const value = "0123456789".repeat(effort(300_000, 3_000_000));
     await slow.must("SET", "big", value);
     slow.pause();
@@ -64,11 +65,9 @@ describe("through a replica", () => {
   });
 
   test("messages, invalidations and MONITOR reach their clients", async () => {
-    const [listener, reader, monitor] = [
-      await plain.connect(1),
-      await plain.connect(1),
-      await plain.connect(1),
-    ];
+    const listener = await plain.connect(1);
+    const reader = await plain.connect(1);
+    const monitor = await plain.connect(1);
     const id = (await listener.must("CLIENT", "ID")) as number;
     await listener.must("SUBSCRIBE", "__redis__:invalidate");
     await reader.must("CLIENT", "TRACKING", "ON", "REDIRECT", id);
@@ -83,8 +82,10 @@ describe("through a replica", () => {
 
   test.each([0, 1])("a worker that leaves node %d during a script takes no job", async (index) => {
     const primary = plain.member(0);
-    const [worker, witness] = [await plain.connect(index), await plain.connect(index)];
-    const [runner, key] = [await plain.connect(0), `jobs${index}`];
+    const worker = await plain.connect(index);
+    const witness = await plain.connect(index);
+    const runner = await plain.connect(0);
+    const key = `jobs${index}`;
     worker.send(encodeCommand(["BRPOP", key, "0"]));
     await untilBlocked(primary, 1);
     const script = runner.pipeline([["MULTI"], endless, ["RPUSH", key, "a"], ["EXEC"]]);
@@ -97,7 +98,8 @@ describe("through a replica", () => {
   });
 
   test("SCRIPT KILL arrives behind much other input", async () => {
-    const [runner, killer] = [await plain.connect(1), await plain.connect(1)];
+    const runner = await plain.connect(1);
+    const killer = await plain.connect(1);
     const senders = await Promise.all([1, 2, 3, 4].map(() => plain.connect(1)));
     await Promise.all([runner, killer, ...senders].map((client) => client.must("PING")));
     const script = runner.rawCall(...endless);
@@ -138,7 +140,8 @@ describe("a silent node", () => {
   afterAll(() => plain.stop());
 
   test("is not one that runs a long script", async () => {
-    const [runner, killer] = [await plain.connect(1), await plain.connect(1)];
+    const runner = await plain.connect(1);
+    const killer = await plain.connect(1);
     const script = runner.rawCall(...endless);
     await untilBusy(killer);
     await elapse(1.5 * NODE_TIMEOUT_MS);
@@ -147,7 +150,8 @@ describe("a silent node", () => {
   });
 
   test("loses its blocked clients, which so take no job", async () => {
-    const [primary, entry] = [plain.member(0), plain.member(1)];
+    const primary = plain.member(0);
+    const entry = plain.member(1);
     const worker = await plain.connect(1);
     worker.send(encodeCommand(["BRPOP", "jobs", "0"]));
     await untilBlocked(primary, 1);

@@ -49,7 +49,8 @@ describe("the handshake", () => {
 describe("clients", () => {
   test("each has its own state at the primary", () => {
     const pair = Pair.ready();
-    const [one, two] = [pair.open(), pair.open()];
+    const one = pair.open();
+    const two = pair.open();
     expect(one.say("SELECT 1\r\nWATCH k\r\nMULTI\r\nSET k 1")).toBe(
       "+OK\r\n+OK\r\n+OK\r\n+QUEUED\r\n",
     );
@@ -115,7 +116,8 @@ describe("clients", () => {
 describe("the end of the tunnel", () => {
   test("a request that comes after it is dismissed without a word from the primary", () => {
     const pair = Pair.ready();
-    const [idle, waiting] = [pair.open(), pair.open()];
+    const idle = pair.open();
+    const waiting = pair.open();
     for (const { link } of [idle, waiting]) Object.assign(link, { awaitsFate: true });
     idle.say("INCR n");
     waiting.say("BRPOP jobs 0");

@@ -6,7 +6,8 @@ import { Server } from "../../../../src/sentinel/state.ts";
 import { forAll, listOf } from "../../../support/run/property.ts";
 import { Commanded, ownId, shown } from "../../../support/sentinel/commanded.ts";
 
-const [a, b] = ["a".repeat(40), "b".repeat(40)];
+const a = "a".repeat(40);
+const b = "b".repeat(40);
 const unsaved = "-ERR Failed to save config file. Check server logs.";
 const replicaInfo = [
   "run_id:r",
@@ -25,7 +26,8 @@ function watching(...more: string[]) {
     ...more,
   );
   const group = sentinel.state.groups.get("m")!;
-  const [replica, peer] = [group.replicas[0]!, group.peers[0]!];
+  const replica = group.replicas[0]!;
+  const peer = group.peers[0]!;
   sentinel.connect(group.primary, "run_id:p", "role:master", "master_failover_state:no-failover");
   sentinel.connect(replica, ...replicaInfo);
   sentinel.context.nowMs += 7.5;
@@ -302,10 +304,8 @@ test("IS-MASTER-DOWN-BY-ADDR gives one vote in an epoch, and none that is not sa
 test("CKQUORUM", () => {
   const { sentinel, peer } = watching();
   const lacks = "Not enough available Sentinels to reach the";
-  const [quorum, majority] = [
-    `${lacks} specified quorum for this master`,
-    `${lacks} majority and authorize a failover`,
-  ];
+  const quorum = `${lacks} specified quorum for this master`;
+  const majority = `${lacks} majority and authorize a failover`;
   expect(sentinel.run("ckquorum m")).toBe(
     "+OK 2 usable Sentinels. Quorum and failover authorization can be reached",
   );

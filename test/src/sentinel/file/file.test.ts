@@ -7,7 +7,8 @@ import { addGroup, addPeer, addReplica } from "../../../../src/sentinel/groups.t
 import { between, forAll, listOf, textOf } from "../../../support/run/property.ts";
 import { Commanded, ownId } from "../../../support/sentinel/commanded.ts";
 
-const [a, b] = ["a".repeat(40), "b".repeat(40)];
+const a = "a".repeat(40);
+const b = "b".repeat(40);
 const monitor = "monitor m 127.0.0.1 7000 2";
 
 /** Every directive, as redis-sentinel writes it. */

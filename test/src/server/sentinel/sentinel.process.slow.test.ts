@@ -87,7 +87,8 @@ test("it reports to systemd, and SHUTDOWN ends it", async () => {
 });
 
 test("as a daemon it writes its file, and removes its pid file at SIGTERM", async () => {
-  const [port, pidFile] = [freePort(), join(root, "pid")];
+  const port = freePort();
+  const pidFile = join(root, "pid");
   const lines = `port ${port}\nbind 127.0.0.1\ndaemonize yes\ndir /\npidfile ${pidFile}\n`;
   writeFileSync(join(root, "daemon.conf"), lines);
   const run = await runProgram([...atollCommand(), "sentinel", "daemon.conf"], { cwd: root });

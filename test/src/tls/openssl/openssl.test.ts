@@ -57,7 +57,8 @@ class Peer {
 }
 
 function handshake(serverName: string): [client: Peer, server: Peer] {
-  const [client, server] = [new Peer("client", "client"), new Peer("server", serverName)];
+  const client = new Peer("client", "client");
+  const server = new Peer("server", serverName);
   while (client.unsent.length > 0) {
     client.deliverTo(server);
     server.deliverTo(client);
@@ -120,7 +121,8 @@ testWithOpenSsl("a damaged record ends its session, and what follows it reaches 
 });
 
 testWithOpenSsl("a handshake brings one session ticket", () => {
-  const [client, server] = [new Peer("client", "client"), new Peer("server", "node")];
+  const client = new Peer("client", "client");
+  const server = new Peer("server", "node");
   client.deliverTo(server);
   server.deliverTo(client);
   client.deliverTo(server);

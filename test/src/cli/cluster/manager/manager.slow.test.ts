@@ -62,7 +62,8 @@ test("numbers that make no sense are refused", async () => {
 });
 
 test("a source that is named twice counts once", async () => {
-  const [source, target] = [cluster.member(0), cluster.member(1)];
+  const source = cluster.member(0);
+  const target = cluster.member(1);
   const way = ["--cluster-from", `${source.id},${source.id}`, "--cluster-to", target.id];
   const { output } = await manage("reshard", source.address, ...way, "--cluster-slots", "2");
   expect(output.match(/Moving slot \d+/g)).toEqual(["Moving slot 0", "Moving slot 1"]);

@@ -41,7 +41,8 @@ test.each([
   ["a password that the target does not want", "", "ERR AUTH"],
   ["a user who may not write", "limited", "NOPERM"],
 ])("with %s, the keys move when the target has ended its import", async (_, user, refusal) => {
-  const [source, target] = [cluster.member(0), cluster.member(1)];
+  const source = cluster.member(0);
+  const target = cluster.member(1);
   const { first } = (await source.viewOf(source))!.slots[0]!;
   let key = 0;
   while (hashSlot(String(key)) !== first) key++;

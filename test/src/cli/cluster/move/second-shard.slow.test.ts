@@ -84,7 +84,8 @@ test("fix gives empty slots to the only owner, not to a random primary", async (
 });
 
 test("fix warns before it completes a move, and nothing warns once there are two shards", async () => {
-  const [source, target] = [cluster.member(0), cluster.member(3)];
+  const source = cluster.member(0);
+  const target = cluster.member(3);
   await target.must("CLUSTER", "SETSLOT", 100, "IMPORTING", source.id);
   await source.must("CLUSTER", "SETSLOT", 100, "MIGRATING", target.id);
   const fixed = await manage(["fix", address(0)]);

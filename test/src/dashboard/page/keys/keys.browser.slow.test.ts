@@ -50,7 +50,8 @@ describeWithBrowser("the view of keys", () => {
   /** Whether the first curve has its colour at these parts of the chart's width. */
   const isDrawnAt = (...parts: number[]) =>
     tab.page.locator(".chart").evaluate((chart, wanted) => {
-      const [canvas, area] = [chart.querySelector("canvas"), chart.querySelector(".u-over")];
+      const canvas = chart.querySelector("canvas");
+      const area = chart.querySelector(".u-over");
       return wanted.map((part) => {
         const x = area.offsetLeft + part * area.offsetWidth;
         const { data } = canvas.getContext("2d").getImageData(x, 0, 1, canvas.height);
@@ -162,7 +163,8 @@ describeWithBrowser("the view of keys", () => {
   });
 
   test("draws a time series with its spike and its gaps", async () => {
-    const [key, hourly] = ["{hall}temperature", "{hall}hourly"];
+    const key = "{hall}temperature";
+    const hourly = "{hall}hourly";
     const startMs = Date.UTC(2020, 0);
     await call("TS.ADD", key, startMs, 20);
     const minutes = Array.from({ length: 2000 }, (_, at) => at + 1);

@@ -352,7 +352,8 @@ function onServer(real: ServerOptions["real"]): void {
   });
 
   test("series are found by any label, as far as the user may read them", async () => {
-    const [name, value] = ["a b\\", "\xff =\n"];
+    const name = "a b\\";
+    const value = "\xff =\n";
     for (const key of ["app:10", "app:9", "secret"])
       await other.must("TS.CREATE", key, "LABELS", ...bytes([name, value]), "key", key);
     await other.must("ACL", "SETUSER", "u", "resetkeys", "~app:*", "-ts.range");

@@ -53,7 +53,8 @@ describeWithBrowser("the overview", () => {
 
   test("six nodes under load, of which one is killed and returns", async () => {
     const fleet = await started(DashboardCluster.start());
-    const [victim, heir] = [fleet.member(2), fleet.member(5)];
+    const victim = fleet.member(2);
+    const heir = fleet.member(5);
     const tab = await open(fleet.httpPort());
     await untilSentence(tab, "All is well.");
     await tab.untilText("3 primaries serve all 16,384 slots, and 3 replicas are in sync.");

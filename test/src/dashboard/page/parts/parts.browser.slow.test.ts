@@ -48,7 +48,8 @@ describeWithBrowser("a question", () => {
 
   test("cannot be cancelled while the change is on its way, and is sent once", async () => {
     await tab.press("Delete key");
-    const [held, asked] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const held = Promise.withResolvers<void>();
+    const asked = Promise.withResolvers<void>();
     let count = 0;
     await tab.page.route("**/run", async (route) => {
       if (route.request().postDataBuffer().includes("UNLINK")) {

@@ -86,7 +86,8 @@ describeWithBrowser("the shell", () => {
   });
 
   test("while a script keeps the node busy, the page says so", async () => {
-    const [busy, other] = [await admin(), await admin()];
+    const busy = await admin();
+    const other = await admin();
     await other.must("CONFIG", "SET", "busy-reply-threshold", 10);
     tab = await browser.open(node.httpPort, { login: ["default", "secret"] });
     await tab.untilText(node.address);

@@ -42,13 +42,15 @@ test("the more slots an owner has, the less often they are read", () => {
 });
 
 test("traffic is a rate between two readings of the same owner", async () => {
-  let [nowMs, total] = [0, 0];
+  let nowMs = 0;
+  let total = 0;
   const { inquiry } = pretendedInquiry(() => [
     [7, ["cpu-usec", total, "network-bytes-in", 2 * total, "network-bytes-out", 3 * total]],
   ]);
   const reader = new UsageReader(inquiry, () => nowMs);
   const rateAt = async (atMs, value, port = 1) => {
-    [nowMs, total] = [atMs, value];
+    nowMs = atMs;
+    total = value;
     return (await reader.read([owner(port, [[7, 7]])])).slots[7].rate;
   };
   const rate = { microseconds: 50, bytesIn: 100, bytesOut: 150 };
@@ -106,7 +108,8 @@ test("a silent node is asked only for its first piece, and the others are read",
 });
 
 test("the measuring of memory in Redis is neither turned on nor off", () => {
-  const [redis, valkey] = [pretendedNode(1, "Redis 8.8.0"), pretendedNode(2, "Valkey 9.1.0")];
+  const redis = pretendedNode(1, "Redis 8.8.0");
+  const valkey = pretendedNode(2, "Valkey 9.1.0");
   const first = (change, node, olds) => olds.map((old) => change(node, old)[0]);
   expect(first(statsOn, redis, ["no", "mem"])).toEqual(["cpu net", "yes"]);
   expect(first(statsOff, redis, ["cpu net", "yes"])).toEqual(["no", "mem"]);

@@ -8,8 +8,15 @@ const place = (machine, port) => {
   return { host: ip, ip, machine: ip, port };
 };
 const seen = (where, id, more = {}) => ({
-  ...{ place: where, id, contact: "good", downMs: 0 },
-  ...{ priority: 100, offset: 50, isLinkUp: true, linkDownMs: 0, ...more },
+  place: where,
+  id,
+  contact: "good",
+  downMs: 0,
+  priority: 100,
+  offset: 50,
+  isLinkUp: true,
+  linkDownMs: 0,
+  ...more,
 });
 
 /** Three machines, each with a server and a sentinel. The first has the primary, and the second the best replica. */
@@ -18,7 +25,10 @@ function healthy() {
   const [at, watchers] = [6379, 26379].map((port) => machines.map((each) => place(each, port)));
   const infoOf = (index) => ({
     ...parseServerInfo(`\nrole:${index === 0 ? "master" : "slave"}\r\nmaster_replid:h\r`),
-    ...{ runId: `r${index}`, offset: 50, isLinkUp: index > 0, priority: 10 * index },
+    runId: `r${index}`,
+    offset: 50,
+    isLinkUp: index > 0,
+    priority: 10 * index,
     primary: index === 0 ? undefined : at[0],
   });
   const user = () => ({
@@ -30,18 +40,26 @@ function healthy() {
   return {
     name: "m",
     sentinels: watchers.map((where, index) => ({
-      ...{ place: where, id: `s${index}`, isAtoll: false, isTilted: false, isFailingOver: false },
-      ...{ quorum: 2, downAfterMs: 1000, epoch: 0, primary: seen(at[0], "r0") },
+      place: where,
+      id: `s${index}`,
+      isAtoll: false,
+      isTilted: false,
+      isFailingOver: false,
+      quorum: 2,
+      downAfterMs: 1000,
+      epoch: 0,
+      primary: seen(at[0], "r0"),
       replicas: [1, 2].map((each) => seen(at[each], `r${each}`)),
       peers: watchers.flatMap((peer, each) => (each === index ? [] : seen(peer, `s${each}`))),
     })),
     servers: at.map((where, index) => ({
-      ...{ place: where, info: infoOf(index), hasFile: true, hasFailedRewrite: false },
-      ...{
-        settings: { user: "", passwordHash: "x", replicasToWrite: 0 },
-        absent: [],
-        forbidden: [],
-      },
+      place: where,
+      info: infoOf(index),
+      hasFile: true,
+      hasFailedRewrite: false,
+      settings: { user: "", passwordHash: "x", replicasToWrite: 0 },
+      absent: [],
+      forbidden: [],
       users: new Map([["default", user()]]),
     })),
     unaskedSentinels: [],

@@ -125,7 +125,8 @@ describe("six nodes under load", () => {
   });
 
   test("a primary and its replica are added, get their share, and are removed again", async () => {
-    const [primary, replica] = [spare.member(0), spare.member(1)];
+    const primary = spare.member(0);
+    const replica = spare.member(1);
     expect(await run({ kind: "add-node", address: primary.address, primary: null })).toStartWith(
       `done: ${primary.address} has joined as a primary without slots.`,
     );
@@ -254,7 +255,9 @@ describeWithLater(["redis8", "valkey9"], "beside Redis 8 and Valkey", () => {
     });
     try {
       await fill(fleet.cluster);
-      const [client, valkey, redis] = [fleet.client(), fleet.member(1), fleet.member(3)];
+      const client = fleet.client();
+      const valkey = fleet.member(1);
+      const redis = fleet.member(3);
       const run = (action: Action) => untilCensus(client).then(() => outcomeOf(client, action));
       const failOverTo = async ({ address }: { address: string }) => {
         await fleet.cluster.untilInSync();
@@ -375,7 +378,8 @@ test.each(["from source", "as redis-server, after an upgrade"])(
     const program = join(directory, "redis-server");
     const isCopy = way !== "from source";
     if (isCopy) copyFileSync(await useExecutable(), program);
-    const [port, httpPort] = [freePorts(1), freePorts(1)];
+    const port = freePorts(1);
+    const httpPort = freePorts(1);
     const command = [
       ...(isCopy
         ? [program]

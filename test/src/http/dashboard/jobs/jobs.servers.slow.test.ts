@@ -38,7 +38,8 @@ const failoverTo = ({ address }: DashboardServer, mode: "safe" | "force" = "safe
 
 test("a replica takes over, and the others follow it; by force only from a dead primary", async () => {
   const first = await start();
-  const [second, third] = [await startReplica(first), await startReplica(first)];
+  const second = await startReplica(first);
+  const third = await startReplica(first);
   const { client } = third;
   await untilCensus(client);
   await expect(outcomeOf(client, failoverTo(second, "force"))).rejects.toThrow(
