@@ -67,7 +67,7 @@ export class CentreServers extends Servers {
 
   adviceFor(peer: Peer): string | undefined {
     if (peer === this.seed) return undefined;
-    return "The centre announces this address; if it is wrong, set cluster-announce-ip there, or cluster-announce-hostname and cluster-preferred-endpoint-type";
+    return "The centre announces this address; if it is wrong, set cluster-announce-ip there, or cluster-announce-hostname and cluster-preferred-endpoint-type. The site's user must exist on every node";
   }
 
   /**
