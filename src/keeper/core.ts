@@ -255,7 +255,7 @@ export class Keeper {
       sentinelName: this.settings.sentinelName ?? "",
       backup: this.backups.report,
       uplink: this.uplink.report,
-      hasHeartbeats: seen.changeCount !== undefined || undefined,
+      hasHeartbeats: seen.changeCount !== undefined,
       wantsRestart,
       wantsTurn: (this.asked ?? doing) !== undefined,
       backs: this.backing.runId,

@@ -4,7 +4,7 @@
  *
  * If that answer has `hasHeartbeats` set, the connecting side may also send heartbeats, which get no answer. A
  * heartbeat is a record of eight bytes: the sender's time in milliseconds, as a big-endian double.
- * A box that sets this field also accepts shortened reports (`deltas.ts`), in either direction.
+ * A box that sends this field, even as false, also accepts shortened reports (`deltas.ts`), in either direction.
  */
 
 import { tlsWriteBytesMax } from "../../base/limits.ts";
@@ -132,7 +132,7 @@ export class Channel {
       }
       const bytes = this.deltas.restore(record);
       const report = bytes && this.settings.codec.decode(bytes);
-      this.peerAcceptsDeltas ||= report?.hasHeartbeats === true;
+      this.peerAcceptsDeltas ||= report?.hasHeartbeats !== undefined;
       if (report === undefined) owner.onFault(silences.unreadable);
       else owner.onReport(report);
     }

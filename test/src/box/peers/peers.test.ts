@@ -2,6 +2,7 @@ import { afterEach, describe, expect, spyOn, test } from "bun:test";
 import { connect } from "node:net";
 import { hostname } from "node:os";
 import { addressesFor } from "../../../../src/box/peers/addresses.ts";
+import { ReportDeltas } from "../../../../src/box/peers/deltas.ts";
 import { boxLinkTimes, boxReportBytesMax } from "../../../../src/box/peers/limits.ts";
 import { Peers } from "../../../../src/box/peers/peers.ts";
 import { unprovenLinksMax } from "../../../../src/secret/limits.ts";
@@ -531,4 +532,18 @@ test("all links of a box share the reports that it has decoded", async () => {
   const [first, second] = await a.call(b.name, `[::ffff:127.0.0.1]:${b.port}`);
   expect(first.report.nodes).toEqual(b.report.nodes);
   expect(second.report.nodes).toBe(first.report.nodes);
+});
+
+test.each([
+  ["this release, even if they never rest, get", false, true],
+  ["an earlier release get no", undefined, false],
+])("boxes of %s shortened reports", async (_, hasHeartbeats, isShortened) => {
+  const restore = spyOn(ReportDeltas.prototype, "restore");
+  cleanUps.push(() => restore.mockRestore());
+  const a = openBox("a");
+  const b = openBox("b");
+  for (const box of [a, b]) box.report = { ...box.report, runId: box.name, hasHeartbeats };
+  for (let round = 0; round < 4; round++) expect(await a.ask(b.name)).toBe("b");
+  const lengths = restore.mock.calls.map(([record]) => record.length);
+  expect(lengths.at(-1) < lengths[1]).toBe(isShortened);
 });
