@@ -43,7 +43,8 @@ const ownParts: Readonly<Record<string, string>> = {
   "cluster|failover": "`LOSE-DATA`",
   "cluster|meet": "a host name in place of the address",
   "ts.alter": "`HIDDEN`",
-  replconf: "the options that begin with `atoll-`, which only Atoll nodes send to each other",
+  replconf:
+    "`durable`, `unverified` and the options that begin with `atoll-`, which only Atoll nodes send to each other",
   debug: "`TURN-LENGTH`",
   "cluster|syncslots": "the arguments, which only Atoll nodes send to each other",
 };

@@ -118,8 +118,8 @@ const noPoint: StreamPoint = { replid: "", offset: 0 };
 const lossText = (part: string): string =>
   `The append-only file has lost its ${part} since the last shutdown. Treating this as data loss, not as a restore. If another node has more data, its copy will be used`;
 /**
- * The advice is for the next attempt. A startup that detects a loss discards the shutdown record, so touching the
- * directory afterwards has no effect.
+ * The warning for an append-only file that was truncated after the shutdown. Its advice helps only with a future
+ * truncation, because this startup discards the shutdown record with which the folder's time is compared.
  */
 const shortenedText = (part: string): string =>
   `${lossText(part)}. For a deliberate truncation to count as a restore, run 'touch' on the file's folder after truncating it and before starting the node`;

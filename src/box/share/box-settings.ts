@@ -128,7 +128,7 @@ export function boxSettingsOf(rows: readonly (readonly string[])[]): Settings | 
   if (count(/^backup-(?!configuration$)/) > 0 && !settings.has("backup-target"))
     return "the settings for backups need backup-target";
   if (count(/^uplink-/) > 0 && count(/^uplink-(?:target|keys|prefix)$/) < 3)
-    return "an uplink needs uplink-target, uplink-keys and uplink-prefix. Add them together with atoll config apply FILE, or unset them together";
+    return "an uplink needs uplink-target, uplink-keys and uplink-prefix. To add them together, save the output of atoll config show, add the lines, and give that file to atoll config apply. To remove them, unset them together";
   if (pairs.filter(([name]) => name === KEYS).length > 1)
     return "uplink-keys needs all its patterns on one line";
   if (count(/^uplink-(?:cert|key)-file$/) === 1)

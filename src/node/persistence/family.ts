@@ -27,7 +27,7 @@ export function warnOfOmissions({ engine, log }: NodeModules): void {
   if (streams === 0) return;
   log.warning(
     "The snapshot is for Valkey, which has neither idempotent XADD nor XNACK. " +
-      `Streams that are written without this state: ${streams}. Their entries are complete.`,
+      `Number of streams that are written without this state: ${streams}. Their entries are complete.`,
   );
 }
 

@@ -53,7 +53,7 @@ export class Snapshots {
   private sink: SnapshotSink | undefined;
   private family: Family | undefined;
   private scheduled = false;
-  /** True if a client may be waiting for the snapshot. */
+  /** True if a client may be blocked until the snapshot has saved a value that its command needs. */
   private clientsWaiting = false;
   /** Approximate number of bytes to encode per step, adjusted to the time that steps take. */
   private stepBytes = snapshotStepBytesMin;
