@@ -168,7 +168,7 @@ testWithLater(
     await run(`XNACK s g FAIL IDS 1 ${id}`);
     await follow(replica, atoll);
     await settled(atoll, replica);
-    await atoll.server.untilLogged("Streams that are written without this state: 1.");
+    await atoll.server.untilLogged("Number of streams that are written without this state: 1.");
     await run("MULTI", "INCR n", "XCFGSET s IDMP-MAXSIZE 5", "INCR n", "XADD s IDMP p 2 * a b");
     await run("INCR n", `XNACK s g FAIL IDS 1 ${id}`, "INCR n", "EXEC");
     const script =
