@@ -17,6 +17,9 @@ export interface CentreLimits {
   readonly retentionMs?: number | undefined;
 }
 
+/** Lua code that defines `may`, which tells whether the server has a command and the user may run it. */
+const mayFunction = "local function may(...) return has(...) and redis.acl_check_cmd(...) end";
+
 const helpers = `local function noteLimit(inForce, unmet)
   if get('limit') ~= inForce then set('limit', inForce) end
   if get('unmet') ~= unmet then publish('unmet', unmet) end
@@ -33,6 +36,7 @@ local function whole(number) return string.format('%.0f', number) end`;
  * `countProcessed` reads one entry at a time, because old entries may be large.
  */
 export const lengthLimit = `${helpers}
+${mayFunction}
 local lengthMax, unmet = limit, ''
 local slowest, hasPending
 local mayTrim = limit ~= '' and not isMissing
@@ -48,7 +52,7 @@ local function findOldestPending()
     for at = 1, #group, 2 do
       if group[at] == 'pending' then entry = group[at + 1][1] end
     end
-    if entry and stream.entries[1] and has('XPENDING', key, group[2]) and redis.acl_check_cmd('XPENDING', key, group[2]) then
+    if entry and stream.entries[1] and may('XPENDING', key, group[2]) then
       entry = redis.call('XPENDING', key, group[2], stream.entries[1][1], '+', 1)[1]
     end
     if entry and (not oldest or isAbove(oldest, entry[1])) then oldest = entry[1] end
@@ -83,7 +87,7 @@ local function add(call, id, at)
 end`;
 
 /** Defines `mayAlter`, which tells whether the user has the rights to change the retention of `key`. */
-export const mayAlterFunction = `local function may(...) return has(...) and redis.acl_check_cmd(...) end
+export const mayAlterFunction = `${mayFunction}
 local function mayAlter() return may('TS.INFO', key) and may('TS.ALTER', key) and may('TS.RANGE', key, '-', '+') end`;
 
 /**

@@ -9,6 +9,7 @@
  * If the count has `RUN_BIT`, the next byte is repeated that many times. Otherwise that many bytes follow unchanged.
  */
 import { uint32At, writeLatin1, writeUint32 } from "../../base/bytes/bytes.ts";
+import { hasSignature } from "./framer.ts";
 import {
   COMPACT_BIT,
   COMPACT_SIGNATURE,
@@ -28,19 +29,13 @@ const COUNT_MAX = 0x7f;
 /** A frame is expanded here, and then copied with its exact length. */
 const space = new Uint8Array(expandedBytesMax);
 
-function startsWith(frame: Uint8Array, signature: string): boolean {
-  for (let at = 0; at < signature.length; at++)
-    if (frame[at] !== signature.charCodeAt(at)) return false;
-  return true;
-}
-
 export function isCompact(frame: Uint8Array): boolean {
-  return startsWith(frame, COMPACT_SIGNATURE);
+  return hasSignature(frame, 0, COMPACT_SIGNATURE);
 }
 
 /** Returns true if the frame is a full message whose sender accepts compact frames. */
 export function offersCompact(frame: Uint8Array): boolean {
-  return ((frame[STANCE_OFFSET] ?? 0) & COMPACT_BIT) !== 0 && startsWith(frame, SIGNATURE);
+  return ((frame[STANCE_OFFSET] ?? 0) & COMPACT_BIT) !== 0 && hasSignature(frame, 0, SIGNATURE);
 }
 
 /** Returns a copy of a full message which tells the other end that it may send compact frames. */

@@ -25,6 +25,14 @@ export function frameBytes(bytes: Uint8Array, at: number): number {
   return uint32At(bytes, at + Header.totalLength.offset);
 }
 
+/** Returns true if the frame that begins at `at` has this signature. */
+export function hasSignature(bytes: Uint8Array, at: number, signature: string): boolean {
+  for (let i = 0; i < signature.length; i++) {
+    if (bytes[at + i] !== signature.charCodeAt(i)) return false;
+  }
+  return true;
+}
+
 export interface Frames {
   /** Complete messages in order. They are valid until the next `push`: decode or copy them before. */
   frames: Uint8Array[];
@@ -91,9 +99,7 @@ export class BusFramer {
 
   private messageLength(bytes: Uint8Array, at: number): number | string {
     if (startsShortPing(bytes, at)) return SHORT_BYTES;
-    for (let i = 0; i < SIGNATURE.length; i++) {
-      if (bytes[at + i] !== SIGNATURE.charCodeAt(i)) return "no RCmb signature";
-    }
+    if (!hasSignature(bytes, at, SIGNATURE)) return "no RCmb signature";
     const length = frameBytes(bytes, at);
     if (length < HEADER_BYTES) return `a message length of ${length} is below the header's size`;
     if (length > this.messageBytesMax) {
