@@ -7,7 +7,7 @@ import { decide, restart } from "./decide.ts";
 import type { Outlook } from "./effects.ts";
 import { ailingBoxes } from "./fitness.ts";
 import { absenceTimeouts, electionTimeouts, steadyTimeouts, unsteadyWaitsMax } from "./limits.ts";
-import type { Survey } from "./survey.ts";
+import { nodeKey, type Survey } from "./survey.ts";
 import { idle, keyOf, type Task } from "./verdict.ts";
 
 export interface Judgement {
@@ -23,6 +23,10 @@ export class Judge {
    * changed.
    */
   private steady = { presence: "", sinceMs: 0 };
+  /** How long each box, node, disk or link that is missing now has been missing while this box reached a majority. */
+  private absentMs = new Map<string, number>();
+  /** The time of the previous round, if this box reached a majority in it. */
+  private majorityMs: number | undefined;
   /** The key of the planned next step, and the time since which that step has been planned. */
   private next: { readonly key: string; readonly sinceMs: number } | undefined;
   /**
@@ -39,6 +43,7 @@ export class Judge {
 
   judge(survey: Survey, health: Health, nowMs: number): Judgement {
     this.observe(survey, nowMs);
+    this.timeAbsences(survey, nowMs);
     const { next: last } = this;
     this.next = undefined;
     const { wasWhole } = survey.site;
@@ -65,20 +70,40 @@ export class Judge {
 
     // After a box or node has appeared or disappeared, delay the step so that the cluster's automatic failover can act
     // first. A site that is being created has no failover to wait for.
-    const { box, text, isForAbsence, isUrgent, action } = verdict;
+    const { box, text, isUrgent, action } = verdict;
+    const mayReturn = verdict.isForAbsence && !this.areAbsencesLasting;
     const isFounding = !wasWhole && action.kind === "replicate";
-    const timeouts = isForAbsence ? absenceTimeouts : isFounding || isUrgent ? 0 : steadyTimeouts;
+    const timeouts = mayReturn ? absenceTimeouts : isFounding || isUrgent ? 0 : steadyTimeouts;
     const waitMs = timeouts * this.nodeTimeoutMs;
     const key = keyOf(verdict);
     this.next = last?.key === key ? last : { key, sinceMs: nowMs };
     const isOverdue = nowMs - this.next.sinceMs >= unsteadyWaitsMax * waitMs;
     if (nowMs - this.steady.sinceMs < waitMs && !isOverdue) {
       const later = `next, after ${waitMs / 1000} s without a change: ${text}`;
-      return say(isForAbsence ? "waiting" : "working", later);
+      return say(mayReturn ? "waiting" : "working", later);
     }
     const { problem } = box.report;
     const said = problem === undefined ? say("working", `next: ${text}`) : say("waiting", problem);
     return { ...said, due: verdict };
+  }
+
+  /**
+   * True if everything that is missing has been missing for too long to be a restart. Each absence has its own timer.
+   * Otherwise a slow node that misses one poll per minute would keep a dead box's replicas from ever being replaced.
+   */
+  private get areAbsencesLasting(): boolean {
+    const lastingMs = absenceTimeouts * this.nodeTimeoutMs;
+    return this.absentMs.size > 0 && this.absentMs.values().every((ms) => ms >= lastingMs);
+  }
+
+  private timeAbsences(survey: Survey, nowMs: number): void {
+    const { absentMs: earlier, majorityMs = nowMs } = this;
+    this.absentMs = new Map();
+    for (const key of absencesOf(survey)) {
+      const earlierMs = earlier.get(key);
+      this.absentMs.set(key, earlierMs === undefined ? 0 : earlierMs + nowMs - majorityMs);
+    }
+    this.majorityMs = survey.isMajority() ? nowMs : undefined;
   }
 
   private observe({ boxes, silent, nodes, unserved, cuts }: Survey, nowMs: number): void {
@@ -106,4 +131,15 @@ export class Judge {
       if (isPaused) this.pausers.set(box.member.id, shown);
     }
   }
+}
+
+/** Returns a key for each box, node, disk and link that does not work. */
+function absencesOf({ boxes, silent, cuts }: Survey): string[] {
+  const badDisks = boxes.filter(({ report }) => report.diskTrouble !== undefined);
+  return [
+    ...silent.map(({ member }) => member.id),
+    ...boxes.flatMap((box) => box.report.absent.map(({ port }) => nodeKey(box, port))),
+    ...badDisks.map(({ member }) => `${member.id} disk`),
+    ...cuts.map((cut) => cut.map(({ id }) => id).join()),
+  ];
 }

@@ -182,6 +182,27 @@ describe("a step", () => {
     expect(bench.turn(1)).toMatchObject([{ step: { kind: "replicate", port: 7002 } }]);
   });
 
+  test.each(["Y Z down", "Y Z x silent"])(
+    "for a missing box is not postponed by a moment of %p",
+    (b) => {
+      const boxes = { a: "X z -", b: "Y Z x", c: "silent -" };
+      const bench = new Bench(boxes);
+      bench.boxes = { ...boxes, b };
+      bench.round(55_000);
+      bench.boxes = boxes;
+      bench.round(1000);
+      expect(bench.turn()).toMatchObject([{ step: { kind: "replicate", port: 7002 } }]);
+    },
+  );
+
+  test("for a missing box does not count the time without a majority", () => {
+    const bench = new Bench({ a: "X z -", b: "Y Z x silent", c: "silent -" });
+    bench.boxes = { ...bench.boxes, b: "Y Z x" };
+    bench.round(600_000);
+    expect(bench.turn(59_999)).toEqual([]);
+    expect(bench.turn(1)).toMatchObject([{ step: { kind: "replicate", port: 7002 } }]);
+  });
+
   test("that gives a new site its replicas does not wait", () => {
     const bench = new Bench({ ...usual, a: "X -" }, { site: { wasWhole: false } });
     expect(bench.round()).toMatchObject([{ step: { kind: "replicate", primaryId: "Z" } }]);
