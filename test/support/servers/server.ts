@@ -203,6 +203,7 @@ async function collect(stream: ReadableStream<Uint8Array>, into: { text: string 
 /**
  * Waits until `condition` is true. After `timeoutMs` it throws an error that contains `what`. A bound of at least the
  * default only ends a test that hangs, so it is scaled. A shorter one may have to end before a timeout of the server.
+ * One poll uses up at most half of a long bound, so that a stall of the whole machine does not fail the test.
  */
 export async function until(
   condition: () => boolean | Promise<boolean>,
@@ -210,9 +211,13 @@ export async function until(
   what: () => string = () => "the condition",
 ): Promise<void> {
   const boundMs = timeoutMs < WAIT_MS ? timeoutMs : scaled(timeoutMs);
-  const startedMs = Date.now();
+  const pollMsMax = timeoutMs < WAIT_MS ? Infinity : boundMs / 2;
+  let polledMs = Date.now();
+  let waitedMs = 0;
   while (!(await condition())) {
-    const waitedMs = Date.now() - startedMs;
+    const nowMs = Date.now();
+    waitedMs += Math.min(nowMs - polledMs, pollMsMax);
+    polledMs = nowMs;
     if (waitedMs > boundMs) throw new Error(`timed out waiting for ${what()}`);
     // Most conditions ask servers, which a long wait should not keep busy.
     await pace(Math.min(10 + waitedMs / 20, orSoak(80, 10)));
