@@ -41,6 +41,7 @@ type State = Pick<Situation, "fleet" | "health" | "advice" | "site">;
 
 export class Observer {
   private steady: { readonly presence: string; readonly sinceMs: number } | undefined;
+  private verdict: { readonly text: string; readonly sinceMs: number } | undefined;
 
   constructor(private readonly target: Target) {}
 
@@ -62,9 +63,18 @@ export class Observer {
       ...state,
       nodeTimeoutMs: Number(timeout) || NODE_TIMEOUT_MS,
       steadyMs: this.steadyMs(state.fleet),
+      verdictMs: this.verdictMs(state.health),
       lastOffsets: await lastOffsets(source, lostPrimaries(state.fleet).length > 0 ? present : []),
       differences: differences.filter((difference) => difference !== undefined),
     };
+  }
+
+  private verdictMs({ level, reason }: Health): number {
+    // A size or an age in the reason may change all the time.
+    const text = `${level} ${reason.replace(/\d+/g, "")}`;
+    this.verdict ??= { text, sinceMs: -Infinity };
+    if (text !== this.verdict.text) this.verdict = { text, sinceMs: performance.now() };
+    return performance.now() - this.verdict.sinceMs;
   }
 
   private steadyMs({ nodes }: Fleet): number {

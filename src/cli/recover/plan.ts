@@ -59,6 +59,8 @@ const ELECTION_TIMEOUTS = 5;
 const ELECTION_MS_MIN = 5_000;
 /** A primary that has started refuses writes for two seconds, whatever its node timeout is. */
 const STEADY_MS_MIN = 3_000;
+/** Allows for a connection attempt to an old address, a handshake, and a failure flag, which lasts two node timeouts. */
+const RECONNECT_TIMEOUTS = 5;
 
 export function planOf(situation: Situation, choices: Choices = {}): Plan {
   const { fleet, health, site } = situation;
@@ -209,6 +211,14 @@ function isSteady({ steadyMs, nodeTimeoutMs }: Situation): boolean {
   return steadyMs >= Math.max(STEADY_MS_MIN, steadyTimeouts * nodeTimeoutMs);
 }
 
+/**
+ * Returns true if all nodes answer, but the verdict has only just changed. After an outage, the nodes reconnect and
+ * clear their failure flags one by one, which the view of a single node does not show.
+ */
+function isReconnecting({ fleet, verdictMs, nodeTimeoutMs }: Situation): boolean {
+  return missingNodes(fleet).length === 0 && verdictMs < RECONNECT_TIMEOUTS * nodeTimeoutMs;
+}
+
 /** Returns the step that keeps the version of the named node, if that node is one of several that differ. */
 export function keepStep(situation: Situation, name: string | undefined): Step | undefined {
   for (const { versions } of situation.differences) {
@@ -248,7 +258,7 @@ function planRemainder(situation: Situation): Plan {
   // The cluster may go down when it notices a node that has just died.
   const isUnnoticed = missingNodes(situation.fleet).some((node) => !isGivenUp(node));
   const mayChange = site !== undefined || health.level === "down" || isUnnoticed;
-  if (mayChange && !isSteady(situation))
+  if (mayChange && (!isSteady(situation) || isReconnecting(situation)))
     return wait("the nodes may still recover by themselves", instruction);
   return health.level === "healthy" ? { kind: "healthy" } : instruct(instruction);
 }

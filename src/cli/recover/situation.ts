@@ -18,6 +18,8 @@ export interface Situation {
   readonly nodeTimeoutMs: number;
   /** For how long the command has seen no node appear, restart, fail or change its role. */
   readonly steadyMs: number;
+  /** The time since the verdict or its reason last changed. Infinity if the command has seen no such change. */
+  readonly verdictMs: number;
   /** The highest replication offset that any node has heard from each silent primary, by its ID. */
   readonly lastOffsets: ReadonlyMap<string, number>;
   readonly differences: readonly Difference[];

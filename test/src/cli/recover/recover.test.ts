@@ -53,6 +53,7 @@ function outage(changes = {}, more = {}) {
     advice: "",
     nodeTimeoutMs: 1000,
     steadyMs: 60_000,
+    verdictMs: Infinity,
     lastOffsets: new Map([["a", 120]]),
     differences: [],
     ...more,
@@ -196,6 +197,19 @@ describe("the plan", () => {
   test("announces no loss while a box reports a node that is missing at its old address", () => {
     const plan = planOf(inSite("c a? b?", { nodes: [{ id: "b", slots: [] }] }));
     expect(plan).toMatchObject({ later: [], instruction: expect.stringContaining("--join") });
+  });
+
+  test("gives nodes that all answer again the time to reach each other", () => {
+    const situation = {
+      ...inSite("a b c", {}, { outlook: { state: "idle", text: "" } }),
+      fleet: {
+        kind: "cluster",
+        nodes: [running("a", { slots: low }), running("b", { slots: high })],
+      },
+      health: { level: "at-risk", reason: "the nodes of b do not reach a:7000" },
+    };
+    const kinds = [4999, 5000].map((verdictMs) => planOf({ ...situation, verdictMs }).kind);
+    expect(kinds).toEqual(["wait", "instruct"]);
   });
 
   test("counts another --bind as a new address", () => {
