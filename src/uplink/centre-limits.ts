@@ -9,6 +9,7 @@
  * A limit may be a typing error, so a key that exceeds it is never trimmed all at once. Each new item removes about two
  * old ones, and the uplink warns until the key fits. This needs no clock, and an idle key loses nothing.
  */
+import { exemption } from "./duplicates.ts";
 import { namePart } from "./names.ts";
 
 export interface CentreLimits {
@@ -37,6 +38,7 @@ local function whole(number) return string.format('%.0f', number) end`;
  */
 export const lengthLimit = `${helpers}
 ${mayFunction}
+${exemption}
 local lengthMax, unmet = limit, ''
 local slowest, hasPending
 local mayTrim = limit ~= '' and not isMissing
@@ -70,7 +72,7 @@ local function countProcessed(countMax)
   return countMax
 end
 if mayTrim and (slowest or get('limit') ~= limit) then
-  local length, added, at = describe('XINFO', 'STREAM', key).length, 0, first
+  local length, added, at = describe('XINFO', 'STREAM', key).length - exempt, 0, first
   while at <= #words do added, at = added + 1, at + 2 + words[at + 1] end
   local kept = math.max(length - added, limit + 0)
   if kept > limit + 0 then unmet = 'shrinking' end
@@ -82,8 +84,15 @@ end
 noteLimit(lengthMax, unmet)
 local function add(call, id, at)
   local last = at + 1 + words[at + 1]
-  if limit == '' or last < #words then return call('XADD', key, id, unpack(words, at + 2, last)) end
-  return call('XADD', key, 'MAXLEN', lengthMax, id, unpack(words, at + 2, last))
+  local isExempt = expected > 0 and id ~= words[at]
+  local reply
+  if limit == '' or last < #words then reply = call('XADD', key, id, unpack(words, at + 2, last))
+  else
+    local length = whole(lengthMax + exempt + (isExempt and 1 or 0))
+    reply = call('XADD', key, 'MAXLEN', length, id, unpack(words, at + 2, last))
+  end
+  if type(reply) == 'string' then countEntry(isExempt) end
+  return reply
 end`;
 
 /** Defines `mayAlter`, which tells whether the user has the rights to change the retention of `key`. */

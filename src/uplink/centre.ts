@@ -18,7 +18,7 @@
  *   unsent     set if a jump (`jump.ts`) wrote a cursor before the key existed,
  *              so that the missing key does not count as a loss
  *
- * `centre-limits.ts` describes further fields.
+ * `centre-limits.ts` and `duplicates.ts` describe further fields.
  *
  * Each request is one script call, which writes nothing unless `head` has the value that the sender expects. Batches
  * can therefore be pipelined: once one is refused, all later ones fail too. A batch also fails if it arrives late on an
@@ -174,8 +174,9 @@ end`;
 
 /**
  * The script that appends to a stream at the centre. Its first type-specific argument is 1 if the centre's entries came
- * from an earlier stream of the same name, optionally followed by a space and the length limit. The entries come next,
- * each as its ID, the number of its field names and values, and those names and values.
+ * from an earlier stream of the same name. The length limit and the announcement of a resend (`duplicates.ts`) may
+ * follow in the same argument, separated by spaces. The entries come next, each as its ID, the number of its field names
+ * and values, and those names and values.
  *
  * The script tries to add the first entry without inspecting the stream, because XINFO STREAM copies two whole entries,
  * which may be large. An entry whose ID is not above the centre's last ID may have been sent before. These rules apply
@@ -191,7 +192,7 @@ end`;
 const streamScript = `${before}
 ${parts}
 ${isAboveFunction}
-local isNewStream, limit = ARGV[6]:match('(%d) ?(%d*)')
+local isNewStream, limit, announced, hasFurthest = ARGV[6]:match('(%d) ?(%d*) ?(%d*) ?(%d?)')
 ${lengthLimit}
 local stream, ranges, moved, isChanged = {}, {}, get('moved'), false
 local hasPassed = isNewStream == '0' and words[first] and type(add(redis.pcall, words[first], first)) == 'string'
@@ -252,6 +253,7 @@ if isChanged or isMissing and moved ~= '' then
   set('foreign', table.concat(ranges, ' '))
   publish('moved', ranges[#ranges] or '')
 end
+saveExemption()
 deleteParts()
 ${after}`;
 

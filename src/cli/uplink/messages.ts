@@ -43,7 +43,7 @@ export const reasons = {
   vanished: ({ stateKey }: CentreCopy): string =>
     `the key was evicted or deleted at the centre; the uplink needs the permission +info there to tell which. If it was deleted on purpose, run HSET ${stateKey} accepted 1`,
   renumbered: ({ renumberedTo = "", stateKey }: CentreCopy): string =>
-    `its entries get other IDs at the centre, because the stream there has already reached the later timestamp ${renumberedTo.split("-")[0]}. If a clock was wrong, rename the stream there, and delete ${stateKey}`,
+    `its entries get other IDs at the centre, because the stream there has already reached the later timestamp ${renumberedTo.split("-")[0]}. After a restore of the site, they are duplicates, and this warning ends with the next new entry. If a clock was wrong, rename the stream there, and delete ${stateKey}`,
   unsaved: (refusal: string): string =>
     `the site refuses writes, so the uplink keeps its progress only in memory: ${refusal}`,
   policy: (policy: string): string =>

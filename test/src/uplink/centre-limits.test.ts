@@ -108,7 +108,59 @@ function streamTests() {
     await site("DEL", "clock");
     await write("clock", 1, 2);
     await sendStream("clock", 3);
-    expect(await valuesAt("clock")).toEqual(["910", "1", "2"]);
+    // The centre cannot tell the first two from duplicates, so they push nothing out.
+    expect(await valuesAt("clock")).toEqual(["908", "909", "910", "1", "2"]);
+    for (let n = 3; n <= 6; n++) {
+      await write("clock", n, n);
+      await sendStream("clock", 3);
+    }
+    expect(await valuesAt("clock")).toEqual(counting(4, 6));
+  });
+
+  test.each([0, 2])(
+    "a backup with %d sent entries pushes nothing out, even if it is restored twice",
+    (sent) =>
+      withRightsOfGuide(async () => {
+        const key = `restored:${sent}`;
+        await write(key, 1, sent);
+        await sendStream(key, 5);
+        await write(key, sent + 1, 20);
+        const restore = await siteCopy(key);
+        await write(key, 21, 60);
+        await sendStream(key, 5);
+        const duplicates = counting(sent + 1, 20);
+        await restore();
+        await sendStream(key, 5);
+        expect(await valuesAt(key)).toEqual([...counting(56, 60), ...duplicates]);
+        await restore();
+        await write(key, 61, 62);
+        await sendStream(key, 5);
+        expect(await valuesAt(key)).toEqual([
+          ...counting(58, 60),
+          ...duplicates,
+          ...duplicates,
+          "61",
+          "62",
+        ]);
+        await write(key, 63, 80);
+        const { track, lost } = await sendStream(key, 5);
+        expect(await valuesAt(key)).toEqual(counting(76, 80));
+        expect([lost, track.isShrinking]).toEqual([0, false]);
+        expect(await centre("HEXISTS", track.copy.stateKey, "resent")).toBe(0);
+      }),
+  );
+
+  test("a stream that keeps being recreated with low IDs stays bounded", async () => {
+    await write("recreated", 901, 903);
+    await sendStream("recreated", 3);
+    const lengths = [];
+    for (let n = 1; n <= 14; n++) {
+      await site("DEL", "recreated");
+      await write("recreated", n, n);
+      await sendStream("recreated", 3);
+      lengths.push((await valuesAt("recreated")).length);
+    }
+    expect(Math.max(...lengths)).toBe(3 + 8);
   });
 
   test("entries from a stale clock arrive, although the clock was corrected before they were sent", async () => {
