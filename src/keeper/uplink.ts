@@ -7,13 +7,21 @@
  *      comes back does not take the uplink back.
  *   3. If the running uplink cannot send, the cause may be that box's network connection or files. So the other boxes
  *      periodically test the centre. A box that reaches it claims the next term, unless the uplink recovers soon.
+ *   4. Release 0.3.0 writes no status record, and ignores the outbox and the limits at the centre. A newer box therefore
+ *      takes the uplink from it as soon as it has reached the centre. If the old box got the uplink by rule 3, the newer
+ *      box waits before its test, because its own uplink may be the one that has failed.
  *
  * This needs neither a majority nor a disk. Boxes that cannot reach each other may both run the uplink, which only
  * wastes bandwidth.
  */
 
 import { backOff } from "../base/backoff.ts";
-import { agedUplink, type UplinkStanding, unstartedUplink } from "../resp/uplink-info.ts";
+import {
+  agedUplink,
+  type UplinkStanding,
+  unstartedUplink,
+  withWarning,
+} from "../resp/uplink-info.ts";
 import {
   uplinkCheckEveryMs,
   uplinkGraceMs,
@@ -26,11 +34,13 @@ import type { UplinkReport } from "./report.ts";
 import type { Box, Survey } from "./survey.ts";
 
 /**
- * A period in which the uplink on another box cannot send, with the times at which this box will test the centre and
- * take over.
+ * A period in which the uplink on another box cannot send or is outdated, with the times at which this box will test the
+ * centre and take over.
  */
 interface Outage {
   readonly claim: string;
+  /** The time between a successful test and the takeover. */
+  readonly graceMs: number;
   checkMs: number;
   takeoverMs: number;
 }
@@ -39,6 +49,9 @@ interface Heard {
   readonly standing: UplinkStanding;
   readonly atMs: number;
 }
+
+const outdatedWarning =
+  "runs the uplink with release 0.3, which sends no status record, and ignores the outbox and the limits at the centre; upgrade that box";
 
 const noRetry = { atMs: -Infinity, pauseMs: 0 };
 
@@ -49,6 +62,7 @@ export class UplinkDuty {
   task: "run" | "check" | undefined;
   /** The name of the box that is elected to run the uplink. */
   runner: string | undefined;
+  private isRunnerOutdated = false;
   private latest: Heard | undefined;
   /**
    * The last status of the previous uplink process, on this or another box. It is kept until our process has sent
@@ -71,7 +85,9 @@ export class UplinkDuty {
   }
 
   standingAt(nowMs: number): UplinkStanding | undefined {
-    return this.latest && agedUplink(this.latest.standing, nowMs - this.latest.atMs);
+    const standing = this.latest && agedUplink(this.latest.standing, nowMs - this.latest.atMs);
+    if (standing === undefined || !this.isRunnerOutdated) return standing;
+    return withWarning(standing, `${this.runner} ${outdatedWarning}`);
   }
 
   /**
@@ -95,6 +111,7 @@ export class UplinkDuty {
     // The highest term wins. Ties go to the lowest ID, because the boxes are sorted by ID and the sort is stable.
     const [winner] = able.filter((box) => termOf(box) >= 0).sort((a, b) => termOf(b) - termOf(a));
     this.runner = winner?.shown;
+    this.isRunnerOutdated = hasOutdatedUplink(winner?.report.release);
     this.vacantMs = winner === undefined ? (this.vacantMs ?? nowMs) : undefined;
     if (winner === undefined) {
       const isDue = nowMs - (this.vacantMs ?? nowMs) >= uplinkVacancyMs;
@@ -124,7 +141,7 @@ export class UplinkDuty {
     this.task = undefined;
     if (task === "check" && outage !== undefined) {
       outage.checkMs = nowMs + uplinkCheckEveryMs;
-      if (isSuccess) outage.takeoverMs = nowMs + uplinkGraceMs;
+      if (isSuccess) outage.takeoverMs = nowMs + outage.graceMs;
     }
     if (task !== "run") return;
     const hasLasted = nowMs - retry.atMs > 2 * uplinkRetryMsMax;
@@ -140,6 +157,7 @@ export class UplinkDuty {
 
   private claim(term: number): void {
     this.report = { term };
+    this.isRunnerOutdated = false;
     this.inherited = this.latest;
     this.task = "run";
     this.outage = undefined;
@@ -156,23 +174,35 @@ export class UplinkDuty {
   }
 
   private standBy(runner: Box, nowMs: number): void {
-    const { uplink, nodes, runId } = runner.report;
-    const state = uplink?.standing?.state;
-    // The uplink reaches the site through a node on its own box. So if it is failing and no node there answers, another
-    // box may do better.
-    const isBlind = state === "failing" && nodes.length === 0;
-    if (state !== "offline" && state !== "stopped" && !isBlind) {
+    const delays = takeoverDelays(runner);
+    if (delays === undefined) {
       this.task = this.outage = undefined;
       return;
     }
-    const claim = `${runId} ${termOf(runner)}`;
-    if (this.outage?.claim !== claim) {
-      const checkMs = nowMs + (state === "stopped" ? 0 : uplinkOfflineMs);
-      this.outage = { claim, checkMs, takeoverMs: Infinity };
-    }
+    const { checkAfterMs, graceMs } = delays;
+    const claim = `${runner.report.runId} ${termOf(runner)}`;
+    if (this.outage?.claim !== claim || this.outage.graceMs !== graceMs)
+      this.outage = { claim, graceMs, checkMs: nowMs + checkAfterMs, takeoverMs: Infinity };
     if (nowMs >= this.outage.takeoverMs) this.claim(termOf(runner) + 1);
     else this.task = nowMs >= this.outage.checkMs ? "check" : undefined;
   }
+}
+
+export function hasOutdatedUplink(release: string | undefined): boolean {
+  return release?.startsWith("0.3.") === true;
+}
+
+/** Returns when to test the centre and when to take over (rules 3 and 4), or undefined if the uplink should stay. */
+function takeoverDelays(runner: Box): { checkAfterMs: number; graceMs: number } | undefined {
+  const { uplink, nodes, release } = runner.report;
+  const state = uplink?.standing?.state;
+  if (state === "stopped") return { checkAfterMs: 0, graceMs: uplinkGraceMs };
+  // The uplink reaches the site through a node on its own box. So if it is failing and no node there answers, another
+  // box may do better.
+  if (state === "offline" || (state === "failing" && nodes.length === 0))
+    return { checkAfterMs: uplinkOfflineMs, graceMs: uplinkGraceMs };
+  if (!hasOutdatedUplink(release)) return undefined;
+  return { checkAfterMs: termOf(runner) === 0 ? 0 : uplinkCheckEveryMs, graceMs: 0 };
 }
 
 /**

@@ -55,6 +55,12 @@ export function isSending({ state }: UplinkStanding): boolean {
   return state === "current" || state === "behind";
 }
 
+/** Adds a warning before all others. The reason of a failure stays. */
+export function withWarning(standing: UplinkStanding, warning: string): UplinkStanding {
+  const reason = isSending(standing) ? warning : standing.reason;
+  return { ...standing, reason, warnings: standing.warnings + 1 };
+}
+
 /** The standing of an uplink that could not start. */
 export function unstartedUplink(reason: string): UplinkStanding {
   return {

@@ -2,10 +2,12 @@
  * Validates and interprets the backup and uplink settings of the shared configuration. The boxes apply these settings
  * themselves, and never pass them to a node.
  */
+
 import { fromByteText } from "../../base/bytes/bytes.ts";
 import { didYouMean } from "../../base/text/spelling.ts";
 import { backupSettings, pathProblem } from "../../keeper/backup-plan.ts";
 import type { BoxLine } from "../../keeper/effects.ts";
+import { hasOutdatedUplink } from "../../keeper/uplink.ts";
 import {
   centreProblem,
   databaseProblem,
@@ -166,7 +168,7 @@ export function ignoredUplinkSettings(
     .filter((name) => (settings.get(name) ?? "no") !== "no");
   if (names.length === 0) return [];
   return boxes
-    .filter(({ release, isWitness }) => !isWitness && release?.startsWith("0.3."))
+    .filter(({ release, isWitness }) => !isWitness && hasOutdatedUplink(release))
     .map(
       ({ name }) =>
         `${name} has release 0.3, and ignores ${names.join(", ")} while it runs the uplink; upgrade it`,

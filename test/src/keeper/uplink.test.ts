@@ -89,6 +89,39 @@ test("a box with a better line takes over, and gets the whole time to connect", 
   expect([round(117), round(176), round(177)]).toEqual(["c run", "c run", "a check,b check,c run"]);
 });
 
+/** Returns box "a" and its round, beside a box "b" of release 0.3.0 that claims the uplink with this term. */
+function besideOldBox(term) {
+  const a = new UplinkDuty();
+  a.follow(true);
+  const round = (seconds, state = "current") => {
+    const standing = standingOf(state, { sent: seconds, warnings: 0 });
+    const b = { release: "0.3.0, commit b9b582d1", uplink: { term, standing } };
+    a.round(surveyOf(usual, { boxes: { a: { uplink: a.report }, b } }), seconds * 1000);
+    return a.task;
+  };
+  return { a, round };
+}
+
+test("a box takes the uplink from release 0.3.0 once it reaches the centre, and warns until then", () => {
+  const { a, round } = besideOldBox(0);
+  expect(round(0)).toBe("check");
+  a.onEnded(false, "refused", 1000);
+  expect([round(300), round(301)]).toEqual([undefined, "check"]);
+  expect(a.standingAt(301_000)).toMatchObject({
+    warnings: 1,
+    reason: expect.stringContaining("b runs the uplink with release 0.3"),
+  });
+  a.onEnded(true, "", 302_000);
+  expect([round(302), a.report.term, a.standingAt(302_000).warnings]).toEqual(["run", 1, 0]);
+});
+
+test("a box of release 0.3.0 that has stepped in keeps the uplink for five minutes, unless it fails", () => {
+  const { round } = besideOldBox(2);
+  expect([round(0), round(299), round(300)]).toEqual([undefined, undefined, "check"]);
+  const failing = besideOldBox(2);
+  expect([failing.round(0), failing.round(1, "stopped")]).toEqual([undefined, "check"]);
+});
+
 test("keys that fail are no reason to move, but a box without nodes is", () => {
   expect(siteWith("failing").round(900)).toBe("a run");
   const empty = { a: "down down" };
