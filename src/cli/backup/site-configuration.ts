@@ -152,7 +152,7 @@ function targetNotes({ text, targets }: RestorePlan, takesTargets: boolean): str
   if (changed.length === 0) return [];
   if (!takesTargets)
     return [
-      `These settings are left out, so that this site cannot write to the backup target or the centre of the original site: ${linesOf(changed).join("; ")}. If that site is gone, set them with atoll config, or restore with --with-targets.`,
+      `The settings for backups and the uplink are left out, so that this site cannot write to the backup target or the centre of the original site: ${linesOf(changed).join("; ")}. If that site is gone, set them with atoll config, or restore with --with-targets.`,
     ];
   const needs = changed.filter(([name]) => name.endsWith("-file")).map(([, path]) => path);
   if (targets.get("backup-target")?.startsWith("s3:") && !targets.has("backup-credentials-file"))

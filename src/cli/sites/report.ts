@@ -1,22 +1,22 @@
 /** Formats the output of `atoll sites`, as a table or as JSON. */
 import { alignColumns } from "../../base/text/columns.ts";
-import { durationText } from "../../base/text/duration.ts";
 import { counted, countText } from "../../base/text/format.ts";
+import { type CellOf, cells } from "../../deployment/sites/cells.ts";
 import type { SiteList } from "../../deployment/sites/list.ts";
 import type { SiteRow } from "../../deployment/sites/row.ts";
 import { oneLine } from "../../terminal/visible.ts";
 
-type Column = readonly [heading: string, cellOf: (site: SiteRow) => string | null];
+type Column = readonly [heading: string, cellOf: CellOf];
 
 const columns: readonly Column[] = [
   ["SITE", (site) => site.prefix],
   ["STATUS", (site) => site.status],
-  ["HEARD", (site) => ageText(site.heardAgeSeconds)],
-  ["LAST DATA", (site) => ageText(site.dataAgeSeconds)],
-  ["WAITING", (site) => (site.waiting === null ? null : countText(site.waiting))],
-  ["LOST", (site) => (site.lost === null ? null : countText(site.lost))],
+  ["HEARD", cells.heard],
+  ["LAST DATA", cells.lastData],
+  ["WAITING", cells.waiting],
+  ["LOST", cells.lost],
   ["VERDICT", (site) => site.verdict],
-  ["BACKUP", (site) => ageText(site.backupAgeSeconds)],
+  ["BACKUP", cells.backup],
   ["RELEASE", (site) => site.release],
 ];
 
@@ -55,8 +55,4 @@ function summaryOf({ sites, gaps }: SiteList): string {
   return sites.length === 0
     ? "No site has reported here. Check the address and the database."
     : `${found}.`;
-}
-
-function ageText(seconds: number | null): string | null {
-  return seconds === null ? null : `${durationText(seconds)} ago`;
 }

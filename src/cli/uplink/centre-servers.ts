@@ -65,9 +65,14 @@ export class CentreServers extends Servers {
     return "this server does not belong to the centre's cluster";
   }
 
-  adviceFor(peer: Peer): string | undefined {
+  adviceFor(peer: Peer, reason: string): string | undefined {
     if (peer === this.seed) return undefined;
-    return "The centre announces this address; if it is wrong, set cluster-announce-ip there, or cluster-announce-hostname and cluster-preferred-endpoint-type. The site's user must exist on every node";
+    const ofAddress =
+      "The centre announces this address; if it is wrong, set cluster-announce-ip there, or cluster-announce-hostname and cluster-preferred-endpoint-type";
+    const isLoginRefused = /WRONGPASS|NOAUTH|NOPERM/.test(reason);
+    return isLoginRefused
+      ? `Create the site's user on every node of the centre. ${ofAddress}`
+      : ofAddress;
   }
 
   /**

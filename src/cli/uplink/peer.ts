@@ -59,7 +59,7 @@ export interface PeerOwner {
     isLoggedIn: boolean,
   ): Promise<string | undefined>;
   /** Returns advice to append to the error message of a peer that has never connected successfully. */
-  adviceFor?(peer: Peer): string | undefined;
+  adviceFor?(peer: Peer, reason: string): string | undefined;
   /** Returns the factor by which to multiply the peer's maximum pause between connection attempts. */
   pauseFactorOf?(peer: Peer): number;
 }
@@ -254,7 +254,7 @@ export class Peer {
   }
 
   private fail({ reason, isCostly }: Failure): void {
-    const advice = this.hasOpened ? undefined : this.owner.adviceFor?.(this);
+    const advice = this.hasOpened ? undefined : this.owner.adviceFor?.(this, reason);
     this.trouble = `${addressText(this.address)}: ${reason.replace(/\.$/, "")}`;
     if (advice !== undefined) this.trouble += `. ${advice}`;
     const factor = (isCostly ? longPauseFactor : 1) * (this.owner.pauseFactorOf?.(this) ?? 1);

@@ -139,7 +139,7 @@ function rowsOf(prefix: string, reply: Reply): SiteRow[] {
       unknownSite(
         prefix,
         "no-record",
-        "it has no status record; an uplink of release 0.3.0 writes none",
+        "it has no status record: its uplink cannot write to the node for that record, or runs release 0.3.0",
       ),
     ];
   const record = parseRecord(fields);

@@ -3,6 +3,7 @@
  * there. The full messages are not sent, because they contain the site's addresses, box names and key names.
  */
 import { isSending, type UplinkStanding } from "../../resp/uplink-info.ts";
+import { findingSummaries } from "../findings/codes.ts";
 
 type Reason = readonly [code: string, pattern: RegExp, text: string];
 
@@ -46,10 +47,10 @@ const uplinkReasons: readonly Reason[] = [
 const keeperReasons: readonly Reason[] = [
   [
     "box-missing",
-    /does not answer|refuses the connection|cannot be (?:reached|resolved)|has not joined|node \S+ is down|without the majority/,
+    /does not answer|refuses the connection|cannot be (?:reached|resolved)|has not joined|an empty disk|node \S+ is down|without the majority/,
     "a box or a node does not answer",
   ],
-  ["box-disk", /\bdisk\b|cannot write|damaged files/, "a disk is full or failing"],
+  ["box-disk", /(?<!empty )\bdisk\b|cannot write|damaged files/, "a disk is full or failing"],
   ["box-memory", /maxmemory|too little memory/, "a node is short of memory"],
   ["box-clock", /\bclocks?\b/, "a clock is wrong"],
   ["box-link", /the link between|do not reach/, "a link between boxes is broken"],
@@ -72,9 +73,12 @@ export function keeperReasonCodes(reason: string): string[] {
   return keeperReasons.filter(([, pattern]) => pattern.test(reason)).map(([code]) => code);
 }
 
-const texts = new Map([...uplinkReasons, ...keeperReasons].map(([code, , text]) => [code, text]));
+const texts = new Map<string, string>([
+  ...Object.entries(findingSummaries),
+  ...[...uplinkReasons, ...keeperReasons].map(([code, , text]) => [code, text] as const),
+]);
 
-/** The codes of findings, and those of later releases, are shown as they are. */
+/** The codes of later releases are shown as they are. */
 export function reasonText(code: string): string {
   return texts.get(code) ?? code;
 }

@@ -1,8 +1,7 @@
 /** The table in the sites view. On a narrow screen, each row becomes a block in which every value has its own label. */
 
 import type { JSX } from "preact";
-import { durationText } from "../../../base/text/duration.ts";
-import { countText } from "../../../base/text/format.ts";
+import { type CellOf, cells } from "../../../deployment/sites/cells.ts";
 import type { SiteRow } from "../../../deployment/sites/row.ts";
 import { shown } from "../data/text.ts";
 import { hrefTo } from "../keys/address.ts";
@@ -22,19 +21,13 @@ export const statusLooks: Readonly<Record<SiteRow["status"], readonly [Tone, str
   ok: ["good", "OK"],
 };
 
-const ago = (seconds: number | null): string | null =>
-  seconds === null ? null : `${durationText(seconds)} ago`;
-const amount = (count: number | null): string | null => (count === null ? null : countText(count));
-
-/** Null means that the value is unknown. */
-const columns: readonly (readonly [title: string, textOf: (site: SiteRow) => string | null])[] = [
-  ["Last heard", (site) => ago(site.heardAgeSeconds)],
-  ["Last data", (site) => ago(site.dataAgeSeconds)],
-  // The backlog of a silent site has probably grown since its last report.
-  ["Waiting", (site) => (site.status === "silent" ? null : amount(site.waiting))],
-  ["Lost", (site) => amount(site.lost)],
+const columns: readonly (readonly [title: string, textOf: CellOf])[] = [
+  ["Last heard", cells.heard],
+  ["Last data", cells.lastData],
+  ["Waiting", cells.waiting],
+  ["Lost", cells.lost],
   ["Verdict", (site) => site.verdict?.replace("-", " ") ?? null],
-  ["Last backup", (site) => ago(site.backupAgeSeconds)],
+  ["Last backup", cells.backup],
   ["Release", (site) => site.release],
 ];
 

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { silences } from "../../../../src/box/peers/settings.ts";
 import { reasons } from "../../../../src/cli/uplink/messages.ts";
+import { cells } from "../../../../src/deployment/sites/cells.ts";
 import { fairShare } from "../../../../src/deployment/sites/fair-share.ts";
 import { keeperReasonCodes, uplinkReasonCode } from "../../../../src/deployment/sites/reasons.ts";
 import { parseRecord } from "../../../../src/deployment/sites/record.ts";
@@ -46,7 +47,7 @@ test("a row explains a fresh verdict, drops an old one, and takes no name from t
   const fresh = rowOf({ health, prefix: "b:", reason: "no-match" }, { data_at: ago(7000) });
   expect(fresh).toMatchObject({ prefix: "a:", backupAgeSeconds: 60, dataAgeSeconds: 7000 });
   expect(fresh.text).toBe(
-    "the site is at risk: a clock is wrong, lag; warning: a pattern matches no key",
+    "the site is at risk: a clock is wrong, a replica is at least 8 MiB behind; warning: a pattern matches no key",
   );
   const old = rowOf({ health }, { heard_at: ago(1000) });
   expect(old).toMatchObject({ conditions: ["silent"], verdict: null, causes: [] });
@@ -88,11 +89,19 @@ test("local reasons become codes", () => {
     silences.refused,
     silences.unreachable,
     silences.unresolved,
+    "has come back with an empty disk",
   ])
     expect(keeperReasonCodes(`box1 ${silence}; the backup is overdue`)).toEqual([
       "box-missing",
       "backup",
     ]);
+});
+
+test("the backlog of a silent site is shown as unknown", () => {
+  expect(["behind", "silent"].map((status) => cells.waiting({ status, waiting: 7 }))).toEqual([
+    "7",
+    null,
+  ]);
 });
 
 test("invented names crowd out only each other, whatever their shape", () => {
