@@ -43,6 +43,16 @@ test("the other nodes of the site do not get the centre's login either", async (
   expect(other.commands).not.toContain("AUTH");
 });
 
+test("a node that refuses the login gets advice about the user first", async () => {
+  await using rig = new Rig();
+  const node = rig.mock(() => "-WRONGPASS invalid username-password pair\r\n");
+  const seed = rig.mock(clusterOf("centre", [node.port]));
+  const { centre } = rig.ends(freePort(), seed.port, "--centre-user=plant7");
+  await centre.refresh();
+  await until(() => !centre.peerFor(0).connection && centre.problem !== undefined);
+  expect(centre.problem).toMatch(/WRONGPASS.*Create the site's user.*cluster-announce-ip/);
+});
+
 test("a server of another cluster is not used, and a rebuilt centre is", async () => {
   await using rig = new Rig();
   const node = rig.mock();
