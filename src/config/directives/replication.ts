@@ -64,8 +64,8 @@ export const replicationDirectives = {
   /** Ends the wait of `repl-diskless-sync-delay` as soon as this many replicas are waiting; 0 never ends it early. */
   "repl-diskless-sync-max-replicas": integer(0, natural, "count"),
   /**
-   * Whether a replica loads its primary's snapshot directly from the network: never, only when it has no keys, or beside its
-   * old data (`swapdb`).
+   * Whether a replica loads its primary's snapshot directly from the network: never (`disabled`), only when it has no keys
+   * (`on-empty-db`), or beside its old data (all other values).
    */
   "repl-diskless-load": disklessLoad,
   /** How often a primary pings its replicas. */
