@@ -30,7 +30,8 @@ local function whole(number) return string.format('%.0f', number) end`;
 /**
  * Lua code that defines `add`, which appends the entry found at a given index of `words`. The last XADD of a batch uses
  * MAXLEN, so XTRIM is not needed. Entries that a consumer group at the centre has not read and acknowledged are never
- * trimmed, because the site may have deleted its own copy.
+ * trimmed, because the site may have deleted its own copy. `surplus` is the number of the batch's first entries that the
+ * rest of the site's backlog will push out.
  *
  * An ID can stay pending after its entry was deleted. XPENDING can skip such IDs, but the user may lack the right to it.
  * XINFO then shows the oldest pending ID, and trimming waits until even that one is acknowledged.
@@ -82,9 +83,10 @@ if mayTrim and (slowest or get('limit') ~= limit) then
   lengthMax = whole(kept)
 end
 noteLimit(lengthMax, unmet)
+local surplus = backlog ~= '' and not slowest and backlog - lengthMax or 0
 local function add(call, id, at)
   local last = at + 1 + words[at + 1]
-  local isExempt = expected > 0 and id ~= words[at]
+  local isExempt = id ~= words[at] and hasRoomToExempt(lengthMax)
   local reply
   if limit == '' or last < #words then reply = call('XADD', key, id, unpack(words, at + 2, last))
   else

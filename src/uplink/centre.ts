@@ -174,7 +174,7 @@ end`;
 
 /**
  * The script that appends to a stream at the centre. Its first type-specific argument is 1 if the centre's entries came
- * from an earlier stream of the same name. The length limit and the announcement of a resend (`duplicates.ts`) may
+ * from an earlier stream of the same name. The length limit and the size of the site's backlog may
  * follow in the same argument, separated by spaces. The entries come next, each as its ID, the number of its field names
  * and values, and those names and values.
  *
@@ -185,14 +185,15 @@ end`;
  * 1. It is skipped if the centre has the same ID and content, outside the `foreign` ranges.
  * 2. It is skipped if the centre may have deleted it, and already has a later entry of the batch whose ID is a
  *    timestamp after 2001.
- * 3. Otherwise it is added under the next free ID, which is marked as foreign.
+ * 3. Otherwise it is added under the next free ID, which is marked as foreign. `duplicates.ts` says how a length limit
+ *    affects it.
  * 4. If it shows that the site has reused IDs, all higher IDs are marked as foreign, because equal content there would
  *    be a coincidence.
  */
 const streamScript = `${before}
 ${parts}
 ${isAboveFunction}
-local isNewStream, limit, announced, hasFurthest = ARGV[6]:match('(%d) ?(%d*) ?(%d*) ?(%d?)')
+local isNewStream, limit, backlog = ARGV[6]:match('(%d) ?(%d*) ?(%d*)')
 ${lengthLimit}
 local stream, ranges, moved, isChanged = {}, {}, get('moved'), false
 local hasPassed = isNewStream == '0' and words[first] and type(add(redis.pcall, words[first], first)) == 'string'
@@ -244,9 +245,10 @@ while at <= #words do
     add(redis.call, id, at)
   elseif found ~= 'same' and not (found == 'deleted' and at < lastSame) then
     local from = (found == 'other' or found == 'absent' and not isTime(id)) and id or top
-    top = add(redis.call, top:match('%d+') .. '-*', at)
-    makeForeignAbove(from)
+    if surplus <= 0 then top = add(redis.call, top:match('%d+') .. '-*', at) end
+    if from ~= top then makeForeignAbove(from) end
   end
+  surplus = surplus - 1
   at = last + 1
 end
 if isChanged or isMissing and moved ~= '' then

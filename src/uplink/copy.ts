@@ -100,11 +100,6 @@ export class CentreCopy {
     return this.facts.get("accepted") ? undefined : parseMark(this.facts.get(field) ?? "");
   }
 
-  /** The cursor of the branch that has sent the latest batch. */
-  get lastCursor(): Mark | undefined {
-    return this.cursors?.get(branchOf(this.head));
-  }
-
   /**
    * The stream's last ID at the centre, if it is ahead of the site's IDs so that forwarded entries are given new IDs.
    * Otherwise undefined.
@@ -112,7 +107,7 @@ export class CentreCopy {
   get renumberedTo(): string | undefined {
     const moved = this.facts.get("moved");
     if (moved === undefined || !/^\d+-\d+$/.test(moved)) return undefined;
-    const cursor = this.lastCursor;
+    const cursor = this.cursors?.get(branchOf(this.head));
     return cursor !== undefined && parsePosition(moved) > cursor.through ? moved : undefined;
   }
 

@@ -29,8 +29,6 @@
 export type Position = bigint;
 /** The position before the first item of any key. */
 export const nowhere: Position = -1n;
-/** A stream ID from September 2001. Lower IDs are assumed to come from a counter or an unset clock. */
-export const firstRealTime: Position = parsePosition("1000000000000-0");
 
 /** A range of positions that includes both `from` and `to`. */
 export interface Span {

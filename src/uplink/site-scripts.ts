@@ -41,7 +41,7 @@ end
 return table.concat(pieces)`);
 
 export const probeScript = readOnly(
-  "return #redis.call('XRANGE', KEYS[1], ARGV[1], ARGV[2] or '+', 'COUNT', 1)",
+  "return #redis.call('XRANGE', KEYS[1], ARGV[1], '+', 'COUNT', 1)",
 );
 
 /**

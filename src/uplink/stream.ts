@@ -87,13 +87,6 @@ export class StreamSource implements Source {
     return ["EVAL", probeScript, "1", this.key, this.textOf(last + 1n)];
   }
 
-  /** Returns true if the stream has an entry with this ID, and false if it has none or cannot be read. */
-  *has(position: Position): SiteSteps<boolean> {
-    const id = this.textOf(position);
-    const [reply] = yield [["EVAL", probeScript, "1", this.key, id, id]];
-    return reply!.text === "1";
-  }
-
   *read(wanted: Wanted | undefined, complete: CompleteStamps): SiteSteps<Reading> {
     if (this.place === undefined) {
       const [reply] = yield [this.script(placeScript)];

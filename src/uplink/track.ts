@@ -7,12 +7,11 @@ import type { Reply } from "../resp/reply.ts";
 import { hasUnsent, markAfter, markAt } from "./advance.ts";
 import type { CentreLimits } from "./centre-limits.ts";
 import { CentreCopy, type Request, type Verdict } from "./copy.ts";
-import { announceResend } from "./duplicates.ts";
+import { certainBacklog } from "./duplicates.ts";
 import { entryProblem, entryRemedy, LargeEntry, partBytes } from "./large-entry.ts";
 import { type Account, accountNameOf, backlogOf, type Ledger } from "./ledger.ts";
 import {
   type Cursors,
-  firstRealTime,
   type Mark,
   markText,
   numberOf,
@@ -80,6 +79,8 @@ export type Outcome =
  */
 export type Visit = SiteSteps<Outcome>;
 
+/** A stream ID from September 2001. Lower IDs are assumed to come from a counter or an unset clock. */
+const firstRealTime = parsePosition("1000000000000-0");
 /** An idle stream is read in full once in this many polls. The other polls only run a cheap check for new entries. */
 const probesPerLook = 12;
 /**
@@ -358,12 +359,9 @@ export class Track {
       });
       if (failure !== undefined) return refusalOf(failure);
       this.own = extended;
+      if (epoch !== copy.epoch) return { kind: "again" };
     }
-    const ofType =
-      source instanceof StreamSource
-        ? yield* this.streamArguments(source, look, start)
-        : this.seriesArguments(look, start, mark);
-    if (epoch !== copy.epoch) return { kind: "again" };
+    const ofType = this.argumentsOfType(look, start, mark);
     const state = [cursor, copy.moveCursor(own.branch, mark, look.stamps), ...ofType];
     const account = this.continueFrom(mark, look);
     account.unconfirmed += page.count;
@@ -380,17 +378,15 @@ export class Track {
     return this.continueUpload(this.upload);
   }
 
-  private seriesArguments({ page }: Look, start: Mark, mark: Mark): string[] {
-    const retentionMs = this.options.limits?.retentionMs;
-    const labels = this.copy.needsLabels ? [...page.labels, siteLabel, this.options.prefix] : [];
-    const fresh = start.hole ? mark.count - mark.lost - (start.count - start.lost) : page.count;
-    return [retentionMs ? `${fresh} ${retentionMs}` : `${fresh}`, `${labels.length}`, ...labels];
-  }
-
-  private *streamArguments(source: StreamSource, look: Look, start: Mark): SiteSteps<string[]> {
+  private argumentsOfType(look: Look, start: Mark, mark: Mark): string[] {
     const { stamps, page } = look;
-    const { cursors = new Map() } = this.copy;
-    const length = this.options.limits?.length;
+    const { cursors = new Map(), needsLabels } = this.copy;
+    const { length, retentionMs } = this.options.limits ?? {};
+    if (this.source.type === "series") {
+      const labels = needsLabels ? [...page.labels, siteLabel, this.options.prefix] : [];
+      const fresh = start.hole ? mark.count - mark.lost - (start.count - start.lost) : page.count;
+      return [retentionMs ? `${fresh} ${retentionMs}` : `${fresh}`, `${labels.length}`, ...labels];
+    }
     // If the site and the centre have no branch in common, the stream was either recreated or restored from before its
     // first batch. In both cases, entries with the same timestamp ID and content are the same entry. But IDs from a
     // counter or a clock at 1970 can repeat for different entries, so the flag tells the centre not to treat those as
@@ -398,8 +394,8 @@ export class Track {
     const isStranger = cursors.size > 0 && !stamps.some(({ branch }) => cursors.has(branch));
     const flag = isStranger && parsePosition(page.words[0] ?? "0-0") < firstRealTime ? "1" : "0";
     if (!length) return [flag];
-    const resend = yield* announceResend(source, look, start, this.copy);
-    return [[flag, length, ...resend].join(" ")];
+    const backlog = certainBacklog(look, start);
+    return [backlog > length ? `${flag} ${length} ${backlog}` : `${flag} ${length}`];
   }
 
   private continueUpload({ entry, finish }: NonNullable<Track["upload"]>): Outcome {

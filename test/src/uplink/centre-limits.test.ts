@@ -108,13 +108,8 @@ function streamTests() {
     await site("DEL", "clock");
     await write("clock", 1, 2);
     await sendStream("clock", 3);
-    // The centre cannot tell the first two from duplicates, so they push nothing out.
+    // The centre cannot tell the new entries from duplicates, so they push nothing out.
     expect(await valuesAt("clock")).toEqual(["908", "909", "910", "1", "2"]);
-    for (let n = 3; n <= 6; n++) {
-      await write("clock", n, n);
-      await sendStream("clock", 3);
-    }
-    expect(await valuesAt("clock")).toEqual(counting(4, 6));
   });
 
   test.each([0, 2])(
@@ -128,7 +123,7 @@ function streamTests() {
         const restore = await siteCopy(key);
         await write(key, 21, 60);
         await sendStream(key, 5);
-        const duplicates = counting(sent + 1, 20);
+        const duplicates = counting(16, 20);
         await restore();
         await sendStream(key, 5);
         expect(await valuesAt(key)).toEqual([...counting(56, 60), ...duplicates]);
@@ -138,7 +133,7 @@ function streamTests() {
         expect(await valuesAt(key)).toEqual([
           ...counting(58, 60),
           ...duplicates,
-          ...duplicates,
+          ...counting(18, 20),
           "61",
           "62",
         ]);
@@ -146,21 +141,72 @@ function streamTests() {
         const { track, lost } = await sendStream(key, 5);
         expect(await valuesAt(key)).toEqual(counting(76, 80));
         expect([lost, track.isShrinking]).toEqual([0, false]);
-        expect(await centre("HEXISTS", track.copy.stateKey, "resent")).toBe(0);
+        expect(await centre("HEXISTS", track.copy.stateKey, "exempt")).toBe(0);
       }),
   );
 
-  test("a stream that keeps being recreated with low IDs stays bounded", async () => {
-    await write("recreated", 901, 903);
-    await sendStream("recreated", 3);
-    const lengths = [];
-    for (let n = 1; n <= 14; n++) {
-      await site("DEL", "recreated");
-      await write("recreated", n, n);
-      await sendStream("recreated", 3);
-      lengths.push((await valuesAt("recreated")).length);
-    }
-    expect(Math.max(...lengths)).toBe(3 + 8);
+  test("a resend pushes nothing out if it is interrupted, or continued from a later backup", async () => {
+    await write("continued", 1, 10);
+    const restoreFirst = await siteCopy("continued");
+    await sendStream("continued", 5);
+    await write("continued", 11, 30);
+    const restoreSecond = await siteCopy("continued");
+    await write("continued", 31, 60);
+    await sendStream("continued", 5);
+    await restoreFirst();
+    await sendStream("continued", 5);
+    await restoreSecond();
+    const killed = new Sender("continued", "stream", false, undefined, { limits: { length: 5 } });
+    await killed.ask();
+    while (killed.sent === 0) await killed.visit().then(() => killed.deliver());
+    await sendStream("continued", 5);
+    expect(await valuesAt("continued")).toEqual([
+      ...counting(56, 60),
+      ...counting(6, 10),
+      ...counting(26, 30),
+    ]);
+  });
+
+  test.each([false, true])(
+    "a wrong clock at most triples a stream; with a group at the centre: %p",
+    async (hasGroup) => {
+      const key = `tripled:${hasGroup}`;
+      await write(key, 901, 903);
+      await sendStream(key, 3);
+      if (hasGroup) await centre("XGROUP", "CREATE", PREFIX + key, "workers", "$");
+      await site("DEL", key);
+      const lengths = [];
+      for (let n = 1; n <= 24; n++) {
+        await write(key, n, n);
+        await sendStream(key, 3);
+        if (hasGroup) await centre("XGROUP", "SETID", PREFIX + key, "workers", "$");
+        lengths.push((await valuesAt(key)).length);
+      }
+      expect(Math.max(...lengths)).toBe(9);
+      expect((await valuesAt(key)).slice(-3)).toEqual(counting(22, 24));
+    },
+  );
+
+  test("a group at the centre gets every entry of a long backlog from a wrong clock", async () => {
+    await write("grouped", 901, 903);
+    await sendStream("grouped", 3);
+    await centre("XGROUP", "CREATE", `${PREFIX}grouped`, "workers", "$");
+    await site("DEL", "grouped");
+    await write("grouped", 1, 30);
+    await sendStream("grouped", 3);
+    expect((await valuesAt("grouped")).slice(-30)).toEqual(counting(1, 30));
+  });
+
+  test("entries that the site has deleted do not make the centre leave out earlier ones", async () => {
+    await write("gaps", 901, 903);
+    await sendStream("gaps", 3);
+    await site("DEL", "gaps");
+    await write("gaps", 1, 5);
+    await sendStream("gaps", 3);
+    await write("gaps", 6, 10);
+    await site("XDEL", "gaps", ...[7, 8, 9].map((n) => `${1.7e12 + n}-0`));
+    await sendStream("gaps", 3);
+    expect((await valuesAt("gaps")).slice(-3)).toEqual(["5", "6", "10"]);
   });
 
   test("entries from a stale clock arrive, although the clock was corrected before they were sent", async () => {
