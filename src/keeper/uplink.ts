@@ -9,7 +9,8 @@
  *      periodically test the centre. A box that reaches it claims the next term, unless the uplink recovers soon.
  *   4. Release 0.3.0 writes no status record, and ignores the outbox and the limits at the centre. A newer box therefore
  *      takes the uplink from it as soon as it has reached the centre. If the old box got the uplink by rule 3, the newer
- *      box waits before its test, because its own uplink may be the one that has failed.
+ *      box waits before its test, because its own uplink may be the one that has failed. That wait doubles with each
+ *      such takeover.
  *
  * This needs neither a majority nor a disk. Boxes that cannot reach each other may both run the uplink, which only
  * wastes bandwidth.
@@ -23,6 +24,7 @@ import {
   withWarning,
 } from "../resp/uplink-info.ts";
 import {
+  retryDoublingsMax,
   uplinkCheckEveryMs,
   uplinkGraceMs,
   uplinkOfflineMs,
@@ -30,7 +32,7 @@ import {
   uplinkRetryMsMin,
   uplinkVacancyMs,
 } from "./limits.ts";
-import type { UplinkReport } from "./report.ts";
+import type { BoxReport, UplinkReport } from "./report.ts";
 import type { Box, Survey } from "./survey.ts";
 
 /**
@@ -43,6 +45,12 @@ interface Outage {
   readonly graceMs: number;
   checkMs: number;
   takeoverMs: number;
+}
+
+/** The waits before a box tests the centre, and between a successful test and its takeover. */
+interface Delays {
+  readonly checkAfterMs: number;
+  readonly graceMs: number;
 }
 
 interface Heard {
@@ -63,6 +71,8 @@ export class UplinkDuty {
   /** The name of the box that is elected to run the uplink. */
   runner: string | undefined;
   private isRunnerOutdated = false;
+  /** How often this box has taken the uplink from an outdated box. */
+  private outdatedTakeovers = 0;
   private latest: Heard | undefined;
   /**
    * The last status of the previous uplink process, on this or another box. It is kept until our process has sent
@@ -121,7 +131,7 @@ export class UplinkDuty {
       this.report = {};
       if (this.task === "run") this.task = undefined;
       this.note(winner.report.uplink?.standing, nowMs);
-      if (!own.isWitness) this.standBy(winner, nowMs);
+      if (!own.isWitness) this.standBy(winner, own, nowMs);
     }
   }
 
@@ -157,6 +167,7 @@ export class UplinkDuty {
 
   private claim(term: number): void {
     this.report = { term };
+    if (this.isRunnerOutdated) this.outdatedTakeovers++;
     this.isRunnerOutdated = false;
     this.inherited = this.latest;
     this.task = "run";
@@ -173,8 +184,8 @@ export class UplinkDuty {
       this.latest = { standing, atMs: nowMs };
   }
 
-  private standBy(runner: Box, nowMs: number): void {
-    const delays = takeoverDelays(runner);
+  private standBy(runner: Box, own: BoxReport, nowMs: number): void {
+    const delays = failureDelays(runner) ?? this.upgradeDelays(runner, own);
     if (delays === undefined) {
       this.task = this.outage = undefined;
       return;
@@ -186,23 +197,29 @@ export class UplinkDuty {
     if (nowMs >= this.outage.takeoverMs) this.claim(termOf(runner) + 1);
     else this.task = nowMs >= this.outage.checkMs ? "check" : undefined;
   }
+
+  /** Applies rule 4. A box without an answering node could not read the site, although its test would succeed. */
+  private upgradeDelays(runner: Box, own: BoxReport): Delays | undefined {
+    if (!this.isRunnerOutdated || own.nodes.length === 0) return undefined;
+    const waitMs = uplinkCheckEveryMs * 2 ** Math.min(this.outdatedTakeovers, retryDoublingsMax);
+    return { checkAfterMs: termOf(runner) === 0 ? 0 : waitMs, graceMs: 0 };
+  }
 }
 
 export function hasOutdatedUplink(release: string | undefined): boolean {
   return release?.startsWith("0.3.") === true;
 }
 
-/** Returns when to test the centre and when to take over (rules 3 and 4), or undefined if the uplink should stay. */
-function takeoverDelays(runner: Box): { checkAfterMs: number; graceMs: number } | undefined {
-  const { uplink, nodes, release } = runner.report;
+/** Applies rule 3. Returns undefined if no other box could do better. */
+function failureDelays(runner: Box): Delays | undefined {
+  const { uplink, nodes } = runner.report;
   const state = uplink?.standing?.state;
   if (state === "stopped") return { checkAfterMs: 0, graceMs: uplinkGraceMs };
   // The uplink reaches the site through a node on its own box. So if it is failing and no node there answers, another
   // box may do better.
   if (state === "offline" || (state === "failing" && nodes.length === 0))
     return { checkAfterMs: uplinkOfflineMs, graceMs: uplinkGraceMs };
-  if (!hasOutdatedUplink(release)) return undefined;
-  return { checkAfterMs: termOf(runner) === 0 ? 0 : uplinkCheckEveryMs, graceMs: 0 };
+  return undefined;
 }
 
 /**

@@ -90,13 +90,13 @@ test("a box with a better line takes over, and gets the whole time to connect", 
 });
 
 /** Returns box "a" and its round, beside a box "b" of release 0.3.0 that claims the uplink with this term. */
-function besideOldBox(term) {
+function besideOldBox(firstTerm, boxes = usual) {
   const a = new UplinkDuty();
   a.follow(true);
-  const round = (seconds, state = "current") => {
+  const round = (seconds, state = "current", term = firstTerm) => {
     const standing = standingOf(state, { sent: seconds, warnings: 0 });
     const b = { release: "0.3.0, commit b9b582d1", uplink: { term, standing } };
-    a.round(surveyOf(usual, { boxes: { a: { uplink: a.report }, b } }), seconds * 1000);
+    a.round(surveyOf(boxes, { boxes: { a: { uplink: a.report }, b } }), seconds * 1000);
     return a.task;
   };
   return { a, round };
@@ -120,6 +120,20 @@ test("a box of release 0.3.0 that has stepped in keeps the uplink for five minut
   expect([round(0), round(299), round(300)]).toEqual([undefined, undefined, "check"]);
   const failing = besideOldBox(2);
   expect([failing.round(0), failing.round(1, "stopped")]).toEqual([undefined, "check"]);
+});
+
+test("a box that keeps losing the uplink to release 0.3.0 waits longer each time, and one without nodes never takes it", () => {
+  const { a, round } = besideOldBox(0);
+  let minute = 0;
+  const waits = [0, 2, 4, 6].map((term) => {
+    const from = minute;
+    while (round(60 * minute, "current", term) !== "check") minute++;
+    a.onEnded(true, "", 60_000 * minute);
+    round(60 * minute, "current", term);
+    return minute - from;
+  });
+  expect(waits).toEqual([0, 10, 20, 40]);
+  expect(besideOldBox(0, { ...usual, a: "down down" }).round(0)).toBeUndefined();
 });
 
 test("keys that fail are no reason to move, but a box without nodes is", () => {
