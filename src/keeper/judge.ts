@@ -99,7 +99,11 @@ export class Judge {
   private timeAbsences(survey: Survey, nowMs: number): void {
     const { absentMs: earlier, majorityMs = nowMs } = this;
     this.absentMs = new Map();
-    for (const key of absencesOf(survey)) {
+    // A silent box does not report its nodes and its disk, so their timers keep running.
+    const unreported = earlier
+      .keys()
+      .filter((key) => survey.silent.some(({ member }) => key.startsWith(`${member.id} `)));
+    for (const key of [...absencesOf(survey), ...unreported]) {
       const earlierMs = earlier.get(key);
       this.absentMs.set(key, earlierMs === undefined ? 0 : earlierMs + nowMs - majorityMs);
     }

@@ -195,6 +195,16 @@ describe("a step", () => {
     },
   );
 
+  test("for dead nodes is not postponed by a short silence of their box", () => {
+    const boxes = { a: "X z -", b: "Y Z x", c: "down down" };
+    const bench = new Bench(boxes);
+    bench.boxes = { ...boxes, c: "down down silent" };
+    bench.round(55_000);
+    bench.boxes = boxes;
+    bench.round(1000);
+    expect(bench.turn()).toMatchObject([{ step: { kind: "replicate", port: 7002 } }]);
+  });
+
   test("for a missing box does not count the time without a majority", () => {
     const bench = new Bench({ a: "X z -", b: "Y Z x silent", c: "silent -" });
     bench.boxes = { ...bench.boxes, b: "Y Z x" };
