@@ -9,7 +9,7 @@ import { tunnelOption, tunnelVersion } from "./tunnel/frames.ts";
 import { turningAway } from "./turning-away.ts";
 import { mayVouch, userOption } from "./vouching.ts";
 
-/** Returns the handlers by the name of their option. Only a node of a cluster has them. */
+/** Returns the handlers, keyed by REPLCONF option name. These options exist only in cluster mode. */
 export function proxyOptions(front: PlainFront): ReadonlyMap<string, Handler> {
   return new Map<string, Handler>([
     [tunnelOption, (call) => openTunnel(front, call)],
@@ -32,7 +32,7 @@ function openTunnel(front: PlainFront, call: HostCall): HostReply {
   if (call.text(2) !== tunnelVersion) return error("ERR unsupported version of the tunnel");
   if (call.insideExec) return error("ERR a tunnel cannot be opened inside a transaction");
   if (client.plain !== undefined) return error("ERR a plain client cannot open a tunnel");
-  // Messages for the client would land between the frames.
+  // Messages pushed to this connection would be written between the tunnel's frames and corrupt the stream.
   if (client.kind !== "normal" || client.isMonitor || client.tracking || call.protocol !== 2) {
     return error("ERR a tunnel needs a connection in RESP2 that receives no messages");
   }

@@ -12,9 +12,9 @@ import { turningAway } from "./turning-away.ts";
  */
 export class FrontClient implements PlainClient {
   way: Way = "waiting";
-  /** `Clock.steadyMs` at which it has waited, or has been ending, for too long. */
+  /** The time (`Clock.steadyMs`) at which the client times out, either while waiting for a route or while closing. */
   deadlineMs = Number.POSITIVE_INFINITY;
-  /** It was told to leave. */
+  /** True once the client has been sent an error and its connection is being closed. */
   isRefused = false;
   private served: PlainClient | undefined;
   private held: Uint8Array[] = [];
@@ -30,7 +30,7 @@ export class FrontClient implements PlainClient {
     private readonly onClosed: (client: FrontClient) => void,
   ) {}
 
-  /** Ends the wait. */
+  /** Called when a route is available. Passes the buffered input, and all later input, to `served`. */
   begin(way: Way, served: PlainClient): void {
     this.way = way;
     this.deadlineMs = Number.POSITIVE_INFINITY;
@@ -41,7 +41,7 @@ export class FrontClient implements PlainClient {
     if (this.hasInputEnded) this.onInputEnd();
   }
 
-  /** Ends the wait with this reply, and closes the connection. */
+  /** Rejects the waiting client: discards its buffered input, sends this reply, and closes the connection. */
   refuse(reply: Uint8Array): void {
     this.isRefused = true;
     this.deadlineMs = this.node.clock.steadyMs() + plainEndingMsMax;
@@ -91,7 +91,8 @@ export class FrontClient implements PlainClient {
       this.deadlineMs = nowMs + plainEndingMsMax;
       served.onInputEnd();
     } else if (served !== undefined || this.heldBytes === 0) this.destroy();
-    // It has waited for a reply, and given up. Its BRPOP would take a job that nobody gets, and it may repeat a write.
+    // The client waited for a reply and then gave up, so its buffered commands must not run. A BRPOP would pop a job
+    // that nobody receives, and a write could run twice if the client retries it.
     else if (nowMs - this.lastInputMs > plainGiveUpMs)
       this.refuse(noPrimary("the client has stopped waiting"));
   }
@@ -110,7 +111,7 @@ export class FrontClient implements PlainClient {
   }
 }
 
-/** Approximate bytes that a held chunk needs besides its content. */
+/** Approximate memory overhead of each buffered chunk, in bytes. */
 const chunkRecordBytes = 64;
 
 export function noPrimary(reason: string): Uint8Array {

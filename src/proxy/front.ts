@@ -37,7 +37,7 @@ export class PlainFront implements Front {
   private readonly clients = new Set<FrontClient>();
   private readonly waiting = new Set<FrontClient>();
   private tunnelledCount = 0;
-  /** Undefined until it is first needed. */
+  /** The most recently computed route. Undefined until a route is first needed. */
   private route: Route | undefined;
   private dialer: TunnelDialer | undefined;
   private spread: ReturnType<NonNullable<RemoteWays["openSpread"]>> | undefined;
@@ -101,7 +101,9 @@ export class PlainFront implements Front {
     return admission === "failed" ? undefined : client;
   }
 
-  /** Opens a client that this node serves itself. Returns undefined unless it is the only primary now. */
+  /**
+   * Opens a client whose commands run on this node. Returns undefined unless this node is currently the only primary.
+   */
   openDirect(link: ClientLink, login?: Login): DirectClient | undefined {
     return this.follow().way === "direct" ? DirectClient.open(this.node, link, login) : undefined;
   }
@@ -116,9 +118,9 @@ export class PlainFront implements Front {
     if (client.way === "tunnel") this.tunnelledCount--;
   };
 
-  // Choosing the way.
+  // Choosing the route.
 
-  /** Returns the current route. Ends the previous one if that differs. */
+  /** Recomputes and returns the route. If it has changed, closes the tunnel or the direct clients of the old route. */
   private follow(): Route {
     const before = this.route;
     const route = this.layout?.route() ?? alone;
@@ -132,7 +134,9 @@ export class PlainFront implements Front {
     return route;
   }
 
-  /** Corrects the route by what the primary has answered. */
+  /**
+   * Returns the route to report, taking into account whether the last tunnel was refused by the primary or was lost.
+   */
   private shown(route: Route): Route {
     const outcome = this.dialer?.outcome;
     if (outcome === "unsupported") return { way: "spread", reason: this.dialer?.reason ?? "" };
@@ -165,9 +169,9 @@ export class PlainFront implements Front {
     return this.dialer;
   }
 
-  // Waiting.
+  // Clients that are waiting for a route.
 
-  /** In a later turn, when the engine knows the new layout, too. */
+  /** Retries the waiting clients in a later event loop iteration, when the engine also knows the new slot layout. */
   private admitSoon(): void {
     if (this.isAdmissionDue || this.waiting.size === 0) return;
     this.isAdmissionDue = true;
@@ -191,7 +195,7 @@ export class PlainFront implements Front {
     if (this.layout !== undefined) this.logWay(route);
     this.admitWaiting();
     this.spread?.cron(nowMs);
-    // Only the deadlines of waiting clients must be exact.
+    // Only the deadlines of waiting clients must be precise. The other clients are checked once per `sweepEveryMs`.
     const sweeps = nowMs - this.sweptMs >= sweepEveryMs;
     if (sweeps) this.sweptMs = nowMs;
     for (const client of sweeps ? this.clients : this.waiting) {
@@ -202,7 +206,10 @@ export class PlainFront implements Front {
     }
   }
 
-  /** Clients that depend on other nodes need every call. */
+  /**
+   * How long the next `cron` call may be postponed. It must not be postponed while clients are waiting for a route or
+   * may be forwarding commands to several shards.
+   */
   get slackMs(): number {
     return this.waiting.size > 0 || (this.spread !== undefined && this.clients.size > 0)
       ? 0

@@ -4,7 +4,7 @@ import type { ClusterRuntime } from "../node/cluster/cluster.ts";
 import { hasEnded } from "../node/migration/slot-job.ts";
 import type { Observers } from "../node/observers.ts";
 
-/** A primary, and where other nodes reach its client port. */
+/** A primary's ID, and the address at which other nodes reach its client port. */
 export interface Owner {
   readonly id: string;
   readonly host: string;
@@ -13,7 +13,7 @@ export interface Owner {
 
 export type Route =
   | { readonly way: "direct" }
-  /** The reason is given if there is only one primary: its answer to a tunnel. */
+  /** `reason` is set if there is only one primary, but it has refused a tunnel. It holds that primary's error. */
   | { readonly way: "spread"; readonly reason?: string }
   | { readonly way: "tunnel"; readonly owner: Owner }
   | { readonly way: "waiting"; readonly reason: string };
@@ -38,11 +38,12 @@ export function layoutOf(cluster: ClusterRuntime): Layout {
     const id = queries.ownerOf(0);
     const primary = id === null ? null : queries.node(id);
     if (id === null || primary?.slotCount !== SLOT_COUNT) {
-      // A spread client stays one, so those of a single shard that still lacks slots wait.
+      // A client never leaves spread mode. So while a single shard is still being assigned its slots, new clients wait.
       return queries.size > 1 || (queries.size === 1 && isUp) ? spread : unassigned;
     }
     if (id === queries.myId) return isUp ? direct : down;
-    // The primary knows best whether it may serve clients. A node that is cut off never learns that it has failed.
+    // Ignore this node's cluster state, because the primary knows best whether it may serve clients. A suspected
+    // primary counts as failed, because a node that is cut off never receives confirmation of the failure.
     const { host, port, isFailed, isSuspected } = primary;
     if (isFailed || isSuspected || host === "") return silent;
     return { way: "tunnel", owner: { id, host, port } };

@@ -22,8 +22,8 @@ function openAs(node: BareNode, link: ClientLink, login: Login | undefined): Cli
 }
 
 /**
- * Opens a client that sees a single server, whatever this node is in its cluster. Without a cluster it is an ordinary
- * one. Fails like `openAs`.
+ * Opens a client to which this node appears as a standalone server, whatever its role in the cluster. Without cluster
+ * mode, this is an ordinary client. Returns undefined in the same cases as `openAs`.
  */
 export function openLocal(
   node: BareNode,
@@ -46,13 +46,15 @@ export class DirectClient implements PlainClient {
     readonly client: Client,
   ) {}
 
-  /** For the primary that has all slots. Fails like `openAs`. */
+  /** Opens a plain client on the primary that owns all slots. Returns undefined in the same cases as `openAs`. */
   static open(node: BareNode, link: ClientLink, login?: Login): DirectClient | undefined {
     const client = openLocal(node, link, "any slots", login);
     return client && new DirectClient(node, client);
   }
 
-  /** The client sees the cluster as one of the usual port does. Fails like `openAs`. */
+  /**
+   * Opens a cluster-aware client, like one on the regular client port. Returns undefined in the same cases as `openAs`.
+   */
   static openOrdinary(node: BareNode, link: ClientLink, login: Login): DirectClient | undefined {
     const client = openAs(node, link, login);
     return client && new DirectClient(node, client);
@@ -78,9 +80,10 @@ export class DirectClient implements PlainClient {
       if (!continues) closeAfterReplies(node, client);
     };
     client.onCaughtUp = closeIfDone;
-    // At the end of a long script, a blocked client would first get what the script has pushed.
+    // During a long-running script, check immediately. Otherwise a blocked client would consume the elements that the
+    // script has pushed before it is closed.
     if (node.clients.call.suspended !== undefined) closeIfDone();
-    // A wait that has just ended continues at the end of the turn.
+    // Check at the end of the event loop iteration, when a client that has just been unblocked has resumed.
     node.execution.onTurnEnd(closeIfDone);
   }
 
@@ -89,7 +92,10 @@ export class DirectClient implements PlainClient {
   }
 }
 
-/** Closes all direct clients, and the tunnels that bring some. They get the replies of the commands that have run, and run no more. */
+/**
+ * Closes all plain clients that this node serves directly, and the incoming tunnels that carry some of them. The
+ * clients still receive the replies to commands that have run, but no further commands run.
+ */
 export function dismissDirectClients(node: BareNode): void {
   for (const client of [...node.clients]) if (client.plain === "any slots") dismiss(node, client);
   node.execution.onTurnEnd(() => {
@@ -97,15 +103,18 @@ export function dismissDirectClients(node: BareNode): void {
   });
 }
 
-/** Does the same with one direct client. */
+/** Stops running the commands of one direct client, and closes it after sending its pending replies. */
 export function dismiss(node: BareNode, client: Client): void {
   node.engine.setClientFlag(client.handle, ClientFlag.Dismissed, true);
-  // It must neither take an element nor be redirected.
+  // A blocked client that is being closed must neither pop an element nor receive a redirection.
   node.clients.blocked.remove(client);
   node.execution.onTurnEnd(() => closeAfterReplies(node, client));
 }
 
-/** The client ends now, so that nothing wakes it. Its link has a limited time to send what is pending. */
+/**
+ * Removes the client immediately, so that nothing can unblock it. Its connection stays open for a limited time to send
+ * the pending replies.
+ */
 export function closeAfterReplies(node: BareNode, client: Client): void {
   if (client.closed) return;
   const { link } = client;

@@ -30,7 +30,8 @@ export function grantRecalls({ execution, clients, system }: BareNode): void {
     if (Buffer.compare(chunk.subarray(-recallRequest.length), recallRequest) !== 0) return;
     clients.setState(client, ClientState.Closing);
     client.link.send(latin1(recallNotice), 0, recallNotice.length);
-    // The other node closes the link. A close from here could reset it before the notice is read.
+    // Let the forwarding node close the link. Closing it here right away could reset the connection before the notice
+    // has been read.
     system.after(plainEndingMsMax, () => client.closed || clients.drop(client));
   });
 }

@@ -6,12 +6,15 @@ import { error } from "../base/redis/reply.ts";
 import { forwarderPrefix } from "../node/clients/plain-client.ts";
 import type { ClusterRuntime } from "../node/cluster/cluster.ts";
 
-/** Nodes of all releases take this for a refusal. So one that is still alive sends the command again. */
+/**
+ * Nodes of all releases understand this error to mean that the command has not run, so a forwarding node that is still
+ * alive resends the command.
+ */
 const refusal = error(
   "UNBLOCKED force unblock from blocking operation, instance state changed (the forwarding node does not answer)",
 );
 
-/** Ends the waits of the nodes that do not answer on the bus. */
+/** Unblocks the commands forwarded by nodes that no longer respond on the cluster bus. */
 export function releaseSilentForwarders({ node, core: { queries } }: ClusterRuntime): void {
   const { blocked, call } = node.clients;
   if (blocked.size === 0 || call.suspended !== undefined) return;
@@ -21,7 +24,7 @@ export function releaseSilentForwarders({ node, core: { queries } }: ClusterRunt
   });
   if (silent.length === 0) return;
   const names = new Set(silent.map((id) => forwarderPrefix + id));
-  // A node that has returned counts as failed for a while. A recent command shows that it is alive.
+  // A node that has recovered stays flagged as failed for a while. A recent command from it shows that it is alive.
   const recentMs = node.clock.monotonicMs() - node.configuration.get("cluster-node-timeout") / 2;
   for (const { client } of [...blocked])
     if (names.has(client.name) && client.lastActiveMs < recentMs)

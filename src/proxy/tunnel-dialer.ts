@@ -18,14 +18,14 @@ export type OpenTunnel = (
   events: { onReady(): void; onUnsupported(reason: string): void; onLost(reason: string): void },
 ) => RemoteWay & { close(): void };
 
-/** The tunnel to one primary: opens it when a client needs it, and again after a failure. */
+/** Manages the tunnel to one primary. Opens it when a client needs it, and reopens it after a failure. */
 export class TunnelDialer {
-  /** What the last attempt has shown. */
+  /** The result of the most recent connection attempt. */
   outcome: "none" | "ready" | "unsupported" | "lost" = "none";
-  /** Why it has failed. */
+  /** The reason why the most recent tunnel was refused or lost. */
   reason = "";
   private tunnel: ReturnType<OpenTunnel> | undefined;
-  /** Events of earlier attempts are ignored. */
+  /** Sequence number of the current connection attempt, used to ignore events from earlier attempts. */
   private attempt = 0;
   private nextAttemptMs = 0;
 
@@ -38,7 +38,10 @@ export class TunnelDialer {
     },
   ) {}
 
-  /** Returns what a new client gets now, and connects if that is due. */
+  /**
+   * Returns the tunnel if it is ready, "unsupported" if the primary has refused it, or "later" if the client must wait.
+   * Starts a connection attempt if one is due.
+   */
   demand(): RemoteWay | "unsupported" | "later" {
     if (this.tunnel === undefined && this.modules.clock.steadyMs() >= this.nextAttemptMs)
       this.connect();
@@ -46,7 +49,7 @@ export class TunnelDialer {
     return this.outcome === "unsupported" ? "unsupported" : "later";
   }
 
-  /** Closes the tunnel with its clients. */
+  /** Closes the tunnel and the clients that it carries. */
   close(): void {
     const { tunnel } = this;
     this.attempt++;
@@ -77,5 +80,8 @@ export class TunnelDialer {
   }
 }
 
-/** Less than the time between two calls of the cron, which tries again. */
+/**
+ * Minimum delay before reconnecting a lost tunnel. It is shorter than the cron interval, so that the next cron run can
+ * retry.
+ */
 const lostPauseMs = 50;

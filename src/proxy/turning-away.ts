@@ -4,7 +4,10 @@
  * they are recognized by their text. Nodes of different releases rely on this too, so these texts must never change.
  */
 export const turningAway = {
-  /** A reason follows. Libraries take LOADING for a passing failure of the connection. After ERR, the workers of RQ end. */
+  /**
+   * The reason is appended to this prefix. The code is LOADING because client libraries treat it as a transient
+   * connection failure, whereas ERR makes the workers of the RQ job queue exit.
+   */
   noPrimary: "LOADING no primary is available: ",
   cannotOpen: "ERR cannot open a session: memory is short, or the user is disabled",
   noTunnel: "ERR this node has no connection to the primary",
@@ -13,7 +16,7 @@ export const turningAway = {
   cannotVouch:
     "NOPERM the primary accepts a login by certificate or token only from a node whose " +
     "masteruser may run ACL SETUSER",
-  /** Only the code: the rest is Redis's text. */
+  /** Only the error code is matched, because the rest of the message is Redis's own text. */
   wrongPassword: "WRONGPASS ",
 } as const;
 
@@ -21,7 +24,7 @@ export type TurningAway = keyof typeof turningAway;
 
 const causes = Object.keys(turningAway) as TurningAway[];
 
-/** Returns undefined for any other error. */
+/** Returns the key of the `turningAway` entry that matches this error, or undefined for any other error. */
 export function whyTurnedAway(error: string): TurningAway | undefined {
   return causes.find((cause) => error.startsWith(turningAway[cause]));
 }

@@ -1,4 +1,7 @@
-/** The replies of a site's Sentinel port that describe the site. They have the fields that clients of Redis Sentinel read. */
+/**
+ * Builds the SENTINEL and INFO replies of a site's Sentinel port. They contain the fields that Redis Sentinel clients
+ * read.
+ */
 import {
   array,
   bulk,
@@ -14,16 +17,16 @@ import { majorityOf } from "../../base/redis/votes.ts";
 import { fieldMap } from "../../sentinel/commands/describe.ts";
 import type { NamedPort } from "./directory.ts";
 
-/** The site as one client is shown it. */
+/** The state of the site as it is presented to one Sentinel client. */
 export interface SiteView {
   readonly name: string;
   readonly ownId: string;
   /** The version of Redis that the server reports. */
   readonly version: string;
   readonly boxCount: number;
-  /** Undefined while this box is cut off or not sure. */
+  /** The address to report as the primary. Undefined while this box is cut off or is not sure of the address. */
   readonly primary: NamedPort | undefined;
-  /** See `Directory`. */
+  /** True if other boxes may know the primary although this box cannot. See `Directory.isUninformed`. */
   readonly isUninformed: boolean;
   readonly otherSentinels: readonly NamedPort[];
 }
@@ -58,7 +61,8 @@ const withName = new Map<string, Question>([
       view.primary ? describePrimary(view, view.primary) : error(`IDONTKNOW ${unsureText}`),
   ],
   ["sentinels", ({ otherSentinels }) => array(otherSentinels.map(describeSentinel))],
-  // Every plain port has the role of a primary, so a client that checks the role of a replica would refuse it.
+  // List no replicas. Every plain port reports the primary role, so a client that verifies a replica's role would
+  // reject it.
   ["replicas", () => emptyArray],
   [
     "ckquorum",
@@ -77,8 +81,12 @@ const aliases = new Map([
 ]);
 
 /**
- * `words` follow the word SENTINEL. Closing the connection is the only answer after which all libraries ask another box: Predis
- * fails on nil, and Ruby's client on an error. But Predis then never asks this box again, so an election must not cause that.
+ * Answers a SENTINEL command, whose arguments are `words`. Returns "close" if the client should ask another box for the
+ * primary's address.
+ *
+ * Closing the connection is the only response that makes all client libraries try another box: Predis fails on nil, and
+ * Ruby's client fails on an error. However, Predis then never asks this box again, so the connection must not be closed
+ * merely because an election is in progress.
  */
 export function answerSentinel(view: SiteView, words: readonly string[]): ReplyValue | "close" {
   const given = words[0]?.toLowerCase();

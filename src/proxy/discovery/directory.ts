@@ -36,7 +36,10 @@ export class Directory {
     return undefined;
   }
 
-  /** True if the other boxes may know the answer although this one cannot: it is cut off, or has only just started. */
+  /**
+   * True if this box is cut off or has only just started, so that other boxes may know the primary's address although
+   * this one cannot.
+   */
   get isUninformed(): boolean {
     return !this.cluster.reachesMajority || !this.ports.has(this.cluster.ownerOf(0) ?? "");
   }

@@ -67,7 +67,8 @@ export class DiscoverySession {
   publishSwitch(name: string, from: NamedPort, to: NamedPort): void {
     const address = `${to.host} ${to.port}`;
     this.publish("+switch-master", `${name} ${from.host} ${from.port} ${address}`);
-    // This says that the new primary is up. The npm package `redis` asks again after this event, but not after the first.
+    // `-sdown` announces that the new primary is up. The npm package `redis` looks up the primary again after this
+    // event, but not after `+switch-master`.
     this.publish("-sdown", `master ${name} ${address}`);
   }
 
@@ -112,7 +113,8 @@ export class DiscoverySession {
         return words.length === 1 || words.length === 2 ? ok : wrongCount(command);
       case "client":
         if (/^id$/i.test(first ?? "")) return integer(this.id);
-        // Libraries send these when they connect. The port has no list of clients that could show the names.
+        // Libraries send SETNAME and SETINFO when they connect. The values are discarded, because this port has no
+        // CLIENT LIST to show them.
         return /^set(?:name|info)$/i.test(first ?? "") ? ok : refusal;
       case "ping":
         if (this.protocol === 2 && this.subscriptionCount > 0) return bulks(["pong", first ?? ""]);

@@ -1,20 +1,21 @@
-/** Decides when one client of a site's Sentinel port is told that the address has changed. */
+/** Decides when to notify one client of a site's Sentinel port that the primary's address has changed. */
 import type { NamedPort } from "./directory.ts";
 
 /**
- * A switch is published this much later, so that clients that are already asking get the new address first. With its
- * `failoverDetector`, ioredis gives up for good if the event arrives during its search, in which it pauses for up to a second.
+ * Delay before a change of primary is published, so that clients that are already looking up the primary get the new
+ * address first. With its `failoverDetector` option, ioredis gives up permanently if the event arrives during a lookup,
+ * and a lookup can pause for up to a second.
  */
 const publishDelayMs = 2000;
 
 export class SwitchWatch {
-  /** Since when the box has named another address without a break. */
+  /** The time since which the box has continuously reported an address other than `known`. */
   private changedMs: number | undefined;
 
-  /** `known` is the last address that the box had named when the client connected. */
+  /** `known` starts as the last primary address that the box reported before the client connected. */
   constructor(private known: NamedPort | undefined) {}
 
-  /** Takes the box's present answer. Returns the switch that must be published now, if there is one. */
+  /** `to` is the primary address that the box currently reports. Returns the address change to publish now, if any. */
   check(to: NamedPort | undefined, nowMs: number): { from: NamedPort; to: NamedPort } | undefined {
     this.known ??= to;
     const from = this.known;

@@ -13,9 +13,12 @@ export interface Request extends Identity {
   readonly id: string;
   readonly database: number;
   readonly words: readonly Text[];
-  /** Is asked before bytes of the reply are kept. If it refuses, the caller must close the link. */
+  /**
+   * Called before each chunk of the reply is buffered. If it returns false, the chunk is dropped, and the sender of the
+   * request must close the link.
+   */
   admits(bytes: number): boolean;
-  /** Called once. `wasSent`: the login has succeeded. */
+  /** Called once with the outcome. `wasSent` is true if the login succeeded, so that the command itself was sent. */
   done(outcome: Reply | Loss, wasSent: boolean): void;
 }
 
@@ -33,7 +36,7 @@ interface Channel {
  * other node checks the login again, and so that an idle server keeps no links open.
  */
 export class QueryLinks {
-  /** The one that has waited longest comes first. */
+  /** Idle connections, starting with the one that has been idle longest. */
   private idle: Channel[] = [];
 
   constructor(
@@ -42,7 +45,9 @@ export class QueryLinks {
     private readonly connect: Connect,
   ) {}
 
-  /** Returns the link, which the caller may close until `done` is called. */
+  /**
+   * Sends the request over an idle or new link. Returns that link, which the caller may close until `done` is called.
+   */
   send(request: Request): Link {
     const { id, user, password, database } = request;
     const key = JSON.stringify([id, user, password ?? 0, database]);
@@ -70,7 +75,10 @@ export class QueryLinks {
     return channel;
   }
 
-  /** The command waits for the replies. After a refused login it would run with the rights of another user. */
+  /**
+   * Logs in and selects the database, and sends the request only after both have succeeded. If the request were
+   * pipelined behind a failed login, it would run with another user's permissions.
+   */
   private logIn(channel: Channel, request: Request): void {
     const isRemote = request.id !== this.queries.myId;
     const greeting = isRemote ? greetingOf(this.node, request) : [];
@@ -103,7 +111,7 @@ export class QueryLinks {
     channel.link.request(request.words, (outcome) => {
       channel.request = undefined;
       if (outcome.type !== "loss") this.release(channel);
-      // If the node has lost power, its other links are dead too, and do not know it yet.
+      // If the remote node has lost power, the idle links to it are dead too, although their sockets still look open.
       else if (outcome.code === "dropped") this.closeIdle(({ id }) => id === channel.id);
       request.done(outcome, true);
     });

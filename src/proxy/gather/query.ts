@@ -29,11 +29,11 @@ export interface QueryModules {
   readonly queries: ClusterQueries;
   readonly shards: Shards;
   readonly links: QueryLinks;
-  /** Their share of the node's memory for clients. */
+  /** Memory used by the replies to all running queries. It counts towards the node's client memory limit. */
   heldBytes: number;
 }
 
-/** Slots that a node must answer for: as their owner, or as the target to which their keys are moving. */
+/** The slots that one node's partial result must cover, either as their owner or as the target of their migration. */
 interface Duty {
   readonly id: string;
   readonly slots: Uint8Array;
@@ -66,17 +66,17 @@ const silent = "does not answer";
  */
 export class Query {
   private readonly identity: Identity;
-  /** In the order of their arrival. Of a key that is in two parts, the engine takes the first. */
+  /** The partial results, in order of arrival. If a key appears in two of them, the engine uses the first. */
   private readonly texts: string[] = [];
   private bytes = 0;
-  /** The requests of this round that wait for their replies. */
+  /** The requests of the current round that have not been answered yet. */
   private readonly open = new Set<OpenRequest>();
   private uncovered: number[] = [];
-  /** Why the first of them is. */
+  /** The reason why the first slot in `uncovered` is not covered. It is reported if the query fails. */
   private cause = "";
   private dueMs = Number.POSITIVE_INFINITY;
   private pauseMs = 1;
-  /** By node: links that have ended while it worked on its part. */
+  /** For each node ID, the number of links that were lost while the node was working on a request of this query. */
   private readonly losses = new Map<string, number>();
   private hasEnded = false;
 
@@ -94,7 +94,9 @@ export class Query {
     this.watch();
   }
 
-  /** Also called when the client has left. */
+  /**
+   * Ends the query, frees its resources, and answers the client. If the client has disconnected, there is no `outcome`.
+   */
   end(outcome?: Gathered): void {
     if (this.hasEnded) return;
     this.hasEnded = true;
@@ -110,15 +112,18 @@ export class Query {
     this.end({ kind: "error", text: `ERR TSDB: the answer would be incomplete, because ${cause}` });
   }
 
-  // Rounds.
+  // Rounds of requests.
 
-  /** Slots without an owner are under "". */
+  /** Groups slots by the ID of their owner. Unassigned slots are grouped under "". */
   private byOwner(slots: readonly number[]): Map<string, Uint8Array> {
     const groups = Map.groupBy(slots, (slot) => this.modules.queries.ownerOf(slot) ?? "");
     return new Map(Array.from(groups, ([id, own]) => [id, slotSet(own)]));
   }
 
-  /** Nobody works for a query that cannot succeed now. */
+  /**
+   * Asks each owner for its partial result. If any owner is unavailable, none is asked, to avoid spending work on a
+   * query that cannot currently succeed.
+   */
   private beginRound(owners: ReadonlyMap<string, Uint8Array>): void {
     const { shards, queries, node } = this.modules;
     const absentId = [...owners.keys()].find((id) => shards.isSilent(id));
@@ -127,7 +132,7 @@ export class Query {
       return;
     }
     const absent = queries.node(absentId);
-    // Only a failover is worth the wait.
+    // Keep retrying only if a failover may still replace the unavailable owner.
     if (absent === null) this.fail("some slots have no owner");
     else if (node.clock.steadyMs() - absent.dataReceivedMs > shards.patienceMs)
       this.fail(this.blame(absentId, silent));
@@ -154,7 +159,10 @@ export class Query {
     else this.after(this.pauseMs, () => this.beginRound(this.byOwner(uncovered)));
   }
 
-  /** A node that is frozen or cut off closes no link. One that the bus hears gets more time: its part may be large. */
+  /**
+   * Periodically checks for stuck requests, because a frozen or unreachable node does not close its connections. A node
+   * that still responds on the cluster bus gets more time, because its partial result may be large.
+   */
   private watch(): void {
     const { node, shards } = this.modules;
     for (const { id, sentMs, link } of [...this.open]) {
@@ -169,7 +177,10 @@ export class Query {
     if (!this.hasEnded) this.modules.shards.after(milliseconds, () => this.inTurn(action));
   }
 
-  /** Timers and replies also come in the middle of a long script. */
+  /**
+   * Defers the action to the end of the event loop iteration, because timers and replies can also arrive in the middle
+   * of a long-running script. The action is skipped if the query has ended by then.
+   */
   private inTurn(action: () => void): void {
     this.modules.node.execution.onTurnEnd(() => this.hasEnded || action());
   }
@@ -179,14 +190,14 @@ export class Query {
     return `the shard at ${shard === null ? id : addressText(shard)} ${what}`;
   }
 
-  // One node.
+  // Requests to a single node.
 
   private askForPart(duty: Duty): void {
     const [name = "", ...rest] = this.question.words;
     const marker = `${partMarker}:${duty.isTarget ? "ASK " : ""}${slotRangesText(duty.slots)}`;
     this.send(duty, [name, marker, ...rest], (reply) => {
       if (!isError(reply, unknownCommand)) this.onPart(duty, reply);
-      // `rename-command` may have taken only the query away.
+      // The node may support time series and have only this command disabled by `rename-command`. TS.GET tells which.
       else
         this.send(duty, ["TS.GET"], (other) => {
           if (!isError(other, unknownCommand)) this.onRefusal(duty, reply);
@@ -213,7 +224,11 @@ export class Query {
     if (slots.length > 0) this.miss(slots, this.blame(id, `does not serve slot ${slots[0]}`));
   }
 
-  /** Only the owner knows where the keys of a slot go. `isEmpty`: it has no series, so the slots that stay with it are covered. */
+  /**
+   * Reads CLUSTER NODES from the owner of the slots, because only the owner knows where they are migrating, and then
+   * queries the migration targets. `isEmpty` means that the owner has no time series, so the slots that it is not
+   * migrating count as covered.
+   */
   private askForSlots(duty: Duty, isEmpty: boolean): void {
     const { node } = this.modules;
     const row = node.commands.lookupLine(clusterNodes);
@@ -240,7 +255,10 @@ export class Query {
     this.send(duty, clusterNodes, onReply, isDenied ? nodeIdentity(node) : this.identity);
   }
 
-  /** The round ends when no request is open. So `next` must send its own requests at once. */
+  /**
+   * Sends one request and passes its reply to `next`. The round ends as soon as no request is outstanding, so `next`
+   * must send any follow-up requests synchronously.
+   */
   private send(
     duty: Duty,
     words: readonly Text[],
@@ -251,7 +269,7 @@ export class Query {
     const { node, links } = this.modules;
     const open: OpenRequest = { id: duty.id, sentMs: node.clock.steadyMs(), link: undefined };
     const done = (outcome: Reply | Loss, wasSent: boolean): void => {
-      // The link may serve another query from now on.
+      // Another query may reuse the link from now on, so this query must no longer close it.
       open.link = undefined;
       this.inTurn(() => {
         this.open.delete(open);
@@ -286,7 +304,10 @@ export class Query {
     else this.fail(this.blame(id, what));
   }
 
-  /** The query itself may be what ends the links, as with a limit on output. */
+  /**
+   * Handles a lost link. Retries are limited, because the query itself may be causing the disconnections, for example
+   * by exceeding the other node's output buffer limit.
+   */
   private onLoss({ id, slots }: Duty, { code, text }: Loss, wasSent: boolean): void {
     const count = (this.losses.get(id) ?? 0) + Number(wasSent && code !== "closed");
     this.losses.set(id, count);

@@ -20,7 +20,7 @@ export interface SpreadParts {
   readonly shards: Shards;
   readonly links: Links;
   readonly rules: Rules;
-  /** By client ID: those whose command may wait for ever. */
+  /** The clients whose current command may block indefinitely, keyed by client ID. */
   readonly blocked: Map<number, Asker>;
   readonly counts: { forwarded: number; unknownFates: number };
   /** Called when all shards have accepted a client's `notify-keyspace-events`. */
@@ -32,9 +32,12 @@ export interface SpreadParts {
  * earlier ones have been answered, and later ones wait. If the client is closed, pending promises are never resolved.
  */
 export class Asker {
-  /** Bytes of replies that the command keeps until it has all. */
+  /** Size in bytes of the replies that the command is buffering until all of them have arrived. */
   keptBytes = 0;
-  /** Set while the client is in WAIT or WAITAOF. CLIENT UNBLOCK says how that ends. */
+  /**
+   * Set while the client is in WAIT or WAITAOF. CLIENT UNBLOCK sets `ending` to end the wait with a timeout or an
+   * error.
+   */
   wait: { ending?: "timeout" | "error" } | undefined;
 
   constructor(
@@ -44,12 +47,12 @@ export class Asker {
     private readonly pipeline: Pipeline,
   ) {}
 
-  /** The link of the last call. */
+  /** The link over which the most recent command was sent. */
   get lastLink(): OwnerLink | undefined {
     return this.pipeline.lastLink;
   }
 
-  /** Returns true if this node has the command, and allows it to the client's user. */
+  /** Returns true if the command exists on this node and the client's user is permitted to run it. */
   mayRun(words: readonly string[]): boolean {
     const { commands, access } = this.parts.node;
     const argv = words.map(latin1);
@@ -58,7 +61,7 @@ export class Asker {
     return access.dryRun(this.client.user, row, argv, this.links.profile.database) === undefined;
   }
 
-  /** Sends the call to the owner of its slot, wherever that is. */
+  /** Sends the call to the node that owns its slot, following redirections, and resolves with the reply. */
   ask(call: Call): Promise<Uint8Array> {
     return new Promise((resolve) => {
       call.collect = resolve;
@@ -66,7 +69,7 @@ export class Asker {
     });
   }
 
-  /** Sends the call once, over this link. */
+  /** Sends the call over the given link, without retries or redirections, and resolves with the reply. */
   askOn(link: OwnerLink | undefined, call: Call): Promise<Uint8Array> {
     return new Promise((resolve) => {
       call.collect = resolve;
@@ -74,17 +77,23 @@ export class Asker {
     });
   }
 
-  /** Sends a command once to a node. The client stays open whatever becomes of it. */
+  /**
+   * Sends a read-only command to the given node. If the connection fails, the result is an error reply: the command is
+   * not retried, and the client is not disconnected.
+   */
   askNode(id: string, words: readonly Text[]): Promise<Uint8Array> {
     return this.callNode(id, () => callOf(words, -1));
   }
 
-  /** Does the same with a command that changes something. */
+  /** Like `askNode`, but for a command that changes state and so must not be duplicated on a bypass link. */
   tellNode(id: string, words: readonly Text[]): Promise<Uint8Array> {
     return this.callNode(id, () => withoutBypass(callOf(words, -1)));
   }
 
-  /** A command that was taken back for another client's sake has not run, so it takes the next link. */
+  /**
+   * Sends a call to the given node. If the link's commands are withdrawn because another client has disconnected (see
+   * `recall.ts`), this call has not run, so it is resent over a new link.
+   */
   private async callNode(id: string, newCall: () => Call): Promise<Uint8Array> {
     for (;;) {
       const call = newCall();

@@ -9,7 +9,7 @@ import { nobody } from "./owner-link.ts";
 import type { Request } from "./request.ts";
 import type { Rule } from "./rules.ts";
 
-/** Returns the index of the timeout; 0 for XREAD and XREADGROUP without BLOCK. */
+/** Returns the index of the timeout argument, or 0 for XREAD and XREADGROUP without BLOCK. */
 function timeoutAt({ row }: Rule, request: Request): number {
   if (row.group !== "stream") return row.name.endsWith("mpop") ? 1 : request.count - 1;
   let found = 0;
@@ -26,7 +26,10 @@ export function mayBlock(rule: Rule, request: Request): boolean {
   return timeoutAt(rule, request) > 0;
 }
 
-/** Returns the function for `Call.renew`. The timeout counts from now. */
+/**
+ * Returns the function for `Call.renew`, which re-encodes the command with its remaining timeout. The timeout starts
+ * now.
+ */
 export function renewalOf(
   rule: Rule,
   request: Request,
@@ -37,7 +40,7 @@ export function renewalOf(
   const unitMs = rule.row.group === "stream" ? 1 : 1000;
   const timeoutMs = Number(request.text(at)) * unitMs;
   const startedMs = clock.steadyMs();
-  // The owner says what is wrong with any other timeout. One of 0 means none.
+  // A timeout in any other format is forwarded unchanged, for the owner to validate. A timeout of 0 means no limit.
   const form = unitMs === 1 ? /^[1-9]\d{0,11}$/ : /^\d{0,9}(?:\.\d+)?$/;
   const isLimited = form.test(request.text(at)) && timeoutMs > 0;
   return () => {
@@ -47,7 +50,10 @@ export function renewalOf(
   };
 }
 
-/** Runs CLIENT UNBLOCK for a client that waits at an owner. Returns undefined if this node has the reply. */
+/**
+ * Forwards CLIENT UNBLOCK to the node on which the target client is blocked. Returns undefined if the command should be
+ * answered locally instead.
+ */
 export function unblock(asker: Asker, request: Request): Promise<Uint8Array> | undefined {
   const ending = request.count === 3 ? "timeout" : request.text(3).toLowerCase();
   if (request.count > 4 || (ending !== "timeout" && ending !== "error")) return undefined;
@@ -58,8 +64,8 @@ export function unblock(asker: Asker, request: Request): Promise<Uint8Array> | u
 }
 
 /**
- * `Client.unblockForwarded`. It ends a WAIT, whose rounds this node runs. It also serves a transaction, which cannot wait for
- * the owner's reply.
+ * Implements `Client.unblockForwarded`, which unblocks a client without waiting for another node's reply. It is used to
+ * end a WAIT, whose polling loop runs on this node, and for CLIENT UNBLOCK inside a transaction, which cannot wait.
  */
 export function unblockAtOnce({ parts, links }: Asker, id: number, fails: boolean): boolean {
   const target = parts.blocked.get(id);
@@ -76,7 +82,7 @@ export function unblockAtOnce({ parts, links }: Asker, id: number, fails: boolea
   return true;
 }
 
-/** Returns the owner at which a blocked client waits for a key, and its ID there. */
+/** Returns the node on which a client is blocked on a key, and the client ID that its link has on that node. */
 function placeOfWait({
   wait,
   lastLink: link,

@@ -13,9 +13,9 @@ export enum CallState {
   Waiting = 0,
   Sent = 1,
   Answered = 2,
-  /** No reply would be true, so the client is closed when its turn comes. */
+  /** No correct reply can be given, so the client is disconnected once it has been sent all earlier replies. */
   Fatal = 3,
-  /** It has not run, and its reply says why. */
+  /** The call has failed and will not be retried. Its reply is an error that gives the reason. */
   Failed = 4,
 }
 
@@ -27,57 +27,63 @@ export interface ScriptText {
 /** A command, or a whole transaction, that is being forwarded to the node that owns its keys. */
 export class Call {
   state: CallState = CallState.Waiting;
-  /** Where its key is in `bytes`; both 0 unless it has exactly one. */
+  /** Start and end offsets of the command's key in `bytes`. Both are 0 unless the command has exactly one key. */
   keyStart = 0;
   keyEnd = 0;
-  /** It may keep its link busy, or leaves state there, so the link is the client's own. */
+  /** True if the command needs a link dedicated to its client, because it may occupy the link or leave state on it. */
   isPrivate = false;
-  /** Replies that come before its own: those to MULTI and the queued commands. */
+  /** Number of replies that precede the call's final reply: those to MULTI and to the queued commands. */
   leadingReplies = 0;
-  /** Scripts that the owner must know. */
+  /** Scripts that must be loaded on the owner before the command runs. */
   scripts: readonly ScriptText[] | undefined;
-  /** Of a script: what is sent with it to tell its errors from the owner's refusals. See `scripts.ts`. */
+  /**
+   * For a script, the method used to distinguish errors that the script returns from the owner's refusal to run it. See
+   * `guardOf` in `scripts.ts`.
+   */
   guard: "transaction" | "probe" | undefined;
-  /** The error of an owner that had no memory to queue the script. */
+  /** The OOM error that the owner returned when it could not queue the script in a transaction. */
   memoryError: string | undefined;
-  /** A read that no pause of writes holds, and that gives the same on any link. */
+  /**
+   * True for a read that may be sent over a second link to bypass a stalled write. Such a read is not held by a write
+   * pause, and gives the same result on any link.
+   */
   mayBypass: boolean;
-  /** Gets the reply instead of the client, in the order of the calls. */
+  /** If set, the reply goes to this callback and not to the client. Callbacks run in the order of the calls. */
   collect: ((reply: Uint8Array) => void) | undefined;
-  /** A bound on its reply in place of the client's, and whether the reply has exceeded it. */
+  /** A reply size limit that overrides the client's limit. `isTooLong` is set if the reply exceeds the limit. */
   replyBytesMax: number | undefined;
   isTooLong = false;
-  /** Bytes of a long reply that its link has kept so far. */
+  /** Number of bytes that the link has buffered so far of a long, incomplete reply. */
   arrivedBytes = 0;
-  /** The reply, while earlier calls have none. */
+  /** The reply, buffered until all earlier calls have been answered. */
   reply: Uint8Array | undefined;
-  /** The node that the last refusal has named, and whether by ASK. */
+  /** The node to which the call was last redirected. `asks` is true for ASK and false for MOVED. */
   redirect: { readonly id: string; readonly asks: boolean } | undefined;
   refusals = 0;
-  /** When it stops waiting for an owner; 0 before the first refusal. */
+  /** The deadline for retrying the call. It is 0 until the call is first refused. */
   dueMs = 0;
-  /** Links that have ended after it was sent on them. */
+  /** Number of times that a link was lost after this call had been sent over it. */
   losses = 0;
-  /** Of a call to one given link: it has failed because a link has ended, or there was none. */
+  /** True if the call was bound to a specific link, and failed because that link was lost or could not be opened. */
   isUnreached = false;
-  /** Its last link was taken back before it has run. */
+  /** True if the call was withdrawn from its last link before it ran. See `recall.ts`. */
   isRecalled = false;
-  /** Of a blocking command: returns it with what is left of its timeout. */
+  /** For a blocking command, returns the command re-encoded with its remaining timeout, so that it can be resent. */
   renew: (() => Uint8Array) | undefined;
 
   constructor(
     public bytes: Uint8Array,
     public start: number,
     public end: number,
-    /** -1 for a call to one given link, which is not repeated. */
+    /** The slot that routes the call, or -1 if the call is bound to a specific link and is not retried. */
     readonly slot: number,
-    /** It must not run twice. */
+    /** True if the command may write, and therefore must not run twice. */
     readonly writes: boolean,
   ) {
     this.mayBypass = !writes;
   }
 
-  /** Returns true if the two may use the same key. */
+  /** Returns true if this call and `other` may access the same key. */
   overlaps(other: Call): boolean {
     if (this.slot !== other.slot) return false;
     if (this.keyEnd === 0 || other.keyEnd === 0) return true;
@@ -87,9 +93,9 @@ export class Call {
 }
 
 /**
- * An owner may refuse one command and run the next, as at the end of a failover. A read that has overtaken must be
- * repeated. A write cannot be taken back, so the overtaken command must not run any more. Returns the bytes of the
- * replies that are dropped.
+ * Restores the command order after an owner has refused one command but run a later one on the same key, as can happen
+ * at the end of a failover. If the later command is a read, its reply is dropped and it is repeated. If it is a write,
+ * it cannot be undone, so the refused command must never run. Returns the size of the dropped replies in bytes.
  */
 export function undoOvertaking(calls: readonly Call[]): number {
   const waiting = new Map<number, Call[]>();
@@ -119,13 +125,16 @@ export function callOf(words: readonly Text[], slot: number, writes = false): Ca
   return new Call(bytes, 0, bytes.length, slot, writes);
 }
 
-/** For a command that changes a setting or a client. A bypass would run it a second time, much later. */
+/**
+ * Keeps the call off bypass links (see `SharedLink`). This is needed for a command that changes a setting or a client,
+ * because the copy left on the stalled link would run a second time, much later.
+ */
 export function withoutBypass(call: Call): Call {
   call.mayBypass = false;
   return call;
 }
 
-/** Returns the command and keys of a script's call, without the script. */
+/** Builds the probe for a script call: the same command and keys, but with an empty script. See `scripts.ts`. */
 export function probeOf({ bytes, start, end }: Call): Uint8Array {
   const words = decode(bytes.subarray(start, end)).items.map(({ text }) => text);
   const keyCount = Math.max(0, Number(words[2]) || 0);
@@ -153,7 +162,10 @@ export function decode(bytes: Uint8Array): Reply {
 
 export const crossSlotText = "CROSSSLOT Keys in request don't hash to the same slot";
 
-/** The errors after which a command has surely not run. A script can return the same texts: see `scripts.ts`. */
+/**
+ * Matches the errors which prove that a command has not run. A script can return the same texts; `scripts.ts` explains
+ * how the two cases are told apart.
+ */
 const refusal = new RegExp(
   "^(?:EXECABORT Transaction discarded because of: )?(?:" +
     [
@@ -168,7 +180,10 @@ const refusal = new RegExp(
     ")$",
 );
 
-/** Returns undefined unless the error says that the command may be sent again. */
+/**
+ * Parses an error which means that the command has not run and may be resent. For MOVED and ASK, the result includes
+ * the redirection. Returns undefined for any other error.
+ */
 export function refusalIn(text: string): { kind?: string; address?: string } | undefined {
   const found = refusal.exec(text);
   return found === null ? undefined : { ...found.groups };

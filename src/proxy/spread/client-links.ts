@@ -7,11 +7,14 @@ export class ClientLinks {
   loginMs: number;
   private lanes: Lanes;
   private readonly own = new Map<string, OwnerLink>();
-  /** Only on the link of a write does WAIT know its offset. The value is true once a WAIT has succeeded there. */
+  /**
+   * The links over which the client has sent writes. WAIT must use the same links, because a server tracks the offset
+   * to wait for per connection. The value is true once a WAIT has confirmed the writes on that link.
+   */
   readonly written = new Map<OwnerLink, boolean>();
-  /** A link has ended with writes that no WAIT had confirmed. */
+  /** True if a link was lost while it had writes that no WAIT had confirmed. */
   hasLostWrites = false;
-  /** Private links of an earlier profile, which WAIT still needs. */
+  /** Dedicated links that were opened under an earlier profile or login, and are kept because WAIT still needs them. */
   private former: OwnerLink[] = [];
   private waitedOn: readonly OwnerLink[] = [];
 
@@ -28,7 +31,7 @@ export class ClientLinks {
     return this.lanes.profile;
   }
 
-  /** Returns false if the profile is the same. No command may be on its way. */
+  /** Switches to links for the new profile, or returns false if it is unchanged. No command may be in flight. */
   changeProfile(profile: Profile): boolean {
     const fields = ["user", "password", "protocol", "database", "noTouch"] as const;
     if (fields.every((field) => profile[field] === this.profile[field])) return false;
@@ -41,7 +44,10 @@ export class ClientLinks {
     return true;
   }
 
-  /** A shared link checks the login again. A private one is replaced, unless WATCH needs it. */
+  /**
+   * Makes the owners verify the client's login again. Shared links recheck it before the next command. Dedicated links
+   * are replaced, unless a WATCH is active.
+   */
   renewLogin(isWatching: boolean): void {
     this.loginMs = this.links.nowMs;
     if (this.own.size > 0 && !isWatching) this.retireOwn();
@@ -50,14 +56,14 @@ export class ClientLinks {
   private retireOwn(): void {
     const links = [...this.former, ...this.own.values()];
     this.own.clear();
-    // One is kept for each owner, so that changing the database back and forth opens no more and more.
+    // Keep at most one link per owner, so that links do not accumulate when the client keeps switching databases.
     const kept = new Map<string, OwnerLink>();
     for (const link of links) if (this.written.has(link)) kept.set(link.ownerId, link);
     this.former = [...kept.values()];
     for (const link of links) if (!this.former.includes(link)) this.release(link);
   }
 
-  /** Returns undefined if the owner cannot be reached. */
+  /** Returns a shared or dedicated (`isPrivate`) link to the node, or undefined if the node cannot be reached. */
   to(id: string, isPrivate: boolean): OwnerLink | undefined {
     if (!isPrivate) return this.links.shared(this.lanes, id);
     const known = this.own.get(id);
@@ -76,7 +82,7 @@ export class ClientLinks {
     this.prune(link.ownerId);
   }
 
-  /** Forgets the links that have ended, and the confirmed ones to this owner. */
+  /** Removes from `written` all closed links, and the links to `ownerId` whose writes WAIT has confirmed. */
   prune(ownerId = ""): void {
     for (const [link, isConfirmed] of this.written) {
       const hasEnded = link.loss !== undefined;
@@ -85,7 +91,10 @@ export class ClientLinks {
     }
   }
 
-  /** Keeps new commands of other clients away from these links, in place of those of the last call. */
+  /**
+   * Marks these links as occupied by this client's WAIT, so that other clients' new commands avoid them. Releases the
+   * links that were marked before.
+   */
   waitOn(links: readonly OwnerLink[]): void {
     for (const link of this.waitedOn) link.waiters--;
     for (const link of links) link.waiters++;

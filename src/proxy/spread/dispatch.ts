@@ -20,11 +20,13 @@ import { runsAtHome, Transaction } from "./transaction.ts";
 /** The interface through which a command controls when its client's next command may start. */
 export interface Turns extends Joining {
   readonly feeds: Feeds;
-  /** Sends these calls before the next command. */
+  /** Queues the parts of a split command. They are all sent before the client's next command starts. */
   addParts(parts: Iterator<Call>): void;
-  /** Lets the next command wait for this one. */
+  /**
+   * Delays the client's next command until `reply` resolves. `blocks` is true if the command may block indefinitely.
+   */
   await(reply: Promise<Uint8Array | undefined>, blocks: boolean): void;
-  /** Lets the next command wait until this one has run at home, or has its reply. */
+  /** Delays the client's next command until the current one has run locally or has received its reply. */
   runAlone(): void;
 }
 
@@ -48,7 +50,7 @@ export class Dispatch {
     this.transaction = new Transaction(asker);
   }
 
-  /** Returns false if the command must wait for the replies to earlier ones. */
+  /** Starts the command. Returns false if it cannot start until earlier commands have been answered. */
   start(request: Request): boolean {
     const { home, pipeline } = this;
     const { flags } = home;
@@ -64,7 +66,10 @@ export class Dispatch {
     return true;
   }
 
-  /** Returns true if this node has the error that a single server would give. */
+  /**
+   * Returns true if the command should not be forwarded, because this node will reject it with the same error as a
+   * standalone server.
+   */
   private failsAtHome(rule: Rule, request: Request, flags: number): boolean {
     const { parts, links } = this.asker;
     const { row, place } = rule;
@@ -72,7 +77,8 @@ export class Dispatch {
     const mayLeave = place !== Place.Home || row.fullName === "client|unblock";
     if (!mayLeave && !spansByArguments(rule, request)) return false;
     if (parts.node.clients.call.suspended !== undefined) {
-      // Nothing is forwarded while a script runs here. KILL is no error, of course, but is meant for that script.
+      // Nothing is forwarded while a script is running on this node. SCRIPT KILL and FUNCTION KILL do not fail, but
+      // they also stay here, because they are meant for that script.
       if ((row.flags & CommandFlag.AllowBusy) === 0 || row.group === "scripting") return true;
     }
     const isListening = (flags & ClientFlag.Subscribed) !== 0 && links.profile.protocol === 2;
@@ -80,12 +86,15 @@ export class Dispatch {
     return this.home.denies(rule, request);
   }
 
-  /** The error must not be hidden by a redirection. */
+  /**
+   * Runs a command locally so that it produces its error, making sure that a cluster redirection does not hide that
+   * error.
+   */
   private refuse(rule: Rule | undefined, request: Request): void {
     const { home } = this;
-    // With a wrong number of arguments there is no rule.
+    // Compare the name, because `rule` is undefined for an EXEC with the wrong number of arguments.
     if (request.text(0).toLowerCase() === "exec") this.transaction.unwatch();
-    // Rights are checked before slots anyway.
+    // A command that the ACL denies does not need the flag, because permissions are checked before slots.
     home.setFlag(ClientFlag.AnySlots, rule !== undefined && !home.denies(rule, request));
     home.run(request);
     if (!home.client.closed) home.setFlag(ClientFlag.AnySlots, false);
@@ -122,7 +131,7 @@ export class Dispatch {
     if (rule.place === Place.Script) {
       if (!pipeline.hasOnlyCallsTo(shards.ownerOf(slot))) return false;
       call.scripts = scriptOf(node, rule, request);
-      // On the client's own link, EXEC would end its WATCH.
+      // Do not wrap the script in a transaction here: on the client's dedicated link, EXEC would cancel its WATCH.
       if (isPrivate && this.transaction.isWatching) call.guard = "probe";
       else call.guard = guardOf(this.asker, (this.home.flags & ClientFlag.Restricted) !== 0);
     }
@@ -158,13 +167,13 @@ export class Dispatch {
     this.turns.output(bytes, 0, bytes.length);
   }
 
-  /** Between MULTI and EXEC. */
+  /** Handles a command that arrives while the client is in a MULTI block. */
   private queue(rule: Rule, request: Request): void {
     const { home, transaction } = this;
     const { name } = rule.row;
     if (name === "watch") this.reply(errorBytes("ERR WATCH inside MULTI is not allowed"));
     else if (name === "exec" && transaction.isForwarded && !this.isDoomed) {
-      // Ends the transaction at home without running it, and without a reply.
+      // These flags make the local EXEC end the transaction without running it and without replying.
       home.setFlag(ClientFlag.DirtyCas, true);
       home.setFlag(ClientFlag.ReplySkip, true);
       this.asker.parts.counts.forwarded++;
@@ -194,7 +203,10 @@ export class Dispatch {
     }
   }
 
-  /** The confirmation comes when the other nodes have confirmed, too. */
+  /**
+   * Handles a subscription command. The client receives its confirmation only after the other nodes involved have
+   * answered.
+   */
   private subscribe(rule: Rule, request: Request): void {
     const { publisher } = this.asker.parts.node;
     const { client } = this.home;
@@ -208,7 +220,7 @@ export class Dispatch {
     }
     const confirm = (): undefined => {
       if (client.closed) return;
-      // For shard channels the engine would ask for a slot of this node.
+      // Shard channels bypass the engine, which would require the channel's slot to belong to this node.
       if (kind === "shardChannel")
         for (const name of names) publisher.subscribe(client, kind, name);
       else if (kind !== undefined) this.home.run(kept);

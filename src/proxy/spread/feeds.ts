@@ -44,11 +44,17 @@ interface Feed {
 export class Feeds {
   private readonly wanted = noNames();
   private readonly feeds = new Map<string, Feed>();
-  /** Primaries that have ended a working feed, as at their limit on output or at a restart. */
+  /**
+   * IDs of primaries that dropped an established subscription link, for example at their output buffer limit or on a
+   * restart.
+   */
   private readonly interrupted = new Set<string>();
-  /** When each node has last refused the login. */
+  /** The time at which each node last refused the client's login, keyed by node ID. */
   private readonly refusedMs = new Map<string, number>();
-  /** The shards at the last comparison of all names, and how many names may be compared now. */
+  /**
+   * The shard layout when the subscriptions were last reconciled. `credit` is the number of subscriptions that may be
+   * checked now; it grows with each cron run.
+   */
   private comparedShards = "";
   private credit = 0;
 
@@ -59,19 +65,26 @@ export class Feeds {
     private readonly onDenied: () => void,
   ) {
     const { queries } = asker.parts.shards;
-    // A replica has events of its own for what it replicates, but not the same ones.
+    // Drop local keyspace notifications on a replica. It emits its own for replicated writes, and they differ from the
+    // primary's.
     output.filter = (bytes) =>
       queries.node(queries.myId)?.isPrimary === false ? withoutNotifications(bytes) : bytes;
   }
 
-  /** Subscribes where it is needed. Resolves when the nodes have answered, so that no later event is missed. */
+  /**
+   * Subscribes to these names on the relevant nodes. Resolves when the nodes have answered, so that no later event is
+   * missed.
+   */
   add(kind: TopicKind, names: readonly string[]): Promise<unknown> {
     for (const name of names) this.wanted[kind].add(name);
     const all = kind === "shardChannel" ? [] : this.asker.parts.shards.all();
     return Promise.all(this.subscribeAll(kind, names, all));
   }
 
-  /** Follows the client's subscriptions and the cluster. Returns false if nothing is left to follow. */
+  /**
+   * Reconciles the subscriptions on other nodes with the current shards. If `forgets` is true, also drops the names to
+   * which the client is no longer subscribed. Returns false if no subscriptions remain.
+   */
   follow(all: readonly Shard[], forgets: boolean): boolean {
     const { shards } = this.asker.parts;
     if (!this.isComparisonDue(all)) return true;
@@ -96,7 +109,10 @@ export class Feeds {
     return kinds.some((kind) => this.wanted[kind].size > 0);
   }
 
-  /** Closes the client if one of its sources refuses the login now. A feed itself stays logged in, whatever becomes of its user. */
+  /**
+   * Closes the client if a node that supplies its messages now refuses its login. This needs a separate check, because
+   * an open subscription link stays logged in when its user is changed.
+   */
   checkLogin(): void {
     const { links } = this.asker;
     const caller: Caller = {
@@ -109,7 +125,7 @@ export class Feeds {
         this.output.closeAfterSending();
       },
     };
-    // HELLO needs no right.
+    // HELLO is used for the check because it requires no ACL permission.
     for (const id of new Set([...this.feeds.keys(), ...this.refusedMs.keys()]))
       links.to(id, false)?.send(callOf(["HELLO"], -1), caller);
   }
@@ -119,7 +135,10 @@ export class Feeds {
     this.output.filter = undefined;
   }
 
-  /** Many names are compared less often, so that the work of a cron does not grow with them. Signs of a change count at once. */
+  /**
+   * Returns true if the subscriptions should be reconciled now. The more there are, the less often this happens, so
+   * that the average work per cron run stays bounded. A lost link or a change of shards triggers it immediately.
+   */
   private isComparisonDue(all: readonly Shard[]): boolean {
     const shards = all.map(({ id, slot }) => `${id} ${slot}`).join();
     const hasLoss = [...this.feeds.values()].some(
@@ -138,7 +157,10 @@ export class Feeds {
     return parts.node.publisher.topics(kind).get(name)?.listeners.has(client) === true;
   }
 
-  /** Returns the nodes whose messages this node does not get by itself. */
+  /**
+   * Returns the nodes on which this name must be subscribed, because their messages would not otherwise reach this
+   * node.
+   */
   private sourcesOf(kind: TopicKind, name: string, all: readonly Shard[]): string[] {
     const { node, shards } = this.asker.parts;
     if (!this.wanted[kind].has(name)) return [];
@@ -173,7 +195,8 @@ export class Feeds {
       link.subscribe(subscribes[kind], name, ({ type, text }) => {
         if (type === "error" && !text.startsWith("NOPERM")) names[kind].delete(name);
         if (type === "array") feed.isConfirmed = true;
-        // A single server would have closed the client, which thus learns that it has missed messages.
+        // Messages may have been lost during the interruption. Disconnect the client, as a standalone server would have
+        // done, so that it finds out.
         if (type === "array" && this.interrupted.has(id)) this.output.closeAfterSending();
         resolve();
       }),
@@ -199,7 +222,7 @@ export class Feeds {
       this.connect(address.host, address.port, events),
     );
     const feed: Feed = { link, names: noNames(), isConfirmed: false };
-    // After a refused login the link ends before any message is read.
+    // If the login is refused, the link is closed before any message is read from it.
     for (const words of greetingOf(node, links.profile))
       link.request(words, ({ type, text }) => {
         if (type !== "error") return;
@@ -215,7 +238,7 @@ export class Feeds {
     const { parts, client, links } = this.asker;
     const texts = items.map(({ text }) => text);
     const [word = "", name = ""] = texts;
-    // The owner ends the subscription when the slot leaves.
+    // The owner cancels a shard channel subscription when the slot moves away. Force a reconciliation to resubscribe.
     if (word === "sunsubscribe" && names.shardChannel.delete(name)) this.comparedShards = "";
     const kind = kindOfMessage[word];
     if (kind === undefined || !this.listens(kind, name)) return;
@@ -232,7 +255,10 @@ function noNames(): Names {
   return { channel: new Set(), pattern: new Set(), shardChannel: new Set() };
 }
 
-/** Returns true for a shard channel, and for whatever may match the channel of a notification. */
+/**
+ * Returns true if the subscription may need messages from other nodes: it is a shard channel, or a channel or pattern
+ * that may match keyspace notifications.
+ */
 export function needsFeed(kind: TopicKind, name: string): boolean {
   if (kind === "shardChannel" || notification.test(name)) return true;
   const literal = kind === "pattern" ? /^[^*?[\\]*(?=[*?[\\])/.exec(name)?.[0] : undefined;
@@ -241,7 +267,9 @@ export function needsFeed(kind: TopicKind, name: string): boolean {
   );
 }
 
-/** The node sends whole messages. */
+/**
+ * Removes keyspace notifications from this node's output. Relies on the node never splitting a message across writes.
+ */
 function withoutNotifications(bytes: Uint8Array): Uint8Array {
   const ends = new ReplyEnds();
   const kept: Uint8Array[] = [];

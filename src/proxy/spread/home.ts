@@ -11,7 +11,7 @@ import type { Rule } from "./rules.ts";
  * so it may be used only when no forwarded command is outstanding.
  */
 export class Home {
-  /** Set by each command that it gets. */
+  /** Set to true whenever a command is passed to the local client. */
   hasRun = false;
 
   constructor(
@@ -23,12 +23,12 @@ export class Home {
     return this.node.engine.clientFlags(this.client.handle);
   }
 
-  /** True until its last command has run. */
+  /** True while the local client has not finished its last command. */
   get isBusy(): boolean {
     return this.client.state !== ClientState.Ready || this.client.held.bytes > 0;
   }
 
-  /** Returns the state that the client's commands must find on an owner. */
+  /** Returns the connection state that a forwarding link must have in order to run this client's commands. */
   profile(): Profile {
     const { engine } = this.node;
     const { handle, user = "default", password } = this.client;
@@ -55,7 +55,7 @@ export class Home {
 
   receive(bytes: Uint8Array): void {
     this.hasRun = true;
-    // `SpreadClient` has counted them.
+    // `SpreadClient` has already counted these bytes, so avoid counting them twice.
     this.client.inputBytes -= bytes.length;
     this.node.execution.receive(this.client, bytes);
   }

@@ -22,11 +22,11 @@ export interface Profile extends Identity {
   readonly noTouch: boolean;
 }
 
-/** The links that the clients with one profile share. */
+/** The links shared by all clients that have the same profile. */
 export class Lanes {
-  /** Number of clients that refer to these. */
+  /** Number of clients that use this set of links. */
   users = 0;
-  /** By owner. New commands go to the first link. */
+  /** The links to each owner, keyed by node ID. New commands go to the first link in the list. */
   readonly links = new Map<string, OwnerLink[]>();
 
   constructor(readonly profile: Profile) {}
@@ -38,9 +38,9 @@ export class Lanes {
  */
 export class Links {
   private readonly lanes = new Map<string, Lanes>();
-  /** Since when each link has not been used; undefined for a private one, which its client closes. */
+  /** The time since which each link has been idle. Undefined for a dedicated link, which its client closes. */
   private readonly idleSinceMs = new Map<OwnerLink, number | undefined>();
-  /** By owner: a link that only tries logins. */
+  /** For each owner's node ID, a link that is used only to verify logins. */
   private readonly checkers = new Map<string, OwnerLink>();
   private keptAliveMs = 0;
 
@@ -58,7 +58,10 @@ export class Links {
     return this.node.clock.monotonicMs();
   }
 
-  /** The caller must count itself in `users` before the next cron. */
+  /**
+   * Returns the set of shared links for a profile, creating it if necessary. The caller must increment `users` before
+   * the next cron run, which discards unused sets.
+   */
   lanesOf(profile: Profile): Lanes {
     const { user, password, protocol, database, noTouch } = profile;
     const key = JSON.stringify([user, password ?? 0, protocol, database, noTouch]);
@@ -67,13 +70,13 @@ export class Links {
     return lanes;
   }
 
-  /** Returns undefined if the owner cannot be reached. */
+  /** Returns a shared link to the node, opening one if necessary. Returns undefined if the node cannot be reached. */
   shared(lanes: Lanes, id: string): OwnerLink | undefined {
     const links = lanes.links.get(id);
     const current = links?.[0];
     if (current !== undefined && current.loss === undefined && current.waiters === 0)
       return current;
-    // WAIT keeps a link busy, and counts all writes on it. So other commands move on to another link.
+    // WAIT blocks its link and waits for all writes sent over it, so other commands switch to another link.
     const alive = links?.filter(({ loss }) => loss === undefined) ?? [];
     const isFull = alive.length >= sharedLinksMax;
     const link =

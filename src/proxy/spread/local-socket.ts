@@ -24,7 +24,7 @@ export function connectLocally(
     link.send(refusal, 0, refusal.length);
     node.clients.drop(client);
   }
-  // In a later turn, because a command may be running now.
+  // Deliver the input in a later event loop iteration, because another command may be running now.
   const write = (bytes: Uint8Array): void =>
     system.soon(() => client?.closed === false && execution.receive(client, bytes));
   return {
@@ -36,8 +36,9 @@ export function connectLocally(
 }
 
 /**
- * Passes replies on in a later turn, when no command is running and the writes are as safe as the replies promise. Each
- * plain client has only a few commands on their way, which limits the input.
+ * The server side of this node's in-process connection to itself. Replies are delivered in a later event loop
+ * iteration, when no command is running and the writes that they acknowledge are as durable as promised. Input is
+ * bounded because each plain client has only a limited number of commands in flight.
  */
 class LocalLink extends SocketlessLink {
   readonly isShared = true;

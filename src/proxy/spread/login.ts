@@ -7,20 +7,24 @@ import { userOption } from "../vouching.ts";
 
 export interface Identity {
   readonly user: string;
-  /** What the client has sent. Null: the user needs no password. Undefined: a certificate or a token. */
+  /**
+   * The password that the client sent. Null if the user needs none, and undefined after a login by certificate or
+   * token.
+   */
   readonly password: string | null | undefined;
 }
 
-/** Returns the commands that log in. The owner checks them against its own users. */
+/** Returns the commands that log a new link in as this identity. The remote node checks them against its own users. */
 export function greetingOf(node: BareNode, identity: Identity): string[][] {
   const { access, configuration } = node;
   const { user: name, password } = identity;
   const user = access.user(name);
   if (user !== undefined && isOpen(user)) return [["AUTH", name, password ?? ""]];
-  // While the secret is changed, the owner may accept only the other one of the two passwords.
+  // While the shared secret is being rotated there are two passwords, and the owner may not accept the one that the
+  // client used.
   if (name === "default" && user?.takesParts && access.secretUsers !== undefined)
     return [["AUTH", name, access.secretUsers.clients.password]];
-  // A client stays logged in when its password is changed, but that password opens no more links.
+  // A client stays logged in when its password is changed, but the old password cannot authenticate new links.
   const known = [password, name === "default" ? configuration.get("requirepass") : undefined];
   const valid = known.find((each) => typeof each === "string" && acceptsPassword(user, each));
   if (typeof valid === "string") return [["AUTH", name, valid]];
@@ -28,7 +32,7 @@ export function greetingOf(node: BareNode, identity: Identity): string[][] {
   return [...(own === undefined ? [] : [[...own]]), ["REPLCONF", userOption, name]];
 }
 
-/** Does the same for a connection that may be logged in as any user. */
+/** Like `greetingOf`, but for an existing connection, which may currently be logged in as any user. */
 export function reloginOf(node: BareNode, identity: Identity): string[][] {
   const commands = greetingOf(node, identity);
   return commands[0]?.[0] === "AUTH" ? commands : [["AUTH", "default", ""], ...commands];
@@ -41,7 +45,10 @@ export function isOutdated({ access }: BareNode, { user: name, password }: Ident
   return password !== undefined && !acceptsPassword(user, password ?? "");
 }
 
-/** Returns the node's own user. It asks only what no client gets to see. */
+/**
+ * Returns the identity with which this node logs in to its peers. It is used only for internal queries whose replies no
+ * client sees.
+ */
 export function nodeIdentity(node: BareNode): Identity {
   const { user, password } = peerLogin(node);
   return { user: user || "default", password };

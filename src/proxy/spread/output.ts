@@ -20,9 +20,9 @@ export class Output implements ClientLink {
   readonly fileDescriptor: number;
   readonly unixSocket: boolean;
   readonly usesTls: boolean;
-  /** While this is set, the node's own output waits for `flush`, too. */
+  /** While true, locally produced output is buffered until `flush`, just like forwarded replies. */
   gathers = false;
-  /** Removes messages that the client gets from another node. */
+  /** Filters this node's own output, to remove messages that the client receives from another node instead. */
   filter: ((bytes: Uint8Array) => Uint8Array) | undefined;
   private readonly gathered = new ByteSink();
 
@@ -80,7 +80,7 @@ export class Output implements ClientLink {
   }
 
   pauseReading(): void {
-    // This node gets one command at a time.
+    // There is nothing to pause, because the local client is given only one command at a time.
   }
 
   resumeReading(): void {

@@ -19,33 +19,50 @@ export interface OwnerSocket extends LinkSocket {
   send(memory: Uint8Array, offset: number, length: number): void;
 }
 
-/** `room` returns the longest reply that any waiting client would take. */
+/**
+ * Opens the socket of a link. `room` returns the size of the largest reply that any client waiting on the link can
+ * accept.
+ */
 export type Dial = (events: SocketEvents, room: () => number) => OwnerSocket;
 
-/** The client that a call belongs to. It hears of each call exactly once, and then gets `settle`. */
+/**
+ * The client to which a forwarded call belongs. The link reports the outcome of each call exactly once, and then calls
+ * `settle`.
+ */
 export interface Caller {
   readonly isClosed: boolean;
-  /** It is closed, or has closed its half of the connection. */
+  /** True if the client is closed, or has closed its sending half of the connection. */
   readonly hasLeft: boolean;
-  /** `Clock.monotonicMs` of its login. */
+  /** The time (`Clock.monotonicMs`) at which the client logged in. */
   readonly loginMs: number;
-  /** `ClientLink.replyRoom`; Infinity if there is no such limit. */
+  /**
+   * Number of reply bytes that the client can still accept (`ClientLink.replyRoom`), or Infinity if it has no such
+   * limit.
+   */
   readonly replyRoom: number;
-  /** Returns true if its calls may go over another link. Its later writes then wait for them. */
+  /**
+   * Returns true if the client's reads may use a second link to bypass a stalled write. The client's later writes then
+   * wait for those reads.
+   */
   allowsBypass(): boolean;
-  /** Returns false if the client has no room for so many bytes of this call's reply. `onSkipped` follows then. */
+  /**
+   * Returns false if the client has no room for this many bytes of the call's reply. The reply is then discarded, and
+   * `onSkipped` is called.
+   */
   admits(call: Call, bytes: number): boolean;
-  /** The owner has cut a reply. Its error follows. */
+  /**
+   * Called when the owner has aborted a reply because it was too large. The owner's error is then passed to `onReply`.
+   */
   onTooLarge(): void;
   onSkipped(call: Call, bytes: number): void;
-  /** The bytes are valid only during the call. */
+  /** Delivers the call's reply. `bytes` is valid only until this method returns. */
   onReply(call: Call, link: OwnerLink, bytes: Uint8Array, start: number, end: number): void;
-  /** The command has not run, for this reason. */
+  /** Called when the owner has refused to run the command. `text` is its error. */
   onRefused(call: Call, link: OwnerLink, text: string): void;
   /** The command was not sent, because the owner has refused the login with this error. */
   onDenied(call: Call, link: OwnerLink, text: string): void;
   onLost(call: Call, link: OwnerLink, wasSent: boolean): void;
-  /** Called when the link has no more news for now. */
+  /** Called after the link has reported all outcomes that are currently available. */
   settle(): void;
 }
 
@@ -70,19 +87,22 @@ export const nobody: Caller = {
 export interface Entry {
   readonly call: Call;
   caller: Caller;
-  /** What was sent with a script. */
+  /** How a script was guarded on this link, to tell its errors from the owner's refusals. See `Call.guard`. */
   guard: Call["guard"];
-  /** Replies to ASKING and SCRIPT LOAD that are still to come, and then those within a transaction. */
+  /**
+   * Numbers of replies still expected before the call's own: first those to ASKING and SCRIPT LOAD (`prefixReplies`),
+   * then those within a transaction or to a probe (`leadingReplies`).
+   */
   prefixReplies: number;
   leadingReplies: number;
   next: Entry | undefined;
 }
 
-/** About this much is allocated for a call, besides its bytes. */
+/** Estimated garbage per forwarded call, in bytes, excluding its payload. */
 const bytesPerCall = 250;
-/** Longer errors are no refusals. */
+/** Only this many bytes of an error are examined, because no refusal (such as MOVED) is longer. */
 const refusalBytesMax = 512;
-/** Approximate bytes that a call needs besides its command. */
+/** Approximate memory overhead of a pending call, in bytes, excluding the encoded command. */
 export const callRecordBytes = 256;
 const asking = encodeCommand(["ASKING"]);
 export const multi: Uint8Array = encodeCommand(["MULTI"]);
@@ -97,16 +117,18 @@ export const exec: Uint8Array = encodeCommand(["EXEC"]);
  * because all later replies could go to the wrong clients.
  */
 export class OwnerLink {
-  /** Why the link has ended. */
+  /** The reason why the link was closed. Undefined while it is open. */
   loss: string | undefined;
   /** The owner's error if it has refused the login. */
   denial: string | undefined;
-  /** It has ended because the owner has given back the open calls. */
+  /** True if the link was closed because the owner confirmed the withdrawal of its pending calls. See `recall.ts`. */
   isRecalled = false;
-  /** Clients that have written here, and those of them that now ask for WAIT. */
+  /**
+   * Number of clients that have sent writes over this link. `waiters` is the number of clients now running WAIT on it.
+   */
   writers = 0;
   waiters = 0;
-  /** Set by each call, and cleared by whoever looks for idle links. */
+  /** Set whenever a call is sent, and cleared by `Links.cron` when it checks for idle links. */
   wasUsed = true;
   /** The owner's client ID for this link. */
   remoteId: string | undefined;
@@ -117,20 +139,32 @@ export class OwnerLink {
   private greetingReplies: number;
   protected first: Entry | undefined;
   private last: Entry | undefined;
-  /** The owner tells the errors of scripts from its own, so they need no guard. */
+  /**
+   * True if the owner marks errors that come from scripts, so that scripts can be sent without a guard (`Call.guard`).
+   */
   private marksErrors = false;
   private hasNews = true;
   private readonly unsent = new ByteSink();
   private isFlushDue = false;
   private readonly ends = new ReplyEnds();
-  /** The beginning of a reply that is not complete, unless the caller has no room for it; and its length. */
+  /**
+   * The chunks received so far of an incomplete reply, or undefined if the reply is being discarded because the client
+   * has no room for it. `piecesBytes` counts the received bytes in both cases.
+   */
   private pieces: Uint8Array[] | undefined = [];
   private piecesBytes = 0;
-  /** The first error within the current transaction that decides its reply, or that of a probe. */
+  /**
+   * The first error that determines the outcome of the current transaction, or the error returned for a script's probe.
+   */
   private leadingError: string | undefined;
-  /** Undefined until the first of the leading replies. */
+  /**
+   * True if the first reply for the current call, normally the one to MULTI, was an error. Undefined until it arrives.
+   */
   private isMultiRefused: boolean | undefined;
-  /** This node's records of the scripts that were loaded here. After SCRIPT FLUSH a script gets a new record. */
+  /**
+   * The scripts already loaded over this link, identified by this node's script objects. After SCRIPT FLUSH a script
+   * gets a new object, so it is loaded again.
+   */
   private scripts = new WeakSet<ScriptText>();
   private readonly flush = (): void => {
     const { unsent } = this;
@@ -167,7 +201,7 @@ export class OwnerLink {
     return this.first === undefined;
   }
 
-  /** The link must not have ended. */
+  /** Sends the call, or queues it until the login has succeeded. The link must still be open. */
   send(call: Call, caller: Caller): void {
     const { leadingReplies, guard } = call;
     const entry: Entry = { call, caller, guard, prefixReplies: 0, leadingReplies, next: undefined };
@@ -179,8 +213,9 @@ export class OwnerLink {
   }
 
   /**
-   * Returns the bytes that the link holds for clients that have left; 0 if a reply has come since the last call. Clients
-   * that give up on a paused owner and connect again would pile them up without end.
+   * Returns the memory held by the pending calls of disconnected clients, or 0 if the owner has sent data since the
+   * previous check. Without a limit, clients that keep timing out on a paused owner and reconnecting would make it grow
+   * indefinitely.
    */
   orphanBytes(): number {
     const isStalled = !this.hasNews;
@@ -191,19 +226,25 @@ export class OwnerLink {
     return bytes;
   }
 
-  /** Asks the owner to give back the calls if a pause holds them, and the client of a write has left. */
+  /**
+   * If a client has disconnected with a write pending, asks the owner to withdraw this link's calls. The owner does so
+   * only if a pause is holding them.
+   */
   recallAbandoned(): void {
     let entry = this.isReady ? this.first : undefined;
     while (entry !== undefined && !(entry.call.writes && entry.caller.hasLeft)) entry = entry.next;
     if (entry !== undefined) this.socket.write(recallRequest);
   }
 
-  /** Keeps the owner's `timeout` from closing the link. An empty line gets no reply, and needs no right. */
+  /**
+   * Sends an empty line, so that the owner's idle `timeout` does not close the link. An empty line gets no reply and
+   * requires no ACL permission.
+   */
   keepAlive(): void {
     if (this.isReady && this.isIdle) this.socket.write(Uint8Array.of(0x0d, 0x0a));
   }
 
-  /** Ends the link. Commands that it has accepted are still sent. */
+  /** Flushes buffered commands, closes the link, and notifies the clients of all unanswered calls. */
   close(reason: string): void {
     if (this.loss !== undefined) return;
     this.flush();
@@ -211,8 +252,8 @@ export class OwnerLink {
     this.socket.close();
     const callers = new Set<Caller>();
     for (let entry = this.first; entry !== undefined; entry = entry.next) {
-      // Before the login has succeeded, no command has left.
-      // Without MULTI, the first commands of a recalled transaction have run.
+      // No command is sent before the login succeeds. Withdrawn calls have not run either, with one exception: if MULTI
+      // was refused, the first commands of that transaction have run individually.
       const mayHaveRun = this.isRecalled
         ? entry === this.first && this.isMultiRefused === true && entry.guard !== "probe"
         : this.isReady;
@@ -225,7 +266,7 @@ export class OwnerLink {
   }
 
   private replyRoom(): number {
-    // Commands of a link that has ended still run, and must have their whole effect.
+    // Commands sent over a link that has since closed still run, and a reply size limit must not cut them short.
     let room = this.loss === undefined ? 0 : Number.POSITIVE_INFINITY;
     for (let entry = this.first; entry !== undefined && Number.isFinite(room); entry = entry.next)
       room = Math.max(room, entry.caller.replyRoom);
@@ -262,7 +303,10 @@ export class OwnerLink {
     }
   }
 
-  /** A client takes a script for known once it has sent it to any shard. Returns the number of commands. */
+  /**
+   * Queues SCRIPT LOAD for each of the call's scripts that this link has not loaded yet, and returns their number. This
+   * is needed because a client assumes that a script is cached once it has sent it to any shard.
+   */
   private loadScripts({ scripts = [] }: Call): number {
     let count = 0;
     for (const script of scripts) {
@@ -298,7 +342,7 @@ export class OwnerLink {
   private keep(piece: Uint8Array): void {
     const { first, pieces } = this;
     this.piecesBytes += piece.length;
-    // Short replies are always kept, so that refusals and the replies before a call's own are seen.
+    // Short replies are always buffered, so that refusals and the replies that precede a call's own can be examined.
     if (this.piecesBytes <= forwardedBatchBytes) pieces?.push(piece.slice());
     else if (first === undefined || !this.isReady)
       this.close("the reply to the handshake is too long");
@@ -338,7 +382,8 @@ export class OwnerLink {
     if (!this.isLast(entry, error)) return;
     const { call, caller, guard } = entry;
     if (error !== "") {
-      // Without MULTI the commands have run one by one, and the error of EXEC would deny that.
+      // MULTI was refused, so the commands have run individually. The error from EXEC would wrongly suggest that none
+      // ran.
       if (isMultiRefused && guard !== "probe") {
         caller.onLost(call, this, true);
         return;
@@ -359,7 +404,7 @@ export class OwnerLink {
     caller.onReply(call, this, bytes, from, end);
   }
 
-  /** Counts a reply. Returns true if it is the call's own, which then leaves the link. */
+  /** Accounts for one reply. If it is the call's final reply, removes the call from the queue and returns true. */
   private isLast(entry: Entry, error: string): boolean {
     if (entry.prefixReplies > 0) {
       entry.prefixReplies--;
@@ -391,13 +436,16 @@ export class OwnerLink {
 
 const oneResult = "*1\r\n";
 
-/** Returns the beginning of an error; "" for any other reply. */
+/** Returns the text of an error reply, truncated at `refusalBytesMax`, or "" for any other reply. */
 function errorIn(bytes: Uint8Array, start: number, end: number): string {
   if (bytes[start] !== ReplyMark.Error) return "";
   return latin1Part(bytes, start + 1, Math.min(end - 2, start + refusalBytesMax));
 }
 
-/** Returns why the command has not run, if its error and that of a leading reply prove it. */
+/**
+ * Returns the reason why the owner refused the command, or undefined if the errors do not prove a refusal. `error` is
+ * the final reply, and `leading` is an earlier error from the call's transaction or probe.
+ */
 function refusalOf(
   { guard }: Entry,
   error: string,

@@ -9,7 +9,9 @@ export const beingMoved = "it is being moved";
 /** Decides how long one client's commands keep waiting when the node that owns their keys is unavailable. */
 export class Patience {
   private resentMs = 0;
-  /** When a command has last waited in vain: by owner, or by slot if that was being moved. */
+  /**
+   * The time at which a command last gave up waiting, keyed by the owner's ID, or by slot if the slot was migrating.
+   */
   private readonly givenUpMs = new Map<string | number | null, number>();
 
   constructor(
@@ -21,7 +23,7 @@ export class Patience {
     this.resentMs = this.clock.steadyMs();
   }
 
-  /** Counts a refusal. Returns false if the call must fail. */
+  /** Records that the call was refused. Returns true if it may be retried, and false if it must fail. */
   allowsRetry(call: Call, link: OwnerLink | undefined, reason: string): boolean {
     const { shards, givenUpMs } = this;
     const nowMs = this.clock.steadyMs();
@@ -31,7 +33,8 @@ export class Patience {
       call.refusals = 0;
     }
     call.refusals++;
-    // Otherwise a long pipeline would wait once for each of its windows.
+    // After a recent timeout, further commands with the same cause fail at once. Otherwise a long pipeline would wait
+    // the full timeout for each batch of commands.
     for (const [each, atMs] of givenUpMs)
       if (nowMs - atMs > forwardGivenUpMs) givenUpMs.delete(each);
     const cause = reason === beingMoved ? call.slot : shards.ownerOf(call.slot);
@@ -43,7 +46,10 @@ export class Patience {
   }
 }
 
-/** The node that a first refusal names may know more than the bus has told this one. */
+/**
+ * Returns true if the call has just been redirected by its first or second refusal. Such a redirection is worth
+ * following, because it may be more up to date than what this node has learnt from the cluster bus.
+ */
 function isLed({ redirect, refusals }: Call): boolean {
   return redirect !== undefined && refusals <= 2;
 }

@@ -20,21 +20,24 @@ import type { Shards } from "./shards.ts";
 
 /** The interface through which a pipeline calls its client. */
 export interface PipelineClient {
-  /** Bytes of replies that it has not read yet. */
+  /** Number of reply bytes that the client has not read yet. */
   readonly unreadBytes: number;
   readonly hasInputEnded: boolean;
-  /** As in `Caller`. */
+  /** Number of reply bytes that the client can still accept. See `Caller.replyRoom`. */
   readonly replyRoom: number;
-  /** The longest reply that it may get. */
+  /** Maximum size of a single reply to this client. */
   readonly replyBytesMax: number;
-  /** Returns false, and closes the client, if its limits or the node's memory allow no such further bytes. */
+  /**
+   * Checks that the client's limits and the node's memory allow this many more reply bytes. If not, closes the client
+   * and returns false.
+   */
   reserve(bytes: number): boolean;
   output(bytes: Uint8Array, start: number, end: number): void;
   /** Called after replies, when there may be room for more calls. */
   proceed(): void;
-  /** Called when an owner has refused its login. */
+  /** Called when an owner has refused the client's login. */
   onDenied(): void;
-  /** Closes the connection after the replies so far. */
+  /** Closes the connection after sending the replies that have been output so far. */
   giveUp(reason: string): void;
 }
 
@@ -52,28 +55,31 @@ export interface PipelineClient {
  *   unknown, any reply could be wrong, so the client is disconnected after the earlier replies (`abandon`).
  */
 export class Pipeline implements Caller {
-  /** Bytes of replies that wait for earlier ones. */
+  /** Size of the replies that are buffered until earlier calls have been answered. */
   heldBytes = 0;
-  /** Bytes of long replies that are not complete. */
+  /** Number of bytes received so far of long replies that are still incomplete. */
   arrivingBytes = 0;
-  /** The link of the last call, and whether all open calls took it. */
+  /** The link used by the most recent call. `isOnOneLink` is true if all outstanding calls used that link. */
   lastLink: OwnerLink | undefined;
   private isOnOneLink = true;
   isClosed = false;
-  /** The open calls are those from `head` on. */
+  /** The calls in command order. Those from index `head` onwards are outstanding. */
   private calls: Call[] = [];
   private head = 0;
   private sentCount = 0;
   private requestBytes = 0;
   private window = forwardedCallsFirst;
-  /** `Shards.version` of the calls that are on their way. */
+  /** The value of `Shards.version` when the calls in flight were routed. */
   private version = 0;
   private isRecovering = false;
   private isChecked = false;
   private isSleeping = false;
   private ownPatience: Patience | undefined;
   private lastWrite: Call | undefined;
-  /** Calls on their way that no read may overtake, and whether a read on its way has taken a bypass. */
+  /**
+   * Number of calls in flight that no read may overtake. `hasBypassed` is true if a read in flight may be on a bypass
+   * link (see `SharedLink`).
+   */
   private fixedCount = 0;
   private hasBypassed = false;
 
@@ -105,7 +111,10 @@ export class Pipeline implements Caller {
     return this.calls.length - this.head < this.window && this.requestBytes < forwardedWindowBytes;
   }
 
-  /** Returns true if all open calls run before one that is now sent to this node. */
+  /**
+   * Returns true if all outstanding calls went over one link to node `id`, so that they run before a call sent there
+   * now.
+   */
   hasOnlyCallsTo(id: string | null): boolean {
     return this.isEmpty || (this.isOnOneLink && this.lastLink?.ownerId === id);
   }
@@ -125,7 +134,7 @@ export class Pipeline implements Caller {
     this.append(call);
     const link = this.isRecovering ? undefined : this.route(call);
     const { version } = this.shards;
-    // Only one link keeps the order. After a change of the ways, this call could overtake those on the old link.
+    // Order is guaranteed only within one link. After a routing change, this call could overtake calls on the old link.
     const keepsOrder = version === this.version && (call.mayBypass || !this.hasBypassed);
     if (link !== undefined && (this.sentCount === 0 || keepsOrder)) {
       this.version = version;
@@ -145,7 +154,7 @@ export class Pipeline implements Caller {
     }
   }
 
-  /** Calls that are on their way still run, but nothing is sent again. */
+  /** Discards all outstanding calls. Calls in flight still run on their owners, but none is resent. */
   close(): void {
     this.isClosed = true;
     this.calls = [];
@@ -184,7 +193,7 @@ export class Pipeline implements Caller {
     if (!call.mayBypass) this.fixedCount--;
   }
 
-  // What the links report.
+  // Callbacks from the links (the `Caller` interface).
 
   allowsBypass(): boolean {
     if (this.isClosed || this.fixedCount > 0) return false;
@@ -207,7 +216,7 @@ export class Pipeline implements Caller {
 
   private wants(call: Call, bytes: number): boolean {
     if (this.isClosed || bytes > (call.replyBytesMax ?? this.client.replyBytesMax)) return false;
-    // The window bounds these.
+    // Short replies are always accepted, because the limit on outstanding calls (`window`) bounds their total size.
     if (bytes <= forwardedBatchBytes) return true;
     const isFirst = call === this.calls[this.head];
     const backlog = this.client.unreadBytes + (isFirst ? 0 : this.heldBytes + bytes);
@@ -219,7 +228,10 @@ export class Pipeline implements Caller {
     return false;
   }
 
-  /** A link with a limit of its own has its own way to report that. */
+  /**
+   * If the client's connection has its own reply size limit, trigger that limit, so that the connection reports the
+   * oversized reply in its usual way.
+   */
   onTooLarge(): void {
     if (Number.isFinite(this.client.replyRoom)) this.client.reserve(Number.POSITIVE_INFINITY);
   }
@@ -229,7 +241,7 @@ export class Pipeline implements Caller {
     this.fitWindow(bytes);
     const { replyBytesMax = this.client.replyBytesMax } = call;
     call.isTooLong = bytes > replyBytesMax;
-    // It has run, and its reply is gone. Only a read can get it again.
+    // The command has run, but its reply was discarded. Only a read can be repeated to get the reply again.
     if (call.writes) this.abandon(call);
     else if (call.isTooLong) this.answer(call, tooLong(replyBytesMax));
     else if (call.slot < 0) this.abandon(call);
@@ -256,7 +268,8 @@ export class Pipeline implements Caller {
 
   onRefused(call: Call, link: OwnerLink, text: string): void {
     this.takeBack(call);
-    // Outside of a transaction a script may run, and free memory.
+    // The owner had no memory to queue the script. Retry without the transaction, since the script may then run, and
+    // may free memory.
     if (call.guard === "transaction" && text.startsWith("OOM ")) {
       call.guard = "probe";
       call.memoryError = text;
@@ -268,7 +281,8 @@ export class Pipeline implements Caller {
       this.fail(call, text);
       return;
     }
-    // Redis 7.0 closes the connection after this error. A write that followed on it would have an unknown fate.
+    // Redis 7.0 closes the connection after this error. Close it now, or the outcome of the next write on it would be
+    // unknown.
     if (call.isPrivate && text.startsWith("UNBLOCKED")) link.close(text);
     const { kind, address } = refusal;
     const id = address === undefined ? undefined : this.shards.find(address, link.ownerId);
@@ -297,12 +311,14 @@ export class Pipeline implements Caller {
     call.redirect = undefined;
     call.isRecalled = link.isRecalled && !wasSent;
     if (wasSent && call.renew === undefined) call.losses++;
-    // The write may have run. A read that keeps losing its link may be what ends the link.
+    // A write that was sent may have run. A read that repeatedly loses its link may itself be causing the
+    // disconnections.
     if ((wasSent && call.writes) || call.losses >= forwardLossesMax) this.abandon(call);
     else if (link.isRecalled && call.writes && this.hasLeft) this.abandon(call);
     else if (call.slot < 0)
       this.failUnreached(call, `ERR The connection to the node was lost: ${link.loss}`);
-    // A pause may last longer than the patience with a failed owner.
+    // Resend a withdrawn call without a deadline, because a pause may last longer than the retry timeout for a failed
+    // owner.
     else if (link.isRecalled) this.repeat(call);
     else this.retry(call, link, link.loss ?? "");
   }
@@ -314,14 +330,17 @@ export class Pipeline implements Caller {
     this.client.proceed();
   }
 
-  /** Keeps the expected replies within the window's bytes. */
+  /**
+   * Adjusts the limit on outstanding calls, so that replies of this size would total about `forwardedWindowBytes` at
+   * most.
+   */
   private fitWindow(replyBytes: number): void {
     if (replyBytes * this.window > forwardedWindowBytes)
       this.window = Math.ceil(forwardedWindowBytes / replyBytes);
     else if (this.window < forwardedCallsMax) this.window++;
   }
 
-  // Replies.
+  // Delivering replies.
 
   private answer(call: Call, reply: Uint8Array): void {
     call.state = CallState.Answered;
@@ -362,14 +381,17 @@ export class Pipeline implements Caller {
     if (this.calls.length === 0) this.isRecovering = this.isChecked = false;
   }
 
-  // After refusals.
+  // Recovering from refused calls.
 
   private retry(call: Call, link: OwnerLink | undefined, reason: string): void {
     if (this.patience.allowsRetry(call, link, reason)) this.repeat(call);
     else this.fail(call, `CLUSTERDOWN Slot ${call.slot} is not served: ${reason}`);
   }
 
-  /** No later command may start: it could run without this one, or before it. */
+  /**
+   * Gives up on the call, so that the client is disconnected after the earlier replies. No later command may start,
+   * because it could run without this one, or before it.
+   */
   private abandon(call: Call): void {
     call.state = CallState.Fatal;
     this.isRecovering = true;
@@ -386,7 +408,7 @@ export class Pipeline implements Caller {
     if (this.sentCount === 0) this.node.system.soon(() => this.settle());
   }
 
-  /** Sends the first open call again. The next one follows when this is back. */
+  /** Resends the oldest outstanding call. The next call is resent only after this one has been answered. */
   private recover(): void {
     assert(this.sentCount === 0, "who has overtaken whom is known only when all calls are back");
     if (!this.isChecked) {
@@ -396,9 +418,9 @@ export class Pipeline implements Caller {
       this.deliver();
     }
     const call = this.calls[this.head];
-    // The client's next read brings us back here.
+    // If too many replies are unread, recovery resumes when the client has read them.
     if (call === undefined || this.client.unreadBytes > repliesAheadBytesMax) return;
-    // MOVED and then ASK is the usual way to a key that has just moved.
+    // The first two retries are immediate, because MOVED followed by ASK is normal for a key that has just migrated.
     if (call.refusals <= 2) this.resend(call);
     else {
       this.isSleeping = true;
@@ -409,7 +431,10 @@ export class Pipeline implements Caller {
     }
   }
 
-  /** After a later write, a script cannot be tried again. But the owner's lack of memory is a true reply to it. */
+  /**
+   * A script that was refused for lack of memory cannot be retried once a later write to its slot has run. Answers such
+   * scripts with the owner's OOM error, which is a correct reply.
+   */
   private failOvertakenScripts(): void {
     const writtenSlots = new Set<number>();
     for (const call of this.calls.slice(this.head).reverse()) {

@@ -13,7 +13,7 @@ const lineBytesMax = 64 * 1024;
 const argumentsMax = 2 ** 31 - 1;
 const unauthenticatedArgumentsMax = 10;
 const unauthenticatedBulkMax = 16 * 1024;
-/** A longer list of bounds is not kept for the next command. */
+/** A `Request.bounds` array longer than this is released instead of being reused for the next command. */
 const keptBoundsMax = 256;
 const noBytes: Uint8Array = new Uint8Array(0);
 
@@ -26,7 +26,7 @@ export class Request {
   start = 0;
   end = 0;
   count = 0;
-  /** For each argument its start and its end, counted from `start`. */
+  /** The start and end offsets of each argument, relative to `start`. */
   bounds: number[] = [];
 
   startOf(index: number): number {
@@ -53,7 +53,7 @@ export class Request {
     return Array.from({ length: this.count }, (_, index) => this.word(index));
   }
 
-  /** Returns a copy that stays valid when the reader goes on. */
+  /** Returns a copy that stays valid after the reader advances to the next command. */
   kept(): Request {
     return Object.assign(new Request(), this, { bounds: this.bounds.slice(0, 2 * this.count) });
   }
@@ -69,17 +69,23 @@ export class Request {
  * re-encoded.
  */
 export class RequestReader {
-  /** The input has a protocol error. `rest` begins with that command. */
+  /** True if the input has a protocol error. `rest()` then begins with the malformed command. */
   isMalformed = false;
-  /** Unread input is from `start` to `end`. Commands on their way refer to the bytes before it. */
+  /**
+   * The input buffer. Unread input lies between `start` and `end`. Commands in flight still refer to the bytes before
+   * it.
+   */
   private bytes = noBytes;
   private start = 0;
   private end = 0;
-  /** Bytes of the next command that have been examined, and how many of its arguments follow them; -1: none yet. */
+  /**
+   * Number of bytes of the next command that have been parsed. `missing` is the number of arguments left to parse, or
+   * -1 if the array header has not been read yet.
+   */
   private examined = 0;
   private missing = -1;
   private isRegular = true;
-  /** The number in the line that `readHeader` has read. */
+  /** The count or length that `readHeader` parsed last. */
   private number = 0;
   private readonly reused = new Request();
   private next: Request | undefined;
@@ -165,7 +171,10 @@ export class RequestReader {
     return true;
   }
 
-  /** Reads a mark and a number without leading zeros. Returns the offset after the line; -1 if it is incomplete or wrong. */
+  /**
+   * Parses a RESP header line: a type byte and a number without leading zeros. Returns the offset after the line, or -1
+   * if the line is incomplete or invalid.
+   */
   private readHeader(start: number): number {
     const { bytes, end } = this;
     const first = bytes[start + 1] === 0x2d ? start + 2 : start + 1;
@@ -178,7 +187,7 @@ export class RequestReader {
     }
     const isNumber = at > first && number < 2 ** 63 && (bytes[first] !== 0x30 || at <= start + 2);
     if (at + 2 > end || bytes[at] !== carriageReturn || !isNumber || bytes[start] === 0) {
-      // The error text depends on the whole line.
+      // Wait for the end of the line before rejecting it, because the error text depends on the whole line.
       if (this.lineEnd(start, end - 1, carriageReturn) >= 0 || end - start > lineBytesMax)
         this.refuse();
       return -1;
@@ -188,7 +197,10 @@ export class RequestReader {
     return at + 2;
   }
 
-  /** Returns the distance to the mark, or -1. As in the engine, a zero byte hides what follows. */
+  /**
+   * Returns the distance from `start` to the first `mark` byte, or -1. As in the engine, the search stops at a zero
+   * byte.
+   */
   private lineEnd(start: number, end: number, mark: number): number {
     const { bytes } = this;
     for (let at = start; at < end && bytes[at] !== 0; at++)

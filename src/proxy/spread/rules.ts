@@ -8,23 +8,26 @@ import { arityFits, type CommandTable } from "../../commands/table.ts";
 import type { Request } from "./request.ts";
 
 export enum Place {
-  /** This node's own client: commands about the connection, channels, or this node. */
+  /** Runs locally. Used for commands about the connection, pub/sub channels, or this node. */
   Home = 0,
-  /** The owner of its keys; without keys, any primary. */
+  /** Runs on the node that owns the command's keys, or on any primary if it has no keys. */
   Owner = 1,
-  /** The same, after the client's earlier commands on other shards: a script may tell others of their results. */
+  /**
+   * Like `Owner`, but waits for the client's earlier commands on other shards, because a script may notify other
+   * clients of their results.
+   */
   Script = 2,
-  /** The same, over a link of the client's own. */
+  /** Like `Owner`, but uses a link dedicated to the client, because the command may block. */
   Blocking = 3,
-  /** The owner of each key. */
+  /** Is split into parts, each of which runs on the node that owns its keys. */
   Split = 4,
-  /** All shards. */
+  /** Runs on all shards. */
   Spanning = 5,
-  /** MULTI, EXEC, WATCH and their like. */
+  /** Commands that affect transaction state: EXEC, DISCARD, WATCH, UNWATCH and RESET. */
   Transaction = 6,
-  /** Home, after the subscriptions on other nodes that it needs. */
+  /** Runs locally, after any subscriptions that it needs on other nodes have been set up. */
   Subscription = 7,
-  /** It would show one shard as if it were all, or a cluster. */
+  /** Is rejected, because the command would treat one shard as the whole data set, or would expose the cluster. */
   Refused = 8,
 }
 
@@ -37,7 +40,7 @@ export interface Rule {
 const places: readonly (readonly [Place, string])[] = [
   [Place.Owner, "function|list function|dump function|stats"],
   [Place.Script, "eval eval_ro evalsha evalsha_ro fcall fcall_ro"],
-  // Not JSON.MSET: it changes all keys or none, so the owner refuses keys of several slots.
+  // JSON.MSET is not split, because it must change all keys or none. The owner rejects it if its keys span slots.
   [Place.Split, "mget json.mget mset del unlink exists touch ts.madd"],
   [
     Place.Spanning,
@@ -54,20 +57,20 @@ function ruleOf(row: CommandRow): Rule {
   const named = places.find(([, names]) => names.split(" ").includes(row.fullName));
   const keyed = (row.flags & CommandFlag.Blocking) === 0 ? Place.Owner : Place.Blocking;
   const place = named?.[0] ?? (row.keys.length === 0 ? Place.Home : keyed);
-  // PFCOUNT may replicate, but can be repeated.
+  // A read-only command never counts as a write. PFCOUNT, for example, may replicate, but is safe to repeat.
   const reads = (row.flags & CommandFlag.ReadOnly) !== 0;
   const mayWrite = (row.flags & (CommandFlag.Write | CommandFlag.MayReplicate)) !== 0;
   return { row, place, writes: mayWrite && !reads };
 }
 
-/** Spellings of names that are remembered. */
+/** Maximum number of command name spellings (such as `GET` and `get`) in the lookup cache. */
 const spellingsMax = 1024;
 
 export class Rules {
   /** False if MULTI or EXEC is renamed. */
   readonly hasTransactions: boolean;
   private readonly byRow = new Map<CommandRow, Rule>();
-  /** By a hash of the name as it was sent, so that a known name needs no string. */
+  /** Cache of rules, keyed by a hash of the command name's raw bytes, so that a cache hit allocates no string. */
   private readonly bySpelling = new Map<number, { name: Uint8Array; rule: Rule }>();
 
   constructor(private readonly commands: CommandTable) {
@@ -76,7 +79,7 @@ export class Rules {
     );
   }
 
-  /** Returns undefined for an unknown command, or a wrong number of arguments. */
+  /** Returns the routing rule for the request, or undefined for an unknown command or a wrong number of arguments. */
   of(request: Request): Rule | undefined {
     const { bytes } = request;
     const start = request.startOf(0);
@@ -117,12 +120,15 @@ export function firstKeyOf(rule: Rule, request: Request): number {
   const { first } = row.range;
   if (place === Place.Script) return request.count > 3 && request.text(2) !== "0" ? 3 : 0;
   if (first > 0 && row.name !== "migrate") return first < request.count ? first : 0;
-  // With KEYS, MIGRATE has an empty text in the place of its one key.
+  // With the KEYS option, the single-key argument of MIGRATE is an empty string, so use the last key.
   const keys = keysOf(rule, request);
   return (row.name === "migrate" ? keys.at(-1) : keys[0]) ?? 0;
 }
 
-/** Valkey 9.1 does not check the slots of MSETEX, and would store keys that belong to other nodes. */
+/**
+ * Returns true for an MSETEX whose keys span slots. The proxy must detect this itself, because Valkey 9.1 does not, and
+ * would store keys that belong to other nodes.
+ */
 export function crossesUnnoticed(rule: Rule, request: Request): boolean {
   if (rule.row.name !== "msetex") return false;
   return new Set(keysOf(rule, request).map((at) => request.slotOf(at))).size > 1;

@@ -6,12 +6,18 @@
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { infoVersion } from "../../resp/info-fields.ts";
 
-/** All state is in the cursor, so a walk can continue on another node. */
+/**
+ * The decoded cursor of a SCAN over all shards. It holds all state, so the client can continue the scan through another
+ * node.
+ */
 export interface Cursor {
   readonly slot: number;
-  /** The slot is being moved, and the walk has finished the keys of its source. */
+  /** True if the slot is migrating, and the scan has finished the source node and continues on the target node. */
   readonly isAtTarget: boolean;
-  /** 16 bits that stand for the process to which `position` means something. Any other begins the slot again. */
+  /**
+   * A 16-bit hash that identifies the server process for which `position` is valid. On any other process, the scan
+   * restarts the slot.
+   */
   readonly fingerprint: number;
   readonly position: bigint;
 }
@@ -22,12 +28,16 @@ export function cursorAt(slot: number, isAtTarget = false): Cursor {
   return { slot, isAtTarget, fingerprint: 0, position: 0n };
 }
 
-/** With a position of this size, the cursor is below 2^53. Some clients keep it in a double. */
+/**
+ * If the position fits in this many bits, the cursor stays below 2^53. That matters because some clients store it in a
+ * double.
+ */
 const shortBits = 22;
 
 /**
- * Positions count from their highest bit, so dropping the high bits goes back a little, and a key may come twice. Returns
- * undefined if that would undo the step that began at `from`: the walk must take another one first.
+ * Truncates the position of `next` to `shortBits` bits. Positions are incremented starting at their highest bit, so
+ * dropping the high bits moves the scan back slightly, and a key may be returned twice. Returns undefined if that would
+ * cancel all progress since `from`; the scan must then take another step first.
  */
 export function shortened(next: Cursor, from: Cursor): Cursor | undefined {
   const position = BigInt.asUintN(shortBits, next.position);
@@ -37,14 +47,20 @@ export function shortened(next: Cursor, from: Cursor): Cursor | undefined {
   return standsStill ? undefined : { ...next, position };
 }
 
-/** The position is in the highest bits. */
+/**
+ * Encodes the cursor as a decimal number. From the lowest bit up, it holds the slot, `isAtTarget`, the fingerprint and
+ * the position.
+ */
 export function cursorText({ slot, isAtTarget, fingerprint, position }: Cursor): string {
   if (slot >= SLOT_COUNT) return "0";
   const low = slot | (isAtTarget ? 1 << 14 : 0) | (fingerprint << 15);
   return String((position << 31n) | BigInt(low));
 }
 
-/** Accepts what a single server does: a sign, an empty text, and anything after a null byte. */
+/**
+ * Parses a client's cursor. Like a standalone server, it accepts a sign, an empty string, and anything after a null
+ * byte.
+ */
 export function parseCursor(text: string): Cursor | undefined {
   const match = /^(?:([+-]?)0*(\d{1,20}))?(?:\0|$)/.exec(text);
   const size = BigInt(match?.[2] ?? 0);
@@ -59,13 +75,19 @@ export function parseCursor(text: string): Cursor | undefined {
   };
 }
 
-/** How a kind of server that walks its slots in ascending order puts slot and position into its cursor. */
+/**
+ * The SCAN cursor format of a server that scans its slots in ascending order: how it encodes the slot and the position
+ * within it.
+ */
 export interface CursorForm {
   encode(slot: number, position: bigint): bigint;
   decode(cursor: bigint): { readonly slot: number; readonly position: bigint };
 }
 
-/** The long form of `assembly/types/keys/scan-cursor.ts`, which forwarding links get. The position is a hash. */
+/**
+ * Atoll's long cursor format, which it uses on forwarding links (see `assembly/types/keys/scan-cursor.ts`). The
+ * position is a hash.
+ */
 const atollForm: CursorForm = {
   encode: (slot, position) => (BigInt(slot) << 32n) | reversed(position),
   decode: (cursor) => ({ slot: Number(cursor >> 32n), position: reversed(cursor) }),
@@ -76,7 +98,10 @@ const laterForm: CursorForm = {
   decode: (cursor) => ({ slot: Number(cursor) % SLOT_COUNT, position: cursor >> 14n }),
 };
 
-/** Returns the form of the server with this INFO; undefined if it walks all its keys in no order of slots. */
+/**
+ * Determines a server's cursor format from its INFO output. Returns undefined if the server does not scan in slot
+ * order.
+ */
 export function cursorFormOf(info: string): CursorForm | undefined {
   if (infoVersion(info, "atoll") !== undefined) return atollForm;
   const valkey = infoVersion(info, "valkey") ?? 0;

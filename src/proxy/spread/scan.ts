@@ -33,7 +33,10 @@ import {
   shortened,
 } from "./scan-cursor.ts";
 
-/** The slots from a first one up to `end` that a node has, and where the first one is being moved to. */
+/**
+ * A range of slots that one node owns, from the cursor's slot up to but excluding `end`. If the first slot is
+ * migrating, `target` is the ID of its destination node.
+ */
 interface Holding {
   readonly end: number;
   readonly target?: string | undefined;
@@ -49,10 +52,16 @@ interface Page {
   readonly next: Cursor;
 }
 
-/** A step gives a page, an error for the client, or the reason to try again. `server` is set if it has stopped by itself. */
+/**
+ * The result of one scan step: a page, an encoded error for the client, or a string with the reason to retry. `server`
+ * is set if the node stopped before the end of its slot range.
+ */
 type Step = (Page & { readonly server?: Server }) | Uint8Array | string;
 
-/** A link ends with its process. */
+/**
+ * Caches the run ID and cursor format of each link's server. An entry cannot go stale, because a restart closes the
+ * link.
+ */
 const servers = new WeakMap<OwnerLink, Server>();
 
 export async function scan(asker: Asker, words: readonly Uint8Array[]): Promise<Uint8Array> {
@@ -64,7 +73,7 @@ export async function scan(asker: Asker, words: readonly Uint8Array[]): Promise<
   return encodeReply(array([bulk(cursorText(page.next)), bulks(page.keys)]), 2);
 }
 
-/** Takes the steps of one call. Bytes are an error for the client. */
+/** Runs the scan steps for one SCAN call of the client. Returns a page of keys, or an encoded error reply. */
 async function pageFrom(
   asker: Asker,
   start: Cursor,
@@ -92,7 +101,7 @@ async function pageFrom(
     command = texts;
     if (step.server?.form !== undefined) {
       const { slot } = step.next;
-      // The next call takes the slot that this one has only begun.
+      // Stop at the slot boundary, and leave the partly scanned slot to the next SCAN call.
       if (slot > start.slot)
         return { keys: keys.filter((key) => keyHashSlot(key) < slot), next: cursorAt(slot) };
       if (start.position === 0n && askedKeys < scanSlotKeysMax) {
@@ -108,7 +117,8 @@ async function pageFrom(
     cursor = short ?? step.next;
     if (short === undefined) continue;
     if (steps >= scanRangesMax) break;
-    // A node that has stopped by itself has done the work that COUNT asks for.
+    // A nonzero fingerprint means that the node stopped within its slot range, so it has done the work that COUNT asks
+    // for.
     if (cursor.slot >= SLOT_COUNT || cursor.fingerprint !== 0 || keys.length >= count) break;
   }
   return { keys, next: cursor };
@@ -132,7 +142,7 @@ async function walk(asker: Asker, cursor: Cursor, texts: readonly string[]): Pro
   const server = await serverOf(asker, link);
   if (typeof server === "string") return server;
   const { form, runId } = server;
-  // Without an order of slots, a walk covers a range only if the node has it from beginning to end.
+  // If the server does not scan in slot order, a slot range is covered only if the node owns it throughout the scan.
   if (form === undefined) before ??= await ask();
   if (typeof before === "string") return before;
   const print = `${link.ownerId} ${runId} ${form === undefined ? before?.end : ""}`;
@@ -141,7 +151,8 @@ async function walk(asker: Asker, cursor: Cursor, texts: readonly string[]): Pro
   const start = String(form?.encode(slot, position) ?? position);
   const call = callOf([texts[0] ?? "", start, ...texts.slice(2)], -1);
   const scanned = asker.askOn(link, call);
-  // On the same link the question follows in order.
+  // Slot ownership must be checked after the SCAN. Unless both commands use the same link, wait for the SCAN's reply
+  // first.
   if (link.ownerId !== owner || !asker.mayRun(clusterNodes)) await scanned;
   const [bytes, holding] = await Promise.all([scanned, ask()]);
   const reply = decode(bytes);
@@ -166,7 +177,10 @@ const unknownCursor = errorBytes(
 );
 const clusterNodes = ["CLUSTER", "NODES"];
 
-/** A slot that is being moved is a range of its own. */
+/**
+ * Asks a node for the range of slots that it owns, starting at `slot`. A migrating slot forms a range of its own. A
+ * string result is the reason to retry.
+ */
 async function holdingOf(
   asker: Asker,
   id: string,
@@ -175,7 +189,7 @@ async function holdingOf(
 ): Promise<Holding | string> {
   const reply = await inquire(asker, id, clusterNodes);
   if (typeof reply === "string") return reply;
-  // If nobody may ask, what the bus has told must do.
+  // If neither the client's user nor this node's may run CLUSTER NODES, rely on the slot map from the cluster bus.
   if (reply.type === "error") return { end: knownEnd };
   const own = /^\S+ \S+ myself.*$/m.exec(reply.text)?.[0].split(" ").slice(8) ?? [];
   let end = slot;
@@ -203,7 +217,10 @@ async function serverOf(asker: Asker, link: OwnerLink): Promise<Server | string>
   return server;
 }
 
-/** Asks about a node: as the client's user if that may, and otherwise as this node. A text is the reason to try again. */
+/**
+ * Sends a query such as INFO to a node, as the client's user if that is permitted, and otherwise as this node's user. A
+ * string result is the reason to retry.
+ */
 async function inquire(
   asker: Asker,
   id: string,
@@ -219,7 +236,7 @@ async function inquire(
   return reply.type === "error" && isPassing(call, reply) ? reply.text : reply;
 }
 
-/** Returns true if the error may be gone at the next attempt. */
+/** Returns true if the error is transient, so that a retry may succeed. */
 function isPassing({ isUnreached }: Call, { text }: Reply): boolean {
   return isUnreached || refusalIn(text) !== undefined;
 }

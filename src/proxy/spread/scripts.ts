@@ -21,12 +21,16 @@ export function scriptOf(
 }
 
 /**
- * A script can return any error, also `MOVED` after a write. An Atoll owner marks such errors (`scriptErrorMark`), and its
- * link leaves the guard out. To other owners a script is sent in a transaction: they refuse it when it is
- * queued or at EXEC, and whatever the script says is inside of an array.
+ * Chooses how to distinguish a script's own errors from the owner's refusal to run it. This is needed because a script
+ * can return any error, even `MOVED` after it has written data.
  *
- * Some users may not begin a transaction, and an owner without free memory queues nothing. Then a probe goes ahead: the same
- * command and keys without a script. An error counts as a refusal only if the probe has got it, too.
+ * An Atoll owner marks errors from scripts (`scriptErrorMark`), so its link omits the guard. For other owners, the
+ * script is wrapped in a transaction. A refusal then occurs at queueing or at EXEC, whereas anything that the script
+ * returns is inside EXEC's array reply.
+ *
+ * Some users may not start a transaction, and an owner that is out of memory queues no commands. In those cases a probe
+ * is sent first: the same command and keys, with an empty script. An error then counts as a refusal only if the probe
+ * got the same error.
  */
 export function guardOf(asker: Asker, isRestricted: boolean): Call["guard"] {
   const mayBegin = isRestricted

@@ -21,13 +21,13 @@ export interface Shard {
  * cluster bus.
  */
 export class Shards {
-  /** Grows whenever a command may take another way than the one before it. */
+  /** Incremented whenever routing changes, so that a command may use a different link than the previous one. */
   version = 0;
   /** The last result of `ownerOf` for each slot. */
   private readonly seen = new Array<string | null | undefined>(SLOT_COUNT).fill(undefined);
-  /** Since when a node has failed; under "", since when the cluster is down. */
+  /** The time since which each failed node has been down, keyed by node ID. The key "" stands for the whole cluster. */
   private outages = new Map<string, number>();
-  /** What waits for a timer, by the length of the pause. */
+  /** Actions that are waiting for a shared timer, keyed by the delay in milliseconds. */
   private readonly sleepers = new Map<number, (() => void)[]>();
 
   constructor(
@@ -39,14 +39,16 @@ export class Shards {
     return this.node.configuration.get("cluster-node-timeout");
   }
 
-  /** How long a command waits for its owner: enough for a failover with a second election. */
+  /**
+   * How long a command waits for an unavailable owner. This is long enough for a failover that needs a second election.
+   */
   get patienceMs(): number {
     return 2 * this.nodeTimeoutMs + forwardPatienceMsExtra;
   }
 
   /**
-   * Runs the action within this time. All clients may wait for the same node, so they share their timers, and with them
-   * their attempts to connect.
+   * Runs the action after at most this delay. Many clients may be waiting for the same node, so actions with the same
+   * delay share one timer, and therefore also share their connection attempts.
    */
   after(milliseconds: number, action: () => void): void {
     const actions = this.sleepers.get(milliseconds) ?? [];
@@ -91,14 +93,20 @@ export class Shards {
     return node === null || node.isFailed || node.host === "" ? undefined : node;
   }
 
-  /** Returns true if a node has failed. In a minority no node counts as failed, so this node's suspicion counts, too. */
+  /**
+   * Returns true if a node is unknown, has failed, or is suspected of having failed. Suspicion counts because a
+   * minority partition cannot confirm a failure.
+   */
   isSilent(id: string): boolean {
     if (id === this.queries.myId) return false;
     const node = this.queries.node(id);
     return node === null || node.isFailed || node.isSuspected;
   }
 
-  /** Returns the node in an address of MOVED or ASK. Passwords never go to an address that the bus does not know. */
+  /**
+   * Returns the ID of the node at a MOVED or ASK address. Only nodes known from the cluster bus qualify, so that
+   * passwords are never sent to an unknown address.
+   */
   find(address: string, sender: string): string | undefined {
     const ids = this.queries.nodesAt(splitAddress(address));
     const [id, second] = ids.filter((each) => each !== sender && !this.isSilent(each));

@@ -13,7 +13,7 @@ export interface Sharing {
   readonly login: (() => { commands: string[][]; link: OwnerLink }) | undefined;
   /** Opens another link with the same login. */
   openBypass(): OwnerLink | undefined;
-  /** Called when reads return from that link to this one. */
+  /** Called when reads switch back from the bypass link to the shared link. */
   onWayChanged(): void;
 }
 
@@ -29,15 +29,23 @@ export interface Sharing {
  * are sent over a second link, the "bypass".
  */
 export class SharedLink extends OwnerLink {
-  /** When the last login was sent that the owner has accepted. */
+  /** The time at which the most recent successful login was sent to the owner. */
   private checkedMs: number;
-  /** Calls that wait for the check that is running. The windows of their clients bound them, and `orphanBytes`. */
+  /**
+   * Calls that are waiting for the current login check. The list is bounded by each client's limit on outstanding
+   * calls, and by the limit on `orphanBytes`.
+   */
   private unchecked: Pick<Entry, "call" | "caller">[] = [];
-  /** The first entry at the last cron, and the last one that was found standing still. */
+  /**
+   * The entry that headed the queue at the previous cron run. `held` is the entry that was found to be stalled there,
+   * if any.
+   */
   private seen: Entry | undefined;
   private held: Entry | undefined;
   private bypass: OwnerLink | undefined;
-  /** Clients with a call behind `held`. Their later reads must not pass it. */
+  /**
+   * Clients that have a call queued behind the stalled entry (`held`). Their later reads must not overtake that call.
+   */
   private readonly staying = new Set<Caller>();
 
   constructor(
@@ -81,7 +89,10 @@ export class SharedLink extends OwnerLink {
     this.moveReads();
   }
 
-  /** These reads will run twice, and only the reply on the bypass counts. */
+  /**
+   * Resends the reads queued behind the stalled write over the bypass link. They run twice, but only the reply from the
+   * bypass is used.
+   */
   private moveReads(): void {
     if (this.held !== this.first) return;
     this.staying.clear();
@@ -89,7 +100,7 @@ export class SharedLink extends OwnerLink {
       if (this.sendAround(entry.call, entry.caller)) entry.caller = nobody;
   }
 
-  /** Returns false if the call must use this link. */
+  /** Tries to send the call over the bypass link. Returns false if the call must use this link instead. */
   private sendAround(call: Call, caller: Caller): boolean {
     const mayPass = !this.staying.has(caller) && caller.allowsBypass();
     const bypass = mayPass ? this.readyBypass() : undefined;
@@ -98,7 +109,10 @@ export class SharedLink extends OwnerLink {
     return bypass !== undefined;
   }
 
-  /** The owner may no longer accept this link's login. So reads stay here until the bypass has logged in. */
+  /**
+   * Returns the bypass link once it has logged in, opening it if necessary. Until then reads stay on this link, because
+   * the owner may no longer accept the credentials.
+   */
   private readyBypass(): OwnerLink | undefined {
     const { bypass } = this;
     if (bypass?.denial !== undefined) return undefined;

@@ -61,26 +61,30 @@ export function span(asker: Asker, { row, writes }: Rule, request: Request): Pro
 }
 
 /**
- * Returns true for commands that otherwise run at home. Applications send CONFIG SET notify-keyspace-events, and then expect
- * events of all keys. Any INFO but that of the keyspace is a health check, which must not wait for other nodes.
+ * Returns true if a command that normally runs locally must go to all shards because of its arguments. For example,
+ * applications that send CONFIG SET notify-keyspace-events expect events for all keys. INFO qualifies only for the
+ * keyspace section: any other INFO is treated as a health check, which must not wait for other nodes.
  */
 export function spansByArguments({ row }: Rule, request: Request): boolean {
   if (row.fullName === "pubsub|channels") return true;
-  // One subscriber of notifications is one on each primary.
+  // A subscriber to keyspace notifications is subscribed on every primary, so a sum would count it several times.
   if (row.fullName === "pubsub|numsub")
     return !request.words().some((word) => notification.test(latin1Text(word)));
   if (row.name === "info") return request.count === 2 && /^keyspace$/i.test(request.text(1));
   return row.fullName === "config|set" && eventsAt(request.words()) > 0;
 }
 
-/** Returns the index of that directive in CONFIG SET, or -1. */
+/** Returns the index of `notify-keyspace-events` among the words of a CONFIG SET, or -1. */
 function eventsAt(words: Words): number {
   return words.findIndex(
     (word, at) => at % 2 === 0 && /^notify-keyspace-events$/i.test(latin1Text(word)),
   );
 }
 
-/** Other directives of the command concern only this node, which accepts all or none. */
+/**
+ * Sets `notify-keyspace-events` on all nodes. Any other directives in the same CONFIG SET apply only to this node,
+ * which accepts or rejects the command as a whole.
+ */
 async function setEvents(asker: Asker, words: Words): Promise<Uint8Array> {
   if (words.length !== 4) {
     const own = await asker.tellNode(asker.parts.shards.queries.myId, words);
@@ -94,13 +98,16 @@ async function setEvents(asker: Asker, words: Words): Promise<Uint8Array> {
   return reply;
 }
 
-/** A cluster without slots is asked for the first one, which fails with the reason. */
+/**
+ * Returns one slot of each shard. If no slot is assigned, returns slot 0, so that the command fails with an error that
+ * explains why.
+ */
 function slotsOfShards({ parts }: Asker): number[] {
   const slots = parts.shards.all().map(({ slot }) => slot);
   return slots.length === 0 ? [0] : slots;
 }
 
-/** Asks each shard. Returns the first error, or what `join` makes of the replies. */
+/** Sends the command to each shard. Returns the first error, or else the replies as combined by `join`. */
 async function joined(
   asker: Asker,
   words: Words,
@@ -113,8 +120,9 @@ async function joined(
 }
 
 /**
- * Each shard must succeed. The other nodes are told once, because they may get slots soon: all of them of scripts and
- * settings, which are not replicated, and of writes only the primaries without slots.
+ * Runs the command on the primary of every shard, all of which must succeed. It is then sent, without retries, to other
+ * nodes, because they may own slots soon. Scripts and settings are not replicated, so they go to all other nodes.
+ * Writes go only to the primaries without slots.
  */
 async function everywhere(asker: Asker, words: Words, writes: boolean): Promise<Uint8Array> {
   const { shards } = asker.parts;
@@ -131,7 +139,7 @@ async function everywhere(asker: Asker, words: Words, writes: boolean): Promise<
   return reply;
 }
 
-/** One shard after the other, so that the bound holds. */
+/** Runs KEYS on one shard at a time, so that the combined replies never exceed `spannedKeysBytesMax`. */
 async function keys(asker: Asker, words: Words): Promise<Uint8Array> {
   const lists: Uint8Array[] = [];
   let count = 0;
@@ -155,7 +163,10 @@ async function keys(asker: Asker, words: Words): Promise<Uint8Array> {
   return concat([latin1(`*${count}\r\n`), ...lists]);
 }
 
-/** Subscribers may be on any node. Those of a node that does not answer are left out. */
+/**
+ * Combines PUBSUB CHANNELS or NUMSUB from all nodes, because subscribers may be on any of them. Nodes that do not
+ * answer are left out.
+ */
 async function subscriptions(asker: Asker, words: Words, counts: boolean): Promise<Uint8Array> {
   const { queries } = asker.parts.shards;
   const ids = new Set([queries.myId, ...queries.dataNodeIds()]);
@@ -189,7 +200,10 @@ function keyspace(replies: Uint8Array[], protocol: Protocol): Uint8Array {
   return encodeReply(verbatim(`# Keyspace\r\n${texts.join("")}`), protocol);
 }
 
-/** A script exists if all shards have it, or this node, which then loads it where it is needed. */
+/**
+ * Combines the replies to SCRIPT EXISTS. A script exists if all shards have it, or if this node has it and can
+ * therefore load it wherever it is needed.
+ */
 function knownScripts({ parts }: Asker, replies: Uint8Array[], words: Words): Uint8Array {
   const shards = replies.map((reply) => decode(reply).items);
   const flags = words.slice(2).map((name, at) => {
@@ -199,7 +213,10 @@ function knownScripts({ parts }: Asker, replies: Uint8Array[], words: Words): Ui
   return encodeReply(array(flags), 2);
 }
 
-/** Over new links, because a shared one may be the one that waits for the script. A busy node refuses SELECT. */
+/**
+ * Sends SCRIPT KILL or FUNCTION KILL to all shards. It opens new links, because a shared link may be blocked by the
+ * script. They use database 0, because a busy node refuses SELECT.
+ */
 async function kill(asker: Asker, words: Words): Promise<Uint8Array> {
   const { shards, links, node } = asker.parts;
   const profile = { ...asker.links.profile, database: 0, noTouch: false };

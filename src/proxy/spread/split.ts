@@ -8,20 +8,20 @@ import { type Call, callOf, isErrorBytes, tooLong } from "./call.ts";
 import type { Request } from "./request.ts";
 import type { Rule } from "./rules.ts";
 
-/** The client, as a split command sees it. */
+/** The part of a client that is needed to merge and send the reply to a split command. */
 export interface Joining {
   readonly replyBytesMax: number;
-  /** Bytes of a reply that still lacks parts. */
+  /** Size of the partly merged reply, while some parts have not been answered yet. */
   joinedBytes: number;
   output(bytes: Uint8Array, start: number, end: number): void;
 }
 
-/** Returns the index after the keys and their values. JSON.MGET has its path there. */
+/** Returns the index just past the keys and their values. For JSON.MGET, that is the index of the path argument. */
 function endOfKeys({ range }: Rule["row"], request: Request): number {
   return request.count + 1 + range.last;
 }
 
-/** Returns false for a command of one slot, which stays whole and atomic. */
+/** Returns true if the command's keys span slots. A command within one slot is not split, and so stays atomic. */
 export function needsSplit({ row }: Rule, request: Request): boolean {
   const { step } = row.range;
   const end = endOfKeys(row, request);
@@ -32,8 +32,9 @@ export function needsSplit({ row }: Rule, request: Request): boolean {
 }
 
 /**
- * Returns the parts of the command, which are made one by one as the pipeline has room. The client gets the reply for the
- * whole: the first error, if a part has failed. The other parts run all the same.
+ * Yields the parts of the command one at a time, as the pipeline has room for them. The client receives one merged
+ * reply. If a part fails, that reply is the first error (TS.MADD reports errors per sample), but the other parts still
+ * run.
  */
 export function* split(
   { row, writes }: Rule,
@@ -42,7 +43,8 @@ export function* split(
   nowMs: number,
 ): Generator<Call, void> {
   if ((request.count - 1) % row.range.step !== 0) {
-    // An owner would see the slots first. Given only the key without a value, it says what is wrong.
+    // The number of arguments is wrong, but an owner would report CROSSSLOT first. Send only the first key, without a
+    // value, to get the right error.
     yield callOf([request.word(0), request.word(1)], request.slotOf(1));
     return;
   }
@@ -56,7 +58,8 @@ export function* split(
   const single = row.name === "ts.madd" ? singleSamples(request, nowMs) : singleKeys(request, end);
   for (const [slot, words] of slots ?? single) {
     const call = callOf([name, ...words, ...path], slot, writes);
-    // A part that does not mark its key stays in order with all calls of its slot.
+    // Record the key's position if it is the last argument. Other parts are kept in order with all calls for their
+    // slot.
     if (step === 1 && path.length === 0) {
       call.keyEnd = call.end - 2;
       call.keyStart = call.keyEnd - (words[0] as Uint8Array).length;
@@ -66,12 +69,15 @@ export function* split(
   }
 }
 
-/** A part with several keys would have to wait while their slot is being moved. */
+/** Yields one part per key, because a part with several keys would have to wait while their slot is migrating. */
 function* singleKeys(request: Request, end: number): Generator<[number, Uint8Array[]], void> {
   for (let at = 1; at < end; at++) yield [request.slotOf(at), [request.word(at)]];
 }
 
-/** As on a single server, each `*` of the command is the same time. */
+/**
+ * Yields one part per sample of a TS.MADD. As on a standalone server, every `*` in the command becomes the same
+ * timestamp.
+ */
 function* singleSamples(request: Request, nowMs: number): Generator<[number, Uint8Array[]], void> {
   const now = latin1(String(Math.floor(nowMs)));
   for (let at = 1; at < request.count; at += 3) {
@@ -80,7 +86,7 @@ function* singleSamples(request: Request, nowMs: number): Generator<[number, Uin
   }
 }
 
-/** Keys with the same hash tag still change together. */
+/** Groups the key-value pairs of an MSET by slot, so that keys with the same hash tag are still set atomically. */
 function pairsBySlot(request: Request): Map<number, Uint8Array[]> {
   const slots = new Map<number, Uint8Array[]>();
   for (let at = 1; at < request.count; at += 2) {
@@ -92,7 +98,9 @@ function pairsBySlot(request: Request): Map<number, Uint8Array[]> {
   return slots;
 }
 
-/** Returns the function that takes the replies of the parts, in their order. */
+/**
+ * Returns a callback that receives the replies to the parts in order, and outputs the merged reply after the last one.
+ */
 function joiner(name: string, count: number, client: Joining): (reply: Uint8Array) => void {
   const hasValues = name === "mget" || name === "json.mget" || name === "ts.madd";
   let values = hasValues ? new ByteSink() : undefined;
@@ -101,7 +109,7 @@ function joiner(name: string, count: number, client: Joining): (reply: Uint8Arra
   let total = 0;
   let failure: Uint8Array | undefined;
   return (reply) => {
-    // TS.MADD has a place for the error of each sample.
+    // TS.MADD reports each sample's error as an element of its array reply.
     if (isErrorBytes(reply) && name === "ts.madd") values?.append(reply);
     else if (isErrorBytes(reply)) failure ??= reply;
     else if (!hasValues) total += Number(latin1Part(reply, 1, reply.length - 2));

@@ -52,22 +52,28 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
   private readonly dispatch: Dispatch;
   private ownFeeds: Feeds | undefined;
   private parts: Iterator<Call> | undefined;
-  /** The last command runs alone: whether it does, whether it is awaited, and whether it may take for ever. */
+  /**
+   * True while the current command must finish before the next one starts. `isAwaiting` is true while its promise is
+   * pending, and `isBlocked` if it may block indefinitely.
+   */
   private isAlone = false;
   private isAwaiting = false;
   private isBlocked = false;
-  /** The flags of `silent` as they were before that command. */
+  /** The CLIENT REPLY OFF and SKIP flags, as they were before the current command started. */
   private silence = 0;
   private isProceeding = false;
   private isResumeDue = false;
   private isPaused = false;
-  /** It starts no more commands, and is closed when the open ones have their replies. */
+  /**
+   * True if the client's login is no longer valid. The client starts no more commands, and is closed once the
+   * outstanding ones have been answered.
+   */
   private mustLogInAgain = false;
   private isClosed = false;
-  /** Its share of the node's memory for clients. */
+  /** Number of bytes that this client has added to the node's count of client memory. */
   private countedBytes = 0;
 
-  /** Returns undefined if there is no memory for the client, or its user is gone. */
+  /** Opens a client. Returns undefined if there is no memory for it, or if its user is missing or disabled. */
   static open(shared: SharedParts, link: ClientLink, login?: Login): SpreadClient | undefined {
     let opened: SpreadClient | undefined;
     const out = new Output(link, {
@@ -96,7 +102,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     shared.clients.add(this);
   }
 
-  // Events of the connection.
+  // Events from the client's connection.
 
   receive(chunk: Uint8Array): void {
     if (this.isClosed) return;
@@ -146,14 +152,18 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     this.shared.node.clients.memory.add(-this.countedBytes);
   }
 
-  /** Called about twice a second. A client that waits for an owner is not idle. */
+  /**
+   * Marks the client as active while it waits for a forwarded command, so that it does not count as idle. Called about
+   * twice a second.
+   */
   noteWaiting(): void {
     if (this.isAwaiting || !this.pipeline.isEmpty)
       this.home.client.lastActiveMs = this.shared.node.clock.monotonicMs();
   }
 
   followFeeds(all: readonly Shard[]): void {
-    // A subscription that is not confirmed yet would count as ended.
+    // Drop no subscriptions while one may be awaiting confirmation, because it would look as if the client had
+    // unsubscribed.
     const isSubscribing = this.isAlone || (this.home.flags & ClientFlag.Multi) !== 0;
     if (this.ownFeeds?.follow(all, !isSubscribing) !== false) return;
     this.ownFeeds.close();
@@ -161,7 +171,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     this.shared.listeners.delete(this);
   }
 
-  // For the commands.
+  // Methods used by the pipeline and by running commands.
 
   get replyRoom(): number {
     return this.link.replyRoom ?? Number.POSITIVE_INFINITY;
@@ -197,7 +207,10 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     return false;
   }
 
-  /** An outdated login opens no more links, so the client would work on some shards only. */
+  /**
+   * Called when an owner refuses the login. If this node would now refuse it too, the client is closed, because it
+   * could open no new links and would work on only some shards.
+   */
   onDenied(): void {
     if (!isOutdated(this.shared.node, this.links.profile)) return;
     this.mustLogInAgain = true;
@@ -239,7 +252,10 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     );
   }
 
-  /** A fault in forwarding ends only this client. After one within a command of the node, the data cannot be trusted. */
+  /**
+   * Handles an internal error. An error in the forwarding code closes only this client. An error inside a locally
+   * running command is rethrown, because the data can no longer be trusted.
+   */
   private onFault(fault: unknown): void {
     const { clients, log } = this.shared.node;
     if (fault instanceof WebAssembly.RuntimeError || clients.call.client !== undefined) throw fault;
@@ -247,7 +263,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     this.giveUp("its command has failed");
   }
 
-  // The flow of commands.
+  // Starting commands and controlling the flow of input.
 
   proceed(): void {
     if (this.isProceeding || this.isClosed) return;
@@ -266,13 +282,14 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     if (this.isBlocked || (needsInput && this.pipeline.isEmpty)) out.closeAfterSending();
   }
 
-  /** Returns true if the next command has not arrived yet. */
+  /** Starts as many commands as possible. Returns true if it stopped because the next command has not arrived yet. */
   private startCommands(): boolean {
     const { reader, pipeline, home } = this;
     const { configuration, limits, clients } = this.shared.node;
     const bulkBytesMax = configuration.get("proto-max-bulk-len");
     this.replyBytesMax = Math.min(bulkBytesMax + forwardedWindowBytes, limits.replyBytesMax);
-    // A command at home must run at once, with the flags that it is given.
+    // Wait if this node is in the middle of a command. A local command must run immediately, while the client flags set
+    // for it still apply.
     if (clients.call.client !== undefined) return this.resumeSoon();
     for (let count = 0; !this.isClosed && pipeline.hasRoom; count++) {
       if (count > forwardedCallsMax) return this.resumeSoon();
@@ -299,13 +316,13 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     return false;
   }
 
-  /** Returns false while the command that runs alone has not ended. */
+  /** Cleans up after a command that had to run alone. Returns false if that command has not finished yet. */
   private endAlone(): boolean {
     const { home, links } = this;
     if (this.isAwaiting || home.isBusy || !this.pipeline.isEmpty) return false;
     if (this.isBlocked) this.shared.blocked.delete(home.client.id);
     this.isAlone = this.isBlocked = false;
-    // CLIENT REPLY SKIP holds for one command, which may not have run at home.
+    // CLIENT REPLY SKIP applies to one command. If that command did not run locally, the flag must be cleared here.
     if ((this.silence & ClientFlag.ReplySkip) !== 0 && !home.hasRun)
       home.setFlag(ClientFlag.ReplySkip, false);
     home.hasRun = false;
@@ -327,7 +344,10 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     return false;
   }
 
-  /** A client that leaves its replies unread is still read, because many send a whole pipeline first. */
+  /**
+   * Enforces the client's buffer limits, and pauses or resumes reading. Reading continues while the client has unread
+   * replies, because many clients send a whole pipeline before they read any.
+   */
   private checkBounds(needsInput: boolean): void {
     const { link } = this;
     const { node } = this.shared;

@@ -46,7 +46,7 @@ export class Spread {
     return { ...this.parts.counts, links: this.parts.links.count };
   }
 
-  /** Returns undefined if there is no memory for the client, or its user is gone. */
+  /** Opens a client. Returns undefined if there is no memory for it, or if its user is missing or disabled. */
   open(link: ClientLink, login?: Login): PlainClient | undefined {
     return SpreadClient.open(this.parts, link, login);
   }

@@ -23,13 +23,19 @@ import { spansByArguments } from "./spanning.ts";
 /** Keyless commands that behave the same on any node and do not change the state of the connection. */
 const portable = new Set(["ping", "echo", "time", "info", "publish", "unwatch"]);
 
-/** What WATCH has set up. */
+/** The state of an active WATCH: the slot of the watched keys, and the link on which they are watched. */
 interface Watch {
   readonly slot: number;
   readonly link: OwnerLink | undefined;
-  /** The link is to the target of a slot that is being moved. */
+  /**
+   * Set if WATCH was redirected, for example to the target of a migrating slot. The transaction uses the same
+   * redirection.
+   */
   readonly redirect: Call["redirect"];
-  /** Some keys are watched elsewhere, so a change may go unnoticed. */
+  /**
+   * True if EXEC must abort because a change could go unnoticed: the keys are watched on different links, or the
+   * client's profile has changed.
+   */
   isBroken: boolean;
 }
 
@@ -39,7 +45,7 @@ interface Watch {
  * whole transaction is sent to that slot's owner.
  */
 export class Transaction {
-  /** MULTI, and the commands so far. */
+  /** The encoded MULTI, followed by the commands queued so far. */
   private commands: ByteSink | undefined;
   private count = 0;
   private scripts = new Set<ScriptText>();
@@ -47,7 +53,7 @@ export class Transaction {
   private needsOwner = false;
   private writes = false;
   private mayReplicate = false;
-  /** The name of a command that only this node can run. */
+  /** The name of the first queued command that can run only on this node, if any. */
   private homeCommand: string | undefined;
   private watch: Watch | undefined;
 
@@ -57,7 +63,7 @@ export class Transaction {
     return this.commands?.length ?? 0;
   }
 
-  /** Returns true if this node cannot run the transaction. */
+  /** True if the transaction must be sent to a slot's owner instead of running on the local client. */
   get isForwarded(): boolean {
     return this.needsOwner || this.watch !== undefined;
   }
@@ -68,7 +74,7 @@ export class Transaction {
     const setsEvents = row.fullName === "config|set" && spansByArguments(rule, request);
     if ((place === Place.Spanning || setsEvents) && row.name !== "wait" && row.name !== "waitaof")
       return `CROSSSLOT '${row.fullName}' runs on all shards, so it cannot be in a transaction`;
-    // This node would ask for the slot of the channel.
+    // At EXEC, this node would require the shard channel's slot to be one of its own.
     if (row.name === "ssubscribe" || row.name === "sunsubscribe")
       return "ERR Command not allowed inside a transaction";
     if (runsAtHome(rule)) {
@@ -94,7 +100,7 @@ export class Transaction {
     return this.commands;
   }
 
-  /** Returns the reply to EXEC. The commands are forgotten at once. */
+  /** Forwards the transaction and returns the reply to EXEC. The queue of commands is cleared immediately. */
   async run(): Promise<Uint8Array> {
     const { asker, watch, homeCommand, count, scripts, writes } = this;
     const slots = new Set(watch === undefined ? this.slots : [...this.slots, watch.slot]);
@@ -122,7 +128,8 @@ export class Transaction {
     if (watch === undefined) return asker.ask(call);
     this.watch = undefined;
     call.redirect = watch.redirect;
-    // If the keys have moved or the link has ended, they may have changed: the client begins again, as it always must.
+    // If the watched keys have migrated or the link was lost, they may have changed. Abort the transaction, which a
+    // client that uses WATCH must be prepared to retry anyway.
     if (watch.link === undefined || watch.link.loss !== undefined) return aborted;
     const reply = await asker.askOn(watch.link, call);
     return call.state === CallState.Failed ? aborted : reply;
@@ -154,7 +161,7 @@ export class Transaction {
     this.watch = undefined;
   }
 
-  /** The link of WATCH has the old user, protocol or database. */
+  /** Invalidates an active WATCH, because its link still has the client's previous user, protocol or database. */
   onProfileChanged(): void {
     if (this.watch !== undefined) this.watch.isBroken = true;
   }
@@ -173,7 +180,7 @@ export function runsAtHome({ place }: Rule): boolean {
   return place === Place.Home || place === Place.Transaction || place === Place.Subscription;
 }
 
-/** Nobody needs the reply. */
+/** Sends UNWATCH if the link is still open, and ignores the reply. */
 function unwatchOn(link: OwnerLink | undefined): void {
   if (link !== undefined && link.loss === undefined) link.send(callOf(["UNWATCH"], -1), nobody);
 }

@@ -12,13 +12,13 @@ import type { OwnerLink } from "./owner-link.ts";
 export async function wait(asker: Asker, words: readonly Uint8Array[]): Promise<Uint8Array> {
   const { parts, links } = asker;
   const numbers = words.slice(1).map(latin1Text);
-  // The owner says what is wrong with the arguments.
+  // Forward unusual or invalid arguments unchanged, so that a primary validates them and produces the error.
   if (
     !numbers.every((text) => /^(?:0|-?[1-9]\d{0,17})$/.test(text)) ||
     Number(numbers.at(-1)) < 0
   ) {
     const call = callOf(words, parts.shards.anySlot);
-    // It may accept a huge number, and wait for ever.
+    // Use a dedicated link, because the primary may accept a huge number and block indefinitely.
     call.isPrivate = true;
     return asker.ask(call);
   }
@@ -41,7 +41,7 @@ export async function wait(asker: Asker, words: readonly Uint8Array[]): Promise<
   const failure = results.find((result) => result instanceof Uint8Array);
   if (failure !== undefined) return failure;
   links.prune();
-  // Nobody can tell how far the writes of a link that has ended have got.
+  // Report 0 if a link was lost with unconfirmed writes, because there is no way to tell how far they have propagated.
   const isUnknown = links.hasLostWrites || results.length === 0;
   links.hasLostWrites = false;
   const least = wanted.map((_, at) =>
@@ -50,7 +50,10 @@ export async function wait(asker: Asker, words: readonly Uint8Array[]): Promise<
   return encodeReply(least.length === 1 ? (least[0] ?? integer(0)) : array(least), 2);
 }
 
-/** Returns the counts, or an error. It asks in short rounds, because other clients may wait on the same link. */
+/**
+ * Runs WAIT or WAITAOF on one link, and returns the acknowledgement counts or an error. It polls with short timeouts,
+ * because other clients may be waiting on the same link.
+ */
 async function confirmedOn(
   asker: Asker,
   link: OwnerLink | undefined,
@@ -66,7 +69,7 @@ async function confirmedOn(
     const reply = await asker.askOn(link, call);
     if (link === undefined || link.loss !== undefined) return [];
     const { text, items } = decode(reply);
-    // A primary that has become a replica confirms nothing.
+    // A primary that has been demoted to a replica counts as having no acknowledgements.
     if (isErrorBytes(reply)) return /replica instances|^UNBLOCKED/.test(text) ? [] : reply;
     const counts = items.length === 0 ? [Number(text)] : items.map((item) => Number(item.text));
     const isReached = wanted.every((count, at) => (counts[at] ?? 0) >= count);

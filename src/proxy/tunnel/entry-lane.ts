@@ -9,11 +9,11 @@ import { Lane, type LaneWire } from "./lane.ts";
  */
 export class EntryLane extends Lane implements PlainClient {
   private isPaused = false;
-  /** The client sends no more; End follows the last of `unsent`. */
+  /** True once the client has stopped sending. The End frame is sent after the last byte of `unsent`. */
   private isInputOver = false;
   /** The client's connection is closed. */
   private isGone = false;
-  /** The tunnel has forgotten this lane. */
+  /** True once this lane has been removed from the tunnel. */
   private isRemoved = false;
   private isRetired = false;
 
@@ -25,13 +25,14 @@ export class EntryLane extends Lane implements PlainClient {
     super(id, wire);
   }
 
-  // Events of the client's connection.
+  // Events from the client's connection.
 
   receive(chunk: Uint8Array): void {
     if (this.isInputOver) return;
     if (!this.isRetired) this.put(chunk, 0, chunk.length);
     else {
-      // A client that awaits its fate sends only when it has all replies. So nothing is open, and this has not run.
+      // The tunnel is closing. The clients that remain (`ClientLink.awaitsFate`) send only after receiving all earlier
+      // replies. So no command is outstanding, and a clean close tells the client that this input has not run.
       this.close();
       this.link.closeAfterSending();
     }
@@ -49,7 +50,8 @@ export class EntryLane extends Lane implements PlainClient {
   onInputEnd(): void {
     if (this.isInputOver) return;
     this.isInputOver = true;
-    // A blocked client gives no credit, so End might never come.
+    // The primary grants no credit while the client is blocked, so End might never be sent. Send PeerDone ahead of the
+    // queued data.
     if (this.unsent.bytes > 0) this.onPeerDone();
     else this.wire.send(FrameType.End, this.id);
   }
@@ -62,7 +64,7 @@ export class EntryLane extends Lane implements PlainClient {
     if (this.unsent.bytes === 0) this.remove();
   }
 
-  // Events of the tunnel.
+  // Events from the tunnel.
 
   protected onUnsentChanged(): void {
     const isWaiting = this.unsent.bytes > 0;
@@ -93,7 +95,10 @@ export class EntryLane extends Lane implements PlainClient {
     if (!this.isGone) this.link.destroy();
   }
 
-  /** Sends no further commands. Closes the client now, unless it waits for the primary to dismiss it. */
+  /**
+   * Stops forwarding commands. Closes the client immediately, unless it is waiting to learn from the former primary
+   * which of its commands have run.
+   */
   retire(): void {
     this.isRetired = true;
     if (this.link.awaitsFate) return;

@@ -9,12 +9,12 @@ import { Lane, type LaneWire } from "./lane.ts";
 
 /** The part of `TunnelExit` that its lanes use. */
 export interface ExitWire extends LaneWire {
-  /** The client of the tunnel's own connection. */
+  /** The `Client` object that represents the tunnel's own connection. */
   readonly carrier: Client;
   readonly memory: ClientMemory;
   /** Removes the lane's replies from the frames that have not been sent. */
   discard(lane: ExitLane): void;
-  /** Calls the lane's `settle` between two commands. */
+  /** Schedules a call to the lane's `settle` between two commands. */
   settleSoon(lane: ExitLane): void;
 }
 
@@ -31,15 +31,15 @@ export class ExitLane extends Lane implements ClientLink {
   readonly unixSocket = false;
   pendingBytes = 0;
   direct: DirectClient | undefined;
-  /** The client has not been told yet that its pending bytes have left. */
+  /** True if the pending output has drained, but the client has not been notified through `onDrained` yet. */
   private hasDrained = false;
   private isPaused = false;
   private isPeerDone = false;
-  /** All requests have arrived. */
+  /** True once the End frame has arrived, so that no more requests will follow. */
   private isInputOver = false;
-  /** Nobody reads the replies. */
+  /** True once the client has disconnected or the lane is closed. Further replies are discarded. */
   private isGone = false;
-  /** The node has asked to close after the pending bytes. */
+  /** True if this node has asked for the lane to be closed once its pending output has been sent. */
   private isEnding = false;
   private isClosed = false;
 
@@ -55,15 +55,15 @@ export class ExitLane extends Lane implements ClientLink {
     this.fileDescriptor = wire.carrier.link.fileDescriptor;
   }
 
-  /** Ends a client before its first command. */
+  /** Rejects the client with this error and closes the lane, before any of its commands has run. */
   refuse(error: string): void {
-    // The window is still whole, so this short reply needs no check of the credit.
+    // Nothing has been sent on this lane yet, so there is certainly enough flow-control credit for this short reply.
     const reply = latin1(`-${error}\r\n`);
     this.wire.sendPayload(FrameType.Data, this.id, reply, 0, reply.length);
     this.close(FrameType.End);
   }
 
-  // The link.
+  // The `ClientLink` interface.
 
   get pendingCount(): number {
     return this.unsent.blockCount;
@@ -77,7 +77,7 @@ export class ExitLane extends Lane implements ClientLink {
     for (let at = 0; at < parts.length; at += 2) this.send(memory, parts[at]!, parts[at + 1]!);
   }
 
-  /** Only replicas are offered bytes, and a carried client cannot become one. */
+  /** Accepts nothing. This method is used only for replicas, and a tunnelled client cannot become a replica. */
   offer(): number {
     return 0;
   }
@@ -107,7 +107,7 @@ export class ExitLane extends Lane implements ClientLink {
     this.close(FrameType.Gone);
   }
 
-  // Events of the tunnel.
+  // Events from the tunnel.
 
   protected onData(bytes: Uint8Array, offset: number, length: number): void {
     if (!this.isEnding && !this.isInputOver) {
@@ -131,7 +131,8 @@ export class ExitLane extends Lane implements ClientLink {
   onEnd(): void {
     this.isInputOver = true;
     this.isPeerDone = true;
-    // At once, so that a later frame of another client cannot serve a blocked client that has left.
+    // Close a blocked client immediately, so that another client's command in a later frame cannot deliver an element
+    // to it.
     this.settle();
   }
 
@@ -146,7 +147,10 @@ export class ExitLane extends Lane implements ClientLink {
     this.destroy();
   }
 
-  /** Continues a client whose replies have left. Closes one that has ended, when its last command has run. */
+  /**
+   * Resumes the client if its pending replies have been sent. If its input has ended, closes it once its last command
+   * has run.
+   */
   settle(): void {
     const { direct } = this;
     if (direct === undefined || this.isClosed) return;
@@ -156,7 +160,7 @@ export class ExitLane extends Lane implements ClientLink {
     }
     if (!this.isPeerDone || this.isClosed) return;
     const { state } = direct.client;
-    // As on a socket, a client that waits for a key or a pause ends with its peer's input.
+    // As on an ordinary socket, a client that is blocked on a key or by a pause is closed when its input ends.
     const waits = state === ClientState.Blocked || state === ClientState.Paused;
     if (waits && (this.isInputOver || this.isPaused)) this.closeWaiting(direct);
     else if (this.isInputOver && state === ClientState.Ready)

@@ -18,9 +18,12 @@ import { decodeOpening, FrameType, type Opening } from "./frames.ts";
 import { Wire } from "./wire.ts";
 
 export interface ExitHost {
-  /** Returns undefined if this node does not serve plain clients itself now, or has no memory. */
+  /**
+   * Opens a client that runs its commands here. Returns undefined if this node is not currently serving plain clients
+   * directly, or is out of memory.
+   */
   openDirect(link: ClientLink): DirectClient | undefined;
-  /** The connections that count for `maxclients`. */
+  /** Returns the number of connections that count towards `maxclients`. */
   connectionCount(): number;
 }
 
@@ -31,7 +34,10 @@ export class TunnelExit extends Wire<ExitLane> implements ExitWire {
   private readonly unsettled = new Set<ExitLane>();
   private isRetired = false;
 
-  /** `carrier` must be parked in its command, which it never leaves. */
+  /**
+   * `carrier` is the connection that opened the tunnel. It must be suspended in its REPLCONF command, which never
+   * completes.
+   */
   constructor(
     node: BareNode,
     readonly carrier: Client,
@@ -54,7 +60,10 @@ export class TunnelExit extends Wire<ExitLane> implements ExitWire {
     carrier.link.send(accepted, 0, accepted.length);
   }
 
-  /** Closes the tunnel after the last replies, so that the other node looks for a new way. */
+  /**
+   * Closes the tunnel after the last replies have been sent, so that the other node chooses a new route for its
+   * clients.
+   */
   private retire(): void {
     this.isRetired = true;
     this.schedule();
@@ -62,8 +71,9 @@ export class TunnelExit extends Wire<ExitLane> implements ExitWire {
   }
 
   /**
-   * A client of REST or the dashboard serves many requests, so it must end with its login. Only these come with a password,
-   * or as `default` by a token. Other clients stay logged in, as in Redis.
+   * Closes the REST and dashboard clients whose login is no longer valid, because each of them is reused for many
+   * requests. They are the only clients that are opened with a password, or as `default` by a token. Other clients stay
+   * logged in, as in Redis.
    */
   private readonly dismissRevoked = (): void => {
     for (const {
@@ -80,7 +90,10 @@ export class TunnelExit extends Wire<ExitLane> implements ExitWire {
     }
   };
 
-  /** Commands run after the read, so that the socket can be read again during a long script. */
+  /**
+   * Buffers input from the tunnel. The commands run after this read callback has returned, so that the socket can be
+   * read again during a long-running script.
+   */
   private onInput(chunk: Uint8Array): void {
     this.carrier.inputBytes += chunk.length;
     this.carrier.lastActiveMs = this.node.clock.monotonicMs();
@@ -117,7 +130,8 @@ export class TunnelExit extends Wire<ExitLane> implements ExitWire {
 
   protected transmit(): void {
     const { writer, carrier } = this;
-    // The link would pass the barrier too late to take back the replies of single clients.
+    // Pass the journal's reply barrier now. If it fails, the replies to individual clients must be discarded, which is
+    // no longer possible once the frames have been handed to the connection.
     this.node.journal.barrier.pass();
     const { length } = writer;
     writer.clear();
@@ -146,7 +160,8 @@ export class TunnelExit extends Wire<ExitLane> implements ExitWire {
   /** Returns an error if the client is refused. */
   private admit(lane: ExitLane, { login, needsPassword }: Opening): string | undefined {
     const { access, configuration, diagnostics } = this.node;
-    // The other node has admitted the client because of its own password, which nobody would check.
+    // The forwarding node admitted the client on the assumption that a password is required, but this node would not
+    // ask for one.
     if (needsPassword && isOpen(access.defaultUser)) {
       return "DENIED this node requires a password, but its primary has none. Give all nodes the same users";
     }

@@ -13,37 +13,45 @@ import type { Login } from "../../node/clients/plain-client.ts";
 export const tunnelOption = "atoll-tunnel";
 /** Any change to the frames or to the next two constants needs a new version. */
 export const tunnelVersion = "1";
-/** Bytes of one client that may be sent in one direction before the other end gives credit for them. */
+/**
+ * The flow-control window: how many bytes may be sent per client and direction before the receiver must grant more
+ * credit.
+ */
 export const windowBytes = 256 * 1024;
 export const payloadBytesMax = 32 * 1024;
 
 export const headerBytes = 8;
 export const idMax = 2 ** 30 - 1;
-/** In frames that concern no client. */
+/** The client ID in frames that belong to no client (Ping and Pong). */
 export const noId = 0;
 
 export enum FrameType {
-  /** From the entry: a new client, described by an `Opening`. */
+  /** Sent by the forwarding node to announce a new client. The payload is an encoded `Opening`. */
   Open = 1,
-  /** Requests or replies. */
+  /** Carries bytes of a client's requests or replies. */
   Data = 2,
-  /** So many more bytes of Data may be sent. */
+  /** Allows the other end to send `value` more bytes of Data for this client. */
   Credit = 3,
-  /** The last Data has been sent. From the primary: the connection closes when the client has got it. */
+  /**
+   * No more Data follows for this client. If the primary sends it, the client is closed once it has received all data.
+   */
   End = 4,
-  /** From the entry: the client has stopped sending, but Data may still follow. */
+  /** Sent by the forwarding node when the client has stopped sending. Buffered Data may still follow. */
   PeerDone = 5,
-  /** The connection is closed, and replies are dropped. From the entry, Data and End may still follow. */
+  /**
+   * The client's connection is closed, and its replies are dropped. If the forwarding node sends it, Data and End may
+   * still follow.
+   */
   Gone = 6,
   Ping = 7,
   Pong = 8,
 }
 
 const bufferBytesMin = 16 * 1024;
-/** Up to this length a loop is faster than a call into the runtime. */
+/** Up to this length, copying bytes in a loop is faster than calling `Uint8Array.set`. */
 const loopBytesMax = 48;
 
-/** A growing buffer. Its owner bounds what it adds. */
+/** A growable buffer for frames. It has no size limit, so the code that fills it must enforce one. */
 class FrameBuffer {
   bytes = new Uint8Array(bufferBytesMin);
   protected start = 0;
@@ -53,7 +61,10 @@ class FrameBuffer {
     return this.end - this.start;
   }
 
-  /** Never moves bytes within the buffer, so views of it stay valid. */
+  /**
+   * Makes room for `length` more bytes. It allocates a new buffer instead of moving bytes in place, so existing views
+   * stay valid.
+   */
   protected reserve(length: number): void {
     if (this.end + length <= this.bytes.length) return;
     const bytes = new Uint8Array(Math.max(bufferBytesMin, 2 * (this.length + length)));
@@ -82,7 +93,10 @@ export class FrameWriter extends FrameBuffer {
     this.end += length;
   }
 
-  /** Removes the Data of one client. Its End becomes Gone, because End says that no reply is missing. */
+  /**
+   * Removes one client's unsent Data frames. Its End frame is changed to Gone, because End would imply that no reply is
+   * missing.
+   */
   removeData(id: number): void {
     const { bytes, end } = this;
     this.end = 0;
@@ -102,14 +116,14 @@ export class FrameWriter extends FrameBuffer {
   }
 }
 
-/** Splits input into frames. The fields describe the frame that `next` has found last. */
+/** Splits input into frames. The fields describe the frame that `next` read most recently. */
 export class FrameReader extends FrameBuffer {
   type = FrameType.Ping;
   id = noId;
   value = 0;
-  /** Of the payload in `bytes`. */
+  /** Offset of the current frame's payload in `bytes`. */
   offset = 0;
-  /** Why the input is no series of frames. */
+  /** Describes the protocol error, if the input contains an invalid frame. */
   fault: string | undefined;
 
   push(chunk: Uint8Array): void {
@@ -118,7 +132,7 @@ export class FrameReader extends FrameBuffer {
     this.end += chunk.length;
   }
 
-  /** Returns false if the next frame is incomplete or invalid. */
+  /** Advances to the next frame. Returns false if that frame is incomplete or invalid. */
   next(): boolean {
     const { bytes, start } = this;
     if (this.length < headerBytes) return false;
@@ -170,12 +184,15 @@ function putWord(bytes: Uint8Array, at: number, word: number): void {
   bytes[at + 3] = word >> 24;
 }
 
-/** What the primary learns about a new client. It is sent as a JSON array. */
+/** The description of a new client that the primary receives in an Open frame. It is encoded as a JSON array. */
 export interface Opening {
   readonly remoteAddress: string;
   readonly localAddress: string;
   readonly login: Login | undefined;
-  /** It has no login, and its own node would ask for a password. Sent as null in the place of the user. */
+  /**
+   * Set if the client has not logged in and the forwarding node requires a password. Encoded as null in place of the
+   * user name.
+   */
   readonly needsPassword?: true;
 }
 
@@ -192,7 +209,7 @@ export function encodeOpening(opening: Opening): Uint8Array {
   return utf8(JSON.stringify(needsPassword ? [...fields, null] : fields));
 }
 
-/** Returns undefined if the bytes are no valid opening. */
+/** Decodes the payload of an Open frame. Returns undefined if it is invalid. */
 export function decodeOpening(bytes: Uint8Array): Opening | undefined {
   let fields: unknown;
   try {

@@ -8,13 +8,13 @@ export interface LaneWire {
   readonly hasRoom: boolean;
   send(type: FrameType, id: number, value?: number): void;
   sendPayload(type: FrameType, id: number, from: Uint8Array, offset: number, length: number): void;
-  /** Calls the lane's `sendWaiting` when there is room, in turns with the other lanes. */
+  /** Schedules the lane's `sendWaiting` for when the connection has room. Waiting lanes are served round-robin. */
   enqueue(lane: Lane): void;
-  /** Forgets the lane. */
+  /** Removes the lane from the tunnel. */
   remove(lane: Lane): void;
 }
 
-/** Credit is given in steps of at least this size, so most turns need no frame for it. */
+/** Credit is granted in steps of at least this size, so most event loop iterations need no Credit frame. */
 const creditBytesMin = windowBytes / 4;
 
 /**
@@ -36,7 +36,7 @@ export abstract class Lane implements ByteWriter {
     protected readonly wire: LaneWire,
   ) {}
 
-  /** The bytes are valid only during the call. */
+  /** Receives the payload of a Data frame. `bytes` is valid only until this method returns. */
   protected abstract onData(bytes: Uint8Array, offset: number, length: number): void;
   /** Called when `unsent` has grown or shrunk. */
   protected abstract onUnsentChanged(): void;
@@ -45,7 +45,7 @@ export abstract class Lane implements ByteWriter {
   /** Called when the tunnel has ended. */
   abstract onLost(): void;
 
-  /** Returns false if the other end had no credit for these bytes. */
+  /** Handles a Data frame. Returns false if the other end has sent more than its credit allows. */
   takeData(bytes: Uint8Array, offset: number, length: number): boolean {
     this.owedBytes += length;
     if (this.owedBytes > windowBytes) return false;
@@ -53,23 +53,26 @@ export abstract class Lane implements ByteWriter {
     return true;
   }
 
-  /** Returns false if the other end has not received so many bytes. */
+  /** Handles a Credit frame. Returns false if it acknowledges more bytes than this end has sent. */
   takeCredit(bytes: number): boolean {
     this.credit += bytes;
     if (this.unsent.bytes > 0) this.wire.enqueue(this);
     return this.credit <= windowBytes;
   }
 
-  /** Called when the received bytes have been passed on. Earlier credit would let a slow client fill our memory. */
+  /**
+   * Grants credit for the received bytes. Call it only after they have been passed on, or a slow client could fill this
+   * node's memory.
+   */
   protected giveCredit(): void {
     if (this.owedBytes < creditBytesMin) return;
     this.wire.send(FrameType.Credit, this.id, this.owedBytes);
     this.owedBytes = 0;
   }
 
-  /** Sends the bytes, or keeps a copy of those that must wait. */
+  /** Sends as many of the bytes as flow control allows, and queues a copy of the rest. */
   protected put(bytes: Uint8Array, offset: number, length: number): void {
-    // New bytes must not overtake those that wait.
+    // New bytes must not overtake the bytes that are already queued.
     const taken = this.unsent.bytes === 0 ? this.write(bytes, offset, length) : 0;
     if (taken === length) return;
     this.unsent.addCopy(bytes, offset + taken, length - taken);

@@ -31,22 +31,28 @@ import { Wire } from "./wire.ts";
 
 type TunnelSocket = LinkSocket & Pick<PrimarySocket, "send">;
 
-/** None is called before the constructor returns, or after `close`. The tunnel has ended after each but `onReady`. */
+/**
+ * Callbacks that report the state of a tunnel. None is called before the constructor returns, or after `close`. Every
+ * callback except `onReady` means that the tunnel is closed.
+ */
 export interface TunnelEvents {
   onReady(): void;
-  /** The primary has no tunnels, or refuses this node's user. A new attempt would end alike. The caller logs the reason. */
+  /**
+   * The primary does not support tunnels, or refuses this node's user, so a retry would fail in the same way. The
+   * tunnel does not log the reason; the code that opened it does.
+   */
   onUnsupported(reason: string): void;
   /** The connection has failed, before or after `onReady`. Its clients are closed right after this call. */
   onLost(reason: string): void;
 }
 
-/** Refusals that say nothing about the next attempt. */
+/** Matches transient handshake errors, after which the next attempt may succeed. */
 const passingRefusal = /^-(?:TRYAGAIN|LOADING|BUSY|CLUSTERDOWN|ERR max number of clients)/;
 
 export class Tunnel extends Wire<EntryLane> {
   isReady = false;
   private readonly socket: TunnelSocket;
-  /** The replies to the handshake that have not been handled. */
+  /** Received text of the handshake replies that has not been processed yet. */
   private greeting = "";
   private awaitsLogin: boolean;
   private isRetired = false;
@@ -76,13 +82,16 @@ export class Tunnel extends Wire<EntryLane> {
     return this.lanes.size;
   }
 
-  /** Must be called only after `onReady`. A client that is refused gets an error, and is closed. */
+  /**
+   * Opens a lane for a new client. Must be called only after `onReady`. A client that is refused gets an error and is
+   * closed.
+   */
   open(link: ClientLink, login?: Login): EntryLane {
-    // IDs go round, so that late frames for a closed lane do not reach a new client.
+    // IDs are reused only after wrapping around, so that late frames for a closed lane do not reach a new client.
     do this.lastId = (this.lastId % idMax) + 1;
     while (this.lanes.has(this.lastId));
     const lane = new EntryLane(this.lastId, this, link);
-    // An opening cannot carry a path, which would mean nothing on the primary's machine anyway.
+    // An Open frame cannot carry a Unix socket path, which would mean nothing on the primary's machine anyway.
     const remoteAddress = link.unixSocket ? "unix:0" : link.remoteAddress;
     const localAddress = link.unixSocket ? "unix:0" : link.localAddress;
     const needsPassword = login === undefined && !isOpen(this.node.access.defaultUser);
@@ -102,7 +111,7 @@ export class Tunnel extends Wire<EntryLane> {
         ? "-ERR the user name and password are too long to be forwarded\r\n"
         : `-${turningAway.noTunnel}\r\n`,
     );
-    // The caller does not expect events before it has the client.
+    // Defer the refusal, because the caller expects no events before this method has returned the lane.
     this.node.system.soon(() => {
       link.send(refusal, 0, refusal.length);
       lane.onEnd();
@@ -110,7 +119,10 @@ export class Tunnel extends Wire<EntryLane> {
     return lane;
   }
 
-  /** Closes the connection and all its clients. Those that await their fate get a moment for that. */
+  /**
+   * Closes the connection and all its clients. Clients that need to learn whether their commands have run
+   * (`awaitsFate`) get up to `restFateWaitMs` to do so.
+   */
   close(): void {
     const lanes = [...this.lanes.values()];
     if (this.isClosed || !lanes.some((lane) => lane.awaitsFate)) {
@@ -131,7 +143,9 @@ export class Tunnel extends Wire<EntryLane> {
     }
   }
 
-  /** Each reply of the handshake is one line. Frames may follow the last one at once. */
+  /**
+   * Parses the replies to the handshake, each of which is one line. Frames may follow the last reply in the same chunk.
+   */
   private onGreeting(chunk: Uint8Array): void {
     this.greeting += latin1Text(chunk);
     while (!this.isReady && !this.isClosed) {
@@ -173,7 +187,7 @@ export class Tunnel extends Wire<EntryLane> {
     const { writer } = this;
     const { length } = writer;
     writer.clear();
-    // A ping must not disturb the handshake.
+    // Until the handshake is complete, frames are dropped, because a Ping frame would corrupt it.
     if (this.isReady) this.socket.send(writer.bytes, 0, length);
   }
 

@@ -18,22 +18,26 @@ export abstract class Wire<L extends Lane> implements LaneWire {
   protected readonly reader = new FrameReader();
   protected readonly writer = new FrameWriter();
   protected isClosed = false;
-  /** Lanes that have bytes and credit, and wait for room. */
+  /** Lanes that have data and credit to send it, but are waiting for room on the shared connection. */
   private readonly queued = new Set<Lane>();
   private isScheduled = false;
-  /** True while frames are handled. A long script may begin there, during which further frames are handled. */
+  /**
+   * True while `readFrames` is running. It can be re-entered, because a frame may start a long-running script, during
+   * which further frames are handled.
+   */
   private isReading = false;
   private unansweredPings = 0;
   private nextPongMs = 0;
 
   private readonly onTurn = (): void => {
-    // What `work` sends needs no further turn, because it flushes last.
+    // `work` ends with a flush, so the frames that it adds need not schedule another run. `isScheduled` therefore stays
+    // set until it returns.
     this.work();
     this.isScheduled = false;
     if (this.hasWork) this.schedule();
   };
 
-  /** No timer and no later turn comes during a long script. */
+  /** Keeps the tunnel working during a long-running script, when neither timers nor scheduled callbacks run. */
   private readonly duringScript = (): void => {
     const nowMs = this.node.clock.monotonicMs();
     if (nowMs >= this.nextPongMs) {
@@ -47,11 +51,11 @@ export abstract class Wire<L extends Lane> implements LaneWire {
 
   /** Bytes that the shared connection has not accepted yet. */
   protected abstract get unsentBytes(): number;
-  /** Passes the frames in `writer` to the connection, and clears it. */
+  /** Passes the frames in `writer` to the connection, and clears `writer`. */
   protected abstract transmit(): void;
   /** Handles an Open or PeerDone frame. Returns the reason if it is invalid. */
   protected abstract onEntryFrame(): string | undefined;
-  /** Closes the connection. There is no reason if this end has chosen to close. */
+  /** Closes the underlying connection. `reason` is undefined if this end closed the tunnel deliberately. */
   protected abstract onClosed(reason: string | undefined): void;
 
   /** Called when the handshake is done. */
@@ -70,7 +74,10 @@ export abstract class Wire<L extends Lane> implements LaneWire {
     for (const lane of lanes) lane.onLost();
   }
 
-  /** Counts pings and not time, so that a stall of this process does not look like silence of the other. */
+  /**
+   * Pings the other end periodically, and closes the tunnel if it stops answering. Counts unanswered pings instead of
+   * elapsed time, so that a stall of this process is not mistaken for a failure of the other end.
+   */
   protected watch(): void {
     const timeoutMs = this.node.configuration.get("cluster-node-timeout");
     this.node.system.after(Math.max(timeoutMs / tunnelPingsMax, tunnelScriptPongMs), () => {
@@ -81,7 +88,7 @@ export abstract class Wire<L extends Lane> implements LaneWire {
     });
   }
 
-  // Turns.
+  // Scheduling work in the event loop.
 
   protected schedule(): void {
     if (this.isScheduled) return;
@@ -135,7 +142,9 @@ export abstract class Wire<L extends Lane> implements LaneWire {
       this.end("the other node is not reading from the tunnel");
   }
 
-  /** A lane that has more to send goes to the end of the queue. */
+  /**
+   * Lets the queued lanes send in turn while there is room. A lane that has more to send goes to the end of the queue.
+   */
   private serveQueued(): void {
     for (const lane of this.queued) {
       if (!this.hasRoom) return;
@@ -164,7 +173,7 @@ export abstract class Wire<L extends Lane> implements LaneWire {
     if (!isReading) reader.compact();
   }
 
-  /** Returns the reason if the frame is invalid. */
+  /** Handles the current frame. Returns a description of the protocol error if the frame is invalid. */
   private onFrame(): string | undefined {
     const { type, id, value, bytes, offset } = this.reader;
     // Frames for a lane that this end has removed may still be on their way. They are ignored.
