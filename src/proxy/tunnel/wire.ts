@@ -166,9 +166,9 @@ export abstract class Wire<L extends Lane> implements LaneWire {
     this.isReading = true;
     while (!this.isClosed && reader.next()) {
       const fault = this.onFrame();
-      if (fault !== undefined) this.end(`received ${fault}`);
+      if (fault !== undefined) this.end(fault);
     }
-    if (reader.fault !== undefined) this.end(`received ${reader.fault}`);
+    if (reader.fault !== undefined) this.end(reader.fault);
     this.isReading = isReading;
     if (!isReading) reader.compact();
   }

@@ -28,10 +28,11 @@ describe("the handshake", () => {
     ["-ERR max number of clients reached\r\n", "lost: ERR max number of clients reached"],
     ["-ERR a\nb\x1b\r\n", "unsupported: ERR a?b?"],
     ["x".repeat(5000), "lost: received no valid reply"],
-  ])("another server's reply %#", (reply, event) => {
+    [`+OK\r\n${"x".repeat(20)}`, "ready", "lost: received a frame of the unknown type 120"],
+  ])("another server's reply %#", (reply, ...events) => {
     const pair = new Pair();
     pair.socket.onData(latin1(reply));
-    expect(pair.events).toEqual([event]);
+    expect(pair.events).toEqual(events);
   });
 
   test("a primary that never answers is given up", () => {
