@@ -16,16 +16,16 @@
 import type { Mark } from "./marks.ts";
 import type { Look } from "./source.ts";
 
-/** By rule 1, a restore adds no more entries than the limit. So this leaves room for two restores in a row. */
+/** Where rule 1 applies, a restore adds no more entries than the limit. So this leaves room for two restores in a row. */
 const lengthFactorMax = 3;
 
-/** Returns how many entries the site has after `start`, or 0 if deletions have made that number uncertain. */
-export function certainBacklog(
-  { first, length, added, highestDeleted = 0n }: Look,
-  start: Mark,
-): number {
+/**
+ * Returns a lower bound for the number of entries that the site has after `start`. A mark's count omits the deleted
+ * entries that it has passed, so the stream's counter is of use only if there are no such gaps.
+ */
+export function certainBacklog({ first, length, added, mayHaveGaps }: Look, start: Mark): number {
   if (first > start.through) return length;
-  return highestDeleted > start.through ? 0 : Math.min(length, added - start.count);
+  return mayHaveGaps ? Math.max(0, length - start.count) : Math.min(length, added - start.count);
 }
 
 /**

@@ -37,8 +37,8 @@ export interface Look {
   readonly length: number;
   readonly first: Position;
   readonly last: Position;
-  /** The highest ID that was deleted from the middle of a stream. */
-  readonly highestDeleted?: Position;
+  /** True if unsent entries may have been deleted from the middle of a stream. */
+  readonly mayHaveGaps?: boolean;
   readonly stamps: readonly Stamp[];
   /**
    * Whether the checkpoints still describe the key. `setBack` means that the key has, or may get, new items at

@@ -187,7 +187,10 @@ export class StreamSource implements Source {
       else if (isSetBack(counters, stamp, ahead)) history = "setBack";
     }
     const isMisplaced = foundIn!.text === (this.place === "hash" ? "group" : "hash");
-    return { ...counters, stamps, history, isMisplaced, page };
+    // Trimming with ACKED leaves gaps without recording them, but an outbox keeps it away from unsent entries.
+    const mayHaveGaps =
+      counters.highestDeleted > 0n || (counters.groups > 0 && !counters.hasOutbox);
+    return { ...counters, stamps, history, isMisplaced, mayHaveGaps, page };
   }
 }
 

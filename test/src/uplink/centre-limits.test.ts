@@ -207,6 +207,10 @@ function streamTests() {
     await site("XDEL", "gaps", ...[7, 8, 9].map((n) => `${1.7e12 + n}-0`));
     await sendStream("gaps", 3);
     expect((await valuesAt("gaps")).slice(-3)).toEqual(["5", "6", "10"]);
+    await write("gaps", 11, 60);
+    await site("XDEL", "gaps", ...counting(12, 21).map((n) => `${1.7e12 + Number(n)}-0`));
+    await sendStream("gaps", 3);
+    expect((await valuesAt("gaps")).slice(-3)).toEqual(counting(58, 60));
   });
 
   test("entries from a stale clock arrive, although the clock was corrected before they were sent", async () => {
