@@ -173,8 +173,8 @@ if action == '${actions.join}' then
 end`;
 
 /**
- * The script that appends to a stream at the centre. Its first type-specific argument is 1 if the centre's entries came
- * from an earlier stream of the same name. The length limit and the size of the site's backlog may
+ * The script that appends to a stream at the centre. Its first type-specific argument is 0, or an ID above which the
+ * centre's entries came from another history of the stream. The length limit and the size of the site's backlog may
  * follow in the same argument, separated by spaces. The entries come next, each as its ID, the number of its field names
  * and values, and those names and values.
  *
@@ -193,10 +193,10 @@ end`;
 const streamScript = `${before}
 ${parts}
 ${isAboveFunction}
-local isNewStream, limit, backlog = ARGV[6]:match('(%d) ?(%d*) ?(%d*)')
+local reusedAbove, limit, backlog = ARGV[6]:match('(%S+) ?(%d*) ?(%d*)')
 ${lengthLimit}
 local stream, ranges, moved, isChanged = {}, {}, get('moved'), false
-local hasPassed = isNewStream == '0' and words[first] and type(add(redis.pcall, words[first], first)) == 'string'
+local hasPassed = reusedAbove == '0' and words[first] and type(add(redis.pcall, words[first], first)) == 'string'
 if hasPassed then first = first + 2 + words[first + 1]
 elseif not isMissing then
   stream = describe('XINFO', 'STREAM', key)
@@ -229,7 +229,7 @@ local function compare(at)
   for index, word in ipairs(entry[2]) do if word ~= words[at + 1 + index] then return 'other' end end
   return #entry[2] == words[at + 1] + 0 and 'same' or 'other'
 end
-if isNewStream == '1' and not isMissing then makeForeignAbove('0-0') end
+if reusedAbove ~= '0' and isAbove(top, reusedAbove) then makeForeignAbove(reusedAbove) end
 local at, lastSame = first, 0
 while at <= #words and not isAbove(words[at], top) do
   local found = compare(at)

@@ -14,6 +14,7 @@ import {
   type Cursors,
   type Mark,
   markText,
+  nowhere,
   numberOf,
   openingNote,
   type Position,
@@ -116,6 +117,8 @@ export class Track {
   private upload: { readonly entry: LargeEntry; readonly finish: () => Batch } | undefined;
   private account: Account | undefined;
   private base = 0;
+  /** The key's last position when this process began to watch its present history. Later items were written since. */
+  private watchedFrom: Position | undefined;
 
   /**
    * `isNew` means that the key was created while the uplink was running, so every item ever added to it is expected to
@@ -215,6 +218,8 @@ export class Track {
     const { copy, source } = this;
     const { stamps } = look;
     this.checkOwn(look);
+    if (this.watchedFrom === undefined || look.last < (this.account?.last ?? nowhere))
+      this.watchedFrom = look.last;
     // Until the centre answers, the checkpoints at the site are the best estimate of what the centre has received.
     const cursors: Cursors =
       copy.cursors ?? new Map(stamps.map((each) => [each.branch, each.mark]));
@@ -279,6 +284,7 @@ export class Track {
   private checkOwn({ stamps }: Look): void {
     const stamp = stamps.find(({ branch }) => branch === this.own?.branch);
     const isIntact = stamp !== undefined && stamp.note === this.own?.note;
+    if (!isIntact && this.own !== undefined) this.watchedFrom = undefined;
     if (!isIntact || (stamp.late && !this.hasBacklog)) this.own = undefined;
   }
 
@@ -320,6 +326,7 @@ export class Track {
     if (this.account !== undefined) this.options.ledger.close(this.account);
     this.account = undefined;
     this.own = undefined;
+    this.watchedFrom = undefined;
     this.copy.otherWriter = undefined;
     this.stamps.forget();
   }
@@ -379,23 +386,35 @@ export class Track {
   }
 
   private argumentsOfType(look: Look, start: Mark, mark: Mark): string[] {
-    const { stamps, page } = look;
-    const { cursors = new Map(), needsLabels } = this.copy;
+    const { page } = look;
+    const { needsLabels } = this.copy;
     const { length, retentionMs } = this.options.limits ?? {};
     if (this.source.type === "series") {
       const labels = needsLabels ? [...page.labels, siteLabel, this.options.prefix] : [];
       const fresh = start.hole ? mark.count - mark.lost - (start.count - start.lost) : page.count;
       return [retentionMs ? `${fresh} ${retentionMs}` : `${fresh}`, `${labels.length}`, ...labels];
     }
-    // If the site and the centre have no branch in common, the stream was either recreated or restored from before its
-    // first batch. In both cases, entries with the same timestamp ID and content are the same entry. But IDs from a
-    // counter or a clock at 1970 can repeat for different entries, so the flag tells the centre not to treat those as
-    // duplicates.
-    const isStranger = cursors.size > 0 && !stamps.some(({ branch }) => cursors.has(branch));
-    const flag = isStranger && parsePosition(page.words[0] ?? "0-0") < firstRealTime ? "1" : "0";
-    if (!length) return [flag];
+    const reused = this.reusedAbove(look, start);
+    const id = reused === undefined ? "0" : this.source.textOf(reused);
+    if (!length) return [id];
     const backlog = certainBacklog(look, start);
-    return [backlog > length ? `${flag} ${length} ${backlog}` : `${flag} ${length}`];
+    return [backlog > length ? `${id} ${length} ${backlog}` : `${id} ${length}`];
+  }
+
+  /**
+   * Returns the position above which the centre must not take this stream's entries for duplicates, if there is one.
+   * Entries with the same timestamp ID and content are the same entry. But IDs from a counter or a clock at 1970 repeat
+   * for different entries after a stream was recreated or restored.
+   */
+  private reusedAbove({ stamps, page }: Look, start: Mark): Position | undefined {
+    const { watchedFrom } = this;
+    const { cursors } = this.copy;
+    if (!cursors?.size || parsePosition(page.words[0] ?? "0-0") >= firstRealTime) return undefined;
+    // Without a branch in common, the stream was either recreated or restored from before its first batch.
+    if (!stamps.some(({ branch }) => cursors.has(branch))) return 0n;
+    const hasGoneBack = cursors.values().some(({ through }) => through > start.through);
+    if (!hasGoneBack || watchedFrom === undefined || watchedFrom < start.through) return undefined;
+    return watchedFrom === nowhere ? 0n : watchedFrom;
   }
 
   private continueUpload({ entry, finish }: NonNullable<Track["upload"]>): Outcome {
@@ -424,6 +443,7 @@ export class Track {
 
   onNewSiteConnection(): void {
     this.source.onNewConnection?.();
+    this.watchedFrom = undefined;
     this.stamps.forget();
     this.quiet = undefined;
   }

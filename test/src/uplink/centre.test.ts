@@ -106,3 +106,23 @@ test("an old copy of the site that has nothing to send does not stop the real on
   const { track } = await new Sender("drill", "stream").settle();
   expect(await centre("HGET", track.copy.stateKey, "rival")).toBeNull();
 });
+
+test.each([true, false])(
+  "new entries that repeat the counter IDs and content of lost ones arrive; online: %p",
+  async (isOnline) => {
+    const key = `door:${isOnline}`;
+    const state = (n) => `${n % 2}`;
+    const sender = new Sender(key, "stream");
+    await add(key, 1, 8, state);
+    await sender.settle();
+    await add(key, 9, 10, state);
+    const restore = await siteCopy(key);
+    await add(key, 11, 30, state);
+    await sender.settle();
+    await restore();
+    await (isOnline ? sender.settle() : sender.look());
+    await add(key, 11, 20, state);
+    await sender.settle();
+    expect(await valuesAt(key)).toHaveLength(40);
+  },
+);
