@@ -29,8 +29,8 @@ const TELL_EVERY_MS = 5000;
 
 interface Run {
   readonly task: UplinkDuty["task"];
-  /** The error about its arguments or files with which the uplink process refused to start. */
-  refusal?: string;
+  /** The error about its arguments or files with which the uplink process refused to start, or that of a test. */
+  refusal?: string | undefined;
   /**
    * Log lines are held until the first report, so that an uplink process that cannot start does not log the same error
    * at each attempt.
@@ -145,8 +145,8 @@ export class BoxUplink {
   }
 
   private onLog(run: Run, line: string): void {
-    if (run.task !== "run") return;
-    if (run.earlyLines === undefined) this.log(line);
+    if (run.task === "check") run.refusal ??= /^atoll uplink: (.*?)\.?$/.exec(line)?.[1];
+    else if (run.earlyLines === undefined) this.log(line);
     else if (run.earlyLines.length < EARLY_LINES_MAX) run.earlyLines.push(line);
   }
 

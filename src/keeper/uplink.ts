@@ -45,6 +45,8 @@ interface Outage {
   readonly graceMs: number;
   checkMs: number;
   takeoverMs: number;
+  /** Why the last test of the centre has failed. */
+  checkFailure?: string | undefined;
 }
 
 /** The waits before a box tests the centre, and between a successful test and its takeover. */
@@ -59,7 +61,7 @@ interface Heard {
 }
 
 const outdatedWarning =
-  "runs the uplink with release 0.3, which sends no status record, and ignores the outbox and the limits at the centre; upgrade that box";
+  "runs the uplink with release 0.3, which sends no status record, and ignores the outbox and the limits at the centre";
 
 const noRetry = { atMs: -Infinity, pauseMs: 0 };
 
@@ -97,7 +99,11 @@ export class UplinkDuty {
   standingAt(nowMs: number): UplinkStanding | undefined {
     const standing = this.latest && agedUplink(this.latest.standing, nowMs - this.latest.atMs);
     if (standing === undefined || !this.isRunnerOutdated) return standing;
-    return withWarning(standing, `${this.runner} ${outdatedWarning}`);
+    const failure = this.outage?.checkFailure;
+    const advice = failure
+      ? `before you upgrade that box, repair this box's test of the centre: ${failure}`
+      : "upgrade that box";
+    return withWarning(standing, `${this.runner} ${outdatedWarning}; ${advice}`);
   }
 
   /**
@@ -151,6 +157,7 @@ export class UplinkDuty {
     this.task = undefined;
     if (task === "check" && outage !== undefined) {
       outage.checkMs = nowMs + uplinkCheckEveryMs;
+      outage.checkFailure = isSuccess ? undefined : cause;
       if (isSuccess) outage.takeoverMs = nowMs + outage.graceMs;
     }
     if (task !== "run") return;

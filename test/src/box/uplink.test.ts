@@ -42,7 +42,7 @@ function pretendedBox() {
     await Promise.resolve();
     return calls.splice(0);
   };
-  return { uplink, log, node, act, tell, [Symbol.dispose]: () => uplink.stop() };
+  return { uplink, duty, log, node, act, tell, [Symbol.dispose]: () => uplink.stop() };
 }
 
 test("the tool gets the settings, and ends with its task or their change", () => {
@@ -95,6 +95,17 @@ test("a tool that cannot start says why, and the log has that once", async () =>
   }
   expect(box.log).toEqual(["The uplink has stopped: cannot read /word."]);
   expect(box.uplink.lines[0]).toMatch(/; stopped for .*: cannot read \/word;/);
+});
+
+test("the keeper learns why a test of the centre has failed", async () => {
+  using box = pretendedBox();
+  const onEnded = jest.spyOn(box.duty, "onEnded");
+  box.uplink.follow(text);
+  const tool = box.act("check");
+  tool.onErrorOutput("atoll uplink: cannot read /word.\nSee its help.\n");
+  tool.exit(1);
+  await until(() => tool.signals.length > 0);
+  expect(onEnded).toHaveBeenCalledWith(false, "cannot read /word", expect.any(Number));
 });
 
 test("the log has the last words of a tool that crashes, but not the warnings of a check", async () => {

@@ -109,7 +109,9 @@ test("a box takes the uplink from release 0.3.0 once it reaches the centre, and 
   expect([round(300), round(301)]).toEqual([undefined, "check"]);
   expect(a.standingAt(301_000)).toMatchObject({
     warnings: 1,
-    reason: expect.stringContaining("b runs the uplink with release 0.3"),
+    reason: expect.stringMatching(
+      /^b runs the uplink with release 0.3.*before you upgrade.*: refused$/,
+    ),
   });
   a.onEnded(true, "", 302_000);
   expect([round(302), a.report.term, a.standingAt(302_000).warnings]).toEqual(["run", 1, 0]);
