@@ -27,7 +27,7 @@ export const reasons = {
   loop: "it is a copy of this site's own data that an uplink has sent back, so it is not forwarded again. Choose patterns that leave out the keys of other sites",
   sameServer: "the centre's URL points to the site itself, so the copies do not leave the site",
   shrinking:
-    "the centre has more than the limit allows, so each new item now deletes about two old ones there. If the limit is a mistake, correct it",
+    "the centre has more than the limit allows, so each new item now deletes about two old ones there. That is normal after its consumers have caught up, or after duplicates. If you have set a wrong limit, correct it",
   unread:
     "the stream exceeds its limit at the centre, because a consumer group there has not read or not acknowledged the oldest entries. Start its workers, XACK the abandoned entries that XPENDING lists, or delete the group",
   heldBack: (group: string): string =>
@@ -39,11 +39,11 @@ export const reasons = {
   labels: (words: readonly string[]): string =>
     `some of its label names or values are reserved at the centre, so an underscore was appended to them: ${words.join(" ")}`,
   evicted: ({ stateKey }: CentreCopy): string =>
-    `the key was evicted or deleted. ${noEviction}. To send it again, delete it there together with the hash ${stateKey}. To accept the loss, set that hash's field accepted to 1`,
+    `the key was evicted or deleted. ${noEviction}. To resend what the site still has, rename the key there, and delete the hash ${stateKey}. To accept the loss, set that hash's field accepted to 1`,
   vanished: ({ stateKey }: CentreCopy): string =>
     `the key was evicted or deleted at the centre; the uplink needs the permission +info there to tell which. If it was deleted on purpose, run HSET ${stateKey} accepted 1`,
   renumbered: ({ renumberedTo = "", stateKey }: CentreCopy): string =>
-    `its entries get other IDs at the centre, because the stream there has already reached the later timestamp ${renumberedTo.split("-")[0]}. After a restore of the site, they are duplicates, and this warning ends with the next new entry. If a clock was wrong, rename the stream there, and delete ${stateKey}`,
+    `its entries get other IDs at the centre, because the stream there has already reached the later timestamp ${renumberedTo.split("-")[0]}. After a restore of the site, they may be duplicates. If a clock was wrong, rename the stream there, and delete ${stateKey}`,
   unsaved: (refusal: string): string =>
     `the site refuses writes, so the uplink keeps its progress only in memory: ${refusal}`,
   policy: (policy: string): string =>

@@ -29,7 +29,11 @@ const uplinkReasons: readonly Reason[] = [
     /the outbox (?:does not work|deletes nothing)/,
     "the outbox is not deleting sent entries at the site",
   ],
-  ["shrinking", /more than the limit allows/, "a new limit is deleting history at the centre"],
+  [
+    "shrinking",
+    /more than the limit allows/,
+    "history beyond the limit is being deleted at the centre",
+  ],
   [
     "unread",
     /exceeds its limit at the centre/,
