@@ -13,20 +13,9 @@
  *
  * The field `exempt` of the key's state hash holds the number of exempt entries, and of those that have followed them.
  */
-import type { Mark } from "./marks.ts";
-import type { Look } from "./source.ts";
 
 /** Where rule 1 applies, a restore adds no more entries than the limit. So this leaves room for two restores in a row. */
 const lengthFactorMax = 3;
-
-/**
- * Returns a lower bound for the number of entries that the site has after `start`. A mark's count omits the deleted
- * entries that it has passed, so the stream's counter is of use only if there are no such gaps.
- */
-export function certainBacklog({ first, length, added, mayHaveGaps }: Look, start: Mark): number {
-  if (first > start.through) return length;
-  return mayHaveGaps ? Math.max(0, length - start.count) : Math.min(length, added - start.count);
-}
 
 /**
  * Lua code that defines `exempt`, the number of entries that do not count towards the limit. `countEntry` must be called

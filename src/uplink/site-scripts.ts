@@ -40,6 +40,19 @@ for _, word in ipairs(entry[2]) do
 end
 return table.concat(pieces)`);
 
+/**
+ * Counts the entries in a range of IDs. It stops after 256 entries or 128 KB, and then also replies with the start of
+ * the remaining range. It reads one entry at a time, because entries may be large.
+ */
+export const countScript = readOnly(`local from, count, bytes = ARGV[1], 0, 0
+while count < 256 and bytes < 131072 do
+  local entry = redis.call('XRANGE', KEYS[1], from, ARGV[2], 'COUNT', 1)[1]
+  if not entry then return {count} end
+  for _, word in ipairs(entry[2]) do bytes = bytes + #word end
+  from, count = '(' .. entry[1], count + 1
+end
+return {count, from}`);
+
 export const probeScript = readOnly(
   "return #redis.call('XRANGE', KEYS[1], ARGV[1], '+', 'COUNT', 1)",
 );

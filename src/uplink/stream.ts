@@ -16,6 +16,7 @@ import {
 import { namePart, outboxPart, stampsKeyOf } from "./names.ts";
 import {
   cleanScript,
+  countScript,
   outboxScript,
   placeScript,
   probeScript,
@@ -85,6 +86,21 @@ export class StreamSource implements Source {
 
   probe(last: Position): Command {
     return ["EVAL", probeScript, "1", this.key, this.textOf(last + 1n)];
+  }
+
+  /** Counts the entries after `after` up to `last`. If the site refuses a step, the result is too low. */
+  *count(after: Position, last: Position): SiteSteps<number> {
+    let total = 0;
+    let from: string | undefined = this.textOf(after + 1n);
+    while (from !== undefined) {
+      const replies: readonly Reply[] = yield [
+        ["EVAL", countScript, "1", this.key, from, this.textOf(last)],
+      ];
+      const [count, next] = replies[0]!.items;
+      total += Number(count?.text ?? 0);
+      from = next?.text;
+    }
+    return total;
   }
 
   *read(wanted: Wanted | undefined, complete: CompleteStamps): SiteSteps<Reading> {
@@ -187,10 +203,7 @@ export class StreamSource implements Source {
       else if (isSetBack(counters, stamp, ahead)) history = "setBack";
     }
     const isMisplaced = foundIn!.text === (this.place === "hash" ? "group" : "hash");
-    // Trimming with ACKED leaves gaps without recording them, but an outbox keeps it away from unsent entries.
-    const mayHaveGaps =
-      counters.highestDeleted > 0n || (counters.groups > 0 && !counters.hasOutbox);
-    return { ...counters, stamps, history, isMisplaced, mayHaveGaps, page };
+    return { ...counters, stamps, history, isMisplaced, page };
   }
 }
 

@@ -7,18 +7,15 @@ import type { Reply } from "../resp/reply.ts";
 import { hasUnsent, markAfter, markAt } from "./advance.ts";
 import type { CentreLimits } from "./centre-limits.ts";
 import { CentreCopy, type Request, type Verdict } from "./copy.ts";
-import { certainBacklog } from "./duplicates.ts";
 import { entryProblem, entryRemedy, LargeEntry, partBytes } from "./large-entry.ts";
 import { type Account, accountNameOf, backlogOf, type Ledger } from "./ledger.ts";
 import {
   type Cursors,
   type Mark,
   markText,
-  nowhere,
   numberOf,
   openingNote,
   type Position,
-  parsePosition,
   type Stamp,
   startOf,
   surplusOf,
@@ -37,6 +34,7 @@ import {
 } from "./source.ts";
 import { Stamps, validStamps } from "./stamps.ts";
 import { StreamSource } from "./stream.ts";
+import { StreamTerms } from "./stream-terms.ts";
 
 export interface TrackOptions {
   readonly prefix: string;
@@ -80,8 +78,6 @@ export type Outcome =
  */
 export type Visit = SiteSteps<Outcome>;
 
-/** A stream ID from September 2001. Lower IDs are assumed to come from a counter or an unset clock. */
-const firstRealTime = parsePosition("1000000000000-0");
 /** An idle stream is read in full once in this many polls. The other polls only run a cheap check for new entries. */
 const probesPerLook = 12;
 /**
@@ -109,6 +105,7 @@ export class Track {
   evicted = 0;
   /** True if the key has disappeared from a centre that does not reveal whether it evicts keys. */
   hasVanished = false;
+  private readonly terms: StreamTerms | undefined;
   private own: Entry | undefined;
   /** The position after which the next poll expects to read items. */
   private next: Position | undefined;
@@ -117,8 +114,6 @@ export class Track {
   private upload: { readonly entry: LargeEntry; readonly finish: () => Batch } | undefined;
   private account: Account | undefined;
   private base = 0;
-  /** The key's last position when this process began to watch its present history. Later items were written since. */
-  private watchedFrom: Position | undefined;
 
   /**
    * `isNew` means that the key was created while the uplink was running, so every item ever added to it is expected to
@@ -132,7 +127,10 @@ export class Track {
     this.copy = new CentreCopy(options.prefix, source.key);
     this.stamps = new Stamps(source);
     this.batchBytes = options.batchBytes;
-    this.outbox = source instanceof StreamSource ? new Outbox(source, options.outbox) : undefined;
+    if (source instanceof StreamSource) {
+      this.outbox = new Outbox(source, options.outbox);
+      this.terms = new StreamTerms(source, options.limits?.length, options.outbox !== undefined);
+    }
   }
 
   /** How many items the centre has not confirmed. */
@@ -218,8 +216,6 @@ export class Track {
     const { copy, source } = this;
     const { stamps } = look;
     this.checkOwn(look);
-    if (this.watchedFrom === undefined || look.last < (this.account?.last ?? nowhere))
-      this.watchedFrom = look.last;
     // Until the centre answers, the checkpoints at the site are the best estimate of what the centre has received.
     const cursors: Cursors =
       copy.cursors ?? new Map(stamps.map((each) => [each.branch, each.mark]));
@@ -284,7 +280,6 @@ export class Track {
   private checkOwn({ stamps }: Look): void {
     const stamp = stamps.find(({ branch }) => branch === this.own?.branch);
     const isIntact = stamp !== undefined && stamp.note === this.own?.note;
-    if (!isIntact && this.own !== undefined) this.watchedFrom = undefined;
     if (!isIntact || (stamp.late && !this.hasBacklog)) this.own = undefined;
   }
 
@@ -326,7 +321,6 @@ export class Track {
     if (this.account !== undefined) this.options.ledger.close(this.account);
     this.account = undefined;
     this.own = undefined;
-    this.watchedFrom = undefined;
     this.copy.otherWriter = undefined;
     this.stamps.forget();
   }
@@ -366,9 +360,11 @@ export class Track {
       });
       if (failure !== undefined) return refusalOf(failure);
       this.own = extended;
-      if (epoch !== copy.epoch) return { kind: "again" };
     }
-    const ofType = this.argumentsOfType(look, start, mark);
+    const ofType = this.terms
+      ? [yield* this.terms.of(look, start, own.branch, copy.cursors ?? new Map())]
+      : this.seriesArguments(look, start, mark);
+    if (epoch !== copy.epoch) return { kind: "again" };
     const state = [cursor, copy.moveCursor(own.branch, mark, look.stamps), ...ofType];
     const account = this.continueFrom(mark, look);
     account.unconfirmed += page.count;
@@ -385,36 +381,11 @@ export class Track {
     return this.continueUpload(this.upload);
   }
 
-  private argumentsOfType(look: Look, start: Mark, mark: Mark): string[] {
-    const { page } = look;
-    const { needsLabels } = this.copy;
-    const { length, retentionMs } = this.options.limits ?? {};
-    if (this.source.type === "series") {
-      const labels = needsLabels ? [...page.labels, siteLabel, this.options.prefix] : [];
-      const fresh = start.hole ? mark.count - mark.lost - (start.count - start.lost) : page.count;
-      return [retentionMs ? `${fresh} ${retentionMs}` : `${fresh}`, `${labels.length}`, ...labels];
-    }
-    const reused = this.reusedAbove(look, start);
-    const id = reused === undefined ? "0" : this.source.textOf(reused);
-    if (!length) return [id];
-    const backlog = certainBacklog(look, start);
-    return [backlog > length ? `${id} ${length} ${backlog}` : `${id} ${length}`];
-  }
-
-  /**
-   * Returns the position above which the centre must not take this stream's entries for duplicates, if there is one.
-   * Entries with the same timestamp ID and content are the same entry. But IDs from a counter or a clock at 1970 repeat
-   * for different entries after a stream was recreated or restored.
-   */
-  private reusedAbove({ stamps, page }: Look, start: Mark): Position | undefined {
-    const { watchedFrom } = this;
-    const { cursors } = this.copy;
-    if (!cursors?.size || parsePosition(page.words[0] ?? "0-0") >= firstRealTime) return undefined;
-    // Without a branch in common, the stream was either recreated or restored from before its first batch.
-    if (!stamps.some(({ branch }) => cursors.has(branch))) return 0n;
-    const hasGoneBack = cursors.values().some(({ through }) => through > start.through);
-    if (!hasGoneBack || watchedFrom === undefined || watchedFrom < start.through) return undefined;
-    return watchedFrom === nowhere ? 0n : watchedFrom;
+  private seriesArguments({ page }: Look, start: Mark, mark: Mark): string[] {
+    const retentionMs = this.options.limits?.retentionMs;
+    const labels = this.copy.needsLabels ? [...page.labels, siteLabel, this.options.prefix] : [];
+    const fresh = start.hole ? mark.count - mark.lost - (start.count - start.lost) : page.count;
+    return [retentionMs ? `${fresh} ${retentionMs}` : `${fresh}`, `${labels.length}`, ...labels];
   }
 
   private continueUpload({ entry, finish }: NonNullable<Track["upload"]>): Outcome {
@@ -443,7 +414,6 @@ export class Track {
 
   onNewSiteConnection(): void {
     this.source.onNewConnection?.();
-    this.watchedFrom = undefined;
     this.stamps.forget();
     this.quiet = undefined;
   }

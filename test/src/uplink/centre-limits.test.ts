@@ -145,6 +145,26 @@ function streamTests() {
       }),
   );
 
+  test.each([[undefined], [{ groupsMin: 0 }]])(
+    "a long backlog of a trimmed stream pushes nothing out; outbox: %j",
+    async (outbox) => {
+      const key = `trimmed:${outbox !== undefined}`;
+      const send = () =>
+        new Sender(key, "stream", false, undefined, { limits: { length: 5 }, outbox }).settle();
+      await write(key, 1, 40);
+      await site("XDEL", key, `${1.7e12 + 20}-0`);
+      await send();
+      await site("XTRIM", key, "MAXLEN", 2);
+      await write(key, 41, 340);
+      const restore = await siteCopy(key);
+      await write(key, 341, 350);
+      await send();
+      await restore();
+      await send();
+      expect(await valuesAt(key)).toEqual([...counting(346, 350), ...counting(336, 340)]);
+    },
+  );
+
   test("a resend pushes nothing out if it is interrupted, or continued from a later backup", async () => {
     await write("continued", 1, 10);
     const restoreFirst = await siteCopy("continued");

@@ -107,22 +107,17 @@ test("an old copy of the site that has nothing to send does not stop the real on
   expect(await centre("HGET", track.copy.stateKey, "rival")).toBeNull();
 });
 
-test.each([true, false])(
-  "new entries that repeat the counter IDs and content of lost ones arrive; online: %p",
-  async (isOnline) => {
-    const key = `door:${isOnline}`;
-    const state = (n) => `${n % 2}`;
-    const sender = new Sender(key, "stream");
-    await add(key, 1, 8, state);
-    await sender.settle();
-    await add(key, 9, 10, state);
-    const restore = await siteCopy(key);
-    await add(key, 11, 30, state);
-    await sender.settle();
-    await restore();
-    await (isOnline ? sender.settle() : sender.look());
-    await add(key, 11, 20, state);
-    await sender.settle();
-    expect(await valuesAt(key)).toHaveLength(40);
-  },
-);
+test("with an outbox, new entries that repeat the counter IDs and content of lost ones arrive", async () => {
+  const state = (n) => `${n % 2}`;
+  const send = () =>
+    new Sender("door", "stream", false, undefined, { outbox: { groupsMin: 0 } }).settle();
+  await add("door", 1, 10, state);
+  await send();
+  const restore = await siteCopy("door");
+  await add("door", 11, 30, state);
+  await send();
+  await restore();
+  await add("door", 11, 20, state);
+  await send();
+  expect(await valuesAt("door")).toHaveLength(40);
+});
