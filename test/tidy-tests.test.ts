@@ -1,4 +1,7 @@
-/** Checks three rules for tests: they wait for conditions and not for times, assert no times, and do not return early. */
+/**
+ * Checks four rules for tests: they wait for conditions and not for times, assert no times, do not return early, and do
+ * not run several sites at once.
+ */
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -112,4 +115,11 @@ test.each([
   ['test("a", () => {\n  run();\n});\nfunction run() {\n  if (isDone) return;\n}', 0],
 ])("the check of early returns, on %j", (code, count) => {
   expect(earlyReturns(code)).toHaveLength(count);
+});
+
+test("tests of sites are not concurrent, because their processes would starve the other tests", () => {
+  const crowded = sources.filter(
+    ({ code }) => code.includes("SITE_TIMEOUT_MS") && code.includes(".concurrent"),
+  );
+  expect(crowded.map(({ path }) => path)).toEqual([]);
 });

@@ -81,5 +81,5 @@ describeWithRedis("random commands get redis-server's replies", () => {
         if (failure !== undefined) expect.unreachable(failure.report);
       }
       expect(pair.coverage.missing("data")).toEqual([]);
-    }, 120_000);
+    }, 300_000);
 });

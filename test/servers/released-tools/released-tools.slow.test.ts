@@ -27,7 +27,7 @@ test("each released subcommand and flag is still accepted", async () => {
   for (const [line] of recorded("flags")) expect(await accepts(tools, line), line).toBe(true);
 });
 
-test.concurrent.each(Object.keys(scenarios))(
+test.each(Object.keys(scenarios))(
   "the outputs and exit codes still hold: %s",
   async (name) => {
     const expected = Object.fromEntries(recorded(name));

@@ -5,12 +5,19 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { missingNetwork } from "../../support/faults/network.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
 import { unless } from "../../support/run/needs.ts";
 import { freePort } from "../../support/run/ports.ts";
 import { pace } from "../../support/run/time.ts";
 import { apiServerProgram, etcdProgram } from "../../support/servers/later-servers.ts";
 import { until } from "../../support/servers/server.ts";
-import { ownersOf, replicasOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
+import {
+  describe,
+  ownersOf,
+  replicasOf,
+  SITE_TIMEOUT_MS,
+  TestSite,
+} from "../../support/site/site.ts";
 import { ConfirmedWrites } from "../../support/workloads/confirmed-writes.ts";
 
 const text = readFileSync(join(import.meta.dir, "../../../build/kubernetes/atoll.yaml"), "utf8");
@@ -122,7 +129,7 @@ unless(missingNetwork(), test.each([1, 3]))(
   async (shards) => {
     await using site = await TestSite.create({ nameOf });
     const { boxes } = site;
-    const own = ["--secret-file=site.key", `--shards=${shards}`, "--node-timeout=2000"];
+    const own = ["--secret-file=site.key", `--shards=${shards}`, `--node-timeout=${scaled(2000)}`];
     for (const box of boxes) box.args = [...container.args.slice(1), ...own];
     const isLive = async (box) => (await probe(box, container.livenessProbe)) === 200;
     const isReady = async (box) => (await probe(box, container.readinessProbe)) === 200;
@@ -153,7 +160,10 @@ unless(missingNetwork(), test.each([1, 3]))(
         await untilReady(box);
         const states = await site.look();
         const copies = ownersOf(states).flatMap((owner) => [owner, ...replicasOf(states, owner)]);
-        expect(copies.filter(({ node }) => node.box === box)).toHaveLength(shards === 1 ? 1 : 2);
+        expect(
+          copies.filter(({ node }) => node.box === box),
+          describe(states),
+        ).toHaveLength(shards === 1 ? 1 : 2);
       }
     } finally {
       await writes.stop();

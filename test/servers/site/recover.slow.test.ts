@@ -52,8 +52,7 @@ function replace(box) {
   box.start();
 }
 
-// These tests mostly wait for timeouts.
-describe.concurrent("a site", () => {
+describe("a site", () => {
   test(
     "two boxes are gone for good, and one of them returns after it was given up",
     async () => {

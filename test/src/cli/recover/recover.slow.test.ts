@@ -1,12 +1,12 @@
 /** Tests `atoll recover HOST:PORT` on manually configured clusters. Sites are tested in test/servers/site. */
-import { afterAll, describe, expect, test } from "bun:test";
+import { afterEach, describe, expect, test } from "bun:test";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
 import { durable, untilWhole } from "../../../support/cluster/durable.ts";
 import { laterServers, testWithLater } from "../../../support/servers/later-servers.ts";
 import { atollCommand, until } from "../../../support/servers/server.ts";
 
 const clusters: TestCluster[] = [];
-afterAll(() => Promise.all(clusters.map((cluster) => cluster.stop())));
+afterEach(() => Promise.all(clusters.splice(0).map((cluster) => cluster.stop())));
 
 async function start(options) {
   const cluster = await TestCluster.start(options);
@@ -57,7 +57,7 @@ async function losesTwoPrimaries(kind) {
   expect(await survivor.must("GET", "c")).toBe("new");
 }
 
-describe.concurrent("a cluster by hand", () => {
+describe("a cluster by hand", () => {
   test("two of three primaries are lost, and yield when they return", () =>
     losesTwoPrimaries("atoll"));
   for (const kind of laterServers)
