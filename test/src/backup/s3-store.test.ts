@@ -56,8 +56,9 @@ test("a download goes on beyond its deadline while bytes flow", async () => {
 });
 
 test("so does an upload", async () => {
-  // The body is more than the kernel's buffers take. It may be silent for 65 timeouts, and needs about 160.
-  const timeoutMs = scaled(15);
+  // The upload may be silent for 65 timeouts, and needs about 130. Only its first half is read slowly, because the
+  // sender sees no progress once the rest lies in the server's receive buffer.
+  const timeoutMs = scaled(25);
   const body = new Uint8Array(16 << 20);
   let tries = 0;
   let flows = 0;
@@ -69,7 +70,7 @@ test("so does an upload", async () => {
       left -= chunk.length;
       if (left <= 0) socket.write("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
       socket.pause();
-      await pace((160 * timeoutMs * chunk.length) / body.length);
+      if (left > body.length / 2) await pace((260 * timeoutMs * chunk.length) / body.length);
       socket.resume();
     });
   });
