@@ -35,7 +35,7 @@ export class StreamTerms {
     const id = reused === undefined ? "0" : this.source.textOf(reused);
     if (limit === undefined) return id;
     if (hasGoneBack && Math.min(look.length, look.added - start.count) > limit)
-      return `${id} ${limit} ${yield* this.backlog(look, start, branch)}`;
+      return `${id} ${limit} ${yield* this.backlog(look, start, branch, limit)}`;
     this.census = undefined;
     return `${id} ${limit}`;
   }
@@ -62,19 +62,25 @@ export class StreamTerms {
 
   /**
    * Returns a lower bound for the number of entries after `start`, for rule 1 of `duplicates.ts`. The stream's counters
-   * do not show where entries were deleted, so the entries are counted once.
+   * do not show where entries were deleted, so the entries are counted. That is repeated only if later deletions may
+   * have lowered the bound enough to matter for this batch.
    */
-  private *backlog(look: Look, start: Mark, branch: string): SiteSteps<number> {
+  private *backlog(look: Look, start: Mark, branch: string, limit: number): SiteSteps<number> {
     const { added, length, highestDeleted = 0n } = look;
-    if (this.census?.branch !== branch) {
-      const endCount = start.count + (yield* this.source.count(start.through, look.last));
-      this.census = { branch, endCount, added, length, isIntact: true };
-    }
     const { census } = this;
-    // Trimming with ACKED leaves gaps without recording them, unless an outbox keeps it away from unsent entries.
-    if (!look.hasOutbox || (highestDeleted > 0n && highestDeleted > start.through))
-      census.isIntact = false;
-    const growth = census.isIntact ? added - census.added : length - census.length;
-    return Math.max(0, Math.min(length, census.endCount - start.count + growth));
+    if (census?.branch === branch) {
+      // Trimming with ACKED leaves gaps without recording them, unless an outbox keeps it away from unsent entries.
+      if (!look.hasOutbox || (highestDeleted > 0n && highestDeleted > start.through))
+        census.isIntact = false;
+      const left = census.endCount - start.count;
+      const most = left + added - census.added;
+      const least = census.isIntact ? most : left + length - census.length;
+      if (least === most || left <= limit || least >= limit + look.page.count)
+        return Math.max(0, Math.min(length, least));
+    }
+    const count = yield* this.source.count(start.through, look.last);
+    if (count === undefined) return 0;
+    this.census = { branch, endCount: start.count + count, added, length, isIntact: true };
+    return count;
   }
 }

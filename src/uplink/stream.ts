@@ -88,8 +88,8 @@ export class StreamSource implements Source {
     return ["EVAL", probeScript, "1", this.key, this.textOf(last + 1n)];
   }
 
-  /** Counts the entries after `after` up to `last`. If the site refuses a step, the result is too low. */
-  *count(after: Position, last: Position): SiteSteps<number> {
+  /** Counts the entries after `after` up to `last`. Returns undefined if the site refuses a step. */
+  *count(after: Position, last: Position): SiteSteps<number | undefined> {
     let total = 0;
     let from: string | undefined = this.textOf(after + 1n);
     while (from !== undefined) {
@@ -97,7 +97,8 @@ export class StreamSource implements Source {
         ["EVAL", countScript, "1", this.key, from, this.textOf(last)],
       ];
       const [count, next] = replies[0]!.items;
-      total += Number(count?.text ?? 0);
+      if (count === undefined) return undefined;
+      total += Number(count.text);
       from = next?.text;
     }
     return total;

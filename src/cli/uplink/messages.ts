@@ -39,7 +39,7 @@ export const reasons = {
   labels: (words: readonly string[]): string =>
     `some of its label names or values are reserved at the centre, so an underscore was appended to them: ${words.join(" ")}`,
   evicted: ({ stateKey }: CentreCopy): string =>
-    `the key was evicted or deleted. ${noEviction}. To resend what the site still has, rename the key there, and delete the hash ${stateKey}. To accept the loss, set that hash's field accepted to 1`,
+    `the key was evicted or deleted. ${noEviction}. To resend what the site still has, rename the key if it exists again, and delete the hash ${stateKey}. To accept the loss, set that hash's field accepted to 1`,
   vanished: ({ stateKey }: CentreCopy): string =>
     `the key was evicted or deleted at the centre; the uplink needs the permission +info there to tell which. If it was deleted on purpose, run HSET ${stateKey} accepted 1`,
   renumbered: ({ renumberedTo = "", stateKey }: CentreCopy): string =>

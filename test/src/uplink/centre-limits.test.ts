@@ -165,6 +165,22 @@ function streamTests() {
     },
   );
 
+  test("a resend pushes nothing out if the site trims its sent entries meanwhile", async () => {
+    await write("tidied", 1, 80);
+    await sendStream("tidied", 5);
+    await write("tidied", 81, 140);
+    const restore = await siteCopy("tidied");
+    await write("tidied", 141, 150);
+    await sendStream("tidied", 5);
+    await restore();
+    const sender = new Sender("tidied", "stream", false, undefined, { limits: { length: 5 } });
+    await sender.ask();
+    while (sender.sent === 0) await sender.visit().then(() => sender.deliver());
+    await site("XTRIM", "tidied", "MAXLEN", 70);
+    await sender.settle();
+    expect(await valuesAt("tidied")).toEqual([...counting(146, 150), ...counting(136, 140)]);
+  });
+
   test("a resend pushes nothing out if it is interrupted, or continued from a later backup", async () => {
     await write("continued", 1, 10);
     const restoreFirst = await siteCopy("continued");
