@@ -404,10 +404,11 @@ export class ClusterContext {
     this.addOutgoingEffect({ kind: "send", linkId: link.id, message });
   }
 
-  /** Sends a message to every known node that has an outbound link, except nodes in handshake. */
-  broadcast(message: BusMessage): void {
+  /** Sends a message to every known node that has an outbound link, except `spared` and nodes in handshake. */
+  broadcast(message: BusMessage, spared?: ClusterNode): void {
     for (const node of this.state.nodes.values()) {
-      if (node.link === null || node === this.myself || node.inHandshake) continue;
+      if (node.link === null || node === this.myself || node === spared || node.inHandshake)
+        continue;
       this.send(node.link, message);
     }
   }

@@ -14,7 +14,7 @@ import { failReportNodeTimeouts, failUndoNodeTimeouts } from "../limits.ts";
 import type { ClusterNode } from "../state.ts";
 import { hasSuccessor } from "./hand-over.ts";
 import { distrustRole } from "./health.ts";
-import { onLeftBehind } from "./own-file.ts";
+import { mayOnlyStartLate, onLeftBehind } from "./own-file.ts";
 
 /** Adds or renews a report. Returns true when this reporter had none. */
 export function addFailReport(
@@ -71,7 +71,8 @@ export function markFailingIfAgreed(context: ClusterContext, node: ClusterNode):
 
 export function declareFailed(context: ClusterContext, node: ClusterNode): void {
   if (!node.isFailed) setFailed(context, node);
-  context.broadcast(context.message({ type: "fail", nodeId: node.id }));
+  const spared = mayOnlyStartLate(context, node) ? node : undefined;
+  context.broadcast(context.message({ type: "fail", nodeId: node.id }), spared);
 }
 
 export function onFail(

@@ -73,6 +73,15 @@ export function tellIfLeftBehind(
 }
 
 /**
+ * Returns true for a replica whose primary we have not heard since our own start, as after a power failure. It must not
+ * get the broadcast of its own failure, which it would take as proof of missed writes. `tellIfLeftBehind` decides that
+ * when it answers, just as if it had had no link during the broadcast.
+ */
+export function mayOnlyStartLate({ myself }: ClusterContext, { primary }: ClusterNode): boolean {
+  return primary !== null && primary !== myself && primary.dataReceivedMs === 0;
+}
+
+/**
  * Handles a FAIL message about this replica. Unless its replication link is up, its file may have missed writes, and no
  * longer qualifies it for election.
  */

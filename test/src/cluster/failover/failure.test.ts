@@ -36,6 +36,28 @@ describe("failure detection", () => {
     expect(kinds(effects)).toContain("send fail");
   });
 
+  test.each([true, false])(
+    "a slow replica is told of its failure only if its primary was heard: %p",
+    (wasHeard) => {
+      const teller = new Teller(threePrimaries()).connect();
+      for (let round = 0; round < 25; round++) {
+        for (const id of wasHeard ? [a, b, rival] : [b, rival]) teller.pong(id);
+        teller.nowMs += 100;
+        teller.openLinks();
+      }
+      teller.openLinks();
+      const effects = teller.hear(
+        b,
+        ping("ping", [about(replica, NodeFlag.replica | NodeFlag.pfail)]),
+      );
+      const told = effects
+        .filter(({ message }) => message?.body.type === "fail")
+        .map(({ linkId }) => linkId);
+      expect(told).toContain(teller.links.get(b));
+      expect(told.includes(teller.links.get(replica))).toBe(wasHeard);
+    },
+  );
+
   test("a report older than two node timeouts does not count", () => {
     const teller = new Teller(threePrimaries()).connect();
     teller.hear(b, ping("ping", [about(a, NodeFlag.primary | NodeFlag.pfail)]));
