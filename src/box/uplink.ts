@@ -29,7 +29,10 @@ const TELL_EVERY_MS = 5000;
 
 interface Run {
   readonly task: UplinkDuty["task"];
-  /** The error about its arguments or files with which the uplink process refused to start, or that of a test. */
+  /**
+   * Why the uplink process refused to start, such as an invalid argument or a missing file. For `atoll uplink --check`,
+   * it is the error with which the connection test failed.
+   */
   refusal?: string | undefined;
   /**
    * Log lines are held until the first report, so that an uplink process that cannot start does not log the same error

@@ -75,6 +75,8 @@ export class StreamTerms {
       const left = census.endCount - start.count;
       const most = left + added - census.added;
       const least = census.isIntact ? most : left + length - census.length;
+      // A new count is useless if the bound is exact, if the counted entries fit the limit, or if the centre can already
+      // leave out this whole batch.
       if (least === most || left <= limit || least >= limit + look.page.count)
         return Math.max(0, Math.min(length, least));
     }

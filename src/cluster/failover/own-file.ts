@@ -74,8 +74,8 @@ export function tellIfLeftBehind(
 
 /**
  * Returns true for a replica whose primary we have not heard since our own start, as after a power failure. It must not
- * get the broadcast of its own failure, which it would take as proof of missed writes. `tellIfLeftBehind` decides that
- * when it answers, just as if it had had no link during the broadcast.
+ * get the broadcast of its own failure, which it would take as proof of missed writes. Once the replica answers,
+ * `tellIfLeftBehind` decides whether it has missed any, as it does for a replica that was disconnected.
  */
 export function mayOnlyStartLate({ myself }: ClusterContext, { primary }: ClusterNode): boolean {
   return primary !== null && primary !== myself && primary.dataReceivedMs === 0;
