@@ -3,13 +3,15 @@
  *
  *   build/out/atoll            for this system
  *   build/out/atoll-<target>   with --all, or for the given targets
+ *   build/out/draft/atoll      for a single test file, while the engine is only a draft
  *
- * An output that is newer than all sources is not built again.
+ * An output whose inputs have not changed is not built again.
  */
-import { mkdirSync, renameSync, rmSync, statSync, utimesSync } from "node:fs";
+import { mkdtempSync, readFileSync, renameSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { buildPage } from "./dashboard.ts";
-import { NOTICES_FILE, prepareIdentity } from "./identity.ts";
+import { prepareIdentity } from "./identity.ts";
+import { isCurrent, produce, variantOf } from "./outputs.ts";
 import {
   fetchRuntime,
   hostTarget,
@@ -19,56 +21,75 @@ import {
   targetNamed,
 } from "./targets.ts";
 import { root, runProgram } from "./tools.ts";
-import { buildStale, modifiedAt, outputDirectory, quiet, type Say, serverModules } from "./wasm.ts";
+import { buildStale, modulePath, outputDirectory, quiet, type Say, serverModules } from "./wasm.ts";
 
 /** Returns the path of the executable, whether or not it exists. Without a target, the one for this system. */
 export function executablePath(target?: Target): string {
   return join(outputDirectory, target === undefined ? "atoll" : `atoll-${target}`);
 }
 
-/** Builds the executable if a source is newer, and returns its path. Without a target, builds for this system. */
+/** Builds the executable unless it is current, and returns its path. Without a target, builds for this system. */
 export async function buildExecutable(target?: Target, say = quiet): Promise<string> {
-  const output = executablePath(target);
-  await buildStale(serverModules, say);
+  await buildStale(serverModules, "optimized", say);
+  return await link(executablePath(target), target, say);
+}
+
+/** Returns the path of a current executable without waiting for the optimizer. Only tests may use it. */
+export async function buildDraftExecutable(): Promise<string> {
+  await buildStale(serverModules, "draft");
+  return await link(hasDrafts() ? draftPath : executablePath(), undefined, quiet);
+}
+
+const draftPath = join(outputDirectory, "draft", "atoll");
+
+function hasDrafts(): boolean {
+  return serverModules.some((name) => variantOf(modulePath(name)) !== "optimized");
+}
+
+async function link(output: string, target: Target | undefined, say: Say): Promise<string> {
   await buildPage();
   const identity = prepareIdentity();
-  const builtAt = modifiedAt(output);
-  if (builtAt > newestInput()) return output;
+  if (isCurrent(output)) return output;
 
-  const startedAt = new Date();
-  mkdirSync(outputDirectory, { recursive: true });
+  const startedMs = Date.now();
   const flags =
     target === undefined
       ? []
       : [`--target=bun-${target}`, `--compile-executable-path=${await fetchRuntime(target, say)}`];
-  const fresh = `${output}.${process.pid}.tmp`;
   say("compiling the server and putting all into one file (bun build)...");
-  try {
-    const entry = join(root, "src", "main.ts");
-    await runProgram([
-      process.execPath,
-      "build",
-      entry,
-      ...SHARED_FLAGS,
-      ...flags,
-      ...identity,
-      "--outfile",
-      fresh,
-    ]);
-    // Sets the time of the start, so that sources edited during the build count as newer.
-    utimesSync(fresh, startedAt, startedAt);
-    renameSync(fresh, output);
-  } finally {
-    rmSync(fresh, { force: true });
-    // The source maps are in the executable. Bun leaves copies beside it.
-    for (const map of new Bun.Glob("*.map").scanSync({ cwd: outputDirectory, absolute: true })) {
-      rmSync(map, { force: true });
-    }
-  }
+  await produce({
+    outputs: [output],
+    script: import.meta.path,
+    make: async (temporary) => {
+      const read = await bundle([...flags, ...identity], temporary(output));
+      if (output !== draftPath && hasDrafts())
+        throw new Error("a test replaced the engine with a draft during the build: build again");
+      return read;
+    },
+  });
   const megabytes = (statSync(output).size / 1e6).toFixed(1);
-  const seconds = ((Date.now() - startedAt.getTime()) / 1000).toFixed(1);
+  const seconds = ((Date.now() - startedMs) / 1000).toFixed(1);
   say(`${output.slice(root.length + 1)}  ${megabytes} MB in ${seconds} s`);
   return output;
+}
+
+/** Writes an executable, and returns the files that it is made from. */
+async function bundle(flags: readonly string[], output: string): Promise<string[]> {
+  // The source maps are in the executable, but Bun leaves copies beside it.
+  const work = mkdtempSync(join(outputDirectory, "bundle-"));
+  const program = join(work, "atoll");
+  const metafile = join(work, "meta.json");
+  try {
+    const entry = join(root, "src", "main.ts");
+    const files = [`--outfile=${program}`, `--metafile=${metafile}`];
+    await runProgram([process.execPath, "build", entry, ...SHARED_FLAGS, ...flags, ...files]);
+    renameSync(program, output);
+    const { inputs }: Bun.BuildMetafile = JSON.parse(readFileSync(metafile, "utf8"));
+    // The bundler reads its settings from this file, but does not list it.
+    return [...Object.keys(inputs), "tsconfig.json"];
+  } finally {
+    rmSync(work, { recursive: true, force: true });
+  }
 }
 
 const SHARED_FLAGS = [
@@ -88,14 +109,6 @@ const SHARED_FLAGS = [
   // does the runtime start in a directory that was deleted.
   "--compile-exec-argv=--disallow-code-generation-from-strings=strict",
 ];
-
-function newestInput(): number {
-  const inputs = ["package-lock.json", "tsconfig.json", "build/targets.ts", "build/executable.ts"];
-  for (const name of new Bun.Glob("src/**/*").scanSync(root)) inputs.push(name);
-  for (const name of serverModules) inputs.push(`build/out/${name}.wasm`);
-  inputs.push(NOTICES_FILE);
-  return Math.max(...inputs.map((name) => modifiedAt(join(root, name))));
-}
 
 /** Builds all targets with `--all`, else the given ones, else only the one for this system. */
 async function main(args: readonly string[]): Promise<number> {

@@ -8,7 +8,7 @@ import { commitName, findCommit } from "./commit.ts";
 import { noticesText } from "./notices/notices.ts";
 import { root } from "./tools.ts";
 
-/** `src/cli/licenses.ts` embeds this file. It names the commit, so it is also newer after a commit. */
+/** `src/cli/licenses.ts` embeds this file. It names the commit, so the executable is built again after a commit. */
 export const NOTICES_FILE = "build/out/notices.txt";
 
 /** Writes the notices if they have changed. Returns the flags of `bun build` that set the commit. */

@@ -7,6 +7,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { compile, type Quality } from "./compiler.ts";
 import { patchedLua } from "./lua-patches.ts";
 import { root, runTool } from "./tools.ts";
 
@@ -28,7 +29,6 @@ const features = [
  * that stack, which Lua's limit of 200 nested C calls keeps out of reach.
  */
 const bridgeFlags = [
-  "-O1",
   "--noAssert",
   "--runtime",
   "stub",
@@ -48,25 +48,23 @@ const replaced = { 205: "runProtected", 320: "readNumber" };
 /** Functions that the bridge needs, and the package does not export. */
 const exposed = { 471: "sprintf" };
 
-export async function linkLua(output: string): Promise<void> {
+/** Writes the module, and returns the files that it is made from. */
+export async function linkLua(output: string, quality: Quality): Promise<string[]> {
   const sources = join(root, "assembly", "lua");
   const directory = mkdtempSync(join(tmpdir(), "atoll-lua-"));
   const lua = join(directory, "lua.wasm");
   const bridge = join(directory, "bridge.wasm");
   const env = join(sources, "env.wat");
   try {
-    await runTool(
-      "assemblyscript",
-      "asc.js",
-      join(sources, "index.ts"),
-      ...bridgeFlags,
-      "-o",
-      bridge,
+    const read = await compile(
+      [[join(sources, "index.ts"), ...bridgeFlags, "-o", bridge]],
+      quality,
     );
     writeFileSync(lua, await prepared(patchedLua(readFileSync(packagedLua))));
     // Imports find their module by its name. Lua's come from "env", the bridge's are named after its files.
     const parts = [env, "env", lua, "api", bridge, "bridge"];
     await runTool("binaryen", "wasm-merge", ...parts, ...features, "-o", output);
+    return [...read, env, packagedLua];
   } finally {
     rmSync(directory, { recursive: true });
   }

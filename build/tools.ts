@@ -4,13 +4,18 @@ import { fileURLToPath } from "node:url";
 
 export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
+interface Printed {
+  readonly output: string;
+  readonly errors: string;
+}
+
 /** Runs an installed package's command-line program with Node.js. The result and errors are as for `runProgram`. */
-export function runTool(name: string, binary: string, ...args: string[]): Promise<string> {
+export function runTool(name: string, binary: string, ...args: string[]): Promise<Printed> {
   return runProgram(["node", join(root, "node_modules", name, "bin", binary), ...args]);
 }
 
-/** Returns what the program has written to its standard error. Throws an error with its messages if it fails. */
-export async function runProgram(command: string[]): Promise<string> {
+/** Returns what the program has printed. Throws an error with its messages if it fails. */
+export async function runProgram(command: string[]): Promise<Printed> {
   const child = Bun.spawn(command, {
     cwd: root,
     stdin: "ignore",
@@ -23,5 +28,5 @@ export async function runProgram(command: string[]): Promise<string> {
     child.exited,
   ]);
   if (status !== 0) throw new Error(`${output}${errors}`.trim() || `exit code ${status}`);
-  return errors;
+  return { output, errors };
 }

@@ -1,29 +1,25 @@
 /**
- * Compiles the engine. There are four modules from the same source:
+ * Compiles the engine. There are five modules from the same source:
  *   engine.wasm         for the executable: only `assembly/index.ts`
  *   engine-scalar.wasm  the same without SIMD instructions, for processors on which the runtime has none
  *   engine-release.wasm the same code with the test exports of `assembly/verify.ts`
  *   engine-verify.wasm  the same as engine-release, with invariant checks and assertions. It is scalar, so that the
  *                       engine's tests run both kinds of code.
+ *   engine-draft.wasm   engine-verify with SIMD and without optimization, which replaces the last two in quick tests
  * They import only the clock, the limits for replies, and the renewal of views. `engine-release` is also searched for parts of AssemblyScript's managed runtime. That
  * needs its text format, which takes two seconds more, so the first build does not do it.
  *
  * Another module, lua.wasm, runs scripts. It is scalar on every processor: see `lua.ts`.
  */
-import {
-  mkdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  utimesSync,
-  writeFileSync,
-} from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { hasSimd } from "../src/engine/simd.ts";
+import { compile, type Quality } from "./compiler.ts";
 import { withJoinedSegments } from "./data-segments.ts";
 import { linkLua } from "./lua.ts";
-import { root, runTool } from "./tools.ts";
+import { isCurrent, produce } from "./outputs.ts";
+import { root } from "./tools.ts";
 
 export const outputDirectory = join(root, "build", "out");
 
@@ -34,7 +30,7 @@ export const quiet: Say = () => {};
 
 const progressEveryMs = 5_000;
 
-type Flavour = "engine" | "engine-scalar" | "engine-release" | "engine-verify";
+type Flavour = "engine" | "engine-scalar" | "engine-release" | "engine-verify" | "engine-draft";
 type WasmModule = Flavour | "lua";
 
 /** The modules in the executable. */
@@ -45,9 +41,9 @@ const titles: Readonly<Partial<Record<WasmModule, string>>> = {
   lua: "the bridge to Lua",
 };
 
-/** Returns the path of a module. Where the runtime has no SIMD, `engine-release` is scalar too, in a file of its own. */
+/** Returns the path of a module. Where the runtime has no SIMD, all test builds are scalar, in files of their own. */
 export function modulePath(name: WasmModule): string {
-  const suffix = name === "engine-release" && !hasSimd() ? "-scalar" : "";
+  const suffix = ["engine-release", "engine-draft"].includes(name) && !hasSimd() ? "-scalar" : "";
   return join(outputDirectory, `${name}${suffix}.wasm`);
 }
 
@@ -62,8 +58,8 @@ function flagsOf(flavour: Flavour): string[] {
   const index = join(root, "assembly", "index.ts");
   // In a server, the host chooses the size of the memory.
   const verify = [join(root, "assembly", "verify.ts"), "--initialMemory", "1024"];
-  // Higher levels take two to six times as long, and the runtime's own compiler produces slower code from their output.
-  const release = ["-O1", "--noAssert"];
+  const release = ["--noAssert"];
+  const checks = ["--use", "ATOLL_VERIFY=1"];
   const simd = ["--enable", "simd"];
   switch (flavour) {
     case "engine":
@@ -73,43 +69,63 @@ function flagsOf(flavour: Flavour): string[] {
     case "engine-release":
       return [index, ...verify, ...release, ...(hasSimd() ? simd : [])];
     case "engine-verify":
-      return [index, ...verify, "-O1", "--use", "ATOLL_VERIFY=1"];
+      return [index, ...verify, ...checks];
+    case "engine-draft":
+      return [index, ...verify, ...checks, ...(hasSimd() ? simd : [])];
   }
 }
 
-/** Compiles one module. Throws an error with the compiler's messages. */
-async function buildWasm(name: WasmModule, say = quiet): Promise<void> {
-  mkdirSync(outputDirectory, { recursive: true });
-  const wasm = modulePath(name);
-  // The file has a temporary name until it is complete, because a test may be reading the old one.
-  const fresh = join(outputDirectory, `${name}.${process.pid}.tmp.wasm`);
+/** Compiles Lua, or some flavours of the engine in one process. Throws an error with the compiler's messages. */
+async function buildGroup(
+  group: "lua" | readonly Flavour[],
+  quality: Quality,
+  say: Say,
+): Promise<void> {
+  const names: readonly WasmModule[] = group === "lua" ? [group] : group;
+  const outputs = names.map(modulePath);
   const startedAt = new Date();
-  say(`compiling ${titles[name] ?? "the engine"} (AssemblyScript)...`);
-  try {
-    await (name === "lua" ? linkLua(fresh) : compileEngine(name, fresh));
-    // Sets the time of the start, so that sources edited during the build count as newer.
-    utimesSync(fresh, startedAt, startedAt);
-    renameSync(fresh, wasm);
-  } finally {
-    for (const path of [fresh, `${fresh}.wat`]) rmSync(path, { force: true });
-  }
-  say(`${wasm.slice(root.length + 1)} in ${secondsSince(startedAt)} s`);
+  for (const name of names) say(`compiling ${titles[name] ?? "the engine"} (AssemblyScript)...`);
+  await produce({
+    outputs,
+    script: import.meta.path,
+    variant: quality,
+    make: (temporary) => {
+      const pathOf = (name: WasmModule): string => temporary(modulePath(name));
+      return group === "lua"
+        ? linkLua(pathOf(group), quality)
+        : compileEngines(group, quality, pathOf);
+    },
+  });
+  for (const path of outputs) say(`${path.slice(root.length + 1)} in ${secondsSince(startedAt)} s`);
 }
 
 function secondsSince(start: Date): string {
   return ((Date.now() - start.getTime()) / 1000).toFixed(1);
 }
 
-async function compileEngine(flavour: Flavour, output: string): Promise<void> {
-  const text = flavour === "engine-release" ? `${output}.wat` : undefined;
-  const flags = [...flagsOf(flavour), ...sharedFlags, "--use", "abort=", "-o", output];
-  if (text !== undefined) flags.push("-t", text);
-  const errors = await runTool("assemblyscript", "asc.js", ...flags);
-  if (errors.includes("WARNING")) process.stderr.write(errors);
-  writeFileSync(output, withJoinedSegments(readFileSync(output)));
-  // Without SIMD, the runtime cannot read `engine`. Its twin has the same imports.
-  if (flavour !== "engine" || hasSimd()) checkImports(flavour, readFileSync(output));
-  if (text !== undefined) checkRuntime(flavour, readFileSync(text, "utf8"));
+async function compileEngines(
+  flavours: readonly Flavour[],
+  quality: Quality,
+  pathOf: (flavour: Flavour) => string,
+): Promise<string[]> {
+  const text = `${pathOf("engine-release")}.wat`;
+  const modules = flavours.map((flavour) => {
+    const flags = [...flagsOf(flavour), ...sharedFlags, "--use", "abort=", "-o", pathOf(flavour)];
+    return flavour === "engine-release" ? [...flags, "-t", text] : flags;
+  });
+  try {
+    const read = await compile(modules, quality);
+    for (const flavour of flavours) {
+      const output = pathOf(flavour);
+      writeFileSync(output, withJoinedSegments(readFileSync(output)));
+      // Without SIMD, the runtime cannot read `engine`. Its twin has the same imports.
+      if (flavour !== "engine" || hasSimd()) checkImports(flavour, readFileSync(output));
+      if (flavour === "engine-release") checkRuntime(flavour, readFileSync(text, "utf8"));
+    }
+    return read;
+  } finally {
+    rmSync(text, { force: true });
+  }
 }
 
 function checkImports(flavour: Flavour, code: Uint8Array<ArrayBuffer>): void {
@@ -128,10 +144,21 @@ function checkRuntime(flavour: Flavour, text: string): void {
   if (found) throw new Error(`${flavour} holds "${found[0]}": the engine must stand alone`);
 }
 
-/** Builds the modules that are older than their newest source file. */
-export async function buildStale(names: readonly WasmModule[], say = quiet): Promise<void> {
-  const stale = names.filter((name) => modifiedAt(modulePath(name)) < newestSource(name));
-  await withProgress(Promise.all(stale.map((name) => buildWasm(name, say))), say);
+/** Builds the modules that are not current. An optimized module also serves as a draft, but not the other way round. */
+export async function buildStale(
+  names: readonly WasmModule[],
+  quality: Quality = "optimized",
+  say = quiet,
+): Promise<void> {
+  const accepted: Quality[] = quality === "draft" ? ["draft", "optimized"] : ["optimized"];
+  const stale = names.filter((name) => !accepted.some((each) => isCurrent(modulePath(name), each)));
+  // Most of a draft's time goes into warming up the compiler, so all drafts share one process.
+  const processes = quality === "draft" ? 1 : availableParallelism();
+  const engines = stale.filter((name) => name !== "lua");
+  const groups = [...Map.groupBy(engines, (_, index) => index % processes).values()];
+  const work = groups.map((group) => buildGroup(group, quality, say));
+  if (stale.includes("lua")) work.push(buildGroup("lua", quality, say));
+  await withProgress(Promise.all(work), say);
 }
 
 /** Waits for `work`, and says regularly that it continues. */
@@ -146,23 +173,10 @@ async function withProgress(work: Promise<unknown>, say: Say): Promise<void> {
   }
 }
 
-/** Returns milliseconds since 1970, or 0 when the file does not exist. */
-export function modifiedAt(path: string): number {
-  return statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
-}
-
-function newestSource(name: WasmModule): number {
-  const paths = ["build/wasm.ts", "build/lua.ts", ...new Bun.Glob("assembly/**").scanSync(root)];
-  paths.push("build/lua-patches.ts", "build/data-segments.ts", "build/wasm-bytes.ts");
-  // The bridge uses parts of the engine, but not the other way round.
-  const used = paths.filter((path) => name === "lua" || !path.includes("/lua"));
-  return Math.max(...used.map((path) => modifiedAt(join(root, path))));
-}
-
 if (import.meta.main) {
   const wanted = process.argv.slice(2) as WasmModule[];
   try {
-    for (const name of wanted.length > 0 ? wanted : serverModules) await buildWasm(name);
+    await buildStale(wanted.length > 0 ? wanted : serverModules);
   } catch (error) {
     process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
     process.exit(1);

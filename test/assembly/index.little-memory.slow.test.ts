@@ -16,7 +16,7 @@ import { type Instance, Session, startEngine } from "../support/engine/harness.t
 import { isRefusal, type PressedEngine } from "../support/engine/little-memory.ts";
 import { runWithLittleMemory } from "../support/engine/little-memory-run.ts";
 import { header, loadAll, NOW, takeSnapshotBytes } from "../support/engine/rdb.ts";
-import { type Build, entry, loadBuilds } from "../support/engine/unit-module.ts";
+import { type Build, buildNames, entry, loadBuilds } from "../support/engine/unit-module.ts";
 import { firstOf, orSoak } from "../support/run/effort.ts";
 import { seedOr } from "../support/run/seed.ts";
 import { laterServers, laterTitles } from "../support/servers/later-servers.ts";
@@ -35,7 +35,7 @@ async function buildsOf(name: Build["name"]): Promise<{ pressed: Build; replica:
   const second = await loadBuilds();
   return {
     pressed: first.find((build) => build.name === name) as Build,
-    replica: second.find((build) => build.name === "engine-release") as Build,
+    replica: second[0] as Build,
   };
 }
 
@@ -105,7 +105,7 @@ for (const server of firstOf(1, laterServers)) {
   }, 300_000);
 }
 
-for (const name of firstOf(1, ["engine-release", "engine-verify"] as const)) {
+for (const name of buildNames) {
   test(`when memory is short: ${name}`, async () => {
     const levels = [0, 0, 10_000, 100_000, 500_000, 2_000_000, 6_000_000, 20_000_000];
     await runSeeds(name, (pressed, at) => {

@@ -6,7 +6,7 @@
  */
 import { test } from "bun:test";
 import { fuzzOldVersions } from "../assembly/types/series/fuzz.ts";
-import { startEngines } from "../support/engine/harness.ts";
+import { startVerifyEngine } from "../support/engine/harness.ts";
 import { soakSeed } from "../support/run/seed.ts";
 
 const lengthMs = Number(process.env["SOAK_MINUTES"] ?? 10) * 60_000;
@@ -15,7 +15,7 @@ const ROUNDS = 500;
 test(
   `time series in old files (ATOLL_SEED=${soakSeed})`,
   async () => {
-    const instance = (await startEngines()).find(({ name }) => name === "engine-verify");
+    const instance = await startVerifyEngine();
     let seed = soakSeed;
     let accepted = 0;
     for (const endMs = Date.now() + lengthMs; Date.now() < endMs; seed++) {

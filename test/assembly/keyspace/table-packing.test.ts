@@ -1,6 +1,6 @@
 /** Small tables leave slabs that are mostly empty, and nothing that uses them notices. */
 import { beforeAll, expect, test } from "bun:test";
-import { Session, sound, startEngines } from "../../support/engine/harness.ts";
+import { Session, sound, startEngines, startVerifyEngine } from "../../support/engine/harness.ts";
 import { batch, scanAll } from "../../support/engine/keyspace.ts";
 import { entry, loadBuilds } from "../../support/engine/unit-module.ts";
 
@@ -45,7 +45,7 @@ test("packing frees slabs for other use, in steps, and keeps all keys", async ()
 });
 
 test("databases can be swapped and flushed in the middle of a pass", async () => {
-  const [, instance] = await startEngines();
+  const instance = await startVerifyEngine();
   const { engine } = instance;
   const session = new Session(instance);
   fill(session);

@@ -2,9 +2,10 @@
 import { expect } from "bun:test";
 import { join } from "node:path";
 import { buildStale, serverModules } from "../../../build/wasm.ts";
+import { buildQuality } from "../../support/run/effort.ts";
 
 async function run(script: string, seed: number, count: number): Promise<string> {
-  await buildStale(serverModules);
+  await buildStale(serverModules, buildQuality);
   const command = [process.execPath, join(import.meta.dir, script), String(seed), String(count)];
   const child = Bun.spawn(command, { stdout: "pipe", stderr: "inherit" });
   const output = await new Response(child.stdout).text();

@@ -5,9 +5,10 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { buildExecutable } from "../../../build/executable.ts";
+import { buildDraftExecutable, buildExecutable } from "../../../build/executable.ts";
 import { type NodeLine, parseClusterNodes } from "../../../src/resp/node-lines.ts";
 import { type Argument, type Reply, ReplyError } from "../clients/resp-client.ts";
+import { buildQuality } from "../run/effort.ts";
 import { scaled } from "../run/machine-speed.ts";
 import { freePorts } from "../run/ports.ts";
 import { pace } from "../run/time.ts";
@@ -21,9 +22,11 @@ export const NODE_TIMEOUT_MS = scaled(1000);
 
 const SLOT_COUNT = 16_384;
 
-/** Makes tests use the built executable, and builds it if a source is newer. */
+/** Makes tests use the built executable, and builds it if a source has changed. */
 export async function useExecutable(): Promise<string> {
-  process.env["ATOLL_BINARY"] ??= await buildExecutable();
+  process.env["ATOLL_BINARY"] ??= await (buildQuality === "draft"
+    ? buildDraftExecutable()
+    : buildExecutable());
   return process.env["ATOLL_BINARY"];
 }
 

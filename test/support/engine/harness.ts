@@ -28,6 +28,11 @@ export async function startEngines(databases = 16, seed = 1): Promise<Instance[]
   return builds.map((build) => startEngine(build, databases, seed));
 }
 
+/** Returns a started engine of the build with assertions, which every run has. */
+export async function startVerifyEngine(): Promise<Instance> {
+  return startEngine((await loadBuilds()).find(({ name }) => name === "engine-verify")!);
+}
+
 export function startEngine(build: Build, databases = 16, seed = 1): Instance {
   const exports = { ...build.exports, memory: build.memory };
   const wasm = exports as unknown as EngineExports;

@@ -1,12 +1,13 @@
 /**
- * Loads the two test builds of the engine, for tests that call its functions directly. Builds them first if a source
- * file is newer. Every call returns new instances.
+ * Loads the test builds of the engine, for tests that call its functions directly. Builds them first if a source
+ * file has changed. Every call returns new instances.
  */
 import { readFile } from "node:fs/promises";
 import { buildStale, modulePath } from "../../../build/wasm.ts";
 import { memoize } from "../../../src/base/memoize.ts";
 import { EngineMemory } from "../../../src/engine/memory.ts";
 import { ReplyGuard } from "../../../src/engine/replies.ts";
+import { buildQuality } from "../run/effort.ts";
 
 /** Results of 64 bits are bigint, all others are numbers; booleans are 0 and 1. */
 type Exported = (...args: (number | bigint)[]) => number;
@@ -54,16 +55,23 @@ export function takeText(build: Build, at: number, length: number): string {
 /** Bytes at the end of the linear memory that a test may overwrite. */
 export const SCRATCH_BYTES = 16 * 1024 * 1024;
 
+const isDraft = buildQuality === "draft";
+
+/** A full run tests both builds. Other runs have only a draft of the build with assertions. */
+export const buildNames: readonly Build["name"][] = isDraft
+  ? ["engine-verify"]
+  : ["engine-release", "engine-verify"];
+
 /** Instances share their module, so that the runtime optimizes its code only once. */
 const moduleOf = memoize(async (name: Build["name"]) => {
-  await buildStale(["engine-release", "engine-verify"]);
-  return WebAssembly.compile(await readFile(modulePath(name)));
+  await buildStale(isDraft ? ["engine-draft"] : buildNames, buildQuality);
+  return WebAssembly.compile(await readFile(modulePath(isDraft ? "engine-draft" : name)));
 });
 
-/** Returns new instances of `engine-release` and `engine-verify`. Without `wallMs`, no time passes in a call. */
+/** Returns a new instance for each of `buildNames`. Without `wallMs`, no time passes in a call. */
 export async function loadBuilds(wallMs = () => 0): Promise<Build[]> {
   const builds: Build[] = [];
-  for (const name of ["engine-release", "engine-verify"] as const) {
+  for (const name of buildNames) {
     const guard = new ReplyGuard();
     const instance = new WebAssembly.Instance(await moduleOf(name), {
       clock: { wallMs },

@@ -3,9 +3,9 @@
  * the C library, and is loaded before it.
  */
 import { test } from "bun:test";
-import { mkdirSync, renameSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
-import { modifiedAt, outputDirectory } from "../../../build/wasm.ts";
+import { outputDirectory } from "../../../build/wasm.ts";
 import { missingProgram, unless } from "../run/needs.ts";
 
 /** Like `test`, for those that use `otherKernel`. */
@@ -15,8 +15,8 @@ export const testWithCompiler = unless(missingProgram("cc"), test);
 export function otherKernel(name: string): { LD_PRELOAD: string } {
   const source = join(import.meta.dir, "kernels", `${name}.c`);
   const directory = join(outputDirectory, "kernels");
-  const library = join(directory, `${name}.so`);
-  if (modifiedAt(library) < modifiedAt(source)) {
+  const library = join(directory, `${name}-${Bun.hash(readFileSync(source)).toString(36)}.so`);
+  if (!existsSync(library)) {
     mkdirSync(directory, { recursive: true });
     // Another test process may be loading the library.
     const fresh = `${library}.${process.pid}.tmp`;

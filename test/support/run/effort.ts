@@ -7,6 +7,9 @@ export const isSoak = process.env["ATOLL_SOAK"] === "1";
 /** `ATOLL_FULL=1` gives tests their full size, and adds the files `*.slow.test.ts`. `.ci/run` sets it. */
 export const isFull = isSoak || process.env["ATOLL_FULL"] === "1";
 
+/** A test file that runs on its own does not wait for the optimizer. Full runs and benchmarks do. */
+export const buildQuality = isTestRun && !isFull ? "draft" : "optimized";
+
 /** Chooses a size, or a number of seeds. */
 export function effort<T>(usual: T, full: T): T {
   return isFull ? full : usual;

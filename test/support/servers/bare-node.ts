@@ -17,6 +17,7 @@ import type { Node } from "../../../src/node/node.ts";
 import { applySettings } from "../../../src/node/settings.ts";
 import { assembleNode } from "../../../src/server/assemble.ts";
 import { openDataServices } from "../../../src/server/data-services.ts";
+import "./server-modules.ts";
 
 let engineModule: WebAssembly.Module | undefined;
 

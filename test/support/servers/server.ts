@@ -7,8 +7,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Subprocess } from "bun";
-import { buildPage } from "../../../build/dashboard.ts";
-import { buildStale, serverModules } from "../../../build/wasm.ts";
 import { type Address, RespClient } from "../clients/resp-client.ts";
 import { orSoak } from "../run/effort.ts";
 import { scaled } from "../run/machine-speed.ts";
@@ -16,14 +14,12 @@ import { freePort } from "../run/ports.ts";
 import { inOwnSession } from "../run/sessions.ts";
 import { pace, within } from "../run/time.ts";
 import { type LaterServer, laterProgram } from "./later-servers.ts";
+import "./server-modules.ts";
 
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 
 /** After this time a wait fails, unless it has its own bound. */
 const WAIT_MS = 20_000;
-
-// A server that runs from source reads the engine from build/out.
-if (!process.env["ATOLL_BINARY"]) await Promise.all([buildStale(serverModules), buildPage()]);
 
 /** Returns the command that starts Atoll, without arguments. */
 export function atollCommand(preload?: string): string[] {

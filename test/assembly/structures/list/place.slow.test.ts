@@ -1,5 +1,5 @@
 /** Changes in the middle of a list leave the same nodes as in redis-server. */
-import { Session, startEngines } from "../../../support/engine/harness.ts";
+import { Session, startVerifyEngine } from "../../../support/engine/harness.ts";
 import { asSent, limit, limits, listCommands } from "../../../support/engine/lists.ts";
 import { sampleOf } from "../../../support/run/property.ts";
 import { testSeed } from "../../../support/run/seed.ts";
@@ -11,7 +11,7 @@ testWithRedis("list nodes are split and merged as in redis-server", async () => 
   const server = await startServer({ real: true, args });
   try {
     const client = await server.connect({ binary: true });
-    const [, instance] = await startEngines();
+    const instance = await startVerifyEngine();
     const session = new Session(instance!);
     const commands = sampleOf(listCommands.map(asSent), 400 * limits.length);
     for (const [fill, threshold] of limits) {

@@ -1,7 +1,7 @@
 /** A stream's nodes have their own layout in memory. Their listpacks must be those of Redis, byte for byte. */
 import { describe, expect, test } from "bun:test";
 import { Setting } from "../../../../assembly/settings.ts";
-import { encode, type Instance, sound, startEngines } from "../../../support/engine/harness.ts";
+import { encode, sound, startEngines, startVerifyEngine } from "../../../support/engine/harness.ts";
 import { signed } from "../../../support/engine/payload.ts";
 import { bytes, listpack, text } from "../../../support/engine/rdb-file.ts";
 import { open } from "../../../support/engine/streams.ts";
@@ -133,7 +133,7 @@ for (const instance of await startEngines()) {
 }
 
 test("without memory for a copy, a large node is written uncompressed", async () => {
-  const instance = (await startEngines()).find(({ name }) => name === "engine-verify") as Instance;
+  const instance = await startVerifyEngine();
   const session = open(instance);
   const value = "v".repeat(70_000);
   session.call("XADD", "s", "1-0", "f", value);

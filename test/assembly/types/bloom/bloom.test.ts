@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { Client, ClientFlag, Stat, ValueType } from "../../../../assembly/abi.ts";
 import { MaxMemoryPolicy, Setting } from "../../../../assembly/settings.ts";
-import { decode, encode, Session, startEngines } from "../../../support/engine/harness.ts";
+import { decode, encode, Session, startVerifyEngine } from "../../../support/engine/harness.ts";
 import {
   expectReplies,
   message,
@@ -248,7 +248,7 @@ testFilters("maxmemory and the ceiling are checked before a layer is made", (ses
 });
 
 test("any single allocation may fail: nothing leaks, and the journal has all changes", async () => {
-  const instance = (await startEngines()).find(({ name }) => name === "engine-verify");
+  const instance = await startVerifyEngine();
   const { engine } = instance;
   const session = new Session(instance);
   setDefaults(session);

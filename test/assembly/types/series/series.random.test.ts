@@ -1,14 +1,19 @@
 import { expect, test } from "bun:test";
 import { ClientFlag } from "../../../../assembly/abi.ts";
 import { Setting } from "../../../../assembly/settings.ts";
-import { Session, sound, startEngines } from "../../../support/engine/harness.ts";
+import {
+  Session,
+  sound,
+  startEngines,
+  startVerifyEngine,
+} from "../../../support/engine/harness.ts";
 import { entry } from "../../../support/engine/unit-module.ts";
 import { effort } from "../../../support/run/effort.ts";
 import { testSeed } from "../../../support/run/seed.ts";
 import { fuzzOldVersions, runFuzz } from "./fuzz.ts";
 import { runModel } from "./model.ts";
 
-const instances = await startEngines();
+const instances = [(await startEngines())[0], await startVerifyEngine()];
 
 test("late samples, deletions, rules and retention follow the model, and a replica gets the same bits", () => {
   for (let run = 0; run < effort(2, 8); run++) {
@@ -30,8 +35,8 @@ test("damaged files of the older versions are refused, or give a valid series", 
 });
 
 test("when any check for memory fails, the data stays what the journal says", async () => {
-  const engines = await startEngines();
-  const [verify, twin] = engines[0].name.includes("verify") ? engines : engines.toReversed();
+  const verify = await startVerifyEngine();
+  const [twin] = await startEngines();
   const session = new Session(verify);
   const follower = new Session(twin, { flags: ClientFlag.Primary });
   const answer = entry(verify.build, "limitMemoryChecks");

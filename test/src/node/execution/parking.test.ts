@@ -3,13 +3,13 @@ import { expect, test } from "bun:test";
 import { latin1Text } from "../../../../src/base/bytes/bytes.ts";
 import { loadConfiguration } from "../../../../src/config/load.ts";
 import type { ClientLink } from "../../../../src/node/clients/client.ts";
-import { encode, startEngines } from "../../../support/engine/harness.ts";
+import { encode, startVerifyEngine } from "../../../support/engine/harness.ts";
 import { entry } from "../../../support/engine/unit-module.ts";
 import { bareNode } from "../../../support/servers/bare-node.ts";
 import { until } from "../../../support/servers/server.ts";
 
 test("it gets an error before its connection ends, and the log hides its name", async () => {
-  const { build, engine } = (await startEngines()).find(({ name }) => name === "engine-verify")!;
+  const { build, engine } = await startVerifyEngine();
   const node = bareNode(engine);
   const warnings: string[] = [];
   node.log.warning = (line) => void warnings.push(line);
