@@ -40,6 +40,13 @@ const tasks = {
     run: (args) => run(executable(), ["down", ...args]),
   },
   test: { what: "the checks and the quick tests", run: (args) => bun("build/test.ts", ...args) },
+  stress: {
+    what: "repeat test files beside busy processes; --help lists the options",
+    run: (args) => {
+      process.env.ATOLL_FULL ??= "1";
+      return bun("build/stress.ts", ...args);
+    },
+  },
   build: {
     what: "build/out/atoll; with --all every target",
     run: (args) => bun("build/executable.ts", ...args),

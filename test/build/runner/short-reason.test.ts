@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { shortReason } from "../../build/short-reason.ts";
+import { shortReason } from "../../../build/runner/short-reason.ts";
 
 const logs = Array.from({ length: 500 }, (_, index) => `log ${index}`);
 

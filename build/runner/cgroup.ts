@@ -1,0 +1,65 @@
+/**
+ * Gives test processes cgroups (version 2) below the runner's own. A cgroup counts the processor time of all its processes,
+ * also of daemons and of the nodes of a killed box, for which no test waits. These cgroups limit nothing.
+ */
+import { mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { attempt } from "../../src/base/attempt.ts";
+
+const REMOVAL_MS_MAX = 5000;
+
+/** Creates a cgroup below that of this process. Returns its path, or undefined if the system does not allow it. */
+export function createCgroup(name: string): string | undefined {
+  return attempt(() => {
+    const mount = /^\S+ (\S+) cgroup2 /m.exec(readFileSync("/proc/self/mounts", "utf8"))?.[1];
+    const own = /^0::(.*)$/m.exec(readFileSync("/proc/self/cgroup", "utf8"))?.[1];
+    if (mount === undefined || own === undefined) return undefined;
+    // In a container, the mount may show another part of the tree than /proc does.
+    if (!membersOf(join(mount, own)).includes(process.pid)) return undefined;
+    const path = join(mount, own, name);
+    mkdirSync(path);
+    return path;
+  });
+}
+
+/** Moves this process into a new cgroup below `parent`. Returns its path, or undefined if that fails. */
+export function enterCgroup(parent: string): string | undefined {
+  return attempt(() => {
+    const path = join(parent, String(process.pid));
+    mkdirSync(path);
+    writeFileSync(join(path, "cgroup.procs"), String(process.pid));
+    return path;
+  });
+}
+
+export function processorSecondsOf(cgroup: string): number {
+  const stat = readFileSync(join(cgroup, "cpu.stat"), "utf8");
+  return Number(/^usage_usec (\d+)/m.exec(stat)?.[1]) / 1e6;
+}
+
+/** Removes a cgroup and those below it. It kills the processes that tests have left there, and returns their commands. */
+export async function removeCgroup(path: string): Promise<string[]> {
+  const commands: string[] = [];
+  for (const entry of readdirSync(path, { withFileTypes: true })) {
+    if (entry.isDirectory()) commands.push(...(await removeCgroup(join(path, entry.name))));
+  }
+  for (const pid of membersOf(path)) {
+    const words = attempt(() => readFileSync(`/proc/${pid}/cmdline`, "utf8"));
+    if (words) commands.push(words.replaceAll("\0", " ").trim());
+  }
+  for (let waitedMs = 0; waitedMs < REMOVAL_MS_MAX; waitedMs += 20) {
+    for (const pid of membersOf(path)) attempt(() => process.kill(pid, "SIGKILL"));
+    try {
+      rmdirSync(path);
+      break;
+    } catch {
+      await Bun.sleep(20);
+    }
+  }
+  return commands;
+}
+
+function membersOf(cgroup: string): number[] {
+  const lines = readFileSync(join(cgroup, "cgroup.procs"), "utf8").split("\n");
+  return lines.map(Number).filter((pid) => pid > 0);
+}
