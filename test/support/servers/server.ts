@@ -7,8 +7,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Subprocess } from "bun";
+import { missingQuietVariables } from "../../../src/io/process/quiet-runtime.ts";
 import { type Address, RespClient } from "../clients/resp-client.ts";
-import { orSoak } from "../run/effort.ts";
+import { isTestRun, orSoak } from "../run/effort.ts";
 import { scaled } from "../run/machine-speed.ts";
 import { freePort } from "../run/ports.ts";
 import { inOwnSession } from "../run/sessions.ts";
@@ -144,13 +145,16 @@ export async function spawnServer(options: ServerOptions = {}): Promise<TestServ
   const directory = options.directory ?? mkdtempSync(join(tmpdir(), "atoll-test-"));
   const command = options.command ?? (await commandLine(options, port, directory));
   const cmd = [...(options.wrapper ?? []), ...command];
+  // Without these variables a server starts itself again, which adds half to the cost of its start. Benchmarks, and
+  // tests that choose the environment or the command line, get the start that a user gets.
+  const isPlain = isTestRun && !options.env && !options.command && !options.wrapper;
   const child = Bun.spawn({
     ...(options.hasOwnSession ? inOwnSession(cmd, "KILL") : { cmd }),
     cwd: directory,
     stdin: "ignore",
     stdout: "pipe",
     stderr: "pipe",
-    env: { ...process.env, ...options.env },
+    env: { ...process.env, ...(isPlain ? missingQuietVariables() : options.env) },
   });
   const output = { text: "" };
   const ended = Promise.all([collect(child.stdout, output), collect(child.stderr, output)]);

@@ -87,7 +87,7 @@ function variablesOf(pid: number) {
 
 test("a server has the variables", async () => {
   await using stack = new AsyncDisposableStack();
-  const server = stack.adopt(await startServer(), (it) => it.stop());
+  const server = stack.adopt(await startServer({ env: {} }), (it) => it.stop());
   expect(variablesOf(server.pid)).toMatchObject(quietVariables);
 });
 
