@@ -47,9 +47,10 @@ async function runAll(options: TestOptions, results: Results): Promise<void> {
   const costs = readCosts(costsPath(isFull));
   const slowness = await measureSlowness();
   say(`ATOLL_SLOWNESS=${slowness}: the factor of node timeouts and waits on this machine`);
-  await checkSources(results);
+  const isFullBuild = isFull || options.checks === true;
+  const [isBuilt] = await Promise.all([buildForTests(isFullBuild, results), checkSources(results)]);
   // After a failed build, the tests would run an old executable.
-  if (!(await buildForTests(isFull || options.checks === true, results))) return;
+  if (!isBuilt) return;
 
   const runPool = async (pool: Pool): Promise<void> => {
     const files = filesByPool.get(pool.name);

@@ -147,7 +147,7 @@ export async function spawnServer(options: ServerOptions = {}): Promise<TestServ
   const cmd = [...(options.wrapper ?? []), ...command];
   // Without these variables a server starts itself again, which adds half to the cost of its start. Benchmarks, and
   // tests that choose the environment or the command line, get the start that a user gets.
-  const isPlain = isTestRun && !options.env && !options.command && !options.wrapper;
+  const isPlain = isTestRun && !options.env && !options.command && !options.wrapper?.length;
   const child = Bun.spawn({
     ...(options.hasOwnSession ? inOwnSession(cmd, "KILL") : { cmd }),
     cwd: directory,
