@@ -47,7 +47,7 @@ export async function produce({ outputs, script, variant = "", make }: Step): Pr
   try {
     const startedNs = await nextFileTime(marker);
     const read = [...(await make(temporary)), ...reachableFiles(script), "package-lock.json"];
-    const inputs = hashesOf(read, startedNs);
+    const inputs = hashesOf(read, startedNs, marker);
     for (const output of outputs) {
       const record: BuildRecord = { variant, output: identityOf(temporary(output)), inputs };
       renameSync(temporary(output), output);
@@ -64,21 +64,29 @@ export async function produce({ outputs, script, variant = "", make }: Step): Pr
  * Each earlier change of a file has a lower time, and no later change has.
  */
 async function nextFileTime(marker: string): Promise<bigint> {
-  const now = (): bigint => {
-    writeFileSync(marker, "start");
-    return statSync(marker, { bigint: true }).ctimeNs;
-  };
-  const beforeNs = now();
-  for (let waitedMs = 0; now() === beforeNs && waitedMs < 2000; waitedMs += 5) await Bun.sleep(5);
-  return now();
+  const beforeNs = fileTime(marker);
+  for (let waitedMs = 0; fileTime(marker) === beforeNs && waitedMs < 2000; waitedMs += 5)
+    await Bun.sleep(5);
+  return fileTime(marker);
 }
 
-function hashesOf(paths: readonly string[], startedNs: bigint): BuildRecord["inputs"] {
+function fileTime(marker: string): bigint {
+  writeFileSync(marker, "now");
+  return statSync(marker, { bigint: true }).ctimeNs;
+}
+
+function hashesOf(
+  paths: readonly string[],
+  startedNs: bigint,
+  marker: string,
+): BuildRecord["inputs"] {
   const entries = paths.map((each) => {
     const path = resolve(root, each);
     const hash = hashOf(path);
     const changedNs = statSync(path, { bigint: true, throwIfNoEntry: false })?.ctimeNs ?? startedNs;
-    return [relative(root, path), changedNs < startedNs ? (hash ?? null) : null];
+    // A time in the future is no edit during the build. It remains from before the clock was set back.
+    const wasEdited = changedNs >= startedNs && changedNs <= fileTime(marker);
+    return [relative(root, path), wasEdited ? null : (hash ?? null)];
   });
   return Object.fromEntries(entries);
 }

@@ -16,6 +16,7 @@ import {
   totalLines,
 } from "./runner/budget.ts";
 import { runBatch } from "./runner/bun-test.ts";
+import { canCreateCgroups } from "./runner/cgroup.ts";
 import { buildForTests, checkSources } from "./runner/checks.ts";
 import { type Costs, costsPath, readCosts, writeCosts } from "./runner/costs.ts";
 import { parseOptions, type TestOptions, USAGE } from "./runner/options.ts";
@@ -42,6 +43,10 @@ function selectFiles({ patterns, checks, install }: TestOptions): string[] {
 
 async function runAll(options: TestOptions, results: Results): Promise<void> {
   if (options.record && isSoak) throw new Error("--record has no table for the sizes of the soak");
+  if (options.record && !canCreateCgroups())
+    throw new Error(
+      "--record must create cgroups of version 2 to count all processes: run it as root",
+    );
   const filesByPool = Map.groupBy(selectFiles(options), poolOf);
   const changed = options.changed === undefined ? undefined : await changedFiles(options.changed);
   const costs = readCosts(costsPath(isFull));
@@ -71,6 +76,7 @@ async function runAll(options: TestOptions, results: Results): Promise<void> {
     for (const name of results.skipped.splice(0)) results.fail(`--no-skips: ${name}`);
   }
   if (results.measurements.length > 0) reportCosts(options, costs, results);
+  else if (!options.checks) say("no test file has run to its end");
   if (!isFull && !options.checks && options.patterns.length === 0)
     say(
       `only with ATOLL_FULL=1: ${filesOf(TEST_FILES).filter(isSlow).length} files *.slow.test.ts`,
@@ -95,10 +101,6 @@ function reportCosts(options: TestOptions, costs: Costs, results: Results): void
 
 /** Leaves out files with a failed or skipped test, because these have not done their usual work. */
 function record(current: Costs, costs: Costs, { measurements, failures, skipped }: Results): void {
-  if (measurements.some(({ hasDaemons }) => !hasDaemons))
-    throw new Error(
-      "--record has written nothing, because it needs the right to create a cgroup of version 2",
-    );
   const notPassed = [...failures, ...skipped].join("\n");
   const passed = [...current].filter(([path]) => !notPassed.includes(`${path}: `));
   writeCosts(costsPath(isFull), new Map([...costs, ...passed]));

@@ -7,7 +7,8 @@
  *                       engine's tests run both kinds of code.
  *   engine-draft.wasm   engine-verify with SIMD and without optimization, which replaces the last two in quick tests
  * They import only the clock, the limits for replies, and the renewal of views. `engine-release` is also searched for parts of AssemblyScript's managed runtime. That
- * needs its text format, which takes two seconds more, so the first build does not do it.
+ * needs its text format, which takes two seconds more, so the first build does not do it. `engine-draft` keeps the names of its
+ * functions, so it is searched directly.
  *
  * Another module, lua.wasm, runs scripts. It is scalar on every processor: see `lua.ts`.
  */
@@ -71,7 +72,7 @@ function flagsOf(flavour: Flavour): string[] {
     case "engine-verify":
       return [index, ...verify, ...checks];
     case "engine-draft":
-      return [index, ...verify, ...checks, ...(hasSimd() ? simd : [])];
+      return [index, ...verify, ...checks, "--debug", ...(hasSimd() ? simd : [])];
   }
 }
 
@@ -121,6 +122,7 @@ async function compileEngines(
       // Without SIMD, the runtime cannot read `engine`. Its twin has the same imports.
       if (flavour !== "engine" || hasSimd()) checkImports(flavour, readFileSync(output));
       if (flavour === "engine-release") checkRuntime(flavour, readFileSync(text, "utf8"));
+      if (flavour === "engine-draft") checkRuntime(flavour, readFileSync(output, "latin1"));
     }
     return read;
   } finally {
@@ -140,7 +142,7 @@ function checkImports(flavour: Flavour, code: Uint8Array<ArrayBuffer>): void {
  * uses it.
  */
 function checkRuntime(flavour: Flavour, text: string): void {
-  const found = text.match(/\$~lib\/rt\/[a-z]+\/__(?:new|pin|collect|link|renew)/);
+  const found = text.match(/~lib\/rt\/[a-z]+\/__(?:new|pin|collect|link|renew)/);
   if (found) throw new Error(`${flavour} holds "${found[0]}": the engine must stand alone`);
 }
 

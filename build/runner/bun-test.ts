@@ -9,13 +9,13 @@ import { outputDirectory } from "../wasm.ts";
 import { createCgroup, removeCgroup } from "./cgroup.ts";
 import { type Costs, type Measurement, timingsOf } from "./costs.ts";
 import { readReport } from "./report.ts";
-import { type Results, say } from "./results.ts";
+import type { Results } from "./results.ts";
 import { shortReason } from "./short-reason.ts";
 
 /** For tests without their own timeout. Like the next one, it grows with the machine's slowness. */
 const TEST_TIMEOUT_MS = effort(60_000, 180_000);
-/** A longer run is stuck. */
-const RUN_MINUTES_MAX = isSoak ? 120 : 60;
+/** A longer batch is stuck. */
+const RUN_MINUTES_MAX = isSoak ? 120 : 30;
 
 export interface Batch {
   /** Names the report with the time of each test: build/out/tests-NAME.xml. */
@@ -52,7 +52,8 @@ export async function runBatch(batch: Batch, results: Results): Promise<void> {
     else rmSync(kept, { force: true });
   } finally {
     const left = cgroup === undefined ? [] : await removeCgroup(cgroup);
-    for (const command of left) say(`killed a process that a test had left running: ${command}`);
+    for (const command of left)
+      results.reasons.push(`killed a process that a test had left running: ${command}`);
     rmSync(work, { recursive: true });
   }
 }

@@ -2,7 +2,15 @@
  * Gives test processes cgroups (version 2) below the runner's own. A cgroup counts the processor time of all its processes,
  * also of daemons and of the nodes of a killed box, for which no test waits. These cgroups limit nothing.
  */
-import { mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
+import {
+  accessSync,
+  constants,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmdirSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../src/base/attempt.ts";
 
@@ -16,10 +24,18 @@ export function createCgroup(name: string): string | undefined {
     if (mount === undefined || own === undefined) return undefined;
     // In a container, the mount may show another part of the tree than /proc does.
     if (!membersOf(join(mount, own)).includes(process.pid)) return undefined;
+    // Moving a process out of a cgroup needs the right to write to this file.
+    accessSync(join(mount, own, "cgroup.procs"), constants.W_OK);
     const path = join(mount, own, name);
     mkdirSync(path);
     return path;
   });
+}
+
+export function canCreateCgroups(): boolean {
+  const probe = createCgroup(`atoll-probe-${process.pid}`);
+  if (probe !== undefined) rmdirSync(probe);
+  return probe !== undefined;
 }
 
 /** Moves this process into a new cgroup below `parent`. Returns its path, or undefined if that fails. */

@@ -4,7 +4,7 @@ import { parseArgs } from "node:util";
 export const USAGE = `usage: npm test -- [options] [pattern ...]
 
   pattern             only test files whose path contains it, also slow ones
-  --changed[=COMMIT]  only test files that the changes since COMMIT affect (default: HEAD)
+  --changed [COMMIT]  only test files that the changes since COMMIT affect (default: HEAD)
   --shard=I/N         only the I-th of N parts of similar cost, to split a run across machines
   --install           also the slow tests of the packages, test/install/*.install.ts
   --no-skips          a skipped test counts as failed
@@ -23,8 +23,11 @@ export interface TestOptions {
 
 /** Throws an error that names a wrong argument. */
 export function parseOptions(args: readonly string[]): TestOptions {
+  const isOption = (arg = "--"): boolean => arg.startsWith("-");
   const { values, positionals } = parseArgs({
-    args: args.map((arg) => (arg === "--changed" ? "--changed=HEAD" : arg)),
+    args: args.map((arg, at) =>
+      arg === "--changed" && isOption(args[at + 1]) ? "--changed=HEAD" : arg,
+    ),
     allowPositionals: true,
     options: {
       changed: { type: "string" },
@@ -40,5 +43,7 @@ export function parseOptions(args: readonly string[]): TestOptions {
     throw new Error(
       `--shard needs a part and the number of parts, such as 2/3, not "${values.shard}"`,
     );
+  if (values.checks && positionals.length > 0)
+    throw new Error("--checks runs no test files, so it takes no pattern");
   return { ...values, patterns: positionals };
 }

@@ -1,5 +1,6 @@
 /** Chooses the test files of a run, for `test.ts` and `stress.ts`. */
-import { isAbsolute, normalize, relative } from "node:path";
+import { existsSync } from "node:fs";
+import { isAbsolute, join, normalize, relative } from "node:path";
 import { root, runProgram } from "../tools.ts";
 import type { PoolName } from "./pools.ts";
 
@@ -40,9 +41,10 @@ export async function changedFiles(commit: string): Promise<string[]> {
 
 /**
  * Returns true if `bun test --changed` can choose among the files of a pool. It follows imports, and so does not see that
- * a test depends on the compiled engine, on the executable, or on a file that it reads. After such a change the whole pool runs.
+ * a test depends on the compiled engine, on the executable, on a file that it reads, or on one that was deleted.
+ * After such a change the whole pool runs.
  */
 export function canFollowImports(pool: PoolName, changed: readonly string[]): boolean {
   const imported = pool === "computation" ? /^(?:src|test)\/.*\.tsx?$/ : /^test\/.*\.ts$/;
-  return changed.every((path) => imported.test(path));
+  return changed.every((path) => imported.test(path) && existsSync(join(root, path)));
 }

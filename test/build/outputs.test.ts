@@ -10,10 +10,9 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { buildPage } from "../../build/dashboard.ts";
 import { isCurrent, produce } from "../../build/outputs.ts";
-import { buildStale, outputDirectory, serverModules } from "../../build/wasm.ts";
-import { buildQuality } from "../support/run/effort.ts";
+import { outputDirectory } from "../../build/wasm.ts";
+import { buildServerModules } from "../support/servers/server-modules.ts";
 
 const work = mkdtempSync(join(tmpdir(), "atoll-outputs-"));
 afterAll(() => rmSync(work, { recursive: true }));
@@ -88,7 +87,7 @@ test("a failed build keeps the old output, which stays stale, and leaves no othe
 });
 
 test("the real steps depend on what they import from other folders, and not on whole folders", async () => {
-  await Promise.all([buildPage(), buildStale(serverModules, buildQuality)]);
+  await buildServerModules();
   const inputsOf = (name) =>
     Object.keys(
       JSON.parse(readFileSync(join(outputDirectory, `${name}.inputs.json`), "utf8")).inputs,

@@ -2,7 +2,7 @@
 import { afterAll, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
-import { createCgroup, removeCgroup } from "../../../build/runner/cgroup.ts";
+import { canCreateCgroups } from "../../../build/runner/cgroup.ts";
 import { root } from "../../../build/tools.ts";
 import { outputDirectory } from "../../../build/wasm.ts";
 import { outputOf } from "../../support/run/programs.ts";
@@ -59,11 +59,11 @@ test("the shards run each file once, and an empty shard passes", async () => {
 });
 
 test("the cost of a file includes its children, and with a cgroup also its daemons, which end with the run", async () => {
-  const cgroup = createCgroup(`atoll-probe-${process.pid}`);
-  const hasDaemons = cgroup !== undefined;
-  if (hasDaemons) await removeCgroup(cgroup);
+  const hasDaemons = canCreateCgroups();
   // The subshell ends at once, but `cat` waits until its orphan has closed the pipe.
-  const daemon = running(hasDaemons ? `(${burn} &) | cat; setsid -f sleep 600 >&- 2>&-` : burn);
+  const daemon = running(
+    hasDaemons ? `(${burn} &) | cat; setsid -f sleep 600 >/dev/null 2>&1` : burn,
+  );
   const { measurements, output } = await run({ child: running(burn), daemon });
   expect(measurements).toMatchObject([{ hasDaemons }, { hasDaemons }]);
   for (const { processor } of measurements) expect(processor).toBeGreaterThan(0.18);

@@ -1,8 +1,9 @@
 import { expect, test } from "bun:test";
 import { parseOptions } from "../../../build/runner/options.ts";
 
-test("--changed does not take the next pattern for a commit", () => {
-  expect(parseOptions(["--changed", "test/src", "--shard=2/3"])).toEqual({
+test("--changed takes a commit, which is HEAD by default", () => {
+  expect(parseOptions(["--changed", "main"])).toEqual({ changed: "main", patterns: [] });
+  expect(parseOptions(["test/src", "--changed", "--shard=2/3"])).toEqual({
     changed: "HEAD",
     shard: "2/3",
     patterns: ["test/src"],

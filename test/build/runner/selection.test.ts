@@ -16,6 +16,7 @@ test("a mistyped pattern is not ignored", () => {
 test.each([
   ["test/support/site/site.ts", true, true],
   ["src/base/log.ts", true, false],
+  ["test/support/deleted.ts", false, false],
   ["assembly/abi.ts", false, false],
   ["test/servers/formats/site.json", false, false],
 ])(

@@ -17,7 +17,11 @@ import type { Node } from "../../../src/node/node.ts";
 import { applySettings } from "../../../src/node/settings.ts";
 import { assembleNode } from "../../../src/server/assemble.ts";
 import { openDataServices } from "../../../src/server/data-services.ts";
-import "./server-modules.ts";
+import { isTestRun } from "../run/effort.ts";
+import { buildServerModules } from "./server-modules.ts";
+
+// For a script that a test starts, that test builds the modules.
+if (isTestRun) await buildServerModules();
 
 let engineModule: WebAssembly.Module | undefined;
 

@@ -1,7 +1,12 @@
-/** Import this file before running a server from the sources, which reads the engine and the page from build/out. */
+/** A server that runs from the sources, or inside a test's process, reads the engine and the page from build/out. */
 import { buildPage } from "../../../build/dashboard.ts";
 import { buildStale, serverModules } from "../../../build/wasm.ts";
 import { buildQuality } from "../run/effort.ts";
 
-if (!process.env["ATOLL_BINARY"])
-  await Promise.all([buildStale(serverModules, buildQuality), buildPage()]);
+let built: Promise<unknown> | undefined;
+
+/** Builds those that are stale, once in each process. */
+export function buildServerModules(): Promise<unknown> {
+  built ??= Promise.all([buildStale(serverModules, buildQuality), buildPage()]);
+  return built;
+}

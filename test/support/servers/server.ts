@@ -15,12 +15,15 @@ import { freePort } from "../run/ports.ts";
 import { inOwnSession } from "../run/sessions.ts";
 import { pace, within } from "../run/time.ts";
 import { type LaterServer, laterProgram } from "./later-servers.ts";
-import "./server-modules.ts";
+import { buildServerModules } from "./server-modules.ts";
 
 const root = fileURLToPath(new URL("../../../", import.meta.url));
 
 /** After this time a wait fails, unless it has its own bound. */
 const WAIT_MS = 20_000;
+
+// Even with an executable, a test that preloads a module runs the sources.
+if (isTestRun || !process.env["ATOLL_BINARY"]) await buildServerModules();
 
 /** Returns the command that starts Atoll, without arguments. */
 export function atollCommand(preload?: string): string[] {
