@@ -185,8 +185,19 @@ function removeLeftovers(): void {
   }
 }
 
-/** Returns why there can be no networks here, or undefined if there can. */
+let probed: { readonly reason: string | undefined } | undefined;
+
+/**
+ * Returns why there can be no networks here, or undefined if there can. This decides both which tests are skipped, and
+ * whether sites use the loopback interface.
+ */
 export function missingNetwork(): string | undefined {
+  if (process.env["ATOLL_LOOPBACK"] === "1") return "ATOLL_LOOPBACK=1 turns network namespaces off";
+  probed ??= { reason: probeNetwork() };
+  return probed.reason;
+}
+
+function probeNetwork(): string | undefined {
   if (process.getuid?.() !== 0) return "needs root";
   if (Bun.which("ip") === null) return "no ip here";
   try {

@@ -42,8 +42,6 @@ export interface TestSiteOptions {
   readonly port?: number;
 }
 
-let hasNetworks: boolean | undefined;
-
 export class TestSite implements WrittenCluster {
   readonly boxes: readonly TestBox[];
   readonly secret: string;
@@ -105,9 +103,8 @@ export class TestSite implements WrittenCluster {
   /** Starts nothing. The first three boxes are in the list of all. */
   static async create(options: TestSiteOptions = {}): Promise<TestSite> {
     const executable = options.executable ?? (await useExecutable());
-    hasNetworks ??= process.env["ATOLL_LOOPBACK"] !== "1" && missingNetwork() === undefined;
-    const network =
-      hasNetworks && !options.isOnLoopback ? TestNetwork.create(options.boxes ?? 3) : undefined;
+    const hasNetwork = !options.isOnLoopback && missingNetwork() === undefined;
+    const network = hasNetwork ? TestNetwork.create(options.boxes ?? 3) : undefined;
     return new TestSite(executable, network, options);
   }
 
