@@ -51,7 +51,6 @@ export class BadDays {
   readonly machines: readonly Machine[];
   readonly clients: AppendingClients;
   checksStatus = false;
-  private readonly verdicts: Verdicts;
   /** Those of the last moment at which the site was healthy. */
   private states: readonly NodeState[] = [];
 
@@ -61,7 +60,6 @@ export class BadDays {
   ) {
     this.machines = site.boxes.map((box) => new Machine(site, box));
     this.clients = new AppendingClients(site);
-    this.verdicts = new Verdicts(site);
   }
 
   /** Starts no box. */
@@ -74,6 +72,11 @@ export class BadDays {
     await this.recover();
   }
 
+  /** Waits until each box has its primary back. The data stays, because the clients still audit it. */
+  async reset(): Promise<void> {
+    this.states = await this.site.untilHealthy();
+  }
+
   /** One fault, from its beginning until the site is healthy again. Throws if the site breaks a promise. */
   async strike(name: FaultName, { lastsMs = 0, meanwhile }: StrikeOptions = {}): Promise<Outcome> {
     const scene = this.chooseScene();
@@ -83,14 +86,8 @@ export class BadDays {
     this.clients.errors.clear();
     const struckMs = performance.now();
     const { out, isSlow, end }: Lasting = await faults[name](scene);
-    const beganMs = performance.now();
-    const without = out ? [out] : [];
-    const isTrusted = (): boolean => this.verdicts.healthyMs(beganMs) >= TRUSTED_AFTER_MS;
-    const endMs = beganMs + (isSlow ? LONG_FAULT_MS : lastsMs);
-    while (performance.now() < endMs && !isTrusted()) await pace(POLL_MS);
-    if (!isTrusted()) await this.untilServed(without);
     let cut: Machine | undefined;
-    if (isTrusted()) {
+    if (await this.watchFault(isSlow ? LONG_FAULT_MS : lastsMs, out ? [out] : [])) {
       cut = await this.cutPower();
       await this.untilServed([cut]);
     }
@@ -103,8 +100,9 @@ export class BadDays {
 
   /** Cuts the power of a box as soon as the verdict can be trusted. */
   async strikeWhenHealthy(): Promise<Outcome> {
+    using verdicts = new Verdicts(this.site);
     await until(
-      () => this.verdicts.healthyMs(0) >= TRUSTED_AFTER_MS,
+      () => verdicts.healthyMs >= TRUSTED_AFTER_MS,
       this.site.waitMs,
       () => this.explain("a lasting verdict"),
     );
@@ -155,8 +153,18 @@ export class BadDays {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all([this.clients.stop(), this.verdicts.stop()]);
+    await this.clients.stop();
     await this.site[Symbol.asyncDispose]();
+  }
+
+  /** Waits for `lastsMs`, and until the site serves. Returns true if it has called itself healthy for long enough to be trusted. */
+  private async watchFault(lastsMs: number, without: readonly Machine[]): Promise<boolean> {
+    using verdicts = new Verdicts(this.site);
+    const isTrusted = (): boolean => verdicts.healthyMs >= TRUSTED_AFTER_MS;
+    const endMs = performance.now() + lastsMs;
+    while (performance.now() < endMs && !isTrusted()) await pace(POLL_MS);
+    if (!isTrusted()) await this.untilServed(without);
+    return isTrusted();
   }
 
   private async outcome(struckMs: number, cut: Machine | undefined): Promise<Outcome> {

@@ -3,6 +3,7 @@ import { expect } from "bun:test";
 import { copyFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import type { Prng } from "../../../src/base/prng.ts";
+import { orSoak } from "../../support/run/effort.ts";
 import { pace, randomMoment } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
 import { describe, ownersOf, replicasOf, type TestSite } from "../../support/site/site.ts";
@@ -11,6 +12,19 @@ import { ConfirmedWrites } from "../../support/workloads/confirmed-writes.ts";
 
 /** About the time from the last start until all replicas are there. */
 const FOUNDING_MS = 2500;
+/** The pause between two runs of a tool in a wait. Each run starts a process, and most question all nodes. */
+export const TOOL_POLL_MS = orSoak(700, 100);
+
+/** Waits until the output of `atoll status` on the first running box matches. */
+export async function untilStatus(site: TestSite, pattern: RegExp): Promise<RegExpExecArray> {
+  let text = "";
+  const matches = async () => {
+    ({ text } = await site.running[0].run("status"));
+    return pattern.test(text) || pace(TOOL_POLL_MS).then(() => false);
+  };
+  await until(matches, 90_000, () => `${pattern} in\n${text}\n${site.history}`);
+  return pattern.exec(text)!;
+}
 
 export function inAnyOrder(boxes: readonly TestBox[], random: Prng): TestBox[] {
   const rest = [...boxes];
@@ -27,7 +41,7 @@ export async function interruptFounding(site: TestSite, random: Prng): Promise<v
 }
 
 export async function untilMoreWrites({ values }: ConfirmedWrites): Promise<void> {
-  const wanted = values.size + 100;
+  const wanted = values.size + orSoak(40, 100);
   await until(
     () => values.size >= wanted,
     60_000,
@@ -68,7 +82,7 @@ export async function replaceAndRestart(
   const next = join(site.directory, "next");
   copyFileSync(executable, next);
   renameSync(next, site.program);
-  for (const box of site.boxes) {
+  for (const box of site.running) {
     await box.must("restart");
     await untilMoreWrites(writes);
     await afterEachBox?.();
@@ -105,7 +119,7 @@ export async function withReplicasWatched(
   const faults: string[] = [];
   let isOver = false;
   const watch = async (): Promise<void> => {
-    for (let last = await site.look(); !isOver; await pace(20)) {
+    for (let last = await site.look(); !isOver; await pace(orSoak(100, 20))) {
       const states = await site.look();
       const bare = ownersOf(states).filter((owner) => replicasOf(states, owner).length === 0);
       if (bare.length === 0) last = states;

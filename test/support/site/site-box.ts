@@ -266,13 +266,20 @@ export class BoxNode implements WrittenNode {
     return this.box.password;
   }
 
-  async must(...args: Argument[]): Promise<Reply> {
+  must(...args: Argument[]): Promise<Reply> {
+    const isEdit = /^ACL,(?:SET|DEL)USER/.test(String(args.slice(0, 2)));
+    const limitMs = CALL_TIMEOUT_MS + (isEdit ? sharedEditMsMax + sharedStoreMsMax : 0);
+    return this.mustAll([args], limitMs).then(([reply]) => reply);
+  }
+
+  /** Sends the commands in one write. Any failure closes the connection. */
+  private async mustAll(commands: Argument[][], limitMs = CALL_TIMEOUT_MS): Promise<Reply[]> {
     try {
       if (this.client?.closed !== false)
         this.client = await within(connect(this), CALL_TIMEOUT_MS, this.address);
-      const isEdit = /^ACL,(?:SET|DEL)USER/.test(String(args.slice(0, 2)));
-      const limitMs = CALL_TIMEOUT_MS + (isEdit ? sharedEditMsMax + sharedStoreMsMax : 0);
-      return await within(this.client.must(...args), limitMs, this.address);
+      const replies = await within(this.client.pipeline(commands), limitMs, this.address);
+      for (const reply of replies) if (reply instanceof Error) throw reply;
+      return replies;
     } catch (reason) {
       this.disconnect();
       throw reason;
@@ -300,9 +307,15 @@ export class BoxNode implements WrittenNode {
   /** Returns undefined if the node does not answer. */
   async look(): Promise<NodeState | undefined> {
     try {
-      const view = await this.clusterNodes();
-      const info = String(await this.must("INFO", "replication", "cluster", "stats"));
-      const isOk = String(await this.must("CLUSTER", "INFO")).includes("cluster_state:ok");
+      // With a round trip for each command, the node could change its role between the replies.
+      const replies = await this.mustAll([
+        ["CLUSTER", "NODES"],
+        ["INFO", "replication", "cluster", "stats"],
+        ["CLUSTER", "INFO"],
+      ]);
+      const [nodes, info, clusterInfo] = replies.map(String);
+      const view = parseClusterNodes(nodes);
+      const isOk = clusterInfo.includes("cluster_state:ok");
       const own = view.find(({ flags }) => flags.includes("myself"))!;
       this.id = own.id;
       const isSynchronized = infoText(info, "master_link_status") === "up";

@@ -21,7 +21,7 @@ import { type BoxNode, type NodeState, TestBox } from "./site-box.ts";
 
 /** For one test or more. Each wait in it ends earlier, with the logs. */
 export const SITE_TIMEOUT_MS = scaled(600_000);
-const POLL_MS = orSoak(120, 40);
+const POLL_MS = orSoak(200, 40);
 
 export interface TestSiteOptions {
   /** Default: 3. */
@@ -114,6 +114,14 @@ export class TestSite implements WrittenCluster {
     await this.untilHealthy();
   }
 
+  /** Waits until the site is healthy, and deletes all keys. Those of an earlier test could hide the loss of a write. */
+  async reset(): Promise<void> {
+    for (const { node } of ownersOf(await this.untilHealthy())) {
+      await node.must("FLUSHALL");
+      await node.untilStored();
+    }
+  }
+
   newSecret(): string {
     return String(Bun.spawnSync([this.program, "secret"]).stdout).trim();
   }
@@ -168,18 +176,26 @@ export class TestSite implements WrittenCluster {
     return states.filter((state) => state !== undefined);
   }
 
-  /** Waits until `problem` returns undefined for the nodes that answer. Returns their states. */
-  async until(problem: (states: NodeState[]) => string | undefined): Promise<NodeState[]> {
+  /**
+   * Waits until `problem` returns undefined for the nodes that answer. Returns their states. `isReady` is a condition that
+   * `problem` demands of every node. While one node fails it, only that node is polled.
+   */
+  async until(
+    problem: (states: NodeState[]) => string | undefined,
+    isReady = (_: NodeState): boolean => true,
+  ): Promise<NodeState[]> {
     let states: NodeState[] = [];
     const isReached = async (): Promise<boolean> => {
-      states = await this.look();
+      const index = states.findIndex((state) => !isReady(state));
+      const polled = await states[index]?.node.look();
+      states = polled && !isReady(polled) ? states.with(index, polled) : await this.look();
       return problem(states) === undefined || pace(POLL_MS).then(() => false);
     };
-    await until(
-      isReached,
-      this.waitMs,
-      () => `the site: ${problem(states)}\n${describe(states)}\n${this.history}`,
-    );
+    try {
+      await until(isReached, this.waitMs, () => `the site: ${problem(states)}`);
+    } catch (cause) {
+      throw new Error(`${cause}\n${describe(await this.look())}\n${this.history}`, { cause });
+    }
     return states;
   }
 
@@ -189,7 +205,10 @@ export class TestSite implements WrittenCluster {
 
   /** Waits until each running box says so. */
   untilOutlook(outlook: RegExp): Promise<NodeState[]> {
-    return this.until((states) => this.outlookProblem(states, outlook));
+    return this.until(
+      (states) => this.outlookProblem(states, outlook),
+      (state) => outlook.test(state.outlook),
+    );
   }
 
   /** Waits until the keepers have nothing to do, and the nodes confirm that. */
@@ -197,6 +216,7 @@ export class TestSite implements WrittenCluster {
     return this.until(
       (states) =>
         this.outlookProblem(states, /^healthy/) ?? serviceProblem(states) ?? shapeProblem(states),
+      ({ outlook }) => outlook.startsWith("healthy"),
     );
   }
 

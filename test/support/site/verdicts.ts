@@ -1,4 +1,4 @@
-/** Asks each node of a site, all the time, whether the site is healthy. */
+/** Asks each node of a site, until it is disposed of, whether the site is healthy. */
 import type { Connections } from "../workloads/confirmed-writes.ts";
 import { NodeLoops } from "../workloads/node-loops.ts";
 import type { TestSite } from "./site.ts";
@@ -15,16 +15,15 @@ export class Verdicts {
     this.loops = new NodeLoops(site, PAUSE_MS, (node, connections) => this.ask(node, connections));
   }
 
-  /** Returns the longest time for which a node has now said "healthy". It begins at `sinceMs` at the earliest. */
-  healthyMs(sinceMs: number): number {
-    const lengths = [...this.streaks.values()].map(
-      ({ firstMs, lastMs }) => lastMs - Math.max(firstMs, sinceMs),
-    );
+  /** Returns the longest time for which a node has now said "healthy". */
+  get healthyMs(): number {
+    const lengths = [...this.streaks.values()].map(({ firstMs, lastMs }) => lastMs - firstMs);
     return Math.max(0, ...lengths);
   }
 
-  stop(): Promise<void> {
-    return this.loops.stop();
+  /** Does not wait for the last questions, because the caller may have to act on a verdict at once. */
+  [Symbol.dispose](): void {
+    void this.loops.stop();
   }
 
   private async ask(node: BoxNode, connections: Connections): Promise<void> {
