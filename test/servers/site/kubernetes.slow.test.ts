@@ -5,19 +5,14 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { missingNetwork } from "../../support/faults/network.ts";
+import { orSoak } from "../../support/run/effort.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { unless } from "../../support/run/needs.ts";
 import { freePort } from "../../support/run/ports.ts";
 import { pace } from "../../support/run/time.ts";
 import { apiServerProgram, etcdProgram } from "../../support/servers/later-servers.ts";
 import { until } from "../../support/servers/server.ts";
-import {
-  describe,
-  ownersOf,
-  replicasOf,
-  SITE_TIMEOUT_MS,
-  TestSite,
-} from "../../support/site/site.ts";
+import { describe, ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import { ConfirmedWrites } from "../../support/workloads/confirmed-writes.ts";
 
 const text = readFileSync(join(import.meta.dir, "../../../build/kubernetes/atoll.yaml"), "utf8");
@@ -124,7 +119,8 @@ function probe({ host }, { httpGet: { path, port } }): Promise<number> {
   );
 }
 
-unless(missingNetwork(), test.each([1, 3]))(
+// The manifest has one shard. `readiness.test.ts` has the rules for several.
+unless(missingNetwork(), test.each(orSoak([1], [1, 3])))(
   "a rolling update that follows the probes loses no write, with %d shards",
   async (shards) => {
     await using site = await TestSite.create({ nameOf });
@@ -159,7 +155,12 @@ unless(missingNetwork(), test.each([1, 3]))(
         box.start();
         await untilReady(box);
         const states = await site.look();
-        const copies = ownersOf(states).flatMap((owner) => [owner, ...replicasOf(states, owner)]);
+        // The keeper may be giving the box a primary, so the old primary need not have its slots any more.
+        const isElsewhere = (id) => states.some((each) => each.id === id && each.node.box !== box);
+        const copies = states.filter(
+          ({ slots, isSynchronized, primaryId }) =>
+            slots.length > 0 || (isSynchronized && isElsewhere(primaryId)),
+        );
         expect(
           copies.filter(({ node }) => node.box === box),
           describe(states),
