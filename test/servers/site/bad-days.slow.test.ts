@@ -8,10 +8,11 @@ import { readdirSync, rmSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { infoText } from "../../../src/resp/info-fields.ts";
 import { hashSlot } from "../../support/clients/hash-slot.ts";
-import { orSoak } from "../../support/run/effort.ts";
+import { isSoak, orSoak } from "../../support/run/effort.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { testSeed } from "../../support/run/seed.ts";
 import { elapse } from "../../support/run/time.ts";
+import { sharedSite } from "../../support/site/shared-site.ts";
 import {
   ownersOf,
   replicasOf,
@@ -23,17 +24,16 @@ import { testWithWeather } from "../../support/site/weather.ts";
 import { BadDays, soakSite } from "./bad-days.ts";
 import type { Scene } from "./faults.ts";
 
-function testSite(
-  name: string,
-  body: (days: BadDays) => Promise<void>,
-  options: TestSiteOptions = {},
-): void {
-  const run = async (): Promise<void> => {
-    await using days = await BadDays.create(testSeed, options);
-    await days.found();
-    await body(days);
-  };
-  testWithWeather(name, run, SITE_TIMEOUT_MS);
+type Body = (days: BadDays) => Promise<void>;
+
+/** Returns a function like `test`, whose tests share one site. */
+function testsOfOneSite(options: TestSiteOptions = {}) {
+  const onSite = sharedSite(() => BadDays.create(testSeed, options));
+  return (name: string, body: Body) => testWithWeather(name, onSite(body), SITE_TIMEOUT_MS);
+}
+
+function testSite(name: string, body: Body, options?: TestSiteOptions): void {
+  testsOfOneSite(options)(name, body);
 }
 
 /** Waits until the other boxes name the victim as a risk, and have all primaries. */
@@ -46,12 +46,9 @@ function untilUnfit({ site, victim: { box } }: Scene): Promise<unknown> {
   });
 }
 
-testSite("a box with a wrong clock is named, has no primary, and deletes no key", async (days) => {
-  for (const fault of ["clock-jump", "boot-next-year", "boot-in-1970"] as const)
-    await days.strike(fault, { meanwhile: untilUnfit });
-});
+const testNetwork = testsOfOneSite();
 
-testSite("a site that is healthy on a slow network can also fail over there", async (days) => {
+testNetwork("a site that is healthy on a slow network can also fail over there", async (days) => {
   const [slow, , failing] = days.machines;
   // The nodes settle, and change to short pings.
   await elapse(5000);
@@ -61,7 +58,7 @@ testSite("a site that is healthy on a slow network can also fail over there", as
   await days.recover();
 });
 
-testSite("a copy behind a broken link does not count, and another is made", async (days) => {
+testNetwork("a copy behind a broken link does not count, and another is made", async (days) => {
   await days.strike("link", {
     meanwhile: async ({ site, victim, partner }) => {
       await site.until((states) =>
@@ -139,7 +136,18 @@ testWithWeather(
   SITE_TIMEOUT_MS,
 );
 
-testSite("a box with a bad disk loses its primary, and gets it back", async (days) => {
+const testDisks = testsOfOneSite();
+
+testDisks("a primary leaves a full disk although its box's process is dead", async (days) => {
+  const machine = days.machines[0]!;
+  await machine.box.killAlone();
+  machine.disk.fill();
+  await days.untilServed([machine]);
+  machine.disk.makeRoom();
+  await days.recover();
+});
+
+testDisks("a box with a bad disk loses its primary, and gets it back", async (days) => {
   await days.strike("disk-full", { meanwhile: untilUnfit });
   await days.site.untilHealthy();
   for (const fault of ["disk-read-only", "boot-read-only"] as const) {
@@ -152,56 +160,56 @@ testSite("a box with a bad disk loses its primary, and gets it back", async (day
   }
 });
 
-testSite("a primary leaves a full disk although its box's process is dead", async (days) => {
-  const machine = days.machines[0]!;
-  await machine.box.killAlone();
-  machine.disk.fill();
-  await days.untilServed([machine]);
-  machine.disk.makeRoom();
-  await days.recover();
-});
-
-testSite("a box with a damaged file gets its data from the others", async (days) => {
-  for (const fault of [
-    "damaged-aof",
-    "short-aof-after-stop",
-    "damaged-nodes-conf",
-    "empty-box-file",
-    "empty-redis-conf",
-  ] as const)
-    await days.strike(fault);
-});
-
 testSite(
-  "after a power cut of all, no primary with less data overwrites its replica",
+  "a box with a damaged file gets its data from the others",
   async (days) => {
-    const { site, machines } = days;
-    const owners = ownersOf(await site.look());
-    const keys = Array.from({ length: 60 }, (_, index) => `kept${index}`);
-    const ask = async (...words: string[]) => {
-      const replies = await Promise.allSettled(site.members.map((node) => node.must(...words)));
-      return replies.find(({ status }) => status === "fulfilled")?.value;
-    };
-    for (const key of keys) await ask("SET", key, key);
-    for (const { node } of owners) {
-      // WAITAOF counts from the connection's last write, and a refused one ends the connection.
-      for (const key of keys) if (await node.must("SET", key, key).catch(() => false)) break;
-      expect(await node.must("WAITAOF", "1", "1", "4000")).toEqual([1, 1]);
-    }
-    await Promise.all(machines.map((machine) => machine.losePower()));
-    const [gone, emptied] = owners.map(({ node }) =>
-      join(node.box.directory, `${node.port}`, "appendonlydir"),
-    );
-    rmSync(gone!, { recursive: true });
-    for (const name of readdirSync(emptied!))
-      if (name.includes("incr")) truncateSync(join(emptied!, name));
-    await days.recover();
-    for (const key of keys) expect(await ask("GET", key)).toBe(key);
+    for (const fault of [
+      "damaged-aof",
+      "damaged-nodes-conf",
+      "empty-box-file",
+      "empty-redis-conf",
+      // `restarts.slow.test.ts` shortens the file after a stop, too.
+      ...orSoak([], ["short-aof-after-stop"]),
+    ] as const)
+      await days.strike(fault);
   },
-  { nodeTimeoutMs: scaled(2000) },
+  { args: orSoak(["--shards", "1"], []) },
 );
 
-testSite("the box with two of three primaries may fail", async (days) => {
+// `restarts.slow.test.ts` has each of these two damages by itself.
+if (isSoak)
+  testSite(
+    "after a power cut of all, no primary with less data overwrites its replica",
+    async (days) => {
+      const { site, machines } = days;
+      const owners = ownersOf(await site.look());
+      const keys = Array.from({ length: 60 }, (_, index) => `kept${index}`);
+      const ask = async (...words: string[]) => {
+        const replies = await Promise.allSettled(site.members.map((node) => node.must(...words)));
+        return replies.find(({ status }) => status === "fulfilled")?.value;
+      };
+      for (const key of keys) await ask("SET", key, key);
+      for (const { node } of owners) {
+        // WAITAOF counts from the connection's last write, and a refused one ends the connection.
+        for (const key of keys) if (await node.must("SET", key, key).catch(() => false)) break;
+        expect(await node.must("WAITAOF", "1", "1", "4000")).toEqual([1, 1]);
+      }
+      await Promise.all(machines.map((machine) => machine.losePower()));
+      const [gone, emptied] = owners.map(({ node }) =>
+        join(node.box.directory, `${node.port}`, "appendonlydir"),
+      );
+      rmSync(gone!, { recursive: true });
+      for (const name of readdirSync(emptied!))
+        if (name.includes("incr")) truncateSync(join(emptied!, name));
+      await days.recover();
+      for (const key of keys) expect(await ask("GET", key)).toBe(key);
+    },
+    { nodeTimeoutMs: scaled(2000) },
+  );
+
+const testRoles = testsOfOneSite();
+
+testRoles("the box with two of three primaries may fail", async (days) => {
   await days.strike("power", {
     meanwhile: async ({ site, victim }) => {
       // The paused keeper leaves the primaries where they are.
@@ -219,7 +227,13 @@ testSite("the box with two of three primaries may fail", async (days) => {
   });
 });
 
-// The tests above have three shards, and none of these faults. `npm run bad-days` has all variants.
+testRoles("a box with a wrong clock is named, has no primary, and deletes no key", async (days) => {
+  // `encryption.slow.test.ts` has a box in 1970.
+  for (const fault of ["clock-jump", "boot-next-year", ...orSoak([], ["boot-in-1970"])] as const)
+    await days.strike(fault, { meanwhile: untilUnfit });
+});
+
+// The tests above have none of these faults but the delay. `npm run bad-days` has all variants.
 for (const shards of orSoak([1], [1, 3])) {
   testWithWeather(
     `bad links, bad disks and frozen processes in a random order, with --shards ${shards}`,
@@ -228,7 +242,7 @@ for (const shards of orSoak([1], [1, 3])) {
       const site = { args: ["--shards", String(shards)] };
       const print = (line: string) => void lines.push(line);
       const names = [
-        "delay",
+        ...orSoak([], ["delay"]),
         "loss",
         "link-out",
         "disk-failing",

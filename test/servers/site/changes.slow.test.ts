@@ -8,6 +8,7 @@ import { orSoak } from "../../support/run/effort.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { elapse } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
+import { sharedSite } from "../../support/site/shared-site.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import type { NodeState } from "../../support/site/site-box.ts";
 import { replaceAndRestart, underLoad, withReplicasWatched } from "./scenarios.ts";
@@ -23,25 +24,6 @@ function expectShares(states: readonly NodeState[], count: number): void {
 
 const roles = (states: readonly NodeState[]) =>
   states.map(({ id, primaryId, epoch }) => [id, primaryId, epoch]);
-
-test(
-  "a fourth box gets its share, and leaves again",
-  async () => {
-    await using site = await TestSite.create({ boxes: 4, nodeTimeoutMs: scaled(2000) });
-    await site.found();
-    await underLoad(site, 0, async (writes) => {
-      await writes.fill(orSoak(5000, 30_000));
-      await withReplicasWatched(site, async () => {
-        site.box(3).start();
-        expectShares(await site.untilHealthy(), 4);
-        await site.box(3).must("leave");
-        await until(() => !site.box(3).isRunning, 30_000);
-        expectShares(await site.untilHealthy(), 3);
-      });
-    });
-  },
-  SITE_TIMEOUT_MS,
-);
 
 test(
   "a healthy site takes no step, nor does a paused one",
@@ -77,11 +59,12 @@ test(
   SITE_TIMEOUT_MS,
 );
 
+// Only the last test starts the fourth box.
+const onSite = sharedSite(() => TestSite.create({ boxes: 4, nodeTimeoutMs: scaled(2000) }));
+
 test(
-  "the secret is changed box by box, without a failover",
-  async () => {
-    await using site = await TestSite.create({ nodeTimeoutMs: scaled(2000) });
-    await site.found();
+  "the secret is changed box by box, without a failover; then the executable, with atoll restart",
+  onSite(async (site) => {
     const old = site.secret;
     const next = site.newSecret();
     const steps = site.steps;
@@ -91,7 +74,7 @@ test(
         for (const box of site.boxes) {
           box.writeSecrets(...secrets);
           // The box's own process looks at the file in each round.
-          await elapse(1500);
+          if (box.isRunning) await elapse(1500);
           const wanted = `bus_secrets:${secrets.length}`;
           for (const node of box.nodes) {
             const info = () => node.must("CLUSTER", "INFO").then(String, String);
@@ -102,24 +85,31 @@ test(
     });
     expect(roles(await site.untilHealthy())).toEqual(roles(before));
     expect(site.steps).toEqual(steps);
-    // New connections need the new secret.
-    await site.box(0).must("restart");
-    await site.untilHealthy();
-  },
-  SITE_TIMEOUT_MS,
-);
 
-test(
-  "a new executable, and atoll restart box by box",
-  async () => {
-    await using site = await TestSite.create({ nodeTimeoutMs: scaled(2000) });
-    await site.found();
+    // The new connections after each restart need the new secret.
     await underLoad(site, 0, (writes) => replaceAndRestart(site, site.program, writes));
-    const pids = site.boxes.map(({ pid }) => pid);
+    const pids = site.running.map(({ pid }) => pid);
     for (const node of site.members) pids.push(await node.pid());
     expect(pids.map((pid) => readlinkSync(`/proc/${pid}/exe`))).toEqual(
       Array(9).fill(site.program),
     );
-  },
+  }),
+  SITE_TIMEOUT_MS,
+);
+
+test(
+  "a fourth box gets its share, and leaves again",
+  onSite(async (site) => {
+    await underLoad(site, 0, async (writes) => {
+      await writes.fill(orSoak(5000, 30_000));
+      await withReplicasWatched(site, async () => {
+        site.box(3).start();
+        expectShares(await site.untilHealthy(), 4);
+        await site.box(3).must("leave");
+        await until(() => !site.box(3).isRunning, 30_000);
+        expectShares(await site.untilHealthy(), 3);
+      });
+    });
+  }),
   SITE_TIMEOUT_MS,
 );

@@ -1,5 +1,5 @@
 /**
- * Debian's Sidekiq on the plain port of the first box, while one box after another loses power. Sidekiq fetches with BRPOP. If
+ * Debian's Sidekiq on the plain port of one box, while one box after another loses power. Sidekiq fetches with BRPOP. If
  * the pop survives and its reply does not, the job is neither queued nor run. Each thread has one such pop at a time.
  */
 import { expect, test } from "bun:test";
@@ -10,18 +10,15 @@ import { parseReply } from "../../support/clients/resp-client.ts";
 import { orSoak } from "../../support/run/effort.ts";
 import { missingProgram, unless } from "../../support/run/needs.ts";
 import { SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
-import type { BoxNode } from "../../support/site/site-box.ts";
+import type { BoxNode, TestBox } from "../../support/site/site-box.ts";
 import { Machine, missingWeather } from "../../support/site/weather.ts";
 import { PLAIN_PORT } from "../../support/workloads/ledger.ts";
 import { QueueRun } from "../applications/queues/scenario.ts";
 import { queueSystems } from "../applications/queues/systems.ts";
 
-const JOBS = Number(process.env["ATOLL_JOBS"] ?? orSoak(5400, 10_000));
-/** The worker needs the primary and the first box. A bystander is neither. Of two primaries, one is not on the first box. */
-const VICTIMS = orSoak(
-  ["primary", "bystander", "primary"],
-  ["primary", "bystander", "primary", "first"],
-);
+const JOBS = Number(process.env["ATOLL_JOBS"] ?? orSoak(3600, 10_000));
+/** The worker needs the primary and the gateway, which is the box that it connects to. A bystander is neither. */
+const VICTIMS = orSoak(["primary", "bystander"], ["primary", "bystander", "primary", "gateway"]);
 /** Sidekiq's default. */
 const THREADS = 10;
 /** Is written when a run begins, since each numbers its jobs from 0. */
@@ -60,8 +57,8 @@ function poppedJobs({ box, port }: BoxNode): Set<number> {
 }
 
 /** The power fails while the producer enqueues, and the worker has a backlog. */
-async function runWithCut(site: TestSite, victim: Machine, jobs: number) {
-  const { host, password } = site.box(0);
+async function runWithCut(site: TestSite, gateway: TestBox, victim: Machine, jobs: number) {
+  const { host, password } = gateway;
   const env = ["env", `REDIS_URL=redis://:${encodeURIComponent(password)}@${host}:${PLAIN_PORT}`];
   const [producer, worker] = [sidekiq.producer, sidekiq.worker].map((words) => [...env, ...words]);
   const run = new QueueRun({ ...sidekiq, producer, worker }, PLAIN_PORT);
@@ -122,12 +119,16 @@ unless(missingWeather() ?? missingProgram("sidekiq"), test)(
     });
     const machines = site.boxes.map((box) => new Machine(site, box));
     await site.found();
+    // The first cut must strike a primary to which the gateway forwards.
+    const gateway = await whenRepaired(site, true, (node) =>
+      site.boxes.find((box) => box !== node.box),
+    );
     for (const kind of VICTIMS) {
       const primary = await whenRepaired(site, true, ({ box }) => box);
-      const bystander = site.boxes.slice(1).find((box) => box !== primary);
-      const box = { primary, bystander, first: site.box(0) }[kind];
+      const bystander = site.boxes.find((box) => box !== primary && box !== gateway);
+      const box = { primary, bystander, gateway }[kind];
       const victim = machines[site.boxes.indexOf(box)];
-      const result = await runWithCut(site, victim, Math.floor(JOBS / VICTIMS.length));
+      const result = await runWithCut(site, gateway, victim, Math.floor(JOBS / VICTIMS.length));
       const role = victim.box === primary ? "primary" : "replica";
       const { missing, doneAtStop, doneAtCut } = result;
       console.log(

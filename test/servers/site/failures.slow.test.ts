@@ -4,6 +4,7 @@ import { RespClient } from "../../support/clients/resp-client.ts";
 import { testWithNetwork } from "../../support/faults/network.ts";
 import { orSoak } from "../../support/run/effort.ts";
 import { until } from "../../support/servers/server.ts";
+import { sharedSite } from "../../support/site/shared-site.ts";
 import { ownersOf, replicasOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import { ConfirmedWrites } from "../../support/workloads/confirmed-writes.ts";
 import { underLoad, untilMoreWrites } from "./scenarios.ts";
@@ -29,17 +30,6 @@ async function failInTurn(
 }
 
 test(
-  "a box that has failed gets its primary back",
-  async () => {
-    await using site = await TestSite.create();
-    await site.found();
-    // `site.test.ts` kills a box.
-    await failInTurn(site, [0]);
-  },
-  SITE_TIMEOUT_MS,
-);
-
-test(
   "two boxes and a witness: a box with data fails, and then the witness",
   async () => {
     await using site = await TestSite.create();
@@ -58,7 +48,8 @@ testWithNetwork(
     await using site = await TestSite.create({ args: ["--shards", "1", "--plain-port", "6379"] });
     await site.found();
     let count = 0;
-    await failInTurn(site, [0, 1, 2], async () => {
+    const primary = site.boxes.indexOf(ownersOf(await site.untilServed())[0].node.box);
+    await failInTurn(site, [(primary + 1) % 3, primary], async () => {
       for (const { host, password } of site.running) {
         const client = await RespClient.connect({ host, port: 6379 });
         await client.must("AUTH", password);
@@ -87,12 +78,32 @@ async function writeToFiles(site: TestSite): Promise<ConfirmedWrites> {
   return writes;
 }
 
+const onSite = sharedSite(() => TestSite.create());
+
+test(
+  "a box that has failed gets its primary back",
+  onSite(async (site) => {
+    // `site.test.ts` kills a box.
+    await failInTurn(site, [0]);
+  }),
+  SITE_TIMEOUT_MS,
+);
+
 testWithNetwork(
   "all lose power, and return with other addresses under the same names",
-  async () => {
-    await using site = await TestSite.create();
-    await site.found();
-    for (const places of [[5, 6, 7], [6, 5, 7], ...orSoak([], [[7, 6, 5]])]) {
+  onSite(async (site) => {
+    // In the first round, two boxes swap their addresses, and the third gets a new one.
+    for (const places of [
+      [1, 0, 4],
+      ...orSoak(
+        [],
+        [
+          [5, 6, 7],
+          [7, 5, 6],
+        ],
+      ),
+    ]) {
+      await site.reset();
       const writes = await writeToFiles(site);
       await Promise.all(site.boxes.map((box) => box.losePower()));
       site.move(new Map(places.map((place, index) => [site.box(index), place])));
@@ -108,15 +119,13 @@ testWithNetwork(
         expect(addresses.sort()).toEqual(states.map(({ id, node }) => `${id} ${node.host}`).sort());
       }
     }
-  },
+  }),
   SITE_TIMEOUT_MS,
 );
 
 test(
   "all lose power, and one does not return: the others serve all keys",
-  async () => {
-    await using site = await TestSite.create();
-    await site.found();
+  onSite(async (site) => {
     const writes = await writeToFiles(site);
     await Promise.all(site.boxes.map((box) => box.losePower()));
     for (const box of site.boxes.slice(1)) box.start();
@@ -125,15 +134,13 @@ test(
     site.box(0).start();
     await site.untilHealthy();
     await writes.expectKept("all three");
-  },
+  }),
   SITE_TIMEOUT_MS,
 );
 
 test(
   "a box that returns at once with an empty disk takes the place of its nodes",
-  async () => {
-    await using site = await TestSite.create();
-    await site.found();
+  onSite(async (site) => {
     await underLoad(site, 1, async () => {
       for (const box of site.boxes.slice(0, orSoak(1, 2))) {
         await box.kill();
@@ -142,13 +149,14 @@ test(
         expect(await site.untilHealthy()).toHaveLength(6);
       }
     });
-  },
+  }),
   SITE_TIMEOUT_MS,
 );
 
 test(
   "a silent box is not forgotten, until an operator gives it up",
   async () => {
+    // The node counts need a new site. After earlier failures, a box may keep a spare node.
     await using site = await TestSite.create({ boxes: 4 });
     await site.found();
     const first = site.box(0);

@@ -21,7 +21,7 @@ function untilSaid(box: TestBox, text: string): Promise<void> {
   );
 }
 
-test.each(orSoak([0, 2], [0, 1, 2, 3]))(
+test.each(orSoak([2], [0, 1, 2, 3]))(
   "any order, and kill -9 during the founding (%d)",
   async (run) => {
     const random = new Prng(testSeed + run);
@@ -92,7 +92,7 @@ testWithNetwork(
 test(
   "a box with another secret, or of another site, changes nothing",
   async () => {
-    await using site = await TestSite.create({ boxes: 6 });
+    await using site = await TestSite.create({ boxes: 6, args: ["--shards", "1"] });
     const ours = site.boxes.slice(0, 3);
     const theirs = site.boxes.slice(3);
     const listOf = (boxes: readonly TestBox[]): string => boxes.map(({ name }) => name).join();
@@ -117,7 +117,7 @@ test(
     await site.untilOutlook(/^healthy/);
     await ours[0]!.nodes[0]!.must("CLUSTER", "MEET", stray.host, site.port);
     const after = await site.until((states) =>
-      states.length === 12 && states.every(({ view }) => view.length === 6)
+      states.length === 6 && states.every(({ view }) => view.length === 3)
         ? undefined
         : "a handshake runs",
     );

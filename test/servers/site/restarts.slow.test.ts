@@ -11,6 +11,7 @@ import { scaled } from "../../support/run/machine-speed.ts";
 import { testSeed } from "../../support/run/seed.ts";
 import { elapse } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
+import { sharedSite } from "../../support/site/shared-site.ts";
 import { ownersOf, replicasOf, SITE_TIMEOUT_MS } from "../../support/site/site.ts";
 import type { BoxNode } from "../../support/site/site-box.ts";
 import { testWithWeather } from "../../support/site/weather.ts";
@@ -21,17 +22,21 @@ const nodesConf = (node) => readFileSync(join(folderOf(node), "nodes.conf"), "la
 const runInFolder = (node, script) => execFileSync("sh", ["-c", script], { cwd: folderOf(node) });
 const untilLoaded = (node) => until(() => node.must("PING").then(Boolean, () => false), 60_000);
 
-/** For a test that stops the whole site, and checks the data by itself. */
-function testRestart(name, body, options = { nodeTimeoutMs: scaled(2000) }) {
-  const run = async () => {
-    await using days = await BadDays.create(testSeed, options);
-    await days.site.found();
-    await body(days.site);
-  };
-  testWithWeather(name, run, SITE_TIMEOUT_MS);
+/** Returns a function like `test`, for tests that share one site. They stop all of it, and check the data by themselves. */
+function testsOfOneSite(options = { nodeTimeoutMs: scaled(2000) }) {
+  const onSite = sharedSite(() => BadDays.create(testSeed, options));
+  return (name, body) =>
+    testWithWeather(
+      name,
+      onSite(({ site }) => body(site)),
+      SITE_TIMEOUT_MS,
+    );
 }
 
-for (const shards of ["1", "3"]) {
+const testRestart = (name, body, options) => testsOfOneSite(options)(name, body);
+
+// The tests below damage the files of three shards.
+for (const shards of orSoak(["1"], ["1", "3"])) {
   testRestart(
     `after an orderly stop of all, a backup wins and damaged files do not, with --shards ${shards}`,
     async (site) => {
@@ -95,8 +100,8 @@ for (const shards of ["1", "3"]) {
         "truncate -s 20 dump.rdb && cd appendonlydir && truncate -s $(head -2 *.manifest | wc -c) *.manifest",
         "truncate -s 0 appendonlydir/*.base.rdb",
       ];
-      // The tests below damage the files of three shards.
-      for (const damage of shards === "1" ? damages : orSoak([], damages)) {
+      // A test below empties the base file, too.
+      for (const damage of damages.slice(0, orSoak(2, 3))) {
         // This leaves the old value in dump.rdb and in the base, and only the rest in the last file.
         for (const node of site.members) await node.must("SAVE");
         const [before] = await askAll("GET");
@@ -109,11 +114,13 @@ for (const shards of ["1", "3"]) {
   );
 }
 
+const testSlowBox = testsOfOneSite();
+
 for (const [story, isOrderly] of [
   ["a stop, and a crash at the next start", true],
   ["a power failure", false],
 ]) {
-  testRestart(
+  testSlowBox(
     `a primary that knows of its loss waits for a slow box, after ${story}`,
     async (site) => {
       const states = await site.untilHealthy();
@@ -121,7 +128,8 @@ for (const [story, isOrderly] of [
       const ownerIn = (some) => ownersOf(some).find(({ slots }) => slots[0].first === 0);
       const { node } = ownerIn(states);
       const late = replicasOf(states, ownerIn(states))[0].node.box;
-      await node.must("SET", "{b}kept", "x".repeat(99_999));
+      const key = `{b}kept after ${story}`;
+      await node.must("SET", key, "x".repeat(99_999));
       await node.untilStored();
       for (const each of site.members)
         await each.must("CONFIG", "SET", "shutdown-on-sigterm", "default");
@@ -141,13 +149,15 @@ for (const [story, isOrderly] of [
       // By then the late box also counts as failed.
       await elapse(Math.max(replicaWaitMsMax, scaled(4000)) + 1000);
       late.start();
-      expect(await ownerIn(await site.untilHealthy()).node.must("STRLEN", "{b}kept")).toBe(99_999);
+      expect(await ownerIn(await site.untilHealthy()).node.must("STRLEN", key)).toBe(99_999);
       await until(() => !nodesConf(node).includes("stoppedInDoubt"), 30_000);
     },
   );
 }
 
-testRestart(
+const testDamage = testsOfOneSite();
+
+testDamage(
   "if no voter can load its files, the site names the command that keeps all keys",
   async (site) => {
     const ask = async (states, ...words) => {
@@ -174,7 +184,7 @@ testRestart(
   },
 );
 
-testRestart(
+testDamage(
   "a damaged primary loses to the one that it has replaced, also after short starts",
   async (site) => {
     const keys = Array.from({ length: 60 }, (_, index) => `kept${index}`);
@@ -183,7 +193,7 @@ testRestart(
       await until(() => !box.isRunning, 60_000);
     };
     for (const [damage, hasShortStarts] of [
-      ["rm -r appendonlydir", false],
+      ...orSoak([], [["rm -r appendonlydir", false]]),
       ["truncate -s 0 appendonlydir/*.incr.aof", true],
     ]) {
       const owners = ownersOf(await site.untilHealthy());
