@@ -24,6 +24,7 @@ import { atollCommand, until } from "../../support/servers/server.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import { Machine, testWithWeather } from "../../support/site/weather.ts";
 import { BackupRig, FAR_MS, KEYS, missingMinio } from "../../support/tools/backups.ts";
+import { untilStatus } from "./scenarios.ts";
 
 async function found(rig: BackupRig, ...args: string[]) {
   const site = rig.use(await TestSite.create({ args }));
@@ -40,16 +41,6 @@ async function found(rig: BackupRig, ...args: string[]) {
 async function apply(site: TestSite, ...lines: string[]) {
   writeFileSync(join(site.box(0).setup.home, "shared.conf"), lines.join("\n"));
   await site.box(0).must("config", "apply", "shared.conf");
-}
-
-async function untilStatus(site: TestSite, pattern: RegExp): Promise<RegExpExecArray> {
-  let text = "";
-  const matches = async () => {
-    ({ text } = await site.running[0].run("status"));
-    return pattern.test(text) || pace(300).then(() => false);
-  };
-  await until(matches, 90_000, () => `${pattern} in\n${text}\n${site.history}`);
-  return pattern.exec(text)!;
 }
 
 // The last test saves to a folder, too.
@@ -69,7 +60,7 @@ for (const kind of orSoak(["MinIO"], ["MinIO", "a folder"])) {
       let isLoaded = true;
       let written = 0;
       const load = (async () => {
-        for (; isLoaded; await pace(orSoak(5, 0))) written = await client.rpush("load", written);
+        for (; isLoaded; await pace(orSoak(25, 0))) written = await client.rpush("load", written);
       })();
       const files = [
         `backup-credentials-file ${rig.path("s3.env")}`,

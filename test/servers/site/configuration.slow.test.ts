@@ -9,6 +9,7 @@ import { freePorts } from "../../support/run/ports.ts";
 import { until } from "../../support/servers/server.ts";
 import { SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import type { TestBox } from "../../support/site/site-box.ts";
+import { untilStatus } from "./scenarios.ts";
 
 function apply(box: TestBox, text: string) {
   writeFileSync(join(box.setup.home, "new.conf"), text);
@@ -138,13 +139,7 @@ test(
       ),
     ).toBe("hz,20,hz,30,hz,20");
     await third.nodes[0].must("CONFIG", "SET", "hz", 11);
-    await until(
-      async () =>
-        (await first.run("status")).text.includes(
-          "differs from the site in hz | needs atoll restart for rdbchecksum",
-        ),
-      60_000,
-    );
+    await untilStatus(site, /differs from the site in hz \| needs atoll restart for rdbchecksum/);
     for (const node of site.members) await node.must("CONFIG", "REWRITE");
 
     const shown = await third.must("config", "show");

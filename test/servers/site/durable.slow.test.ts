@@ -3,7 +3,9 @@
 import { expect, test } from "bun:test";
 import { randomBytes } from "node:crypto";
 import { readDurableFacts } from "../../../src/resp/durable-info.ts";
+import { orSoak } from "../../support/run/effort.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
+import { pace } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import { Machine, testWithWeather } from "../../support/site/weather.ts";
@@ -65,7 +67,8 @@ test(
     let isSwitching = true;
     let count = 0;
     const write = async () => {
-      while (isSwitching) expect(await primary.must("INCR", "count")).toBe(++count);
+      for (; isSwitching; await pace(orSoak(5, 0)))
+        expect(await primary.must("INCR", "count")).toBe(++count);
     };
     const stop = () => {
       isSwitching = false;

@@ -4,9 +4,9 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { splitArguments } from "../../../src/config/quoting.ts";
 import { otherKernel } from "../../support/faults/other-kernel.ts";
-import { pace } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
+import { untilStatus } from "./scenarios.ts";
 
 const DAY = 86_400_000;
 const KEY = "{hall}:celsius";
@@ -51,13 +51,7 @@ test(
     await site.boxes.find((box) => box.nodes.includes(node)).kill();
     [{ node }] = ownersOf(await site.untilServed());
 
-    let command = "";
-    const isReported = async () => {
-      const { text } = await site.running[0].run("status");
-      command = /^Hidden samples .* jumped ahead .* (TS\.DEL .*)/m.exec(text)?.[1] ?? "";
-      return command !== "" || pace(300).then(() => false);
-    };
-    await until(isReported, 60_000, () => site.history);
+    const [, command] = await untilStatus(site, /^Hidden samples .* jumped ahead .* (TS\.DEL .*)/m);
     await node.must(...splitArguments(command));
     expect(await contents()).toEqual(before);
     await node.must("TS.ADD", KEY, "*", 1);

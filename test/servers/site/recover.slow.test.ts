@@ -2,9 +2,10 @@
 import { describe, expect, test } from "bun:test";
 import { renameSync } from "node:fs";
 import { testWithNetwork } from "../../support/faults/network.ts";
-import { elapse } from "../../support/run/time.ts";
+import { elapse, pace } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
+import { TOOL_POLL_MS } from "./scenarios.ts";
 
 /** One key in each third of the slots. */
 const slotsByKey = { b: 3300, c: 7365, a: 15_495 };
@@ -31,11 +32,11 @@ async function keptKeys(site) {
   return kept;
 }
 
-async function untilStatus(box, pattern) {
+async function untilStatus(box, pattern, pauseMs = TOOL_POLL_MS) {
   let text = "";
   const matches = async () => {
     text = (await box.run("status")).text;
-    return pattern.test(text);
+    return pattern.test(text) || pace(pauseMs).then(() => false);
   };
   await until(matches, 60_000, () => text);
 }
@@ -181,9 +182,11 @@ describe("a site", () => {
         /What to do: .*start an empty box/,
       );
       for (const box of lost) replace(box);
+      // Without pauses, the recovery begins as soon as the new boxes appear.
       await untilStatus(
         survivor,
         /(?:is now the address of a different box.*){2}|(?:replica of.*){2}/s,
+        0,
       );
       await recover(survivor, ["--yes"], 0, /even confirmed ones.*with 3 keys/);
       expect(await keptKeys(site)).toEqual(allKeys);

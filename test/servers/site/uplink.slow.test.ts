@@ -14,6 +14,7 @@ import { pace } from "../../support/run/time.ts";
 import { startServer, until } from "../../support/servers/server.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import { untilSite } from "../../support/tools/site-records.ts";
+import { TOOL_POLL_MS, untilStatus } from "./scenarios.ts";
 
 const PASSWORD = "the-word-of-plant-7";
 const names = [..."abcdef"];
@@ -22,16 +23,6 @@ async function apply(site: TestSite, ...lines: string[]) {
   const [box] = site.running;
   writeFileSync(join(box.setup.home, "shared.conf"), lines.join("\n"));
   await box.must("config", "apply", "shared.conf");
-}
-
-async function untilStatus(site: TestSite, pattern: RegExp): Promise<RegExpExecArray> {
-  let text = "";
-  const matches = async () => {
-    ({ text } = await site.running[0].run("status"));
-    return pattern.test(text) || pace(300).then(() => false);
-  };
-  await until(matches, 90_000, () => `${pattern} in\n${text}\n${site.history}`);
-  return pattern.exec(text)!;
 }
 
 function untilNodesSay(site: TestSite, state: string | undefined): Promise<void> {
@@ -112,7 +103,7 @@ for (const isDurable of [true, false]) {
         client.call("TS.ADD", `readings:${name}`, written + 1, written, "ON_DUPLICATE", "LAST"),
       ];
       const load = (async () => {
-        for (; isLoaded; written++, await pace(orSoak(100, 2)))
+        for (; isLoaded; written++, await pace(orSoak(200, 2)))
           await Promise.allSettled(names.flatMap(write));
       })();
       using _load = { [Symbol.dispose]: () => (isLoaded = false) };
@@ -157,7 +148,7 @@ for (const isDurable of [true, false]) {
       if (isDurable) {
         const hasCause = async () =>
           (await untilSite(centre.port, {})).causes.includes("box-missing") ||
-          pace(300).then(() => false);
+          pace(TOOL_POLL_MS).then(() => false);
         await until(hasCause, 90_000);
         const report = await atCentre.must("HGET", "plant7:atoll-uplink:status", "report");
         expect(report).not.toContain(runner.host);

@@ -7,6 +7,7 @@ import { pace } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
 import { SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import { BackupRig } from "../../support/tools/backups.ts";
+import { TOOL_POLL_MS } from "./scenarios.ts";
 
 test(
   "a destroyed site returns with its data, users and settings",
@@ -31,7 +32,8 @@ test(
     const untilListed = (pattern: RegExp) =>
       until(
         async () =>
-          pattern.test(await rig.run("backup --list store")) || pace(300).then(() => false),
+          pattern.test(await rig.run("backup --list store")) ||
+          pace(TOOL_POLL_MS).then(() => false),
         60_000,
         () => site.history,
       );
@@ -125,7 +127,8 @@ test(
     // A running backup may have read the configuration already, so the write waits for a run that could not.
     await until(
       async () =>
-        /Only.+data.+backed.+up/.test(await must(`${cli} --secret-file site.key info cluster`)),
+        /Only.+data.+backed.+up/.test(await must(`${cli} --secret-file site.key info cluster`)) ||
+        pace(TOOL_POLL_MS).then(() => false),
       60_000,
     );
     await must(`${asApp} set app:2 later`);
