@@ -1,4 +1,5 @@
 /** Three boxes in one scratch root. Each has an address of the loopback network, and its own mounts and processes. */
+import { pace } from "../support/run/time.ts";
 import { until } from "../support/servers/server.ts";
 import type { ScratchRoot } from "./scratch-root.ts";
 
@@ -38,6 +39,8 @@ export async function startBox(
       if (output !== undefined) throw new Error(`the box has ended:\n${output}`);
       const run = await system.run(outer, inner);
       last = run.output + run.errors;
+      // Each attempt starts several programs.
+      if (run.code !== 0) await pace(700);
       return run.code === 0;
     };
     await until(succeeds, 60_000, () => `${outer} ${inner}\n${last}`);

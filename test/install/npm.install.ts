@@ -10,9 +10,11 @@ import {
   symlinkSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { buildExecutable } from "../../build/executable.ts";
 import { root } from "../../build/tools.ts";
+import { buildStale, modulePath, serverModules } from "../../build/wasm.ts";
+import { isSoak } from "../support/run/effort.ts";
 import { freePorts } from "../support/run/ports.ts";
 import { commitAll, outputOf, runProgram } from "../support/run/programs.ts";
 import { until } from "../support/servers/server.ts";
@@ -74,6 +76,20 @@ describe("from the file of npm pack", () => {
   );
 });
 
+/**
+ * Adds the checkout's modules to the repository, so that the installation does not compile the same engine again. They
+ * are links, because git keeps no modification times, and the build would consider copies stale.
+ */
+async function addCompiledModules(repository: string): Promise<void> {
+  await buildStale(serverModules);
+  mkdirSync(join(repository, "build", "out"));
+  for (const module of serverModules.map(modulePath)) {
+    for (const path of [module, `${module}.inputs.json`])
+      symlinkSync(path, join(repository, relative(root, path)));
+  }
+  await outputOf(["sh", "-ec", "git init -q; git add --force build/out"], { cwd: repository });
+}
+
 test(
   "from a git URL, it names that commit, and a key survives its primary",
   async () => {
@@ -91,6 +107,7 @@ test(
       const filter = (path: string) => path !== join(root, "build", "out");
       cpSync(join(root, name), join(repository, name), { recursive: true, filter });
     }
+    if (!isSoak) await addCompiledModules(repository);
     const commit = await commitAll(repository);
     // Servers often have this setting, and the build needs the other packages all the same.
     const atoll = await install(

@@ -7,6 +7,7 @@ import { root } from "../../build/tools.ts";
 import { orSoak } from "../support/run/effort.ts";
 import { describeWith } from "../support/run/needs.ts";
 import { outputOf, runProgram } from "../support/run/programs.ts";
+import { expectServesOnArm64 } from "./arm64.ts";
 import { boxAddresses, client, startBox } from "./boxes.ts";
 import { ARM64, emulation, expectKeyAfterKilledPrimary, WITHOUT_AVX } from "./first-cluster.ts";
 import { ScratchRoot, scratchRootNeeds } from "./scratch-root.ts";
@@ -115,11 +116,20 @@ describeWith({ programs: ["dpkg-deb"] }, "npm run release", () => {
     );
   });
 
-  for (const [what, name, emulator] of [
-    // `test/src/engine/simd.slow.test.ts` runs a single server and the tools on it.
-    ...orSoak([], [["x64 without AVX", "x64", WITHOUT_AVX]]),
+  describeWith({ programs: [ARM64.program] }, "the arm64 executable", () => {
+    test(
+      "serves commands, a script and its own client under qemu",
+      () => expectServesOnArm64(join(work, "arm64/bin/atoll")),
+      SLOW_MS,
+    );
+  });
+
+  // CI emulates only single servers and tools: above, and in `test/src/engine/simd.slow.test.ts`.
+  const emulatedClusters = [
+    ["x64 without AVX", "x64", WITHOUT_AVX],
     ["arm64", "arm64", ARM64],
-  ] as const) {
+  ] as const;
+  for (const [what, name, emulator] of orSoak([], emulatedClusters)) {
     describeWith(emulation(emulator), `the archive on ${what}`, () => {
       test(
         "a key survives its primary",
@@ -178,6 +188,8 @@ function lifeOfPackage(): void {
   beforeAll(async () => {
     system = await ScratchRoot.create();
     system.copyIn(fileEndingWith(`_${ownPackage}.deb`), "/tmp/atoll.deb");
+    // Otherwise dpkg indexes all manual pages of the machine each time it runs.
+    await system.sh("rm -f /var/lib/man-db/auto-update");
     // A stand-in for systemd, with four running units.
     await system.sh(`mkdir -p /run/systemd/system; cd /usr/local/sbin; : > /run/calls
       printf '#!/bin/sh\\n[ $1 != list-units ] || printf "%%s loaded\\\\n" "$@" | grep ^atoll | sed "s/[*]/7000/"\\n' > systemctl
