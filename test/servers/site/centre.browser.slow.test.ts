@@ -10,7 +10,7 @@ import { End, endAll, ends, lineTo } from "../../src/cli/uplink/tool-rig.ts";
 import { TestBrowser } from "../../support/dashboard/browser.ts";
 import { dashboardArgs } from "../../support/dashboard/dashboard.ts";
 import { otherKernel } from "../../support/faults/other-kernel.ts";
-import { effort } from "../../support/run/effort.ts";
+import { orSoak } from "../../support/run/effort.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { describeWith } from "../../support/run/needs.ts";
 import { freePort } from "../../support/run/ports.ts";
@@ -34,7 +34,7 @@ const kinds = [
   { name: "well", count: 8, server: "usual", status: "ok" },
 ];
 const plans = kinds.flatMap((kind) =>
-  Array.from({ length: effort(1, kind.count) }, (_, at) => ({
+  Array.from({ length: orSoak(1, kind.count) }, (_, at) => ({
     ...kind,
     prefix: `${kind.name}${at}:`,
   })),
@@ -126,7 +126,7 @@ async function untilShown(observers: Observer[], rows: Rows) {
     const expected = observer.linesOf(rows);
     let seen: string[] = [];
     const isShown = async () => {
-      await pace(500);
+      await pace(seen.length === 0 ? 500 : 1500);
       seen = await observer.look();
       return Bun.deepEquals(seen, expected);
     };

@@ -1,14 +1,15 @@
 /** A headless Chromium for the tests of the dashboard. Without one they are skipped. */
 
 import { expect } from "bun:test";
-import { mkdirSync } from "node:fs";
+import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { source as axeSource } from "axe-core";
 import { type Browser, chromium, type Page, type Request } from "playwright-core";
 import { otherKernel } from "../faults/other-kernel.ts";
+import { isTestRun } from "../run/effort.ts";
 import { describeWith } from "../run/needs.ts";
 
-const program = Bun.which("chromium");
+/** The headless shell draws pages with the same engine, but spends no time on a window around them. */
+const program = (isTestRun && Bun.which("chromium-headless-shell")) || Bun.which("chromium");
 
 export function describeWithBrowser(name: string, body: () => void): void {
   describeWith({ programs: ["chromium", "cc"] }, name, body);
@@ -25,6 +26,12 @@ const unwanted = [
   // These disturb automation.
   "AvoidUnnecessaryBeforeUnloadCheckSync,DestroyProfileOnBrowserClose,PaintHolding",
 ];
+
+/** Loads axe-core, and turns off the rules whose findings are never serious. */
+const axeSetUp = `${readFileSync(Bun.resolveSync("axe-core/axe.min.js", import.meta.dir), "utf8")};
+  axe.configure({ rules: axe._audit.rules
+    .filter(({ impact }) => impact === "minor" || impact === "moderate")
+    .map(({ id }) => ({ id, enabled: false })) })`;
 
 export const phone = { width: 375, height: 740 };
 
@@ -135,8 +142,9 @@ export class Tab {
         caret: "initial",
       });
     }
-    if (await page.evaluate("typeof axe === 'undefined'")) await page.evaluate(axeSource);
-    const findings = await page.evaluate(`axe.run({ resultTypes: ["violations"], preload: false })
+    if (await page.evaluate("typeof axe === 'undefined'")) await page.evaluate(axeSetUp);
+    const findings =
+      await page.evaluate(`axe.run({ resultTypes: ["violations"], preload: false, selectors: false })
       .then(({ violations }) => violations
         .filter(({ impact }) => impact === "serious" || impact === "critical")
         .flatMap(({ id, nodes }) => nodes.map((node) => id + ": " + node.html + node.failureSummary)))`);

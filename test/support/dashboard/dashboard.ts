@@ -11,6 +11,7 @@ import {
   type OutputOf,
 } from "../../../src/dashboard/protocol.ts";
 import { type ClusterMember, type NodeKind, TestCluster } from "../cluster/cluster.ts";
+import { orSoak } from "../run/effort.ts";
 import { scaled } from "../run/machine-speed.ts";
 import { freePorts } from "../run/ports.ts";
 import { pace } from "../run/time.ts";
@@ -171,7 +172,7 @@ export class DashboardCluster {
     for (const member of this.cluster.runningMembers) await member.must(...words);
   }
 
-  /** Up to 200 commands a second: writes, hits, misses, and one hot key. It survives failures of nodes. */
+  /** Up to 40 commands a second, or 200 in the soak: writes, hits, misses, and one hot key. It survives failures of nodes. */
   private async runLoad(): Promise<void> {
     const pool = new PlainPool(this.cluster.members.map(({ port }) => port));
     this.isLoaded = true;
@@ -183,7 +184,7 @@ export class DashboardCluster {
         ["GET", "load:0"],
       ];
       for (const words of commands) await pool.call(words[1]!, ...words).catch(() => undefined);
-      await pace(20);
+      await pace(orSoak(100, 20));
     }
     await pool.close();
   }

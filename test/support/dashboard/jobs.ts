@@ -10,7 +10,7 @@ export async function untilJob(
 ): Promise<Job> {
   let job: Job | null = null;
   const look = async (): Promise<boolean> => {
-    await pace(30);
+    await pace(100);
     job = await client.call("job", null);
     return job !== null && isThere(job);
   };

@@ -12,7 +12,10 @@ describeWithBrowser("the console", () => {
   let browser: TestBrowser;
   let fleet: DashboardCluster;
   beforeAll(async () => {
-    [browser, fleet] = await Promise.all([TestBrowser.start(), DashboardCluster.start()]);
+    [browser, fleet] = await Promise.all([
+      TestBrowser.start(),
+      DashboardCluster.start({ hasLoad: false }),
+    ]);
   });
   afterAll(() => Promise.all([browser.stop(), fleet.stop()]));
 

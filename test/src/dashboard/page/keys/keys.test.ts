@@ -34,7 +34,7 @@ import {
 } from "../../../../../src/dashboard/page/keys/whole-key.ts";
 import type { Words } from "../../../../../src/dashboard/protocol.ts";
 import type { RespClient } from "../../../../support/clients/resp-client.ts";
-import { effort } from "../../../../support/run/effort.ts";
+import { effort, isFull } from "../../../../support/run/effort.ts";
 import { describeWithLater, laterServers } from "../../../../support/servers/later-servers.ts";
 import { describeWithRedis } from "../../../../support/servers/oracle.ts";
 import {
@@ -370,7 +370,7 @@ function onServer(real: ServerOptions["real"]): void {
 }
 
 describe("on Atoll", () => onServer(false));
-describeWithRedis("on Redis 7.0", () => onServer(true));
+if (isFull) describeWithRedis("on Redis 7.0", () => onServer(true));
 for (const real of laterServers.slice(0, effort(0, 2)))
   describeWithLater([real], `on ${real}`, () => onServer(real));
 
