@@ -302,7 +302,9 @@ testWithPrometheus("the rules are valid, and each fault fires its alert and no o
   try {
     const path = join(directory, "tests.json");
     writeFileSync(path, JSON.stringify({ rule_files: [rulesPath], tests }));
-    expect(await outputOf(["promtool", "test", "rules", path])).toContain("SUCCESS");
+    // With Go's defaults, promtool spends much of its time in garbage collection and in switching threads.
+    const env = { GOGC: "800", GOMAXPROCS: "1" };
+    expect(await outputOf(["promtool", "test", "rules", path], { env })).toContain("SUCCESS");
   } finally {
     rmSync(directory, { recursive: true });
   }

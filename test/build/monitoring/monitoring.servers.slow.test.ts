@@ -8,6 +8,7 @@ import { HttpNode } from "../../src/http/support.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { freePort } from "../../support/run/ports.ts";
 import { outputOf } from "../../support/run/programs.ts";
+import { pace } from "../../support/run/time.ts";
 import { atollCommand, until } from "../../support/servers/server.ts";
 import { TestAuthority } from "../../support/servers/tls.ts";
 import { startPrometheus } from "../../support/tools/prometheus.ts";
@@ -155,6 +156,8 @@ testWithPrometheus(
       let found: unknown[] = [];
       const isDone = async () => {
         found = await find();
+        // Prometheus scrapes only once a second.
+        if (found.length > 0) await pace(400);
         return found.length === 0;
       };
       await until(isDone, 60_000, () => `none of ${JSON.stringify(found, null, 1)}`);

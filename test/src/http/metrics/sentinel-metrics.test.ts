@@ -1,4 +1,4 @@
-/** `exporter-names.test.ts` compares the rest with redis_exporter. */
+/** `exporter-names.slow.test.ts` compares the rest with redis_exporter. */
 import { afterEach, expect, test } from "bun:test";
 import { freePort } from "../../../support/run/ports.ts";
 import { HttpNode, parseMetrics } from "../support.ts";

@@ -39,13 +39,18 @@ async function addOperator(cluster: TestCluster, user: string): Promise<void> {
   }
 }
 
+async function callForEachKey(cluster: TestCluster, wordsOf: (key: string) => string[]) {
+  // A member without a connection would open one for each of the concurrent calls.
+  for (const member of cluster.runningMembers) await member.must("PING");
+  return Promise.all(keys.map((key) => cluster.callCluster(...wordsOf(key))));
+}
+
 async function fill(cluster: TestCluster): Promise<void> {
-  for (const key of keys) await cluster.callCluster("SET", key, key);
+  await callForEachKey(cluster, (key) => ["SET", key, key]);
 }
 
 async function expectAllKeys(cluster: TestCluster): Promise<void> {
-  const values = [];
-  for (const key of keys) values.push(await cluster.callCluster("GET", key));
+  const values = await callForEachKey(cluster, (key) => ["GET", key]);
   expect(values).toEqual(keys);
 }
 
