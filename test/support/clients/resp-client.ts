@@ -41,13 +41,20 @@ export type Address =
 
 /** Encodes one command as an array of bulk strings. */
 export function encodeCommand(args: readonly Argument[]): Buffer {
+  return encodeCommands([args]);
+}
+
+export function encodeCommands(commands: readonly (readonly Argument[])[]): Buffer {
   const parts: Uint8Array[] = [];
-  let text = `*${args.length}\r\n`;
-  for (const arg of args) {
-    if (typeof arg === "object") {
-      parts.push(Buffer.from(`${text}$${arg.length}\r\n`), arg);
-      text = "\r\n";
-    } else text += `$${Buffer.byteLength(String(arg))}\r\n${arg}\r\n`;
+  let text = "";
+  for (const args of commands) {
+    text += `*${args.length}\r\n`;
+    for (const arg of args) {
+      if (typeof arg === "object") {
+        parts.push(Buffer.from(`${text}$${arg.length}\r\n`), arg);
+        text = "\r\n";
+      } else text += `$${Buffer.byteLength(String(arg))}\r\n${arg}\r\n`;
+    }
   }
   return parts.length === 0 ? Buffer.from(text) : Buffer.concat([...parts, Buffer.from(text)]);
 }
@@ -120,14 +127,13 @@ export class RespClient {
     const replies = commands.map(
       () => new Promise<Reply>((resolve, reject) => this.enqueue({ raw: false, resolve, reject })),
     );
-    this.send(Buffer.concat(commands.map(encodeCommand)));
+    this.write(encodeCommands(commands));
     return Promise.all(replies);
   }
 
   /** Sends bytes unchanged and expects no reply. */
   send(bytes: Uint8Array | string): void {
-    this.unsent = Buffer.concat([this.unsent, Buffer.from(bytes)]);
-    this.flush();
+    this.write(Buffer.from(bytes));
   }
 
   /** Waits for another reply that belongs to no call: after `send`, or for messages published to a RESP2 client. */
@@ -174,7 +180,7 @@ export class RespClient {
   private expect(bytes: Buffer, raw: boolean): Promise<Reply> {
     return new Promise((resolve, reject) => {
       this.enqueue({ raw, resolve, reject });
-      this.send(bytes);
+      this.write(bytes);
     });
   }
 
@@ -184,6 +190,12 @@ export class RespClient {
     } else {
       this.waiting.push(waiting);
     }
+  }
+
+  /** Keeps `bytes` until they are sent, so the caller must not change them. */
+  private write(bytes: Buffer): void {
+    this.unsent = this.unsent.length === 0 ? bytes : Buffer.concat([this.unsent, bytes]);
+    this.flush();
   }
 
   private flush(): void {
@@ -198,7 +210,11 @@ export class RespClient {
     // With room to spare, a long reply is not copied again for each chunk.
     if (length === 0) this.room = Buffer.from(chunk);
     else {
-      if (end > this.room.length) this.room = Buffer.concat([this.received], 2 * end);
+      if (end > this.room.length) {
+        // The pages of this buffer cost nothing until they are written.
+        this.room = Buffer.allocUnsafe(Math.max(2 * end, this.progress.at));
+        this.received.copy(this.room);
+      }
       chunk.copy(this.room, length);
     }
     this.received = this.room.subarray(0, end);
@@ -217,8 +233,9 @@ export class RespClient {
       } else {
         const waiting = this.waiting.shift();
         if (waiting === undefined) break;
-        const bytes = this.received.subarray(at, parsed.end);
-        waiting.resolve(waiting.raw ? bytes.toString("latin1") : parsed.value);
+        waiting.resolve(
+          waiting.raw ? this.received.toString("latin1", at, parsed.end) : parsed.value,
+        );
       }
       at = parsed.end;
     }
@@ -290,7 +307,7 @@ export function parseReply(
       if (bytes.length < next + length + 2) return null;
       const skip = mark === "=" ? 4 : 0;
       const body = bytes.subarray(next + skip, next + length);
-      const value = mark === "!" ? new ReplyError(body.toString()) : bytesText(Buffer.from(body));
+      const value = mark === "!" ? new ReplyError(body.toString()) : bytesText(body);
       return { value, end: next + length + 2 };
     }
     case "*":

@@ -5,8 +5,10 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { missingQuietVariables } from "../../../src/io/process/quiet-runtime.ts";
 import type { Reply } from "../clients/resp-client.ts";
 import { useExecutable } from "../cluster/cluster.ts";
+import { isTestRun, orSoak } from "../run/effort.ts";
 import { scaled } from "../run/machine-speed.ts";
 import { freePorts } from "../run/ports.ts";
 import { pace } from "../run/time.ts";
@@ -31,6 +33,8 @@ const SHORT_PERIODS = Object.entries({
 }).flat();
 
 const redisProgram = process.env["ATOLL_OTHER_REDIS"] ?? "redis-server";
+/** Saves each process of a test its second start. */
+const env = isTestRun ? missingQuietVariables() : {};
 
 /** Starts with the file as its last process has left it. */
 abstract class ConfiguredMember extends Member {
@@ -56,7 +60,10 @@ export class DataServer extends ConfiguredMember {
   protected override password = PASSWORD;
 
   protected startOptions(): ServerOptions {
-    return { command: [...(this.kind === "redis" ? [redisProgram] : atollCommand()), this.file] };
+    return {
+      command: [...(this.kind === "redis" ? [redisProgram] : atollCommand()), this.file],
+      env,
+    };
   }
 
   /** Returns "primary", or the address of its primary if the link works. */
@@ -76,6 +83,7 @@ export class SentinelProcess extends ConfiguredMember {
         this.kind === "redis"
           ? [redisProgram, this.file, "--sentinel"]
           : [...atollCommand(), "sentinel", this.file],
+      env,
     };
   }
 
@@ -206,7 +214,7 @@ export class TestGroup {
       // A sentinel closes the connections of a server that it changes.
       found = await this.primaryOrObstacle(away).catch(String);
       // So many questions without a pause would keep a core busy.
-      if (typeof found === "string") await pace(40);
+      if (typeof found === "string") await pace(orSoak(120, 40));
       return typeof found !== "string";
     };
     await until(isSettled, SETTLE_MS, () => `the group to settle: ${found}`);

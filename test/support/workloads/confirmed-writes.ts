@@ -13,9 +13,9 @@ import { pace, within } from "../run/time.ts";
 const CLIENTS = 4;
 const CONFIRM_WITHIN_MS = 200;
 const REPLY_WITHIN_MS = 500;
-const PAUSE_MS = 2;
+const PAUSE_MS = orSoak(12, 2);
 /** A write that a replica confirms costs several times as much. */
-const CONFIRMED_PAUSE_MS = orSoak(12, PAUSE_MS);
+const CONFIRMED_PAUSE_MS = orSoak(30, 2);
 /** Neighbouring slots mostly have one owner. Learning it for each slot would redirect most writes. */
 const SLOTS_PER_RANGE = 256;
 /** One write in so many goes to the next node in turn, which may wrongly take itself for the owner. */

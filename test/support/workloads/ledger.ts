@@ -5,6 +5,7 @@
  */
 
 import { type Argument, ReplyError, type RespClient } from "../clients/resp-client.ts";
+import { orSoak } from "../run/effort.ts";
 import { pace, within } from "../run/time.ts";
 import { until } from "../servers/server.ts";
 import type { TestSite } from "../site/site.ts";
@@ -35,7 +36,7 @@ const COMPARE_AND_SET = `local old = redis.call('GET', KEYS[1]) or '0'
   redis.call('MSET', KEYS[1], ARGV[2], '${NAMED}' .. ARGV[2], 1)
   redis.call('DEL', '${NAMED}' .. old)
   return ARGV[2]`;
-const PAUSE_MS = 40;
+const PAUSE_MS = orSoak(80, 40);
 const READ_VALUES = 20;
 const PAGE = 2000;
 

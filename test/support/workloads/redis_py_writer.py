@@ -2,6 +2,7 @@
 
 Usage: redis_py_writer.py <port> [<port> ...]
 
+PAUSE_MS in the environment is the pause after each write.
 With SENTINEL_GROUP and SENTINEL_GROUP_PASSWORD in the environment, the ports are those of sentinels.
 """
 import os
@@ -41,7 +42,7 @@ def main():
             client.set(key, str(number))
             print("ok %s" % key, flush=True)
             number += 1
-            time.sleep(0.004)
+            time.sleep(int(os.environ["PAUSE_MS"]) / 1000)
         except Exception as reason:  # whatever it is, an application would try again
             print("error %s %s" % (type(reason).__name__, reason), flush=True)
             # Version 4.3 cannot read the layout again once it has lost a node it started from.

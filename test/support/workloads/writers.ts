@@ -8,6 +8,7 @@ import { Cluster } from "ioredis";
 import { createCluster } from "redis";
 import { hashSlot } from "../clients/hash-slot.ts";
 import { ReplyError, RespClient } from "../clients/resp-client.ts";
+import { orSoak } from "../run/effort.ts";
 import { pace, within } from "../run/time.ts";
 import { until } from "../servers/server.ts";
 
@@ -16,8 +17,11 @@ const WRITE_TIMEOUT_MS = 2000;
 const SOCKET_TIMEOUT_MS = 500;
 /** For tests in which no node hangs, and no error may occur however busy the machine is. */
 export const PATIENT_MS = 8000;
-const RETRY_AFTER_MS = 20;
-const PAUSE_MS = 3;
+const RETRY_AFTER_MS = orSoak(50, 20);
+/** A writer starts quickly, so that a short test gets enough writes. Then it slows down, so that a long one stays cheap. */
+const FIRST_WRITES = 100;
+const FIRST_PAUSE_MS = 3;
+const PAUSE_MS = orSoak(15, FIRST_PAUSE_MS);
 
 /** A confirmed write. The value is the number of the key. */
 export interface Confirmed {
@@ -67,7 +71,7 @@ export class LibraryWriter implements Writer {
         );
         this.confirmed.push({ key, value, atMs: Date.now() });
         number++;
-        await pace(PAUSE_MS);
+        await pace(number <= FIRST_WRITES ? FIRST_PAUSE_MS : PAUSE_MS);
       } catch (reason) {
         count(this.errors, reason instanceof Error ? reason.message : String(reason));
         await pace(RETRY_AFTER_MS);
@@ -131,7 +135,9 @@ export async function nodeRedisWriter(
  */
 export class PlainPool {
   private readonly connections = new Map<number, RespClient>();
-  private readonly portBySlot = new Map<number, number>();
+  /** 0 for a slot without a known owner. */
+  private readonly portBySlot = new Uint16Array(16_384);
+  private hasSlots = false;
 
   constructor(
     private readonly ports: readonly number[],
@@ -140,8 +146,8 @@ export class PlainPool {
 
   async call(key: string, ...args: readonly string[]): Promise<unknown> {
     const slot = hashSlot(key);
-    if (this.portBySlot.size === 0) await this.readSlots();
-    const port = this.portBySlot.get(slot) ?? this.ports[0] ?? 0;
+    if (!this.hasSlots) await this.readSlots();
+    const port = this.portBySlot[slot] || this.ports[0] || 0;
     try {
       const client = await this.connection(port);
       const reply = await within(client.call(...args), this.timeoutMs, `node ${port}`);
@@ -149,7 +155,7 @@ export class PlainPool {
       const [, kind, to] = /^(MOVED|ASK) \d+ .*:(\d+)$/.exec(reply.message) ?? [];
       if (kind === undefined) throw reply;
       if (kind === "ASK") return await this.ask(Number(to), args);
-      this.portBySlot.set(slot, Number(to));
+      this.portBySlot[slot] = Number(to);
     } catch (reason) {
       if (!(reason instanceof ReplyError)) this.forget(port);
       throw reason;
@@ -174,7 +180,8 @@ export class PlainPool {
         const client = await this.connection(port);
         const ranges = await within(client.must("CLUSTER", "SLOTS"), this.timeoutMs, "slots");
         for (const [start, end, primary] of ranges as [number, number, [string, number]][]) {
-          for (let slot = start; slot <= end; slot++) this.portBySlot.set(slot, primary[1]);
+          this.portBySlot.fill(primary[1], start, end + 1);
+          this.hasSlots = true;
         }
         return;
       } catch {
@@ -195,7 +202,8 @@ export class PlainPool {
   private forget(port: number): void {
     this.connections.get(port)?.close();
     this.connections.delete(port);
-    this.portBySlot.clear();
+    this.portBySlot.fill(0);
+    this.hasSlots = false;
   }
 
   async close(): Promise<void> {
@@ -230,7 +238,12 @@ export async function redisPyWriter(
 ): Promise<Writer> {
   const script = fileURLToPath(new URL("redis_py_writer.py", import.meta.url));
   const child = Bun.spawn([python, script, ...ports.map(String)], {
-    env: { ...process.env, SENTINEL_GROUP: group?.name, SENTINEL_GROUP_PASSWORD: group?.password },
+    env: {
+      ...process.env,
+      PAUSE_MS: String(orSoak(PAUSE_MS, 4)),
+      SENTINEL_GROUP: group?.name,
+      SENTINEL_GROUP_PASSWORD: group?.password,
+    },
     stdin: "pipe",
     stdout: "pipe",
     stderr: "pipe",
