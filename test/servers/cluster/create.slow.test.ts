@@ -3,6 +3,7 @@
 import { afterEach, describe, expect, test } from "bun:test";
 import { rangesText } from "../../../src/resp/node-lines.ts";
 import { type NodeKind, TestCluster } from "../../support/cluster/cluster.ts";
+import { orSoak } from "../../support/run/effort.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { requireTool, testWithTools } from "../../support/servers/oracle.ts";
 import { until } from "../../support/servers/server.ts";
@@ -67,13 +68,14 @@ describe("forming a cluster", () => {
   );
 
   test("MEET, ADDSLOTS and REPLICATE by hand give cluster_state:ok", async () => {
-    cluster = await TestCluster.start({ kinds: SIX, nodeTimeoutMs: scaled(4000) });
+    const kinds = orSoak(SIX.slice(0, 4), SIX);
+    cluster = await TestCluster.start({ kinds, nodeTimeoutMs: scaled(4000) });
     const [first, second, third, ...replicas] = cluster.members;
     const primaries = [first!, second!, third!];
     for (const member of cluster.members.slice(1)) {
       await first!.must("CLUSTER", "MEET", "127.0.0.1", member.port);
     }
-    await cluster.untilAllKnow(6);
+    await cluster.untilAllKnow(kinds.length);
     // Each slot is a separate argument, as in scripts from before ADDSLOTSRANGE.
     for (const [index, member] of primaries.entries()) {
       const slots = Array.from({ length: 16384 }, (_, slot) => slot);
@@ -88,7 +90,7 @@ describe("forming a cluster", () => {
       const fields = await member.fields("cluster");
       expect(fields.get("cluster_slots_assigned")).toBe("16384");
       expect(fields.get("cluster_slots_ok")).toBe("16384");
-      expect(fields.get("cluster_known_nodes")).toBe("6");
+      expect(fields.get("cluster_known_nodes")).toBe(`${kinds.length}`);
       expect(fields.get("cluster_size")).toBe("3");
     }
     // All nodes started with epoch 0. They resolve collisions from the moment on at which they may become ok.

@@ -7,7 +7,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test
 import { readFileSync } from "node:fs";
 import { hashSlot } from "../../support/clients/hash-slot.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
-import { firstOf } from "../../support/run/effort.ts";
+import { effort, firstOf, orSoak } from "../../support/run/effort.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { standIn } from "../../support/run/needs.ts";
 import { until } from "../../support/servers/server.ts";
@@ -26,7 +26,7 @@ import {
 const CLIENTS_RECOVER_WITHIN_MS = 10_000;
 const WRITES_AFTER_RECOVERY = 30;
 /** Replication is asynchronous: the last writes that a primary has confirmed before it dies may be lost. */
-const LOST_PER_WRITER_MAX = 50;
+const LOST_PER_WRITER_MAX = orSoak(20, 50);
 
 const python = pythonWithRedis();
 if (python === undefined) standIn("redis-py among the clients", "no redis-py here");
@@ -55,7 +55,8 @@ describe("a primary is lost under load", () => {
 
   beforeAll(async () => {
     cluster = await TestCluster.start({
-      kinds: Array(6).fill("atoll"),
+      // The quick run loses only the first primary, so the others need no replica.
+      kinds: Array(effort(4, 6)).fill("atoll"),
       // A PING that the primary adds to its stream as it wakes up, before it learns that it was replaced, would make
       // its history differ from the new primary's. This happens in Redis too.
       args: ["--enable-debug-command", "yes", "--repl-ping-replica-period", "3600"],
@@ -80,13 +81,14 @@ describe("a primary is lost under load", () => {
     const nodes = await cluster.member(0).clusterNodes();
     const primaries = nodes.filter(({ isPrimary, slots }) => isPrimary && slots.length > 0);
     const line = primaries.sort((a, b) => a.slots[0]!.first - b.slots[0]!.first)[index]!;
-    const replicaLine = nodes.find(({ primaryId }) => primaryId === line.id)!;
-    const memberOf = (id: string): ClusterMember => cluster.members.find((each) => each.id === id)!;
+    const replicaLine = nodes.find(({ primaryId }) => primaryId === line.id);
+    const memberOf = (id?: string): ClusterMember =>
+      cluster.members.find((each) => each.id === id)!;
     const owns = (key: string): boolean => {
       const slot = hashSlot(key);
       return line.slots.some(({ first, last }) => slot >= first && slot <= last);
     };
-    return { primary: memberOf(line.id), replica: memberOf(replicaLine.id), owns };
+    return { primary: memberOf(line.id), replica: memberOf(replicaLine?.id), owns };
   }
 
   type Shard = Awaited<ReturnType<typeof shard>>;
@@ -227,7 +229,10 @@ describe("a primary is lost under load", () => {
     test(`${loss.name}: the replica takes over, clients recover, the old primary follows`, async () => {
       const victim = await shard(loss.shard);
       const { primary, replica } = victim;
-      await until(() => writers.every(({ confirmed }) => confirmed.length > 100), 20_000);
+      await until(
+        () => writers.every(({ confirmed }) => confirmed.length > orSoak(50, 100)),
+        20_000,
+      );
       await loss.lose(primary);
       await untilWritable(victim);
       const earlier = new Set(writers.flatMap(({ confirmed }) => confirmed));

@@ -4,7 +4,7 @@ import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.t
 import { FieldWriter, tagsBelow } from "../../support/cluster/field-writer.ts";
 import { takeOver } from "../../support/cluster/take-over.ts";
 import { contentsOf } from "../../support/replication/contents.ts";
-import { effort, orSoak } from "../../support/run/effort.ts";
+import { orSoak } from "../../support/run/effort.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import {
   describeWithLater,
@@ -77,7 +77,7 @@ testWithRedis(
 );
 
 async function moveByFailovers(kind: LaterServer): Promise<void> {
-  const shards = effort(1, 3);
+  const shards = orSoak(1, 3);
   const kinds = [kind, "atoll" as const].flatMap((each) => Array(shards).fill(each));
   const args = ["--enable-debug-command", "yes"];
   const cluster = await TestCluster.start({ kinds, args, nodeTimeoutMs: scaled(5000) });
@@ -118,7 +118,7 @@ async function moveBySlots(kind: LaterServer): Promise<void> {
   const cluster = await TestCluster.start({ kinds, nodeTimeoutMs: scaled(5000) });
   const old = cluster.member(0);
   const atoll = cluster.member(1);
-  const slotCount = effort(3, orSoak(10, 50));
+  const slotCount = orSoak(3, 50);
   const reshard = async (tool: string[], from: ClusterMember, to: ClusterMember): Promise<void> => {
     const options = { from: from.id, to: to.id, slots: slotCount };
     const args = Object.entries(options).flatMap(([name, value]) => [

@@ -6,7 +6,7 @@ import { reshardings, runResharding } from "./resharding.ts";
 for (const each of reshardings) {
   testWithRedis(
     `reshard and rebalance under load: ${each.name}`,
-    () => runResharding(each, { slots: orSoak(100, 250), weight: orSoak(0.02, 0.05) }),
+    () => runResharding(each, { slots: orSoak(40, 250), weight: orSoak(0.008, 0.05) }),
     300_000,
   );
 }

@@ -5,12 +5,13 @@
 import type { Prng } from "../../../src/base/prng.ts";
 import {
   type Argument,
-  encodeCommand,
+  encodeCommands,
   type Reply,
   ReplyError,
   RespClient,
 } from "../../support/clients/resp-client.ts";
 import type { PlainCluster } from "../../support/plain/plain.ts";
+import { orSoak } from "../../support/run/effort.ts";
 import { pace, within } from "../../support/run/time.ts";
 
 const REPLY_WITHIN_MS = 60_000;
@@ -107,7 +108,7 @@ export abstract class Worker {
   progress = 0;
   /** The plain port that it uses now. */
   port = 0;
-  protected pauseMs = 10;
+  protected pauseMs = orSoak(50, 10);
   private unanswered = "";
   private client!: RespClient;
 
@@ -143,7 +144,7 @@ export abstract class Worker {
   protected async pipeline(commands: readonly (readonly Argument[])[]): Promise<Outcome[]> {
     const { client } = this;
     const replies = commands.map(() => client.next().catch(() => undefined));
-    client.send(Buffer.concat(commands.map(encodeCommand)));
+    client.send(encodeCommands(commands));
     const all = await within(
       Promise.all(replies),
       REPLY_WITHIN_MS,
@@ -170,7 +171,7 @@ export class Writer extends Worker {
     private readonly depth: number,
   ) {
     super(scene, random);
-    this.pauseMs += depth / 20;
+    this.pauseMs += depth / orSoak(2, 20);
   }
 
   protected async work(): Promise<void> {
@@ -269,7 +270,7 @@ export class Scanner extends Worker {
     const missed = new Set(scene.fixedKeys);
     let cursor: string | undefined;
     while (cursor !== "0") {
-      await pace(1);
+      await pace(orSoak(20, 1));
       const [outcome] = await this.pipeline([
         ["SCAN", cursor ?? 0, "MATCH", "*fixed*", "COUNT", count],
       ]);

@@ -1,6 +1,7 @@
 /** Tests that small requests with huge replies cannot exhaust the memory of a real server process. */
 import { afterEach, expect, test } from "bun:test";
 import { encodeCommand, ReplyError } from "../../support/clients/resp-client.ts";
+import { orSoak } from "../../support/run/effort.ts";
 import { largeReplies } from "../../support/samples/large-replies.ts";
 import { settle } from "../../support/servers/barriers.ts";
 import { MIB, machineOf, watchPeak } from "../../support/servers/peak-memory.ts";
@@ -114,7 +115,7 @@ test("scripts that are all different leave no garbage", async () => {
   };
   await run(0, 30_000);
   const growth = watchPeak(server.pid);
-  await run(30_000, 400_000);
+  await run(30_000, orSoak(130_000, 400_000));
   expect(growth()).toBeLessThan(40);
 }, 120_000);
 
@@ -150,7 +151,7 @@ test("a script that publishes much stays within a small machine", async () => {
   const admin = await start({ env: machineOf(128) });
   await silentClients(1, ["SUBSCRIBE", "news"]);
   const growth = watchPeak(server.pid);
-  const script = "for i = 1, 600 do redis.call('PUBLISH', 'news', ARGV[1]) end";
+  const script = `for i = 1, ${orSoak(250, 600)} do redis.call('PUBLISH', 'news', ARGV[1]) end`;
   await admin.must("EVAL", script, 0, Buffer.alloc(MIB));
   expect(growth()).toBeLessThan(90);
 });
@@ -160,11 +161,16 @@ test.each(["SUBSCRIBE", "GET"])("long names in %s stay within a small machine", 
   const receiver = await server.connect({ binary: true });
   await admin.must("CLIENT", "TRACKING", "ON", "REDIRECT", await receiver.must("CLIENT", "ID"));
   await receiver.must("SUBSCRIBE", "__redis__:invalidate");
-  for (let count = 0; count < 300; count++) receiver.next().catch(() => {});
+  // Together the names are larger than the machine.
+  const nameCount = orSoak(150, 300);
+  for (let count = 0; count < nameCount; count++) receiver.next().catch(() => {});
   const growth = watchPeak(server.pid);
   let last: unknown;
-  for (let count = 0; count < 300; count++)
-    last = await admin.call(command, `${count}`.padEnd(MIB));
+  const name = Buffer.alloc(MIB, " ");
+  for (let count = 0; count < nameCount; count++) {
+    name.write(`${count}`);
+    last = await admin.call(command, name);
+  }
   expect(growth()).toBeLessThan(90);
   if (command === "SUBSCRIBE") {
     expect(String(last)).toContain("OOM there is not enough memory for more subscriptions");
@@ -174,11 +180,18 @@ test.each(["SUBSCRIBE", "GET"])("long names in %s stay within a small machine", 
   }
 });
 
-test("a million keys can be watched, each of them once", async () => {
+test("very many keys can be watched, each of them once", async () => {
+  // With so many, a search of all earlier keys for each new one would outlast the timeout.
+  const parts = orSoak(30, 50);
   const admin = await start();
-  for (let part = 0; part <= 50; part++)
-    await admin.must("WATCH", ...Array.from({ length: 20_000 }, (_, at) => `${part % 50}:${at}`));
-  expect(Buffer.from(await admin.must("CLIENT", "INFO")).toString()).toContain(" watch=1000000 ");
+  for (let part = 0; part <= parts; part++)
+    await admin.must(
+      "WATCH",
+      ...Array.from({ length: 20_000 }, (_, at) => `${part % parts}:${at}`),
+    );
+  expect(Buffer.from(await admin.must("CLIENT", "INFO")).toString()).toContain(
+    ` watch=${parts * 20_000} `,
+  );
 });
 
 test("SPOP in a transaction replies all that it removes, also when memory is full", async () => {

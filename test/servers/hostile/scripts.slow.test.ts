@@ -1,7 +1,7 @@
 /** The quick part of the hostile scripts; `test/soak/hostile-scripts.soak.ts` has the rest. */
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { effort } from "../../support/run/effort.ts";
+import { orSoak } from "../../support/run/effort.ts";
 import { seedOr } from "../../support/run/seed.ts";
 import { bombs, endless, refused, Victim } from "./scripts.ts";
 
@@ -84,4 +84,4 @@ test("a function that keeps its arguments finds them unchanged, and none sees th
   expect(await client.rawCall("FCALL", "global", 1, "g")).toContain("nonexistent global variable");
 });
 
-test(`mutated scripts (ATOLL_SEED=${seed})`, () => victim.runMutations(seed, effort(250, 1000)));
+test(`mutated scripts (ATOLL_SEED=${seed})`, () => victim.runMutations(seed, orSoak(250, 1000)));

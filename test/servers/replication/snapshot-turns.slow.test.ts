@@ -9,14 +9,15 @@ import { copyFileSync } from "node:fs";
 import { join } from "node:path";
 import { encodeCommand, type RespClient } from "../../support/clients/resp-client.ts";
 import { field, type Peer, Peers } from "../../support/replication/pair.ts";
-import { orSoak } from "../../support/run/effort.ts";
+import { isSoak, orSoak } from "../../support/run/effort.ts";
+import { pace } from "../../support/run/time.ts";
 import { settle } from "../../support/servers/barriers.ts";
 import { describeWithTools } from "../../support/servers/oracle.ts";
 import { until } from "../../support/servers/server.ts";
 import { expectSlices } from "../../support/servers/turns.ts";
 
 const members = orSoak(500_000, 2_000_000);
-const keys = 200_000;
+const keys = orSoak(20_000, 200_000);
 const perCommand = 500;
 const timeoutMs = 240_000;
 /** The function of the engine that writes the next part of a snapshot. */
@@ -46,7 +47,10 @@ function startLoad(peer: Peer): { stop(): Promise<void> } {
   let going = true;
   const run = async (body: (client: RespClient, at: number) => Promise<void>): Promise<void> => {
     const client = await peer.server.connect();
-    for (let at = 0; going; at++) await body(client, at);
+    for (let at = 0; going; at++) {
+      await body(client, at);
+      if (!isSoak) await pace(5);
+    }
     client.close();
   };
   const work = Promise.all([

@@ -1,13 +1,13 @@
 /** Tests that replicas of both kinds have the same data as their primary after random writes. */
 
 import { expect } from "bun:test";
-import { effort } from "../../support/run/effort.ts";
+import { effort, orSoak } from "../../support/run/effort.ts";
 import { seedOr } from "../../support/run/seed.ts";
 import { describeWithRedis, testWithRedis } from "../../support/servers/oracle.ts";
 import { runConvergence } from "./convergence.ts";
 
 const seed = seedOr(20_261);
-const COMMANDS = effort(4000, 20_000);
+const COMMANDS = effort(4000, orSoak(10_000, 20_000));
 const TIMEOUT_MS = 120_000;
 
 describeWithRedis("writes of all types, replicated", () => {

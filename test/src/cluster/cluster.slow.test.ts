@@ -5,6 +5,7 @@ import { afterEach, describe, expect, test } from "bun:test";
 import { hashSlot } from "../../support/clients/hash-slot.ts";
 import { ReplyError } from "../../support/clients/resp-client.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
+import { orSoak } from "../../support/run/effort.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { settle, untilPongs } from "../../support/servers/barriers.ts";
 import { until } from "../../support/servers/server.ts";
@@ -70,7 +71,10 @@ describe("operating a cluster", () => {
         await untilRole(replica!, "master");
         await untilRole(primary!, "slave");
         await until(
-          () => writers.every((writer, at) => writer.confirmed.length > confirmed[at]! + 50),
+          () =>
+            writers.every(
+              (writer, at) => writer.confirmed.length > confirmed[at]! + orSoak(20, 50),
+            ),
           10_000,
           () => `writers to go on: ${JSON.stringify(writers.map(({ errors }) => [...errors]))}`,
         );
@@ -248,7 +252,7 @@ describe("operating a cluster", () => {
 
   test("the cluster is the same after a restart of all nodes", async () => {
     // On a slow machine the starts may be so far apart that a replica takes over.
-    await start(6, "--cluster-node-timeout", `${scaled(10000)}`);
+    await start(orSoak(4, 6), "--cluster-node-timeout", `${scaled(10000)}`);
     await cluster.form(3);
     const epochs = async (): Promise<string[]> => {
       const nodes = String(await cluster.member(0).must("CLUSTER", "NODES"))

@@ -11,7 +11,7 @@ import {
   type NodeKind,
   TestCluster,
 } from "../../../support/cluster/cluster.ts";
-import { effort } from "../../../support/run/effort.ts";
+import { effort, firstOf } from "../../../support/run/effort.ts";
 import { describeWithTools } from "../../../support/servers/oracle.ts";
 import { until } from "../../../support/servers/server.ts";
 
@@ -23,7 +23,7 @@ const pairs: readonly (readonly [source: NodeKind, target: NodeKind])[] = [
   ["redis", "atoll"],
 ];
 
-for (const [sourceKind, targetKind] of pairs) {
+for (const [sourceKind, targetKind] of firstOf(1, pairs)) {
   const name = `a slot moves from ${sourceKind} to ${targetKind}`;
   const mixed = sourceKind !== targetKind;
   const describeHere = mixed

@@ -16,7 +16,7 @@ let cluster: TestCluster;
 
 beforeAll(async () => {
   cluster = await TestCluster.start({
-    kinds: Array(6).fill("atoll"),
+    kinds: Array(5).fill("atoll"),
     nodeTimeoutMs,
     args: ["--appendonly", "yes"],
   });

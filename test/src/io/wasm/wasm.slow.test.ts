@@ -45,8 +45,9 @@ async function info(client: RespClient, field: string): Promise<string | undefin
 
 /** Stores up to `count` values. Returns the error that has ended it, if any. */
 async function fill(client: RespClient, count: number): Promise<string | undefined> {
+  const bytes = Buffer.from(value);
   for (let at = 0; at < count; at++) {
-    const reply = await client.call("SET", `k${at}`, value);
+    const reply = await client.call("SET", `k${at}`, bytes);
     if (reply !== "OK") return String(reply);
   }
   return undefined;

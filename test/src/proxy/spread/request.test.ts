@@ -3,7 +3,7 @@ import { latin1, latin1Text } from "../../../../src/base/bytes/bytes.ts";
 import { Prng } from "../../../../src/base/prng.ts";
 import { RequestReader } from "../../../../src/proxy/spread/request.ts";
 import { commandOf } from "../../../support/plain/spread-rig.ts";
-import { effort } from "../../../support/run/effort.ts";
+import { effort, orSoak } from "../../../support/run/effort.ts";
 import { testSeed } from "../../../support/run/seed.ts";
 import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 
@@ -69,7 +69,7 @@ const bits = [
 
 test("damaged input, in any pieces, means what it means to the engine", () => {
   const random = new Prng(testSeed);
-  for (let count = effort(1500, 50_000); count > 0; count--) {
+  for (let count = effort(1500, orSoak(10_000, 50_000)); count > 0; count--) {
     let input = random.pick(whole) + random.pick(whole) + random.pick(whole);
     for (let changes = random.below(3); changes > 0; changes--) {
       const at = random.below(input.length);

@@ -227,7 +227,7 @@ async function simulate(rig: SpreadRig, seed: number): Promise<User[]> {
 test("replies are right and in order, no write runs twice or late, and nothing stays", async () => {
   const rig = new SpreadRig();
   const outcomes = new Set<boolean>();
-  for (let run = 0; run < effort(25, orSoak(100, 400)); run++) {
+  for (let run = 0; run < effort(25, orSoak(50, 400)); run++) {
     try {
       rig.logins = "manual";
       const users = await simulate(rig, testSeed + run);

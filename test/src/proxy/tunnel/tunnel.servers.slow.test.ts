@@ -4,7 +4,7 @@ import { openDataServices } from "../../../../src/server/data-services.ts";
 import { encodeCommand, type RespClient } from "../../../support/clients/resp-client.ts";
 import { NODE_TIMEOUT_MS } from "../../../support/cluster/cluster.ts";
 import { PlainCluster } from "../../../support/plain/plain.ts";
-import { effort } from "../../../support/run/effort.ts";
+import { effort, orSoak } from "../../../support/run/effort.ts";
 import { elapse } from "../../../support/run/time.ts";
 import { bareNode } from "../../../support/servers/bare-node.ts";
 import { settle, untilBlocked } from "../../../support/servers/barriers.ts";
@@ -55,7 +55,8 @@ describe("through a replica", () => {
   test("large values go both ways while another client reads nothing", async () => {
     const slow = await plain.connect(1);
     const busy = await plain.connect(1);
-    const value = "0123456789".repeat(effort(300_000, 3_000_000));
+    // At full size, the four unread replies exceed `tunnelUnsentBytesMax`.
+    const value = "0123456789".repeat(effort(300_000, orSoak(2_000_000, 3_000_000)));
     await slow.must("SET", "big", value);
     slow.pause();
     const replies = slow.pipeline([1, 2, 3, 4].map(() => ["GET", "big"]));
