@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { isFull } from "../../support/run/effort.ts";
 import { describeWithLater } from "../../support/servers/later-servers.ts";
 import { PREFIX, samplesOf } from "../../support/tools/uplink.ts";
 import {
@@ -260,10 +261,11 @@ function streamTests() {
   });
 }
 
-describeWithLater(["valkey9"], "limits at Valkey", () => {
-  useServers({}, { real: "valkey9" });
-  streamTests();
-});
+if (isFull)
+  describeWithLater(["valkey9"], "limits at Valkey", () => {
+    useServers({}, { real: "valkey9" });
+    streamTests();
+  });
 
 describe("limits at Atoll", () => {
   useServers();

@@ -164,7 +164,9 @@ export const centreCopy = ({ track }: Sender) =>
   copyOf(servers[1]!, PREFIX + track.source.key, track.copy.stateKey);
 
 export async function add(key: string, from: number, to: number, value = (n: number) => `${n}`) {
-  for (let n = from; n <= to; n++) await site("XADD", key, `${n}-0`, "v", value(n));
+  await Promise.all(
+    counting(from, to).map((n) => site("XADD", key, `${n}-0`, "v", value(Number(n)))),
+  );
 }
 export const valuesAt = async (key: string) =>
   (await entriesOf(centre, PREFIX + key)).map(([, words]) => words.slice(2));

@@ -602,7 +602,8 @@ describe("a series", () => {
 });
 
 describe("random faults", () => {
-  const seeds = Array.from({ length: effort(2, orSoak(4, 400)) }, (_, at) => testSeed + at);
+  // Even and odd seeds take different paths, so CI needs two.
+  const seeds = Array.from({ length: effort(1, orSoak(2, 400)) }, (_, at) => testSeed + at);
 
   /** `write` is the application. Returns the senders that ran last, settled. */
   async function run(

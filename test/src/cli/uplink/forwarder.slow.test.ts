@@ -7,6 +7,7 @@ import { keyHashSlot } from "../../../../src/base/redis/hash-slot.ts";
 import { encodeCommand } from "../../../../src/resp/command.ts";
 import { ReplyReader } from "../../../../src/resp/reader.ts";
 import { useExecutable } from "../../../support/cluster/cluster.ts";
+import { orSoak } from "../../../support/run/effort.ts";
 import { freePort } from "../../../support/run/ports.ts";
 import { testSeed } from "../../../support/run/seed.ts";
 import { testWithLater } from "../../../support/servers/later-servers.ts";
@@ -19,14 +20,19 @@ afterEach(endAll);
 
 const PATIENT = ["--timeout", "60s"];
 
-const figureOf = async (end: End, name: string) =>
+const figureOf = async (end: End, name: string, section = "everything") =>
   Number(
-    new RegExp(`^${name}:(?:count=)?(\\d+)`, "m").exec(await end.call("INFO", "everything"))?.[1] ??
-      0,
+    new RegExp(`^${name}:(?:count=)?(\\d+)`, "m").exec(await end.call("INFO", section))?.[1] ?? 0,
   );
 
 const addIdleKeys = (site: End, count: number) =>
   site.client.pipeline(Array.from({ length: count }, (_, at) => ["XADD", `r:${at}`, "*", "v", 1]));
+
+/** The uplink polls 16 keys at once. That many photos, or one video, exceed the site's free memory. */
+const PHOTO_BYTES = orSoak(4e5, 1e6);
+const VIDEO_BYTES = orSoak(6e6, 8e6);
+const PHOTOS = orSoak(16, 64);
+const SITE_BYTES_MIN = 96e6;
 
 for (const real of [undefined, "redis8"]) {
   testWithLater(
@@ -35,31 +41,33 @@ for (const real of [undefined, "redis8"]) {
     async () => {
       const { site, centre } = await startPair({ real });
       const random = new Prng(testSeed);
-      const streams = Array.from({ length: 24 }, (_, at) => `r:${at}`);
+      const streams = Array.from({ length: orSoak(16, 24) }, (_, at) => `r:${at}`);
       await site.client.pipeline(Array.from({ length: 2000 }, (_, at) => ["SET", `app:${at}`, at]));
-      for (let at = 0; at < 64; at++)
-        await site.call("XADD", "r:photos", "*", "v", "x".repeat(1e6));
+      for (let at = 0; at < PHOTOS; at++)
+        await site.call("XADD", "r:photos", "*", "v", "x".repeat(PHOTO_BYTES));
       for (const key of streams) {
         // Many small entries must not make the next read a long one.
         const sizes = [
           ...Array(100).fill(10),
-          1e6,
+          PHOTO_BYTES,
           ...Array.from({ length: 9 }, () => 4 ** random.below(9)),
         ];
         await site.client.pipeline(sizes.map((size) => ["XADD", key, "*", "v", "x".repeat(size)]));
       }
-      // This entry is larger than the free memory.
-      await site.call("XADD", "r:video", "*", "v", "x".repeat(8e6));
+      await site.call("XADD", "r:video", "*", "v", "x".repeat(VIDEO_BYTES));
+      for (let at = 0; (await figureOf(site, "used_memory", "memory")) < SITE_BYTES_MIN; at++)
+        await site.call("SETRANGE", `ballast:${at}`, 2e6, "x");
       const limit = Math.round((await figureOf(site, "used_memory")) / 0.95);
+      expect(0.05 * limit).toBeLessThan(VIDEO_BYTES);
       await site.call("CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "maxmemory", limit);
       const uplink = startUplink(site, centre.url, ...PATIENT, "--interval", "1s");
       // A server evicts when a command comes, so the application keeps writing.
       await until(async () => {
         await site.call("INCR", "app:0");
-        expect(await figureOf(site, "evicted_keys")).toBe(0);
+        expect(await figureOf(site, "evicted_keys", "stats")).toBe(0);
         return uplink.standing?.state === "current";
       }, 100_000);
-      expect(await centre.call("XLEN", `${PREFIX}r:photos`)).toBe(64);
+      expect(await centre.call("XLEN", `${PREFIX}r:photos`)).toBe(PHOTOS);
       expect(await centre.call("XLEN", `${PREFIX}r:video`)).toBe(1);
       for (const key of streams) expect(await centre.call("XLEN", PREFIX + key)).toBe(110);
     },

@@ -1,7 +1,10 @@
 import { expect, test } from "bun:test";
+import { firstOf } from "../../../support/run/effort.ts";
 import { freePort } from "../../../support/run/ports.ts";
 import { until } from "../../../support/servers/server.ts";
 import { Rig } from "./ends-rig.ts";
+
+const rightsToRemove = firstOf(1, ["-info", "-role"]);
 
 async function pair(rig: Rig, ...rights: string[]) {
   const [first, second] = await Promise.all([rig.server(), rig.server()]);
@@ -16,7 +19,7 @@ async function pair(rig: Rig, ...rights: string[]) {
   return { first, second, site, untilUsed };
 }
 
-test.each(["-info", "-role"])("a user with %s follows the site's primary", async (right) => {
+test.each(rightsToRemove)("a user with %s follows the site's primary", async (right) => {
   await using rig = new Rig();
   const { first, second, site, untilUsed } = await pair(rig, right);
   await untilUsed(first);
@@ -28,20 +31,17 @@ test.each(["-info", "-role"])("a user with %s follows the site's primary", async
   await untilUsed(first);
 });
 
-test.each(["-info", "-role"])(
-  "a user with %s finds the successor of a dead primary",
-  async (right) => {
-    await using rig = new Rig();
-    const { first, second, site, untilUsed } = await pair(rig, right);
-    await second.must("REPLICAOF", "127.0.0.1", first.port);
-    await until(async () => (await first.must("ROLE"))[2].length === 1);
-    await untilUsed(first);
-    await first.kill();
-    await until(() => site.problem?.includes(`${first.port}: Connection refused`));
-    await second.must("REPLICAOF", "NO", "ONE");
-    await untilUsed(second);
-  },
-);
+test.each(rightsToRemove)("a user with %s finds the successor of a dead primary", async (right) => {
+  await using rig = new Rig();
+  const { first, second, site, untilUsed } = await pair(rig, right);
+  await second.must("REPLICAOF", "127.0.0.1", first.port);
+  await until(async () => (await first.must("ROLE"))[2].length === 1);
+  await untilUsed(first);
+  await first.kill();
+  await until(() => site.problem?.includes(`${first.port}: Connection refused`));
+  await second.must("REPLICAOF", "NO", "ONE");
+  await untilUsed(second);
+});
 
 test("a user who may not ask is told of the right, once the server is a replica", async () => {
   await using rig = new Rig();
