@@ -19,7 +19,7 @@ import {
 } from "../../support/tools/backups.ts";
 
 const target = "s3://bucket/plant-7";
-const FAULTS = orSoak(20, 100);
+const FAULTS = orSoak(8, 100);
 
 /** Returns the variable that leads the tool to this server. */
 async function listen(rig: BackupRig, onSocket: (socket: Socket) => void) {
@@ -31,7 +31,7 @@ async function listen(rig: BackupRig, onSocket: (socket: Socket) => void) {
 }
 
 testWithMinio(
-  `after ${FAULTS} kills and cut links each listed backup restores, and a cut repeats at most one piece`,
+  `after at least ${FAULTS} kills and cut links each listed backup restores, and a cut repeats at most one piece`,
   async () => {
     await using rig = new BackupRig();
     const { port } = await rig.minio();
@@ -39,6 +39,7 @@ testWithMinio(
     const copy = await rig.server();
     const random = new Prng(testSeed);
     const sent: string[] = [];
+    const digests = new Map<number, unknown>();
     let faults = 0;
     let left = 0;
     let child: Bun.Subprocess;
@@ -53,21 +54,23 @@ testWithMinio(
         left -= chunk.length + (method ? 500_000 : 0);
         if (left > 0 || random.below(2) === 0) far.write(chunk);
         if (left > 0) return;
-        left = ++faults < FAULTS ? random.below(14_000_000) : Infinity;
+        // The faults continue until a piece was repeated, and a third backup will push out the first.
+        const isEnough =
+          ++faults >= FAULTS && digests.size >= 2 && new Set(sent).size < sent.length;
+        left = isEnough ? Infinity : random.below(14_000_000);
         if (random.below(2) === 0) child.kill("SIGKILL");
         socket.destroy();
       });
     });
     await source.client.must("SET", "large", noise(9_000_000, testSeed));
-    const digests = new Map<number, unknown>();
-    while (faults < FAULTS) {
+    while (left < Infinity || digests.size < 3) {
       await source.ask("INCR round");
       for (let code: number | undefined; code !== 0; code = await child.exited) {
         child = rig.spawn(
           `backup ${source.address} ${target} --keep 2 --timeout 2 --if-older 1`,
           faulty,
         );
-        if (faults >= FAULTS) expect(await child.stderr.text()).toBe("");
+        if (left === Infinity) expect(await child.stderr.text()).toBe("");
         await child.exited;
         for (const number of await rig.numbers(target)) {
           if (digests.has(number)) continue;

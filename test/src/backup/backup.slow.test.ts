@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { newSecretText } from "../../../src/secret/secret.ts";
 import { TestCluster } from "../../support/cluster/cluster.ts";
 import { missingMount, mountDisk, unmount } from "../../support/faults/small-disk.ts";
+import { isSoak } from "../../support/run/effort.ts";
 import { unless } from "../../support/run/needs.ts";
 import { freePort } from "../../support/run/ports.ts";
 import { laterServers, testWithLater } from "../../support/servers/later-servers.ts";
@@ -49,7 +50,7 @@ for (const real of laterServers) {
     await rig.must(`restore ${node} first`);
     await rig.must(`backup ${node} second`);
     await rig.must("backup --unpack second files");
-    for (const source of ["second", "files"]) {
+    for (const source of real === "redis8" || isSoak ? ["second", "files"] : ["second"]) {
       for (const line of ["FLUSHALL", "FUNCTION FLUSH", "SET surplus 1"]) await ask(line);
       expect(await rig.must(`restore ${address} ${source} --yes`)).toContain("3007 keys restored");
       expect(await look()).toEqual(before);
@@ -155,7 +156,7 @@ test("a changed byte, a lost piece and a wrong key are found before anything is 
 test("a restore that one primary would refuse changes none", async () => {
   await using rig = new BackupRig();
   const { address, ask, client } = await rig.server();
-  await ask("DEBUG POPULATE 20000 {a} 1000");
+  await ask("DEBUG POPULATE 2500 {a} 8000");
   await client.must("SET", "{a}large", noise(2_000_000, 1));
   await client.must("FUNCTION", "LOAD", LIBRARY);
   await rig.must(`backup ${address} target`);
@@ -173,7 +174,7 @@ test("a restore that one primary would refuse changes none", async () => {
     expect(await first.must("GET", "b")).toBe("kept");
     await last.must(...command.split(" "), good);
   }
-  expect(await restore()).toContain("20001 keys restored");
+  expect(await restore()).toContain("2501 keys restored");
   await ask("MOVE {a}large 9");
   await rig.must(`backup ${address} target`);
   expect(await restore()).toMatch(

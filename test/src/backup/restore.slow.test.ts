@@ -31,7 +31,8 @@ for (const [mode, args] of [
         await disk.losePower();
         node = await rig.server({ directory, args });
       };
-      await node.ask("DEBUG POPULATE 20000 new 100");
+      // A restore sends 2000 keys in each batch.
+      await node.ask(`DEBUG POPULATE ${orSoak(4500, 20_000)} new 100`);
       const restored = await digest();
       await rig.must(`backup ${node.address} target`);
       let lastedMs = 0;

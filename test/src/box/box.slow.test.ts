@@ -15,6 +15,7 @@ import {
 import { join } from "node:path";
 import { boxLogBytesMax } from "../../../src/base/limits.ts";
 import { missingMount, mountDisk, remount, unmount } from "../../support/faults/small-disk.ts";
+import { isSoak } from "../../support/run/effort.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { unless } from "../../support/run/needs.ts";
 import { BUS_PORT_OFFSET, freePorts } from "../../support/run/ports.ts";
@@ -87,8 +88,15 @@ class Site {
   async untilStatus(box: number, wanted: string): Promise<string> {
     let output = "";
     const isShown = async (): Promise<boolean> => {
+      const log = this.log(box);
       ({ output } = await this.ask(box, "status"));
-      return output.includes(wanted) || pace(500).then(() => false);
+      if (output.includes(wanted)) return true;
+      // Each call starts a process and wakes the boxes, so it is repeated less often while the log is quiet.
+      for (let pauses = 0; pauses < 6; pauses++) {
+        await pace(500);
+        if (this.log(box) !== log) break;
+      }
+      return false;
     };
     await until(isShown, WAIT_MS, () => `${wanted} in\n${output}\n${this.log(box)}`);
     return output;
@@ -277,7 +285,9 @@ describe("the life of a site", () => {
     await site.expectKeys();
   });
 
-  step("Ctrl-C takes back a restart that has to wait", async () => {
+  step("without one box, Ctrl-C takes back a restart, and other nodes stand in", async () => {
+    const extras = (): boolean[] =>
+      [0, 1].map((box) => existsSync(site.path(`box${box}`, site.port(box) + 2)));
     await site.ask(2, "down");
     await site.untilStatus(0, "2 of 3 boxes");
     const child = Bun.spawn([program, ...script, "restart", "--dir", site.path("box0")]);
@@ -291,21 +301,13 @@ describe("the life of a site", () => {
       expect.stringContaining("The restart was cancelled"),
     ]);
     const node = site.pid(0, 0);
+    await site.untilStatus(0, "3 primaries and 3 replicas | waiting: 2 of 3 boxes");
+    expect(extras()).toEqual([true, true]);
+    const extra = site.pid(0, 2);
     await site.up(2);
     await site.healthy(0);
     expect(isRunning(node)).toBe(true);
-  });
-
-  step("the nodes that stand in for a missing box are removed when it returns", async () => {
-    const extras = (): boolean[] =>
-      [0, 1].map((box) => existsSync(site.path(`box${box}`, site.port(box) + 2)));
-    await site.ask(2, "down");
-    await site.untilStatus(0, "3 primaries and 3 replicas | waiting: 2 of 3 boxes");
-    expect(extras()).toEqual([true, true]);
-    const node = site.pid(0, 2);
-    await site.up(2);
-    await site.healthy(0);
-    expect([...extras(), isRunning(node)]).toEqual([false, false, false]);
+    expect([...extras(), isRunning(extra)]).toEqual([false, false, false]);
     await site.expectKeys();
   });
 
@@ -325,18 +327,20 @@ describe("the life of a site", () => {
     await site.expectKeys();
   });
 
-  step("a silent box is given up, and ends when it returns", async () => {
-    rmSync(site.path("box3"), { recursive: true });
-    await site.up(3);
-    await site.healthy(3, "4 primaries and 4 replicas");
-    await site.ask(3, "down");
-    await site.untilStatus(0, "3 of 4 boxes");
-    expect(await site.giveUp(3)).toMatchObject({ code: 0, errors: "" });
-    await site.healthy(0);
-    await site.up(3);
-    await site.untilStatus(3, "no longer a member");
-    await site.expectKeys();
-  });
+  // The next step does the same with a box that was killed.
+  if (isSoak)
+    step("a silent box is given up, and ends when it returns", async () => {
+      rmSync(site.path("box3"), { recursive: true });
+      await site.up(3);
+      await site.healthy(3, "4 primaries and 4 replicas");
+      await site.ask(3, "down");
+      await site.untilStatus(0, "3 of 4 boxes");
+      expect(await site.giveUp(3)).toMatchObject({ code: 0, errors: "" });
+      await site.healthy(0);
+      await site.up(3);
+      await site.untilStatus(3, "no longer a member");
+      await site.expectKeys();
+    });
 
   step("a box is given up at once after its death, when its replica has taken over", async () => {
     rmSync(site.path("box3"), { recursive: true });
@@ -349,6 +353,8 @@ describe("the life of a site", () => {
     await kill(site.pid(3), ...nodes.map((port) => site.pid(3, Number(port) - site.port(3))));
     expect(await site.giveUp(3)).toMatchObject({ code: 0, errors: "" });
     await site.healthy(0);
+    await site.up(3);
+    await site.untilStatus(3, "no longer a member");
     await site.expectKeys();
     await site.stop();
   });
@@ -363,18 +369,20 @@ step("two boxes and a witness run one shard, with the operator's password", asyn
   expect(await site.healthy(0, "1 primary and 1 replica")).toMatch(/^Witness .*\n.* votes$/m);
   const ping = await site.run("cli", "-p", String(site.port(0)), "-a", "own", "PING");
   expect(ping.output).toBe("PONG\n");
+  await site.stop();
 });
 
 unless(missingMount, step)(
   "a box starts on a read-only disk, and uses it when it works",
   async () => {
-    const site = new Site();
+    const site = new Site(["--shards", "1"]);
+    const roles = "1 primary and 2 replicas";
     const disk = mountDisk(64 * 2 ** 20);
     symlinkSync(disk, site.path("box1"));
     try {
       await site.newSecret();
       for (const box of [0, 1, 2]) await site.up(box);
-      await site.healthy(1);
+      await site.healthy(1, roles);
       await site.ask(1, "down");
       remount(disk, "ro");
       expect(await site.up(1)).toMatchObject({ code: 0, errors: "" });
@@ -385,7 +393,7 @@ unless(missingMount, step)(
       await site.up(1);
       const { length } = site.log(1);
       remount(disk, "rw");
-      await site.healthy(1);
+      await site.healthy(1, roles);
       await until(() => site.log(1).slice(length).includes("is running again"), WAIT_MS);
     } finally {
       await site.stop();

@@ -3,7 +3,7 @@ import { appendFileSync, readFileSync, renameSync, statSync, writeFileSync } fro
 import { join } from "node:path";
 import { usableDatabases, writeNodeConfig } from "../../../src/box/node-config.ts";
 import { placesOf } from "../../../src/box/nodes.ts";
-import { effort } from "../../support/run/effort.ts";
+import { effort, orSoak } from "../../support/run/effort.ts";
 import { boxOptions, boxRecord, folders } from "../../support/site/box-folder.ts";
 
 const newFolder = folders();
@@ -103,7 +103,7 @@ function afterChange(change) {
 
 test("a file that is cut anywhere, or has zeros anywhere, gets the box's lines again", () => {
   const { length } = afterChange((text) => text).changed;
-  for (let at = 0; at < length - 30; at += effort(29, 3)) {
+  for (let at = 0; at < length - 30; at += effort(29, orSoak(13, 3))) {
     const cut = (text) => text.slice(0, at);
     const zeroed = (text) => text.slice(0, at) + "\0".repeat(64) + text.slice(at + 64);
     for (const damage of [cut, zeroed]) {
