@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type ProgramRun, runProgram } from "../../support/run/programs.ts";
 import { until } from "../../support/servers/server.ts";
+import { untilTool } from "../../support/tools/status.ts";
 
 /** Chooses what to note besides the exit code. */
 export type View = (run: ProgramRun) => object;
@@ -87,7 +88,11 @@ export class Transcript extends AsyncDisposableStack {
       last = await this.run(line);
       return wanted instanceof RegExp ? wanted.test(last.output) : last.code === wanted;
     };
-    await until(isReached, 30_000, () => `${wanted} from atoll ${line}: ${JSON.stringify(last)}`);
+    await untilTool(
+      isReached,
+      30_000,
+      () => `${wanted} from atoll ${line}: ${JSON.stringify(last)}`,
+    );
   }
 
   async note(line: string, view: View = () => ({})): Promise<void> {

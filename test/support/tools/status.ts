@@ -1,6 +1,11 @@
 /** Runs `atoll status`, and waits for its verdicts. */
 import { runProgram } from "../run/programs.ts";
+import { pace } from "../run/time.ts";
 import { atollCommand, until } from "../servers/server.ts";
+
+/** Like `until`, for a condition that starts a process. Polling it at the usual rate would keep a core busy. */
+export const untilTool: typeof until = (condition, ...rest) =>
+  until(async () => (await condition()) || pace(300).then(() => false), ...rest);
 
 export const runStatus = (...words: string[]) =>
   runProgram([...atollCommand(), "status", ...words]);
@@ -20,7 +25,7 @@ export async function untilStatus(outline: RegExp, words: readonly string[], wit
     report = await askStatus(...words);
     return outline.test(report.outline);
   };
-  await until(
+  await untilTool(
     matches,
     withinMs,
     () => `atoll status ${words[0]} to match ${outline}: ${JSON.stringify(report)}`,

@@ -3,10 +3,10 @@ import { afterEach, beforeAll, expect, test } from "bun:test";
 import { TestCluster, useExecutable } from "../../../support/cluster/cluster.ts";
 import { scaled } from "../../../support/run/machine-speed.ts";
 import { freePort, freePorts } from "../../../support/run/ports.ts";
-import { startServer, type TestServer, until } from "../../../support/servers/server.ts";
+import { startServer, type TestServer } from "../../../support/servers/server.ts";
 import { TestSite } from "../../../support/site/site.ts";
 import { SECRET_FILE } from "../../../support/site/site-box.ts";
-import { askStatus, untilStatus } from "../../../support/tools/status.ts";
+import { askStatus, untilStatus, untilTool } from "../../../support/tools/status.ts";
 
 const servers: TestServer[] = [];
 const soon = ["--timeout", `${scaled(500)}ms`];
@@ -91,7 +91,7 @@ test("a cluster by hand", async () => {
   first.resume();
   await untilSays(first, /^0 healthy$/);
   await Promise.all([second.kill(), third.kill()]);
-  await until(async () => (await untilSays(heir, /^1 down no-majority/)).recoverable, 30_000);
+  await untilTool(async () => (await untilSays(heir, /^1 down no-majority/)).recoverable, 30_000);
   expect(String(await heir.call("SET", "b", "1"))).toContain("CLUSTERDOWN");
 });
 

@@ -10,6 +10,7 @@ import { flipInMemory } from "../../../support/faults/flip-in-memory.ts";
 import { scaled } from "../../../support/run/machine-speed.ts";
 import { atollCommand, until } from "../../../support/servers/server.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../../support/site/site.ts";
+import { untilTool } from "../../../support/tools/status.ts";
 
 const VALUE = "a value that stands nowhere else";
 
@@ -151,7 +152,7 @@ test(
     const [{ node }] = ownersOf(await site.untilHealthy());
     const box = site.box(1);
     const untilStatus = (pattern) =>
-      until(
+      untilTool(
         async () => pattern.test((await box.run("status")).text),
         60_000,
         () => site.history,

@@ -9,6 +9,7 @@ import { scaled } from "../../../../support/run/machine-speed.ts";
 import { freePorts } from "../../../../support/run/ports.ts";
 import { runProgram } from "../../../../support/run/programs.ts";
 import { atollCommand, until } from "../../../../support/servers/server.ts";
+import { untilTool } from "../../../../support/tools/status.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "atoll-up-sentinel-"));
 const first = freePorts(6);
@@ -63,7 +64,7 @@ test("it starts with TLS and a password, survives the primary's death, and conti
   expect(started).toMatchObject({ code: 0, errors: "" });
   expect(started.output).toContain(`name mymaster, sentinels 127.0.0.1:${first + 3} `);
   const access = ["-a", password, ...clientArguments(directory)];
-  await until(
+  await untilTool(
     async () => (await atoll("sentinel", "check", `127.0.0.1:${first + 3}`, ...access)).code === 0,
     60_000,
   );
