@@ -9,6 +9,7 @@ import { commands } from "../../src/cli/cluster/commands.ts";
 import { commandHelp } from "../../src/cli/cluster/help.ts";
 import { runAtollAs } from "../support/clients/clients.ts";
 import { useExecutable } from "../support/cluster/cluster.ts";
+import { firstOf } from "../support/run/effort.ts";
 import { freePorts } from "../support/run/ports.ts";
 import { startServer, until } from "../support/servers/server.ts";
 
@@ -39,7 +40,7 @@ describe("help", () => {
     expect((await atoll("--help")).output).toBe(output);
   });
 
-  test.each([...names, "cluster reshard", "cluster call"])("for %s", async (name) => {
+  test.each([...firstOf(3, names), "cluster reshard", "cluster call"])("for %s", async (name) => {
     const runs = await Promise.all([`help ${name}`, `${name} --help`, `${name} -h`].map(atoll));
     expect(runs[0]!.output).toMatch(new RegExp(`^usage: atoll ${name}\\s`, "im"));
     for (const run of runs) expect(run).toEqual({ code: 0, output: runs[0]!.output, errors: "" });
@@ -76,7 +77,7 @@ test("the closest name", () => {
   ]);
 });
 
-test.each([
+const mistakes = [
   ["stauts", "Did you mean 'atoll status'?"],
   ["help stauts", "Did you mean 'atoll status'?"],
   ["reshard", "Did you mean 'atoll cluster reshard'?"],
@@ -104,7 +105,9 @@ test.each([
   ["check-aof --fxi x", "Did you mean '--fix'?"],
   ["create-cluster strat", "Did you mean 'start'?"],
   ["consistency-test a:1 -x", "unknown option -x"],
-])("atoll %s fails with advice", async (line, advice) => {
+];
+
+test.each(firstOf(8, mistakes))("atoll %s fails with advice", async (line, advice) => {
   expect(await atoll(line)).toMatchObject({ code: 1, errors: expect.stringContaining(advice) });
 });
 

@@ -1,6 +1,5 @@
 /** Clients for the server or cluster that the environment names: see `run.ts`. */
 import { Cluster, Redis } from "ioredis";
-import { createClient, createCluster } from "redis";
 
 const address = { host: "127.0.0.1", port: Number(process.env.PORT) };
 const isCluster = process.env.MODE === "cluster";
@@ -15,7 +14,9 @@ export function ioredis() {
     : new Redis({ ...address, ...redisOptions });
 }
 
-export function nodeRedis(options = {}) {
+export async function nodeRedis(options = {}) {
+  // This package is slow to load, and `stuck-worker.mjs` does not need it.
+  const { createClient, createCluster } = await import("redis");
   const node = { socket: address };
   return (
     isCluster

@@ -8,6 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ReplyError, RespClient } from "../../support/clients/resp-client.ts";
 import { useExecutable } from "../../support/cluster/cluster.ts";
+import { effort } from "../../support/run/effort.ts";
 import { freePort, freePorts } from "../../support/run/ports.ts";
 import {
   atollCommand,
@@ -28,7 +29,7 @@ async function withServer(options: ServerOptions, use: (client: RespClient) => P
   await use(stack.adopt(await server.connect(), (client) => client.close()));
 }
 
-for (const release of RELEASES) {
+for (const release of effort(RELEASES.slice(-1), RELEASES)) {
   const fixture = await Fixture.read(release);
   const { expected } = fixture;
 

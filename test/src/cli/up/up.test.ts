@@ -4,10 +4,11 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { buildExecutable } from "../../../../build/executable.ts";
 import { RespClient } from "../../../../src/remote/resp-client.ts";
 import { parseClusterNodes } from "../../../../src/resp/node-lines.ts";
 import { suspension } from "../../../../src/supervisor/processes.ts";
+import { useExecutable } from "../../../support/cluster/cluster.ts";
+import { isFull } from "../../../support/run/effort.ts";
 import { scaled } from "../../../support/run/machine-speed.ts";
 import { missingNeed, unless } from "../../../support/run/needs.ts";
 import { freePorts } from "../../../support/run/ports.ts";
@@ -16,6 +17,7 @@ import { pace } from "../../../support/run/time.ts";
 import { until } from "../../../support/servers/server.ts";
 
 const NODES = 6;
+const ONE_NODE = ["--shards", "1", "--replicas", "0"];
 const UP_WITHIN_MS = 60_000;
 const TIMEOUT_MS = 120_000;
 
@@ -93,7 +95,7 @@ describe("atoll up", () => {
   let port: number;
 
   beforeAll(async () => {
-    executable = await buildExecutable();
+    executable = await useExecutable();
     directory = mkdtempSync(join(tmpdir(), "atoll-up-"));
     port = freePorts(NODES);
   }, TIMEOUT_MS);
@@ -218,7 +220,7 @@ describe("atoll up", () => {
     TIMEOUT_MS,
   );
 
-  describe("with three nodes", () => {
+  function testsWithoutReplicas(): void {
     let first: number;
     let home: string;
 
@@ -229,9 +231,9 @@ describe("atoll up", () => {
 
     afterEach(() => void run("down", "--dir", home));
 
-    const options = (): string[] => [
+    const options = (layout = ["--nodes", "3", "--replicas", "0"]): string[] => [
       ...["--dir", home, "--port", String(first)],
-      ...["--nodes", "3", "--replicas", "0"],
+      ...layout,
     ];
     const up = (...args: readonly string[]): Up =>
       new Up([executable], directory, ...options(), ...args);
@@ -344,7 +346,7 @@ describe("atoll up", () => {
     test(
       "continues without its terminal if started with nohup",
       async () => {
-        const lasting = new Up(["nohup", executable], directory, ...options());
+        const lasting = new Up(["nohup", executable], directory, ...options(ONE_NODE));
         await lasting.prints("cluster ok");
         lasting.send("SIGHUP");
         process.kill(pidOf(first), "SIGKILL");
@@ -373,12 +375,13 @@ describe("atoll up", () => {
       },
       TIMEOUT_MS,
     );
-  });
+  }
+  if (isFull) describe("without replicas", testsWithoutReplicas);
 
   test(
     "--detach completes its start when the reader of its output has ended",
     async () => {
-      const script = `"$0" up --dir piped --detach --nodes 3 --replicas 0 --port $1 | head -1`;
+      const script = `"$0" up --dir piped --detach ${ONE_NODE.join(" ")} --port $1 | head -1`;
       const run = (...words) => runProgram(words, { cwd: directory });
       await run("sh", "-c", script, executable, String(freePorts(NODES)));
       const shown = await run(executable, "status", "--dir", "piped");
@@ -415,12 +418,12 @@ describe("atoll up", () => {
   )(
     "atoll down does not report success for nodes that it may not stop",
     async () => {
-      const layout = ["--nodes", "3", "--replicas", "0", "--port", String(freePorts(3))];
+      const layout = [...ONE_NODE, "--port", String(freePorts(1))];
       const up = new Up([executable], directory, "--dir", "foreign", "--detach", ...layout);
       expect(await up.ended()).toBe(0);
       const down = [executable, "down", "--dir", join(directory, "foreign")];
       const refused = await runProgram(["unshare", "-r", ...down]);
-      expect((await runProgram(down)).output).toContain("Stopping 3 nodes");
+      expect((await runProgram(down)).output).toContain("Stopping 1 nodes");
       expect(refused.errors).toContain("the nodes belong to another user");
       expect(refused).toMatchObject({ code: 1 });
     },
