@@ -1,6 +1,6 @@
 /** The durable mode when a failure meets something else: a bad disk, a backup, a long script, or a crowd of clients. */
 
-import { afterEach, expect, test } from "bun:test";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "bun:test";
 import { randomBytes } from "node:crypto";
 import {
   cpSync,
@@ -17,13 +17,14 @@ import { join } from "node:path";
 import type { ClusterMember } from "../../../support/cluster/cluster.ts";
 import { durable, factsOf, folderOf, logOf, untilWhole } from "../../../support/cluster/durable.ts";
 import { PlainCluster } from "../../../support/plain/plain.ts";
+import { orSoak } from "../../../support/run/effort.ts";
 import { scaled } from "../../../support/run/machine-speed.ts";
 import { elapse } from "../../../support/run/time.ts";
 import { rewrite, untilRewritten } from "../../../support/servers/append-only.ts";
 import { atollCommand, spawnServer, until } from "../../../support/servers/server.ts";
 
 let shard: PlainCluster;
-afterEach(() => shard.stop());
+afterEach(() => shard?.stop());
 
 /** Returns the nodes, the primary first. */
 async function start(nodeTimeoutMs: number, ...settings: (string | number)[]) {
@@ -101,29 +102,41 @@ test("when all files have changed, LOSE-DATA accepts one for good, also if its r
   await Bun.$`${atollCommand()} check-aof ${logOf(primary)}`.quiet();
 });
 
-test.each([
-  ["is replaced", "cp -p *.incr.aof ../copy; mv ../copy *.incr.aof"],
-  ["is cut", "truncate -s 0 *.incr.aof"],
-  ["loses its base", "rm *.base.rdb"],
-  ["loses its folder", 'mv "$PWD" ../gone'],
-  ["has its base cut", "truncate -s 20 *.base.rdb"],
-])("a file that %s under a running node is written anew", async (_, script) => {
-  const [primary, replica, behind] = await start(scaled(2000));
-  await primary.must("SET", "{a}early", 1);
-  await behind.kill();
-  // The other cases need the early write in the incremental file.
-  if (script.includes("base")) await Promise.all([primary, replica].map(rewriteOn));
-  for (const member of [primary, replica]) await Bun.$`sh -c ${script}`.cwd(folderOf(member));
-  await primary.must("SET", "{a}late", 2);
-  const isRenewed = ({ log }: ClusterMember) =>
-    /Another program.*terminated with success/s.test(log);
-  await until(() => [primary, replica].every(isRenewed), 10_000);
-  await Promise.all([primary.kill(), replica.kill()]);
-  await Promise.all([replica.start(), behind.start()]);
-  const values = () => replica.call("MGET", "{a}early", "{a}late");
-  await until(async () => Array.isArray(await values()), 30_000);
-  expect(await values()).toEqual(["1", "2"]);
-});
+const damages = {
+  "is replaced": "cp -p *.incr.aof ../copy; mv ../copy *.incr.aof",
+  "is cut": "truncate -s 0 *.incr.aof",
+  "loses its base": "rm *.base.rdb",
+  "loses its folder": 'mv "$PWD" ../gone',
+  "has its base cut": "truncate -s 20 *.base.rdb",
+};
+const damagePairs = [
+  ["is replaced", "loses its base"],
+  ["is cut", "loses its folder"],
+  ...orSoak([], Object.keys(damages)).map((damage) => [damage, damage]),
+];
+
+test.each(damagePairs)(
+  "files are written anew if the primary's %s and a replica's %s",
+  async (first, second) => {
+    const [primary, replica, behind] = await start(scaled(2000));
+    await primary.must("SET", "{a}early", 1);
+    await behind.kill();
+    // The other cases need the early write in the incremental file.
+    if (first.includes("base")) await rewriteOn(primary);
+    if (second.includes("base")) await rewriteOn(replica);
+    await Bun.$`sh -c ${damages[first]}`.cwd(folderOf(primary));
+    await Bun.$`sh -c ${damages[second]}`.cwd(folderOf(replica));
+    await primary.must("SET", "{a}late", 2);
+    const isRenewed = ({ log }: ClusterMember) =>
+      /Another program.*terminated with success/s.test(log);
+    await until(() => [primary, replica].every(isRenewed), 10_000);
+    await Promise.all([primary.kill(), replica.kill()]);
+    await Promise.all([replica.start(), behind.start()]);
+    const values = () => replica.call("MGET", "{a}early", "{a}late");
+    await until(async () => Array.isArray(await values()), 30_000);
+    expect(await values()).toEqual(["1", "2"]);
+  },
+);
 
 test.each([
   ["alone", "SELECT 5\r\nSET x five\r\n"],
@@ -210,7 +223,7 @@ const setbacks = {
   transaction: (_, path) => truncateSync(path, readFileSync(path).indexOf("new\r\n") + 5),
 };
 
-test.each(Object.keys(setbacks))(
+test.each(orSoak(["folder"], Object.keys(setbacks)))(
   "a %s that was set back claims nothing after a crash",
   async (kind) => {
     const [primary, replica, behind] = await startWithOldFiles(kind === "folder");
@@ -245,19 +258,6 @@ test("a file that is set back just before an orderly stop is written anew", asyn
   await Promise.all([replica.start(), behind.start()]);
   await until(async () => typeof (await replica.call("GET", "a")) === "string", 30_000);
   expect(await replica.call("GET", "a")).toBe("new");
-});
-
-test("the files cannot leave their folder", async () => {
-  const args = [...durable, "--enable-protected-configs", "yes"];
-  shard = await PlainCluster.start({ shards: 1, replicas: 2, args });
-  const primary = await untilWhole(shard.cluster);
-  const before = await primary.must("CONFIG", "GET", "dir");
-  const reply = await primary.call("CONFIG", "SET", "dir", folderOf(primary));
-  expect(String(reply)).toContain("must stay with its nodes.conf");
-  expect(await primary.must("CONFIG", "GET", "dir")).toEqual(before);
-  await primary.must("SET", "a", 1);
-  await primary.must("WAITAOF", 1, 2, 0);
-  expect(primary.log).not.toMatch(/Another program|[Ff]ailed/);
 });
 
 test("a copy whose new files have failed again and again soon writes them when it can", async () => {
@@ -308,62 +308,6 @@ test("a member that writes wait for does not wait for a rewrite", async () => {
   await until(async () => (await primary.call("SET", "a", 1)) === "OK", 30_000);
 });
 
-test.each([
-  ["maxmemory-clients", "4mb"],
-  ["maxclients", 16],
-])("the held replies of clients that gave up stay within %s", async (name, limit) => {
-  const [primary, ...replicas] = await start(scaled(60_000), name, limit);
-  await primary.must("SETRANGE", "large", 250_000, "x");
-  const writer = await primary.running.connect();
-  const watcher = await primary.running.connect();
-  for (const replica of replicas) replica.pause();
-  const written = writer.call("SET", "a", 1);
-  const figure = async (field: string) =>
-    Number(new RegExp(`${field}:(\\d+)`).exec(String(await watcher.call("INFO")))![1]);
-  await until(async () => (await figure("held_clients")) === 1);
-  // From here on only the reads of READONLY clients run. Before, the others would race with that moment.
-  await until(async () => String(await watcher.call("INFO")).includes("durable_state:waiting"));
-  const connected = await figure("connected_clients");
-  for (let count = 2; count <= 40; count++) {
-    const client = await primary.running.connect();
-    client.send("READONLY\r\nGET large\r\n");
-    await until(async () => (await figure("keyspace_hits")) >= count - 1);
-    client.close();
-    await until(async () => (await figure("connected_clients")) === connected);
-  }
-  const heldBytes = await figure("held_bytes");
-  for (const replica of replicas) replica.resume();
-  expect(heldBytes).toBeWithin(250_000, 4 << 20);
-  expect(await written).toBe("OK");
-  await until(async () => (await figure("held_bytes")) === 0);
-});
-
-test("the acknowledgement for a WAIT releases nothing that a running script has written", async () => {
-  const [primary] = await start(scaled(20_000), "busy-reply-threshold", 300);
-  const open = () => primary.running.connect();
-  const waiter = await open();
-  const caller = await open();
-  const subscriber = await open();
-  await subscriber.must("SUBSCRIBE", "news");
-  await waiter.must("SET", "k", 1);
-  // The request for acknowledgements stays due until the script begins.
-  await primary.must("CLIENT", "PAUSE", 60_000, "WRITE");
-  waiter.send("WAIT 3 0\r\n");
-  const publish = "for i = 1, 40 do redis.call('PUBLISH', 'news', (' '):rep(50000)) end";
-  const result = caller.call("EVAL", `redis.call('INCR', 'd') ${publish} ${spin(5)} return 1`, 0);
-  await until(async () => /blocked_clients:2/.test(String(await primary.call("INFO"))));
-  await primary.must("CLIENT", "UNPAUSE");
-  await elapse(1200);
-  const replicas = shard.cluster.members.filter((each) => each !== primary);
-  for (const replica of replicas) replica.pause();
-  await until(async () => (await primary.call("PING")) === "PONG", 20_000);
-  await elapse(300);
-  const early = subscriber.leftover.length;
-  for (const replica of replicas) replica.resume();
-  expect(early).toBe(0);
-  expect(await result).toBe(1);
-});
-
 test("a long script closes no client while one replica is down", async () => {
   const [primary, replica] = await start(scaled(1000), "busy-reply-threshold", 100);
   await replica.kill();
@@ -381,4 +325,98 @@ test("a primary whose clients leave no place for its replicas says so", async ()
   await until(async () => /check maxclients/.test((await factsOf(primary)).trouble), 20_000);
   await primary.must("CONFIG", "SET", "maxclients", 100);
   expect(await (await untilWhole(shard.cluster)).call("SET", "a", 1)).toBe("OK");
+});
+
+describe("a shard in which no node dies", () => {
+  let shared: PlainCluster;
+  let primary: ClusterMember;
+  let replicas: ClusterMember[];
+
+  beforeAll(async () => {
+    const args = [...durable, "--enable-protected-configs", "yes"];
+    shared = await PlainCluster.start({
+      shards: 1,
+      replicas: 2,
+      args,
+      nodeTimeoutMs: scaled(60_000),
+    });
+  });
+  beforeEach(async () => {
+    primary = await untilWhole(shared.cluster);
+    replicas = shared.cluster.members.filter((each) => each !== primary);
+    // A connection that has used data would have its later replies held, too.
+    primary.dropConnection();
+  });
+  afterAll(() => shared.stop());
+
+  test("the files cannot leave their folder", async () => {
+    const before = await primary.must("CONFIG", "GET", "dir");
+    const reply = await primary.call("CONFIG", "SET", "dir", folderOf(primary));
+    expect(String(reply)).toContain("must stay with its nodes.conf");
+    expect(await primary.must("CONFIG", "GET", "dir")).toEqual(before);
+    await primary.must("SET", "a", 1);
+    await primary.must("WAITAOF", 1, 2, 0);
+    expect(primary.log).not.toMatch(/Another program|[Ff]ailed/);
+  });
+
+  test.each([
+    ["maxmemory-clients", "4mb"],
+    ["maxclients", 16],
+  ])("the held replies of clients that gave up stay within %s", async (name, limit) => {
+    const [, usual] = await primary.must("CONFIG", "GET", name);
+    await primary.must("CONFIG", "SET", name, limit);
+    await primary.must("CONFIG", "RESETSTAT");
+    await primary.must("SETRANGE", "large", 250_000, "x");
+    const writer = await primary.running.connect();
+    const watcher = await primary.running.connect();
+    for (const replica of replicas) replica.pause();
+    const written = writer.call("SET", "a", 1);
+    const figure = async (field: string) =>
+      Number(new RegExp(`${field}:(\\d+)`).exec(String(await watcher.call("INFO")))![1]);
+    await until(async () => (await figure("held_clients")) === 1);
+    // From here on only the reads of READONLY clients run. Before, the others would race with that moment.
+    await until(async () => String(await watcher.call("INFO")).includes("durable_state:waiting"));
+    const connected = await figure("connected_clients");
+    for (let count = 2; count <= 40; count++) {
+      const client = await primary.running.connect();
+      client.send("READONLY\r\nGET large\r\n");
+      await until(async () => (await figure("keyspace_hits")) >= count - 1);
+      client.close();
+      await until(async () => (await figure("connected_clients")) === connected);
+    }
+    const heldBytes = await figure("held_bytes");
+    for (const replica of replicas) replica.resume();
+    expect(heldBytes).toBeWithin(250_000, 4 << 20);
+    expect(await written).toBe("OK");
+    await until(async () => (await figure("held_bytes")) === 0);
+    await primary.must("CONFIG", "SET", name, usual);
+    await primary.must("CLIENT", "KILL", "TYPE", "normal");
+  });
+
+  test("the acknowledgement for a WAIT releases nothing that a running script has written", async () => {
+    await primary.must("CONFIG", "SET", "busy-reply-threshold", 300);
+    const open = () => primary.running.connect();
+    const waiter = await open();
+    const caller = await open();
+    const subscriber = await open();
+    await subscriber.must("SUBSCRIBE", "news");
+    await waiter.must("SET", "k", 1);
+    // The request for acknowledgements stays due until the script begins.
+    await primary.must("CLIENT", "PAUSE", 60_000, "WRITE");
+    waiter.send("WAIT 3 0\r\n");
+    const publish = "for i = 1, 40 do redis.call('PUBLISH', 'news', (' '):rep(50000)) end";
+    // The first PING below is refused with BUSY, which ends the script.
+    const wait = "repeat for i = 1, 1e5 do end until redis.call('INFO', 'errorstats'):find('BUSY')";
+    const result = caller.call("EVAL", `redis.call('INCR', 'd') ${publish} ${wait} return 1`, 0);
+    await until(async () => /blocked_clients:2/.test(String(await primary.call("INFO"))));
+    await primary.must("CLIENT", "UNPAUSE");
+    await elapse(1200);
+    for (const replica of replicas) replica.pause();
+    await until(async () => (await primary.call("PING")) === "PONG", 20_000);
+    await elapse(300);
+    const early = subscriber.leftover.length;
+    for (const replica of replicas) replica.resume();
+    expect(early).toBe(0);
+    expect(await result).toBe(1);
+  });
 });

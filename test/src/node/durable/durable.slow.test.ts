@@ -13,10 +13,13 @@ import {
   withFile,
 } from "../../../support/cluster/durable.ts";
 import { PlainCluster, sendAndEnd } from "../../../support/plain/plain.ts";
+import { orSoak } from "../../../support/run/effort.ts";
 import { scaled } from "../../../support/run/machine-speed.ts";
 import { freePort } from "../../../support/run/ports.ts";
 import { elapse } from "../../../support/run/time.ts";
 import { atollCommand, spawnServer, until } from "../../../support/servers/server.ts";
+
+const FAILOVERS = orSoak(1, 3);
 
 describe("output that could show a write waits for it", () => {
   const httpPort = freePort();
@@ -268,7 +271,7 @@ describe("a shard that was switched while it ran", () => {
     }));
 
   test("a planned failover closes no client", async () => {
-    for (let round = 0; round < 3; round++) {
+    for (let round = 0; round < FAILOVERS; round++) {
       const primary = await untilWhole(shard.cluster);
       await countDuring(primary, async () => {
         await others(primary)[0].must("CLUSTER", "FAILOVER");
@@ -278,7 +281,7 @@ describe("a shard that was switched while it ran", () => {
   });
 
   test("a planned failover answers every read, or redirects it", async () => {
-    for (let round = 0; round < 3; round++) {
+    for (let round = 0; round < FAILOVERS; round++) {
       const primary = await untilSettled();
       const readers = [["PING"], ["WATCH", "count"], ["BLPOP", "none", "0.001"]].map(
         async (first) => {
@@ -378,7 +381,7 @@ describe("a shard that was switched while it ran", () => {
   test.each(["FORCE", "TAKEOVER"])("%s succeeds while the primary serves reads", async (how) => {
     // A primary that steps down may close a connection that has used data, so the test watches on new ones.
     for (const member of shard.cluster.runningMembers) member.dropConnection();
-    for (let round = 0; round < 3; round++) {
+    for (let round = 0; round < FAILOVERS; round++) {
       const primary = await untilWhole(shard.cluster);
       const readers = Array.from({ length: 4 }, async () => {
         const client = await primary.running.connect();
