@@ -123,9 +123,10 @@ describeWithTools(["redis-server"], "COMMAND equals redis-server's", () => {
     test(`COMMAND GETKEYS and GETKEYSANDFLAGS of random lines, RESP${protocol}`, async () => {
       const seed = seedOr(20_070);
       const random = new Prng(seed);
+      const rows = known(table.rows);
       const pool = ["k1", "k2", "key", "GET", "get", "EX", "10", "", "NX", "-1", "é"];
       for (let round = 0; round < effort(300, 1500); round++) {
-        const row = random.pick(known(table.rows));
+        const row = random.pick(rows);
         const line = [row.name];
         const children = comparable.filter((other) => other.fullName.startsWith(`${row.name}|`));
         if (children.length > 0) {

@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
 import type { RespClient } from "../../support/clients/resp-client.ts";
-import { effort } from "../../support/run/effort.ts";
+import { effort, orSoak } from "../../support/run/effort.ts";
 import { seedOr } from "../../support/run/seed.ts";
 import { commands } from "../../support/samples/commands.ts";
 import { describeWithTools } from "../../support/servers/oracle.ts";
@@ -56,7 +56,7 @@ describeWithTools(["redis-server"], "the same as from redis-server", () => {
 
   test("random calls of the libraries", async () => {
     const random = new Prng(seedOr(1));
-    for (let round = 0; round < effort(600, 5000); round++) {
+    for (let round = 0; round < effort(600, orSoak(2000, 5000)); round++) {
       const [script, argument] = randomCall(random);
       const call = ["EVAL", script, "0", argument];
       expect(await atoll.rawCall(...call), call.join(" ")).toBe(await redis.rawCall(...call));

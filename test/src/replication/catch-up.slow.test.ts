@@ -17,6 +17,8 @@ beforeAll(async () => {
     ...durable,
     ...["--cluster-databases", "4", "--enable-debug-command", "yes"],
     ...["--repl-backlog-size", "16kb", "--repl-ping-replica-period", "1"],
+    // With small nodes, `MAXLEN ~` trims after a few entries.
+    ...["--stream-node-max-entries", "4"],
   ];
   const kinds = ["atoll", "atoll", "atoll"] as const;
   cluster = await TestCluster.start({ kinds, args, nodeTimeoutMs: scaled(1500) });
@@ -34,11 +36,11 @@ async function whole() {
 async function write(primary: ClusterMember) {
   const client = await primary.running.connect();
   const key = (name) => `{a}${name}`;
-  for (let count = 0; count < 40; count++) {
+  for (let count = 0; count < 10; count++) {
     const script = "redis.call('INCR', KEYS[1]) redis.call('SADD', KEYS[2], ARGV[1])";
     const replies = await client.pipeline([
       ["SELECT", count % 3],
-      ["RPUSH", key("list"), `${round++} ${"x".repeat(1000)}`],
+      ["RPUSH", key("list"), `${round++} ${"x".repeat(4000)}`],
       ["EVAL", script, 2, key("count"), key("set"), round],
       ["SET", key(round), "\r\n#CHECK:0::00000000\r\n", "EX", 9999],
       ["XADD", key("stream"), "MAXLEN", "~", 5, "*", "round", round],

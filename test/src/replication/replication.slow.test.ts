@@ -303,7 +303,9 @@ class World {
 function diverged(world: World): string | null {
   for (const { replica, primary, streaming } of world.links) {
     if (!streaming || !replica.core.linkUp) continue;
-    if (!primary.data.startsWith(replica.data)) return `${replica.name} of ${primary.name}`;
+    // For long texts this is much faster than `startsWith`.
+    if (primary.data.slice(0, replica.data.length) !== replica.data)
+      return `${replica.name} of ${primary.name}`;
   }
   return null;
 }

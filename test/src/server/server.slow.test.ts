@@ -157,7 +157,7 @@ describe("start", () => {
   });
 
   test("a failed save is logged with file and directory", async () => {
-    await withServer({}, async (server) => {
+    await withServer({ args: ["--save", ""] }, async (server) => {
       rmSync(server.directory, { recursive: true });
       const client = await server.connect();
       expect(await client.call("SAVE")).toBeInstanceOf(Error);

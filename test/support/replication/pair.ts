@@ -2,7 +2,7 @@
 
 import { expect } from "bun:test";
 import type { RespClient } from "../clients/resp-client.ts";
-import { effort } from "../run/effort.ts";
+import { effort, orSoak } from "../run/effort.ts";
 import { pace } from "../run/time.ts";
 import type { LaterServer } from "../servers/later-servers.ts";
 import { startServer, type TestServer, until } from "../servers/server.ts";
@@ -109,8 +109,15 @@ function keyCounts(keyspace: Map<string, string>): string[] {
   return [...keyspace].map(([name, value]) => `${name} ${value.split(",")[0]}`);
 }
 
-/** Writes keys to three databases, some with an expiry time, and one value of several megabytes. */
-export async function fill(peer: Peer, keys = effort(1500, 3000)): Promise<void> {
+/**
+ * Writes keys to three databases, some with an expiry time, and one big value. By default that value exceeds
+ * `snapshotAheadBytesMax`, and takes many steps to save and to load.
+ */
+export async function fill(
+  peer: Peer,
+  keys = effort(1500, 3000),
+  bigMegabytes = orSoak(1.25, 20),
+): Promise<void> {
   const { client } = peer;
   for (const database of [0, 3, 9]) {
     const commands: (string | number)[][] = [["SELECT", database]];
@@ -122,7 +129,7 @@ export async function fill(peer: Peer, keys = effort(1500, 3000)): Promise<void>
     await client.pipeline(commands);
   }
   await client.must("SELECT", 0);
-  await client.must("SET", "big", "0123456789abcdef".repeat(effort(163_840, 1_310_720)));
+  await client.must("SET", "big", "0123456789abcdef".repeat(bigMegabytes * 65_536));
 }
 
 /** Writes as fast as the server replies, until `stop`. */

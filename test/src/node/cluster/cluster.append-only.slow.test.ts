@@ -51,6 +51,8 @@ test.each([
       expect(replica.nodesConf).toContain(`myself,slave ${primary.id}`);
       expect(replica.nodesConf).toContain("heldData foreign");
       expect(replica.nodesConf).not.toContain("fileFollows");
+      // Without the preload, the node starts from the executable, which is much faster.
+      places[1].preload = undefined;
       await replica.start();
       await until(() => replica.nodesConf.includes("fileFollows 1"));
       expect(await replica.must("DBSIZE")).toBe(1);

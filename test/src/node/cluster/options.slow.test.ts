@@ -72,7 +72,8 @@ describeWithTools(["redis-server"], "redis-server and Atoll show clients the sam
   test(
     "the health of nodes in CLUSTER SHARDS, and addresses of IPv6",
     async () => {
-      const args = ["--bind", "127.0.0.1", "::1"];
+      // A replica counts as online only when its offset is above 0, which here takes a ping.
+      const args = ["--bind", "127.0.0.1", "::1", "--repl-ping-replica-period", "1"];
       cluster = await TestCluster.start({ kinds: ["redis", "atoll", "atoll"], args });
       const [first, second, replica] = cluster.members as [
         ClusterMember,

@@ -12,8 +12,8 @@ describe("clients and slots", () => {
   let third: ClusterMember;
 
   beforeAll(async () => {
-    cluster = await TestCluster.start({ kinds: Array(6).fill("atoll") });
-    await cluster.form(3);
+    cluster = await TestCluster.start({ kinds: Array(4).fill("atoll") });
+    await cluster.form(3, () => 2);
     first = cluster.member(0);
     third = cluster.member(2);
   });
@@ -71,7 +71,7 @@ describe("clients and slots", () => {
   });
 
   test("a replica serves reads of READONLY connections and redirects everything else to its primary", async () => {
-    const replica = cluster.member(5);
+    const replica = cluster.member(3);
     expect(await third.call("SET", "k1", "from the primary")).toBe("OK");
     expect(await errorOf(replica, "GET", "k1")).toBe(`MOVED 12706 ${third.address}`);
     expect(await replica.call("READONLY")).toBe("OK");

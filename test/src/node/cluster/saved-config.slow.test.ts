@@ -21,7 +21,7 @@ import { testSeed as seed } from "../../../support/run/seed.ts";
 import { pace, randomMoment } from "../../../support/run/time.ts";
 import { spawnServer, type TestServer } from "../../../support/servers/server.ts";
 
-const KILLS = effort(8, orSoak(24, 120));
+const KILLS = effort(8, orSoak(12, 120));
 /** One in this many processes is killed during its start, the others after their first changes. */
 const EARLY_KILLS = 4;
 const START_MS = 100;

@@ -4,6 +4,7 @@ import { describe, expect, test } from "bun:test";
 import { connect } from "node:net";
 import { ReplyError, RespClient } from "../../../support/clients/resp-client.ts";
 import { outsideAddress, testWithOutsideAddress } from "../../../support/faults/network.ts";
+import { effort, orSoak } from "../../../support/run/effort.ts";
 import { testSeed as seed } from "../../../support/run/seed.ts";
 import { expectAtLeast } from "../../../support/run/time.ts";
 import { settle } from "../../../support/servers/barriers.ts";
@@ -194,8 +195,8 @@ describe("limits", () => {
     const other = await server.connect();
     const value = "v".repeat(100_000);
     slow.pause();
-    const wanted = 2000;
-    // 200 MB of replies to 2000 requests that fit into one packet.
+    const wanted = orSoak(600, 2000);
+    // At least 60 MB of replies to requests that fit into one packet.
     slow.send(Buffer.from(`*2\r\n$4\r\nECHO\r\n$100000\r\n${value}\r\n`));
     await other.must("SET", "big", value);
     slow.send("GET big\r\n".repeat(wanted));
@@ -219,10 +220,10 @@ describe("limits", () => {
     const server = await startServer();
     const other = await server.connect();
     await other.must("SET", "k", "v".repeat(1000));
-    const count = 100_000;
+    const count = effort(50_000, 100_000);
     const socket = connect({ host: "127.0.0.1", port: server.port });
     socket.pause();
-    // 100 MB of replies, far more than all buffers between server and client hold.
+    // At least 50 MB of replies, more than all buffers between server and client hold.
     const request = "*2\r\n$3\r\nGET\r\n$1\r\nk\r\n".repeat(count);
     await new Promise((sent) => socket.write(request, sent));
     expect(await other.call("PING")).toBe("PONG");

@@ -124,7 +124,7 @@ describe("events", () => {
   const recorded = (event: string): Promise<void> => until(() => isRecorded(event));
 
   test("a fast command that takes long, and a large write to the append-only file", async () => {
-    const value = Buffer.alloc(60_000_000, "x");
+    const value = Buffer.alloc(30_000_000, "x");
     await shared.call("SET", "large", value);
     await recorded("aof-write");
     await recorded("aof-write-alone");

@@ -1,5 +1,5 @@
 /** Tests a slot migration during a pause, and with a lagging replica. */
-import { afterEach, beforeEach, expect, test } from "bun:test";
+import { afterAll, beforeAll, beforeEach, expect, test } from "bun:test";
 import { hashSlot } from "../../../support/clients/hash-slot.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { scaled } from "../../../support/run/machine-speed.ts";
@@ -7,13 +7,16 @@ import { untilCronRuns } from "../../../support/servers/barriers.ts";
 import { until } from "../../../support/servers/server.ts";
 
 const WAIT_MS = 30_000;
-const slot = hashSlot("b");
+/** The tests share a cluster. Each moves the slot of its own hash tag, which belongs to the source. */
+const tags = ["{b}", "{f}", "{j}", "{n}"];
+let tag: string;
+let slot: number;
 let cluster: TestCluster;
 let source: ClusterMember;
 let target: ClusterMember;
 let replica: ClusterMember;
 
-beforeEach(async () => {
+beforeAll(async () => {
   const args = ["--appendonly", "yes", "--enable-debug-command", "yes"];
   cluster = await TestCluster.start({
     kinds: Array(3).fill("atoll"),
@@ -22,10 +25,17 @@ beforeEach(async () => {
   });
   await cluster.form(2, () => 1);
   [source, target, replica] = [cluster.member(0), cluster.member(1), cluster.member(2)];
-  await source.must("MSET", ...Array.from({ length: 300 }, (_, at) => [`{b}${at}`, at]).flat());
 });
 
-afterEach(() => cluster.stop());
+beforeEach(async () => {
+  await cluster.untilOk();
+  if ((await target.must("ROLE"))[0] === "slave") [target, replica] = [replica, target];
+  tag = tags.shift();
+  slot = hashSlot(tag);
+  await source.must("MSET", ...Array.from({ length: 300 }, (_, at) => [`${tag}${at}`, at]).flat());
+});
+
+afterAll(() => cluster.stop());
 
 const keysOf = (member: ClusterMember) => member.must("CLUSTER", "COUNTKEYSINSLOT", slot);
 const untilKeys = (member: ClusterMember, count: number) =>
@@ -71,9 +81,9 @@ test.each(["source", "target"])(
       await source.must("CLIENT", "UNPAUSE");
     }
     await untilBothRan();
-    expect(await source.call("GET", "{b}1")).toBe("1");
+    expect(await source.call("GET", `${tag}1`)).toBe("1");
     await paused.must("CLIENT", "UNPAUSE");
-    await until(async () => (await target.call("GET", "{b}1")) === "1", WAIT_MS);
+    await until(async () => (await target.call("GET", `${tag}1`)) === "1", WAIT_MS);
   },
   90_000,
 );

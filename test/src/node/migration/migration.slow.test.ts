@@ -1,13 +1,13 @@
-/** Keys with a million elements move to another node, in many turns of both nodes: clients are served meanwhile. */
+/** Keys with very many elements move to another node, in many turns of both nodes: clients are served meanwhile. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { hashSlot } from "../../../support/clients/hash-slot.ts";
 import type { RespClient } from "../../../support/clients/resp-client.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
+import { orSoak } from "../../../support/run/effort.ts";
 import { scaled } from "../../../support/run/machine-speed.ts";
 import { until } from "../../../support/servers/server.ts";
 import { expectSlices } from "../../../support/servers/turns.ts";
 
-const elementCount = 1_000_000;
 const perCommand = 5000;
 const slot = hashSlot("big");
 let cluster: TestCluster;
@@ -48,11 +48,11 @@ const migrateSlots: Move = async (source, target) => {
   await until(async () => /success|failed/.test((await jobs()).split("name,")[1] ?? ""), 60_000);
 };
 
-for (const [kind, command, count] of [
-  ["set", "SADD", "SCARD"],
-  ["list", "RPUSH", "LLEN"],
+for (const [kind, command, count, elementCount] of [
+  ["set", "SADD", "SCARD", orSoak(300_000, 1_000_000)],
+  ["list", "RPUSH", "LLEN", 1_000_000],
 ] as const) {
-  test(`a ${kind} of a million elements`, async () => {
+  test(`a ${kind} of ${elementCount} elements`, async () => {
     await cluster.callCluster("DEL", "big");
     for (let first = 0; first < elementCount; first += perCommand) {
       const elements = Array.from({ length: perCommand }, (_, at) => `element:${first + at}`);

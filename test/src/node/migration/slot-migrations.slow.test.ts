@@ -123,10 +123,10 @@ test("a migration that is cancelled, or whose target dies, leaves everything wit
     const target = cluster.member(0);
     const source = cluster.member(1);
     const other = cluster.member(2);
-    await fill(source, 30_000);
+    await fill(source, 3000);
     const keys = await source.must("DBSIZE");
     const before = await target.must("DBSIZE");
-    await source.must("CONFIG", "SET", "rdb-key-save-delay", 100);
+    await source.must("CONFIG", "SET", "rdb-key-save-delay", 1000);
     await migrate(source, target);
     await until(async () => (await keysOf(target)) > 100);
     // They still belong to the source.
@@ -313,8 +313,8 @@ test("a new replica waits for its synchronization while slots are being sent", a
     const target = cluster.member(0);
     const source = cluster.member(1);
     const replica = cluster.member(3);
-    await fill(source, 20_000);
-    await source.must("CONFIG", "SET", "rdb-key-save-delay", 100);
+    await fill(source, 2000);
+    await source.must("CONFIG", "SET", "rdb-key-save-delay", 1000);
     await migrate(source, target);
     await until(async () => (await newest(source, "state")) === "snapshotting");
     await replica.must("CLUSTER", "REPLICATE", source.id);

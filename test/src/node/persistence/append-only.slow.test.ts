@@ -74,7 +74,7 @@ describe("writes are there after a crash", () => {
             "appendonly.aof.2.base.rdb appendonly.aof.2.incr.aof appendonly.aof.manifest";
           await until(() => filesOf(directory).join(" ") === files);
           await client.must("INCR", "counter");
-          await client.must("DEBUG", "POPULATE", 300_000, "big", 100);
+          await client.must("CONFIG", "SET", "rdb-key-save-delay", 1_000_000);
           // In one turn: the rewrite has only just begun when the last write comes.
           await send(client, ["BGREWRITEAOF"], ["INCR", "counter"]);
           return client.must("GET", "counter");

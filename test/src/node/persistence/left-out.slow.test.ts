@@ -146,6 +146,7 @@ describeWithTools(["redis-cli"], "redis-cli --functions-rdb", () => {
     writeFileSync(path, Buffer.from(`REDIS0010${libraryRecord}\xff\0\0\0\0\0\0\0\0`, "latin1"));
     const { server, client } = await start({ directory });
     await client.must("SET", "secret", "1");
+    await client.must("CONFIG", "SET", "repl-diskless-sync-delay", 0);
     const copy = join(directory, "functions.rdb");
     const words = ["-p", String(server.port), "--functions-rdb", copy];
     expect(await runRedisCli(words)).toMatchObject({ code: 0 });

@@ -8,6 +8,8 @@ import { rewrite, run, untilRewritten } from "../../../support/servers/append-on
 import { spawnServer, startServer, until } from "../../../support/servers/server.ts";
 
 const MB = 1024 * 1024;
+/** The values are random, so the attempt to compress them only takes time. */
+const uncompressed = ["--rdbcompression", "no"];
 
 async function onDisk(bytes: number, body: (directory: string) => Promise<unknown>) {
   const directory = mountDisk(bytes)!;
@@ -34,7 +36,7 @@ test.skipIf(missingMount !== undefined).each(["1mb", "64mb"])(
         expect(infoText(await info(client), "aof_last_bgrewrite_status")).toBe("ok");
         await until(async () => !(await info(client)).includes("aof_rewrite_missing_bytes"));
       };
-      return run(directory, body, { args: ["--auto-aof-rewrite-min-size", size] });
+      return run(directory, body, { args: [...uncompressed, "--auto-aof-rewrite-min-size", size] });
     }),
 );
 
@@ -55,7 +57,7 @@ test.skipIf(missingMount !== undefined)(
         await writer.must("WAIT", 1, 0);
         expect(replica.log).not.toMatch(/No space|failed/);
       };
-      const args = ["--replicaof", "127.0.0.1", String(primary.port)];
+      const args = [...uncompressed, "--replicaof", "127.0.0.1", String(primary.port)];
       await run(directory, body, { args, end: "SIGKILL" }).finally(() => primary.stop());
     }),
 );
@@ -83,6 +85,7 @@ test.skipIf(missingMount !== undefined).each(["BGSAVE", "BGREWRITEAOF"])(
         const value = randomBytes(64 * 1024);
         const overwrite = () =>
           client.pipeline(Array.from({ length: 256 }, (_, key) => ["SET", key, value]));
+        await client.must("CONFIG", "SET", "rdbcompression", "no");
         await overwrite();
         await client.must("CONFIG", "SET", "rdb-key-save-delay", 4000);
         // It is saved last, so the snapshot lasts although all other keys are overwritten.
@@ -93,8 +96,12 @@ test.skipIf(missingMount !== undefined).each(["BGSAVE", "BGREWRITEAOF"])(
         ]);
         await client.must(command);
         await client.must("CONFIG", "SET", "auto-aof-rewrite-min-size", "1gb");
-        for (let round = 0; round < 5; round++)
+        for (let round = 0; round < 5; round++) {
           expect(new Set(await overwrite())).toEqual(new Set(["OK"]));
+          // The rewrites after the first pause need not be slow.
+          if (server.log.includes("writes wait until"))
+            await client.must("CONFIG", "SET", "rdb-key-save-delay", 0);
+        }
         expect(server.log).toContain("writes wait until");
         expect(server.log).not.toMatch(/No space|failed/);
       }),
@@ -111,7 +118,10 @@ test.skipIf(missingMount !== undefined)(
       };
       await run(directory, (client) => write(client).then(() => rewrite(client)));
       // `run` would ask during the load, which brings the engine's figures up to date.
-      const server = await spawnServer({ directory, args: ["--appendonly", "yes", "--save", ""] });
+      const server = await spawnServer({
+        directory,
+        args: [...uncompressed, "--appendonly", "yes", "--save", ""],
+      });
       try {
         await server.untilLogged("Ready to accept");
         const client = await server.connect();
@@ -137,6 +147,6 @@ test.skipIf(missingMount !== undefined)(
         await client.must("CONFIG", "SET", "rdb-key-save-delay", 0);
         expect(new Set(await client.pipeline(writes))).toEqual(new Set(["OK"]));
       };
-      return run(directory, body, { end: "SIGKILL" });
+      return run(directory, body, { args: uncompressed, end: "SIGKILL" });
     }),
 );

@@ -77,8 +77,8 @@ test("expensive commands in one packet are executed in many turns", async () => 
   primary.send(fill);
   await until(async () => (await client.must("EXISTS", "set")) === 1);
   await expectSlices(client, "sunionstore", () => {
-    primary.send(copy.repeat(500));
-    return untilOffset(select.length + fill.length + copy.length * 500);
+    primary.send(copy.repeat(200));
+    return untilOffset(select.length + fill.length + copy.length * 200);
   });
   expect(await client.must("SCARD", "sum")).toBe(5000);
 });

@@ -89,7 +89,8 @@ test("a BGSAVE that runs during a full synchronization does not restore the old 
   const primary = await peers.start("atoll");
   await primary.client.must("SET", "new", 1);
   const replica = await peers.start("atoll", [], home);
-  await replica.client.must("DEBUG", "POPULATE", 200_000);
+  await replica.client.must("DEBUG", "POPULATE", 200);
+  await replica.client.must("CONFIG", "SET", "rdb-key-save-delay", 10_000);
   await replica.client.must("BGSAVE");
   await follow(replica, primary);
   await settled(primary, replica);

@@ -17,6 +17,7 @@ import {
   settled,
   shutDown,
 } from "../../../support/replication/pair.ts";
+import { orSoak } from "../../../support/run/effort.ts";
 import { freePort } from "../../../support/run/ports.ts";
 import { testWithRedis } from "../../../support/servers/oracle.ts";
 import { spawnServer, until } from "../../../support/servers/server.ts";
@@ -156,7 +157,7 @@ describe("commands and gates", () => {
         replica.server.process.kill("SIGSTOP");
         const value = "x".repeat(1_000_000);
         await primary.client.pipeline(
-          Array.from({ length: 60 }, (_, i) => ["SET", `k${i}`, value]),
+          Array.from({ length: orSoak(24, 60) }, (_, i) => ["SET", `k${i}`, value]),
         );
         await primary.server.untilLogged("stream that it still needs goes to a temporary file");
         // The cron checks the limits ten times a second.

@@ -12,6 +12,7 @@ import {
   Peers,
   settled,
 } from "../../../support/replication/pair.ts";
+import { isFull } from "../../../support/run/effort.ts";
 import { testWithRedis } from "../../../support/servers/oracle.ts";
 import { until } from "../../../support/servers/server.ts";
 
@@ -29,14 +30,18 @@ describe("a pair: full sync under load, stream, partial resync, promotion", () =
 
 describe("a chain", () => {
   test("Atoll -> Atoll -> Atoll", () => chain("atoll", "atoll", "atoll"));
-  testWithRedis("redis-server -> Atoll -> Atoll", () => chain("redis", "atoll", "atoll"));
-  testWithRedis("Atoll -> redis-server -> Atoll", () => chain("atoll", "redis", "atoll"));
+  if (isFull) {
+    testWithRedis("redis-server -> Atoll -> Atoll", () => chain("redis", "atoll", "atoll"));
+    testWithRedis("Atoll -> redis-server -> Atoll", () => chain("atoll", "redis", "atoll"));
+  }
 });
 
 async function story(first: Kind, second: Kind): Promise<void> {
   const primary = await peers.start(first);
   const replica = await peers.start(second);
-  await fill(primary);
+  // 20 MB exceed `snapshotAheadBytesTotal`.
+  if (isFull && first === second) await fill(primary, 3000, 20);
+  else await fill(primary);
   await replica.client.must("SET", "of the replica", "goes away");
 
   const load = new Load(primary);

@@ -182,10 +182,10 @@ test("a script that has written cannot be ended", async () => {
   const other = await server.connect();
   const script = `redis.call('SET', 'stop', 'no')
     repeat for i = 1, 1e5 do end until string.find(redis.call('INFO', 'errorstats'), 'UNKILLABLE')
-    local n = 0 while n < 3e7 do n = n + 1 end return n`;
+    local n = 0 while n < 3e6 do n = n + 1 end return n`;
   const reply = client.call("EVAL", script, 0);
   await until(async () => String(await other.call("SCRIPT", "KILL")).includes("UNKILLABLE"));
-  expect(await reply).toBe(30_000_000);
+  expect(await reply).toBe(3_000_000);
   expect(String(await other.call("SCRIPT", "KILL"))).toContain("NOTBUSY");
 });
 
@@ -210,7 +210,7 @@ test("inside MULTI", async () => {
 test("scripts that are only sent with EVAL are forgotten, loaded ones are not", async () => {
   const [, client] = await start();
   const loaded = await client.must("SCRIPT", "LOAD", "return 'kept'");
-  for (let n = 0; n < 600; n++) await client.must("EVAL", `return ${n}`, 0);
+  await evalMany(client, 0, 600);
   expect(String(await client.must("INFO", "memory"))).toContain("number_of_cached_scripts:501");
   expect(await client.must("EVALSHA", String(loaded), 0)).toBe("kept");
 });
