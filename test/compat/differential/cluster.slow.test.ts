@@ -1,6 +1,7 @@
 /** As `differential.test.ts`, in cluster mode. Slots are moved to and from a second node, which is a real Redis. */
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { orSoak } from "../../support/run/effort.ts";
 import { seedOr } from "../../support/run/seed.ts";
 import { describeWithRedis } from "../../support/servers/oracle.ts";
 import { slotOfKey } from "./cluster.ts";
@@ -8,7 +9,8 @@ import { runDifferential } from "./differential.ts";
 import { Pair } from "./pair.ts";
 
 const seed = seedOr(71_000);
-const commands = 6_000;
+const commands = orSoak(3000, 6000);
+const episodeCommands = orSoak(1000, 2000);
 
 test("the test's slot function matches the specification", () => {
   expect(slotOfKey("123456789")).toBe(0x31c3);
@@ -42,7 +44,7 @@ for (const { title, args, protocols } of configurations) {
       const first = nextSeed;
       nextSeed += 100;
       test(`${commands} commands from seed ${first}, RESP${protocol}`, async () => {
-        const options = { seed: first, commands, protocol, cluster: true };
+        const options = { seed: first, commands, episodeCommands, protocol, cluster: true };
         const failure = await runDifferential(pair, options);
         if (failure !== undefined) expect.unreachable(failure.report);
       }, 120_000);
@@ -55,10 +57,13 @@ describeWithRedis("in cluster mode", () => {
     const pair = await Pair.start({ cluster: true, args: configurations[1].args });
     const rest = (): string[] => pair.coverage.missing("data").sort();
     try {
-      // About thirty episodes are enough for the rarest commands.
       for (let episode = 0; episode < 80 && rest().length > 2; episode++) {
-        const options = { seed: nextSeed++, commands: 2000, protocol: 2, cluster: true } as const;
-        const failure = await runDifferential(pair, options);
+        const options = { seed: nextSeed++, commands: episodeCommands, protocol: 2 } as const;
+        const failure = await runDifferential(pair, {
+          ...options,
+          cluster: true,
+          favoured: rest(),
+        });
         if (failure !== undefined) expect.unreachable(failure.report);
       }
       expect(rest()).toEqual(["move", "swapdb"]);

@@ -1,6 +1,6 @@
 /** Checks that the random runs contain every command of redis-server 7.0. */
 import { expect, test } from "bun:test";
-import { isFull } from "../../support/run/effort.ts";
+import { isSoak } from "../../support/run/effort.ts";
 import { Coverage } from "./coverage.ts";
 import { generateSteps } from "./generate.ts";
 import { tinyEncodings } from "./settings.ts";
@@ -18,7 +18,7 @@ test("about half of the runs change encodings frequently", () => {
 
 test("random commands cover every command except those listed with a reason", () => {
   const coverage = new Coverage();
-  for (let seed = 1; seed <= 60 && (isFull || coverage.missing("all").length > 0); seed++) {
+  for (let seed = 1; seed <= 60 && (isSoak || coverage.missing("all").length > 0); seed++) {
     const cluster = seed % 2 === 0;
     for (const step of generateSteps(seed, { count: 2000, protocol: 2, cluster })) {
       coverage.note(step);

@@ -55,23 +55,28 @@ const stepCommands: Readonly<Record<string, readonly string[]>> = {
   counters: ["info"],
 };
 
+const table = new CommandTable();
+
+/** Returns the full names of the commands that a step sends. */
+export function commandsOf(step: Step): readonly string[] {
+  if (!("args" in step)) return stepCommands[step.kind] ?? [];
+  const row = table.lookupLine(step.args.slice(0, 2).map((arg) => Buffer.from(arg, "latin1")));
+  return row === undefined ? [] : [row.fullName];
+}
+
 export class Coverage {
-  private readonly table = new CommandTable();
   private readonly met = new Set<string>();
   private readonly metForms = new Set<Form>();
 
   /** Records the command of a step that was generated or has succeeded. */
   note(step: Step): void {
-    if (step.kind === "command" || step.kind === "inline") {
-      const row = this.table.lookupLine(step.args.map((arg) => Buffer.from(arg, "latin1")));
-      if (row !== undefined) this.met.add(row.fullName);
-      for (const form of formsIn(step.args)) this.metForms.add(form);
-    } else for (const name of stepCommands[step.kind] ?? []) this.met.add(name);
+    for (const name of commandsOf(step)) this.met.add(name);
+    if ("args" in step) for (const form of formsIn(step.args)) this.metForms.add(form);
   }
 
   /** Returns the names of missing commands: of all commands, or only of those that the engine runs. */
   missing(of: "all" | "data"): string[] {
-    const rows = this.table.rows.flatMap((row) =>
+    const rows = table.rows.flatMap((row) =>
       row.subcommands.length > 0 ? row.subcommands : [row],
     );
     return rows
@@ -92,7 +97,7 @@ export class Coverage {
   /** Returns the names in `leftOut` that are not needed any more. */
   needless(): string[] {
     return Object.keys(leftOut).filter(
-      (name) => this.met.has(name) || this.table.lookup(name) === undefined,
+      (name) => this.met.has(name) || table.lookup(name) === undefined,
     );
   }
 }

@@ -14,7 +14,8 @@ import { tinyEncodings } from "./settings.ts";
 import { command, observer } from "./step.ts";
 
 const seed = seedOr(70_000);
-const commands = effort(2000, orSoak(16_000, 40_000));
+const commands = effort(1000, orSoak(8000, 40_000));
+const episodeCommands = orSoak(1000, 2000);
 
 describeWithRedis("replicas of the other kind have the same data after random commands", () => {
   let pair: Pair;
@@ -24,9 +25,15 @@ describeWithRedis("replicas of the other kind have the same data after random co
   });
   afterAll(() => pair.stop());
 
-  const count = effort(2000, 10_000);
+  const count = effort(1000, orSoak(5000, 10_000));
   test(`${count} commands from seed ${seed}`, async () => {
-    const options = { seed, commands: count, protocol: 2, cluster: false } as const;
+    const options = {
+      seed,
+      commands: count,
+      episodeCommands,
+      protocol: 2,
+      cluster: false,
+    } as const;
     const failure = await runDifferential(pair, options);
     if (failure !== undefined) expect.unreachable(failure.report);
   });
@@ -42,7 +49,8 @@ describeWithRedis("random commands get redis-server's replies", () => {
 
   for (const protocol of [2, 3] as const) {
     test(`${commands} commands from seed ${seed}, RESP${protocol}`, async () => {
-      const failure = await runDifferential(pair, { seed, commands, protocol, cluster: false });
+      const options = { seed, commands, episodeCommands, protocol, cluster: false };
+      const failure = await runDifferential(pair, options);
       if (failure !== undefined) expect.unreachable(failure.report);
     }, 120_000);
   }
@@ -50,7 +58,8 @@ describeWithRedis("random commands get redis-server's replies", () => {
   test(`commands from seed ${seed}, many of them called by scripts`, async () => {
     const options = {
       seed,
-      commands: effort(1000, 4000),
+      commands: effort(1000, orSoak(2000, 4000)),
+      episodeCommands,
       protocol: 3,
       cluster: false,
       scripts: true,
@@ -71,13 +80,16 @@ describeWithRedis("random commands get redis-server's replies", () => {
     expect(await pair.currentSettings()).toEqual(before);
   });
 
-  // It needs some 50 000 commands.
   if (isFull)
     test("every command succeeds at least once", async () => {
-      // In most cases this is already true here.
       for (let more = 0; more < 40 && pair.coverage.missing("data").length > 0; more++) {
-        const options = { seed: seed + 1000 + more, commands: 2000, protocol: 2 } as const;
-        const failure = await runDifferential(pair, { ...options, cluster: false });
+        const options = {
+          seed: seed + 1000 + more,
+          commands: episodeCommands,
+          protocol: 2,
+        } as const;
+        const favoured = pair.coverage.missing("data");
+        const failure = await runDifferential(pair, { ...options, cluster: false, favoured });
         if (failure !== undefined) expect.unreachable(failure.report);
       }
       expect(pair.coverage.missing("data")).toEqual([]);

@@ -10,6 +10,7 @@
  */
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { orSoak } from "../../support/run/effort.ts";
 import { generateSteps } from "./generate.ts";
 import { spokenBy } from "./later/dialects.ts";
 import { type Oracle, oracleTitles } from "./oracles.ts";
@@ -26,6 +27,10 @@ export interface RunOptions {
   /** Has scripts run many of the commands. */
   readonly scripts?: boolean;
   readonly mostlyLater?: boolean;
+  /** See `GenerateOptions`. */
+  readonly favoured?: readonly string[];
+  /** Each episode draws its own encodings and main data type, so a short run needs short episodes. */
+  readonly episodeCommands?: number;
   /** Reports a mismatch at once, without the search for the shortest list. */
   readonly unshrunk?: boolean;
   /** Names of commands and kinds of steps to leave out. */
@@ -47,7 +52,7 @@ export async function runDifferential(
 ): Promise<Failure | undefined> {
   const { protocol } = options;
   for (let done = 0, seed = options.seed; done < options.commands; seed++) {
-    const count = Math.min(EPISODE_COMMANDS, options.commands - done);
+    const count = Math.min(options.episodeCommands ?? EPISODE_COMMANDS, options.commands - done);
     const steps = episode(pair, { ...options, seed, commands: count });
     await pair.reset(protocol);
     const mismatch = await pair.run(steps);
@@ -59,16 +64,29 @@ export async function runDifferential(
 
 export function episode(pair: Pair, options: RunOptions): Step[] {
   const { seed, commands: count, protocol, cluster, without = [] } = options;
-  const direct = generateSteps(seed, {
+  const generated = generateSteps(seed, {
     count,
     protocol,
     cluster,
     tagged: pair.plain?.isSpread && seed % 2 === 0,
     later: spokenBy(pair.oracle),
     mostlyLater: options.mostlyLater,
+    favoured: options.favoured,
   }).filter((step) => !without.includes(nameOfStep(step)));
+  const direct = withFewSelfTests(
+    generated,
+    orSoak(options.favoured?.includes("pfselftest") === true, true),
+  );
   const steps = pair.tolerance.comparable(options.scripts ? throughScripts(seed, direct) : direct);
   return pair.plain?.adapt(seed, steps) ?? steps;
+}
+
+/** PFSELFTEST takes a second and does not depend on the data, so an episode has it at most once. */
+function withFewSelfTests(steps: readonly Step[], keepsOne: boolean): Step[] {
+  const isSelfTest = (step: Step): boolean =>
+    step.kind === "command" && step.args.length === 1 && nameOfStep(step) === "pfselftest";
+  const kept = keepsOne ? steps.find(isSelfTest) : undefined;
+  return steps.filter((step) => step === kept || !isSelfTest(step));
 }
 
 async function failure(

@@ -8,7 +8,7 @@ import { testWithRedis } from "../../support/servers/oracle.ts";
 import { Followed, replicasFollow } from "./follow.ts";
 
 const seed = seedOr(73_000);
-const steps = effort(500, orSoak(4000, 10_000));
+const steps = effort(500, orSoak(2000, 10_000));
 
 testWithRedis(
   "Redis 7.0 follows the later commands of Atoll that have an old form",

@@ -5,6 +5,7 @@
 import { expect } from "bun:test";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
+import { orSoak } from "../../support/run/effort.ts";
 import { elapse } from "../../support/run/time.ts";
 import { rewrite, withDirectory } from "../../support/servers/append-only.ts";
 import { startServer, type TestServer, until } from "../../support/servers/server.ts";
@@ -24,7 +25,7 @@ type Kind = Oracle | "atoll";
 
 /** Steps between two comparisons. Later commands would overwrite a difference. */
 const ROUND_STEPS = 250;
-const EPISODE_STEPS = 2000;
+const EPISODE_STEPS = orSoak(1000, 2000);
 
 /**
  * These would end a connection or a replica's history, or forget the number of synchronizations. The last one would

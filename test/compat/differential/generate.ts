@@ -12,6 +12,7 @@ import {
   wholeAgain,
 } from "./cluster.ts";
 import { genericCommands, stringCommands, withoutSoon } from "./commands.ts";
+import { commandsOf } from "./coverage.ts";
 import { onExpired } from "./expired.ts";
 import { distancesKey, onDistances, storesDistances } from "./geo.ts";
 import { helpCommands, hostCommands, inlineLines } from "./host.ts";
@@ -23,7 +24,7 @@ import { scriptCall } from "./scripts.ts";
 import { withoutChance } from "./set.ts";
 import { memoryPolicies, packedThreshold, tinyEncodings, usualEncodings } from "./settings.ts";
 import { scoresLexKey } from "./sorted-set.ts";
-import type { Source, Weighted } from "./source.ts";
+import type { Maker, Source, Weighted } from "./source.ts";
 import { command, observer, type Step } from "./step.ts";
 import { filledStream } from "./streams.ts";
 import { dumpedKeys, families, streamRows, typeCommands } from "./types.ts";
@@ -38,6 +39,8 @@ export interface GenerateOptions {
   /** Adds commands of later servers. */
   readonly later?: Dialect | undefined;
   readonly mostlyLater?: boolean | undefined;
+  /** Full names of data commands to send often. A test of coverage names those that are still missing. */
+  readonly favoured?: readonly string[] | undefined;
 }
 
 export function generateSteps(seed: number, options: GenerateOptions): Step[] {
@@ -53,6 +56,7 @@ class Generator implements Source {
   private client = 0;
   /** Most commands are of this type. */
   private readonly family: readonly Weighted[] | undefined;
+  private readonly favoured: readonly Weighted[];
   private database = 0;
   /** Slots that were removed from the node, or are being moved. */
   private readonly moved = new Set<string>();
@@ -64,6 +68,7 @@ class Generator implements Source {
     this.prng = new Prng(seed);
     this.values = new Values(this.prng, options.cluster || options.tagged === true);
     this.family = this.prng.chance(0.6) ? this.prng.pick(families) : undefined;
+    this.favoured = options.favoured === undefined ? [] : rowsMaking(options.favoured);
   }
 
   run(): Step[] {
@@ -88,6 +93,10 @@ class Generator implements Source {
     // A client usually sends several commands in a row, which form a pipeline. Clients change often enough to test
     // WATCH.
     if (prng.chance(0.08)) this.client = prng.below(2);
+    if (this.favoured.length > 0 && prng.chance(0.2)) {
+      this.add(withoutSoon(choose(this.favoured, this)));
+      return;
+    }
     const { later } = this.options;
     if (later !== undefined && prng.chance(this.options.mostlyLater ? 0.9 : 0.3)) {
       this.laterStep(later);
@@ -380,6 +389,27 @@ class Generator implements Source {
       this.add(["HELLO", String(this.options.protocol)]);
     }
   }
+}
+
+/** Returns each row that makes data commands, with the names of the commands in a sample of its output. */
+function sampleRows(): { make: Maker; names: Set<string> }[] {
+  const prng = new Prng(1);
+  const source = { prng, values: new Values(prng, false) };
+  const help: Weighted = [1, (from) => [from.prng.pick(helpCommands), "HELP"]];
+  return [...stringCommands, ...genericCommands, ...typeCommands, help].map(([, make]) => {
+    const steps = Array.from({ length: 30 }, () => command(0, ...make(source)));
+    return { make, names: new Set(steps.flatMap(commandsOf)) };
+  });
+}
+
+let sampledRows: ReturnType<typeof sampleRows> | undefined;
+
+/** Returns the rows that make one of these commands, with equal weights. */
+function rowsMaking(wanted: readonly string[]): Weighted[] {
+  sampledRows ??= sampleRows();
+  return sampledRows
+    .filter(({ names }) => wanted.some((name) => names.has(name)))
+    .map(({ make }) => [1, make]);
 }
 
 function scansByType(step: Step): boolean {

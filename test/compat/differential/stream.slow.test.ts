@@ -40,7 +40,7 @@ for (const password of [undefined, "secret"]) {
       const reports = await compareStreams(
         real,
         atoll,
-        randomStreams(seed, effort(100, orSoak(500, 1500))),
+        randomStreams(seed, effort(100, orSoak(200, 1500))),
       );
       expect(reports.join("\n\n"), `ATOLL_SEED=${seed}`).toBe("");
     });

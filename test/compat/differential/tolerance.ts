@@ -37,7 +37,8 @@ export class Tolerance {
     });
     return sent.flatMap((step): Step[] => {
       if (step.kind !== "command") return [step];
-      const isLast = this.anyEntry(({ last }) => last?.test(lineOf(step.args)));
+      const line = lineOf(step.args);
+      const isLast = this.anyEntry(({ last }) => last?.test(line));
       const before = this.entries.flatMap((entry) => entry.before?.(calledBy(step.args)) ?? []);
       const pause: Step[] = isLast ? [{ kind: "sleep", ms: 0 }] : [];
       return [...before.map((args) => command(step.client, ...args)), step, ...pause];

@@ -12,7 +12,8 @@ import { atomicCommands } from "./limits.ts";
 
 const seed = seedOr(72_000);
 /** Four episodes have each way to place the keys. */
-const commands = orSoak(8000, 24_000);
+const commands = orSoak(1600, 24_000);
+const episodeCommands = orSoak(400, 2000);
 
 /** The random commands have these with keys of several slots seldom or never. */
 const seldomCrossing = [
@@ -24,6 +25,7 @@ async function expectEqual(pair: Pair, options: Partial<RunOptions>): Promise<vo
   const failure = await runDifferential(pair, {
     seed,
     commands,
+    episodeCommands,
     protocol: 2,
     cluster: false,
     ...options,
@@ -58,7 +60,7 @@ describeWithRedis("random commands get a single redis-server's replies", () => {
 
   describeRuns("through a replica of one shard", { plain: "replica" }, (pair) => {
     test("also when scripts call them with keys that they do not declare", async () => {
-      await expectEqual(pair(), { commands: 4000, scripts: true });
+      await expectEqual(pair(), { commands: orSoak(1600, 4000), scripts: true });
     }, 180_000);
   });
 
@@ -72,7 +74,11 @@ describeWithRedis("random commands get a single redis-server's replies", () => {
         ...pair().coverage.missing("data"),
       ];
       for (let episode = 0; episode < 120 && missing().length > 1; episode++) {
-        await expectEqual(pair(), { seed: seed + 1000 + episode, commands: 2000 });
+        await expectEqual(pair(), {
+          seed: seed + 1000 + episode,
+          commands: episodeCommands,
+          favoured: missing(),
+        });
       }
       expect(missing()).toEqual(["swapdb"]);
     }, 300_000);

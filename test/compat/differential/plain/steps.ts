@@ -12,7 +12,8 @@ export function withoutUnsent(steps: readonly Step[], cases: readonly Unsent["wh
   const lines = unsent.filter(({ when }) => cases.includes(when)).map(({ line }) => line);
   return steps.flatMap((step): Step[] => {
     if (step.kind === "command") {
-      return lines.some((line) => line.test(lineOf(step.args))) ? [] : [step];
+      const text = lineOf(step.args);
+      return lines.some((line) => line.test(text)) ? [] : [step];
     }
     // Each node counts for itself.
     if (step.kind === "counters" && cases.includes("spread")) return [];
