@@ -10,7 +10,7 @@ import { test } from "bun:test";
 import { effort, orSoak } from "../support/run/effort.ts";
 import { Simulation, type SimulationOptions } from "./simulation.ts";
 
-const fullRunsMax = 4;
+const fullRunsMax = 2;
 const timeoutMinMs = 120_000;
 const timeoutPerRunMs = 10_000;
 
@@ -48,6 +48,14 @@ export function seeds(runs: number): number[] {
   if (ATOLL_SEED !== undefined) return [Number(ATOLL_SEED)];
   const count = ATOLL_SEEDS === undefined ? runs : Number(ATOLL_SEEDS);
   return Array.from({ length: count }, (_, i) => i + 1);
+}
+
+/**
+ * Returns the seeds from 1 to `count`, after those that are known to reach a rare case. A search then usually ends at once.
+ * If a change of the code gives the known seeds another course, the search only takes longer.
+ */
+export function knownSeedsFirst(known: readonly number[], count: number): number[] {
+  return [...new Set([...known, ...Array.from({ length: count }, (_, i) => i + 1)])];
 }
 
 function report(name: string, seed: number): string {

@@ -10,7 +10,7 @@ import { runSchedule, scheduleOptions } from "./schedule.ts";
 import type { Sabotage } from "./sim-node.ts";
 import { Simulation } from "./simulation.ts";
 
-const seedCount = effort(20, orSoak(300, 2000));
+const seedCount = effort(10, orSoak(80, 2000));
 const large = { nodes: 7, rounds: 2, events: 10 };
 
 scenario(

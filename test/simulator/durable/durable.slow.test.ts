@@ -3,7 +3,7 @@ import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { effort, orSoak } from "../../support/run/effort.ts";
 import { must } from "../layout.ts";
 import { addReplica } from "../one-shard.ts";
-import { scenario, seeds } from "../scenario.ts";
+import { knownSeedsFirst, scenario, seeds } from "../scenario.ts";
 import type { SimNode } from "../sim-node.ts";
 import type { Simulation } from "../simulation.ts";
 import {
@@ -30,21 +30,25 @@ function leaveBehind(simulation: Simulation, replica: SimNode): void {
   simulation.run(1000);
 }
 
+/** The first seeds with which the shortcuts lose a write. */
+const losingSeeds = [1, 3, 4, 55, 148, 164, 381, 2162];
+/** In these a replica continues from its files, a log is cut back, and a deposed leader gets a read. */
+const rareSeeds = [9, 53, 365];
+
 test("no order of terms loses a write, or shows one that is lost", () => {
-  expect(seeds(effort(100, orSoak(500, 2000))).filter((seed) => runTermsSeed(seed).error)).toEqual(
-    [],
-  );
+  const tried = [...losingSeeds, ...seeds(effort(100, orSoak(200, 2000)))];
+  expect(tried.filter((seed) => runTermsSeed(seed).error)).toEqual([]);
 });
 
 test.each(Object.keys(shortcuts))("a shortcut loses a write: %s", (name) => {
   const loses = (seed: number) => /is lost/.test(String(runTermsSeed(seed, shortcuts[name]).error));
-  expect(seeds(5000).some(loses)).toBe(true);
+  expect(knownSeedsFirst(losingSeeds, 5000).some(loses)).toBe(true);
 });
 
 test("random faults lose no write, and the shard recovers", () => {
   // In the first, a replica that is behind asks for votes just before the best one, round after round.
   expect(
-    [12_198, 2182, 64_948, ...seeds(effort(5, orSoak(30, 100)))].filter(
+    [12_198, 2182, 64_948, ...rareSeeds, ...seeds(effort(5, orSoak(8, 100)))].filter(
       (seed) => runDurableSeed(seed).error,
     ),
   ).toEqual([]);
@@ -52,7 +56,9 @@ test("random faults lose no write, and the shard recovers", () => {
 
 test("random faults make replicas continue from files, and cut off their ends", () => {
   const some = (kind) =>
-    seeds(100).some((seed) => runDurableSeed(seed).simulation.catchUps[kind] > 0);
+    knownSeedsFirst(rareSeeds, 100).some(
+      (seed) => runDurableSeed(seed).simulation.catchUps[kind] > 0,
+    );
   expect([some("fromFile"), some("rewinds")]).toEqual([true, true]);
 });
 
@@ -65,7 +71,7 @@ test("a replica that continues from a log which has diverged is caught", () => {
 
 test("a leader that answers reads without a round trip is caught", () => {
   const errorOf = (seed) => String(runDurableSeed(5 * seed, { skipsReadBarrier: true }).error);
-  expect(seeds(300).some((seed) => /a stale read/.test(errorOf(seed)))).toBe(true);
+  expect(knownSeedsFirst([73], 300).some((seed) => /a stale read/.test(errorOf(seed)))).toBe(true);
 });
 
 test("the best replica is elected although it has missed its primary's last config epoch", () => {

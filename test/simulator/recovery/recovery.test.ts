@@ -2,13 +2,20 @@
 import { expect, spyOn, test } from "bun:test";
 import * as settled from "../../../src/cluster/membership/settled.ts";
 import { caseNames, isRestore } from "../../../src/persistence/recovery.ts";
+import { effort, orSoak } from "../../support/run/effort.ts";
+import { knownSeedsFirst } from "../scenario.ts";
 import { CaseCounts, seedsForAllCases } from "./case-counts.ts";
 import type { WrongRule } from "./node.ts";
 import { runCrashAfterRewrite, runPrimaryFaults, runRecoverySeed } from "./schedules.ts";
 
+/** A log is cut in the first seed. The others reach all cases. */
+const knownSeeds = [46, 1, 2, 3, 5, 6, 7, 11, 12, 14, 114];
+
 test("a shard recovers in every case of judgeFiles", () => {
   const counts = new CaseCounts();
-  for (let seed = 1; seed <= seedsForAllCases && counts.unreached.length > 0; seed++) {
+  const seedsMin = effort(0, orSoak(25, 114));
+  for (const [done, seed] of knownSeedsFirst(knownSeeds, seedsForAllCases).entries()) {
+    if (done >= seedsMin && counts.unreached.length === 0) break;
     const { error, cases = [] } = runRecoverySeed(seed);
     expect(error, `npm run simulate -- --recovery --seed ${seed}`).toBeUndefined();
     counts.addSeed(cases);
@@ -51,8 +58,10 @@ test.each([
   ["ignores checksums", ignoresChecksums, /damaged value|executes write|was seen, and is lost/],
 ])("a rule that %s is caught", (_, wrongRule, complaint) => {
   let found = "";
-  for (let seed = 1; seed <= seedsForAllCases && !complaint.test(found); seed++)
+  for (const seed of knownSeedsFirst(knownSeeds, seedsForAllCases)) {
     found = String(runRecoverySeed(seed, wrongRule).error);
+    if (complaint.test(found)) break;
+  }
   expect(found).toMatch(complaint);
 });
 

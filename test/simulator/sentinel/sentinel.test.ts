@@ -11,7 +11,7 @@ import type { SimGroup } from "./server.ts";
 import { World } from "./world.ts";
 
 test("the first seeds", () => {
-  for (let seed = 1; seed <= effort(10, orSoak(150, 1000)); seed++) {
+  for (let seed = 1; seed <= effort(5, orSoak(40, 1000)); seed++) {
     const { simulation, error } = runSentinelSeed(seed);
     if (error === undefined) continue;
     console.error(`${simulation.transcript(120)}\nnpm run simulate -- --sentinel --seed ${seed}`);

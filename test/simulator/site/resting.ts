@@ -104,6 +104,8 @@ const faults: readonly (readonly [name: string, extraMs: number, Fault])[] = [
   ],
 ];
 
+export const restingFaults = faults.map(([name]) => name);
+
 const isResting = ({ keeper }: SimBox): boolean => keeper?.rest.isResting === true;
 
 export function resting(site: Site): void {

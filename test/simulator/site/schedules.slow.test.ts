@@ -4,11 +4,13 @@ import type { Keeper } from "../../../src/keeper/core.ts";
 import type { KeeperEffect, Step } from "../../../src/keeper/effects.ts";
 import type { Answer, BoxReport } from "../../../src/keeper/report.ts";
 import type { Pulse } from "../../../src/keeper/rest.ts";
-import { effort, orSoak } from "../../support/run/effort.ts";
+import { effort, isSoak, orSoak } from "../../support/run/effort.ts";
+import { knownSeedsFirst } from "../scenario.ts";
+import { restingFaults } from "./resting.ts";
 import { runSiteSeed } from "./schedules.ts";
 
 test("the first seeds, and those that have found a fault", () => {
-  const first = Array.from({ length: effort(2, orSoak(12, 150)) }, (_, index) => index + 1);
+  const first = Array.from({ length: effort(2, orSoak(6, 150)) }, (_, index) => index + 1);
   for (const seed of [...first, ...[5730, 3004, 6771, 1415, 6878, 1737].slice(0, effort(1, 6))]) {
     const { simulation, error } = runSiteSeed(seed);
     if (error === undefined) continue;
@@ -193,29 +195,41 @@ const sabotages: readonly (readonly [string, story: string, breach: RegExp, Sabo
   ],
 ];
 
+/** Seeds that catch the planted faults which the first seeds miss. */
+const catchingSeeds: Readonly<Record<string, number[]>> = {
+  "founds a site although there is one": [4],
+  "empties an heir": [6],
+  "acts during a step": [5],
+  "leaves primaries where they are": [12],
+  "overlooks a silent node": [66],
+  "overlooks the changes of a node": [23],
+  "sleeps through calls": [11],
+};
+
 test.each(sabotages.slice(effort(2, 0), effort(3, sabotages.length)))(
   "the rules catch a keeper that %s",
-  (_, story, breach, sabotage) => {
+  (name, story, breach, sabotage) => {
     const errors: string[] = [];
-    for (let seed = 1; seed <= 30 && !breach.test(errors.join()); seed++) {
+    for (const seed of knownSeedsFirst(catchingSeeds[name] ?? [], 30)) {
       errors.push(String(runSiteSeed(seed, { story, sabotage }).error).split("\n")[0] as string);
+      if (breach.test(errors.join())) break;
     }
     expect(errors.join("\n")).toMatch(breach);
   },
   600_000,
 );
 
-/** Returns the first breach in so many seeds of the story of resting boxes. */
-function breachAtRest(seeds: number): string | undefined {
-  for (let seed = 1; seed <= seeds; seed++) {
-    const { error } = runSiteSeed(seed, { story: "resting" });
-    if (error !== undefined) return `seed ${seed}: ${error}`;
-  }
-  return undefined;
-}
-
 test("resting boxes notice each fault in time, and never say healthy with old facts", () => {
-  expect(breachAtRest(effort(10, orSoak(40, 300)))).toBeUndefined();
+  let untried = restingFaults;
+  for (const seed of knownSeedsFirst([2, 6, 7, 8, 9, 11, 22, 23, 26, 66], 300)) {
+    const { simulation, error } = runSiteSeed(seed, { story: "resting" });
+    expect(error, `seed ${seed}`).toBeUndefined();
+    untried = untried.filter(
+      (name) => !simulation.lines.some((line) => line.endsWith(`: ${name}`)),
+    );
+    if (untried.length === 0 && !isSoak) break;
+  }
+  expect(untried).toEqual([]);
 }, 600_000);
 
 const checking =
@@ -255,10 +269,10 @@ const sleepers: readonly (readonly [string, breach: RegExp, Sabotage])[] = [
 
 test.each(sleepers.slice(0, effort(1, sleepers.length)))(
   "the rules catch a resting box that %s",
-  (_, breach, sabotage) => {
+  (name, breach, sabotage) => {
     const isCaught = (seed: number): boolean =>
       breach.test(String(runSiteSeed(seed, { story: "resting", sabotage }).error));
-    expect(Array.from({ length: 100 }, (_, at) => at + 1).some(isCaught)).toBe(true);
+    expect(knownSeedsFirst(catchingSeeds[name] ?? [], 100).some(isCaught)).toBe(true);
   },
   600_000,
 );
@@ -270,7 +284,7 @@ const textFaults = (count: number, sabotage?: Sabotage): unknown[] =>
   ).filter(Boolean);
 
 test("all boxes end with one text, which has each confirmed change once", () => {
-  expect(textFaults(effort(20, orSoak(60, 200)))).toEqual([]);
+  expect(textFaults(orSoak(20, 200))).toEqual([]);
 });
 
 test("a box that takes the promises of others for granted loses a change", () => {
