@@ -2,6 +2,7 @@
 import { describe, expect, test } from "bun:test";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
+import { memoize } from "../src/base/memoize.ts";
 
 const root = dirname(import.meta.dir);
 
@@ -106,12 +107,14 @@ interface Source {
   readonly code: string;
 }
 
+const sourceAt = memoize((path: string): Source => {
+  const text = readFileSync(join(root, path), "utf8");
+  return { path, text, code: withoutComments(text) };
+});
+
 function sources(pattern: string): Source[] {
   const paths = [...new Bun.Glob(pattern).scanSync(root)].filter((path) => !path.endsWith(".d.ts"));
-  return paths.sort().map((path) => {
-    const text = readFileSync(join(root, path), "utf8");
-    return { path, text, code: withoutComments(text) };
-  });
+  return paths.sort().map(sourceAt);
 }
 
 /**

@@ -8,7 +8,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { LoadStatus } from "../../assembly/abi.ts";
 import { MaxMemoryPolicy, Setting } from "../../assembly/settings.ts";
-import { Coverage } from "../compat/differential/coverage.ts";
+import { Coverage, commandsOf } from "../compat/differential/coverage.ts";
 import { generateSteps } from "../compat/differential/generate.ts";
 import { spokenBy } from "../compat/differential/later/dialects.ts";
 import type { Step } from "../compat/differential/step.ts";
@@ -16,7 +16,13 @@ import { type Instance, Session, startEngine } from "../support/engine/harness.t
 import { isRefusal, type PressedEngine } from "../support/engine/little-memory.ts";
 import { runWithLittleMemory } from "../support/engine/little-memory-run.ts";
 import { header, loadAll, NOW, takeSnapshotBytes } from "../support/engine/rdb.ts";
-import { type Build, buildNames, entry, loadBuilds } from "../support/engine/unit-module.ts";
+import {
+  type Build,
+  buildNames,
+  entry,
+  loadBuild,
+  loadBuilds,
+} from "../support/engine/unit-module.ts";
 import { firstOf, orSoak } from "../support/run/effort.ts";
 import { seedOr } from "../support/run/seed.ts";
 import { laterServers, laterTitles } from "../support/servers/later-servers.ts";
@@ -31,12 +37,7 @@ beforeAll(async () => {
 }, 120_000);
 
 async function buildsOf(name: Build["name"]): Promise<{ pressed: Build; replica: Build }> {
-  const first = await loadBuilds();
-  const second = await loadBuilds();
-  return {
-    pressed: first.find((build) => build.name === name) as Build,
-    replica: second[0] as Build,
-  };
+  return { pressed: await loadBuild(name), replica: await loadBuild() };
 }
 
 function stepsOf(seed: number): Step[] {
@@ -46,15 +47,11 @@ function stepsOf(seed: number): Step[] {
 /** Returns steps of further seeds with commands that have not been used yet. */
 function stepsMissing(coverage: Coverage): Step[] {
   const found: Step[] = [];
-  const probe = new Coverage();
   const wanted = new Set(coverage.missing("data"));
   for (let seed = 1000; seed < 1100 && wanted.size > 0; seed++) {
     for (const step of stepsOf(seed)) {
-      probe.note(step);
-      const missing = new Set(probe.missing("data"));
-      const met = [...wanted].filter((name) => !missing.has(name));
+      const met = commandsOf(step).filter((name) => wanted.delete(name));
       if (met.length > 0) found.push(step);
-      for (const name of met) wanted.delete(name);
     }
   }
   return found;
@@ -116,7 +113,7 @@ for (const name of buildNames) {
 
 /** Returns an engine with some keys in which only the first `count` checks for memory succeed. */
 async function refusing(count: number): Promise<Instance> {
-  const instance = startEngine((await buildsOf("engine-verify")).pressed);
+  const instance = startEngine(await loadBuild("engine-verify"));
   const session = new Session(instance);
   for (let at = 0; at < 100; at++) session.call("SET", `key${at}`, "v".repeat(100));
   entry(instance.build, "limitMemoryChecks")(count);

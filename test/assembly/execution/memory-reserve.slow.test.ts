@@ -10,7 +10,7 @@ import {
   startEngines,
 } from "../../support/engine/harness.ts";
 import { entry, loadBuilds } from "../../support/engine/unit-module.ts";
-import { effort, firstOf } from "../../support/run/effort.ts";
+import { effort, firstOf, orSoak } from "../../support/run/effort.ts";
 import { seeded } from "../../support/run/seed.ts";
 
 /** Behaviour when memory cannot grow: replies are normal or -OOM, nothing traps, and deleting keys frees memory. */
@@ -223,7 +223,7 @@ test("random commands when memory is full keep the invariants", async () => {
     let step = 0;
     let last: string[] = [];
     try {
-      for (; step < effort(1_500, 6_000); step++) {
+      for (; step < effort(1_500, orSoak(3_000, 6_000)); step++) {
         last = (commands[random() % commands.length] as () => string[])();
         session.nowMs += 10;
         session.feed(encode(last), random() % 3 === 0 ? [1 + (random() % 10)] : []);

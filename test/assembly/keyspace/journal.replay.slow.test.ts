@@ -9,7 +9,7 @@ import { followedBy } from "../../compat/differential/later/dialects.ts";
 import { families } from "../../compat/differential/types.ts";
 import { Values } from "../../compat/differential/values.ts";
 import { limitEncodings, shortDigestOf } from "../../support/engine/digest.ts";
-import { encode, Session, setVersionBack, startEngines } from "../../support/engine/harness.ts";
+import { encode, Session, setVersionBack, startOneEngine } from "../../support/engine/harness.ts";
 import {
   documentCommand,
   filterCommand,
@@ -40,8 +40,8 @@ function detailsOf(session: Session) {
 }
 
 async function startPair(skewMs: number) {
-  const [source] = await startEngines(16, 1);
-  const [target] = await startEngines(16, 2);
+  const source = await startOneEngine(16, 1);
+  const target = await startOneEngine(16, 2);
   for (const { engine } of [source, target]) engine.setSetting(Setting.Journal, 1);
   target.engine.setSetting(Setting.Replica, 1);
   const primary = new Session(source);
@@ -184,7 +184,7 @@ test.each([
       documentCommand,
       filterCommand,
     ]) {
-      for (let step = 0; step < 1000; step++) {
+      for (let step = 0; step < orSoak(400, 1000); step++) {
         const command = make(prng, primary.nowMs);
         run(command.split(" "));
         if (prng.chance(0.05))
@@ -202,7 +202,7 @@ test.each([
     const later = followedBy("atoll").data;
     for (const family of [stringCommands, ...families]) {
       const weighted = family.flatMap((row) => Array(Math.ceil(row[0])).fill(row));
-      for (let step = 0; step < 3000; step++) {
+      for (let step = 0; step < orSoak(1200, 3000); step++) {
         const others = prng.chance(0.2) ? genericCommands : later;
         const [, make] = prng.pick(prng.chance(0.7) ? weighted : others);
         run(make(source));

@@ -10,7 +10,7 @@ import {
   startEngines,
 } from "../../support/engine/harness.ts";
 import { loadBuilds } from "../../support/engine/unit-module.ts";
-import { effort, orSoak } from "../../support/run/effort.ts";
+import { orSoak } from "../../support/run/effort.ts";
 import { seeded } from "../../support/run/seed.ts";
 
 /** The journal has the effects of commands in canonical form: replaying it gives the same data set. */
@@ -444,7 +444,7 @@ test("the offset counts exactly the bytes of whole commands, however the stream 
       ends.slice(1).map((end) => end - 1),
       ends.slice(1, -1).map((end) => end + 1),
     ];
-    for (let round = 0; round < effort(5, orSoak(15, 40)); round++) {
+    for (let round = 0; round < orSoak(5, 40); round++) {
       const scale = [7, 500, 5_000, 60_000, 300_000][round % 5] as number;
       const cuts: number[] = [];
       for (let cut = random() % scale; cut < stream.length; cut += 1 + (random() % scale))

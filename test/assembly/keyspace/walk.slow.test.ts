@@ -4,7 +4,7 @@ import { beforeAll, expect, test } from "bun:test";
 import { Session, sound, startEngines } from "../../support/engine/harness.ts";
 import { batch, scanAll } from "../../support/engine/keyspace.ts";
 import { loadBuilds } from "../../support/engine/unit-module.ts";
-import { effort } from "../../support/run/effort.ts";
+import { effort, orSoak } from "../../support/run/effort.ts";
 import { seeded } from "../../support/run/seed.ts";
 
 beforeAll(async () => {
@@ -23,7 +23,10 @@ test("SCAN returns every key that exists throughout, despite other changes and r
       ["{t}", 200],
     ] as const) {
       const session = new Session(instance);
-      const stays = Array.from({ length: effort(300, 1_000) }, (_, index) => `${tag}stay${index}`);
+      const stays = Array.from(
+        { length: effort(300, orSoak(500, 1_000)) },
+        (_, index) => `${tag}stay${index}`,
+      );
       batch(
         session,
         stays.map((key) => ["SET", key, "1"]),

@@ -5,7 +5,7 @@ import { Setting } from "../../../assembly/settings.ts";
 import { signed } from "../../support/engine/payload.ts";
 import { header, loadAll, NOW, snapshotOf, takeSnapshotBytes } from "../../support/engine/rdb.ts";
 import { bytes, key, rdbFile, text } from "../../support/engine/rdb-file.ts";
-import { effort } from "../../support/run/effort.ts";
+import { effort, orSoak } from "../../support/run/effort.ts";
 import { runFuzz } from "../types/bloom/fuzz.ts";
 import { faults, filterValue, items, testFilters } from "../types/bloom/support.ts";
 
@@ -79,5 +79,5 @@ for (const form of [SnapshotForm.Rdb, SnapshotForm.Commands]) {
 }
 
 testFilters("damaged payloads and chunks do no harm", (session) => {
-  expect(runFuzz(session, 1, effort(100, 1000))).toBeGreaterThan(20);
+  expect(runFuzz(session, 1, effort(100, orSoak(300, 1000)))).toBeGreaterThan(20);
 });

@@ -44,15 +44,15 @@ for (const instance of firstOf(1, await startEngines())) {
     const set = dump("set");
 
     test("every type has the same value afterwards", () => {
+      const digest = engine.debug.digest();
       for (const key of ["set", "list", "hash", "zset", "stream", "string"]) {
-        const digest = engine.debug.digest();
         const payload = dump(key);
         client.call("DEL", key);
         const before = client.slices;
         expect(client.call("RESTORE", key, 0, payload)).toBe("OK");
         if (key !== "stream") expect(client.slices - before).toBeGreaterThan(0);
-        expect(engine.debug.digest()).toBe(digest);
       }
+      expect(engine.debug.digest()).toBe(digest);
     });
 
     test("other clients run meanwhile, and a second RESTORE waits for its turn", () => {

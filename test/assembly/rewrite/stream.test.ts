@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { ClientFlag, SnapshotForm } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
-import { Session, sound, startEngines } from "../../support/engine/harness.ts";
+import { Session, sound, startOneEngine } from "../../support/engine/harness.ts";
 import { takeSnapshotBytes } from "../../support/engine/rdb.ts";
 import { run } from "../../support/engine/streams.ts";
 
@@ -20,7 +20,7 @@ function rewrite({ engine, nowMs }: Session): Buffer {
 test.each([[["XDEL s 2"]], [["XTRIM s MAXLEN 0"]], [["XNACK s g FAIL IDS 2 3 2", "XDEL s 1 3"]]])(
   "pending entries survive %j and a rewrite",
   async (commands) => {
-    const [instance] = await startEngines();
+    const instance = await startOneEngine();
     const session = new Session(instance);
     run(session, ...entries, "XREADGROUP GROUP g c STREAMS s >", ...commands);
     const before = run(session, "XINFO STREAM s FULL");
@@ -39,7 +39,7 @@ test.each([[["XDEL s 2"]], [["XTRIM s MAXLEN 0"]], [["XNACK s g FAIL IDS 2 3 2",
 );
 
 test("a client cannot make a missing entry pending", async () => {
-  const session = new Session((await startEngines())[0]);
+  const session = new Session(await startOneEngine());
   expect(run(session, ...entries, "XCLAIM s g c 0 9 JUSTID FORCE FORCE")).toEqual([]);
   expect(run(session, "XNACK s g FAIL IDS 1 9 FORCE FORCE")).toBe(0);
   session.engine.setSetting(Setting.Journal, 1);

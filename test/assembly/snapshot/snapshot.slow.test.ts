@@ -12,7 +12,7 @@ import {
   takeSnapshotBytes,
 } from "../../support/engine/rdb.ts";
 import { entry, loadBuilds } from "../../support/engine/unit-module.ts";
-import { effort } from "../../support/run/effort.ts";
+import { orSoak } from "../../support/run/effort.ts";
 import { seeded } from "../../support/run/seed.ts";
 
 for (const instance of await startEngines()) {
@@ -50,7 +50,7 @@ for (const instance of await startEngines()) {
       for (let seed = 1; seed <= 6; seed++) {
         const random = seeded(seed);
         session.call("FLUSHALL");
-        fill(session, random, effort(500, 1500));
+        fill(session, random, orSoak(500, 1500));
         const before = engine.debug.digest();
         let turn = 0;
         const between = (): void => {

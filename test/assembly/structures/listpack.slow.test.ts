@@ -1,6 +1,7 @@
 import { beforeAll, expect, test } from "bun:test";
 import fc from "fast-check";
 import { type Build, entry, loadBuilds, put, take } from "../../support/engine/unit-module.ts";
+import { orSoak } from "../../support/run/effort.ts";
 import { forAll, int64, listOf, repeated, stepsOf, weighted } from "../../support/run/property.ts";
 import { testWithRedis } from "../../support/servers/oracle.ts";
 import { startServer } from "../../support/servers/server.ts";
@@ -230,9 +231,9 @@ const changes = fc.record({
   other: fc.option(fc.nat(), { freq: 2 }),
 });
 
-test("after 10 000 random changes the bytes equal the encoded elements of a model", async () => {
+test("after random changes the bytes equal the encoded elements of a model", async () => {
   const packs = (await loadBuilds()).map((build) => new Pack(build));
-  forAll(2, stepsOf(changes, 5000), (steps) => {
+  forAll(orSoak(1, 2), stepsOf(changes, 5000), (steps) => {
     for (const pack of packs) {
       if (pack.count > 0) pack.delete(0, pack.count);
       const model: string[] = [];

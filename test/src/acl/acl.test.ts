@@ -11,7 +11,7 @@ import {
 } from "../../compat/differential/acl.ts";
 import { generateSteps } from "../../compat/differential/generate.ts";
 import type { Reply, RespClient } from "../../support/clients/resp-client.ts";
-import { effort } from "../../support/run/effort.ts";
+import { effort, orSoak } from "../../support/run/effort.ts";
 import { seedOr } from "../../support/run/seed.ts";
 import { asOracle, describeWithRedis } from "../../support/servers/oracle.ts";
 import { Shared } from "../../support/servers/shared-server.ts";
@@ -81,7 +81,9 @@ describeWithRedis("ACL beside redis-server", () => {
 
   test(`random rules are accepted, refused and shown in the same way, seed ${seed}`, async () => {
     const prng = new Prng(seed);
-    await expectSame(Array.from({ length: effort(1000, 5000) }, () => aclCommand(prng)));
+    await expectSame(
+      Array.from({ length: effort(1000, orSoak(2000, 5000)) }, () => aclCommand(prng)),
+    );
   });
 
   test(`random users may run the same random commands, seed ${seed}`, async () => {
@@ -89,7 +91,7 @@ describeWithRedis("ACL beside redis-server", () => {
     const some = (rule: typeof nameRule) => Array.from({ length: prng.below(5) }, () => rule(prng));
     const selector = () => [prng.pick(["+@all", "-@all"]), ...some(commandRule), ...some(nameRule)];
     const verdicts = new Set<string>();
-    for (let round = 0; round < effort(10, 40); round++) {
+    for (let round = 0; round < effort(10, orSoak(20, 40)); round++) {
       const commands = generateSteps(seed * 1000 + round, {
         count: 200,
         protocol: 2,

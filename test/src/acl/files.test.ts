@@ -9,7 +9,7 @@ import { describeUser, newUser, withRules } from "../../../src/acl/user.ts";
 import { Prng } from "../../../src/base/prng.ts";
 import { quote, splitArguments } from "../../../src/config/quoting.ts";
 import { commandRule, nameRule } from "../../compat/differential/acl.ts";
-import { effort } from "../../support/run/effort.ts";
+import { effort, orSoak } from "../../support/run/effort.ts";
 import { testWithRedis } from "../../support/servers/oracle.ts";
 import { spawnServer, startServer, type TestServer } from "../../support/servers/server.ts";
 
@@ -38,7 +38,7 @@ test("every user that is written loads as the same user, seed 1", () => {
     Array.from({ length: prng.below(6) }, () =>
       prng.pick([nameRule(prng), commandRule(prng), prng.pick(odd)]),
     );
-  for (let round = 0; round < effort(400, 2000); round++) {
+  for (let round = 0; round < effort(400, orSoak(800, 2000)); round++) {
     const words = [">x", ...rules(), `(${rules().map(quote).join(" ")})`];
     const user = withRules(newUser("resetchannels"), words, "resetchannels");
     if (!user.ok) continue;

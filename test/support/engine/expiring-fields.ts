@@ -2,12 +2,12 @@
 import { Setting } from "../../../assembly/settings.ts";
 import { type Instance, Session, startEngine } from "./harness.ts";
 import { NOW } from "./rdb.ts";
-import { loadBuilds } from "./unit-module.ts";
+import { buildNames, loadBuild } from "./unit-module.ts";
 
 /** `start` returns a new engine of the build. */
-export const builds = (await loadBuilds()).map(({ name }, index) => ({
+export const builds = buildNames.map((name) => ({
   name,
-  start: async (): Promise<Instance> => startEngine((await loadBuilds())[index]!),
+  start: async (): Promise<Instance> => startEngine(await loadBuild(name)),
 }));
 
 export function open(instance: Instance, entries = 512, longest = 64): Session {

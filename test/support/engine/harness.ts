@@ -12,7 +12,7 @@ import { Engine } from "../../../src/engine/engine.ts";
 import type { EngineExports } from "../../../src/engine/exports.ts";
 import { ReplyGuard } from "../../../src/engine/replies.ts";
 import { takeKeyEvents } from "../../../src/node/pubsub/key-events.ts";
-import { type Build, entry, loadBuilds } from "./unit-module.ts";
+import { type Build, entry, loadBuild, loadBuilds } from "./unit-module.ts";
 
 export interface Instance {
   readonly name: string;
@@ -20,7 +20,7 @@ export interface Instance {
   readonly build: Build;
 }
 
-const table = new CommandTable();
+const engineRows = new CommandTable().engineRows();
 
 /** Returns a started engine in a new instance of each build, with the default limits of Redis. */
 export async function startEngines(databases = 16, seed = 1): Promise<Instance[]> {
@@ -30,7 +30,12 @@ export async function startEngines(databases = 16, seed = 1): Promise<Instance[]
 
 /** Returns a started engine of the build with assertions, which every run has. */
 export async function startVerifyEngine(): Promise<Instance> {
-  return startEngine((await loadBuilds()).find(({ name }) => name === "engine-verify")!);
+  return startEngine(await loadBuild("engine-verify"));
+}
+
+/** Returns only the first engine of `startEngines`. In a full run it is that of the release. */
+export async function startOneEngine(databases = 16, seed = 1): Promise<Instance> {
+  return startEngine(await loadBuild(), databases, seed);
 }
 
 export function startEngine(build: Build, databases = 16, seed = 1): Instance {
@@ -40,7 +45,7 @@ export function startEngine(build: Build, databases = 16, seed = 1): Instance {
   build.views["wasm"] = wasm;
   const instance = { wasm, memory: build.views, guard: new ReplyGuard() };
   const engine = new Engine({ databases, seed: [seed, seed * 7 + 1] }, instance);
-  engine.setCommands(table.engineRows());
+  engine.setCommands(engineRows);
   engine.setSetting(Setting.ProtoMaxBulkLength, 512 * 1024 * 1024);
   engine.setSetting(Setting.QueryBufferLimit, 1024 * 1024 * 1024);
   engine.setSetting(Setting.ReportedVersion, versionNumber(defaultReportedVersion));
@@ -95,8 +100,8 @@ export class Session {
   stopsAtSlices = false;
   /** The `Yield` that the client is parked on, if any. */
   parkedOn: Yield | undefined;
-  /** Reply bytes that were not taken yet. */
-  output: Buffer[] = [];
+  /** Replies that were not taken yet, with one character per byte. */
+  output: string[] = [];
   /** Journal bytes of this session's calls. */
   journal: Buffer[] = [];
   /** `database:key` of the keys that this session's calls have reported as ready. */
@@ -143,7 +148,9 @@ export class Session {
     let at = 0;
     for (const cut of [...cuts, bytes.length]) {
       for (; at < cut && !this.closed; ) {
-        const chunk = bytes.subarray(at, Math.min(cut, at + 524288));
+        const end = Math.min(cut, at + 524288);
+        // A view of a new buffer costs more than most commands.
+        const chunk = at === 0 && end === bytes.length ? bytes : bytes.subarray(at, end);
         at += chunk.length;
         this.run(this.engine.execute(this.handle, chunk, this.nowMs));
       }
@@ -247,14 +254,14 @@ export class Session {
       },
     });
     if (this.engine.replies.length > 0) {
-      this.output.push(Buffer.from(this.engine.replies.view()));
+      this.output.push(latin1Text(this.engine.replies.view()));
       this.engine.replies.clear();
     }
   }
 
   /** Returns the raw replies so far, with one character per byte. */
   raw(): string {
-    const text = Buffer.concat(this.output).toString("latin1");
+    const text = this.output.join("");
     this.output = [];
     return text;
   }

@@ -51,7 +51,9 @@ export function randomValue(random: () => number): Uint8Array {
   if (pick === 3) return Buffer.from("x".repeat(random() % 3000));
   if (pick === 4) return Buffer.from(`0${random() % 100}`);
   const length = pick === 5 ? random() % 20000 : random() % 60;
-  return Uint8Array.from({ length }, () => (random() % 3 === 0 ? random() : 97));
+  const bytes = new Uint8Array(length);
+  for (let at = 0; at < length; at++) bytes[at] = random() % 3 === 0 ? random() : 97;
+  return bytes;
 }
 
 /** Adds `count` random writes of keys, some with an expiry time, in databases 0, 1 and 9. */

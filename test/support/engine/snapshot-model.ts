@@ -6,7 +6,7 @@
 import { describe, expect, test } from "bun:test";
 import { ClientFlag, LoadStatus, SnapshotForm, Yield } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
-import { effort } from "../run/effort.ts";
+import { isSoak } from "../run/effort.ts";
 import { seeded } from "../run/seed.ts";
 import { encode, type Instance, type Reply, Session, sound, startEngines } from "./harness.ts";
 import { header, loadAll, NOW, snapshotOf, takeSnapshotBytes } from "./rdb.ts";
@@ -145,9 +145,9 @@ export async function testSnapshots(
     target.engine.setSetting(Setting.Replica, 1);
 
     describe(`snapshots under writes (${name})`, () => {
-      // Without full effort, the builds share the seeds.
-      const first = name === "engine-verify" ? firstSeed : firstSeed + effort(1, 0);
-      for (let seed = first; seed <= lastSeed; seed += effort(2, 1)) {
+      for (let seed = firstSeed; seed <= lastSeed; seed++) {
+        // Outside the soak the builds take turns, two seeds at a time, so that each gets both kinds of clients.
+        if (!isSoak && (seed >> 1) % targets.length !== build) continue;
         test(`seed ${seed}, ${SnapshotForm[form]}`, () => {
           const random = seeded(seed * 31);
           let nowMs = NOW;

@@ -37,14 +37,14 @@ export function wideEntry(build: Build, name: string): ExportedWide {
 
 /** Writes a text or bytes to `at` in the build's memory. Returns the length in bytes. */
 export function put(build: Build, at: number, data: string | Uint8Array): number {
-  const bytes = typeof data === "string" ? new TextEncoder().encode(data) : data;
-  new Uint8Array(build.memory.buffer).set(bytes, at);
+  const bytes = typeof data === "string" ? Buffer.from(data) : data;
+  build.views.bytes.set(bytes, at);
   return bytes.length;
 }
 
 /** Returns a copy of `length` bytes of the build's memory. */
 export function take(build: Build, at: number, length: number): Uint8Array {
-  return new Uint8Array(build.memory.buffer).slice(at, at + length);
+  return build.views.bytes.slice(at, at + length);
 }
 
 /** As `take`, but returns a text with one character per byte. */
@@ -68,27 +68,30 @@ const moduleOf = memoize(async (name: Build["name"]) => {
   return WebAssembly.compile(await readFile(modulePath(isDraft ? "engine-draft" : name)));
 });
 
-/** Returns a new instance for each of `buildNames`. Without `wallMs`, no time passes in a call. */
-export async function loadBuilds(wallMs = () => 0): Promise<Build[]> {
+/** Returns a new instance of one of `buildNames`. Without `wallMs`, no time passes in a call. */
+export async function loadBuild(name = buildNames[0]!, wallMs = () => 0): Promise<Build> {
+  const guard = new ReplyGuard();
+  const instance = new WebAssembly.Instance(await moduleOf(name), {
+    clock: { wallMs },
+    guard: guard.imports,
+    views: { renew: () => views.renew() },
+  });
+  const views = new EngineMemory(instance.exports);
+  const memory = instance.exports["memory"] as WebAssembly.Memory;
+  return {
+    name,
+    exports: instance.exports as Record<string, Exported>,
+    memory,
+    views,
+    guard,
+    scratch: memory.buffer.byteLength - SCRATCH_BYTES,
+  };
+}
+
+/** Returns a new instance for each of `buildNames`. */
+export async function loadBuilds(wallMs?: () => number): Promise<Build[]> {
   const builds: Build[] = [];
-  for (const name of buildNames) {
-    const guard = new ReplyGuard();
-    const instance = new WebAssembly.Instance(await moduleOf(name), {
-      clock: { wallMs },
-      guard: guard.imports,
-      views: { renew: () => views.renew() },
-    });
-    const views = new EngineMemory(instance.exports);
-    const memory = instance.exports["memory"] as WebAssembly.Memory;
-    builds.push({
-      name,
-      exports: instance.exports as Record<string, Exported>,
-      memory,
-      views,
-      guard,
-      scratch: memory.buffer.byteLength - SCRATCH_BYTES,
-    });
-  }
+  for (const name of buildNames) builds.push(await loadBuild(name, wallMs));
   return builds;
 }
 
@@ -98,5 +101,6 @@ export async function loadBuilds(wallMs = () => 0): Promise<Build[]> {
 export function growPastTwoGib(build: Build): number {
   const pages = build.memory.buffer.byteLength / 65536;
   build.memory.grow(32768 + 64 - pages);
+  build.views.renew();
   return 32768 * 65536;
 }

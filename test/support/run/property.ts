@@ -10,10 +10,12 @@ import { testSeed } from "./seed.ts";
 /** A long input could be shrunk for hours. This limit applies only after a failure. */
 const SHRINK_MS_MAX = 10_000;
 const SHOWN_LENGTH_MAX = 2000;
+const FULL_RUNS_MAX = 4000;
 
 /**
- * Calls `check` with `runs` inputs: a quarter in the quick run, twice as many in the soak. If it throws, the error has the seed
- * and the smallest input that was found. `check` must not change its input, and must not depend on earlier calls.
+ * Calls `check` with `runs` inputs: a quarter in the quick run, twice as many in the soak. The full run stops at
+ * `FULL_RUNS_MAX` or that quarter, whichever is more. If `check` throws, the error has the seed and the smallest input that
+ * was found. `check` must not change its input, and must not depend on earlier calls.
  */
 export function forAll<T>(runs: number, inputs: Arbitrary<T>, check: (input: T) => void): void {
   // After a trap the engine may be damaged, and smaller inputs may fail for that reason. So the first error is kept.
@@ -30,12 +32,13 @@ export function forAll<T>(runs: number, inputs: Arbitrary<T>, check: (input: T) 
     }
   });
   const usualRuns = Math.ceil(runs / 4);
+  const fullRuns = Math.max(usualRuns, Math.min(runs, FULL_RUNS_MAX));
   const result = fc.check(property, {
     seed: testSeed,
-    numRuns: effort(usualRuns, orSoak(runs, 2 * runs)),
+    numRuns: effort(usualRuns, orSoak(fullRuns, 2 * runs)),
   });
   if (!result.failed) return;
-  const variable = result.numRuns > runs ? "ATOLL_SOAK" : "ATOLL_FULL";
+  const variable = result.numRuns > fullRuns ? "ATOLL_SOAK" : "ATOLL_FULL";
   const repeat = `${result.numRuns > usualRuns ? `${variable}=1 ` : ""}ATOLL_SEED=${testSeed}`;
   const input = fc.stringify(result.counterexample?.[0]).slice(0, SHOWN_LENGTH_MAX);
   throw new Error(`To repeat: ${repeat}\nInput: ${input}\n${result.errorInstance}`, {

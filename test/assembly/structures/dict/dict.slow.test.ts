@@ -7,7 +7,7 @@ import {
   put,
   wideEntry,
 } from "../../../support/engine/unit-module.ts";
-import { effort } from "../../../support/run/effort.ts";
+import { orSoak } from "../../../support/run/effort.ts";
 import { forAll, int64, stepsOf } from "../../../support/run/property.ts";
 import { seeded } from "../../../support/run/seed.ts";
 
@@ -144,7 +144,7 @@ test("random changes match a Map while the table grows and shrinks", () => {
   for (const [range, count] of [
     [20, 3_000],
     [600, 20_000],
-    effort([6_000, 24_000], [30_000, 120_000]),
+    orSoak([6_000, 24_000], [30_000, 120_000]),
   ] as const) {
     forAll(1, stepsOf(fc.tuple(fc.nat(9), fc.nat(range - 1), fc.nat()), count), (steps) => {
       for (const build of builds) {
@@ -187,8 +187,8 @@ test("a scan returns every record that exists throughout, despite other changes 
     for (const [stay, swing, seed] of [
       [5, 40, 11],
       [300, 100, 12],
-      [effort(600, 2_000), effort(600, 2_000), 13],
-      [500, effort(1_000, 4_000), 14],
+      [orSoak(600, 2_000), orSoak(600, 2_000), 13],
+      [500, orSoak(1_000, 4_000), 14],
     ] as const) {
       const random = seeded(seed);
       const table = new Table(build);

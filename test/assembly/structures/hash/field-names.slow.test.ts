@@ -12,7 +12,7 @@ import {
 import { signed } from "../../../support/engine/payload.ts";
 import { bytes, listpack, text } from "../../../support/engine/rdb-file.ts";
 import { entry } from "../../../support/engine/unit-module.ts";
-import { effort } from "../../../support/run/effort.ts";
+import { orSoak } from "../../../support/run/effort.ts";
 import { seeded } from "../../../support/run/seed.ts";
 import { describeWithRedis } from "../../../support/servers/oracle.ts";
 import { startServer } from "../../../support/servers/server.ts";
@@ -206,7 +206,7 @@ describeWithRedis("shared field names compared with redis-server", () => {
       await client.call("CONFIG", "SET", "hash-max-listpack-entries", "24");
       await client.call("CONFIG", "SET", "hash-max-listpack-value", "70");
       const sessions = (await startEngines()).map((instance) => started(instance));
-      for (let step = 0; step < effort(2000, 6000); step++) {
+      for (let step = 0; step < orSoak(2000, 6000); step++) {
         const argv = command(random, false);
         const isTable =
           argv[0] === "DUMP" &&

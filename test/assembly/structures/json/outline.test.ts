@@ -7,7 +7,7 @@ import { Prng } from "../../../../src/base/prng.ts";
 import { sound } from "../../../support/engine/harness.ts";
 import { testEngines } from "../../../support/engine/transcript.ts";
 import { entry } from "../../../support/engine/unit-module.ts";
-import { effort } from "../../../support/run/effort.ts";
+import { effort, orSoak } from "../../../support/run/effort.ts";
 import { testSeed } from "../../../support/run/seed.ts";
 
 const upTo = (count: number) => [...Array(count).keys()];
@@ -140,7 +140,7 @@ testEngines("outlines stay right through random changes", (session) => {
   const part = () => ({ map: mapOf(500), list: upTo(500) });
   const model = { a: part(), b: part() };
   session.call("JSON.SET", "k", "$", JSON.stringify(model));
-  for (let round = 0; round < effort(1500, 20_000); round++) {
+  for (let round = 0; round < effort(500, orSoak(1500, 20_000)); round++) {
     const [name, path, ...rest] = randomChange(prng, model, round % 500 < 200);
     const words = rest.map((each) => (each instanceof Buffer ? each : JSON.stringify(each)));
     session.call(`JSON.${name}`, "k", path, ...words);

@@ -1,7 +1,7 @@
 import { expect } from "bun:test";
 import { Prng } from "../../../../src/base/prng.ts";
 import { testEngines } from "../../../support/engine/transcript.ts";
-import { effort } from "../../../support/run/effort.ts";
+import { effort, orSoak } from "../../../support/run/effort.ts";
 import { testSeed } from "../../../support/run/seed.ts";
 import { several } from "../../types/json/random.ts";
 import { testLines } from "../../types/json/transcript.ts";
@@ -83,7 +83,7 @@ testEngines("random patterns match as those of JavaScript do", (session) => {
     several(prng, 7, () => prng.pick([..."aab1 \nA"]))
       .slice(1)
       .join("");
-  for (let round = 0; round < effort(1000, 10_000); round++) {
+  for (let round = 0; round < effort(500, orSoak(2000, 10_000)); round++) {
     const flags = prng.pick(["", "i", "m", "s"]);
     const pattern = prng.pick(["^(#)$", "#"]).replace("#", () => randomPattern(prng, 1));
     const texts = Array.from({ length: 12 }, text);

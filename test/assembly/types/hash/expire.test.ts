@@ -8,7 +8,7 @@ import { builds, journal, open } from "../../../support/engine/expiring-fields.t
 import { type Reply, Session, sound } from "../../../support/engine/harness.ts";
 import { pairsOf } from "../../../support/engine/hashes.ts";
 import { loadAll, NOW, snapshotOf } from "../../../support/engine/rdb.ts";
-import { effort } from "../../../support/run/effort.ts";
+import { orSoak } from "../../../support/run/effort.ts";
 import { seeded, seedOr } from "../../../support/run/seed.ts";
 
 for (const { name, start } of builds) {
@@ -336,7 +336,7 @@ for (const { name, start } of builds) {
           follower.nowMs = session.nowMs;
           follower.feed(Buffer.from(session.journalText(), "latin1"));
         };
-        for (let step = 0; step < effort(1500, 6000); step++) {
+        for (let step = 0; step < orSoak(1500, 6000); step++) {
           const field = `f${random() % 25}`;
           const known = live(field);
           const kind = random() % 24;

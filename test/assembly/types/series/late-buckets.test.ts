@@ -1,18 +1,18 @@
 import { expect, test } from "bun:test";
 import { Prng } from "../../../../src/base/prng.ts";
-import { Session, startEngines } from "../../../support/engine/harness.ts";
+import { Session, startVerifyEngine } from "../../../support/engine/harness.ts";
 import { testEngines } from "../../../support/engine/transcript.ts";
 import { entry } from "../../../support/engine/unit-module.ts";
-import { effort } from "../../../support/run/effort.ts";
+import { effort, orSoak } from "../../../support/run/effort.ts";
 import { testSeed } from "../../../support/run/seed.ts";
 import { fill, run } from "./support.ts";
 
 const names = ["avg", "twa", "std.s", "countnan", "last"];
 
 testEngines("late samples give the same bits together as one by one", (session) => {
-  for (let round = 0; round < effort(2, 40); round++) {
+  for (let round = 0; round < effort(1, orSoak(4, 40)); round++) {
     const prng = new Prng(testSeed + round);
-    const retention = prng.pick([0, 500_000]);
+    const retention = round % 2 === 0 ? 500_000 : 0;
     let newest = 999_000;
     const samples = Array.from({ length: 200 }, () => {
       const isNew = prng.chance(0.1);
@@ -53,7 +53,7 @@ testEngines("late samples give the same bits together as one by one", (session) 
 });
 
 test("late samples between new ones sum up their bucket only twice", async () => {
-  const verify = (await startEngines()).find(({ name }) => name.includes("verify"));
+  const verify = await startVerifyEngine();
   const session = new Session(verify);
   const countSums = entry(verify.build, "countBucketSums");
   for (const name of ["avg", "twa"]) {

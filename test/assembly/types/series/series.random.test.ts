@@ -4,26 +4,26 @@ import { Setting } from "../../../../assembly/settings.ts";
 import {
   Session,
   sound,
-  startEngines,
+  startOneEngine,
   startVerifyEngine,
 } from "../../../support/engine/harness.ts";
 import { entry } from "../../../support/engine/unit-module.ts";
-import { effort } from "../../../support/run/effort.ts";
+import { effort, orSoak } from "../../../support/run/effort.ts";
 import { testSeed } from "../../../support/run/seed.ts";
 import { fuzzOldVersions, runFuzz } from "./fuzz.ts";
 import { runModel } from "./model.ts";
 
-const instances = [(await startEngines())[0], await startVerifyEngine()];
+const instances = [await startOneEngine(), await startVerifyEngine()];
 
 test("late samples, deletions, rules and retention follow the model, and a replica gets the same bits", () => {
-  for (let run = 0; run < effort(2, 8); run++) {
+  for (let run = 0; run < effort(2, orSoak(4, 8)); run++) {
     runModel(instances[run % 2], instances[1 - (run % 2)], testSeed + run, 120);
   }
 });
 
 test("damaged payloads and parts are refused, or give a valid series", () => {
   let accepted = 0;
-  for (let run = 0; run < effort(4, 20); run++)
+  for (let run = 0; run < effort(4, orSoak(10, 20)); run++)
     accepted += runFuzz(instances[run % 2], testSeed + run, 150);
   expect(accepted).toBeGreaterThan(20);
 });
@@ -36,7 +36,7 @@ test("damaged files of the older versions are refused, or give a valid series", 
 
 test("when any check for memory fails, the data stays what the journal says", async () => {
   const verify = await startVerifyEngine();
-  const [twin] = await startEngines();
+  const twin = await startOneEngine();
   const session = new Session(verify);
   const follower = new Session(twin, { flags: ClientFlag.Primary });
   const answer = entry(verify.build, "limitMemoryChecks");

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { Gate, Setting } from "../../../../assembly/settings.ts";
-import { Session, startEngines } from "../../../support/engine/harness.ts";
+import { Session, startOneEngine } from "../../../support/engine/harness.ts";
 import { DAY, infoOf, passTime, run } from "./support.ts";
 
 const HOUR = DAY / 24;
@@ -8,7 +8,7 @@ const reported = ({ engine, nowMs }) => engine.holds.list(nowMs, 9).map(({ sampl
 
 /** Starts an engine with a series whose newest sample leaves the retention after three hours. */
 async function start(followsClock: boolean): Promise<Session> {
-  const session = new Session((await startEngines())[0]);
+  const session = new Session(await startOneEngine());
   session.nowMs = 1000 * DAY;
   run(
     session,
@@ -46,7 +46,7 @@ for (const mistake of ["a jump", "turning the directive on"]) {
 
 /** Starts an engine on this day, with a retention of ten days and hourly samples from day 990 to day 1000. */
 async function startOnDay(day: number, ...commands: string[]): Promise<Session> {
-  const session = new Session((await startEngines())[0]);
+  const session = new Session(await startOneEngine());
   session.nowMs = 2000 * DAY;
   for (let time = 990 * DAY; time <= 1000 * DAY; time += HOUR)
     run(session, `TS.ADD k ${time} 1 RETENTION ${10 * DAY}`);
@@ -93,7 +93,7 @@ test("a silent sensor ages without a report, also if the clock is set only after
 });
 
 test("a step of the clock during the load is judged once all series are there", async () => {
-  const session = new Session((await startEngines())[0]);
+  const session = new Session(await startOneEngine());
   const { engine } = session;
   engine.setSetting(Setting.SeriesFollowClock, 1);
   engine.setSetting(Setting.Gates, Gate.Loading);

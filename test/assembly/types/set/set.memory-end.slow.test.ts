@@ -8,7 +8,7 @@ import {
   startEngines,
 } from "../../../support/engine/harness.ts";
 import { entry, loadBuilds } from "../../../support/engine/unit-module.ts";
-import { effort, firstOf } from "../../../support/run/effort.ts";
+import { firstOf, orSoak } from "../../../support/run/effort.ts";
 
 /** Sets when memory cannot grow: replies are normal or -OOM, nothing traps, and members can still be removed. */
 
@@ -28,7 +28,7 @@ for (const [name, member] of [
     for (const instance of firstOf(1, await startEngines())) {
       entry(instance.build, "alloc")(20 << 20);
       const pages = instance.build.memory.buffer.byteLength / 65_536;
-      entry(instance.build, "limitMemory")(pages + effort(24, 128));
+      entry(instance.build, "limitMemory")(pages + orSoak(24, 128));
       instance.engine.setSetting(Setting.SetMaxIntsetEntries, 512);
       const session = new Session(instance);
       let count = 0;

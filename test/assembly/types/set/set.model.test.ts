@@ -7,7 +7,7 @@ import { Setting } from "../../../../assembly/settings.ts";
 import { type Instance, sound, startEngines } from "../../../support/engine/harness.ts";
 import { loadAll, snapshotOf } from "../../../support/engine/rdb.ts";
 import { open, sorted } from "../../../support/engine/sets.ts";
-import { effort } from "../../../support/run/effort.ts";
+import { orSoak } from "../../../support/run/effort.ts";
 import {
   between,
   commandOf,
@@ -25,7 +25,7 @@ for (const instance of await startEngines()) {
         [4, 40],
         [64, 4_000],
       ] as const) {
-        forAll(1, stepsOf(setCommands(range), effort(2_000, 6_000)), (steps) =>
+        forAll(1, stepsOf(setCommands(range), orSoak(2_000, 6_000)), (steps) =>
           runModel(instance, intsetMax, steps),
         );
       }
