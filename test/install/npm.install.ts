@@ -77,13 +77,13 @@ describe("from the file of npm pack", () => {
 });
 
 /**
- * Adds the checkout's modules to the repository, so that the installation does not compile the same engine again. They
+ * Adds the checkout's engines to the repository, so that the installation runs the compiler only for Lua. They
  * are links, because git keeps no modification times, and the build would consider copies stale.
  */
 async function addCompiledModules(repository: string): Promise<void> {
   await buildStale(serverModules);
   mkdirSync(join(repository, "build", "out"));
-  for (const module of serverModules.map(modulePath)) {
+  for (const module of serverModules.filter((name) => name !== "lua").map(modulePath)) {
     for (const path of [module, `${module}.inputs.json`])
       symlinkSync(path, join(repository, relative(root, path)));
   }

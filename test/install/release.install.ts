@@ -124,12 +124,12 @@ describeWith({ programs: ["dpkg-deb"] }, "npm run release", () => {
     );
   });
 
-  // CI emulates only single servers and tools: above, and in `test/src/engine/simd.slow.test.ts`.
+  // Without AVX, CI runs only a single server and the tools: `test/src/engine/simd.slow.test.ts`.
   const emulatedClusters = [
     ["x64 without AVX", "x64", WITHOUT_AVX],
     ["arm64", "arm64", ARM64],
   ] as const;
-  for (const [what, name, emulator] of orSoak([], emulatedClusters)) {
+  for (const [what, name, emulator] of emulatedClusters.slice(orSoak(1, 0))) {
     describeWith(emulation(emulator), `the archive on ${what}`, () => {
       test(
         "a key survives its primary",

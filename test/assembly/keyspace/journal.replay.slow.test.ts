@@ -170,7 +170,8 @@ test.each([
       journaled.add(`${words[0]}|${words[1]}`.toLowerCase());
     };
 
-    for (const command of [...delivery, "XACK s g 1"]) run(command.split(" "));
+    for (const command of [...delivery, "XNACK s g FAIL IDS 1 1", "XACK s g 1"])
+      run(command.split(" "));
     run(["SET", "lock", "mine"]);
     run(["DELIFEQ", "lock", "mine"]);
     run(["BF.RESERVE", "filter", "0.01", "10"]);

@@ -423,7 +423,7 @@ describe("atoll up", () => {
       expect(await up.ended()).toBe(0);
       const down = [executable, "down", "--dir", join(directory, "foreign")];
       const refused = await runProgram(["unshare", "-r", ...down]);
-      expect((await runProgram(down)).output).toContain("Stopping 1 nodes");
+      expect((await runProgram(down)).output).toContain("Stopping 1 node");
       expect(refused.errors).toContain("the nodes belong to another user");
       expect(refused).toMatchObject({ code: 1 });
     },
