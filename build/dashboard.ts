@@ -4,7 +4,7 @@ import { extname, join, resolve } from "node:path";
 import { isCurrent, produce } from "./outputs.ts";
 import { root } from "./tools.ts";
 
-export const PAGE_FILES = ["build/out/dashboard.js.gz", "build/out/dashboard.css.gz"];
+const PAGE_FILES = ["build/out/dashboard.js.gz", "build/out/dashboard.css.gz"];
 
 /** Builds the files, unless they are current. */
 export async function buildPage(): Promise<void> {

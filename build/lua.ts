@@ -41,6 +41,9 @@ const bridgeFlags = [
   "32768",
   "--lowMemoryLimit",
   "262144",
+  // This warning concerns only memories of 64 bits.
+  "--disableWarning",
+  "201",
 ];
 
 /** Functions of Lua, by their numbers as in `lua-patches.ts`, and those of the bridge that take their place. */

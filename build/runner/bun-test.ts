@@ -25,6 +25,7 @@ export interface Batch {
   readonly processes: number;
   /** How many processes of other batches run meanwhile and have lower numbers: see `test/support/run/ports.ts`. */
   readonly workerOffset: number;
+  readonly env?: Readonly<Record<string, string>>;
   readonly costs: Costs;
   readonly slowness: number;
   /** More options for `bun test`. */
@@ -93,6 +94,7 @@ async function runBun(
     env: {
       // Tests use the compiled program.
       ATOLL_BINARY: executablePath(),
+      ...batch.env,
       ...process.env,
       ...env,
       ATOLL_SLOWNESS: String(batch.slowness),

@@ -15,19 +15,28 @@ export interface Pool {
   readonly processes: number;
   /** The number of processes in the earlier pools of the same stage. */
   readonly workerOffset: number;
+  readonly env?: Readonly<Record<string, string>>;
 }
 
+/** The test of a box starts its boxes as daemons, without the helper. */
+const SITE_FOUNDERS = ["test/support/site/site.ts", "test/src/box/box.slow.test.ts"];
 const SERVER_HELPER = join(root, "test/support/servers/server.ts");
 const SCALED_TIMES = join(root, "test/support/run/machine-speed.ts");
+/** These keep the cores busy with packages, a browser or random commands. Their own nodes have long timeouts. */
+const HEAVY_FILES = /\.install\.ts$|\.browser\.|^test\/compat\/differential\//;
+/**
+ * The runtime has room for only a few WebAssembly memories, and collects all garbage whenever that runs short. Most tests
+ * of the engine create several. The other pools do without this variable, because their servers would inherit it.
+ */
+const MANY_ENGINES = { BUN_JSC_maxNumWasmFastMemories: "64" };
 const cachedImportsOf = memoize(importsOf);
 
 export function poolOf(file: string): PoolName {
-  // These mostly compile, compress and emulate. Their nodes have long timeouts.
-  if (file.endsWith(".install.ts")) return "servers";
   const reached = reachableFiles(join(root, file), cachedImportsOf);
-  if (reached.has(join(root, "test/support/site/site.ts"))) return "sites";
+  if (SITE_FOUNDERS.some((path) => reached.has(join(root, path)))) return "sites";
   if (!reached.has(SERVER_HELPER) && !reached.has(join(root, "build/executable.ts")))
     return "computation";
+  if (HEAVY_FILES.test(file)) return "servers";
   // `scaled` marks a timeout that must not run out by accident. The helper of all servers scales only its waits.
   const hasTimeouts = (path: string): boolean =>
     path !== SERVER_HELPER && cachedImportsOf(path).includes(SCALED_TIMES);
@@ -44,11 +53,11 @@ export function stagesFor(cores: number): Pool[][] {
     Math.max(2, Math.min(Math.floor(cores * perCore), max));
   const sites = size(1, 3);
   return [
-    [{ name: "computation", processes: size(1.5, WORKERS), workerOffset: 0 }],
+    [{ name: "computation", processes: size(1.5, WORKERS), workerOffset: 0, env: MANY_ENGINES }],
     [{ name: "servers", processes: size(2.5, WORKERS), workerOffset: 0 }],
     [
       { name: "sites", processes: sites, workerOffset: 0 },
-      { name: "clusters", processes: size(2, WORKERS - sites), workerOffset: sites },
+      { name: "clusters", processes: size(1.5, WORKERS - sites), workerOffset: sites },
     ],
   ];
 }

@@ -7,9 +7,11 @@ test.each([
   ["test/assembly/types/set/set.test.ts", "computation"],
   ["test/src/engine/simd.test.ts", "servers"],
   ["test/install/release.install.ts", "servers"],
+  ["test/src/dashboard/page/page.browser.slow.test.ts", "servers"],
   ["test/servers/cluster/failover.test.ts", "clusters"],
   ["test/servers/sentinel/failover.slow.test.ts", "clusters"],
   ["test/src/cli/up/up.test.ts", "clusters"],
+  ["test/src/box/box.slow.test.ts", "sites"],
   ["test/servers/site/site.test.ts", "sites"],
   ["test/servers/released-tools/released-tools.slow.test.ts", "sites"],
 ])("%s runs in the pool of %s", (file, pool) => {

@@ -1,11 +1,10 @@
 /** Runs simulations in processes of their own, because they replace the runtime's functions for files. */
 import { expect } from "bun:test";
 import { join } from "node:path";
-import { buildStale, serverModules } from "../../../build/wasm.ts";
-import { buildQuality } from "../../support/run/effort.ts";
+import { buildServerModules } from "../../support/servers/server-modules.ts";
 
 async function run(script: string, seed: number, count: number): Promise<string> {
-  await buildStale(serverModules, buildQuality);
+  await buildServerModules();
   const command = [process.execPath, join(import.meta.dir, script), String(seed), String(count)];
   const child = Bun.spawn(command, { stdout: "pipe", stderr: "inherit" });
   const output = await new Response(child.stdout).text();

@@ -1,6 +1,9 @@
 /** Commands that the engine runs, and short scripts, must not create JavaScript objects in the host. */
 import { expect, test } from "bun:test";
 import { join } from "node:path";
+import { buildServerModules } from "../../../support/servers/server-modules.ts";
+
+await buildServerModules();
 
 const commandCount = 500_000;
 /** With this many calls, one collection per megabyte means 10 bytes for each call. */
