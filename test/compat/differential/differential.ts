@@ -73,10 +73,8 @@ export function episode(pair: Pair, options: RunOptions): Step[] {
     mostlyLater: options.mostlyLater,
     favoured: options.favoured,
   }).filter((step) => !without.includes(nameOfStep(step)));
-  const direct = withFewSelfTests(
-    generated,
-    orSoak(options.favoured?.includes("pfselftest") === true, true),
-  );
+  const lacksSelfTest = options.favoured?.includes("pfselftest") === true;
+  const direct = withFewSelfTests(generated, orSoak(lacksSelfTest, true));
   const steps = pair.tolerance.comparable(options.scripts ? throughScripts(seed, direct) : direct);
   return pair.plain?.adapt(seed, steps) ?? steps;
 }
@@ -109,13 +107,15 @@ async function failure(
     JSON.stringify({ oracle, protocol, cluster, replicas, plain, args, steps: shortest }),
   );
   const shown = shrunk === undefined ? shortest.slice(-10) : shortest;
+  const again = `again: ATOLL_SEED=${seed} bun test/compat/differential/differential.ts --oracle ${oracle} --protocol ${protocol}${cluster ? " --cluster" : ""}${options.scripts ? " --scripts" : ""}${plain ? ` --plain ${plain}` : ""}`;
   const lines = [
     `seed ${seed}, RESP${protocol}${cluster ? ", cluster mode" : ""}:`,
     ...(shrunk === undefined ? ["not reduced; the last steps were"] : []),
     ...shown.map((step) => `  ${showStep(step)}`),
     `${`${oracleTitles[oracle]}:`.padEnd(14)}${showText(mismatch.real, 600)}`,
     `Atoll:        ${showText(mismatch.atoll, 600)}`,
-    `again: ATOLL_SEED=${seed} bun test/compat/differential/differential.ts --oracle ${oracle} --protocol ${protocol}${cluster ? " --cluster" : ""}${options.scripts ? " --scripts" : ""}${plain ? ` --plain ${plain}` : ""}`,
+    // The command line cannot favour commands, so the seed alone would give other steps.
+    ...(options.favoured === undefined ? [again] : []),
     `the shortest only: bun test/compat/differential/differential.ts --replay ${file}`,
   ];
   return { report: lines.join("\n") };
