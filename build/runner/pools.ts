@@ -22,7 +22,7 @@ export interface Pool {
 const SITE_FOUNDERS = ["test/support/site/site.ts", "test/src/box/box.slow.test.ts"];
 const SERVER_HELPER = join(root, "test/support/servers/server.ts");
 const SCALED_TIMES = join(root, "test/support/run/machine-speed.ts");
-/** These keep the cores busy with packages, a browser or random commands. Their own nodes have long timeouts. */
+/** These keep the cores busy with packages, a browser or random commands. Their own nodes have timeouts of 3 s or more. */
 const HEAVY_FILES = /\.install\.ts$|\.browser\.|^test\/compat\/differential\//;
 /**
  * The runtime has room for only a few WebAssembly memories, and collects all garbage whenever that runs short. Most tests

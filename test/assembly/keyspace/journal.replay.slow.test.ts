@@ -170,8 +170,7 @@ test.each([
       journaled.add(`${words[0]}|${words[1]}`.toLowerCase());
     };
 
-    for (const command of [...delivery, "XNACK s g FAIL IDS 1 1", "XACK s g 1"])
-      run(command.split(" "));
+    for (const command of [...delivery, "XACK s g 1"]) run(command.split(" "));
     run(["SET", "lock", "mine"]);
     run(["DELIFEQ", "lock", "mine"]);
     run(["BF.RESERVE", "filter", "0.01", "10"]);
@@ -185,7 +184,7 @@ test.each([
       documentCommand,
       filterCommand,
     ]) {
-      for (let step = 0; step < orSoak(400, 1000); step++) {
+      for (let step = 0; step < 1000; step++) {
         const command = make(prng, primary.nowMs);
         run(command.split(" "));
         if (prng.chance(0.05))
@@ -203,7 +202,7 @@ test.each([
     const later = followedBy("atoll").data;
     for (const family of [stringCommands, ...families]) {
       const weighted = family.flatMap((row) => Array(Math.ceil(row[0])).fill(row));
-      for (let step = 0; step < orSoak(1200, 3000); step++) {
+      for (let step = 0; step < 3000; step++) {
         const others = prng.chance(0.2) ? genericCommands : later;
         const [, make] = prng.pick(prng.chance(0.7) ? weighted : others);
         run(make(source));

@@ -2,6 +2,5 @@
 
 import { SnapshotForm } from "../../../assembly/abi.ts";
 import { testSnapshots } from "../../support/engine/snapshot-model.ts";
-import { orSoak } from "../../support/run/effort.ts";
 
-await testSnapshots(SnapshotForm.Commands, 9, orSoak(10, 12));
+await testSnapshots(SnapshotForm.Commands, 9, 12);

@@ -1,7 +1,6 @@
 /** Debian's job queues on the plain port of a replica. `test/bench/job-queues.ts` runs more jobs, and prints times. */
 import { expect, test } from "bun:test";
 import { existsSync } from "node:fs";
-import { isSoak } from "../../support/run/effort.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { standIn } from "../../support/run/needs.ts";
 import { type Fault, startShard } from "./queues/brokers.ts";
@@ -10,8 +9,6 @@ import { type QueueSystem, queueSystems } from "./queues/systems.ts";
 
 const JOBS = 100;
 const TIMEOUT_MS = 300_000;
-/** CI gives each system one of the two faults, and the soak gives it both. */
-const SYSTEM_FOR_OUTAGE = "RQ";
 
 async function run(
   system: QueueSystem,
@@ -30,25 +27,23 @@ for (const system of queueSystems) {
     continue;
   }
 
-  if (isSoak || system.name !== SYSTEM_FOR_OUTAGE)
-    test(
-      `${system.name} continues when the primary is killed during its work`,
-      async () => {
-        const { missing, workerExits, workerLog } = await run(system, "kill", "busy");
-        // Replication is asynchronous, so only the jobs from after the kill are certain.
-        expect(missing.filter((number) => number >= JOBS / 2)).toEqual([]);
-        expect(workerExits, workerLog).toBeLessThanOrEqual(system.endsOnLostReply ? 1 : 0);
-      },
-      TIMEOUT_MS,
-    );
+  test(
+    `${system.name} continues when the primary is killed during its work`,
+    async () => {
+      const { missing, workerExits, workerLog } = await run(system, "kill", "busy");
+      // Replication is asynchronous, so only the jobs from after the kill are certain.
+      expect(missing.filter((number) => number >= JOBS / 2)).toEqual([]);
+      expect(workerExits, workerLog).toBeLessThanOrEqual(system.endsOnLostReply ? 1 : 0);
+    },
+    TIMEOUT_MS,
+  );
 
-  if (isSoak || system.name === SYSTEM_FOR_OUTAGE)
-    test(
-      `an idle worker of ${system.name} outlasts a long outage`,
-      async () => {
-        const { missing, workerExits, workerLog } = await run(system, "outage", "idle");
-        expect({ missing, workerExits }, workerLog).toEqual({ missing: [], workerExits: 0 });
-      },
-      TIMEOUT_MS,
-    );
+  test(
+    `an idle worker of ${system.name} outlasts a long outage`,
+    async () => {
+      const { missing, workerExits, workerLog } = await run(system, "outage", "idle");
+      expect({ missing, workerExits }, workerLog).toEqual({ missing: [], workerExits: 0 });
+    },
+    TIMEOUT_MS,
+  );
 }

@@ -7,7 +7,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test
 import { readFileSync } from "node:fs";
 import { hashSlot } from "../../support/clients/hash-slot.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
-import { effort, firstOf, orSoak } from "../../support/run/effort.ts";
+import { effort, firstOf } from "../../support/run/effort.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { standIn } from "../../support/run/needs.ts";
 import { until } from "../../support/servers/server.ts";
@@ -229,10 +229,7 @@ describe("a primary is lost under load", () => {
     test(`${loss.name}: the replica takes over, clients recover, the old primary follows`, async () => {
       const victim = await shard(loss.shard);
       const { primary, replica } = victim;
-      await until(
-        () => writers.every(({ confirmed }) => confirmed.length > orSoak(50, 100)),
-        20_000,
-      );
+      await until(() => writers.every(({ confirmed }) => confirmed.length > 120), 20_000);
       await loss.lose(primary);
       await untilWritable(victim);
       const earlier = new Set(writers.flatMap(({ confirmed }) => confirmed));

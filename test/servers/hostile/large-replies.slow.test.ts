@@ -115,7 +115,7 @@ test("scripts that are all different leave no garbage", async () => {
   };
   await run(0, 30_000);
   const growth = watchPeak(server.pid);
-  await run(30_000, orSoak(130_000, 400_000));
+  await run(30_000, 400_000);
   expect(growth()).toBeLessThan(40);
 }, 120_000);
 

@@ -8,7 +8,7 @@ import { readdirSync, rmSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { infoText } from "../../../src/resp/info-fields.ts";
 import { hashSlot } from "../../support/clients/hash-slot.ts";
-import { isSoak, orSoak } from "../../support/run/effort.ts";
+import { orSoak } from "../../support/run/effort.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { testSeed } from "../../support/run/seed.ts";
 import { elapse } from "../../support/run/time.ts";
@@ -176,36 +176,34 @@ testSite(
   { args: orSoak(["--shards", "1"], []) },
 );
 
-// `restarts.slow.test.ts` has each of these two damages by itself.
-if (isSoak)
-  testSite(
-    "after a power cut of all, no primary with less data overwrites its replica",
-    async (days) => {
-      const { site, machines } = days;
-      const owners = ownersOf(await site.look());
-      const keys = Array.from({ length: 60 }, (_, index) => `kept${index}`);
-      const ask = async (...words: string[]) => {
-        const replies = await Promise.allSettled(site.members.map((node) => node.must(...words)));
-        return replies.find(({ status }) => status === "fulfilled")?.value;
-      };
-      for (const key of keys) await ask("SET", key, key);
-      for (const { node } of owners) {
-        // WAITAOF counts from the connection's last write, and a refused one ends the connection.
-        for (const key of keys) if (await node.must("SET", key, key).catch(() => false)) break;
-        expect(await node.must("WAITAOF", "1", "1", "4000")).toEqual([1, 1]);
-      }
-      await Promise.all(machines.map((machine) => machine.losePower()));
-      const [gone, emptied] = owners.map(({ node }) =>
-        join(node.box.directory, `${node.port}`, "appendonlydir"),
-      );
-      rmSync(gone!, { recursive: true });
-      for (const name of readdirSync(emptied!))
-        if (name.includes("incr")) truncateSync(join(emptied!, name));
-      await days.recover();
-      for (const key of keys) expect(await ask("GET", key)).toBe(key);
-    },
-    { nodeTimeoutMs: scaled(2000) },
-  );
+testSite(
+  "after a power cut of all, no primary with less data overwrites its replica",
+  async (days) => {
+    const { site, machines } = days;
+    const owners = ownersOf(await site.look());
+    const keys = Array.from({ length: 60 }, (_, index) => `kept${index}`);
+    const ask = async (...words: string[]) => {
+      const replies = await Promise.allSettled(site.members.map((node) => node.must(...words)));
+      return replies.find(({ status }) => status === "fulfilled")?.value;
+    };
+    for (const key of keys) await ask("SET", key, key);
+    for (const { node } of owners) {
+      // WAITAOF counts from the connection's last write, and a refused one ends the connection.
+      for (const key of keys) if (await node.must("SET", key, key).catch(() => false)) break;
+      expect(await node.must("WAITAOF", "1", "1", "4000")).toEqual([1, 1]);
+    }
+    await Promise.all(machines.map((machine) => machine.losePower()));
+    const [gone, emptied] = owners.map(({ node }) =>
+      join(node.box.directory, `${node.port}`, "appendonlydir"),
+    );
+    rmSync(gone!, { recursive: true });
+    for (const name of readdirSync(emptied!))
+      if (name.includes("incr")) truncateSync(join(emptied!, name));
+    await days.recover();
+    for (const key of keys) expect(await ask("GET", key)).toBe(key);
+  },
+  { nodeTimeoutMs: scaled(2000) },
+);
 
 const testRoles = testsOfOneSite();
 

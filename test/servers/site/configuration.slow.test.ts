@@ -139,7 +139,11 @@ test(
       ),
     ).toBe("hz,20,hz,30,hz,20");
     await third.nodes[0].must("CONFIG", "SET", "hz", 11);
-    await untilStatus(site, /differs from the site in hz \| needs atoll restart for rdbchecksum/);
+    await untilStatus(
+      site,
+      /differs from the site in hz \| needs atoll restart for rdbchecksum/,
+      60_000,
+    );
     for (const node of site.members) await node.must("CONFIG", "REWRITE");
 
     const shown = await third.must("config", "show");

@@ -7,11 +7,11 @@ import { RespClient } from "../../support/clients/resp-client.ts";
 import { DashboardClient } from "../../support/dashboard/dashboard.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { missingNeed, unless } from "../../support/run/needs.ts";
-import { pace } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import { Machine, missingWeather } from "../../support/site/weather.ts";
-import { changeSecret, TOOL_POLL_MS, underLoad } from "./scenarios.ts";
+import { untilTool } from "../../support/tools/status.ts";
+import { changeSecret, underLoad } from "./scenarios.ts";
 
 const python = "/usr/bin/python3";
 const needs = {
@@ -232,9 +232,8 @@ testSite(
     });
     for (const box of site.boxes) box.start();
     const box = site.box(0);
-    await until(
-      async () =>
-        (await box.run("status", "--strict")).code === 0 || pace(TOOL_POLL_MS).then(() => false),
+    await untilTool(
+      async () => (await box.run("status", "--strict")).code === 0,
       60_000,
       () => site.history,
     );

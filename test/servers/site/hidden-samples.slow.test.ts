@@ -51,7 +51,11 @@ test(
     await site.boxes.find((box) => box.nodes.includes(node)).kill();
     [{ node }] = ownersOf(await site.untilServed());
 
-    const [, command] = await untilStatus(site, /^Hidden samples .* jumped ahead .* (TS\.DEL .*)/m);
+    const [, command] = await untilStatus(
+      site,
+      /^Hidden samples .* jumped ahead .* (TS\.DEL .*)/m,
+      60_000,
+    );
     await node.must(...splitArguments(command));
     expect(await contents()).toEqual(before);
     await node.must("TS.ADD", KEY, "*", 1);

@@ -2,10 +2,10 @@
 import { describe, expect, test } from "bun:test";
 import { renameSync } from "node:fs";
 import { testWithNetwork } from "../../support/faults/network.ts";
-import { elapse, pace } from "../../support/run/time.ts";
+import { elapse } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
-import { TOOL_POLL_MS } from "./scenarios.ts";
+import { untilTool } from "../../support/tools/status.ts";
 
 /** One key in each third of the slots. */
 const slotsByKey = { b: 3300, c: 7365, a: 15_495 };
@@ -32,13 +32,13 @@ async function keptKeys(site) {
   return kept;
 }
 
-async function untilStatus(box, pattern, pauseMs = TOOL_POLL_MS) {
+async function untilStatus(box, pattern, wait = untilTool) {
   let text = "";
   const matches = async () => {
     text = (await box.run("status")).text;
-    return pattern.test(text) || pace(pauseMs).then(() => false);
+    return pattern.test(text);
   };
-  await until(matches, 60_000, () => text);
+  await wait(matches, 60_000, () => text);
 }
 
 async function recover(box, words, code, ...parts) {
@@ -186,7 +186,7 @@ describe("a site", () => {
       await untilStatus(
         survivor,
         /(?:is now the address of a different box.*){2}|(?:replica of.*){2}/s,
-        0,
+        until,
       );
       await recover(survivor, ["--yes"], 0, /even confirmed ones.*with 3 keys/);
       expect(await keptKeys(site)).toEqual(allKeys);

@@ -8,21 +8,24 @@ import { pace, randomMoment } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
 import { describe, ownersOf, replicasOf, type TestSite } from "../../support/site/site.ts";
 import type { NodeState, TestBox } from "../../support/site/site-box.ts";
+import { untilTool } from "../../support/tools/status.ts";
 import { ConfirmedWrites } from "../../support/workloads/confirmed-writes.ts";
 
 /** About the time from the last start until all replicas are there. */
 const FOUNDING_MS = 2500;
-/** The pause between two runs of a tool in a wait. Each run starts a process, and most question all nodes. */
-export const TOOL_POLL_MS = orSoak(700, 100);
 
 /** Waits until the output of `atoll status` on the first running box matches. */
-export async function untilStatus(site: TestSite, pattern: RegExp): Promise<RegExpExecArray> {
+export async function untilStatus(
+  site: TestSite,
+  pattern: RegExp,
+  timeoutMs = 90_000,
+): Promise<RegExpExecArray> {
   let text = "";
   const matches = async () => {
     ({ text } = await site.running[0].run("status"));
-    return pattern.test(text) || pace(TOOL_POLL_MS).then(() => false);
+    return pattern.test(text);
   };
-  await until(matches, 90_000, () => `${pattern} in\n${text}\n${site.history}`);
+  await untilTool(matches, timeoutMs, () => `${pattern} in\n${text}\n${site.history}`);
   return pattern.exec(text)!;
 }
 
@@ -119,7 +122,7 @@ export async function withReplicasWatched(
   const faults: string[] = [];
   let isOver = false;
   const watch = async (): Promise<void> => {
-    for (let last = await site.look(); !isOver; await pace(orSoak(100, 20))) {
+    for (let last = await site.look(); !isOver; await pace(20)) {
       const states = await site.look();
       const bare = ownersOf(states).filter((owner) => replicasOf(states, owner).length === 0);
       if (bare.length === 0) last = states;

@@ -14,7 +14,8 @@ import { pace } from "../../support/run/time.ts";
 import { startServer, until } from "../../support/servers/server.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import { untilSite } from "../../support/tools/site-records.ts";
-import { TOOL_POLL_MS, untilStatus } from "./scenarios.ts";
+import { untilTool } from "../../support/tools/status.ts";
+import { untilStatus } from "./scenarios.ts";
 
 const PASSWORD = "the-word-of-plant-7";
 const names = [..."abcdef"];
@@ -147,9 +148,8 @@ for (const isDurable of [true, false]) {
       await untilMoreArrives();
       if (isDurable) {
         const hasCause = async () =>
-          (await untilSite(centre.port, {})).causes.includes("box-missing") ||
-          pace(TOOL_POLL_MS).then(() => false);
-        await until(hasCause, 90_000);
+          (await untilSite(centre.port, {})).causes.includes("box-missing");
+        await untilTool(hasCause, 90_000);
         const report = await atCentre.must("HGET", "plant7:atoll-uplink:status", "report");
         expect(report).not.toContain(runner.host);
       }

@@ -3,11 +3,9 @@ import { expect, test } from "bun:test";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { BOX_SOCKET } from "../../../src/resp/site-orders.ts";
-import { pace } from "../../support/run/time.ts";
-import { until } from "../../support/servers/server.ts";
 import { SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import { BackupRig } from "../../support/tools/backups.ts";
-import { TOOL_POLL_MS } from "./scenarios.ts";
+import { untilTool } from "../../support/tools/status.ts";
 
 test(
   "a destroyed site returns with its data, users and settings",
@@ -30,10 +28,8 @@ test(
     const key = `--key-file ${rig.path("backup.key")}`;
     const places = `${site.box(0).host}:${site.port} ${store} ${key} --work-dir work`;
     const untilListed = (pattern: RegExp) =>
-      until(
-        async () =>
-          pattern.test(await rig.run("backup --list store")) ||
-          pace(TOOL_POLL_MS).then(() => false),
+      untilTool(
+        async () => pattern.test(await rig.run("backup --list store")),
         60_000,
         () => site.history,
       );
@@ -125,10 +121,9 @@ test(
     await must("config unset backup-configuration");
     for (const box of site.boxes) rmSync(join(box.directory, BOX_SOCKET));
     // A running backup may have read the configuration already, so the write waits for a run that could not.
-    await until(
+    await untilTool(
       async () =>
-        /Only.+data.+backed.+up/.test(await must(`${cli} --secret-file site.key info cluster`)) ||
-        pace(TOOL_POLL_MS).then(() => false),
+        /Only.+data.+backed.+up/.test(await must(`${cli} --secret-file site.key info cluster`)),
       60_000,
     );
     await must(`${asApp} set app:2 later`);

@@ -71,6 +71,7 @@ test("a replica that continues from a log which has diverged is caught", () => {
 
 test("a leader that answers reads without a round trip is caught", () => {
   const errorOf = (seed) => String(runDurableSeed(5 * seed, { skipsReadBarrier: true }).error);
+  // Five times 73 is the last of `rareSeeds`.
   expect(knownSeedsFirst([73], 300).some((seed) => /a stale read/.test(errorOf(seed)))).toBe(true);
 });
 

@@ -5,7 +5,7 @@ import { atollCommand, until } from "../servers/server.ts";
 
 /** Like `until`, for a condition that starts a process. Polling it at the usual rate would keep a core busy. */
 export const untilTool: typeof until = (condition, ...rest) =>
-  until(async () => (await condition()) || pace(300).then(() => false), ...rest);
+  until(async () => (await condition()) || pace(500).then(() => false), ...rest);
 
 export const runStatus = (...words: string[]) =>
   runProgram([...atollCommand(), "status", ...words]);

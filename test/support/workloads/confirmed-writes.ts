@@ -46,7 +46,11 @@ export async function connect({ host, port, clientsPassword }: WrittenNode): Pro
   return client;
 }
 
+let loadCount = 0;
+
 export class ConfirmedWrites {
+  /** Part of each value, so that the keys of an earlier load on the same cluster cannot hide a lost write. */
+  private readonly load = ++loadCount;
   /** Each key is written once, so its value never changes. */
   readonly values = new Map<string, string>();
   private readonly ownerByRange = new Map<number, WrittenNode>();
@@ -69,7 +73,8 @@ export class ConfirmedWrites {
   /** Adds many keys at once. The cluster must be up. */
   async fill(count: number): Promise<void> {
     const values = new Map<string, string>();
-    for (let number = 0; number < count; number++) values.set(`filler:${number}`, String(number));
+    for (let number = 0; number < count; number++)
+      values.set(`filler:${number}`, `${this.load}:${number}`);
     for (const [owner, keys] of await this.byOwner(values.keys())) {
       const client = await connect(owner);
       for (let at = 0; at < keys.length; at += BATCH) {
@@ -87,7 +92,7 @@ export class ConfirmedWrites {
     let turn = index;
     for (let number = 0; !this.stopping; number++) {
       const key = `write:${index}:${number}`;
-      const value = String(number);
+      const value = `${this.load}:${number}`;
       const range = Math.floor(hashSlot(key) / SLOTS_PER_RANGE);
       const { members } = this.cluster;
       const commands = [

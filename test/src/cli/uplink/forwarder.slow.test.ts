@@ -32,6 +32,7 @@ const addIdleKeys = (site: End, count: number) =>
 const PHOTO_BYTES = orSoak(4e5, 1e6);
 const VIDEO_BYTES = orSoak(6e6, 8e6);
 const PHOTOS = orSoak(16, 64);
+/** Ballast fills the site to this size, so that its free 5 % leave room for the buffers of a careful uplink. */
 const SITE_BYTES_MIN = 96e6;
 
 for (const real of [undefined, "redis8"]) {

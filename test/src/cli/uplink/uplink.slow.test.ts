@@ -27,8 +27,7 @@ import { End, endAll, ends, lineTo, startUplink } from "./tool-rig.ts";
 await useExecutable();
 afterEach(endAll);
 
-/** The first test has seven kinds of fault, which take turns. */
-const FAULTS = orSoak(7, 200);
+const FAULTS = orSoak(16, 200);
 const KEYS = orSoak(4, 10);
 /** For each key, before each fault. */
 const ITEMS = orSoak(100, 500);

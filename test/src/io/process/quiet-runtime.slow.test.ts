@@ -87,6 +87,7 @@ function variablesOf(pid: number) {
 
 test("a server has the variables", async () => {
   await using stack = new AsyncDisposableStack();
+  // Without `env`, the helper would set the variables itself.
   const server = stack.adopt(await startServer({ env: {} }), (it) => it.stop());
   expect(variablesOf(server.pid)).toMatchObject(quietVariables);
 });

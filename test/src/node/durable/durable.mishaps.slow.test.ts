@@ -347,6 +347,9 @@ describe("a shard in which no node dies", () => {
     // A connection that has used data would have its later replies held, too.
     primary.dropConnection();
   });
+  afterEach(() => {
+    for (const replica of replicas) replica.resume();
+  });
   afterAll(() => shared.stop());
 
   test("the files cannot leave their folder", async () => {

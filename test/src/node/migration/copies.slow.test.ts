@@ -1,5 +1,5 @@
 /** Tests a slot migration during a pause, and with a lagging replica. */
-import { afterAll, beforeAll, beforeEach, expect, test } from "bun:test";
+import { afterEach, beforeEach, expect, test } from "bun:test";
 import { hashSlot } from "../../../support/clients/hash-slot.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { scaled } from "../../../support/run/machine-speed.ts";
@@ -7,16 +7,13 @@ import { untilCronRuns } from "../../../support/servers/barriers.ts";
 import { until } from "../../../support/servers/server.ts";
 
 const WAIT_MS = 30_000;
-/** The tests share a cluster. Each moves the slot of its own hash tag, which belongs to the source. */
-const tags = ["{b}", "{f}", "{j}", "{n}"];
-let tag: string;
-let slot: number;
+const slot = hashSlot("b");
 let cluster: TestCluster;
 let source: ClusterMember;
 let target: ClusterMember;
 let replica: ClusterMember;
 
-beforeAll(async () => {
+beforeEach(async () => {
   const args = ["--appendonly", "yes", "--enable-debug-command", "yes"];
   cluster = await TestCluster.start({
     kinds: Array(3).fill("atoll"),
@@ -25,17 +22,10 @@ beforeAll(async () => {
   });
   await cluster.form(2, () => 1);
   [source, target, replica] = [cluster.member(0), cluster.member(1), cluster.member(2)];
+  await source.must("MSET", ...Array.from({ length: 300 }, (_, at) => [`{b}${at}`, at]).flat());
 });
 
-beforeEach(async () => {
-  await cluster.untilOk();
-  if ((await target.must("ROLE"))[0] === "slave") [target, replica] = [replica, target];
-  tag = tags.shift();
-  slot = hashSlot(tag);
-  await source.must("MSET", ...Array.from({ length: 300 }, (_, at) => [`${tag}${at}`, at]).flat());
-});
-
-afterAll(() => cluster.stop());
+afterEach(() => cluster.stop());
 
 const keysOf = (member: ClusterMember) => member.must("CLUSTER", "COUNTKEYSINSLOT", slot);
 const untilKeys = (member: ClusterMember, count: number) =>
@@ -81,9 +71,9 @@ test.each(["source", "target"])(
       await source.must("CLIENT", "UNPAUSE");
     }
     await untilBothRan();
-    expect(await source.call("GET", `${tag}1`)).toBe("1");
+    expect(await source.call("GET", "{b}1")).toBe("1");
     await paused.must("CLIENT", "UNPAUSE");
-    await until(async () => (await target.call("GET", `${tag}1`)) === "1", WAIT_MS);
+    await until(async () => (await target.call("GET", "{b}1")) === "1", WAIT_MS);
   },
   90_000,
 );
