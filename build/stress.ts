@@ -44,6 +44,8 @@ async function stress(args: string[], results: Results): Promise<void> {
   // Measured under the load, the slowness would lengthen the very timeouts that the load is meant to try.
   const slowness = await measureSlowness();
   if (!(await buildForTests(isFull, results))) return;
+  // The last line counts only the tests.
+  results.passed = 0;
 
   await using _load = occupyCores(busy);
   let failedRounds = 0;

@@ -76,7 +76,8 @@ async function runAll(options: TestOptions, results: Results): Promise<void> {
     for (const name of results.skipped.splice(0)) results.fail(`--no-skips: ${name}`);
   }
   if (results.measurements.length > 0) reportCosts(options, costs, results);
-  else if (!options.checks) say("no test file has run to its end");
+  else if (!options.checks && results.failed === 0)
+    say("no test has run, because the options select no file");
   if (!isFull && !options.checks && options.patterns.length === 0)
     say(
       `only with ATOLL_FULL=1: ${filesOf(TEST_FILES).filter(isSlow).length} files *.slow.test.ts`,

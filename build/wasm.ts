@@ -143,7 +143,10 @@ function checkImports(flavour: Flavour, code: Uint8Array<ArrayBuffer>): void {
  */
 function checkRuntime(flavour: Flavour, text: string): void {
   const found = text.match(/~lib\/rt\/[a-z]+\/__(?:new|pin|collect|link|renew)/);
-  if (found) throw new Error(`${flavour} holds "${found[0]}": the engine must stand alone`);
+  if (found)
+    throw new Error(
+      `${flavour} uses the managed runtime (${found[0]}): remove the "new", Array, Map, closure or string operation from assembly/`,
+    );
 }
 
 /** Builds the modules that are not current. An optimized module also serves as a draft, but not the other way round. */

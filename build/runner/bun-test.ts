@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSyn
 import { basename, join } from "node:path";
 import { effort, isSoak } from "../../test/support/run/effort.ts";
 import { inOwnSession } from "../../test/support/run/sessions.ts";
+import { within } from "../../test/support/run/time.ts";
 import { executablePath } from "../executable.ts";
 import { root } from "../tools.ts";
 import { outputDirectory } from "../wasm.ts";
@@ -16,6 +17,7 @@ import { shortReason } from "./short-reason.ts";
 const TEST_TIMEOUT_MS = effort(60_000, 180_000);
 /** A longer batch is stuck. */
 const RUN_MINUTES_MAX = isSoak ? 120 : 30;
+const LAST_OUTPUT_MS_MAX = 2000;
 
 export interface Batch {
   /** Names the report with the time of each test: build/out/tests-NAME.xml. */
@@ -97,6 +99,8 @@ async function runBun(
       ...batch.env,
       ...process.env,
       ...env,
+      // `passThrough` cannot read the coloured form of the output.
+      FORCE_COLOR: undefined,
       ATOLL_SLOWNESS: String(batch.slowness),
       ATOLL_WORKER_OFFSET: String(batch.workerOffset),
       // Bun sets no number when it runs a single file.
@@ -114,7 +118,11 @@ async function runBun(
     child.kill("SIGTERM");
   };
   for (const signal of signals) process.on(signal, stop);
-  const [status, printed] = await Promise.all([child.exited, passThrough(child.stderr)]);
+  const printed: Printed = { reasons: [] };
+  const reading = passThrough(child.stderr, printed);
+  const status = await child.exited;
+  // A process that a test has left running may keep the pipe open.
+  await within(reading, LAST_OUTPUT_MS_MAX, "the output").catch(() => {});
   clearTimeout(bound);
   for (const signal of signals) process.off(signal, stop);
   if (received !== undefined) throw new Error(`the run was stopped by ${received}`);
@@ -142,9 +150,8 @@ function count(ended: Ended, report: string, results: Results): void {
 let shownFile = "";
 
 /** Shows Bun's output as it arrives, and picks the counts and the reasons of the failures out of it. */
-async function passThrough(stream: ReadableStream<Uint8Array>): Promise<Printed> {
+async function passThrough(stream: ReadableStream<Uint8Array>, printed: Printed): Promise<void> {
   const decoder = new TextDecoder();
-  const printed: Printed = { reasons: [] };
   let rest = "";
   let file = "";
   let block: string[] = [];
@@ -175,7 +182,6 @@ async function passThrough(stream: ReadableStream<Uint8Array>): Promise<Printed>
     }
   }
   process.stderr.write(rest);
-  return printed;
 }
 
 function textOf(path: string): string {

@@ -23,7 +23,8 @@ async function run(sources, flags = []) {
   const batch = { name: "sample", files, processes: 2, workerOffset: 0, slowness: 1, flags };
   const script = `const results = new (require("./build/runner/results.ts").Results)();
     await require("./build/runner/bun-test.ts").runBatch({ ...${JSON.stringify(batch)}, costs: new Map() }, results);
-    console.log(JSON.stringify(results));`;
+    console.log(JSON.stringify(results));
+    process.exit();`;
   const output = await outputOf([process.execPath, "-e", script], { cwd: root });
   return { output, ...JSON.parse(output.split("\n").at(-1)) };
 }
@@ -45,6 +46,15 @@ test("a failed test, a file that does not load and a process that exits each cou
   expect(await run({ alone: 'test("exits", () => process.exit(0));' })).toMatchObject({
     failed: 1,
   });
+});
+
+test("a process that keeps the output open does not hold up the run", async () => {
+  // The child lives as long as the runner, unless the runner kills it.
+  const leak = `test("leaks", () => {
+    const script = "while kill -0 " + process.ppid + "; do sleep 0.2; done";
+    Bun.spawn(["sh", "-c", script], { detached: true, stdio: ["ignore", "ignore", "inherit"] }).unref();
+  });`;
+  expect(await run({ leak })).toMatchObject({ passed: 1, failed: 0 });
 });
 
 test("the shards run each file once, and an empty shard passes", async () => {

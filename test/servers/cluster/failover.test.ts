@@ -7,7 +7,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test
 import { readFileSync } from "node:fs";
 import { hashSlot } from "../../support/clients/hash-slot.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
-import { effort, firstOf } from "../../support/run/effort.ts";
+import { effort, firstOf, orSoak } from "../../support/run/effort.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { standIn } from "../../support/run/needs.ts";
 import { until } from "../../support/servers/server.ts";

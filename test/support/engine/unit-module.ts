@@ -64,7 +64,7 @@ export const buildNames: readonly Build["name"][] = isDraft
 
 /** Instances share their module, so that the runtime optimizes its code only once. */
 const moduleOf = memoize(async (name: Build["name"]) => {
-  await buildStale(isDraft ? ["engine-draft"] : buildNames, buildQuality);
+  await buildStale(isDraft ? ["engine-draft"] : buildNames, buildQuality, console.warn);
   return WebAssembly.compile(await readFile(modulePath(isDraft ? "engine-draft" : name)));
 });
 

@@ -7,6 +7,6 @@ let built: Promise<unknown> | undefined;
 
 /** Builds those that are stale, once in each process. */
 export function buildServerModules(): Promise<unknown> {
-  built ??= Promise.all([buildStale(serverModules, buildQuality), buildPage()]);
+  built ??= Promise.all([buildStale(serverModules, buildQuality, console.warn), buildPage()]);
   return built;
 }
