@@ -55,7 +55,7 @@ async function stress(args: string[], results: Results): Promise<void> {
     );
     const { passed, failed } = results;
     await runBatch(
-      { name: "stress", files, processes: 1, workerOffset: 0, costs: new Map(), slowness, flags },
+      { name: "stress", files, processes: 1, costs: new Map(), slowness, flags },
       results,
     );
     if (results.failed > failed) failedRounds += 1;

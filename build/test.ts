@@ -20,7 +20,7 @@ import { canCreateCgroups } from "./runner/cgroup.ts";
 import { buildForTests, checkSources } from "./runner/checks.ts";
 import { type Costs, costsPath, readCosts, writeCosts } from "./runner/costs.ts";
 import { parseOptions, type TestOptions, USAGE } from "./runner/options.ts";
-import { type Pool, poolOf, stagesFor } from "./runner/pools.ts";
+import { poolOf, poolsFor } from "./runner/pools.ts";
 import { type Results, runToEnd, say } from "./runner/results.ts";
 import {
   canFollowImports,
@@ -57,20 +57,14 @@ async function runAll(options: TestOptions, results: Results): Promise<void> {
   // After a failed build, the tests would run an old executable.
   if (!isBuilt) return;
 
-  const runPool = async (pool: Pool): Promise<void> => {
+  for (const pool of poolsFor(availableParallelism())) {
     const files = filesByPool.get(pool.name);
-    if (files === undefined) return;
+    if (files === undefined) continue;
     const flags = options.shard === undefined ? [] : [`--shard=${options.shard}`];
     if (changed !== undefined && canFollowImports(pool.name, changed))
       flags.push(`--changed=${options.changed}`);
     say(`the pool "${pool.name}" starts, with up to ${pool.processes} files at a time`);
     await runBatch({ ...pool, files, costs, slowness, flags }, results);
-  };
-  for (const stage of stagesFor(availableParallelism())) {
-    const runs = stage.map(runPool);
-    // Each pool must have ended its processes before an error ends the run.
-    await Promise.allSettled(runs);
-    await Promise.all(runs);
   }
   if (options["no-skips"]) {
     for (const name of results.skipped.splice(0)) results.fail(`--no-skips: ${name}`);

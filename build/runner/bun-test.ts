@@ -25,8 +25,6 @@ export interface Batch {
   readonly files: readonly string[];
   /** With a single process, Bun ends only the last file with the hook of `meter.ts`. */
   readonly processes: number;
-  /** How many processes of other batches run meanwhile and have lower numbers: see `test/support/run/ports.ts`. */
-  readonly workerOffset: number;
   readonly env?: Readonly<Record<string, string>>;
   readonly costs: Costs;
   readonly slowness: number;
@@ -102,9 +100,6 @@ async function runBun(
       // `passThrough` cannot read the coloured form of the output.
       FORCE_COLOR: undefined,
       ATOLL_SLOWNESS: String(batch.slowness),
-      ATOLL_WORKER_OFFSET: String(batch.workerOffset),
-      // Bun sets no number when it runs a single file.
-      BUN_TEST_WORKER_ID: "1",
     },
     stdin: "ignore",
     stdout: "inherit",
@@ -146,9 +141,6 @@ function count(ended: Ended, report: string, results: Results): void {
   results.fail(`${unreported} outside any test: ${causes}`, unreported);
 }
 
-/** The file whose name was printed last. Batches that run side by side repeat the name when their lines alternate. */
-let shownFile = "";
-
 /** Shows Bun's output as it arrives, and picks the counts and the reasons of the failures out of it. */
 async function passThrough(stream: ReadableStream<Uint8Array>, printed: Printed): Promise<void> {
   const decoder = new TextDecoder();
@@ -156,16 +148,11 @@ async function passThrough(stream: ReadableStream<Uint8Array>, printed: Printed)
   let file = "";
   let block: string[] = [];
   for await (const chunk of stream) {
+    process.stderr.write(chunk);
     const lines = (rest + decoder.decode(chunk, { stream: true })).split("\n");
     rest = lines.pop() ?? "";
     for (const line of lines) {
-      const isHeading = /^test\/\S+:$/.test(line);
-      if (isHeading) file = line.slice(0, -1);
-      if (line !== "" && file !== "") {
-        if (!isHeading && file !== shownFile) process.stderr.write(`\n${file}:\n`);
-        shownFile = file;
-      }
-      process.stderr.write(`${line}\n`);
+      if (/^test\/\S+:$/.test(line)) file = line.slice(0, -1);
       if (/^ *\d+ pass$/.test(line)) printed.passed = Number.parseInt(line, 10);
       if (/^ *\d+ fail$/.test(line)) printed.failed = Number.parseInt(line, 10);
       if (line.startsWith("# Unhandled error"))
@@ -181,7 +168,6 @@ async function passThrough(stream: ReadableStream<Uint8Array>, printed: Printed)
       block = [];
     }
   }
-  process.stderr.write(rest);
 }
 
 function textOf(path: string): string {

@@ -1,5 +1,5 @@
 /**
- * Sorts test files into pools by what they import, and says which pools run together. Nodes that time each other out never
+ * Sorts test files into pools by what they import. One pool runs at a time. Nodes that time each other out never
  * run beside the heavy computation of other files, and the size of one pool limits the sites of the whole run.
  */
 import { join } from "node:path";
@@ -13,8 +13,6 @@ export type PoolName = "computation" | "servers" | "clusters" | "sites";
 export interface Pool {
   readonly name: PoolName;
   readonly processes: number;
-  /** The number of processes in the earlier pools of the same stage. */
-  readonly workerOffset: number;
   readonly env?: Readonly<Record<string, string>>;
 }
 
@@ -43,21 +41,17 @@ export function poolOf(file: string): PoolName {
   return [...reached].some(hasTimeouts) ? "clusters" : "servers";
 }
 
-/**
- * Returns the stages of a run. They follow each other, and the pools of a stage run side by side. Tests with servers often
- * wait, so they get more processes than there are cores. There are ports for `WORKERS` processes at a time.
- */
-export function stagesFor(cores: number): Pool[][] {
-  // `meter.ts` needs two processes.
-  const size = (perCore: number, max: number): number =>
+const SITES_MAX = 4;
+
+/** Returns the pools in the order in which they run. Tests often wait, so a pool has more processes than there are cores. */
+export function poolsFor(cores: number): Pool[] {
+  // `meter.ts` needs two processes, and there are ports for `WORKERS`.
+  const size = (perCore: number, max = WORKERS): number =>
     Math.max(2, Math.min(Math.floor(cores * perCore), max));
-  const sites = size(1, 3);
   return [
-    [{ name: "computation", processes: size(1.5, WORKERS), workerOffset: 0, env: MANY_ENGINES }],
-    [{ name: "servers", processes: size(2.5, WORKERS), workerOffset: 0 }],
-    [
-      { name: "sites", processes: sites, workerOffset: 0 },
-      { name: "clusters", processes: size(1.5, WORKERS - sites), workerOffset: sites },
-    ],
+    { name: "computation", processes: size(1.5), env: MANY_ENGINES },
+    { name: "sites", processes: size(1.5, SITES_MAX) },
+    { name: "clusters", processes: size(2.5) },
+    { name: "servers", processes: size(2.5) },
   ];
 }

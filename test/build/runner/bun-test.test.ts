@@ -20,7 +20,7 @@ async function run(sources, flags = []) {
     writeFileSync(path, `const { test } = require("bun:test"); ${source}`);
     return relative(root, path);
   });
-  const batch = { name: "sample", files, processes: 2, workerOffset: 0, slowness: 1, flags };
+  const batch = { name: "sample", files, processes: 2, slowness: 1, flags };
   const script = `const results = new (require("./build/runner/results.ts").Results)();
     await require("./build/runner/bun-test.ts").runBatch({ ...${JSON.stringify(batch)}, costs: new Map() }, results);
     console.log(JSON.stringify(results));

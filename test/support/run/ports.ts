@@ -7,12 +7,8 @@ const FIRST_PORT = 12_000;
 const PORTS_PER_WORKER = 1250;
 export const WORKERS = 8;
 
-/** Bun numbers the processes of each pool from 1. The runner gives pools that run side by side different offsets. */
-const workerOffset = Number(process.env["ATOLL_WORKER_OFFSET"] ?? 0);
-
 /** The number of this process among those of a test run. */
-export const worker =
-  (workerOffset + Number(process.env["BUN_TEST_WORKER_ID"] ?? process.pid)) % WORKERS;
+export const worker = Number(process.env["BUN_TEST_WORKER_ID"] ?? process.pid) % WORKERS;
 
 // A port looks free until its server has started, and while that restarts. So each process of a test run has its own range,
 // and takes one port after the other.
