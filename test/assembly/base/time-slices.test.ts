@@ -2,7 +2,7 @@ import { beforeAll, expect, test } from "bun:test";
 import { Region, Stat } from "../../../assembly/abi.ts";
 import { Gate, MaxMemoryPolicy, Setting } from "../../../assembly/settings.ts";
 import { encode, Session, startEngine, startEngines } from "../../support/engine/harness.ts";
-import { loadBuilds } from "../../support/engine/unit-module.ts";
+import { buildNames, loadBuilds } from "../../support/engine/unit-module.ts";
 
 /**
  * A call of the engine returns to the host after a certain amount of work, so that one client cannot block the
@@ -33,22 +33,24 @@ async function slicesOf(...input: readonly Buffer[]): Promise<number[]> {
 
 test("many small commands run in slices with a limited number of arguments", async () => {
   const slices = await slicesOf(repeated(["GET", "k"], 5000));
-  expect(slices).toEqual([overAndOver, overAndOver]);
+  expect(slices).toEqual(buildNames.map(() => overAndOver));
 });
 
 test("commands with 502 arguments run in slices of three", async () => {
-  expect(await slicesOf(repeated(["SADD", "s", ...members], 20))).toEqual([6, 6]);
+  expect(await slicesOf(repeated(["SADD", "s", ...members], 20))).toEqual(buildNames.map(() => 6));
 });
 
 test("input in the client's own buffer runs in slices, too", async () => {
   const bytes = repeated(["GET", "k"], 5000);
   const slices = await slicesOf(bytes.subarray(0, 7), bytes.subarray(7));
-  expect(slices).toEqual([overAndOver, overAndOver]);
+  expect(slices).toEqual(buildNames.map(() => overAndOver));
 });
 
 test("a transaction is never divided", async () => {
   const queued = Array.from({ length: 20 }, () => encode(["SADD", "s", ...members]));
-  expect(await slicesOf(encode(["MULTI"]), ...queued, encode(["EXEC"]))).toEqual([0, 0]);
+  expect(await slicesOf(encode(["MULTI"]), ...queued, encode(["EXEC"]))).toEqual(
+    buildNames.map(() => 0),
+  );
 });
 
 /** A client of an engine whose clock is a second ahead of the time that the call was given. */
@@ -88,7 +90,7 @@ test.each([
 
 test("expensive commands run in one slice while no time passes", async () => {
   const input = [encode(["SADD", "s", ...members]), repeated(["SUNIONSTORE", "t", "s"], 46)];
-  expect(await slicesOf(...input)).toEqual([0, 0]);
+  expect(await slicesOf(...input)).toEqual(buildNames.map(() => 0));
 });
 
 test("a time to live begins after the eviction that made room for the key", async () => {

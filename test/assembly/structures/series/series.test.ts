@@ -53,7 +53,7 @@ test("any times and any bits return from our chunks, in the bytes that Redis's f
       }
     },
   );
-  expect(instances.map(sound)).toEqual([true, true]);
+  expect(instances.map(sound)).toEqual(instances.map(() => true));
 });
 
 const floatForms = [
