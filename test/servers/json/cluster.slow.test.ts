@@ -75,6 +75,10 @@ test("a node that has only JSON gets the slots with documents, and no other modu
   });
   await writeFilter(source, "b");
   expect(await migrate(source, target)).toContain("unknown command");
+  // The target ends its import only when it notices that the source has given up.
+  await until(async () =>
+    /state,(?:failed|cancelled)/.test(String(await target.must("CLUSTER", "GETSLOTMIGRATIONS"))),
+  );
   await openSlot(source, target);
   expect(await rig.run(`cluster fix ${source.address}`)).toContain(`${SLOT} has Bloom filters`);
   await expectFilters(source, "b");
