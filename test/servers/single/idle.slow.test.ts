@@ -84,9 +84,10 @@ test("a node whose idle peer dies does not wait for a late tick to notice it", a
     const observer = cluster.member(0);
     const peer = cluster.member(1);
     const count = (text: string): number => observer.log.split(text).length;
-    const lateTicks = count("a timer with slack");
+    const lastAt = (text: string): number => observer.log.lastIndexOf(text);
     await observer.must("PING");
-    await until(() => count("a timer with slack") > lateTicks, 20_000);
+    // The late tick may already be waiting. No further timer is set then.
+    await until(() => lastAt("a timer with slack") > lastAt("the slack is cancelled"), 20_000);
     const refusals = count(`Node ${peer.id} at`);
     await peer.kill();
     await until(() => count(`Node ${peer.id} at`) > refusals, 20_000);
