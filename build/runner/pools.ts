@@ -1,5 +1,5 @@
 /**
- * Sorts test files into pools by what they import. One pool runs at a time. Nodes that time each other out never
+ * Sorts test files into pools by what they import. One pool runs at a time. Nodes with short timeouts never
  * run beside the heavy computation of other files, and the size of one pool limits the sites of the whole run.
  */
 import { join } from "node:path";
@@ -43,7 +43,7 @@ export function poolOf(file: string): PoolName {
 
 const SITES_MAX = 4;
 
-/** Returns the pools in the order in which they run. Tests often wait, so a pool has more processes than there are cores. */
+/** Returns the pools in the order in which they run. Tests often wait, so a pool has more processes than cores, up to a limit. */
 export function poolsFor(cores: number): Pool[] {
   // `meter.ts` needs two processes, and there are ports for `WORKERS`.
   const size = (perCore: number, max = WORKERS): number =>

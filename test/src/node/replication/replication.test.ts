@@ -39,7 +39,7 @@ describe("a chain", () => {
 async function story(first: Kind, second: Kind): Promise<void> {
   const primary = await peers.start(first);
   const replica = await peers.start(second);
-  // One pair gets a value that is larger than the buffers of the sockets.
+  // In CI, one pair gets a value that is larger than the buffers of the sockets.
   if (isFull && first === second) await fill(primary, 3000, 20);
   else await fill(primary);
   await replica.client.must("SET", "of the replica", "goes away");
