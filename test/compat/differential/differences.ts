@@ -46,12 +46,6 @@ function withoutFields(names: string): (reply: string) => string {
 /** The commands that both later servers have, and Redis 7.0 has not. */
 const shared = "hp?expire(?:at|time)?|hp?ttl|hpersist|h[gs]etex|hgetdel|msetex";
 
-/** Matches a small number that is not followed by exactly that many words. */
-const miscountedFields = Array.from(
-  { length: 10 },
-  (_, count) => String.raw`${count}\b(?!(?: \S*){${count}}$)`,
-).join("|");
-
 const unusedFields =
   "idmp-duration|idmp-maxsize|pids-tracked|iids-(?:tracked|added|duplicates)|nacked-count";
 
@@ -250,8 +244,6 @@ export const differences: readonly Difference[] = [
         String.raw`^(?:hp?expire(?:at)? \S*|h[gs]etex .* [ep]x(?:at)?) (?:\d{14}|-\d)`,
         String.raw`^(?:${shared}) .* fields .* (?:f?nx|f?xx|gt|lt|[ep]x(?:at)?|keepttl|persist)\b`,
         String.raw`^(?:hp?ttl|hp?expiretime|hpersist|hgetdel) \S* (?!fields )`,
-        // Redis 8.8 and Atoll count a hit or miss before they refuse a wrong number of fields. Valkey does not.
-        String.raw`^(?:hp?ttl|hp?expiretime) \S* fields (?:${miscountedFields})`,
         `^command getkeysandflags (?:${shared}) `,
       ].join("|"),
     ),

@@ -13,11 +13,10 @@ import { type RunOptions, runDifferential } from "./differential.ts";
 import { Pair } from "./pair.ts";
 
 const seed = seedOr(72_000);
-const commands = effort(600, orSoak(2000, 10_000));
-const episodeCommands = orSoak(1000, 2000);
+const commands = effort(600, orSoak(4000, 10_000));
 
 async function expectEqualReplies(pair: Pair, options: RunOptions): Promise<void> {
-  const failure = await runDifferential(pair, { ...options, episodeCommands });
+  const failure = await runDifferential(pair, options);
   if (failure !== undefined) expect.unreachable(failure.report);
 }
 
@@ -27,7 +26,7 @@ async function expectCoverage(pair: Pair, oracle: LaterServer): Promise<void> {
   const missing = (): string[] => pair.coverage.missingLater(oracle, cluster);
   for (let more = 0; more < 40 && missing().length > 0; more++) {
     // Without the other commands, rare options come sooner.
-    const options = { seed: seed + 1000 + more, commands: episodeCommands, protocol: 2 } as const;
+    const options = { seed: seed + 1000 + more, commands: 2000, protocol: 2 } as const;
     await expectEqualReplies(pair, { ...options, cluster, mostlyLater: true });
   }
   expect(missing()).toEqual([]);
