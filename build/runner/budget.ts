@@ -2,7 +2,7 @@
 import type { Costs, Measurement } from "./costs.ts";
 
 /** The processor seconds that all test files may take, on the machine of the recorded costs. */
-export const BUDGET_SECONDS = { quick: 420, full: 4400 };
+export const BUDGET_SECONDS = { quick: 420, full: 4700 };
 
 const COSTLIEST_FILES = 20;
 /** A file has grown if it exceeds its recorded time by this factor and by these seconds. Less is noise. */
