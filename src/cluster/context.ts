@@ -289,8 +289,12 @@ export class ClusterContext {
     if (lastContactMs !== 0 || loadedOffset === undefined) return false;
     // In a site, a primary that asks to be replaced has already compared our append-only file with its own
     // (`hand-over.ts`), so we may stand for election.
-    const isAsked = this.site !== null && this.nowMs - this.dataCurrentMs < 4 * handOverRepeatMs;
-    return isAsked || this.hasMissedNothing;
+    return this.isAskedToTakeOver || this.hasMissedNothing;
+  }
+
+  /** True in a site while our primary asks to be replaced. */
+  get isAskedToTakeOver(): boolean {
+    return this.site !== null && this.nowMs - this.dataCurrentMs < 4 * handOverRepeatMs;
   }
 
   unsettle(): void {

@@ -10,7 +10,7 @@ import { majorityOf, votesByRole } from "../../base/redis/votes.ts";
 import { type BusMessage, NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
 import { lacksData } from "../failover/held-data.ts";
-import { isTooFarBehind } from "../failover/lag.ts";
+import { isCatchingUp, isTooFarBehind } from "../failover/lag.ts";
 import type { ClusterNode } from "../state.ts";
 import type { Electorate, Obstacle, Pace } from "./electorate.ts";
 import { paceByList, paceByRole } from "./pace.ts";
@@ -61,6 +61,7 @@ export class RoleElectorate implements Electorate {
     if (lacksData(context)) return "noData";
     // A replica that is a voter must not give itself the vote that it would refuse to another.
     if (this.isTooFarBehind(context.myself.primary, context.comparableOffset)) return "lag";
+    if (isCatchingUp(context)) return "lag";
     return isDataTooOld(context) ? "dataAge" : null;
   }
 

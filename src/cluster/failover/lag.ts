@@ -72,6 +72,22 @@ export function isTooFarBehind(
 }
 
 /**
+ * Returns true while this replica catches up with a primary that has not served since our own start, as after a power
+ * failure. Such a primary may have been marked as failed only because it started late. No voter knows its earlier
+ * offsets, and the new replication link makes even very old data look recent. So the replica must first have everything
+ * that the primary has, unless the primary asks to be replaced (`hand-over.ts`).
+ */
+export function isCatchingUp(context: ClusterContext): boolean {
+  const { myself, facts, nowMs } = context;
+  const { primary } = myself;
+  if (context.site === null || primary === null || primary.offsetSamples.length > 0) return false;
+  const heardMs = Math.max(primary.dataReceivedMs, facts.lastContactMs);
+  if (!facts.linkUp || nowMs - heardMs >= lagMsMax || context.isAskedToTakeOver) return false;
+  // A primary reports the offset 0 while it loads its files, and its next message may not have arrived yet.
+  return primary.replicationOffset === 0 || facts.offset < primary.replicationOffset;
+}
+
+/**
  * Returns the replicas of this primary that are up to date. A replica that has been silent on the bus is left out even
  * if nothing was written since, because it may have stopped.
  */
