@@ -86,8 +86,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory limit"
           description: >-
-            At the limit, the node refuses writes. Delete keys, raise maxmemory, add a shard, or choose a maxmemory-policy
-            that evicts.
+            At the limit, the node refuses writes. Delete keys, add a shard, or choose a maxmemory-policy that evicts.
+            Raise maxmemory only if the machines of all copies have the memory for it.
 
       - alert: AtollSamplesHidden
         expr: atoll_hidden_series > 0
@@ -110,8 +110,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses commands for lack of memory"
           description: >-
-            Delete keys, raise maxmemory, or add a shard. A policy that begins with "volatile" evicts only keys that
-            have an expiry time.
+            Delete keys, or add a shard. Raise maxmemory only if the machines of all copies have the memory for it.
+            A policy that begins with "volatile" evicts only keys that have an expiry time.
 
   - name: atoll-persistence
     rules:

@@ -16,8 +16,8 @@ export function limitParts(): Parts {
 }
 
 function nodeLimits(): Parts {
-  const processShare = constantIn("src/node/stats/memory-limit.ts", "processShare");
-  const dataShare = constantIn("src/node/stats/memory-limit.ts", "dataShare");
+  const processShare = constantIn("src/base/memory-shares.ts", "processShare");
+  const dataShare = constantIn("src/base/memory-shares.ts", "dataShare");
   return {
     nodeData: size(nodeDataBytes()),
     ceilingShare: `${Math.round(100 * processShare * dataShare)}%`,

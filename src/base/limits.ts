@@ -82,6 +82,8 @@ export const processTitleBytesMax = 4096;
 export const hostBytesKept = 32 * 1024 * 1024;
 /** The least memory with which the engine works. */
 export const engineBytesMin = 16 * 1024 * 1024;
+/** How long a primary of a site holds its writes back while it waits for an extra replica to give way. */
+export const siteWriteHoldMsMax = 10_000;
 /** The rest of a command that does not fit into memory is discarded until it pauses this long, for at most 30 s. */
 export const lingerCheckMs = 500;
 export const lingerChecksMax = 60;

@@ -12,7 +12,6 @@ import { plainDatabases } from "../base/limits.ts";
 import { atollCommit, atollVersion } from "../base/version.ts";
 import { failureOf } from "../io/files/disk.ts";
 import { GrowthGarbage } from "../io/process/garbage-collection.ts";
-import { availableMemory, memoryBound } from "../io/process/machine-memory.ts";
 import { uptimeMs } from "../io/process/uptime.ts";
 import { Keeper } from "../keeper/core.ts";
 import type { BoxLine, KeeperEffect, Outlook, Step, Wish } from "../keeper/effects.ts";
@@ -33,6 +32,7 @@ import { Executable } from "./executable.ts";
 import { findTwin, hearMajority } from "./first-calls.ts";
 import { RecordStore, rejoinText, wordsOf } from "./folder.ts";
 import { LogTrimmer } from "./logs.ts";
+import { memoryLines } from "./memory.ts";
 import { BoxNodes } from "./nodes.ts";
 import type { BoxOptions } from "./options.ts";
 import { adviceOf, BoxOutput, protectionLines } from "./output.ts";
@@ -56,7 +56,6 @@ export interface BoxStart {
 }
 
 const RELEASE = `${atollVersion}, commit ${atollCommit}`;
-const IDLE_MEMORY_EVERY_MS = 30_000;
 const RETRY_MS = 1_000;
 /** An event can start the next round early, but rounds are at least this far apart. */
 const PAUSE_MS_MIN = 10;
@@ -94,10 +93,6 @@ export class Box {
   /** For each box that did not answer in the last round, the reason why. */
   private silences: readonly string[] | undefined;
   private restartProblem: string | undefined;
-  private memory: { freeBytes: number; totalBytes?: number; atMs: number } = {
-    freeBytes: 0,
-    atMs: 0,
-  };
   private news = Promise.withResolvers<void>();
   /** Resolves when the next round to start has ended, or when the box stops. */
   private nextRound = Promise.withResolvers<void>();
@@ -345,13 +340,12 @@ export class Box {
     const upMs = uptimeMs();
     const isKnown = offsetMs !== undefined && upMs !== undefined;
     const bootMs = isKnown ? Math.round(performance.now() + offsetMs - upMs) : undefined;
-    const { nodes, freeBytes } = keeper.report();
+    const { nodes } = keeper.report();
     const { ip, ...orders } = keeper.orders(nowMs);
     // Announce the address at which the other boxes last called us only if this machine still has it. A new DHCP lease,
     // for example, may have replaced it.
     const own = { health: this.health, bootMs, ip: ip && isOwnAddress(ip) ? ip : undefined };
-    const all = { ...orders, ...own, machineBytes: this.memory.totalBytes };
-    this.nodes.tell(this.outlook, all, nodes, freeBytes);
+    this.nodes.tell(this.outlook, { ...orders, ...own }, nodes, keeper.memory);
   }
 
   private async round(): Promise<void> {
@@ -359,7 +353,8 @@ export class Box {
     this.ended = undefined;
     const seen = await this.nodes.look();
     const wallOffsetMs = Date.now() - performance.now();
-    keeper.look({ ...seen, freeBytes: this.freeBytes(), wallOffsetMs, ended });
+    const memory = this.nodes.memory.look(["healthy", "idle"].includes(keeper.outlook.state));
+    keeper.look({ ...seen, ...memory, wallOffsetMs, ended });
     if (this.freshLook !== undefined) keeper.rest.onFirstLook(performance.now());
     this.freshLook?.resolve();
     this.freshLook = undefined;
@@ -369,19 +364,6 @@ export class Box {
     const answers = (await this.peers?.call(keeper.contacts(), report)) ?? [];
     this.silences = answers.flatMap((answer) => ("silence" in answer ? answer.silence : []));
     if (this.ending === undefined) this.perform(keeper.round(answers, performance.now()));
-  }
-
-  /**
-   * Returns the free memory. Measuring it reads a dozen files, and a current figure is needed only when the keeper
-   * changes the cluster, so an idle box uses a cached value.
-   */
-  private freeBytes(): number {
-    const nowMs = performance.now();
-    const isAtRest = ["healthy", "idle"].includes(this.keeper.outlook.state);
-    if (!isAtRest || nowMs > this.memory.atMs + IDLE_MEMORY_EVERY_MS) {
-      this.memory = { freeBytes: availableMemory(), totalBytes: memoryBound().bytes, atMs: nowMs };
-    }
-    return this.memory.freeBytes;
   }
 
   /** Returns true if the secret file has changed. */
@@ -575,6 +557,7 @@ export class Box {
       protection: [
         ...protectionLines(this.start.options, keeper.record),
         `Copies           ${keeper.lastComparison()}`,
+        ...memoryLines(this.boxes),
         ...this.backups.lines,
         ...this.uplink.lines,
         ...keeper.hiddenSamples().map((text) => `Hidden samples   ${text}`),

@@ -2,8 +2,10 @@
  * Handles nodes that cannot start because a file is damaged. The box uses it to suggest a repair command to the
  * operator, and to move the files away so that the node can start empty.
  */
+
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { DamageNote } from "../io/files/damage-note.ts";
+import { type DamageNote, damageNoteName } from "../io/files/damage-note.ts";
 import { DAMAGED, moveDamaged, noteIn } from "../supervisor/damaged-files.ts";
 import { type NodePlace, NodeProcess } from "../supervisor/node.ts";
 import { commandLine } from "../supervisor/texts.ts";
@@ -39,6 +41,29 @@ function remedyOf(directory: string, { kind, file }: DamageNote): string[] {
     case "cluster":
       return ["server", "--port", RESCUE_PORT, "--dir", directory, "--appendonly", "yes"];
   }
+}
+
+/**
+ * Marks the files of a node that has no memory to load them, so that `setAside` treats them like damaged ones.
+ * `settings` are the box's own, which may rename the files. Throws on file system errors.
+ */
+export function markTooLarge(
+  { directory }: NodePlace,
+  settings: Readonly<Record<string, string>>,
+): void {
+  const {
+    dbfilename = "dump.rdb",
+    appenddirname = "appendonlydir",
+    appendfilename = "appendonly.aof",
+  } = settings;
+  const note: DamageNote = {
+    reason: "its box has too little memory for its data",
+    kind: "aof",
+    file: `${appenddirname}/${appendfilename}.manifest`,
+    clusterFile: "nodes.conf",
+    dataFiles: [dbfilename, appenddirname, appendfilename],
+  };
+  writeFileSync(join(directory, damageNoteName), `${JSON.stringify(note)}\n`);
 }
 
 /**

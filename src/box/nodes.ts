@@ -8,8 +8,11 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { attempt } from "../base/attempt.ts";
 import { splitAddress } from "../base/net/address.ts";
+import { sharesFor } from "../io/process/machine-memory.ts";
 import type { Outlook } from "../keeper/effects.ts";
+import { type MemoryPlan, shardIdOf } from "../keeper/memory-plan.ts";
 import type { AbsentNode, Look, NodeReport, OwnNode } from "../keeper/report.ts";
+import { usualNodeCount } from "../keeper/shape.ts";
 import type { BoxRecord, Site } from "../keeper/site.ts";
 import type { Login } from "../remote/login.ts";
 import { DAMAGES_FILES } from "../resp/file-check-info.ts";
@@ -31,7 +34,7 @@ import { suspension } from "../supervisor/processes.ts";
 import { NodeRestarter } from "../supervisor/restarter.ts";
 import { NodeStop } from "../supervisor/stop.ts";
 import { accessDirectives, outdatedDirectives } from "./access-directives.ts";
-import { damageOf, setAside } from "./damage.ts";
+import { damageOf, markTooLarge, setAside } from "./damage.ts";
 import { lostDatabaseProblem } from "./databases.ts";
 import { digestsOf } from "./digests.ts";
 import { DiskWatch } from "./disk.ts";
@@ -39,11 +42,12 @@ import { isDamaged, readBoxFile } from "./folder.ts";
 import { readTraces } from "./former.ts";
 import { takenSocketProblem } from "./local-access.ts";
 import { loginOf, NodeLink } from "./look.ts";
+import { MemoryGauge } from "./memory.ts";
 import { defaultLines, storedUserNames, usableDatabases, writeNodeConfig } from "./node-config.ts";
 import type { BoxOptions, PlainSocket } from "./options.ts";
 import { argumentsOf, type OwnSettings, ownSettings, siteConfigLines } from "./settings.ts";
 import { nodeShareOf } from "./share/node-share.ts";
-import { memoryOrders, Teller, usualNodeCount } from "./tell.ts";
+import { Teller } from "./tell.ts";
 
 export interface NodesModules {
   readonly serverCommand: () => readonly string[];
@@ -134,6 +138,7 @@ function silenceOf({ failure }: NodeLink, { pid, logPath }: NodeProcess): string
 export class BoxNodes {
   /** The most recent process of each node, by port. It may have exited. */
   readonly processes = new Map<number, NodeProcess>();
+  readonly memory: MemoryGauge;
   private readonly kept = new Map<number, KeptNode>();
   /**
    * Node processes adopted from an earlier box process, which may have started them with different options. An entry is
@@ -147,11 +152,6 @@ export class BoxNodes {
   private readonly teller = new Teller();
   private readonly disk: DiskWatch;
   private diskTrouble: string | undefined;
-  /**
-   * True while the box limits how much its primaries' memory may grow (`roomBytes`). That limit must be recomputed in
-   * every round.
-   */
-  private isRoomLimited = false;
   private stopping: NodeStop | undefined;
 
   constructor(
@@ -160,6 +160,7 @@ export class BoxNodes {
     private readonly modules: NodesModules,
   ) {
     this.disk = new DiskWatch(directory);
+    this.memory = new MemoryGauge(options.nodeTimeoutMs);
   }
 
   get running(): NodeProcess[] {
@@ -258,7 +259,11 @@ export class BoxNodes {
         if (process !== undefined) this.explainSilence(node, process);
         const cause =
           process === undefined
-            ? { problem: node.restarter.lastReason, damage: damageOf(node.link.place) }
+            ? {
+                problem: node.restarter.lastReason,
+                damage: damageOf(node.link.place),
+                isStarved: this.memory.kills.isStarved(port) || undefined,
+              }
             : node.isReported && {
                 problem: silenceOf(node.link, process),
                 isBusy: node.link.failure?.detail.startsWith("BUSY ") || undefined,
@@ -283,7 +288,6 @@ export class BoxNodes {
   private get changeCount(): number | undefined {
     const links = this.answering;
     const needsRounds =
-      this.isRoomLimited ||
       links.some(({ page }) => page === undefined) ||
       this.running.some((process) => this.adopted.has(process));
     return needsRounds ? undefined : links.reduce((sum, link) => sum + link.changeCount, 0);
@@ -334,14 +338,15 @@ export class BoxNodes {
    * Sends the keeper's status (`outlook`) and the box's orders to each node that answers. `seen` holds the nodes'
    * latest reports.
    */
-  tell(outlook: Outlook, orders: SiteOrders, seen: readonly NodeReport[], freeBytes: number): void {
+  tell(outlook: Outlook, orders: SiteOrders, seen: readonly NodeReport[], plan: MemoryPlan): void {
     if (this.record === undefined) return;
     const { databases } = this.site;
-    const all = { ...orders, databases, ...memoryOrders(seen, this.usualCount, freeBytes) };
-    this.isRoomLimited = all.roomBytes !== undefined;
+    const { machineBytes } = this.memory;
+    const all = { ...orders, databases, machineBytes, shares: sharesFor(this.usualCount) };
     for (const [port, { link, answers }] of this.kept) {
       const node = seen.find((each) => each.port === port);
-      if (answers) this.teller.tell(link, node, outlook, all, this.share);
+      const limits = node && plan.shards.get(shardIdOf(node));
+      if (answers) this.teller.tell(link, node, outlook, { ...all, ...limits }, this.share);
     }
   }
 
@@ -349,12 +354,15 @@ export class BoxNodes {
     return this.options.isWitness ? 1 : usualNodeCount(this.site);
   }
 
-  /** Moves a node's damaged files away, so that it starts empty. Throws if that fails. */
+  /** Moves away the files that a node cannot load, so that it starts empty. Throws if that fails. */
   setAside(port: number): void {
     const { link, restarter } = this.kept.get(port)!;
     if (this.running.some(({ place }) => place.port === port))
       throw new Error("the node is running again");
+    const { kills } = this.memory;
+    if (kills.isStarved(port)) markTooLarge(link.place, this.own.values);
     this.modules.print(setAside(link.place));
+    kills.release(port);
     restarter.hurry();
   }
 
@@ -440,6 +448,8 @@ export class BoxNodes {
       nodes: this.processes,
       start: (place) => this.watch(this.adopt(place) ?? this.start(place)),
       print: this.modules.print,
+      explain: (node, exit) => this.memory.explain(node, exit, this.running),
+      isStarved: ({ port }) => this.memory.kills.isStarved(port),
       login: () => this.login,
       warnings: (node) => this.dashboard.warnings([node]),
     });

@@ -1,14 +1,10 @@
 /**
  * Sends CLUSTER KEEPER from a box to its nodes. The command carries the keeper's status (`Outlook`) and the box's
- * instructions (`SiteOrders`), such as memory shares and the shared configuration.
+ * instructions (`SiteOrders`), such as memory limits and the shared configuration.
  */
 
-import { sharesFor } from "../io/process/machine-memory.ts";
 import type { Outlook } from "../keeper/effects.ts";
-import { memoryFactor, memoryReserveBytes } from "../keeper/limits.ts";
 import type { NodeReport } from "../keeper/report.ts";
-import { sizeOf } from "../keeper/shape.ts";
-import type { Site } from "../keeper/site.ts";
 import type { NodeShare } from "../resp/site-orders.ts";
 import { type SiteOrders, wordsOfOrders } from "../resp/site-orders.ts";
 import type { NodeLink } from "./look.ts";
@@ -18,33 +14,6 @@ import type { NodeLink } from "./look.ts";
  * that every such round resends them.
  */
 const TELL_EVERY_MS = 900;
-
-/**
- * Returns how many nodes a box runs when no box is missing. Memory is divided by this number, because a new box gets its
- * nodes one by one, and the first must leave room for the others.
- */
-export function usualNodeCount({ shape, members, seats, wasWhole }: Site): number {
-  const boxes = members.filter(({ state }) => state !== "gone");
-  return sizeOf(shape, wasWhole || boxes.length > seats.length ? boxes : seats).nodesPerHost;
-}
-
-/**
- * Returns the memory limits for the box's nodes. Each node gets the share that it would have with the usual number of
- * nodes, so an extra replica that stands in for a missing box does not shrink the others. With such extra replicas the
- * shares add up to more than the machine has, so `roomBytes` then limits each primary's growth to its part of the free
- * memory.
- */
-export function memoryOrders(
-  nodes: readonly NodeReport[],
-  usual: number,
-  freeBytes: number,
-): Pick<SiteOrders, "shares" | "roomBytes"> {
-  const shares = sharesFor(usual);
-  const holders = nodes.filter(({ slots, primaryId }) => slots.length > 0 || primaryId);
-  if (holders.length <= usual) return { shares };
-  const roomBytes = Math.max(0, freeBytes - memoryReserveBytes) / memoryFactor / holders.length;
-  return { shares, roomBytes: Math.floor(roomBytes) };
-}
 
 export class Teller {
   private readonly told = new WeakMap<NodeLink, { readonly text: string; readonly atMs: number }>();
@@ -61,7 +30,7 @@ export class Teller {
     share?: NodeShare,
   ): void {
     const nowMs = performance.now();
-    const { bootMs, roomBytes } = orders;
+    const { bootMs } = orders;
     // Numbers that drift in each round are left out, so that they do not count as a change.
     const text = JSON.stringify([
       outlook,
@@ -69,7 +38,6 @@ export class Teller {
       {
         ...orders,
         bootMs: bootMs === undefined,
-        roomBytes: 0,
         backup: { ...orders.backup, ageSeconds: 0 },
       },
     ]);
@@ -84,7 +52,6 @@ export class Teller {
     const own = {
       ...orders,
       share: lacksShare ? JSON.stringify(share) : undefined,
-      roomBytes: seen?.slots.length ? roomBytes : undefined,
     };
     const words = isOld ? [] : wordsOfOrders(own);
     link.call("CLUSTER", "KEEPER", state, outlook.text, ...words).catch(() => undefined);

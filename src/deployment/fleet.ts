@@ -2,9 +2,11 @@
  * Defines `Fleet`, the observed state of a deployment: a single server, a primary with replicas, a Sentinel setup, a
  * cluster or a site. `collect/` builds it, `judge.ts` assesses its health, and the dashboard and the tools display it.
  */
+
 import type { ClusterFacts } from "../resp/cluster-info.ts";
 import type { DurableFacts } from "../resp/durable-info.ts";
 import type { KeeperInfo } from "../resp/keeper-info.ts";
+import type { LimitFacts } from "../resp/site-memory.ts";
 import type { UplinkStanding } from "../resp/uplink-info.ts";
 import type { Group, Place, ServerSetup } from "./groups.ts";
 import { isProblem, type Problem } from "./problem.ts";
@@ -124,6 +126,8 @@ export interface NodeFacts {
   readonly uncountedBytes: number;
   /** `maxmemory`, or else what the node can have at most; 0 if that is unknown. */
   readonly ceilingBytes: number;
+  /** In a site: what sets that ceiling. */
+  readonly limit?: LimitFacts;
   /** False if writes fail at the ceiling. */
   readonly evicts: boolean;
   /** Of all databases that have keys. */

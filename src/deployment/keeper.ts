@@ -1,12 +1,14 @@
 /**
  * Summarizes the keeper's status from what the nodes of a site report. A site is a cluster run by `atoll up --join`.
  */
+
 import {
   type BackupStanding,
   type Health,
   type KeeperState,
   takesSteps,
 } from "../resp/keeper-info.ts";
+import { type Fullness, fullnessOf, type ShardMemory } from "../resp/site-memory.ts";
 import type { Fleet, FleetNode } from "./fleet.ts";
 
 export interface Keeping {
@@ -18,6 +20,7 @@ export interface Keeping {
   /** The verdict on the site. Boxes of release 0.1.0 have none. */
   readonly health: Health | undefined;
   readonly backup: BackupStanding | undefined;
+  readonly fullness: Fullness | undefined;
   /** The nodes that belong to a box. */
   readonly nodes: readonly FleetNode[];
 }
@@ -30,7 +33,14 @@ export function keepingOf(fleet: Fleet): Keeping | undefined {
   const own = nodes.find(({ isSelf }) => isSelf);
   const source = own && !isUnkept(own) ? own : (told[0] ?? own ?? nodes[0]!);
   const { state, next, backup, health = own?.facts?.keeper?.health } = source.facts!.keeper!;
-  return { state, next, isActive: takesSteps(state), health, backup, nodes };
+  const fullness = fullnessOf(nodes.flatMap(shardMemoryOf));
+  return { state, next, isActive: takesSteps(state), health, backup, fullness, nodes };
+}
+
+function shardMemoryOf({ facts, slots }: FleetNode): ShardMemory[] {
+  if (facts === null || slots.length === 0) return [];
+  const { memoryBytes, ceilingBytes, evicts, limit } = facts;
+  return [{ ...limit, usedBytes: memoryBytes, limitBytes: ceilingBytes, evicts }];
 }
 
 /** Returns the keeper's text without the parts that the reason of the verdict has, too. */

@@ -4,7 +4,8 @@
  */
 import { assert } from "../base/assert.ts";
 import { nodesPerBoxMax } from "./limits.ts";
-import { isLive, type Placed } from "./placement.ts";
+import type { MemoryPlan } from "./memory-plan.ts";
+import { hasRoomNow, isLive, type Placed } from "./placement.ts";
 import type { Box, BoxNode, Replica, Survey } from "./survey.ts";
 import { type Task, task, type Wait, wait } from "./verdict.ts";
 
@@ -28,6 +29,7 @@ export class Arrangement {
 
   constructor(
     private readonly survey: Survey,
+    private readonly memory: MemoryPlan,
     placed: readonly Placed[],
     private readonly replicas: number,
   ) {
@@ -47,9 +49,14 @@ export class Arrangement {
     );
   }
 
-  /** Returns a reason to wait if a shard needs another replica, but no box can take it. */
+  /** Returns a reason to wait if a shard needs another replica, but no box can take it now. */
   shortage(): Wait | undefined {
-    const shard = this.shards.find(({ wanted }) => wanted.length <= this.replicas);
+    const shard = this.shards.find(
+      (each) =>
+        each.wanted.length <= this.replicas ||
+        each.primary === undefined ||
+        (this.lacksReplica(each) && this.addCopy([each]) === undefined),
+    );
     return (
       shard &&
       wait(`no box has enough memory for a replica of ${shard.primary?.shown ?? "a new shard"}`)
@@ -103,15 +110,17 @@ export class Arrangement {
       "a copy moves only while the wanted ones are ready",
     );
     const homeless = this.shards.filter(({ home, copies }) => !copies.has(home));
-    if (homeless.length > 0)
-      return this.addCopy(homeless.map((shard) => ({ ...shard, wanted: [shard.home] })));
-    for (const { primary, wanted, copies } of this.shards) {
+    const step = this.addCopy(homeless.map((shard) => ({ ...shard, wanted: [shard.home] })));
+    if (step !== undefined) return step;
+    // The box of a homeless shard may have room once the other shards have moved.
+    const housed = this.shards.filter((shard) => !homeless.includes(shard));
+    for (const { primary, wanted, copies } of housed) {
       assert(primary !== undefined, "a shard with a node has a primary");
       const kept = wanted.map((box) => copies.get(box));
       const spare = this.survey.followersOf(primary.id).find((node) => !kept.includes(node));
       if (spare !== undefined && !kept.includes(undefined)) return release(spare);
     }
-    return this.addCopy(this.shards);
+    return this.addCopy(housed);
   }
 
   /**
@@ -141,10 +150,10 @@ export class Arrangement {
    * replica that the new copy replaces then frees a node, which may be reused for the next copy.
    */
   private addCopy(shards: readonly Placed[]): Task | Wait | undefined {
-    const missing = shards.flatMap(({ primary, wanted, copies }) =>
-      wanted
-        .filter((box) => !copies.has(box))
-        .map((box) => ({ primary, box, node: this.freeOn(box) })),
+    const missing = shards.flatMap((shard) =>
+      shard.wanted
+        .filter((box) => !shard.copies.has(box) && hasRoomNow(this.memory, box, shard))
+        .map((box) => ({ primary: shard.primary, box, node: this.freeOn(box) })),
     );
     const [next] = [...missing.filter(({ node }) => node !== undefined), ...missing];
     if (next === undefined) return undefined;

@@ -37,6 +37,7 @@ import {
   urgentPauseMs,
 } from "./limits.ts";
 import { canEncrypt, dismissal, Membership, removalProblem } from "./membership.ts";
+import { type MemoryPlan, planMemory } from "./memory-plan.ts";
 import { Readiness } from "./readiness.ts";
 import {
   type AbsentNode,
@@ -84,6 +85,8 @@ export class Keeper {
   isUnsaved = false;
   /** The users defined in this box's local files. The box sets this field, and it is sent in the `SharedReport`. */
   ownUsers: readonly string[] | undefined;
+  /** The memory plan of the last round. */
+  memory: MemoryPlan = { boxes: [], shards: new Map(), followsData: false };
   private readonly editor: TextEditor;
   private health: Health = { level: "down", reason: "this box is looking for the other boxes" };
   /** The time at which the last round ended. */
@@ -242,6 +245,7 @@ export class Keeper {
       nodes,
       absent,
       freeBytes: seen.freeBytes,
+      memory: seen.memory,
       ...this.opinions,
       silentIds: this.survey?.silent.map(({ member }) => member.id),
       doubtedIds: this.watch.doubtedIds,
@@ -382,6 +386,7 @@ export class Keeper {
       this.wantsRestart ||
       this.editor.isBusy ||
       this.watch.isWaiting ||
+      this.memory.followsData ||
       this.backing.runId !== undefined ||
       // Keep running rounds while a node reports a reason to refuse writes. A replica may still be waiting for the
       // site's time, which it gets with the next CLUSTER KEEPER command.
@@ -473,6 +478,7 @@ export class Keeper {
     const { record, isNew } = found;
     const membership = new Membership(record);
     membership.setVoter(firstVoterId(record.site, membership.own));
+    membership.setMemory(this.seen.memory?.totalBytes);
     membership.learnText(answers);
     this.stage = membership;
     return [{ kind: "log", text: `${isNew ? "Created" : "Joined"} the site ${record.site.id}.` }];
@@ -500,10 +506,12 @@ export class Keeper {
       effects.push({ kind: "checkBackup" });
     this.uplink.round(survey, nowMs);
     this.health = healthOf(survey, this.backups);
-    // Do not update our voter ID while the disk is failing. A box that cannot save a change to its own member entry has
+    // Do not update our member entry while the disk is failing. A box that cannot save a change to its own entry has
     // to stop answering the others.
-    if (this.seen.diskTrouble === undefined)
+    if (this.seen.diskTrouble === undefined) {
       membership.setVoter(ownVoterId(survey, this.seen.nodes));
+      membership.setMemory(this.seen.memory?.totalBytes);
+    }
     if (!site.wasWhole && isWhole(survey)) membership.merge({ ...site, wasWhole: true });
     effects.push(...this.share(membership, survey, nowMs));
     const { outlook, due } = this.judge.judge(survey, this.health, nowMs);
@@ -545,6 +553,7 @@ export class Keeper {
   private takeSurvey({ site }: Membership, answers: readonly Answer[], nowMs: number): Survey {
     const { watch, clock } = this;
     this.survey = new Survey(site, this.report(), answers, watch.overdue);
+    this.memory = planMemory(this.survey);
     clock.compare(this.survey, nowMs);
     watch.observe(this.survey, this.failedPrimaryIds, nowMs);
     this.readiness.observe(this.survey, nowMs);

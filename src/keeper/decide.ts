@@ -58,13 +58,17 @@ const siteRules: readonly Rule<Survey>[] = [
   { name: "replace a box", apply: replaceBox },
 ];
 
+/** Frees memory before anything else is done, because primaries may be holding their writes back for it. */
+const giveWayRule: Rule<Plan> = { name: "let a replica give way", apply: giveWay };
+
 /**
  * The rules for when all slots are served, but a box or node is missing or unhealthy. That may be temporary, so these
- * rules neither move nor drop any data.
+ * rules move no data, and drop a copy only for lack of memory.
  */
 const repairRules: readonly Rule<Plan>[] = [
-  // Every slot has a reachable primary, so a node's damaged files are not the last copy of any shard, and can be moved
-  // away.
+  giveWayRule,
+  // Every slot has a reachable primary, so files that a node cannot load are not the last copy of any shard, and can be
+  // moved away.
   { name: "set damaged files aside", apply: setAside },
   // Wait for a node that is starting, because the previous step may have added it for the next step to use.
   { name: "await a starting node", apply: (plan) => idleWhile(plan, "starting") },
@@ -101,7 +105,8 @@ const repairRules: readonly Rule<Plan>[] = [
  * planned replica that exists is in sync.
  */
 const safetyRules: readonly Rule<Plan>[] = [
-  // Missing replicas come first, because their shard may not survive the next failure. Only one replica synchronizes at
+  giveWayRule,
+  // Missing replicas come next, because their shard may not survive the next failure. Only one replica synchronizes at
   // a time.
   {
     name: "add a missing replica",
@@ -152,7 +157,7 @@ const dissolveRules: readonly Rule<Plan>[] = [
   // its keys.
   {
     name: "empty a surplus shard",
-    apply: ({ shards, size }) => nextMove(shards, shards.length - size.shards),
+    apply: ({ shards, memory, size }) => nextMove(shards, memory, shards.length - size.shards),
   },
 ];
 
@@ -166,7 +171,10 @@ const arrangeRules: readonly Rule<Plan>[] = [
   shortageRule,
   // Slots are rebalanced only after all copies are on their final boxes, so that a migration checks the free memory of
   // the boxes that will really hold the data.
-  { name: "even out the slots", apply: ({ arrangement }) => nextMove(arrangement.shards) },
+  {
+    name: "even out the slots",
+    apply: ({ arrangement, memory }) => nextMove(arrangement.shards, memory),
+  },
   // Stop an unused node only when no earlier rule needs it, so that it will not have to be started again.
   {
     name: "stop a spare node",
@@ -206,13 +214,17 @@ function keepShards(survey: Survey): Decision | undefined {
  * Asserts the safety conditions that the order of the rules must guarantee for any input. A rule in the wrong position
  * makes an assertion fail.
  */
-function checkStep(survey: Survey, { kind }: Action): void {
+function checkStep(survey: Survey, action: Action): void {
+  const { kind } = action;
   assert(survey.isMajority(), "a step needs the majority");
   if (kind === "replicate" || kind === "addNode" || kind === "dismiss") return;
   if (kind === "setAside") {
     assert(survey.isServed, "damaged files may be the last copy");
     return;
   }
+  // A replica is never the last copy while its primary serves.
+  if (kind === "release" && survey.owners.some(({ id, isOk }) => id === action.primaryId && isOk))
+    return;
   assert(survey.isComplete || kind === "failover", "a missing node may have the last copy");
   if (kind === "release" || kind === "claim") return;
   assert(survey.isServed && survey.isAgreed, "only a settled cluster is rearranged");
@@ -304,17 +316,42 @@ function idleWhile({ survey, hosts }: Plan, reason: "starting" | "loading"): Ver
 }
 
 /**
- * Returns a step that moves a node's damaged files away. It does not require `cluster_state` to be ok, because the
+ * Returns a step that moves away the files that a node cannot load, because they are damaged or too large for its box.
+ * It does not require `cluster_state` to be ok, because the
  * cluster may be missing this very node's vote. But no node may know of a newer primary than those that answer.
  */
 function setAside({ survey }: Plan): Task | undefined {
-  const node = survey.damaged.find(({ box }) => box.report.diskTrouble === undefined);
+  const node = survey.absentNodes.find(
+    ({ box, damage, isStarved }) => (damage || isStarved) && box.report.diskTrouble === undefined,
+  );
   if (node === undefined || !survey.isAgreed || survey.lostOwnerIds.length > 0) return undefined;
   // While a durable primary cannot confirm writes, the damaged files may hold the only copy of confirmed writes, so
   // keep them. CLUSTER FAILOVER LOSE-DATA lifts this, because the primary then lists no members.
   if (stalledOwner(survey)?.durable?.memberIds.length) return undefined;
-  const text = `set the damaged files of ${node.shown} aside`;
+  const text = node.damage
+    ? `set the damaged files of ${node.shown} aside`
+    : `set the files of ${node.shown} aside, because its box has no memory for them`;
   return task(node.box, { kind: "setAside", port: node.port }, text);
+}
+
+/**
+ * Returns a step that empties a replica for lack of memory. That is an extra replica on a box that is almost full, or
+ * one that keeps asking for a shard which its box cannot load.
+ */
+function giveWay({ survey, memory }: Plan): Task | undefined {
+  if (!survey.isAgreed || stalledOwner(survey)) return undefined;
+  const copies = memory.boxes.flatMap((box) => [
+    ...(box.yielding ? [box.yielding] : []),
+    ...box.copies.filter(({ node, bytes }) => !node.isSynchronized && !box.couldLoad(bytes)),
+  ]);
+  const replica = survey.replicas.find(
+    (node) =>
+      copies.some((copy) => copy.node === node) &&
+      survey.owners.some(({ id, isOk }) => id === node.primaryId && isOk),
+  );
+  if (replica === undefined) return undefined;
+  const text = `empty the replica ${replica.shown}, because its box is short of memory`;
+  return { ...release(replica), text, isUrgent: true };
 }
 
 function doubt({ survey, arrangement }: Plan): Wait | undefined {

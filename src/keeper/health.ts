@@ -11,6 +11,7 @@ import type { BackupSchedule } from "./backups.ts";
 import { lossText } from "./cover.ts";
 import { isNeeded, stalledOwner, troubleText } from "./durable.ts";
 import { staying } from "./membership.ts";
+import { memoryRisks, roomAdvice } from "./memory-health.ts";
 import { shardOf } from "./placement.ts";
 import { sizeOf } from "./shape.ts";
 import { versionName } from "./shared-state.ts";
@@ -24,7 +25,7 @@ const reasonsShownMax = 4;
 
 export function healthOf(survey: Survey, backups?: Backups): Health {
   const absences = survey.absences(false);
-  const troubles = [...absences, ...unfitness(survey)];
+  const troubles = [...absences, ...unfitness(survey), ...memoryRisks(survey)];
   const outage = outageOf(survey);
   if (outage !== undefined) {
     // Put the description of the outage last, because it ends with the command that the operator should run.
@@ -51,7 +52,7 @@ function summary(reasons: readonly string[]): string {
 
 const refusalTexts: Readonly<Record<Refusal, string>> = {
   disk: "cannot write its files, and refuses writes; free some space there, or repair the disk",
-  memory: "is full, and refuses writes; delete keys, or raise maxmemory",
+  memory: "is full, and refuses writes",
   replicas: "has fewer replicas than min-replicas-to-write, and refuses writes",
   majority: "holds writes back, because it has lost contact with the majority; check its network",
   time: "waits for the boxes to compare their clocks",
@@ -76,10 +77,11 @@ function outageOf(survey: Survey): string | undefined {
     return `${stalled.shown} confirms no writes: ${troubleText(survey, stalled)}`;
   if (stopped !== undefined)
     return `${stopped.shown} takes no writes until its cluster_state is ok; if that lasts, open the bus ports (client port + 10000) between the boxes`;
-  const [refused] = owners.flatMap(({ shown, site }) =>
-    site?.refusal === undefined ? [] : `${shown} ${refusalTexts[site.refusal]}`,
-  );
-  return refused;
+  const refusing = owners.find(({ site }) => site?.refusal !== undefined);
+  if (refusing?.site?.refusal === undefined) return undefined;
+  const { refusal } = refusing.site;
+  const text = `${refusing.shown} ${refusalTexts[refusal]}`;
+  return refusal === "memory" ? `${text}; ${roomAdvice(survey, refusing)}` : text;
 }
 
 /** Returns what is wrong with the boxes and nodes that answer, and with the links between them. */
@@ -148,7 +150,11 @@ function shardWeakness(survey: Survey, owner: BoxNode, wanted: number): string |
     return `after the loss of a box, min-replicas-to-write would stop the shard of ${owner.shown}`;
   }
   const full = ready.find(({ site }) => site?.refusal === "memory");
-  return full && `${full.shown} has too little memory to take over from ${owner.shown}`;
+  if (full === undefined) return undefined;
+  // A replica that follows the memory plan has the limit of its primary.
+  const isPlanned = full.site?.configuredBytes !== undefined && full.limitBytes >= owner.limitBytes;
+  if (isPlanned) return `${owner.shown} is almost full; ${roomAdvice(survey, owner)}`;
+  return `${full.shown} has too little memory to take over from ${owner.shown}`;
 }
 
 /** Returns problems on the cluster bus. The box processes may reach each other even though their nodes do not. */

@@ -122,6 +122,24 @@ export const usedBytesTolerance = 48 * 1024;
  */
 export const memoryFactor = 1.2;
 export const memoryReserveBytes = 32 * 2 ** 20;
+/** Replaces `memoryFactor` on a box whose nodes the kernel has killed repeatedly, where that factor has proved too low. */
+export const memoryFactorAfterKills = 2;
+/**
+ * A box takes an extra replica only if that fills at most the first part of its capacity, and gives it up beyond the
+ * second. The gap keeps data of changing size from being copied again and again.
+ */
+export const extraCopyStartPart = 0.85;
+export const extraCopyEndPart = 0.95;
+/** A box counts as larger than another if it has at least this multiple of its memory. */
+export const largerBoxFactor = 1.1;
+/** The site's record keeps a box's size to within this part of it, so that small changes cause no write to the disks. */
+export const recordedMemoryTolerance = 0.01;
+/**
+ * A kill for lack of memory counts as recent for this many node timeouts. Each further kill doubles that time, at most
+ * `killDoublingsMax` times.
+ */
+export const killTimeouts = 60;
+export const killDoublingsMax = 4;
 
 /**
  * Limits for the shared configuration: its size, the number of changes queued at one box, and the number of recent

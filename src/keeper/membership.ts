@@ -6,6 +6,7 @@
 import { assert } from "../base/assert.ts";
 import { BACKS_UP_CONFIGURATION } from "./backup-plan.ts";
 import { stalledOwner } from "./durable.ts";
+import { recordedMemoryTolerance } from "./limits.ts";
 import type { Answer } from "./report.ts";
 import { shapeProblem } from "./shape.ts";
 import { isNewerText, learned, noText, type SharedText } from "./shared-state.ts";
@@ -82,6 +83,13 @@ export class Membership {
   setVoter(voterId: string | undefined): void {
     if (voterId === undefined || voterId === this.own.voterId) return;
     this.merge(changeMember(this.site, this.record.id, { voterId }));
+  }
+
+  setMemory(memoryBytes: number | undefined): void {
+    if (memoryBytes === undefined) return;
+    const change = Math.abs(memoryBytes - (this.own.memoryBytes ?? 0));
+    if (change > memoryBytes * recordedMemoryTolerance)
+      this.merge(changeMember(this.site, this.record.id, { memoryBytes }));
   }
 
   addNodes(count: 1 | -1): void {

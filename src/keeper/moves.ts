@@ -3,16 +3,25 @@
 import { assert } from "../base/assert.ts";
 import { sharesOf, transfersOf } from "../base/redis/slot-shares.ts";
 import { megabytes } from "../base/text/megabytes.ts";
+import { bytesNeeded } from "./box-memory.ts";
 import { moveBytesMax, slotTolerance } from "./limits.ts";
-import { bytesNeeded, isLive, type Shard } from "./placement.ts";
+import type { MemoryPlan } from "./memory-plan.ts";
+import { isLive, type Shard } from "./placement.ts";
 import { countOf, lastOf } from "./ranges.ts";
 import { type Task, task, type Wait, wait } from "./verdict.ts";
+
+/** A partial migration fills only this part of the room in its target, because slots differ in size. */
+const movedRoomPart = 0.8;
 
 /**
  * Returns the next slot migration, or a reason to wait if memory is short. `dissolved` is the number of shards at the
  * end of the list that must give up all their slots.
  */
-export function nextMove(shards: readonly Shard[], dissolved = 0): Task | Wait | undefined {
+export function nextMove(
+  shards: readonly Shard[],
+  memory: MemoryPlan,
+  dissolved = 0,
+): Task | Wait | undefined {
   assert(shards.every(isLive), "a shard gets its primary before slots move");
   const holders = shards.map((node, at) => ({
     node,
@@ -24,7 +33,14 @@ export function nextMove(shards: readonly Shard[], dissolved = 0): Task | Wait |
   const source = transfer.source.primary;
   const target = transfer.target.primary;
   const bytesPerSlot = source.usedBytes / countOf(source.slots);
-  const count = Math.max(1, Math.min(transfer.count, Math.floor(moveBytesMax / bytesPerSlot)));
+  // On an overbooked box, the target's limit rises as the shards beside it shrink. So the slots move in smaller parts.
+  const isOverbooked = memory.boxes.some((box) => box.isOverbooked && box.holds(target.id));
+  const roomBytes = (target.limitBytes - target.usedBytes) * movedRoomPart;
+  const mostBytes = Math.min(
+    moveBytesMax,
+    isOverbooked && roomBytes > bytesPerSlot ? roomBytes : Infinity,
+  );
+  const count = Math.max(1, Math.min(transfer.count, Math.floor(mostBytes / bytesPerSlot)));
   const bytes = count * bytesPerSlot;
   const what = `${count} slots from ${source.shown} to ${target.shown}`;
   // The target primary and all its replicas receive the data, so each of them needs enough memory.

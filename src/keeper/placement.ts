@@ -1,8 +1,11 @@
 /** Decides which boxes should hold the primary and the replicas of each shard. Used by `plan.ts`. */
 
+import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
 import { assign } from "./assignment.ts";
 import { counts, handicapOf, mayHoldCopy } from "./fitness.ts";
-import { memoryFactor, memoryReserveBytes } from "./limits.ts";
+import { largerBoxFactor } from "./limits.ts";
+import { heldBytes, type MemoryPlan, memoryOf } from "./memory-plan.ts";
+import { countOf } from "./ranges.ts";
 import type { Box, BoxNode, Survey } from "./survey.ts";
 
 export interface Shard {
@@ -36,6 +39,7 @@ export interface Placed extends Shard {
 
 export interface Constraints {
   readonly survey: Survey;
+  readonly memory: MemoryPlan;
   readonly hosts: readonly Box[];
   readonly leaving: readonly Box[];
   readonly replicas: number;
@@ -54,21 +58,39 @@ export function shardOf(survey: Survey, primary: BoxNode, bytes = primary.usedBy
   return { primary, copies, bytes };
 }
 
-export function bytesNeeded(bytes: number): number {
-  return bytes * memoryFactor + memoryReserveBytes;
+/** Returns true if the box can load a copy of the shard now, beside the copies that it has. */
+export function hasRoomNow(memory: MemoryPlan, box: Box, { bytes, primary }: Shard): boolean {
+  const own = memoryOf(memory, box);
+  return own.hasRoomFor(primary ? heldBytes(primary) : 0) && own.hasFreeMemoryFor(bytes);
 }
 
 /**
- * Returns true if a new node on this box would have enough memory for a copy of the shard. For the comparison with
- * `maxmemory`, the shard's size is capped at its primary's limit, because a full cache is slightly above that limit.
+ * Returns true if the box may be planned for a copy of the shard. Where copies move, a full box qualifies too: it can
+ * take the copy after it has passed one of its own on to another box. That is how a full site makes use of a new box.
  */
-function hasRoom({ report }: Box, { bytes, primary }: Shard): boolean {
-  const held = Math.min(bytes, primary?.limitBytes ?? 0);
-  const isSound = report.absent.length === 0;
-  return (
-    isSound &&
-    report.freeBytes >= bytesNeeded(bytes) &&
-    report.nodes.every(({ limitBytes }) => limitBytes >= held)
+function hasRoom(box: Box, shard: Shard, shardCount: number, constraints: Constraints): boolean {
+  const { memory, movesCopies } = constraints;
+  const { primary } = shard;
+  const own = memoryOf(memory, box);
+  const slotCount = countOf(primary?.slots ?? []);
+  const bytes = primary && slotCount > 0 ? heldBytes(primary) : shard.bytes;
+  // A shard that is about to give slots to a new one has to fit only with those that it keeps.
+  const keptPart = movesCopies ? Math.min(1, SLOT_COUNT / shardCount / slotCount) : 1;
+  if (box.report.absent.length > 0 || !own.isLargeEnough(bytes * keptPart)) return false;
+  if (primary !== undefined && !own.isConfiguredFor(Math.min(bytes, primary.limitBytes)))
+    return false;
+  if (hasRoomNow(memory, box, shard)) return true;
+  const freedBytes = Math.max(0, ...own.copies.map((copy) => copy.bytes));
+  return movesCopies && !own.hasVacancy && own.hasFreeMemoryFor(shard.bytes, freedBytes);
+}
+
+/** Returns the boxes that would only lower the limits, because each copy can have a larger box to itself. */
+function outgrownBoxes({ memory, hosts, leaving }: Constraints, copyCount: number): Box[] {
+  const sizeOf = (box: Box): number => memoryOf(memory, box).totalBytes;
+  const known = hosts.filter((box) => !leaving.includes(box) && sizeOf(box) !== Infinity);
+  return known.filter(
+    (box) =>
+      known.filter((other) => sizeOf(other) >= sizeOf(box) * largerBoxFactor).length >= copyCount,
   );
 }
 
@@ -78,7 +100,9 @@ function hasRoom({ report }: Box, { bytes, primary }: Shard): boolean {
  */
 const failoverCost = 1;
 const copyCost = 1e4;
+const outgrownCost = 1e6;
 const unevenCost = 1e7;
+const overfullCost = 1e9;
 const forbiddenCost = 1e11;
 
 /**
@@ -86,17 +110,30 @@ const forbiddenCost = 1e11;
  * vote in failovers, and then the nodes as a whole.
  */
 export function place(shards: readonly Shard[], constraints: Constraints): Placed[] {
-  const { survey, hosts, leaving, replicas, movesCopies } = constraints;
+  const { survey, memory, hosts, leaving, replicas, movesCopies } = constraints;
   const takes = (box: Box, shard: Shard): boolean => {
     const { primary } = shard;
     // Do not add a replica on a box that already has one for this shard. If the existing replica cannot keep up, a
     // second one would do no better.
     const hasOne = primary && survey.followersOf(primary.id).some((node) => node.box === box);
     const isFit = !hasOne && mayHoldCopy(survey, box, primary);
-    return isFit && !leaving.includes(box) && hasRoom(box, shard);
+    return isFit && !leaving.includes(box) && hasRoom(box, shard, shards.length, constraints);
   };
-  const crowding = (box: Box, count: number): number =>
-    count * unevenCost + (movesCopies && leaving.includes(box) ? forbiddenCost : 0);
+  const outgrown = outgrownBoxes(constraints, shards.length * (1 + replicas));
+  const full = hosts.filter((box) =>
+    shards.every((shard) => shard.copies.has(box) || !hasRoomNow(memory, box, shard)),
+  );
+  const crowding = (box: Box, count: number): number => {
+    if (!movesCopies) return count * unevenCost;
+    const { copies, hasVacancy } = memoryOf(memory, box);
+    const isOverfull = full.includes(box) && !hasVacancy && count >= copies.length;
+    return (
+      count * unevenCost +
+      (outgrown.includes(box) ? outgrownCost : 0) +
+      (isOverfull ? overfullCost : 0) +
+      (leaving.includes(box) ? forbiddenCost : 0)
+    );
+  };
 
   const homes = assign({
     items: shards,

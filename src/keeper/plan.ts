@@ -3,11 +3,14 @@
  * `decide.ts` chooses the steps that lead there.
  */
 
+import { fitTolerance } from "../base/memory-shares.ts";
 import { megabytes } from "../base/text/megabytes.ts";
 import { Arrangement, isFree } from "./arrange.ts";
+import { bytesNeeded } from "./box-memory.ts";
 import { ailingBoxes } from "./fitness.ts";
 import { staying } from "./membership.ts";
-import { bytesNeeded, type LiveShard, place, type Shard, shardOf } from "./placement.ts";
+import { type MemoryPlan, memoryOf, planMemory } from "./memory-plan.ts";
+import { type LiveShard, place, type Shard, shardOf } from "./placement.ts";
 import { bySlots } from "./ranges.ts";
 import { type Size, sizeOf } from "./shape.ts";
 import type { Box, Survey } from "./survey.ts";
@@ -15,6 +18,7 @@ import { type Wait, wait } from "./verdict.ts";
 
 interface Outset {
   readonly survey: Survey;
+  readonly memory: MemoryPlan;
   /** The target numbers of shards, replicas and nodes, not counting the boxes that are leaving. */
   readonly size: Size;
   /** The reachable boxes that may hold data. */
@@ -39,6 +43,7 @@ export function planOf(survey: Survey): Plan {
   const members = staying(survey);
   const outset = {
     survey,
+    memory: planMemory(survey),
     size: sizeOf(survey.site.shape, members),
     hosts: survey.boxes.filter(({ member }) => !member.isWitness),
     leaving: survey.boxes.filter(({ member }) => !members.includes(member)),
@@ -60,17 +65,20 @@ export function isEmptyBox(survey: Survey, box: Box): boolean {
 }
 
 /**
- * Returns a plan that adds any shards that the site is missing. A new box with too little free memory for its share of
+ * Returns a plan that adds any shards that the site is missing. A new box with too little memory for its share of
  * the data gets none.
  */
 function grown(outset: Outset, present: readonly Shard[]): Plan {
-  const { survey, size, hosts, leaving } = outset;
+  const { survey, memory, size, hosts, leaving } = outset;
   const totalBytes = present.reduce((sum, { bytes }) => sum + bytes, 0);
   const needed = bytesNeeded((totalBytes * (1 + size.replicas)) / size.hosts);
   const growth = survey.site.shape.shards === undefined ? size.shards - present.length : 0;
+  const shardBytes = (totalBytes / size.shards) * fitTolerance;
   const small = hosts
     .filter((box) => !leaving.includes(box) && isEmptyBox(survey, box))
-    .filter(({ report }) => report.freeBytes < needed)
+    .filter(
+      (box) => box.report.freeBytes < needed || memoryOf(memory, box).copyBytesMax < shardBytes,
+    )
     .slice(0, growth);
   const count = size.shards - small.length;
 
@@ -86,6 +94,8 @@ function grown(outset: Outset, present: readonly Shard[]): Plan {
   while (shards.length < count) shards.push({ primary: undefined, copies: new Map(), bytes });
 
   const [refusal] = small.map(({ shown, report }) => {
+    if (report.freeBytes >= needed)
+      return wait(`${shown} is too small for shards of ${megabytes(shardBytes, "rounded up")}`);
     const share = megabytes(needed, "rounded up");
     const free = megabytes(report.freeBytes, "rounded up");
     return wait(
@@ -97,14 +107,15 @@ function grown(outset: Outset, present: readonly Shard[]): Plan {
 }
 
 function placed(aim: Plan["aim"], outset: Outset, shards: readonly Shard[]): Plan {
-  const { survey, size, hosts, leaving } = outset;
+  const { survey, memory, size, hosts, leaving } = outset;
   const replicas = Math.min(size.replicas, hosts.length - 1);
   const places = place(shards, {
     survey,
+    memory,
     hosts,
     leaving,
     replicas,
     movesCopies: aim === "arrange",
   });
-  return { ...outset, aim, shards, arrangement: new Arrangement(survey, places, replicas) };
+  return { ...outset, aim, shards, arrangement: new Arrangement(survey, memory, places, replicas) };
 }

@@ -72,7 +72,7 @@ export interface NodeFigures {
   /** True while a slot migration to or from this node is running. */
   readonly isMoving: boolean;
   readonly usedBytes: number;
-  /** The node's `maxmemory` or, if none is configured, the most memory that it can use. */
+  /** The limit in effect: the node's `maxmemory`, or that of the site's memory plan if it is lower. */
   readonly limitBytes: number;
   /** True if the node evicts keys at its memory limit, instead of refusing writes. */
   readonly evicts: boolean;
@@ -144,6 +144,23 @@ export interface AbsentNode {
   readonly isBusy?: boolean | undefined;
   /** Set if the node cannot load its files. `command` is what an operator can run to repair them. */
   readonly damage?: { readonly reason: string; readonly command: string } | undefined;
+  /** True if the box keeps the node down, because it has run out of memory repeatedly. */
+  readonly isStarved?: boolean | undefined;
+}
+
+/** A node that the kernel has recently killed for lack of memory. */
+export interface KillReport {
+  readonly port: number;
+  /** True if another node of the box, or the same one, was killed shortly before. */
+  readonly isRepeated: boolean;
+}
+
+/** The facts about a box from which the site's memory plan is made. */
+export interface MemoryReport {
+  /** The memory of the machine or its cgroup, divided by `ATOLL_MEMORY_SHARES`. */
+  readonly totalBytes: number;
+  readonly swapBytes: number;
+  readonly kill?: KillReport | undefined;
 }
 
 /**
@@ -155,6 +172,7 @@ export interface Look {
   readonly absent: readonly AbsentNode[];
   /** The memory that the box can still give to its nodes. */
   readonly freeBytes: number;
+  readonly memory?: MemoryReport | undefined;
   /** The disk's problem, as a phrase to print after the box's name, such as "has a full disk". */
   readonly diskTrouble?: string | undefined;
   /** The machine's wall-clock time minus the keeper's monotonic time (`nowMs`). */
@@ -238,6 +256,8 @@ export interface BoxReport {
   readonly nodes: readonly NodeReport[];
   readonly absent: readonly AbsentNode[];
   readonly freeBytes: number;
+  /** Releases before 0.5.0 do not send this field. */
+  readonly memory?: MemoryReport | undefined;
   /**
    * The IDs of all slot-owning primaries that this box's nodes know of. The nodes of a new box do not know of primaries
    * that were lost earlier.

@@ -3,7 +3,7 @@
  * of any one box.
  */
 import { boxesMax, boxesMin, nodesPerBoxMax } from "./limits.ts";
-import type { Shape } from "./site.ts";
+import type { Shape, Site } from "./site.ts";
 
 type Boxes = readonly { readonly isWitness: boolean }[];
 
@@ -20,6 +20,15 @@ export function sizeOf(shape: Shape, boxes: Boxes): Size {
   const shards = shape.shards ?? hosts;
   const replicas = Math.min(shape.replicas ?? (shards === 1 ? 2 : 1), hosts - 1);
   return { hosts, shards, replicas, nodesPerHost: Math.ceil((shards * (1 + replicas)) / hosts) };
+}
+
+/**
+ * Returns how many nodes a box runs when no box is missing. Memory is divided by this number, because a new box gets its
+ * nodes one by one, and the first must leave room for the others.
+ */
+export function usualNodeCount({ shape, members, seats, wasWhole }: Site): number {
+  const boxes = members.filter(({ state }) => state !== "gone");
+  return sizeOf(shape, wasWhole || boxes.length > seats.length ? boxes : seats).nodesPerHost;
 }
 
 /**

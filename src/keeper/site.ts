@@ -45,6 +45,8 @@ export interface Member {
    * Release 0.1.0 drops this field.
    */
   readonly voterId?: string | undefined;
+  /** The box's memory, which limits its shards even while it is switched off. Releases before 0.5.0 drop this field. */
+  readonly memoryBytes?: number | undefined;
 }
 
 export interface Site {
@@ -119,10 +121,10 @@ export function mergeSites(own: Site, other: Site): Site {
 export function withMember(site: Site, member: Member): Site {
   const known = site.members.find(({ id }) => id === member.id);
   if (known?.state === "gone") return site;
-  // Between entries of the same version, prefer the one with `voterId`. The other may have passed through a box of an
-  // older release, which drops that field.
-  const rank = ({ version, voterId }: Member): number =>
-    2 * version + Number(voterId !== undefined);
+  // Between entries of the same version, prefer the one with more fields. The other may have passed through a box of an
+  // older release, which drops those that it does not know.
+  const rank = ({ version, voterId, memoryBytes }: Member): number =>
+    3 * version + Number(voterId !== undefined) + Number(memoryBytes !== undefined);
   if (known !== undefined && member.state !== "gone" && rank(member) <= rank(known)) return site;
   const members = [...site.members.filter((each) => each !== known), member];
   return { ...site, members: members.sort((left, right) => (left.id < right.id ? -1 : 1)) };

@@ -40,6 +40,11 @@ export interface BoxNode extends NodeReport {
   readonly shown: string;
 }
 
+export interface MissingNode extends AbsentNode {
+  readonly box: Box;
+  readonly shown: string;
+}
+
 export interface Replica extends BoxNode {
   readonly primaryId: string;
 }
@@ -280,13 +285,16 @@ export class Survey {
     );
   }
 
-  /** The nodes that cannot load their files. */
-  get damaged(): (AbsentNode & { readonly box: Box; readonly shown: string })[] {
+  /** The nodes that do not answer, on the boxes that do. */
+  get absentNodes(): MissingNode[] {
     return this.boxes.flatMap((box) =>
-      box.report.absent.flatMap(({ damage, ...node }) =>
-        damage === undefined ? [] : { ...node, damage, box, shown: nodeName(box, node.port) },
-      ),
+      box.report.absent.map((node) => ({ ...node, box, shown: nodeName(box, node.port) })),
     );
+  }
+
+  /** The nodes that cannot load their files. */
+  get damaged(): MissingNode[] {
+    return this.absentNodes.filter(({ damage }) => damage !== undefined);
   }
 
   followersOf(id: string): Replica[] {
@@ -373,12 +381,7 @@ export class Survey {
       ...this.awaited.map(({ shown, silence }) => `${shown} ${silence}`),
       ...this.emptySeats.map((name) => `${shortName(name, this.own.port)} has not joined yet`),
     ];
-    const nodes = this.boxes.flatMap((box) =>
-      box.report.absent.map(
-        ({ port, reason, damage }) =>
-          `node ${nodeName(box, port)} ${damage ? "has damaged files" : absenceTexts[reason]}`,
-      ),
-    );
+    const nodes = this.absentNodes.map((node) => `node ${node.shown} ${absenceText(node)}`);
     const count = `${this.boxes.length} of ${this.boxes.length + boxes.length} boxes`;
     return [...(isCounted && boxes.length > 0 ? [count] : []), ...boxes, ...nodes];
   }
@@ -389,6 +392,11 @@ function sentinelText({ sentinelName }: BoxReport): string {
 }
 
 const absenceTexts = { starting: "is starting", loading: "is loading its data", down: "is down" };
+
+function absenceText({ reason, damage, isStarved }: AbsentNode): string {
+  if (damage !== undefined) return "has damaged files";
+  return isStarved ? "is down until its box has memory for it" : absenceTexts[reason];
+}
 
 function silenceOf(answer: Answer | undefined, site: Site): string {
   if (answer === undefined) return "does not answer";

@@ -6,6 +6,7 @@
 import { infoNumber, infoText } from "./info-fields.ts";
 import { type BackupStanding, type Health, healthLevels, readBackup } from "./keeper-info.ts";
 import { type NodePorts, readNodePorts, textOfNodePorts } from "./node-ports.ts";
+import { type LimitFacts, readLimitFacts } from "./site-memory.ts";
 
 /** Set for a node that a box starts. It then waits for the site's time before it lets any key expire. */
 export const BOX_VARIABLE = "ATOLL_BOX";
@@ -18,7 +19,17 @@ export const BOX_DATABASES_VARIABLE = "ATOLL_BOX_DATABASES";
 /** The hosts of `--join`, for the node's certificate. */
 export const BOX_HOSTS_VARIABLE = "ATOLL_BOX_HOSTS";
 
-export interface SiteOrders {
+/** The part of the orders that the site's memory plan makes for the shard of one node. */
+export interface ShardOrders {
+  /** The size that the shard may reach. */
+  readonly limitBytes?: number | undefined;
+  /** The boxes whose memory sets that limit. */
+  readonly limitingBoxes?: readonly string[] | undefined;
+  /** Above this size, the primary holds its writes back until an extra replica has given way. */
+  readonly holdBytes?: number | undefined;
+}
+
+export interface SiteOrders extends ShardOrders {
   readonly health: Health;
   /** One node of each box. Undefined: the nodes vote as in any cluster. */
   readonly voterIds?: readonly string[] | undefined;
@@ -31,8 +42,6 @@ export interface SiteOrders {
   /** The machine's memory, and among how many nodes it is divided. */
   readonly machineBytes?: number | undefined;
   readonly shares?: number | undefined;
-  /** How much more a primary may take while its box holds more copies than usual. */
-  readonly roomBytes?: number | undefined;
   readonly isEncrypted?: boolean | undefined;
   readonly isDurable?: boolean | undefined;
   /** How many databases all nodes of the site have. */
@@ -73,19 +82,22 @@ export function wordsOfOrders({
 export function ordersOfWords(words: readonly string[]): SiteOrders | undefined {
   const values = new Map<string | undefined, string | undefined>();
   for (let at = 0; at < words.length; at += 2) values.set(words[at], words[at + 1]);
-  const numbers = ["bootMs", "machineBytes", "shares", "roomBytes", "boxCount", "databases"].map(
-    (name) => (values.has(name) ? Number(values.get(name)) : undefined),
-  );
-  const [bootMs, machineBytes, shares, roomBytes, boxCount, databases] = numbers;
+  const numbers = [
+    "bootMs",
+    "machineBytes",
+    "shares",
+    "limitBytes",
+    "holdBytes",
+    "boxCount",
+    "databases",
+  ].map((name) => (values.has(name) ? Number(values.get(name)) : undefined));
+  const [bootMs, machineBytes, shares, limitBytes, holdBytes, boxCount, databases] = numbers;
   const nodePorts = values.get("nodePorts");
   const level = healthLevels.find((each) => each === values.get("level"));
   const areNumbers = numbers.every((each) => Number.isSafeInteger(each ?? 0));
   if (level === undefined || words.length % 2 !== 0 || !areNumbers) return undefined;
-  if (
-    Math.min(shares ?? 1, machineBytes ?? 1, boxCount ?? 1, databases ?? 1) < 1 ||
-    (roomBytes ?? 0) < 0
-  )
-    return undefined;
+  const amounts = [machineBytes, shares, limitBytes, holdBytes, boxCount, databases];
+  if (amounts.some((each = 1) => each < 1)) return undefined;
   return {
     health: { level, reason: values.get("reason") ?? "" },
     voterIds: values.get("voterIds")?.split(","),
@@ -101,7 +113,9 @@ export function ordersOfWords(words: readonly string[]): SiteOrders | undefined 
     bootMs,
     machineBytes,
     shares,
-    roomBytes,
+    limitBytes,
+    limitingBoxes: values.get("limitingBoxes")?.split(","),
+    holdBytes,
   };
 }
 
@@ -110,7 +124,7 @@ export const refusals = ["disk", "memory", "replicas", "majority", "time", "paus
 export type Refusal = (typeof refusals)[number];
 
 /** What a node knows about its part in the site. */
-export interface SiteFacts {
+export interface SiteFacts extends LimitFacts {
   readonly hasVote: boolean;
   readonly voterCount: number;
   /** The replicas that have all but the last moments of this primary's writes. */
@@ -136,6 +150,7 @@ export function readSiteFacts(info: string): SiteFacts | undefined {
   const voterCount = infoNumber(info, "cluster_site_voters");
   if (voterCount === undefined) return undefined;
   return {
+    ...readLimitFacts(info),
     hasVote: infoNumber(info, "cluster_site_has_vote") === 1,
     voterCount,
     currentIds: infoText(info, "cluster_site_current_replicas")?.match(/\w+/g) ?? [],

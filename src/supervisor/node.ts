@@ -50,6 +50,8 @@ export interface NodeExit {
    * The line of the node's log that explains the end best. Empty when there is none, and when the process was killed.
    */
   readonly lastLine: string;
+  /** True if the process ended by SIGKILL, or in an unknown way. */
+  readonly mayBeOomKill: boolean;
 }
 
 const LOG = "atoll.log";
@@ -68,16 +70,16 @@ export class NodeProcess {
   private constructor(
     readonly place: NodePlace,
     readonly pid: number,
-    ended: Promise<{ readonly how: string; readonly isKilled: boolean }>,
+    ended: Promise<Omit<NodeExit, "lastLine"> & { readonly isKilled: boolean }>,
     /** Earlier lines are those of other processes. */
     logStart = 0,
   ) {
-    this.exited = ended.then(({ how, isKilled }) => {
+    this.exited = ended.then(({ isKilled, ...exit }) => {
       attempt(() => rmSync(join(place.directory, PID)));
       // The log may have been cut since.
       const text = this.logFrom(this.logLength < logStart ? 0 : logStart);
       const lastLine = isKilled ? "" : lineThatExplains(text);
-      this.exit = { how, lastLine };
+      this.exit = { ...exit, lastLine };
       return this.exit;
     });
   }
@@ -104,7 +106,11 @@ export class NodeProcess {
       });
       const ended = child.exited.then((code) => {
         const isKilled = child.signalCode !== null;
-        return { how: isKilled ? `killed by ${child.signalCode}` : `exit code ${code}`, isKilled };
+        return {
+          how: isKilled ? `killed by ${child.signalCode}` : `exit code ${code}`,
+          isKilled,
+          mayBeOomKill: child.signalCode === "SIGKILL",
+        };
       });
       const node = new NodeProcess(place, child.pid, ended, logStart);
       try {
@@ -144,7 +150,7 @@ export class NodeProcess {
   private static adopt(place: NodePlace, pid: number): NodeProcess {
     const ended = async () => {
       while (worksIn(pid, place)) await Bun.sleep(ALIVE_POLL_MS);
-      return { how: "it ended", isKilled: false };
+      return { how: "it ended", isKilled: false, mayBeOomKill: true };
     };
     return new NodeProcess(place, pid, ended());
   }

@@ -4,7 +4,7 @@ import { messageOf } from "../base/attempt.ts";
 import { backOff } from "../base/backoff.ts";
 import type { Login } from "../remote/login.ts";
 import { damagePrint } from "./damaged-files.ts";
-import type { NodePlace, NodeProcess } from "./node.ts";
+import type { NodeExit, NodePlace, NodeProcess } from "./node.ts";
 
 export interface RestarterModules {
   /** The running process of each node, by port. Restarted ones replace the old entries. */
@@ -13,6 +13,10 @@ export interface RestarterModules {
   readonly print: (text: string) => void;
   /** Undefined if a node may return at once. */
   readonly waitForTakeover?: (place: NodePlace) => Promise<void>;
+  /** Returns a phrase about a node's end, if the caller knows more than the exit status and the log say. */
+  readonly explain?: (node: NodeProcess, exit: NodeExit) => string | undefined;
+  /** Returns true for as long as a node must stay down for lack of memory. */
+  readonly isStarved?: (place: NodePlace) => boolean;
   readonly login?: () => Login;
   /** Returns lines about what a node that is running again lacks. */
   readonly warnings: (node: NodeProcess) => readonly string[];
@@ -70,11 +74,11 @@ export class NodeRestarter {
   }
 
   private async keepRunning(place: NodePlace, first: NodeProcess | string): Promise<void> {
-    const { print, waitForTakeover } = this.modules;
+    const { print, waitForTakeover, isStarved } = this.modules;
     const orLater = waitForTakeover ? ", or later if a replica has to take over first" : "";
     let node = first;
     for (let failures = 0; ; failures++) {
-      const reason = typeof node === "string" ? node : `died ${node.exitText(await node.exited)}`;
+      const reason = typeof node === "string" ? node : await this.endOf(node);
       if (typeof node !== "string" && Date.now() - node.startedAt >= STABLE_MS) failures = 0;
       if (this.stopped) return;
       this.lastReason = reason;
@@ -82,16 +86,23 @@ export class NodeRestarter {
       // Each try of a node with damaged files answers on the bus, and so delays its failover.
       const delayMs = damage === undefined ? restartDelayMs(failures) : DELAY_MS_MAX;
       const orSooner = damage === undefined ? "" : ", or when its files have changed";
-      print(
-        `Node ${place.host}:${place.port} ${reason}\nIt will be restarted in ${delayMs / 1000} s${orSooner}${orLater}.\n`,
-      );
+      const when = isStarved?.(place)
+        ? "when more memory is free, or without its data if another box has that"
+        : `in ${delayMs / 1000} s${orSooner}${orLater}`;
+      print(`Node ${place.host}:${place.port} ${reason}\nIt will be restarted ${when}.\n`);
       const isRepaired = (): boolean => damagePrint(place.directory) !== damage;
       if (await this.pause(delayMs, isRepaired)) failures = 0;
+      while (!this.stopped && isStarved?.(place)) await this.pause(DELAY_MS_MIN, () => false);
       if (!this.stopped) await waitForTakeover?.(place);
       if (this.stopped) return;
       node = this.tryStart(place);
       if (typeof node !== "string") void this.announce(node);
     }
+  }
+
+  private async endOf(node: NodeProcess): Promise<string> {
+    const exit = await node.exited;
+    return this.modules.explain?.(node, exit) ?? `died ${node.exitText(exit)}`;
   }
 
   /** Returns true if the delay was cut short. */

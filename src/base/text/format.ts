@@ -42,3 +42,8 @@ export function microsecondsText(amount: number): string {
   if (amount < 999_500) return `${Number((amount / 1000).toFixed(amount < 100_000 ? 1 : 0))} ms`;
   return amount < 60e6 ? `${Number((amount / 1e6).toFixed(1))} s` : durationText(amount / 1e6);
 }
+
+export function listed(words: readonly string[]): string {
+  const shown = words.length > 3 ? [...words.slice(0, 2), `${words.length - 2} more`] : words;
+  return shown.length < 2 ? shown.join() : `${shown.slice(0, -1).join(", ")} and ${shown.at(-1)}`;
+}

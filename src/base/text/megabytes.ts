@@ -1,8 +1,17 @@
 /**
- * Formats a size in megabytes for display. Use `"rounded up"`, which gives whole megabytes, when the size states a
- * requirement.
+ * Formats a size in megabytes for display. The rounded forms give whole megabytes: use `"rounded up"` for a requirement,
+ * and `"rounded down"` for an allowance.
  */
-export function megabytes(bytes: number, form: "tenths" | "rounded up" = "tenths"): string {
+export function megabytes(
+  bytes: number,
+  form: "tenths" | "rounded up" | "rounded down" = "tenths",
+): string {
   const count = bytes / 2 ** 20;
-  return `${form === "tenths" ? count.toFixed(1) : Math.ceil(count)} MB`;
+  if (form === "tenths") return `${count.toFixed(1)} MB`;
+  return `${form === "rounded up" ? Math.ceil(count) : Math.floor(count)} MB`;
+}
+
+/** Returns the highest value of `maxmemory` in whole megabytes that is within this size, such as `153mb`. */
+export function maxmemoryText(bytes: number): string {
+  return `${Math.floor(bytes / 2 ** 20)}mb`;
 }

@@ -14,6 +14,8 @@ import type {
   BackupReport,
   BoxReport,
   DurableReport,
+  KillReport,
+  MemoryReport,
   NodeReport,
   OwnSetting,
   ProofReport,
@@ -72,6 +74,7 @@ const member = fields<Member>({
   version: count,
   state: z.enum(["member", "leaving", "gone"]),
   voterId: z.optional(word),
+  memoryBytes: z.optional(count),
 });
 
 export const siteSchema: z.ZodMiniType<Site> = fields<Site>({
@@ -115,6 +118,8 @@ const siteFacts = fields<SiteFacts>({
   plainPort: z.optional(port),
   sentinelPort: z.optional(port),
   databases: z.optional(count),
+  configuredBytes: z.optional(bytes),
+  limitingBoxes: z.optional(listOf(word)),
   replicasMin: z.optional(count),
   refusal: z.catch(z.optional(z.enum(refusals)), undefined),
 });
@@ -170,6 +175,13 @@ const absentNode = fields<AbsentNode>({
   problem: z.optional(sentence),
   isBusy: z.optional(flag),
   damage: z.optional(z.object({ reason: sentence, command: sentence })),
+  isStarved: z.optional(flag),
+});
+
+const memory = fields<MemoryReport>({
+  totalBytes: count,
+  swapBytes: count,
+  kill: z.optional(fields<KillReport>({ port, isRepeated: flag })),
 });
 
 const backup = fields<BackupReport>({
@@ -236,6 +248,7 @@ export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
   nodes: listOf(node),
   absent: listOf(absentNode),
   freeBytes: bytes,
+  memory: z.optional(memory),
   ownerIds: z.optional(listOf(word)),
   reachedIds: z.optional(listOf(word)),
   suspectedIds: z.optional(listOf(word)),

@@ -2,16 +2,24 @@
  * Finds changes to the shared configuration that would destroy data, stop writes or saturate the network link, given
  * the state of the running nodes. `atoll config` requires `--yes` for them.
  */
-import { megabytes } from "../../base/text/megabytes.ts";
+
+import { maxmemoryText, megabytes } from "../../base/text/megabytes.ts";
 import { backupsKept } from "../../keeper/backup-plan.ts";
+import type { BoxMemory } from "../../keeper/box-memory.ts";
 import type { NodeReport } from "../../keeper/report.ts";
 import { parseRetention } from "../../uplink/settings.ts";
 
 type Settings = ReadonlyMap<string, string>;
-export type RunningNode = Pick<
+type RunningNode = Pick<
   NodeReport,
   "id" | "primaryId" | "usedBytes" | "limitBytes" | "evicts" | "slots"
 >;
+
+export interface RunningSite {
+  readonly nodes: readonly RunningNode[];
+  /** The box with the least memory for each node, according to the site's memory plan. */
+  readonly smallestBox: Pick<BoxMemory, "shown" | "shareBytes"> | undefined;
+}
 
 /** A backup interval below this, without a unit, was probably meant as hours or minutes. */
 const secondsMin = 300;
@@ -37,7 +45,7 @@ export function changesRotation(before: Settings, after: Settings): boolean {
 export function dangersOf(
   before: Settings,
   after: Settings,
-  nodes: readonly RunningNode[],
+  { nodes, smallestBox }: RunningSite,
   backupCount: number | undefined,
 ): string[] {
   const changed = (name: string): string | undefined =>
@@ -51,6 +59,9 @@ export function dangersOf(
     nodes.filter(({ primaryId }) => primaryId === id).length < replicasMin;
   return [
     memoryDanger(changed("maxmemory"), changed("maxmemory-policy"), primaries),
+    smallestBox !== undefined &&
+      Number(changed("maxmemory")) > smallestBox.shareBytes &&
+      `the memory of ${smallestBox.shown} fits a maxmemory of at most ${maxmemoryText(smallestBox.shareBytes)}. With more, the site is at risk, and a shard still stops growing when that box is full`,
     changed("ts-retention-follows-clock") === "yes" &&
       "ts-retention-follows-clock deletes each time series whose samples are older than its retention",
     primaries.some(lacksReplicas) &&

@@ -6,6 +6,7 @@
 import { resolve } from "node:path";
 import { backupDefaults } from "../../keeper/backup-plan.ts";
 import type { Keeper } from "../../keeper/core.ts";
+import { smallestBox } from "../../keeper/memory-health.ts";
 import { versionName } from "../../keeper/shared-state.ts";
 import type { EditEnd, TextChange } from "../../keeper/shared-text.ts";
 import type { ShareReply, ShareRequest } from "../../resp/site-orders.ts";
@@ -43,6 +44,7 @@ export class ShareDesk {
       isDurable: this.keeper.record?.site.isDurable === true,
       ownDirectives: Object.keys(values),
       nodes: keeper.lines().flatMap(({ nodes }) => nodes),
+      smallestBox: smallestBox(keeper.memory),
       countBackups: (settings) => countBackups(settings, siteId),
       edit,
     });

@@ -14,11 +14,11 @@ import type { TextChange } from "../../keeper/shared-text.ts";
 import type { ShareReply, ShareRequest } from "../../resp/site-orders.ts";
 import { SITE_CONFIG } from "../paths.ts";
 import { checkText } from "./check.ts";
-import { changesRotation, dangersOf, type RunningNode } from "./dangers.ts";
+import { changesRotation, dangersOf, type RunningSite } from "./dangers.ts";
 import { lockOuts, setLine, unsetLines } from "./line-edits.ts";
 import { formatText, parseText, rulesOf, type SiteText } from "./text.ts";
 
-export interface ShareHost {
+export interface ShareHost extends RunningSite {
   /** This box's current copy of the shared configuration. */
   readonly text: string;
   /**
@@ -28,7 +28,6 @@ export interface ShareHost {
   /** The directives that this box's local files set. */
   readonly ownDirectives: readonly string[];
   readonly isDurable: boolean;
-  readonly nodes: readonly RunningNode[];
   /**
    * Returns how many of the site's backups exist in the backup target that `settings` configure, or undefined if the
    * target does not answer.
@@ -96,7 +95,7 @@ async function carryOut(edit: Edit | string, host: ShareHost): Promise<ShareRepl
     const before = parseText(stored);
     const after = edit.next(parseText(stored), before, stored);
     if (typeof after === "string") return { refusal: after };
-    dangers = dangersOf(before.settings, after.settings, host.nodes, edit.backupCount);
+    dangers = dangersOf(before.settings, after.settings, host, edit.backupCount);
     dangers.push(...(edit.dangers ?? []));
     if (dangers.length > 0 && !edit.isTrial && !edit.isConfirmed)
       return { refusal: `${dangers.join("; ")}. If you mean that, add --yes` };

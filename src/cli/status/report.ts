@@ -1,4 +1,5 @@
 /** What `atoll status` prints about a deployment, as text and as JSON. */
+
 import { counted } from "../../base/text/format.ts";
 import { megabytes } from "../../base/text/megabytes.ts";
 import { isDown } from "../../deployment/findings/finding.ts";
@@ -18,6 +19,7 @@ import {
 } from "../../deployment/judge.ts";
 import { keepingOf } from "../../deployment/keeper.ts";
 import { isProblem, type Problem } from "../../deployment/problem.ts";
+import { fullnessText } from "../../resp/site-memory.ts";
 import { oneLine } from "../../terminal/visible.ts";
 import { type StatusDocument, statusJson } from "./json.ts";
 
@@ -83,8 +85,10 @@ export function reportLines({ verdict, findings, fleet }: Report): string[] {
   const [worst] = findings;
   const why =
     verdict !== "healthy" && worst ? (worst.reason ?? worst.text) : fleet && reassuranceOf(fleet);
+  const fullness = fleet && keepingOf(fleet)?.fullness;
   const paragraphs = [
     fleet?.nodes.map((node) => `${node.address}  ${nodeText(node)}`) ?? [],
+    fullness ? [`Memory is ${fullnessText(fullness)}.`] : [],
     findings
       .filter(({ reason }) => reason === undefined)
       .flatMap(({ severity, text, advice }) => [

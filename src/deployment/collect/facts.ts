@@ -8,6 +8,7 @@ import { readDurableFacts } from "../../resp/durable-info.ts";
 import { DAMAGES_FILES, fileCheckWarning, readFileCheck } from "../../resp/file-check-info.ts";
 import { infoDatabases, infoNumber, infoText } from "../../resp/info-fields.ts";
 import { type KeeperInfo, readKeeperInfo } from "../../resp/keeper-info.ts";
+import { readLimitFacts } from "../../resp/site-memory.ts";
 import { readSiteFacts } from "../../resp/site-orders.ts";
 import { readUplinkInfo } from "../../resp/uplink-info.ts";
 import type { NodeFacts, ReplicationFacts } from "../fleet.ts";
@@ -64,7 +65,7 @@ export function factsOf(answer: Answer, primary: Answer | undefined, nowMs: numb
     ...(durable && { durable: { ...durable, trouble: shown(durable.trouble) } }),
     ...(uplink && { uplink: { ...uplink, reason: shown(uplink.reason) } }),
     ...(number("hidden_series") > 0 && { hiddenSeries: number("hidden_series") }),
-    ...(keeper && { keeper: withPrintableTexts(keeper) }),
+    ...(keeper && { keeper: withPrintableTexts(keeper), limit: readLimitFacts(info) }),
     ...(site && { boxVotes: { hasOne: site.hasVote, count: site.voterCount } }),
   };
 }

@@ -4,7 +4,7 @@
  */
 
 import { durationText } from "../../base/text/duration.ts";
-import { bytesText, percentText } from "../../base/text/format.ts";
+import { bytesText, listed, percentText } from "../../base/text/format.ts";
 import {
   type Fleet,
   type FleetNode,
@@ -14,7 +14,7 @@ import {
   replicasOf,
 } from "../fleet.ts";
 import { isProblem } from "../problem.ts";
-import { about, type Finding, isDown, linkStateOf, listed, ownersOf } from "./finding.ts";
+import { about, type Finding, isDown, linkStateOf, ownersOf } from "./finding.ts";
 
 /** A node logs a warning at the same share. */
 export const memoryPartHigh = 0.9;
@@ -42,7 +42,12 @@ function isFull({ role, facts }: FleetNode): boolean {
   return (facts.memoryBytes - facts.uncountedBytes) / facts.ceilingBytes >= memoryPartFull;
 }
 
-function roomAdvice({ kind }: Fleet): string {
+function roomAdvice({ kind }: Fleet, { facts }: FleetNode): string {
+  const boxes = facts?.limit?.limitingBoxes;
+  if (boxes !== undefined)
+    return `Delete keys, give ${listed(boxes)} more memory, or set a \`maxmemory-policy\` that evicts.`;
+  if (facts?.keeper !== undefined)
+    return "Delete keys, or set a `maxmemory-policy` that evicts. If you have set `maxmemory`, `atoll config` checks whether a higher value fits.";
   return `Delete keys, ${kind === "cluster" ? "add a primary, " : ""}raise \`maxmemory\`, or set a \`maxmemory-policy\` that evicts.`;
 }
 
@@ -66,7 +71,7 @@ export function refusals(fleet: Fleet): Finding[] {
       `${names} ${pick("is at its", "are at their")} memory ceiling: writes that need more are refused.`,
       first.facts?.evicts
         ? "Raise `maxmemory`, because no key is left to evict."
-        : roomAdvice(fleet),
+        : roomAdvice(fleet, first),
     ]),
     ...about(failed, stopsWrites ? "bad" : "warning", "failed-save", ({ names, pick }) => [
       `${names} could not save: ${pick("it", "they")} may refuse writes, and a restart loses data.`,
@@ -122,7 +127,7 @@ export function storage(fleet: Fleet): Finding[] {
   return [
     ...about(near, "warning", "memory-high", ({ names, first, pick }) => [
       `${names} ${pick("uses", "use up to")} ${percentText(memoryPartOf(first.facts))} of ${pick("its", "their")} memory, and cannot evict keys.`,
-      `At the ceiling, writes are refused. ${roomAdvice(fleet)}`,
+      `At the ceiling, writes are refused. ${roomAdvice(fleet, first)}`,
     ]),
     ...about(hiding, "warning", "hidden-samples", ({ names, pick }) => [
       `${names} ${pick("hides", "hide")} samples of time series, and will free them within a day.`,

@@ -3,7 +3,7 @@
  * share.
  */
 
-import { percentText } from "../../base/text/format.ts";
+import { listed, percentText } from "../../base/text/format.ts";
 import { type Fleet, type FleetNode, keyCountOf, replicasOf, slotCountOf } from "../fleet.ts";
 import type { FindingCode } from "./codes.ts";
 
@@ -45,11 +45,6 @@ export function about(
   const pick = (one: string, many: string): string => (nodes.length === 1 ? one : many);
   const [text, advice] = say({ names: namesOf(nodes), first, pick });
   return [{ severity, code, text, advice, nodes: nodes.map(({ address }) => address) }];
-}
-
-export function listed(words: readonly string[]): string {
-  const shown = words.length > 3 ? [...words.slice(0, 2), `${words.length - 2} more`] : words;
-  return shown.length < 2 ? shown.join() : `${shown.slice(0, -1).join(", ")} and ${shown.at(-1)}`;
 }
 
 export function namesOf(nodes: readonly FleetNode[]): string {

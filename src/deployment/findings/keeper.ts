@@ -3,9 +3,10 @@
  * findings for clusters that a keeper manages.
  */
 
+import { listed } from "../../base/text/format.ts";
 import type { Fleet } from "../fleet.ts";
 import { isUnkept, keepingOf, pausesKeeper } from "../keeper.ts";
-import { about, type Finding, isDown, listed, machinesOf, namesOf } from "./finding.ts";
+import { about, type Finding, isDown, machinesOf, namesOf } from "./finding.ts";
 
 export function idleKeeper(fleet: Fleet): Finding[] {
   const keeping = keepingOf(fleet);

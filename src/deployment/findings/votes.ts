@@ -7,17 +7,10 @@ import {
   type VoterRole,
   votesByRole,
 } from "../../base/redis/votes.ts";
+import { listed } from "../../base/text/format.ts";
 import { type Fleet, type FleetNode, roleOf } from "../fleet.ts";
 import { isDurable } from "./durable.ts";
-import {
-  about,
-  type Finding,
-  isGivenUp,
-  listed,
-  machinesOf,
-  ownersOf,
-  restartCaution,
-} from "./finding.ts";
+import { about, type Finding, isGivenUp, machinesOf, ownersOf, restartCaution } from "./finding.ts";
 
 /** Returns the voters of a cluster: the primaries, then the replicas, then the witnesses. Not for a site whose boxes vote. */
 export function votersOf(fleet: Fleet): FleetNode[] {

@@ -55,7 +55,11 @@ const keeperReasons: readonly Reason[] = [
     "a box or a node does not answer",
   ],
   ["box-disk", /(?<!empty )\bdisk\b|cannot write|damaged files/, "a disk is full or failing"],
-  ["box-memory", /maxmemory|too little memory/, "a node is short of memory"],
+  [
+    "box-memory",
+    /maxmemory|too little memory|is full, and refuses|is almost full/,
+    "a node is short of memory",
+  ],
   ["box-clock", /\bclocks?\b/, "a clock is wrong"],
   ["box-link", /the link between|do not reach/, "a link between boxes is broken"],
   [

@@ -115,12 +115,14 @@ const cgroupVersions = [
     // The second includes the parents that a container cannot see.
     limits: { "memory.limit_in_bytes": "", "memory.stat": "hierarchical_memory_limit" },
     held: "total_rss",
+    events: "memory.oom_control",
   },
   {
     member: /^0::(.*)$/m,
     mount: / - cgroup2 /,
     limits: { "memory.max": "", "memory.high": "" },
     held: "anon",
+    events: "memory.events",
   },
 ] as const;
 
@@ -130,26 +132,65 @@ export function availableMemory(read = readText): number {
   return Math.max(0, Math.min(machineBytes, cgroupLimit(read, "unused"), totalmem()));
 }
 
+/** Returns the swap space that this process and its children may use. */
+export function swapBytes(read = readText): number {
+  const machineBytes = numberAfter("SwapTotal:", read("/proc/meminfo")) * 1024;
+  if (!Number.isFinite(machineBytes) || machineBytes === 0) return 0;
+  const memoryBytes = memoryBound(read).bytes;
+  // The first version of cgroups limits the sum of memory and swap space.
+  const limits = (ownCgroup(read)?.directories ?? []).flatMap((directory) => [
+    numberAfter("", read(`${directory}/memory.swap.max`)),
+    numberAfter("", read(`${directory}/memory.memsw.limit_in_bytes`)) - memoryBytes,
+  ]);
+  return Math.max(0, Math.min(machineBytes, ...limits));
+}
+
+/**
+ * Returns how many processes the kernel has killed for lack of memory, in this process's cgroup or else on the whole
+ * machine. Kernels before 4.13 do not count them.
+ */
+export function oomKillCount(read = readText): number {
+  const cgroup = ownCgroup(read);
+  const files = cgroup?.directories.map((each) => `${each}/${cgroup.version.events}`) ?? [];
+  const counts = [...files, "/proc/vmstat"]
+    .values()
+    .map((path) => numberAfter("oom_kill ", read(path)));
+  return counts.find(Number.isFinite) ?? 0;
+}
+
 /** Returns the lowest limit of this process's cgroup and its parents, in bytes (cgroups(7)), or its unused part. */
 function cgroupLimit(read: ReadText, part: "whole" | "unused" = "whole"): number {
+  const cgroup = ownCgroup(read);
+  let least = Number.POSITIVE_INFINITY;
+  if (cgroup === undefined) return least;
+  const { version, directories } = cgroup;
+  for (const directory of directories) {
+    const held = part === "whole" ? 0 : numberAfter(version.held, read(`${directory}/memory.stat`));
+    for (const [file, name] of Object.entries(version.limits)) {
+      const limit = numberAfter(name, read(`${directory}/${file}`));
+      least = Math.min(least, Number.isFinite(held) ? limit - held : limit);
+    }
+  }
+  return least;
+}
+
+interface Cgroup {
+  readonly version: (typeof cgroupVersions)[number];
+  /** The directory of the cgroup itself, followed by those of its parents. */
+  readonly directories: readonly string[];
+}
+
+function ownCgroup(read: ReadText): Cgroup | undefined {
   const memberships = read("/proc/self/cgroup");
   // The memory controller belongs to one version. If both are in use, that is the first.
   const version = cgroupVersions.find(({ member }) => member.test(memberships));
   const path = version?.member.exec(memberships)?.[1];
-  let least = Number.POSITIVE_INFINITY;
-  if (version === undefined || path === undefined) return least;
-  for (const line of read("/proc/self/mountinfo").split("\n")) {
-    if (!version.mount.test(line)) continue;
-    for (const directory of directoriesOf(path, line)) {
-      const held =
-        part === "whole" ? 0 : numberAfter(version.held, read(`${directory}/memory.stat`));
-      for (const [file, name] of Object.entries(version.limits)) {
-        const limit = numberAfter(name, read(`${directory}/${file}`));
-        least = Math.min(least, Number.isFinite(held) ? limit - held : limit);
-      }
-    }
-  }
-  return least;
+  if (version === undefined || path === undefined) return undefined;
+  const directories = read("/proc/self/mountinfo")
+    .split("\n")
+    .filter((line) => version.mount.test(line))
+    .flatMap((line) => directoriesOf(path, line));
+  return { version, directories };
 }
 
 /** Returns the directories of a cgroup and of its parents, as far as a line of mountinfo shows them. */
@@ -157,11 +198,11 @@ function directoriesOf(cgroup: string, mount: string): string[] {
   const [root = "", point = ""] = mount.split(" ").slice(3, 5).map(unescaped);
   const prefix = root === "/" ? "" : root;
   if (!`${cgroup}/`.startsWith(`${prefix}/`) || cgroup.startsWith("/..")) return [];
-  const directories = [point];
+  const directories: string[] = [];
   for (let path = cgroup.slice(prefix.length); path.length > 1; path = dirname(path)) {
     directories.push(point + path);
   }
-  return directories;
+  return [...directories, point];
 }
 
 /** mountinfo has octal escapes for blanks and backslashes. */

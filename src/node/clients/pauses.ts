@@ -12,6 +12,7 @@ export type PausePurpose =
   | "failover"
   | "migration"
   | "flush"
+  | "extra-replica"
   | "lease"
   | "room"
   | "durable";

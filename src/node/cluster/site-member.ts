@@ -21,6 +21,7 @@ import type { DataNode } from "../data-node.ts";
 import type { BoxHeartbeat } from "./box-heartbeat.ts";
 import { clusterOptions } from "./options.ts";
 import { SiteConfig } from "./site-config.ts";
+import { WriteHold } from "./write-hold.ts";
 
 interface SiteModules {
   readonly dispatch: (event: ClusterEvent) => void;
@@ -48,6 +49,7 @@ export class SiteMember {
    */
   heartbeat: BoxHeartbeat | undefined;
   private orders: SiteOrders | undefined;
+  private readonly hold: WriteHold;
   private toldMs = 0;
   /** When the box last confirmed its orders, either by sending them or by a heartbeat. */
   private confirmedMs = 0;
@@ -75,6 +77,7 @@ export class SiteMember {
     private readonly modules: SiteModules,
   ) {
     this.config = new SiteConfig(node);
+    this.hold = new WriteHold(node.pauses);
     if (!modules.isStartedByBox) return;
     // Register this check before the listener that turns durable mode on, because turning it on cannot be undone.
     node.configuration.onChange(["cluster-durable"], () =>
@@ -121,6 +124,7 @@ export class SiteMember {
     this.withholdDatabases(orders.databases);
     if (before?.ip !== orders.ip) this.configure();
     this.shareMemory();
+    this.checkHold(this.toldMs);
     if (bootMs === undefined) return;
     const errorMs = node.clock.follow(bootMs);
     if (errorMs === undefined) return;
@@ -144,7 +148,18 @@ export class SiteMember {
   private shareMemory(): void {
     const { node, orders } = this;
     if (orders === undefined || node.gates.has(Gate.Loading)) return;
-    node.diagnostics.memoryWatch.share(orders, !this.core.queries.isPrimary);
+    const { holdBytes } = orders;
+    const limitBytes =
+      holdBytes !== undefined && this.hold.hasRunOut ? holdBytes : orders.limitBytes;
+    node.diagnostics.memoryWatch.share({ ...orders, limitBytes }, !this.core.queries.isPrimary);
+  }
+
+  private checkHold(nowMs: number): void {
+    const { hold, node, orders } = this;
+    const { hasRunOut } = hold;
+    const holdBytes = this.core.queries.isPrimary ? orders?.holdBytes : undefined;
+    hold.check(node.engine.usedMemory, holdBytes, nowMs);
+    if (hold.hasRunOut !== hasRunOut) this.shareMemory();
   }
 
   private get isBoxSilent(): boolean {
@@ -190,6 +205,7 @@ export class SiteMember {
     if (this.awaitsTime) this.limitWaitForTime(nowMs);
     if (this.orders !== undefined || this.core.durable !== null) this.leaveBadDisk(nowMs);
     if (this.orders === undefined) return;
+    this.checkHold(nowMs);
     // Tell replication that our primary's writes are not arriving. A link that was broken by a network outage or an
     // address change would otherwise stay open until `repl-timeout`.
     if (this.core.queries.missesWrites) this.node.replication.onWritesMissed(siteLinkSilenceMsMax);
@@ -244,8 +260,12 @@ export class SiteMember {
     const isGuarded = configuration.get("min-replicas-max-lag") > 0;
     const replicasMin = isGuarded ? configuration.get("min-replicas-to-write") : 0;
     const doBoxesVote = this.orders?.voterIds !== undefined;
+    const { isLimitedByMemory } = this.node.diagnostics.memoryWatch;
     return {
       ...this.core.queries.siteFacts,
+      limitingBoxes: isLimitedByMemory
+        ? this.orders?.limitingBoxes?.map((name) => printable(name))
+        : undefined,
       replicasMin,
       configVersion: this.config.version,
       oddSettings: this.config.oddSettings,

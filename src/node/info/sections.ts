@@ -259,6 +259,8 @@ function site(node: Node): string {
     cluster_site_replicas_min:${facts.replicasMin ?? 0}
     cluster_site_sentinel_port:${node.configuration.get("cluster-sentinel-port")}
     cluster_site_refusal:${facts.refusal ?? ""}
+    cluster_site_maxmemory:${node.configuration.get("maxmemory")}
+    cluster_site_limiting_boxes:${escapeSeparators(facts.limitingBoxes?.join(" ") ?? "")}
     cluster_site_tls:${node.configuration.get("cluster-secret-tls")}
     cluster_site_config_version:${facts.configVersion ?? ""}
     cluster_site_config_differs:${facts.oddSettings?.join(" ") ?? ""}

@@ -4,10 +4,17 @@
  */
 
 import { Stat } from "../../../assembly/abi.ts";
-import { engineBytesMin, hostBytesKept } from "../../base/limits.ts";
+import { engineBytesMin } from "../../base/limits.ts";
+import {
+  dataCeiling,
+  dataShare,
+  engineBudget,
+  stretchedDataShare,
+} from "../../base/memory-shares.ts";
 import type { SiteOrders } from "../../resp/site-orders.ts";
 import type { NodeModules } from "../modules.ts";
 import { humanBytes } from "./format.ts";
+import { type SiteCeiling, siteCeiling } from "./site-ceiling.ts";
 
 /**
  * A warning is logged when the used share of the ceiling exceeds the first value. It is logged again only after the share
@@ -16,10 +23,6 @@ import { humanBytes } from "./format.ts";
 const warnShare = 0.9;
 const resetShare = 0.85;
 const nearlyFullShare = 0.99;
-/** The part of the machine's memory that the process may use. The rest is for the kernel and other programs. */
-const processShare = 7 / 8;
-/** The part of the engine's budget that data may use. The rest is for input, replies, snapshots and fragmentation. */
-const dataShare = 0.8;
 
 /** A limit that the system sets. */
 export interface MemoryBound {
@@ -49,7 +52,7 @@ export function describeBound({ source, bytes, shares }: MemoryBound): string {
 
 /** Returns the bytes that the engine may allocate in all. */
 function budgetOf({ bytes, shares }: MemoryBound): number {
-  return Math.max(engineBytesMin, Math.floor((bytes / shares) * processShare) - hostBytesKept);
+  return engineBudget(bytes, shares);
 }
 
 /** Passes the machine's limits to the engine, and warns before memory is full. */
@@ -59,8 +62,8 @@ export class MemoryWatch {
   private addresses: MemoryBound | undefined;
   /** With strict overcommit: the part of the engine's fixed memory that data may use, so that a full node can still save. */
   private commitBytes: number | undefined;
-  /** The range to which the box of a site confines the machine's ceiling. */
-  private range: { readonly leastBytes: number; readonly mostBytes: number } | undefined;
+  /** In a site: the ceiling that follows from the memory plan, which also caps `maxmemory`. */
+  private site: (SiteCeiling & { readonly isReplica: boolean }) | undefined;
 
   constructor(private readonly node: Pick<NodeModules, "engine" | "configuration" | "log">) {}
 
@@ -72,34 +75,24 @@ export class MemoryWatch {
     if (bound?.source === "overcommit") this.commitBytes = Math.floor(bytes * dataShare);
   }
 
-  /**
-   * Follows the box of a site, whose nodes come and go. The ceiling never falls below data that has fitted: what a file
-   * or a primary has brought, or what the last ceiling has allowed.
-   */
+  /** Follows the orders of the node's box in a site. A node that belongs to no shard gets no limit from the plan. */
   share(
-    orders: Pick<SiteOrders, "machineBytes" | "shares" | "roomBytes">,
+    orders: Pick<SiteOrders, "machineBytes" | "shares" | "limitBytes">,
     isReplica: boolean,
   ): void {
-    if (this.machine === undefined) return;
-    const {
-      machineBytes: bytes = this.machine.bytes,
-      shares = this.machine.shares,
-      roomBytes,
-    } = orders;
-    const { usedMemory } = this.node.engine;
-    const isAllowed = this.range === undefined || isReplica;
-    const fitted = isAllowed ? usedMemory : Math.min(usedMemory, this.machineCeiling.bytes);
-    // While room is short, what deleted keys have freed must stay usable.
-    const leastBytes = Math.max(
-      fitted,
-      roomBytes === undefined ? 0 : (this.range?.leastBytes ?? 0),
-    );
-    // Without room, a write that has passed the ceiling must not raise it.
-    const mostBytes = roomBytes === 0 ? 0 : usedMemory + (roomBytes ?? Number.POSITIVE_INFINITY);
-    const { bytes: before } = this.ceiling;
-    this.range = { leastBytes, mostBytes };
-    this.machine = { ...this.machine, bytes, shares };
-    if (this.ceiling.bytes !== before) this.apply();
+    const { machine, site } = this;
+    if (machine === undefined) return;
+    const { machineBytes: bytes = machine.bytes, shares = machine.shares } = orders;
+    const before = this.engineLimits.join();
+    const ceiling = siteCeiling({
+      plannedBytes: orders.limitBytes ?? Math.max(this.configured, dataCeiling(bytes, shares)),
+      usedBytes: this.node.engine.usedMemory,
+      lastBytes: isReplica || site?.isReplica ? undefined : site?.bytes,
+      wasKept: site?.isKept === true,
+    });
+    this.site = { ...ceiling, isReplica };
+    this.machine = { ...machine, bytes, shares };
+    if (this.engineLimits.join() !== before) this.apply();
   }
 
   /** Returns true if writes get OOM. For a replica, whose ceiling follows its data: if they would at once on a primary. */
@@ -121,7 +114,13 @@ export class MemoryWatch {
   /** This node's share of the machine, for data and for all that clients hold. A large `maxmemory` raises it. */
   get budgetBytes(): number {
     if (this.machine === undefined) return Number.POSITIVE_INFINITY;
-    return Math.max(budgetOf(this.machine), Math.floor(this.limitBytes / dataShare));
+    const part = this.site === undefined ? dataShare : stretchedDataShare;
+    return Math.max(budgetOf(this.machine), Math.floor(this.limitBytes / part));
+  }
+
+  /** True if the memory of a machine sets `limitBytes`. In a site, that may be the machine of another box. */
+  get isLimitedByMemory(): boolean {
+    return this.limitBytes !== this.configured && this.isMachine(this.ceiling.bound);
   }
 
   /** What sets `limitBytes`, for INFO. */
@@ -146,9 +145,9 @@ export class MemoryWatch {
     return this.node.configuration.get("maxmemory");
   }
 
-  /** `maxmemory` replaces the machine's ceiling: the operator may know better, for example of swap space. */
+  /** Outside a site, `maxmemory` replaces the machine's ceiling: the operator may know better, for example of swap space. */
   private get ceiling(): Ceiling {
-    return this.configured === 0 ? this.machineCeiling : this.engineCeiling;
+    return this.configured === 0 || this.site ? this.machineCeiling : this.engineCeiling;
   }
 
   private get engineCeiling(): Ceiling {
@@ -161,17 +160,21 @@ export class MemoryWatch {
   private get machineCeiling(): Ceiling {
     const { machine, engineCeiling } = this;
     if (machine === undefined) return engineCeiling;
-    const { leastBytes = 0, mostBytes = Number.POSITIVE_INFINITY } = this.range ?? {};
-    const usualBytes = Math.floor(budgetOf(machine) * dataShare);
-    const bytes = Math.max(leastBytes, Math.min(usualBytes, mostBytes));
+    const bytes = this.site?.bytes ?? dataCeiling(machine.bytes, machine.shares);
     return bytes < engineCeiling.bytes ? { bytes, bound: machine } : engineCeiling;
   }
 
-  private apply(): void {
-    const { engine } = this.node;
+  private get engineLimits(): [dataBytes: number, budgetBytes: number] {
     const { bytes, bound } = this.ceiling;
-    if (!this.isMachine(bound)) engine.setCeiling(this.commitBytes ?? 0, 0);
-    else engine.setCeiling(bytes, this.budgetBytes);
+    if (!this.isMachine(bound)) return [this.commitBytes ?? 0, 0];
+    if (this.site?.isReplica !== false) return [bytes, this.budgetBytes];
+    // One large command can take a primary beyond its ceiling, up to its budget. The smallest box must survive that too.
+    const shardBytes = Math.max(engineBytesMin, Math.ceil(bytes / dataShare));
+    return [bytes, Math.min(this.budgetBytes, shardBytes)];
+  }
+
+  private apply(): void {
+    this.node.engine.setCeiling(...this.engineLimits);
   }
 
   /** Call this at the start and when `maxmemory` has changed. */
@@ -179,7 +182,8 @@ export class MemoryWatch {
     const { configured, ceiling, machine, machineCeiling } = this;
     const { log } = this.node;
     this.apply();
-    if (this.node.configuration.mode === "sentinel") return;
+    // In a site, the limit follows with the box's next orders, and the site's health reports a value that does not fit.
+    if (this.node.configuration.mode === "sentinel" || this.site !== undefined) return;
     if (configured === 0) {
       log.notice(`maxmemory is not set. This node holds at most ${describe(ceiling)}.`);
     } else if (configured > ceiling.bytes) {
@@ -206,6 +210,13 @@ export class MemoryWatch {
     }
     if (share < warnShare) return;
     this.warned = true;
+    if (this.site !== undefined) {
+      log.warning(
+        `Memory is ${Math.floor(share * 100)}% full: ${humanBytes(engine.usedMemory)} of the ${humanBytes(bytes)} that this shard can hold. ` +
+          `When it is full, ${this.consequence(false)}. atoll status shows which box sets that limit.`,
+      );
+      return;
+    }
     const holder = bound === undefined ? "one node can hold" : "this node can hold";
     const advice = this.isMachine(bound) ? " Set maxmemory to choose another limit." : "";
     log.warning(

@@ -24,7 +24,7 @@ export class SimBox implements Box {
   isOff = false;
   memoryBytes = plentyBytes;
   /** `maxmemory`. */
-  nodeLimitBytes = plentyBytes;
+  nodeLimitBytes = Infinity;
   diskTrouble: string | undefined;
   /** How far its machine's clock is ahead. */
   clockErrorMs = 0;
@@ -205,9 +205,20 @@ export class SimBox implements Box {
     const { ended, freeBytes, diskTrouble, wallOffsetMs } = this;
     const changeCount = this.nodes.reduce((sum, node) => sum + node.changeCount, 0);
     for (const node of this.nodes) this.heartbeats?.hear(node, node.beatMs);
+    const memory = { totalBytes: this.memoryBytes, swapBytes: 0 };
+    this.world.rules.checkMemory(this);
     this.ended = undefined;
     this.later(this.world.prng.below(lookMaxMs), () => {
-      keeper.look({ nodes, absent, freeBytes, diskTrouble, wallOffsetMs, changeCount, ended });
+      keeper.look({
+        nodes,
+        absent,
+        freeBytes,
+        memory,
+        diskTrouble,
+        wallOffsetMs,
+        changeCount,
+        ended,
+      });
       this.callAll(keeper);
     });
   }
@@ -237,7 +248,8 @@ export class SimBox implements Box {
 
   private tell(keeper: Keeper): void {
     const orders = keeper.orders(this.clockMs);
-    for (const port of this.ports) this.nodeAt(port)?.tell(orders);
+    for (const node of this.ports.flatMap((port) => this.nodeAt(port) ?? []))
+      node.tell({ ...orders, ...keeper.memory.shards.get(node.primaryId ?? node.id) });
     const { offsetMs } = keeper.clock;
     if (!this.world.checksTime || offsetMs === undefined) return;
     const errorMs = offsetMs + this.clockOffsetMs - trueTimeMs;

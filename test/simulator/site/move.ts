@@ -6,7 +6,7 @@ import { exportPauseMsMax } from "../../../src/base/limits.ts";
 import type { SlotRange } from "../../../src/resp/node-lines.ts";
 import { watchedSlots } from "../dataset.ts";
 import type { Write } from "../writes.ts";
-import { type BoxNode, slotBytes } from "./node.ts";
+import type { BoxNode } from "./node.ts";
 
 const lookMs = 50;
 /** After this time a job gives up a target that does not answer. */
@@ -53,7 +53,7 @@ export class Move {
     if (slots.some((slot) => source.state.owners[slot] !== source.state.myself)) {
       return "The owner has changed";
     }
-    const fits = target.usedBytes + slots.length * slotBytes <= target.box.nodeLimitBytes;
+    const fits = target.usedBytes + slots.length * target.box.world.slotBytes <= target.limitBytes;
     return fits ? undefined : "The keys do not fit into 'maxmemory'";
   }
 

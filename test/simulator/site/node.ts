@@ -9,14 +9,14 @@ import type { Keeper } from "../../../src/keeper/core.ts";
 import type { Step } from "../../../src/keeper/effects.ts";
 import type { Answer, BoxSettings, OwnNode } from "../../../src/keeper/report.ts";
 import type { BoxRecord } from "../../../src/keeper/site.ts";
+import { type SiteCeiling, siteCeiling } from "../../../src/node/stats/site-ceiling.ts";
 import { type NodeLine, parseClusterNodes, type SlotRange } from "../../../src/resp/node-lines.ts";
 import type { SiteOrders } from "../../../src/resp/site-orders.ts";
 import type { Machine } from "../network.ts";
 import { firstPort, SimNode, type World } from "../sim-node.ts";
 
-/** The memory of a node without data, and that of a slot's keys. */
+/** The memory of a node without data. */
 const emptyBytes = 2 ** 20;
-export const slotBytes = 2 ** 16;
 
 const knownRanges = new WeakMap<Uint8Array, SlotRange[]>();
 const knownFlags = new Map<number, string[]>();
@@ -42,6 +42,8 @@ export interface Box extends Machine {
         wake(reason: string): void;
       }
     | undefined;
+  readonly world: { readonly slotBytes: number };
+  readonly memoryBytes: number;
   readonly freeBytes: number;
   readonly nodeLimitBytes: number;
   readonly diskTrouble: string | undefined;
@@ -56,6 +58,8 @@ export class BoxNode extends SimNode {
   isDamaged = false;
   /** What its box has told it since its start. */
   private told = "";
+  private ceiling: SiteCeiling | undefined;
+  holdBytes = Infinity;
   /** `cluster-keeper-paused`. */
   isKeeperPaused = false;
   /** The number of jobs that move slots from or to it. */
@@ -116,7 +120,11 @@ export class BoxNode extends SimNode {
   get usedBytes(): number {
     const { myself } = this.state;
     const held = this.state.heldData === "foreign" ? myself : (myself.primary ?? myself);
-    return emptyBytes + held.slotCount * slotBytes;
+    return emptyBytes + held.slotCount * this.box.world.slotBytes;
+  }
+
+  get limitBytes(): number {
+    return Math.min(this.box.nodeLimitBytes, this.ceiling?.bytes ?? Infinity);
   }
 
   /** Returns true if it has the keys of this watched slot as its shard's, in memory or on its disk. */
@@ -134,6 +142,7 @@ export class BoxNode extends SimNode {
   override crash(): void {
     if (this.up) this.saved = new Set(this.data.values.keys());
     this.told = "";
+    this.ceiling = undefined;
     super.crash();
   }
 
@@ -141,7 +150,14 @@ export class BoxNode extends SimNode {
     return this.box.diskTrouble === undefined && super.serves(slot);
   }
 
-  tell({ voterIds, isUnfit }: SiteOrders): void {
+  tell({ voterIds, isUnfit, limitBytes = Infinity, holdBytes = Infinity }: SiteOrders): void {
+    this.holdBytes = holdBytes;
+    this.ceiling = siteCeiling({
+      plannedBytes: limitBytes,
+      usedBytes: this.usedBytes,
+      lastBytes: this.primaryId === undefined ? this.ceiling?.bytes : undefined,
+      wasKept: this.ceiling?.isKept === true,
+    });
     const told = `${voterIds} ${isUnfit}`;
     if (told === this.told) return;
     this.told = told;
@@ -173,12 +189,13 @@ export class BoxNode extends SimNode {
       hasKeys: this.data.values.size > 0,
       isMoving: this.jobs > 0,
       usedBytes: this.usedBytes,
-      limitBytes: this.box.nodeLimitBytes,
+      limitBytes: this.limitBytes,
       evicts: false,
       isPaused: this.isKeeperPaused,
       offset: this.data.facts.offset,
       site: {
         ...this.core.queries.siteFacts,
+        configuredBytes: Number.isFinite(this.box.nodeLimitBytes) ? this.box.nodeLimitBytes : 0,
         refusal: this.box.diskTrouble ? "disk" : this.lacksLease ? "majority" : undefined,
       },
       view,
@@ -192,7 +209,7 @@ export class BoxNode extends SimNode {
         ? `${this.slotCount} slots`
         : `replica of ${primaryId}, ${this.isSynchronized ? "synchronized" : state.heldData}`;
     const known = state.nodeList.map(({ id, isFailed }) => (isFailed ? `${id}!` : id));
-    return `${this.name} :${this.port} ${this.up ? state.state : "down"}, ${role}; knows ${known.join(" ")}`;
+    return `${this.name} :${this.port} ${this.up ? state.state : "down"}, ${role}, ${Math.round(this.usedBytes / 2 ** 20)} of ${Math.round(this.limitBytes / 2 ** 20)} MB; knows ${known.join(" ")}`;
   }
 
   /** Returns the error, if there is one. */

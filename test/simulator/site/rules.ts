@@ -3,15 +3,16 @@
  * one polling round old, so the rules about replicas and the pause are waived just after a change that the keeper
  * cannot know about yet.
  */
+import { hostBytesKept } from "../../../src/base/limits.ts";
 import type { AdminCommand } from "../../../src/cluster/events.ts";
 import type { Step, Wish } from "../../../src/keeper/effects.ts";
 import { turnMsMin } from "../../../src/keeper/limits.ts";
 import { countOf } from "../../../src/keeper/ranges.ts";
-import { sizeOf } from "../../../src/keeper/shape.ts";
+import { sizeOf, usualNodeCount } from "../../../src/keeper/shape.ts";
 import type { BoxRecord, Member } from "../../../src/keeper/site.ts";
 import { BrokenInvariant } from "../checks.ts";
 import type { Network } from "../network.ts";
-import { type Box, type BoxNode, slotBytes } from "./node.ts";
+import type { Box, BoxNode } from "./node.ts";
 
 /** The time in which news reaches every box that can be reached: two rounds with calls that time out. */
 const newsMs = 1000;
@@ -20,6 +21,7 @@ const newsMs = 1000;
 interface Scene {
   readonly nowMs: number;
   readonly lastFaultMs: number;
+  readonly slotBytes: number;
   readonly network: Network;
   readonly boxes: readonly Box[];
   readonly nodes: readonly BoxNode[];
@@ -109,6 +111,13 @@ export class Rules {
     demand(mayLose, () => `${node.name} forgets ${other.name} with its slots`);
   }
 
+  /** The kernel would kill a node if the copies, their runtimes and the box's own process did not fit. */
+  checkMemory(box: Box): void {
+    const holders = box.nodes.filter(({ up, isEmptyPrimary }) => up && !isEmptyPrimary);
+    const fits = holders.length === 0 || loadOf(holders) <= box.memoryBytes * (7 / 8);
+    demand(fits, () => `${box.name} has no memory for its ${holders.length} copies`);
+  }
+
   /** A box that leaves takes nothing with it. */
   checkEnd(box: Box): void {
     if (this.world.lastFaultMs > 0) return;
@@ -158,7 +167,7 @@ export class Rules {
       (other) => other !== node && [other.id, other.primaryId].includes(primaryId),
     );
     demand(twin === undefined, () => `${node.name} joins the shard of ${twin?.name}`);
-    const bytes = (this.world.nodeOf(primaryId)?.slotCount ?? 0) * slotBytes;
+    const bytes = (this.world.nodeOf(primaryId)?.slotCount ?? 0) * this.world.slotBytes;
     demand(bytes <= node.box.freeBytes, () => `${node.name} has no memory for its copy`);
   }
 
@@ -179,7 +188,13 @@ export class Rules {
     demand(!slots.some(isLast) || isJustLost, () => `${node.name} gives up the last copy`);
     if (primary === undefined || primary.slotCount === 0 || !node.isSynchronized) return;
     const isEnough = copiesOf(primary, node).size > wantedReplicas(node.box);
-    demand(isEnough || !this.isCalm, () => `without ${node.name} its shard has too few replicas`);
+    const holders = node.box.nodes.filter(({ isEmptyPrimary }) => !isEmptyPrimary);
+    const isExtra = holders.length > usualNodeCount((node.box.record as BoxRecord).site);
+    const givesWay = isExtra && loadOf(holders) > node.box.memoryBytes * 0.75;
+    demand(
+      isEnough || givesWay || !this.isCalm,
+      () => `without ${node.name} its shard has too few replicas`,
+    );
   }
 
   private checkMove(source: BoxNode, step: Extract<Step, { kind: "move" }>): void {
@@ -187,7 +202,7 @@ export class Rules {
     const copies = copiesOf(target);
     const isEnough = copies.size > Math.min(wantedReplicas(source.box), copiesOf(source).size - 1);
     demand(isEnough, () => `slots move to ${target.name}, which has too few replicas`);
-    const bytes = countOf(step.slots) * slotBytes;
+    const bytes = countOf(step.slots) * this.world.slotBytes;
     for (const box of copies) {
       const fits = bytes <= box.freeBytes && target.usedBytes + bytes <= box.nodeLimitBytes;
       demand(fits, () => `slots move to ${box.name}, which has no memory for them`);
@@ -212,6 +227,11 @@ export class Rules {
       demand(isEnough, () => `${box.name} restarts while ${primary.name} lacks a replica`);
     }
   }
+}
+
+/** Returns the memory of these nodes' processes, with some fragmentation. */
+function loadOf(nodes: readonly BoxNode[]): number {
+  return nodes.reduce((sum, { usedBytes }) => sum + usedBytes * 1.15 + hostBytesKept, 0);
 }
 
 /** Returns the boxes that have the primary or a synchronized replica of it. */

@@ -19,6 +19,11 @@ test("the first seeds, and those that have found a fault", () => {
   }
 }, 600_000);
 
+test("full sites on unequal boxes", () => {
+  for (let seed = 1; seed <= effort(2, orSoak(16, 1000)); seed++)
+    expect(runSiteSeed(seed, { story: "full" }).error, `seed ${seed}`).toBeUndefined();
+}, 1_800_000);
+
 type Sabotage = (keeper: Keeper) => void;
 
 /** Changes what the keeper hears, or what it does. */
@@ -132,8 +137,14 @@ const sabotages: readonly (readonly [string, story: string, breach: RegExp, Sabo
     /no memory/,
     (keeper) => {
       const look = keeper.look.bind(keeper);
-      keeper.look = (seen) => look({ ...seen, freeBytes: 2 ** 40 });
+      keeper.look = (seen) => look({ ...seen, freeBytes: 2 ** 40, memory: undefined });
     },
+  ],
+  [
+    "plans the memory of its own box alone",
+    "full",
+    /no memory for its/,
+    hearing(({ memory }) => ({ memory: { ...memory, totalBytes: 2 ** 40 } })),
   ],
   [
     "forgets a silent box",

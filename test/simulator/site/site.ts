@@ -65,6 +65,7 @@ export class Site {
     const { world, list, layout } = this;
     const settings = { list, shape: layout.shape, isWitness, port: firstPort, nodeTimeoutMs };
     const box = new SimBox(name, world.newAddress(), settings, world);
+    box.memoryBytes /= 1 + (this.boxes.length % 4);
     world.boxes.push(box);
     this.boxes.push(box);
     return box;

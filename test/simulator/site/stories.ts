@@ -14,7 +14,7 @@ import {
   switchOff,
   wishes,
 } from "./faults.ts";
-import { slotBytes } from "./node.ts";
+import { fullSite } from "./full.ts";
 import { resting } from "./resting.ts";
 import { copiesOf, demand, wantedReplicas } from "./rules.ts";
 import { longQuietMs, running, settlingMaxMs } from "./settling.ts";
@@ -146,14 +146,14 @@ function littleMemory(site: Site): void {
   const { world } = site;
   site.found();
   const box = site.add();
-  const bytes = world.prng.below(6000) * slotBytes + 2 ** 22;
+  const bytes = world.prng.below(6000) * world.slotBytes + 2 ** 22;
   if (world.prng.chance(0.5)) box.memoryBytes = bytes;
   else box.nodeLimitBytes = bytes;
   box.start();
   if (world.prng.chance(0.3)) befall(site, { leaves: wishes["leaves"]! }, 1, 100);
   world.run(longQuietMs);
   box.memoryBytes = plentyBytes;
-  box.nodeLimitBytes = plentyBytes;
+  box.nodeLimitBytes = Infinity;
   // Free memory changes all the time, so it ends no rest. A healthy site finds it in its next regular round.
   world.until("the boxes make a round", restMsMax + longQuietMs, () => !box.keeper?.rest.isResting);
   world.run(nodeTimeoutMs);
@@ -218,5 +218,6 @@ export const stories: readonly (readonly [weight: number, name: string, (site: S
   [2, "pause", pause],
   [1, "neighbours", neighbours],
   [0, "resting", resting],
+  [0, "full", fullSite],
   [0, "texts", texts],
 ];

@@ -37,6 +37,8 @@ export class SiteWorld extends Timeline {
     heartbeatLoss: 0,
     heartbeatDelayMs: 0,
   };
+  /** The memory that the keys of one slot need. */
+  slotBytes = 2 ** 16;
   readonly callTimeoutMs = nodeTimeoutMs / 4;
   readonly isQuick: boolean;
   /** Called when a box begins a step. */
@@ -153,12 +155,14 @@ export class SiteWorld extends Timeline {
   }
 
   describe(): string {
-    const lines = this.boxes.flatMap(({ name, ip, keeper, nodes, record, hasEnded }) => [
-      `${name} ${ip} ${hasEnded ? "has ended" : JSON.stringify(keeper?.outlook ?? "stopped")}`,
-      `  ${JSON.stringify(keeper?.healthAt(0))}`,
-      `  members ${record?.site.members.map((each) => `${each.id} ${each.name} ${each.state}`).join(", ")}`,
-      ...nodes.map((node) => `  ${node.describe()}`),
-    ]);
+    const lines = this.boxes.flatMap(
+      ({ name, ip, keeper, nodes, record, hasEnded, memoryBytes }) => [
+        `${name} ${ip} ${memoryBytes / 2 ** 20} MB ${hasEnded ? "has ended" : JSON.stringify(keeper?.outlook ?? "stopped")}`,
+        `  ${JSON.stringify(keeper?.healthAt(0))}`,
+        `  members ${record?.site.members.map((each) => `${each.id} ${each.name} ${each.state}`).join(", ")}`,
+        ...nodes.map((node) => `  ${node.describe()}`),
+      ],
+    );
     return this.withNames(lines.join("\n"));
   }
 

@@ -1,17 +1,10 @@
 import { expect, test } from "bun:test";
-import { memoryOrders, Teller, usualNodeCount } from "../../../src/box/tell.ts";
+import { Teller } from "../../../src/box/tell.ts";
+import { usualNodeCount } from "../../../src/keeper/shape.ts";
 import { boxRecord } from "../../support/site/box-folder.ts";
-import { megabyte, reportsOf, usual } from "../keeper/sites.ts";
+import { reportsOf, usual } from "../keeper/sites.ts";
 
 const nodesOf = (text) => reportsOf({ ...usual, a: text })[0].nodes;
-
-test("a stand-in lowers no share, but limits the primaries to what is free", () => {
-  expect(memoryOrders(nodesOf("X z -"), 2, 0)).toEqual({ shares: 2 });
-  expect(memoryOrders(nodesOf("X z y"), 2, 392 * megabyte)).toEqual({
-    shares: 2,
-    roomBytes: 100 * megabyte,
-  });
-});
 
 test("a node is told each change at once, and one of the first release only what it understands", () => {
   const calls = [];

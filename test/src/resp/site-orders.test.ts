@@ -13,13 +13,15 @@ test.each([
     ip: "::1",
     machineBytes: 9,
     shares: 2,
-    roomBytes: 0,
+    limitBytes: 8,
+    limitingBoxes: ["a", "b:7010"],
+    holdBytes: 7,
   },
 ])("orders arrive as they were sent, also beside later ones", (orders) => {
   expect(ordersOfWords([...wordsOfOrders(orders), "later", "1"])).toEqual(orders);
 });
 
-test.each(["level fine", "bootMs soon", "shares 0", "roomBytes -1", "ip"])(
+test.each(["level fine", "bootMs soon", "shares 0", "limitBytes -1", "ip"])(
   "%s is refused",
   (text) => {
     expect(ordersOfWords([...wordsOfOrders(least), ...text.split(" ")])).toBeUndefined();

@@ -1,4 +1,7 @@
-/** The lines in the overview that show the status of a site's backups and of the uplink. */
+/** The lines in the overview that show the status of a site's memory and backups, and of the uplink. */
+import type { Fullness } from "../../../resp/site-memory.ts";
+import { percentText } from "../../../base/text/format.ts";
+import { memoryPartHigh } from "../../../deployment/findings/conditions.ts";
 import type { JSX } from "preact";
 import { type BackupStanding, backupText } from "../../../resp/keeper-info.ts";
 import { isSending, type UplinkStanding, uplinkText } from "../../../resp/uplink-info.ts";
@@ -19,6 +22,13 @@ const uplinkLooks: Readonly<Record<UplinkStanding["state"], Look>> = {
   failing: ["warning", "Failing"],
   stopped: ["warning", "Stopped"],
 };
+
+export function Memory({ fullness }: { fullness: Fullness }): JSX.Element {
+  const { part, evicts, text } = fullness;
+  // A cache is meant to be full.
+  const tone = evicts ? "neutral" : part >= memoryPartHigh ? "warning" : "good";
+  return <Line title="Memory" look={[tone, `${percentText(part)} full`]} text={text} />;
+}
 
 export function Backups({ standing }: { standing: BackupStanding }): JSX.Element {
   return <Line title="Backups" look={backupLooks[standing.state]} text={backupText(standing)} />;

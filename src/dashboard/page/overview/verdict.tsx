@@ -9,7 +9,7 @@ import { uplinkAmong } from "../../../resp/uplink-info.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { Badge } from "../parts/parts.tsx";
 import { Keeper } from "./keeper.tsx";
-import { Backups, Uplink } from "./standings.tsx";
+import { Backups, Memory, Uplink } from "./standings.tsx";
 
 const badges = {
   bad: ["bad", "Urgent"],
@@ -43,6 +43,7 @@ export function Verdict({ findings }: { findings: readonly Finding[] }): JSX.Ele
         )}
       </div>
       {keeping && <Keeper keeping={keeping} />}
+      {keeping?.fullness && <Memory fullness={keeping.fullness} />}
       {keeping?.backup && <Backups standing={keeping.backup} />}
       {uplink && <Uplink standing={uplink} />}
       {others.length > 0 && (

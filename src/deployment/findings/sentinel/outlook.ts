@@ -2,10 +2,12 @@
  * Predicts whether the sentinels could replace a primary if it failed now. `atoll sentinel check` prints the result,
  * and `judge.ts` includes its findings.
  */
+
 import { VOTERS_MIN } from "../../../base/redis/votes.ts";
+import { listed } from "../../../base/text/format.ts";
 import type { Fleet } from "../../fleet.ts";
 import type { Group, Place } from "../../groups.ts";
-import { about, type Finding, listed } from "../finding.ts";
+import { about, type Finding } from "../finding.ts";
 import { chooseReplica } from "./replicas.ts";
 import { electable, judgeSentinels } from "./sentinels.ts";
 import { judgeServers } from "./servers.ts";

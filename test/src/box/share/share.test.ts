@@ -32,6 +32,7 @@ function ask(request) {
     usersOfBoxes: () => [[], otherBox],
     ownDirectives: ["maxmemory"],
     nodes,
+    smallestBox: { shown: "b", shareBytes: 4 * 2 ** 30 },
     countBackups: async () => backupCount,
     edit,
   });
@@ -137,6 +138,7 @@ test("only a line that says so ends the sharing of users", async () => {
 test.each([
   ["maxmemory 512\nmaxmemory-policy allkeys-lru", "maxmemory of 512 bytes it deletes keys"],
   ["maxmemory 40mb", "a primary uses 50.0 MB, so with a maxmemory of 40.0 MB it refuses writes"],
+  ["maxmemory 5gb", "the memory of b fits a maxmemory of at most 4096mb"],
   ["min-replicas-to-write 2", "stops writes"],
   ["backup-interval 24", "means seconds"],
   ["ts-retention-follows-clock yes", "deletes each time series"],

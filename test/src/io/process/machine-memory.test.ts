@@ -4,6 +4,8 @@ import {
   addressLimit,
   availableMemory,
   machineMemory,
+  oomKillCount,
+  swapBytes,
 } from "../../../../src/io/process/machine-memory.ts";
 
 const total = 8000;
@@ -139,4 +141,39 @@ test.each([
   const warnings = [];
   machineMemory({ warning: (text) => warnings.push(text) }, (path) => files[path] ?? "", total);
   expect(warnings).toEqual(Array(count).fill(expect.stringContaining("cgroup_enable=memory")));
+});
+
+test.each([
+  ["no cgroups", "", "", {}, [9, 4096]],
+  [
+    "v2",
+    "0::/a\n",
+    v2,
+    {
+      "a/memory.events": "oom 5\noom_kill 2\n",
+      "memory.events": "oom_kill 7\n",
+      "memory.swap.max": "0\n",
+    },
+    [2, 0],
+  ],
+  [
+    "v1",
+    "4:memory:/a\n",
+    v1("/"),
+    {
+      "memory/a/memory.oom_control": "oom_kill_disable 0\noom_kill 3\n",
+      "memory/a/memory.limit_in_bytes": "512\n",
+      "memory/a/memory.memsw.limit_in_bytes": "612\n",
+    },
+    [3, 100],
+  ],
+])("the kernel's kills and the swap space with %s", (_, cgroup, mountinfo, files, expected) => {
+  const proc = {
+    "/proc/self/cgroup": cgroup,
+    "/proc/self/mountinfo": mountinfo,
+    "/proc/vmstat": "oom_kill 9\n",
+    "/proc/meminfo": "SwapTotal: 4 kB\n",
+  };
+  const read = (path) => proc[path] ?? files[path.replace("/sys/fs/cgroup/", "")] ?? "";
+  expect([oomKillCount(read), swapBytes(read)]).toEqual(expected);
 });

@@ -137,9 +137,9 @@ test("in a site the ceiling follows the box, but never falls below data that has
   const watch = new MemoryWatch(node);
   watch.setBounds({ source: "machine", bytes: 1000 << 20, shares: 4 }, undefined);
   const quarter = watch.limitBytes;
-  const share = (usedBytes, shares, roomBytes, machineBytes) => {
+  const share = (usedBytes, shares, limitBytes, machineBytes) => {
     engine.usedMemory = usedBytes;
-    watch.share({ shares, roomBytes, machineBytes }, false);
+    watch.share({ shares, limitBytes, machineBytes }, false);
     expect(engine.ceiling[0]).toBe(watch.limitBytes);
     return watch.limitBytes;
   };
@@ -147,8 +147,8 @@ test("in a site the ceiling follows the box, but never falls below data that has
   expect(share(quarter + 5, 4)).toBe(quarter + 5);
   const half = share(quarter, 2);
   expect(half).toBeGreaterThan(2 * quarter);
-  expect(share(quarter, 2, 100)).toBe(quarter + 100);
-  expect(share(quarter + 200, 2, 0)).toBe(quarter + 100);
+  expect(share(quarter, 2, quarter + 100)).toBe(quarter + 100);
+  expect(share(quarter + 200, 2, quarter)).toBe(quarter + 100);
   const isFull = (policy, expiring, isEmpty = false) => {
     settings["maxmemory-policy"] = policy;
     Object.assign(engine, { hasExpiring: expiring > 0, isEmpty });
@@ -157,7 +157,30 @@ test("in a site the ceiling follows the box, but never falls below data that has
   expect([isFull("noeviction", 1), isFull("volatile-lru", 0)]).toEqual([true, true]);
   expect([isFull("allkeys-lru", 0), isFull("volatile-lru", 1)]).toEqual([false, false]);
   expect(isFull("allkeys-lru", 0, true)).toBe(true);
-  expect(share(9, 2, 0)).toBe(quarter + 100);
-  expect([share(quarter, 2), share(half - 9, 4), share(9, 4)]).toEqual([half, half - 9, quarter]);
+  expect([share(quarter, 2), share(half - 9, 4)]).toEqual([half, half]);
+  // The memory of deleted keys stays usable until the data fits the plan.
+  expect([share(2 * quarter, 4), share(9, 4)]).toEqual([half, quarter]);
   expect(share(9, 4, undefined, 2000 << 20)).toBe(half);
+});
+
+test("the plan of a site caps maxmemory, and what one command may allocate on a larger box", () => {
+  const { engine, node, settings } = fakeNode();
+  settings.maxmemory = 600 << 20;
+  const watch = new MemoryWatch(node);
+  watch.setBounds({ source: "machine", bytes: 1024 << 20, shares: 1 }, undefined);
+  watch.share({ limitBytes: 320 << 20 }, false);
+  expect([watch.limitBytes, watch.isLimitedByMemory]).toEqual([320 << 20, true]);
+  expect(engine.ceiling).toEqual([320 << 20, 400 << 20]);
+  settings.maxmemory = 100 << 20;
+  expect([watch.limitBytes, watch.isLimitedByMemory]).toEqual([100 << 20, false]);
+});
+
+test("a replica that takes over keeps all the data that it has received", () => {
+  const { engine, node } = fakeNode();
+  const watch = new MemoryWatch(node);
+  watch.setBounds({ source: "machine", bytes: 512 << 20, shares: 1 }, undefined);
+  watch.share({ limitBytes: 100 << 20 }, true);
+  engine.usedMemory = 150 << 20;
+  watch.share({ limitBytes: 100 << 20 }, false);
+  expect(watch.limitBytes).toBe(151 << 20);
 });

@@ -1,0 +1,28 @@
+/**
+ * The arithmetic by which a machine's memory is divided among its servers. A node uses it for its own limits, and the
+ * keeper for the memory plan of a site.
+ */
+import { engineBytesMin, hostBytesKept } from "./limits.ts";
+
+/** The part of the machine's memory that the servers may use. The rest is for the kernel and other programs. */
+const processShare = 7 / 8;
+/** The part of an engine's budget that data may use. The rest is for input, replies, snapshots and fragmentation. */
+export const dataShare = 0.8;
+/** The part of the budget that data may use in a site if `maxmemory` asks for more than `dataShare`. */
+export const stretchedDataShare = 0.9;
+/**
+ * Data counts as fitting a limit up to this multiple of it. A full node is slightly above its limit, and two copies of
+ * the same data are not exactly the same size.
+ */
+export const fitTolerance = 1.02;
+
+/** Returns the bytes that an engine may allocate in all, if `count` servers share the machine. */
+export function engineBudget(machineBytes: number, count: number): number {
+  const processBytes = Math.floor((machineBytes / count) * processShare);
+  return Math.max(engineBytesMin, processBytes - hostBytesKept);
+}
+
+/** Returns the bytes that one server's data may use, if `count` servers share the machine. */
+export function dataCeiling(machineBytes: number, count: number): number {
+  return Math.floor(engineBudget(machineBytes, count) * dataShare);
+}

@@ -1,0 +1,92 @@
+/** Measures a box's memory for its reports, and handles the nodes that run out of it (`memory-kills.ts`). */
+
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { attempt } from "../base/attempt.ts";
+import {
+  availableMemory,
+  memoryBound,
+  oomKillCount,
+  sharesFor,
+  swapBytes,
+} from "../io/process/machine-memory.ts";
+import type { BoxLine } from "../keeper/effects.ts";
+import type { Look } from "../keeper/report.ts";
+import { parseClusterNodes } from "../resp/node-lines.ts";
+import { fullnessOf, fullnessText } from "../resp/site-memory.ts";
+import type { NodeExit, NodeProcess } from "../supervisor/node.ts";
+import { MemoryKills } from "./memory-kills.ts";
+
+/** Measuring reads a dozen files, so an idle box does it only this often. */
+const IDLE_MEASURE_EVERY_MS = 30_000;
+
+export class MemoryGauge {
+  readonly kills: MemoryKills;
+  /** The memory of the machine or cgroup, which other boxes on the same machine may share. */
+  machineBytes = memoryBound().bytes;
+  private freeBytes = 0;
+  private swapBytes = 0;
+  private measuredMs = Number.NEGATIVE_INFINITY;
+  /** Replicas that were asked to stop, each with the port of the primary that needs its memory. */
+  private readonly yielding = new WeakMap<NodeProcess, number>();
+
+  constructor(nodeTimeoutMs: number) {
+    this.kills = new MemoryKills({ killCount: oomKillCount, nodeTimeoutMs });
+  }
+
+  look(isIdle: boolean): Pick<Look, "freeBytes" | "memory"> {
+    const nowMs = performance.now();
+    if (!isIdle || nowMs > this.measuredMs + IDLE_MEASURE_EVERY_MS) {
+      this.measuredMs = nowMs;
+      this.freeBytes = availableMemory();
+      this.machineBytes = memoryBound().bytes;
+      this.swapBytes = swapBytes();
+      this.kills.poll(nowMs);
+      this.kills.onMeasured(this.freeBytes, this.machineBytes, nowMs);
+    }
+    const memory = {
+      totalBytes: Math.floor(this.machineBytes / sharesFor(1)),
+      swapBytes: Math.floor(this.swapBytes / sharesFor(1)),
+      kill: this.kills.report(nowMs),
+    };
+    return { freeBytes: this.freeBytes, memory };
+  }
+
+  /**
+   * Returns a phrase about the node's end if a lack of memory has caused it. The kernel kills the largest process, which
+   * may be a primary. If that happens repeatedly, one of the `running` replicas is stopped in its favour, so that the
+   * operator can still read and delete keys.
+   */
+  explain(node: NodeProcess, exit: NodeExit, running: readonly NodeProcess[]): string | undefined {
+    const { kills, yielding } = this;
+    const { port } = node.place;
+    const primaryPort = yielding.get(node);
+    if (primaryPort !== undefined) {
+      kills.starve(port);
+      kills.release(primaryPort);
+      return `was stopped, because the primary on port ${primaryPort} needs its memory`;
+    }
+    if (!exit.mayBeOomKill || !kills.onDeath(port, performance.now())) return undefined;
+    const replica = kills.isStarved(port) && !isReplica(node) && running.findLast(isReplica);
+    if (replica) {
+      yielding.set(replica, port);
+      replica.terminate();
+    }
+    return "was killed by the kernel, because the box ran out of memory";
+  }
+}
+
+/** Returns the line of `atoll status` that says how full the site is, if any primary answers. */
+export function memoryLines(boxes: readonly BoxLine[]): string[] {
+  const owners = boxes.flatMap(({ nodes }) => nodes).filter(({ slots }) => slots.length > 0);
+  const fullness = fullnessOf(owners.map((node) => ({ ...node, ...node.site })));
+  return fullness === undefined ? [] : [`Memory           ${fullnessText(fullness)}`];
+}
+
+/** Reads the role from the node's file, because a node that is loading or dead cannot be asked. */
+function isReplica({ place }: NodeProcess): boolean {
+  const text = attempt(() => readFileSync(join(place.directory, "nodes.conf"), "latin1")) ?? "";
+  return parseClusterNodes(text).some(
+    ({ flags, primaryId }) => flags.includes("myself") && primaryId !== undefined,
+  );
+}

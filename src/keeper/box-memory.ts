@@ -1,0 +1,181 @@
+/** What one box can hold, given its memory and the copies that it has now. `memory-plan.ts` combines all boxes. */
+import { hostBytesKept } from "../base/limits.ts";
+import {
+  dataCeiling,
+  dataShare,
+  engineBudget,
+  fitTolerance,
+  stretchedDataShare,
+} from "../base/memory-shares.ts";
+import {
+  extraCopyEndPart,
+  extraCopyStartPart,
+  memoryFactor,
+  memoryFactorAfterKills,
+  memoryReserveBytes,
+} from "./limits.ts";
+import type { BoxReport } from "./report.ts";
+import type { Member } from "./site.ts";
+import type { BoxNode } from "./survey.ts";
+
+/** A node that holds a shard's data, or is about to receive it. */
+export interface Copy {
+  readonly node: BoxNode;
+  /** The ID of the shard's primary. */
+  readonly shardId: string;
+  /** The size of the shard. */
+  readonly bytes: number;
+  /** True for a replica beyond the box's usual number of copies, which gives way when memory runs short. */
+  readonly isExtra: boolean;
+}
+
+interface BoxFacts {
+  readonly member: Member;
+  readonly shown: string;
+  /** Undefined while the box does not answer. */
+  readonly report: BoxReport | undefined;
+  readonly copies: readonly Copy[];
+  /** The number of nodes among which the box divides its memory. */
+  readonly usualCount: number;
+  /** The `maxmemory` of the box's nodes, or 0. */
+  readonly configuredBytes: number;
+}
+
+/** Returns the free memory that a box must have in order to receive this much data. */
+export function bytesNeeded(bytes: number, factor = memoryFactor): number {
+  return bytes * factor + memoryReserveBytes;
+}
+
+export class BoxMemory {
+  readonly member: Member;
+  readonly shown: string;
+  readonly copies: readonly Copy[];
+  /** Infinite for a box of a release before 0.5.0, which does not report its size. */
+  readonly totalBytes: number;
+  /** The size that each of the usual copies may reach without `maxmemory`. */
+  readonly shareBytes: number;
+
+  constructor(private readonly facts: BoxFacts) {
+    const { member, report, usualCount } = facts;
+    this.member = member;
+    this.shown = facts.shown;
+    this.copies = facts.copies;
+    this.totalBytes = (report ? report.memory?.totalBytes : member.memoryBytes) ?? Infinity;
+    // A box of an earlier release has divided its memory by itself, so its nodes' limits show the result.
+    const ownLimits = report?.memory ? [] : (report?.nodes ?? []).map((node) => node.limitBytes);
+    this.shareBytes =
+      ownLimits.length > 0 ? Math.max(...ownLimits) : dataCeiling(this.totalBytes, usualCount);
+  }
+
+  /** True if `maxmemory` asks for more than the box's memory safely allows. */
+  get isStretched(): boolean {
+    return this.facts.configuredBytes > this.shareBytes;
+  }
+
+  /** The largest shard of which the box can keep a copy. */
+  get copyBytesMax(): number {
+    const { configuredBytes, usualCount } = this.facts;
+    if (!this.isStretched) return this.shareBytes;
+    return Math.min(configuredBytes, this.capacity(usualCount));
+  }
+
+  /** True if the box holds fewer copies than usual. That includes a box which does not answer. */
+  get hasVacancy(): boolean {
+    return this.copies.length < this.facts.usualCount;
+  }
+
+  /** True if the box's regular copies cannot all reach their full size, and so have to share the room that is left. */
+  get isOverbooked(): boolean {
+    const { regular, copyBytesMax } = this;
+    if (this.totalBytes === Infinity) return false;
+    return (
+      regular.some(({ bytes }) => !this.isLargeEnough(bytes)) ||
+      regular.length * copyBytesMax > this.capacity(regular.length)
+    );
+  }
+
+  /** The extra replica that must give way now, because the box is almost full. */
+  get yielding(): Copy | undefined {
+    const { copies } = this;
+    const isTight = sumOf(copies) > this.capacity(copies.length) * extraCopyEndPart;
+    return isTight ? copies.find(({ isExtra }) => isExtra) : undefined;
+  }
+
+  holds(shardId: string): boolean {
+    return this.copies.some((copy) => copy.shardId === shardId);
+  }
+
+  isLargeEnough(shardBytes: number): boolean {
+    return shardBytes <= this.copyBytesMax * fitTolerance;
+  }
+
+  /** Returns false if a shard would not fit even if it had the box to itself. */
+  couldLoad(shardBytes: number): boolean {
+    return shardBytes <= engineBudget(this.totalBytes + this.swapBytes, 1);
+  }
+
+  /** Returns the size to which the box lets one of its regular copies grow. Extra replicas do not reduce it. */
+  limitFor(copy: Copy): number {
+    if (!this.isOverbooked) return this.copyBytesMax;
+    const mostBytes = this.isLargeEnough(copy.bytes) ? this.copyBytesMax : Infinity;
+    return Math.min(mostBytes, copy.bytes + this.roomEach(this.regular));
+  }
+
+  /** Returns the size to which a copy can grow for as long as the box keeps its extra replicas. */
+  limitBesideExtras(copy: Copy): number {
+    const { copies } = this;
+    return copies.some(({ isExtra }) => isExtra) ? copy.bytes + this.roomEach(copies) : Infinity;
+  }
+
+  /** Returns true if the plan has room for one more copy of this size, beside those that the box has now. */
+  hasRoomFor(bytes: number): boolean {
+    const { copies } = this;
+    const part = this.hasVacancy ? fitTolerance : extraCopyStartPart;
+    return sumOf(copies) + bytes <= this.capacity(copies.length + 1) * part;
+  }
+
+  /**
+   * Returns true if the machine really has the memory to receive this much data, once it has freed `freedBytes`. Other
+   * programs may be using what the plan counts on.
+   */
+  hasFreeMemoryFor(bytes: number, freedBytes = 0): boolean {
+    const { freeBytes = 0, memory } = this.facts.report ?? {};
+    const factor = memory?.kill?.isRepeated ? memoryFactorAfterKills : memoryFactor;
+    return freeBytes + freedBytes >= bytesNeeded(bytes, factor);
+  }
+
+  /** Returns false if a node of the box has a `maxmemory` below this size, and so could not take over such a shard. */
+  isConfiguredFor(bytes: number): boolean {
+    const { nodes = [] } = this.facts.report ?? {};
+    // Nodes of earlier releases report only the limit in effect.
+    return nodes.every(
+      ({ site, limitBytes }) => ((site?.configuredBytes ?? limitBytes) || Infinity) >= bytes,
+    );
+  }
+
+  private get regular(): Copy[] {
+    return this.copies.filter(({ isExtra }) => !isExtra);
+  }
+
+  /** Swap space counts only if the operator has asked for it with a large `maxmemory`. */
+  private get swapBytes(): number {
+    return this.isStretched ? (this.facts.report?.memory?.swapBytes ?? 0) : 0;
+  }
+
+  /** Returns how much data `count` copies may hold together. Each node beyond the usual number needs its own runtime. */
+  private capacity(count: number): number {
+    const { usualCount } = this.facts;
+    const part = this.isStretched ? stretchedDataShare : dataShare;
+    const eachBytes = Math.floor(engineBudget(this.totalBytes + this.swapBytes, usualCount) * part);
+    return usualCount * eachBytes - Math.max(0, count - usualCount) * hostBytesKept * part;
+  }
+
+  /** Returns an equal part of the room that these copies leave. It is negative if they are too large for the box. */
+  private roomEach(copies: readonly Copy[]): number {
+    return (this.capacity(copies.length) - sumOf(copies)) / copies.length;
+  }
+}
+
+function sumOf(copies: readonly Copy[]): number {
+  return copies.reduce((sum, { bytes }) => sum + bytes, 0);
+}

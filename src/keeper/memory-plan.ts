@@ -1,0 +1,139 @@
+/**
+ * The memory plan of a site. The limits of the nodes, the placement of copies, the site's health and the checks of
+ * `atoll config` all come from it. Boxes only report their memory, and pass the limits on to their nodes.
+ *
+ * - A box divides its memory equally among its usual number of nodes (`box-memory.ts`).
+ * - A shard's limit is the lowest that any box allows which holds a regular copy of it, or is expected to get one. So a
+ *   box that is switched off still counts, and can load its copies when it returns.
+ * - A box that is too small for a shard gets no copy of it, and does not limit it.
+ * - An extra replica lowers no limit. It gives way when its box is almost full, and a primary that grows faster than the
+ *   keeper can react holds its writes back meanwhile.
+ *
+ * A limit may be below the present size of its shard. The primary then keeps its data, and only stops growing
+ * (`src/node/stats/site-ceiling.ts`).
+ */
+import { assert } from "../base/assert.ts";
+import { fitTolerance } from "../base/memory-shares.ts";
+import type { ShardOrders } from "../resp/site-orders.ts";
+import { BoxMemory, type Copy } from "./box-memory.ts";
+import { staying } from "./membership.ts";
+import type { NodeReport } from "./report.ts";
+import { sizeOf, usualNodeCount } from "./shape.ts";
+import type { Box, BoxNode, Survey } from "./survey.ts";
+
+export interface MemoryPlan {
+  /** All members that may hold data, including those that do not answer. */
+  readonly boxes: readonly BoxMemory[];
+  /** The limits of each shard, by the ID of its primary. */
+  readonly shards: ReadonlyMap<string, ShardOrders>;
+  /** True if some limit depends on the present size of the data, and must therefore be renewed in every round. */
+  readonly followsData: boolean;
+}
+
+export function planMemory(survey: Survey): MemoryPlan {
+  const boxes = boxesOf(survey);
+  const { replicas } = sizeOf(survey.site.shape, staying(survey));
+  const copies = boxes.flatMap((box) => box.copies);
+  const sizes = new Map(copies.map(({ shardId, bytes }) => [shardId, bytes]));
+  const shards = new Map(
+    [...sizes].map(([id, bytes]) => [id, limitsOf(id, bytes, boxes, 1 + replicas)]),
+  );
+  const followsData =
+    copies.some(({ isExtra }) => isExtra) || boxes.some(({ isOverbooked }) => isOverbooked);
+  return { boxes, shards, followsData };
+}
+
+export function memoryOf({ boxes }: MemoryPlan, { member }: Box): BoxMemory {
+  const found = boxes.find((box) => box.member === member);
+  assert(found !== undefined, "the plan covers every box that is not a witness");
+  return found;
+}
+
+export function shardIdOf({ id, primaryId }: NodeReport): string {
+  return primaryId ?? id;
+}
+
+/** Returns the size of a node's data. It is capped at the node's limit, because a full node is slightly above that. */
+export function heldBytes({ usedBytes, limitBytes }: NodeReport): number {
+  return Math.min(usedBytes, limitBytes);
+}
+
+function limitsOf(
+  shardId: string,
+  shardBytes: number,
+  boxes: readonly BoxMemory[],
+  wantedCount: number,
+): ShardOrders {
+  const held = boxes.flatMap((box) =>
+    box.copies.filter((copy) => copy.shardId === shardId).map((copy) => ({ box, copy })),
+  );
+  const present = held
+    .filter(({ copy }) => !copy.isExtra)
+    .map(({ box, copy }) => ({ box, bytes: box.limitFor(copy) }));
+  const expected = boxes
+    .filter((box) => box.hasVacancy && !box.holds(shardId) && box.isLargeEnough(shardBytes))
+    .map((box) => ({ box, bytes: box.copyBytesMax }))
+    .sort((left, right) => right.bytes - left.bytes)
+    .slice(0, Math.max(0, wantedCount - present.length));
+  const bounds = [...present, ...expected];
+  const limitBytes = Math.max(1, Math.min(...bounds.map(({ bytes }) => bytes)));
+  const holdBytes = Math.min(...held.map(({ box, copy }) => box.limitBesideExtras(copy)));
+  if (limitBytes === Infinity) return {};
+  const limiting = bounds.filter(({ bytes }) => bytes <= limitBytes * fitTolerance);
+  return {
+    limitBytes: Math.floor(limitBytes),
+    limitingBoxes: limiting.map(({ box }) => box.shown).sort(),
+    holdBytes: holdBytes < limitBytes ? Math.max(1, Math.floor(holdBytes)) : undefined,
+  };
+}
+
+function boxesOf(survey: Survey): BoxMemory[] {
+  const usualCount = usualNodeCount(survey.site);
+  const configuredOf = ({ report }: Box): number =>
+    Math.max(0, ...report.nodes.map(({ site }) => site?.configuredBytes ?? 0));
+  const hosts = survey.boxes.filter(({ member }) => !member.isWitness);
+  const running = hosts.filter(({ report }) => report.nodes.length > 0);
+  // A box whose nodes do not answer probably has the `maxmemory` that all others have.
+  const commonBytes = running.length === 0 ? 0 : Math.min(...running.map(configuredOf));
+  const answering = hosts.map((box) => ({
+    ...box,
+    copies: copiesOn(survey, box),
+    configuredBytes: running.includes(box) ? configuredOf(box) : commonBytes,
+  }));
+  const silent = survey.awaited
+    .filter(({ member }) => !member.isWitness)
+    .map((box) => ({ ...box, report: undefined, copies: [], configuredBytes: commonBytes }));
+  return [...answering, ...silent].map((facts) => new BoxMemory({ ...facts, usualCount }));
+}
+
+/** Returns the copies on a box, beginning with the one that the site would miss least. */
+function copiesOn(survey: Survey, box: Box): Copy[] {
+  const isHolder = ({ id, slots, primaryId }: BoxNode): boolean =>
+    slots.length > 0 || primaryId !== undefined || survey.followersOf(id).length > 0;
+  // The number of other current copies of a replica's shard. Without any, the node must keep its data.
+  const otherCopies = (node: BoxNode): number => {
+    const primary = survey.nodes.find(({ id }) => id === node.primaryId);
+    if (primary === undefined) return 0;
+    const others = survey.followersOf(primary.id).filter((each) => each !== node);
+    return 1 + others.filter(({ isSynchronized }) => isSynchronized).length;
+  };
+  const holders = survey.nodes
+    .filter((node) => node.box === box && isHolder(node))
+    .sort((left, right) => otherCopies(right) - otherCopies(left) || right.port - left.port);
+  const extraCount = holders.length - regularCount(survey);
+  return holders.map((node, at) => {
+    const shardId = shardIdOf(node);
+    const primary = survey.nodes.find(({ id }) => id === shardId);
+    const isExtra = at < extraCount && otherCopies(node) > 0;
+    return { node, shardId, bytes: heldBytes(primary ?? node), isExtra };
+  });
+}
+
+/**
+ * Returns how many copies of a box are regular. In a site with a fixed number of shards, a new box lowers the usual
+ * number before it has taken any copy over. That must not turn the only replica of a shard into an extra one.
+ */
+function regularCount({ site, awaited }: Survey): number {
+  const foundingCount = awaited.length > 0 ? 0 : sizeOf(site.shape, site.seats).nodesPerHost;
+  return Math.max(usualNodeCount(site), foundingCount);
+}

@@ -1,0 +1,212 @@
+import { describe, expect, test } from "bun:test";
+import { decide } from "../../../src/keeper/decide.ts";
+import { healthOf } from "../../../src/keeper/health.ts";
+import { planMemory } from "../../../src/keeper/memory-plan.ts";
+import { megabyte, reportsOf, siteOf, surveyOf, usual } from "./sites.ts";
+
+const oneShard = { a: "X", b: "x", c: "x" };
+
+/** Sizes are in megabytes. A box has 512, unless `sizes` names it. `used` is a number, or one for each shard. */
+function sized(boxes, { sizes = {}, used = 100, maxmemory = 0, memory = {}, ...rest } = {}) {
+  const bytesOf = (id) => (sizes[id] ?? 512) * megabyte;
+  const shape = rest.shape ?? (/Y/.test(Object.values(boxes).join()) ? {} : { shards: 1 });
+  const members = siteOf(boxes).members.map((each) => ({ ...each, memoryBytes: bytesOf(each.id) }));
+  const details = { site: { shape, members }, boxes: {}, nodes: {} };
+  const reports = reportsOf(boxes);
+  const currentIds = reports.flatMap(({ nodes }) => nodes.map(({ id }) => id));
+  for (const { id, nodes } of reports) {
+    const own = { totalBytes: bytesOf(id), swapBytes: 0, ...memory[id] };
+    details.boxes[id] = { memory: own, ...rest.boxes?.[id] };
+    for (const node of nodes) {
+      const name = `${id}:${node.port}`;
+      const size = node.hasKeys ? (used[node.primaryId ?? node.id] ?? used) : 1;
+      const { site, ...changes } = rest.nodes?.[name] ?? {};
+      const votes = { hasVote: node.port === 7000, voterCount: 3, currentIds };
+      details.nodes[name] = {
+        usedBytes: size * megabyte,
+        site: { ...votes, configuredBytes: maxmemory * megabyte, ...site },
+        ...changes,
+      };
+    }
+  }
+  return surveyOf(boxes, details);
+}
+
+/** Returns, for each shard, its limit and the boxes that set it. */
+function limits(survey) {
+  return [...planMemory(survey).shards]
+    .map(([id, it]) => `${id} ${Math.floor(it.limitBytes / megabyte)} ${it.limitingBoxes}`)
+    .sort();
+}
+
+const reasonOf = (survey) => healthOf(survey).reason;
+
+describe("the limit of a shard", () => {
+  test.each([
+    ["equal boxes", oneShard, {}, ["X 332 a,b,c"]],
+    ["three shards", usual, {}, ["X 153 a,b", "Y 153 b,c", "Z 153 a,c"]],
+    ["a larger primary", oneShard, { a: 1024 }, ["X 332 b,c"]],
+    ["one small box", usual, { a: 1024, b: 1024 }, ["X 332 a,b", "Y 153 c", "Z 153 c"]],
+    ["a box that is off", { ...oneShard, c: "x silent" }, { a: 1024, b: 1024 }, ["X 332 c"]],
+    ["a node that loads", { ...oneShard, c: "loading" }, { a: 1024, b: 1024 }, ["X 332 c"]],
+    ["a box that awaits its copy", { ...oneShard, c: "-" }, { c: 256 }, ["X 153 c"]],
+    ["a small spare box", { ...oneShard, d: "-" }, { d: 256 }, ["X 332 a,b,c"]],
+    ["a small witness", { ...oneShard, c: "- witness" }, { c: 128 }, ["X 332 a,b"]],
+  ])("with %s", (_, boxes, sizes, expected) => {
+    const survey = sized(boxes, { sizes });
+    expect(limits(survey)).toEqual(expected);
+    expect(planMemory(survey).followsData).toBe(false);
+  });
+
+  test("follows the limit that a box of an earlier release has given itself", () => {
+    const boxes = { c: { memory: undefined } };
+    const nodes = { "c:7000": { limitBytes: 200 * megabyte } };
+    expect(limits(sized(oneShard, { boxes, nodes }))).toEqual(["X 200 c"]);
+  });
+});
+
+describe("a box that is too small", () => {
+  test("gets no copy, sets no limit, and is named", () => {
+    const survey = sized({ ...oneShard, c: "-" }, { sizes: { c: 256 }, used: 200 });
+    expect(limits(survey)).toEqual(["X 332 a,b"]);
+    expect(decide(survey).kind).toBe("wait");
+    expect(reasonOf(survey)).toStartWith(
+      "c has too little memory for a shard of 200 MB; give it more memory, or delete keys until each shard is below 153 MB",
+    );
+  });
+
+  test("is named if it joins as a fourth box", () => {
+    const survey = sized({ ...usual, d: "- -" }, { sizes: { d: 256 }, used: 140 });
+    expect(decide(survey).text).toBe("d is too small for shards of 108 MB");
+    expect(reasonOf(survey)).toStartWith("d has too little memory for a shard of 105 MB");
+  });
+
+  test("keeps a copy that it has, and its other shard leaves room for that", () => {
+    const survey = sized(usual, { sizes: { a: 1024, b: 1024 }, used: { X: 9, Y: 247, Z: 20 } });
+    expect(limits(survey)).toEqual(["X 332 a,b", "Y 267 c", "Z 40 c"]);
+    expect(decide(survey).kind).toBe("idle");
+    expect(reasonOf(survey)).toStartWith("c has too little memory for a shard of 247 MB");
+  });
+
+  test("stops asking for a copy that it cannot load", () => {
+    const survey = sized({ ...oneShard, c: "x?" }, { sizes: { a: 1024, b: 1024 }, used: 600 });
+    expect(decide(survey).text).toBe(
+      "empty the replica c:7000, because its box is short of memory",
+    );
+  });
+
+  test("passes its copy on to a larger spare box", () => {
+    const sizes = { a: 1024, b: 1024, d: 1024 };
+    const next = (d) => decide(sized({ ...oneShard, d }, { sizes, used: 320 })).text;
+    expect(next("-")).toBe("make d:7000 a replica of a:7000");
+    expect(next("x")).toBe("empty the spare replica c:7000");
+  });
+});
+
+describe("a maxmemory that does not fit", () => {
+  test("is a risk, and lets the shards of a box grow only into the room that is left", () => {
+    const survey = sized(usual, { maxmemory: 300, used: { X: 245, Y: 20, Z: 20 } });
+    expect(limits(survey)).toEqual(["X 285 a,b", "Y 60 b", "Z 60 a"]);
+    expect(reasonOf(survey)).toBe(
+      "maxmemory does not fit the memory of a, b and c; remove it, or lower it to 153mb",
+    );
+    expect(healthOf(sized(usual, { maxmemory: 153 })).level).toBe("healthy");
+  });
+
+  test("may use swap space, which otherwise does not count", () => {
+    const swap = { swapBytes: 512 * megabyte };
+    const memory = { a: swap, b: swap, c: swap };
+    expect(limits(sized(oneShard, { maxmemory: 600 }))).toEqual(["X 374 a,b,c"]);
+    expect(limits(sized(oneShard, { maxmemory: 600, memory }))).toEqual(["X 600 a,b,c"]);
+    expect(limits(sized(oneShard, { memory }))).toEqual(["X 332 a,b,c"]);
+  });
+});
+
+test.each([
+  [usual, 0, ["a", "b"], "delete keys, or add a box, or give a and b more memory"],
+  [oneShard, 100, undefined, "delete keys, or raise maxmemory to at most 332mb"],
+  [oneShard, 332, undefined, "delete keys"],
+])("a full site gives only advice that fits (%#)", (boxes, maxmemory, limitingBoxes, advice) => {
+  const limitBytes = (maxmemory || 153) * megabyte;
+  const nodes = { "a:7000": { limitBytes, site: { refusal: "memory", limitingBoxes } } };
+  expect(reasonOf(sized(boxes, { maxmemory, nodes }))).toBe(
+    `a:7000 is full, and refuses writes; ${advice}`,
+  );
+});
+
+test("a full site first moves a replica to a new box", () => {
+  const next = (boxes) => decide(sized({ ...usual, ...boxes }, { used: 143 })).text;
+  expect(next({ d: "- -" })).toMatch(/^make d:7001 a replica of [abc]:7000/);
+  expect(next({ d: "- z" })).toBe("empty the spare replica a:7001");
+  expect(next({ a: "X -", d: "- z" })).toBe("make a:7001 a replica of d:7000");
+  expect(next({ a: "X w", d: "W=0 z" })).toMatch(/^move \d+ slots from \S+ to d:7000/);
+});
+
+describe("an extra replica", () => {
+  const without = { a: "X Z", b: "Y x", c: "silent" };
+  const withExtras = { a: "X Z y", b: "Y x z", c: "silent" };
+
+  test("is made only if the box has room to spare, and the status says so", () => {
+    expect(decide(sized(without, { used: 70 })).text).toStartWith("start another node");
+    const survey = sized(without, { used: 107 });
+    expect(decide(survey).kind).toBe("idle");
+    expect(reasonOf(survey)).toContain("no extra replica of a:7001 and b:7000 is kept");
+  });
+
+  test("lowers no limit, but makes a primary wait before the box would overflow", () => {
+    const survey = sized(withExtras, { used: 85 });
+    expect(limits(survey)).toEqual(["X 153 a,b", "Y 153 b,c", "Z 153 a,c"]);
+    const { shards, followsData } = planMemory(survey);
+    expect([shards.get("X").holdBytes >> 20, followsData]).toEqual([93, true]);
+    expect(decide(survey).kind).toBe("idle");
+  });
+
+  test("gives way at once when the box is almost full, unless its primary does not serve", () => {
+    expect(decide(sized(withExtras, { used: 90 }))).toMatchObject({
+      action: { kind: "release", port: 7002, primaryId: "Y" },
+      isUrgent: true,
+    });
+    const nodes = { "b:7000": { isOk: false }, "a:7001": { isOk: false } };
+    expect(decide(sized(withExtras, { used: 90, nodes })).kind).toBe("idle");
+  });
+
+  test("is never a replica that only waits to move to a new box", () => {
+    const boxes = { a: "X z", b: "Y", c: "Z", d: "x", e: "y", f: "-" };
+    const survey = sized(boxes, { used: 153, shape: { shards: 3 } });
+    expect(decide(survey).text).toBe("make f:7000 a replica of c:7000");
+  });
+});
+
+describe("a node that is killed for memory", () => {
+  const killed = (isRepeated) => ({ c: { kill: { port: 7000, isRepeated } } });
+
+  test("is reported although it runs again", () => {
+    expect(reasonOf(sized(oneShard, { memory: killed(false) }))).toStartWith(
+      "c had too little memory, so the kernel has killed its node 7000",
+    );
+  });
+
+  test("loses its files only if another node serves its shard", () => {
+    const boxes = { c: { absent: [{ port: 7000, reason: "down", isStarved: true }] } };
+    const next = (a) => decide(sized({ ...oneShard, a, c: "down" }, { boxes })).action?.kind;
+    expect([next("X"), next("x")]).toEqual(["setAside", undefined]);
+  });
+
+  test("gets a new copy only with a wide margin", () => {
+    const boxes = { c: { freeBytes: 450 * megabyte } };
+    const next = (used, memory) =>
+      decide(sized({ ...oneShard, c: "-" }, { used, memory, boxes })).kind;
+    expect([next(300), next(300, killed(true)), next(200, killed(true))]).toEqual([
+      "task",
+      "wait",
+      "task",
+    ]);
+  });
+});
+
+test("a box whose memory other programs use is named", () => {
+  const boxes = { c: { freeBytes: 100 * megabyte } };
+  expect(reasonOf(sized({ ...oneShard, c: "-" }, { boxes }))).toStartWith(
+    "c has too little memory free for a shard of 100 MB; stop other programs there",
+  );
+});
