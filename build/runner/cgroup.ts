@@ -1,6 +1,7 @@
 /**
  * Gives test processes cgroups (version 2) below the runner's own. A cgroup counts the processor time of all its processes,
  * also of daemons and of the nodes of a killed box, for which no test waits. These cgroups limit nothing.
+ * The memory limits of test boxes also use these functions.
  */
 import {
   accessSync,
@@ -16,17 +17,33 @@ import { attempt } from "../../src/base/attempt.ts";
 
 const REMOVAL_MS_MAX = 5000;
 
-/** Creates a cgroup below that of this process. Returns its path, or undefined if the system does not allow it. */
-export function createCgroup(name: string): string | undefined {
+/**
+ * Returns the path of this process's cgroup, or undefined if it may not manage that. With a `controller`, this is its
+ * cgroup of version 1.
+ */
+export function ownCgroup(controller?: "memory"): string | undefined {
+  const type = controller ? `cgroup \\S*\\b${controller}\\b` : "cgroup2 ";
+  const hierarchy = controller ? `\\d+:[\\w,]*\\b${controller}\\b[\\w,]*` : "0:";
+  const find = (file: string, line: string): string | undefined =>
+    new RegExp(line, "m").exec(readFileSync(file, "utf8"))?.[1];
   return attempt(() => {
-    const mount = /^\S+ (\S+) cgroup2 /m.exec(readFileSync("/proc/self/mounts", "utf8"))?.[1];
-    const own = /^0::(.*)$/m.exec(readFileSync("/proc/self/cgroup", "utf8"))?.[1];
+    const mount = find("/proc/self/mounts", `^\\S+ (\\S+) ${type}`);
+    const own = find("/proc/self/cgroup", `^${hierarchy}:(.*)$`);
     if (mount === undefined || own === undefined) return undefined;
     // In a container, the mount may show another part of the tree than /proc does.
     if (!membersOf(join(mount, own)).includes(process.pid)) return undefined;
     // Moving a process out of a cgroup needs the right to write to this file.
     accessSync(join(mount, own, "cgroup.procs"), constants.W_OK);
-    const path = join(mount, own, name);
+    return join(mount, own);
+  });
+}
+
+/** Creates a cgroup below that of this process. Returns its path, or undefined if the system does not allow it. */
+export function createCgroup(name: string): string | undefined {
+  const own = ownCgroup();
+  if (own === undefined) return undefined;
+  return attempt(() => {
+    const path = join(own, name);
     mkdirSync(path);
     return path;
   });
@@ -75,7 +92,7 @@ export async function removeCgroup(path: string): Promise<string[]> {
   return commands;
 }
 
-function membersOf(cgroup: string): number[] {
+export function membersOf(cgroup: string): number[] {
   const lines = readFileSync(join(cgroup, "cgroup.procs"), "utf8").split("\n");
   return lines.map(Number).filter((pid) => pid > 0);
 }

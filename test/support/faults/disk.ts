@@ -19,7 +19,7 @@ import { until } from "../servers/server.ts";
 
 /** In memory, so that the machine's own disk causes no delays. */
 const IMAGES = "/dev/shm";
-const SIZE = "256M";
+const MEGABYTES = 256;
 /** With small blocks, a full disk refuses an append soon. */
 const BLOCK_BYTES = 1024;
 /** EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH: nothing more is written, not even the journal. */
@@ -47,10 +47,11 @@ export class TestDisk {
   constructor(
     private readonly directory: string,
     blockBytes = BLOCK_BYTES,
+    private readonly megabytes = MEGABYTES,
   ) {
     removeLeftovers();
     this.filler = join(directory, ".filler");
-    must("mkfs.ext4", "-q", "-m", "0", "-b", String(blockBytes), this.image, SIZE);
+    must("mkfs.ext4", "-q", "-m", "0", "-b", String(blockBytes), this.image, `${megabytes}M`);
     this.mount();
     rmdirSync(join(directory, "lost+found"));
     must("sync", "--file-system", directory);
@@ -60,6 +61,11 @@ export class TestDisk {
   get writtenBytes(): number {
     const path = `/sys/fs/ext4/${basename(deviceOf(this.image))}/session_write_kbytes`;
     return 1024 * Number(readFileSync(path, "utf8"));
+  }
+
+  /** Allocates the whole image now, so that its memory is not charged to the processes that write to the disk. */
+  preallocate(): void {
+    must("fallocate", "--length", `${this.megabytes}M`, this.image);
   }
 
   /** Drops all that was not synced, and mounts the disk again. No process may use it. */

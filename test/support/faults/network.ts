@@ -58,6 +58,12 @@ export class TestNetwork {
     }));
   }
 
+  /** Like the wrapper of a place, but the program still sees its cgroups, which `ip netns exec` hides under a new /sys. */
+  wrapperWithCgroups(index: number): string[] {
+    const network = `--net=/var/run/netns/${this.space(index)}`;
+    return ["nsenter", network, "unshare", "--mount", "--propagation", "slave"];
+  }
+
   static create(nodes: number): TestNetwork {
     if (nodes > NODES_MAX) throw new Error(`a network has at most ${NODES_MAX} nodes`);
     removeLeftovers();

@@ -23,6 +23,7 @@ import { within } from "../run/time.ts";
 import { CALL_TIMEOUT_MS, type Place } from "../servers/member.ts";
 import { until } from "../servers/server.ts";
 import { connect, type WrittenNode } from "../workloads/confirmed-writes.ts";
+import { BoxMemory } from "./box-memory.ts";
 
 export const SECRET_FILE = "site.key";
 
@@ -44,6 +45,7 @@ export class TestBox {
   wrapper: readonly string[] = [];
   /** The output of all its processes so far. */
   output = "";
+  readonly memory = new BoxMemory(() => allPids().filter((pid) => this.isOwn(pid)));
   private child: Subprocess<"ignore", "pipe", "pipe"> | undefined;
   /** The nodes of processes that were killed. */
   private readonly orphans: number[] = [];
@@ -122,7 +124,7 @@ export class TestBox {
     for (const stream of [child.stdout, child.stderr]) void this.collect(stream);
   }
 
-  /** Runs another command of `atoll` on this box. */
+  /** Runs another command of `atoll` on this box, within its memory limit. */
   async run(...words: string[]): Promise<{ code: number; text: string }> {
     const child = this.spawn(...words);
     try {
@@ -182,7 +184,13 @@ export class TestBox {
   private spawn(...words: string[]): Subprocess<"ignore", "pipe", "pipe"> {
     const { home } = this.setup;
     const program = this.program ?? this.setup.program;
-    const command = [...(this.setup.place().wrapper ?? []), ...this.wrapper, program, ...words];
+    const command = [
+      ...this.memory.wrapper,
+      ...(this.setup.place().wrapper ?? []),
+      ...this.wrapper,
+      program,
+      ...words,
+    ];
     return Bun.spawn({
       ...inOwnSession(command, "TERM"),
       cwd: home,
@@ -273,7 +281,7 @@ export class BoxNode implements WrittenNode {
   }
 
   /** Sends the commands in one write. Any failure closes the connection. */
-  private async mustAll(commands: Argument[][], limitMs = CALL_TIMEOUT_MS): Promise<Reply[]> {
+  async mustAll(commands: Argument[][], limitMs = CALL_TIMEOUT_MS): Promise<Reply[]> {
     try {
       if (this.client?.closed !== false)
         this.client = await within(connect(this), CALL_TIMEOUT_MS, this.address);

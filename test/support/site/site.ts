@@ -26,6 +26,8 @@ const POLL_MS = orSoak(200, 40);
 export interface TestSiteOptions {
   /** Default: 3. */
   readonly boxes?: number;
+  /** The memory limit of each box, in megabytes. Default: none. */
+  readonly memory?: readonly number[] | undefined;
   /** Options of `atoll up` for all boxes. */
   readonly args?: readonly string[];
   /** Default: one second, scaled. */
@@ -58,6 +60,7 @@ export class TestSite implements WrittenCluster {
     readonly network: TestNetwork | undefined,
     {
       boxes = 3,
+      memory = [],
       args = [],
       nodeTimeoutMs = scaled(1000),
       waitMs = 60_000,
@@ -80,6 +83,7 @@ export class TestSite implements WrittenCluster {
         plug: (isPlugged) => network?.plug(index, isPlugged),
       });
     });
+    for (const [index, megabytes] of memory.entries()) this.box(index).memory.limit(megabytes);
     this.writeHosts();
     for (const box of this.boxes) {
       box.writeSecrets(this.secret);
@@ -146,8 +150,18 @@ export class TestSite implements WrittenCluster {
     return this.boxes.flatMap(({ steps }) => steps);
   }
 
+  /** One line for each box that has run out of memory. */
+  get memoryKills(): string[] {
+    return this.boxes
+      .filter(({ memory }) => memory.kills > 0)
+      .map(({ name, memory }) => {
+        const event = memory.cgroupVersion ? "kills by the kernel" : "times above the limit";
+        return `${name} has run out of its ${memory.megabytes} MB (${event}: ${memory.kills})`;
+      });
+  }
+
   get history(): string {
-    return this.boxes.map(({ history }) => history).join("\n");
+    return [...this.memoryKills, ...this.boxes.map(({ history }) => history)].join("\n");
   }
 
   /** Gives each box the address that the one with this index had at the start, or would have had. The names follow. */
@@ -241,6 +255,7 @@ export class TestSite implements WrittenCluster {
   async [Symbol.asyncDispose](): Promise<void> {
     for (const disk of this.disks) disk.resume();
     await Promise.all(this.boxes.map((box) => box.kill()));
+    await Promise.all(this.boxes.map((box) => box.memory.close()));
     for (const disk of this.disks) disk.close();
     this.network?.close();
     rmSync(this.directory, { recursive: true, force: true });
@@ -256,9 +271,11 @@ export class TestSite implements WrittenCluster {
   private placeOf(index: number): Place {
     const place = this.network?.places[index];
     if (place === undefined) return { host: `127.0.0.${index + 2}` };
-    // `ip netns exec` gives the process its own mounts.
+    const hasCgroup = this.box(index).memory.cgroupVersion !== undefined;
+    const entry = hasCgroup ? this.network!.wrapperWithCgroups(index) : place.wrapper!;
+    // Both wrappers give the process its own mounts.
     const names = ["sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"', this.hostsFile(index)];
-    return { host: place.host, wrapper: [...place.wrapper!, ...names] };
+    return { host: place.host, wrapper: [...entry, ...names] };
   }
 
   hostsFile(index: number): string {

@@ -11,6 +11,9 @@ import { missingProgram, standIn } from "../run/needs.ts";
 import type { TestSite } from "./site.ts";
 import type { TestBox } from "./site-box.ts";
 
+const DISK_PER_MEMORY = 3;
+const LARGE_BLOCK_BYTES = 4096;
+
 /** Returns why there can be no weather here, or undefined if there can. */
 export function missingWeather(): string | undefined {
   return missingNetwork() ?? missingDisks() ?? missingProgram("cc", "tc");
@@ -21,6 +24,15 @@ export function testWithWeather(name: string, body: () => Promise<void>, timeout
   const reason = missingWeather();
   if (reason === undefined) test(name, body, timeoutMs);
   else standIn(name, reason);
+}
+
+/** A box with a memory limit gets a disk on which it can be full. */
+function createDisk({ directory, memory }: TestBox): TestDisk {
+  if (memory.megabytes === undefined) return new TestDisk(directory);
+  const disk = new TestDisk(directory, LARGE_BLOCK_BYTES, DISK_PER_MEMORY * memory.megabytes);
+  // Only version 2 charges the writes of a loop device to the cgroup that has caused them.
+  if (memory.cgroupVersion === 2) disk.preallocate();
+  return disk;
 }
 
 export class Machine {
@@ -49,7 +61,7 @@ export class Machine {
       `FAULTS=${this.controls}`,
       `CLOCK_OFFSET=${join(this.controls, "clock")}`,
     ];
-    this.disk = new TestDisk(box.directory);
+    this.disk = createDisk(box);
     site.disks.push(this.disk);
   }
 
@@ -91,8 +103,11 @@ export class Machine {
     rmSync(join(this.controls, "sync"));
   }
 
-  /** From its next start on, the box sees so much memory, as in a container of Proxmox. All of it is free. */
-  limitMemory(bytes: number): void {
+  /**
+   * From its next start on, the box sees this much memory, as in a container of Proxmox. Unlike with `box.memory`, all of
+   * it always appears to be free, and nothing enforces the size.
+   */
+  pretendMemory(bytes: number): void {
     const file = join(this.controls, "meminfo");
     const line = (name: string): string => `${name}: ${Math.floor(bytes / 1024)} kB\n`;
     writeFileSync(file, ["MemTotal", "MemFree", "MemAvailable"].map(line).join(""));
