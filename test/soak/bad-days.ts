@@ -17,6 +17,8 @@ import { whileForwarding } from "./upgrade-uplink.ts";
 const usage = `npm run bad-days -- [options]
   --faults N           so many faults (default 200)
   --shards 1|3         (default 3)
+  --memory A,B,C       the megabytes of the three boxes, which are kept 90 % full (default 384,384,640);
+                       "none" gives boxes without limits and with little data, as --upgrade-from always has
   --seed N             (default: a new one)
   --node-timeout MS    (default 1000)
   --wait S             a site that needs longer to serve, or to be healthy, has failed (default 60)
@@ -66,6 +68,7 @@ const { values } = parseArgs({
   options: {
     faults: { type: "string", default: "200" },
     shards: { type: "string", default: "3" },
+    memory: { type: "string" },
     seed: { type: "string", default: String(soakSeed) },
     "node-timeout": { type: "string", default: "1000" },
     wait: { type: "string", default: "60" },
@@ -89,6 +92,10 @@ if (values.help || ![1, 3].includes(shards) || names.some((name) => !known.inclu
   fail(usage);
 if (values["without-mode"] && !values.durable) fail(usage);
 if (values.uplink && (values.durable || values["upgrade-from"] === undefined)) fail(usage);
+const sizes = values.memory ?? "384,384,640";
+const memory = sizes === "none" ? undefined : sizes.split(",").map(number);
+if (memory !== undefined && (memory.length !== 3 || memory.includes(0))) fail(usage);
+if (values.memory !== undefined && values["upgrade-from"] !== undefined) fail(usage);
 const missing = missingWeather();
 if (missing !== undefined) fail(`cannot run: ${missing}`);
 
@@ -112,7 +119,7 @@ console.log(`seed ${seed}`);
 const breaches = await (values.durable ? soakDurableSite : soakSite)({
   seed,
   count: number(values.faults),
-  site,
+  site: { ...site, memory },
   names,
   hasMode: !values["without-mode"],
   verifies: true,

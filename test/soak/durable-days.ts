@@ -166,11 +166,12 @@ export async function soakDurableSite(options: DurableOptions): Promise<number> 
     const check = async ({ lost, outageMs, cut }: Outcome): Promise<void> => {
       await auditAll(site, ledger, hasMode, lost);
       await load?.verify();
+      days.checkMemory();
       longestMs = Math.max(longestMs, outageMs);
       if (cut) verdicts++;
       const head = `${String(number).padStart(4)} ${age().padStart(8)}  ${name.padEnd(21)}`;
       const verdict = cut ? `; said healthy, so ${cut} lost power` : "";
-      print(`${head}served after ${seconds(outageMs)}${verdict}`);
+      print(`${head}served after ${seconds(outageMs)}${days.takeMemoryFigures()}${verdict}`);
     };
     try {
       while (!isOver()) {

@@ -2,7 +2,8 @@
  * Three real boxes under a light load, and one fault at a time (`faults.ts`). The site must serve while the fault lasts,
  * lose at most 2 s of writes, let no key expire early, and be healthy again afterwards. Its verdict is tested, too: a
  * site that has called itself healthy for three seconds must survive a power cut of any box. With `checksStatus`,
- * `atoll status HOST:PORT` must agree with what the test knows, during each fault and after it.
+ * `atoll status HOST:PORT` must agree with what the test knows, during each fault and after it. Boxes with memory
+ * limits are kept nearly full. None may run out of memory, or refuse a write that the healthy site had room for.
  */
 import { Prng } from "../../../src/base/prng.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
@@ -14,6 +15,7 @@ import { Verdicts } from "../../support/site/verdicts.ts";
 import { Machine } from "../../support/site/weather.ts";
 import { untilStatus } from "../../support/tools/status.ts";
 import { AppendingClients, type Audit } from "../../support/workloads/appending-clients.ts";
+import { Ballast } from "../../support/workloads/ballast.ts";
 import { VerifiedLoad } from "../../support/workloads/verified-load.ts";
 import { type FaultName, faultNames, faults, type Lasting, type Scene } from "./faults.ts";
 
@@ -51,6 +53,7 @@ export class BadDays {
   readonly machines: readonly Machine[];
   readonly clients: AppendingClients;
   checksStatus = false;
+  private ballast: Ballast | undefined;
   /** Those of the last moment at which the site was healthy. */
   private states: readonly NodeState[] = [];
 
@@ -68,8 +71,27 @@ export class BadDays {
   }
 
   async found(): Promise<void> {
-    await this.site.found();
+    const { site, clients } = this;
+    await site.found();
+    if (site.boxes.every(({ memory }) => memory.megabytes !== undefined)) {
+      this.ballast = new Ballast(site, this.random.uint32(), (box) => clients.isSpared(box));
+      await this.ballast.fill();
+    }
     await this.recover();
+  }
+
+  /** Throws if a box has run out of memory, or if a node has refused a write that should have fitted. */
+  checkMemory(): void {
+    if (this.site.memoryKills.length > 0 || this.ballast?.refusals.size)
+      throw new Error(this.explain("the site has too little memory for its data"));
+  }
+
+  /** Returns the end of a fault's line: the size of the data, and each box's peak since the last call. */
+  takeMemoryFigures(): string {
+    if (this.ballast === undefined) return "";
+    const peaks = this.site.boxes.map(({ memory }) => memory.peakMegabytes);
+    for (const { memory } of this.site.boxes) memory.resetPeak();
+    return `; data ${this.ballast.fullness}, peaks ${peaks.join("/")} MB`;
   }
 
   /** Waits until each box has its primary back. The data stays, because the clients still audit it. */
@@ -131,6 +153,7 @@ export class BadDays {
       return audit !== undefined;
     };
     await until(isAudited, site.waitMs, () => this.explain(`the data (${failure})`));
+    this.checkMemory();
     const { lost, lostMs, problems } = audit!;
     const breaches = problems.slice(0, 3);
     if (lostMs > LOST_MS_MAX + LOST_ALLOWANCE_MS)
@@ -143,8 +166,10 @@ export class BadDays {
   async untilServed(without: readonly Machine[]): Promise<void> {
     const ignored = without.map(({ box }) => box);
     const sinceMs = performance.now();
-    for (; performance.now() < sinceMs + scaled(this.site.waitMs); await pace(POLL_MS))
+    for (; performance.now() < sinceMs + scaled(this.site.waitMs); await pace(POLL_MS)) {
+      this.checkMemory();
       if (this.clients.areServed(sinceMs, ignored)) return;
+    }
     const errors = [...this.clients.errors].map(
       ([{ box, port }, text]) => `${box.name}:${port} -${text}`,
     );
@@ -153,7 +178,7 @@ export class BadDays {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.clients.stop();
+    await Promise.all([this.clients.stop(), this.ballast?.stop()]);
     await this.site[Symbol.asyncDispose]();
   }
 
@@ -247,7 +272,7 @@ export class BadDays {
   }
 
   private explain(text: string): string {
-    return `${text}\n${this.site.history}`;
+    return [text, ...(this.ballast?.refusals.values() ?? []), this.site.history].join("\n");
   }
 }
 
@@ -281,13 +306,15 @@ export async function soakSite(options: SoakOptions): Promise<number> {
   const deck: FaultName[] = [];
   let number = 0;
   let breaches = 0;
-  const report = (name: string, outcome: Outcome): void => {
+  const report = (days: BadDays, name: string, outcome: Outcome): void => {
     outcomes.push(outcome);
     const { outageMs, lostMs, cut, status } = outcome;
     const figures = `served after ${seconds(outageMs)}, lost ${seconds(lostMs)}${status ? `, status ${status}` : ""}`;
     const time = `${Math.round((performance.now() - startedMs) / 1000)} s`.padStart(6);
     const verdict = cut ? `; said healthy, so ${cut} lost power` : "";
-    print(`${String(number).padStart(4)} ${time}  ${name.padEnd(19)}${figures}${verdict}`);
+    print(
+      `${String(number).padStart(4)} ${time}  ${name.padEnd(19)}${figures}${days.takeMemoryFigures()}${verdict}`,
+    );
   };
   const isOver = (): boolean =>
     number >= count || signal?.aborted === true || (breaches > 0 && !keepsGoing);
@@ -308,9 +335,10 @@ export async function soakSite(options: SoakOptions): Promise<number> {
         number = number + 1;
         name = fault;
         await calmDown(number, options.calmMs);
-        report(name, await days.strike(fault, { lastsMs }));
-        if (cutsAfterwards) report("(afterwards)", await days.strikeWhenHealthy());
+        report(days, name, await days.strike(fault, { lastsMs }));
+        if (cutsAfterwards) report(days, "(afterwards)", await days.strikeWhenHealthy());
         await load?.verify();
+        days.checkMemory();
       }
     } catch (reason) {
       breaches++;

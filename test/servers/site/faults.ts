@@ -1,5 +1,14 @@
 /** The faults of `bad-days.ts`. Each strikes one box, so two good boxes remain. */
-import { existsSync, readFileSync, statSync, truncateSync, writeFileSync } from "node:fs";
+import {
+  closeSync,
+  existsSync,
+  openSync,
+  readFileSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+  writeSync,
+} from "node:fs";
 import { join } from "node:path";
 import type { Prng } from "../../../src/base/prng.ts";
 import { randomMoment } from "../../support/run/time.ts";
@@ -35,6 +44,7 @@ type Fault = (scene: Scene) => Lasting | Promise<Lasting>;
 const YEAR_MS = 365 * 86_400_000;
 const CLOCK_JUMPS_MS = [YEAR_MS, -YEAR_MS, 3_600_000, -3_600_000, 30_000, -30_000];
 const ZEROS = 512;
+const LARGE_FILE_BYTES = 100_000;
 const SMALL_FILES = [
   "nodes.conf",
   "shared.json",
@@ -68,9 +78,12 @@ export function folderOf({ box, port }: BoxNode): string {
 
 /** Leaves the second half, because a node may cut off a damaged end by itself. */
 function writeZeros(path: string, random: Prng): void {
-  const bytes = readFileSync(path);
-  const start = random.below(bytes.length >> 2);
-  writeFileSync(path, bytes.fill(0, start, Math.min(start + ZEROS, bytes.length >> 1)));
+  const { size } = statSync(path);
+  const start = random.below(size >> 2);
+  const length = Math.min(ZEROS, (size >> 1) - start);
+  const descriptor = openSync(path, "r+");
+  writeSync(descriptor, Buffer.alloc(length), 0, length, start);
+  closeSync(descriptor);
 }
 
 /** Cuts the file, or changes one bit of it. */
@@ -81,9 +94,12 @@ function spoil(path: string, random: Prng): void {
   writeFileSync(path, random.chance(0.5) ? bytes : bytes.subarray(0, at));
 }
 
-function largestAppendOnlyFile(node: BoxNode): string {
+/** Returns the largest file, or any of several large ones. In a full site, the largest is nearly always the base file. */
+function largeAppendOnlyFile({ node, random }: Scene): string {
   const files = new Bun.Glob("appendonlydir/*.{aof,rdb}");
   const paths = [...files.scanSync({ cwd: folderOf(node), absolute: true })];
+  const large = paths.filter((path) => statSync(path).size >= LARGE_FILE_BYTES);
+  if (large.length > 1) return random.pick(large.sort());
   return paths.sort((left, right) => statSync(right).size - statSync(left).size)[0]!;
 }
 
@@ -164,7 +180,7 @@ export const faults = {
   },
 
   "damaged-aof": (scene) =>
-    reboot(scene, () => writeZeros(largestAppendOnlyFile(scene.node), scene.random)),
+    reboot(scene, () => writeZeros(largeAppendOnlyFile(scene), scene.random)),
   "short-aof-after-stop": async ({ victim, node }) => {
     await victim.box.must("down");
     await victim.losePower();
