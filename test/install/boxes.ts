@@ -1,6 +1,5 @@
 /** Three boxes in one scratch root. Each has an address of the loopback network, and its own mounts and processes. */
-import { pace } from "../support/run/time.ts";
-import { until } from "../support/servers/server.ts";
+import { untilTool } from "../support/tools/status.ts";
 import type { ScratchRoot } from "./scratch-root.ts";
 
 export const boxAddresses = ["127.0.0.2", "127.0.0.3", "127.0.0.4"];
@@ -39,11 +38,9 @@ export async function startBox(
       if (output !== undefined) throw new Error(`the box has ended:\n${output}`);
       const run = await system.run(outer, inner);
       last = run.output + run.errors;
-      // Each attempt starts several programs.
-      if (run.code !== 0) await pace(700);
       return run.code === 0;
     };
-    await until(succeeds, 60_000, () => `${outer} ${inner}\n${last}`);
+    await untilTool(succeeds, 60_000, () => `${outer} ${inner}\n${last}`);
   };
   await waitFor(`grep -qx atoll /proc/$(echo ${own})/comm`);
   const code = ended.then((run) => run.code);

@@ -5,8 +5,7 @@ import { join } from "node:path";
 import { buildExecutable } from "../../build/executable.ts";
 import { root } from "../../build/tools.ts";
 import { describeWith } from "../support/run/needs.ts";
-import { pace } from "../support/run/time.ts";
-import { until } from "../support/servers/server.ts";
+import { untilTool } from "../support/tools/status.ts";
 import { boxAddresses, client, type InstalledBox, startBox } from "./boxes.ts";
 import { ScratchRoot, type Served, scratchRootNeeds } from "./scratch-root.ts";
 import { SLOW_MS } from "./slow.ts";
@@ -277,10 +276,7 @@ async function testCompose(address: string, password: string): Promise<void> {
     );
     const created = await system.sh(script(create!), ...create!.command);
     const info = `for port in 7000 7001 7002 7003 7004 7005; do ${auth} /usr/bin/redis-cli -h ${address} -p $port cluster info | grep -q state:ok; done`;
-    await until(async () => {
-      await pace(700);
-      return (await system.run(info)).code === 0;
-    }, 60_000);
+    await untilTool(async () => (await system.run(info)).code === 0, 60_000);
     return { servers, created };
   };
 

@@ -7,8 +7,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import type { Probe } from "../support/run/needs.ts";
 import { outputOf, type ProgramRun, runProgram } from "../support/run/programs.ts";
-import { pace } from "../support/run/time.ts";
-import { until } from "../support/servers/server.ts";
+import { untilTool } from "../support/tools/status.ts";
 
 const NAMESPACES = ["--mount", "--net", "--pid"];
 const ENVIRONMENT = [
@@ -83,12 +82,8 @@ export class ScratchRoot {
       early = run;
       return run;
     });
-    const hasStartedOrEnded = async () => {
-      // A check starts several programs, and costs nearly as much as the start of the server.
-      await pace(400);
-      return early !== undefined || (await this.run(check)).code === 0;
-    };
-    await until(hasStartedOrEnded, 60_000, () => check);
+    const hasStartedOrEnded = async () => early !== undefined || (await this.run(check)).code === 0;
+    await untilTool(hasStartedOrEnded, 60_000, () => check);
     if (early !== undefined)
       throw new Error(`the server has ended:\n${early.output}${early.errors}`);
     const pid = await this.sh(`cat ${pidFile}`);

@@ -12,29 +12,12 @@ import { orSoak } from "../../support/run/effort.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { testSeed } from "../../support/run/seed.ts";
 import { elapse } from "../../support/run/time.ts";
-import { sharedSite } from "../../support/site/shared-site.ts";
-import {
-  ownersOf,
-  replicasOf,
-  SITE_TIMEOUT_MS,
-  type TestSiteOptions,
-} from "../../support/site/site.ts";
+import { ownersOf, replicasOf, SITE_TIMEOUT_MS } from "../../support/site/site.ts";
 import type { BoxNode } from "../../support/site/site-box.ts";
 import { testWithWeather } from "../../support/site/weather.ts";
 import { BadDays, soakSite } from "./bad-days.ts";
 import type { Scene } from "./faults.ts";
-
-type Body = (days: BadDays) => Promise<void>;
-
-/** Returns a function like `test`, whose tests share one site. */
-function testsOfOneSite(options: TestSiteOptions = {}) {
-  const onSite = sharedSite(() => BadDays.create(testSeed, options));
-  return (name: string, body: Body) => testWithWeather(name, onSite(body), SITE_TIMEOUT_MS);
-}
-
-function testSite(name: string, body: Body, options?: TestSiteOptions): void {
-  testsOfOneSite(options)(name, body);
-}
+import { testSite, testsOfOneSite } from "./shared-days.ts";
 
 /** Waits until the other boxes name the victim as a risk, and have all primaries. */
 function untilUnfit({ site, victim: { box } }: Scene): Promise<unknown> {

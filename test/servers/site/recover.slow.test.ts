@@ -5,7 +5,7 @@ import { testWithNetwork } from "../../support/faults/network.ts";
 import { elapse } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
-import { untilTool } from "../../support/tools/status.ts";
+import { untilStatus } from "./scenarios.ts";
 
 /** One key in each third of the slots. */
 const slotsByKey = { b: 3300, c: 7365, a: 15_495 };
@@ -30,15 +30,6 @@ async function keptKeys(site) {
   for (const key of allKeys)
     if ((await (await ownerOf(site, key)).must("GET", key)) === "old") kept.push(key);
   return kept;
-}
-
-async function untilStatus(box, pattern, wait = untilTool) {
-  let text = "";
-  const matches = async () => {
-    text = (await box.run("status")).text;
-    return pattern.test(text);
-  };
-  await wait(matches, 60_000, () => text);
 }
 
 async function recover(box, words, code, ...parts) {
@@ -186,6 +177,7 @@ describe("a site", () => {
       await untilStatus(
         survivor,
         /(?:is now the address of a different box.*){2}|(?:replica of.*){2}/s,
+        60_000,
         until,
       );
       await recover(survivor, ["--yes"], 0, /even confirmed ones.*with 3 keys/);

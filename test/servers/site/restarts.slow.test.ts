@@ -8,38 +8,25 @@ import { replicaWaitMsMax } from "../../../src/cluster/limits.ts";
 import { infoText } from "../../../src/resp/info-fields.ts";
 import { orSoak } from "../../support/run/effort.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
-import { testSeed } from "../../support/run/seed.ts";
 import { elapse } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
-import { sharedSite } from "../../support/site/shared-site.ts";
-import { ownersOf, replicasOf, SITE_TIMEOUT_MS } from "../../support/site/site.ts";
+import { ownersOf, replicasOf } from "../../support/site/site.ts";
 import type { BoxNode } from "../../support/site/site-box.ts";
-import { testWithWeather } from "../../support/site/weather.ts";
-import { BadDays } from "./bad-days.ts";
 import { folderOf, halveLastFile } from "./faults.ts";
+import { testSite, testsOfOneSite } from "./shared-days.ts";
 
 const nodesConf = (node) => readFileSync(join(folderOf(node), "nodes.conf"), "latin1");
 const runInFolder = (node, script) => execFileSync("sh", ["-c", script], { cwd: folderOf(node) });
 const untilLoaded = (node) => until(() => node.must("PING").then(Boolean, () => false), 60_000);
 
-/** Returns a function like `test`, for tests that share one site. They stop all of it, and check the data by themselves. */
-function testsOfOneSite(options = { nodeTimeoutMs: scaled(2000) }) {
-  const onSite = sharedSite(() => BadDays.create(testSeed, options));
-  return (name, body) =>
-    testWithWeather(
-      name,
-      onSite(({ site }) => body(site)),
-      SITE_TIMEOUT_MS,
-    );
-}
-
-const testRestart = (name, body, options) => testsOfOneSite(options)(name, body);
+const patient = { nodeTimeoutMs: scaled(2000) };
+const testRestart = (name, body, options = patient) => testSite(name, body, options);
 
 // The tests below damage the files of three shards.
 for (const shards of orSoak(["1"], ["1", "3"])) {
   testRestart(
     `after an orderly stop of all, a backup wins and damaged files do not, with --shards ${shards}`,
-    async (site) => {
+    async ({ site }) => {
       const keys = Array.from({ length: 60 }, (_, index) => `kept${index}`);
       const askAll = async (command: string, ...rest: string[]) => {
         const [owner] = ownersOf(await site.untilCopied(true));
@@ -114,7 +101,7 @@ for (const shards of orSoak(["1"], ["1", "3"])) {
   );
 }
 
-const testSlowBox = testsOfOneSite();
+const testSlowBox = testsOfOneSite(patient);
 
 for (const [story, isOrderly] of [
   ["a stop, and a crash at the next start", true],
@@ -122,7 +109,7 @@ for (const [story, isOrderly] of [
 ]) {
   testSlowBox(
     `a primary that knows of its loss waits for a slow box, after ${story}`,
-    async (site) => {
+    async ({ site }) => {
       const states = await site.untilHealthy();
       // The tag "b" has slot 3300.
       const ownerIn = (some) => ownersOf(some).find(({ slots }) => slots[0].first === 0);
@@ -155,11 +142,11 @@ for (const [story, isOrderly] of [
   );
 }
 
-const testDamage = testsOfOneSite();
+const testDamage = testsOfOneSite(patient);
 
 testDamage(
   "if no voter can load its files, the site names the command that keeps all keys",
-  async (site) => {
+  async ({ site }) => {
     const ask = async (states, ...words) => {
       const replies = await Promise.allSettled(
         ownersOf(states).map(({ node }) => node.must(...words)),
@@ -186,7 +173,7 @@ testDamage(
 
 testDamage(
   "a damaged primary loses to the one that it has replaced, also after short starts",
-  async (site) => {
+  async ({ site }) => {
     const keys = Array.from({ length: 60 }, (_, index) => `kept${index}`);
     const stop = async (box) => {
       await box.must("down");
@@ -220,7 +207,7 @@ testDamage(
 
 testRestart(
   "a primary that has served without its replica keeps those writes at the next start",
-  async (site) => {
+  async ({ site }) => {
     const states = await site.untilHealthy();
     const owner = await Promise.any(
       ownersOf(states).map((each) =>
@@ -245,7 +232,7 @@ testRestart(
 
 testRestart(
   "a primary whose whole folder is an old copy loses to its replicas",
-  async (site) => {
+  async ({ site }) => {
     const writeAndStop = async (value) => {
       const [{ node }] = ownersOf(await site.untilHealthy());
       await node.must("SET", "kept", value);

@@ -14,18 +14,20 @@ import { ConfirmedWrites } from "../../support/workloads/confirmed-writes.ts";
 /** About the time from the last start until all replicas are there. */
 const FOUNDING_MS = 2500;
 
-/** Waits until the output of `atoll status` on the first running box matches. */
+/** Waits until the output of `atoll status` matches, on this box or on the first running box of this site. */
 export async function untilStatus(
-  site: TestSite,
+  where: TestSite | TestBox,
   pattern: RegExp,
   timeoutMs = 90_000,
+  wait = untilTool,
 ): Promise<RegExpExecArray> {
   let text = "";
   const matches = async () => {
-    ({ text } = await site.running[0].run("status"));
+    const box = "running" in where ? where.running[0] : where;
+    ({ text } = await box.run("status"));
     return pattern.test(text);
   };
-  await untilTool(matches, timeoutMs, () => `${pattern} in\n${text}\n${site.history}`);
+  await wait(matches, timeoutMs, () => `${pattern} in\n${text}\n${where.history}`);
   return pattern.exec(text)!;
 }
 
