@@ -44,6 +44,7 @@ import { measureSaving } from "./saving.ts";
 import { measureSentinel } from "./sentinel.ts";
 import { measureSeries } from "./series.ts";
 import { BenchServer, type Mode } from "./server.ts";
+import { measureCapacity } from "./site/capacity.ts";
 import { measureSiteMemory } from "./site/memory.ts";
 import { measureSite } from "./site/site.ts";
 import { measureWear } from "./site/wear.ts";
@@ -60,10 +61,10 @@ const HELP = `usage: npm run bench -- [options]
                      beside Redis 8.8 and Valkey 9.1: light, cost, commands (each one), files, items;
                      beside Redis 8.8: start, memory, values, sync, rdb, turns, saving, arguments, failover, stops, json, series,
                      migration, sentinel, rest (with webdis), forwarding (with nutcracker), durable (with etcd);
-                     alone: replies, growth, rest-memory, closed-bus, dashboard (needs chromium), site, wear, backup, uplink;
+                     alone: replies, growth, rest-memory, closed-bus, dashboard (needs chromium), site, capacity, wear, backup, uplink;
                      beside --release: site-memory (takes two hours)
   --profile FOLDER   for light and cost: leaves a profile of Atoll's processes for each row there (needs perf)
-  --only PATTERN     for light, cost, items, commands, replies, growth and wear: the rows whose names match this regular expression;
+  --only PATTERN     for light, cost, items, commands, replies, growth, capacity and wear: the rows whose names match this regular expression;
                      for dashboard such names as "open: overview", "nodes: slots", "keys: node" and "sites";
                      for site: "founding", "founding, kill", "fourth", "return", "restarts", "consumers", "checks" and "idle";
                      for uplink: "backlog" and "idle" (these need vde-switch and vde-wirefilter), "outage" and "cost";
@@ -75,6 +76,7 @@ const HELP = `usage: npm run bench -- [options]
   --node-timeouts L  list of milliseconds, for failover (default 1000,5000); durable takes the first
   --gap SECONDS      the longest time between the starts of two boxes, for site (default 60)
   --megabytes N      the data for "fourth", "restarts", "consumers" and "checks" of site (default 1024)
+  --box-memory LIST  the megabytes of each of three equal boxes, for capacity (default 512,1024,2048)
   --minutes N        the length of site-memory (default 120)
   --release PATH     the executable of the last release, for light, cost, forwarding, durable, json, series and site-memory
 `;
@@ -88,6 +90,7 @@ interface Plan {
   readonly profile: string | undefined;
   readonly release: string | undefined;
   readonly keys: number;
+  readonly boxMegabytes: readonly number[];
   readonly minutes: number;
   readonly fleet: { readonly nodes: number; readonly keys: number };
   readonly boxes: { readonly gapMsMax: number; readonly megabytes: number };
@@ -135,6 +138,7 @@ const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ["forwarding", measureForwarding],
   ["closed-bus", measureClosedBus],
   ["site", measureSite],
+  ["capacity", measureCapacity],
   ["wear", measureWear],
   ["site-memory", measureSiteMemory],
   // It loads the driver of the browser, which the others do not need.
@@ -296,6 +300,7 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
       nodes: { type: "string" },
       "node-timeouts": { type: "string", default: "1000,5000" },
       minutes: { type: "string", default: "120" },
+      "box-memory": { type: "string" },
       gap: { type: "string" },
       megabytes: { type: "string" },
       release: { type: "string" },
@@ -317,6 +322,9 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
     nodeTimeoutsMs: values["node-timeouts"]
       .split(",")
       .map((text) => count("--node-timeouts", text)),
+    boxMegabytes: (values["box-memory"] ?? (values.quick ? "384" : "512,1024,2048"))
+      .split(",")
+      .map((text) => count("--box-memory", text)),
     release: values.release,
     minutes: count("--minutes", values.minutes),
     profile: values.profile,
