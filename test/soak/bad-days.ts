@@ -127,5 +127,9 @@ const breaches = await (values.durable ? soakDurableSite : soakSite)({
   keepsGoing: values["keep-going"],
   signal: interruption.signal,
   print: console.log,
+}).catch((reason) => {
+  // Another site would fare no better, so this also ends a run with --keep-going.
+  console.log(`BREACH while a site was founded and filled: ${reason}`);
+  return 1;
 });
 process.exit(breaches > 0 || interruption.signal.aborted ? 1 : 0);

@@ -313,7 +313,7 @@ export async function soakSite(options: SoakOptions): Promise<number> {
     const time = `${Math.round((performance.now() - startedMs) / 1000)} s`.padStart(6);
     const verdict = cut ? `; said healthy, so ${cut} lost power` : "";
     print(
-      `${String(number).padStart(4)} ${time}  ${name.padEnd(19)}${figures}${days.takeMemoryFigures()}${verdict}`,
+      `${String(number).padStart(4)} ${time}  ${name.padEnd(21)}${figures}${days.takeMemoryFigures()}${verdict}`,
     );
   };
   const isOver = (): boolean =>

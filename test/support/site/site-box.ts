@@ -301,7 +301,8 @@ export class BoxNode implements WrittenNode {
 
   /** Waits until the writes of `must` are in the files of this node and of a replica. */
   async untilStored(): Promise<void> {
-    await until(async () => String(await this.must("WAITAOF", 1, 1, 1000)) === "1,1", 30_000);
+    const isStored = async () => /^1,[1-9]/.test(String(await this.must("WAITAOF", 1, 1, 1000)));
+    await until(isStored, 30_000);
   }
 
   async pid(): Promise<number> {
