@@ -9,6 +9,7 @@ import {
 } from "../base/memory-shares.ts";
 import {
   extraCopyEndPart,
+  extraCopyFreeBytesMin,
   extraCopyStartPart,
   memoryFactor,
   memoryFactorAfterKills,
@@ -97,7 +98,12 @@ export class BoxMemory {
   /** The extra replica that must give way now, because the box is almost full. */
   get yielding(): Copy | undefined {
     const { copies } = this;
-    const isTight = sumOf(copies) > this.capacity(copies.length) * extraCopyEndPart;
+    const { report } = this.facts;
+    // A box of an earlier release limits its primaries instead.
+    if (report?.memory === undefined) return undefined;
+    const isTight =
+      sumOf(copies) > this.capacity(copies.length) * extraCopyEndPart ||
+      report.freeBytes < extraCopyFreeBytesMin;
     return isTight ? copies.find(({ isExtra }) => isExtra) : undefined;
   }
 
@@ -130,18 +136,19 @@ export class BoxMemory {
   /** Returns true if the plan has room for one more copy of this size, beside those that the box has now. */
   hasRoomFor(bytes: number): boolean {
     const { copies } = this;
-    const part = this.hasVacancy ? fitTolerance : extraCopyStartPart;
-    return sumOf(copies) + bytes <= this.capacity(copies.length + 1) * part;
+    const part = (sumOf(copies) + bytes) / Math.max(1, this.capacity(copies.length + 1));
+    if (this.hasVacancy) return part <= fitTolerance;
+    return part <= extraCopyStartPart && this.hasFreeMemoryFor(bytes, -extraCopyFreeBytesMin);
   }
 
   /**
-   * Returns true if the machine really has the memory to receive this much data, once it has freed `freedBytes`. Other
-   * programs may be using what the plan counts on.
+   * Returns true if the machine really has the memory to receive this much data, once its free memory has changed by
+   * `changeBytes`. Other programs may be using what the plan counts on.
    */
-  hasFreeMemoryFor(bytes: number, freedBytes = 0): boolean {
+  hasFreeMemoryFor(bytes: number, changeBytes = 0): boolean {
     const { freeBytes = 0, memory } = this.facts.report ?? {};
     const factor = memory?.kill?.isRepeated ? memoryFactorAfterKills : memoryFactor;
-    return freeBytes + freedBytes >= bytesNeeded(bytes, factor);
+    return freeBytes + changeBytes >= bytesNeeded(bytes, factor);
   }
 
   /** Returns false if a node of the box has a `maxmemory` below this size, and so could not take over such a shard. */

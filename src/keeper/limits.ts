@@ -130,6 +130,11 @@ export const memoryFactorAfterKills = 2;
  */
 export const extraCopyStartPart = 0.85;
 export const extraCopyEndPart = 0.95;
+/**
+ * An extra replica also gives way if its box has less free memory than this, as when other programs or fragmentation use
+ * what the plan counts on. A box takes one only if it has this much to spare.
+ */
+export const extraCopyFreeBytesMin = 48 * 2 ** 20;
 /** A box counts as larger than another if it has at least this multiple of its memory. */
 export const largerBoxFactor = 1.1;
 /** The site's record keeps a box's size to within this part of it, so that small changes cause no write to the disks. */

@@ -9,20 +9,10 @@ import { shardOf } from "./placement.ts";
 import { sizeOf } from "./shape.ts";
 import type { BoxNode, Survey } from "./survey.ts";
 
-/** Returns a phrase for each box on which the kernel has recently killed a node. */
-function killRisks({ boxes }: Survey): string[] {
-  return boxes.flatMap(({ shown, report: { memory } }) => {
-    if (memory?.kill === undefined) return [];
-    const { port, isRepeated } = memory.kill;
-    const victim = isRepeated ? "its nodes repeatedly" : `its node ${port}`;
-    return `${shown} had too little memory, so the kernel has killed ${victim}; stop other programs there, give it more memory, or delete keys`;
-  });
-}
-
 export function memoryRisks(survey: Survey): string[] {
   const plan = planMemory(survey);
   return [
-    ...killRisks(survey),
+    ...killRisk(survey),
     ...maxmemoryRisk(plan),
     ...sizeRisks(survey, plan),
     ...extraReplicaRisk(survey, plan),
@@ -46,6 +36,19 @@ export function smallestBox({ boxes }: MemoryPlan): BoxMemory | undefined {
   return boxes
     .filter(({ totalBytes }) => totalBytes !== Infinity)
     .sort((left, right) => left.shareBytes - right.shareBytes)[0];
+}
+
+function killRisk({ boxes }: Survey): string[] {
+  const struck = boxes.flatMap(({ shown, report: { memory } }) =>
+    memory?.kill ? { ...memory.kill, shown } : [],
+  );
+  const [first] = struck;
+  if (first === undefined) return [];
+  const names = listed(struck.map(({ shown }) => shown).sort());
+  const victim = first.isRepeated || struck.length > 1 ? "nodes repeatedly" : `node ${first.port}`;
+  return [
+    `${names} had too little memory, so the kernel has killed ${victim}; stop other programs there, add memory, or delete keys`,
+  ];
 }
 
 function maxmemoryRisk({ boxes }: MemoryPlan): string[] {

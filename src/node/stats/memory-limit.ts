@@ -210,7 +210,7 @@ export class MemoryWatch {
     }
     if (share < warnShare) return;
     this.warned = true;
-    if (this.site !== undefined) {
+    if (this.node.configuration.get("cluster-bus-site")) {
       log.warning(
         `Memory is ${Math.floor(share * 100)}% full: ${humanBytes(engine.usedMemory)} of the ${humanBytes(bytes)} that this shard can hold. ` +
           `When it is full, ${this.consequence(false)}. atoll status shows which box sets that limit.`,

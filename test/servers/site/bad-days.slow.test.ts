@@ -90,7 +90,7 @@ testWithWeather(
   async () => {
     await using days = await BadDays.create(testSeed);
     const { site, machines } = days;
-    for (const machine of machines) machine.pretendMemory(160 * 2 ** 20);
+    for (const machine of machines) machine.pretendMemory(256 * 2 ** 20);
     await days.found();
     const value = "x".repeat(100_000);
     const before = await memoryOf(site.members[0]!);
@@ -98,7 +98,7 @@ testWithWeather(
     for (const { node, slots } of ownersOf(await site.look())) {
       // These tags are in the first, second and last third of the slots.
       const tag = ["b", "c", "a"].find((each) => hashSlot(each) >= slots[0].first);
-      for (let key = 0; (await memoryOf(node)).used < 0.7 * before.ceiling; key++)
+      for (let key = 0; (await memoryOf(node)).used < 0.4 * before.ceiling; key++)
         await node.must("SET", `{${tag}}${key}`, value);
     }
     await days.recover();

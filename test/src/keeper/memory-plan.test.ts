@@ -170,6 +170,17 @@ describe("an extra replica", () => {
     expect(decide(sized(withExtras, { used: 90, nodes })).kind).toBe("idle");
   });
 
+  test("also gives way to other programs, and does not return at once", () => {
+    const boxesWith = (free) => ({
+      a: { freeBytes: free * megabyte },
+      b: { freeBytes: free * megabyte },
+    });
+    expect(decide(sized(withExtras, { used: 20, boxes: boxesWith(40) })).action.kind).toBe(
+      "release",
+    );
+    expect(decide(sized(without, { used: 20, boxes: boxesWith(60) })).kind).toBe("idle");
+  });
+
   test("is never a replica that only waits to move to a new box", () => {
     const boxes = { a: "X z", b: "Y", c: "Z", d: "x", e: "y", f: "-" };
     const survey = sized(boxes, { used: 153, shape: { shards: 3 } });
@@ -182,7 +193,7 @@ describe("a node that is killed for memory", () => {
 
   test("is reported although it runs again", () => {
     expect(reasonOf(sized(oneShard, { memory: killed(false) }))).toStartWith(
-      "c had too little memory, so the kernel has killed its node 7000",
+      "c had too little memory, so the kernel has killed node 7000",
     );
   });
 

@@ -233,6 +233,16 @@ describeWithBrowser("the overview", () => {
     expect(await health.innerText()).toMatch(/Idle\s+nothing to do/);
     await tab.expectSound("site-at-risk");
 
+    const limit = { configuredBytes: 0, limitingBoxes: ["<b>small</b>"] };
+    const full = { memoryBytes: 93 << 20, ceilingBytes: 100 << 20, limit };
+    fleet = {
+      ...fleet,
+      nodes: fleet.nodes.map((it) => ({ ...it, facts: { ...it.facts, ...full } })),
+    };
+    await tab.untilText("in the fullest shard; the memory of <b>small</b> sets the limit");
+    expect(await health.innerText()).toMatch(/Memory\s+93 % full/);
+    await tab.expectSound("site-memory");
+
     const backup = {
       state: "overdue",
       ageSeconds: 180_000,
