@@ -15,9 +15,11 @@ import {
   memoryFactorAfterKills,
   memoryReserveBytes,
 } from "./limits.ts";
-import type { BoxReport } from "./report.ts";
+import type { BoxReport, NodeReport } from "./report.ts";
 import type { Member } from "./site.ts";
 import type { BoxNode } from "./survey.ts";
+
+const fullPart = 0.99;
 
 /** A node that holds a shard's data, or is about to receive it. */
 export interface Copy {
@@ -30,6 +32,8 @@ export interface Copy {
   readonly isExtra: boolean;
 }
 
+type Sizes = readonly Pick<Copy, "bytes">[];
+
 interface BoxFacts {
   readonly member: Member;
   readonly shown: string;
@@ -38,6 +42,8 @@ interface BoxFacts {
   readonly copies: readonly Copy[];
   /** The number of nodes among which the box divides its memory. */
   readonly usualCount: number;
+  /** The number of copies that it is meant to hold. That is higher while it takes over from a box that is leaving. */
+  readonly plannedCount: number;
   /** The `maxmemory` of the box's nodes, or 0. */
   readonly configuredBytes: number;
 }
@@ -62,8 +68,7 @@ export class BoxMemory {
     this.shown = facts.shown;
     this.copies = facts.copies;
     this.totalBytes = (report ? report.memory?.totalBytes : member.memoryBytes) ?? Infinity;
-    // A box of an earlier release has divided its memory by itself, so its nodes' limits show the result.
-    const ownLimits = report?.memory ? [] : (report?.nodes ?? []).map((node) => node.limitBytes);
+    const ownLimits = report?.memory ? [] : (report?.nodes ?? []).map(ownLimitOf);
     this.shareBytes =
       ownLimits.length > 0 ? Math.max(...ownLimits) : dataCeiling(this.totalBytes, usualCount);
   }
@@ -82,7 +87,7 @@ export class BoxMemory {
 
   /** True if the box holds fewer copies than usual. That includes a box which does not answer. */
   get hasVacancy(): boolean {
-    return this.copies.length < this.facts.usualCount;
+    return this.copies.length < this.facts.plannedCount;
   }
 
   /** True if the box's regular copies cannot all reach their full size, and so have to share the room that is left. */
@@ -115,16 +120,38 @@ export class BoxMemory {
     return shardBytes <= this.copyBytesMax * fitTolerance;
   }
 
+  /** Returns true if a new shard of this size would leave some room on the box. Slots do not move into a full shard. */
+  hasRoomForNewShard(shardBytes: number): boolean {
+    return shardBytes * fitTolerance <= this.copyBytesMax;
+  }
+
   /** Returns false if a shard would not fit even if it had the box to itself. */
   couldLoad(shardBytes: number): boolean {
     return shardBytes <= engineBudget(this.totalBytes + this.swapBytes, 1);
   }
 
+  /** Returns true if the box could become one that holds a shard of this size, or may have it on its disk. */
+  mayGet(shardBytes: number): boolean {
+    const { report, member } = this.facts;
+    const hasUnseenCopies = report?.absent.length !== 0 && !member.isEmpty;
+    const fits = this.isLargeEnough(shardBytes) || (hasUnseenCopies && this.couldLoad(shardBytes));
+    return this.hasVacancy && fits;
+  }
+
+  /** Returns what `limitFor` would be if the box held this shard, and the largest of the others beside it. */
+  limitOnceFilled(shardBytes: number, otherSizes: readonly number[]): number {
+    const { usualCount } = this.facts;
+    if (this.isLargeEnough(shardBytes) && !this.isStretched) return this.shareBytes;
+    const beside = otherSizes.toSorted((left, right) => right - left).slice(0, usualCount - 1);
+    return this.limitAmong(
+      shardBytes,
+      [shardBytes, ...beside].map((bytes) => ({ bytes })),
+    );
+  }
+
   /** Returns the size to which the box lets one of its regular copies grow. Extra replicas do not reduce it. */
   limitFor(copy: Copy): number {
-    if (!this.isOverbooked) return this.copyBytesMax;
-    const mostBytes = this.isLargeEnough(copy.bytes) ? this.copyBytesMax : Infinity;
-    return Math.min(mostBytes, copy.bytes + this.roomEach(this.regular));
+    return this.isOverbooked ? this.limitAmong(copy.bytes, this.regular) : this.copyBytesMax;
   }
 
   /** Returns the size to which a copy can grow for as long as the box keeps its extra replicas. */
@@ -177,12 +204,25 @@ export class BoxMemory {
     return usualCount * eachBytes - Math.max(0, count - usualCount) * hostBytesKept * part;
   }
 
+  private limitAmong(bytes: number, copies: Sizes): number {
+    const mostBytes = this.isLargeEnough(bytes) ? this.copyBytesMax : Infinity;
+    return Math.min(mostBytes, bytes + this.roomEach(copies));
+  }
+
   /** Returns an equal part of the room that these copies leave. It is negative if they are too large for the box. */
-  private roomEach(copies: readonly Copy[]): number {
+  private roomEach(copies: Sizes): number {
     return (this.capacity(copies.length) - sumOf(copies)) / copies.length;
   }
 }
 
-function sumOf(copies: readonly Copy[]): number {
+/**
+ * Returns the limit that a box of an earlier release has given its node. That of a full replica rises with its data, so
+ * the plan stays below it. Otherwise each write that passes the limit would raise it.
+ */
+function ownLimitOf({ usedBytes, limitBytes }: NodeReport): number {
+  return usedBytes >= limitBytes * fullPart ? limitBytes * fullPart : limitBytes;
+}
+
+function sumOf(copies: Sizes): number {
   return copies.reduce((sum, { bytes }) => sum + bytes, 0);
 }

@@ -478,7 +478,7 @@ export class Keeper {
     const { record, isNew } = found;
     const membership = new Membership(record);
     membership.setVoter(firstVoterId(record.site, membership.own));
-    membership.setMemory(this.seen.memory?.totalBytes);
+    membership.setMemory(this.report());
     membership.learnText(answers);
     this.stage = membership;
     return [{ kind: "log", text: `${isNew ? "Created" : "Joined"} the site ${record.site.id}.` }];
@@ -510,7 +510,7 @@ export class Keeper {
     // to stop answering the others.
     if (this.seen.diskTrouble === undefined) {
       membership.setVoter(ownVoterId(survey, this.seen.nodes));
-      membership.setMemory(this.seen.memory?.totalBytes);
+      membership.setMemory(survey.own);
     }
     if (!site.wasWhole && isWhole(survey)) membership.merge({ ...site, wasWhole: true });
     effects.push(...this.share(membership, survey, nowMs));

@@ -145,6 +145,8 @@ export const recordedMemoryTolerance = 0.01;
  */
 export const killTimeouts = 60;
 export const killDoublingsMax = 4;
+/** A node that is kept down for lack of memory is tried again after this part of that time. */
+export const killRetryPart = 0.25;
 
 /**
  * Limits for the shared configuration: its size, the number of changes queued at one box, and the number of recent

@@ -7,7 +7,7 @@ import { assert } from "../base/assert.ts";
 import { BACKS_UP_CONFIGURATION } from "./backup-plan.ts";
 import { stalledOwner } from "./durable.ts";
 import { recordedMemoryTolerance } from "./limits.ts";
-import type { Answer } from "./report.ts";
+import type { Answer, BoxReport } from "./report.ts";
 import { shapeProblem } from "./shape.ts";
 import { isNewerText, learned, noText, type SharedText } from "./shared-state.ts";
 import { type BoxRecord, type Member, mergeSites, type Site, withMember } from "./site.ts";
@@ -85,11 +85,16 @@ export class Membership {
     this.merge(changeMember(this.site, this.record.id, { voterId }));
   }
 
-  setMemory(memoryBytes: number | undefined): void {
-    if (memoryBytes === undefined) return;
-    const change = Math.abs(memoryBytes - (this.own.memoryBytes ?? 0));
-    if (change > memoryBytes * recordedMemoryTolerance)
-      this.merge(changeMember(this.site, this.record.id, { memoryBytes }));
+  /** Records what the memory plan must know about this box while it is switched off. */
+  setMemory({ memory, nodes, absent }: BoxReport): void {
+    const { own, site } = this;
+    if (memory === undefined || own.isWitness) return;
+    const memoryBytes = memory.totalBytes;
+    const hasCopy = nodes.some(({ slots, primaryId }) => slots.length > 0 || primaryId);
+    const isEmpty = absent.length > 0 ? own.isEmpty : (site.wasWhole && !hasCopy) || undefined;
+    const change = Math.abs(memoryBytes - (own.memoryBytes ?? 0));
+    if (change > memoryBytes * recordedMemoryTolerance || isEmpty !== own.isEmpty)
+      this.merge(changeMember(site, own.id, { memoryBytes, isEmpty }));
   }
 
   addNodes(count: 1 | -1): void {

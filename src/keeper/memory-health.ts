@@ -55,25 +55,33 @@ function maxmemoryRisk({ boxes }: MemoryPlan): string[] {
   const stretched = boxes.filter(({ isStretched, copies }) => isStretched && copies.length > 0);
   if (stretched.length === 0) return [];
   const names = listed(stretched.map(({ shown }) => shown).sort());
-  const fitting = maxmemoryText(Math.min(...stretched.map(({ shareBytes }) => shareBytes)));
-  return [`maxmemory does not fit the memory of ${names}; remove it, or lower it to ${fitting}`];
+  const fittingBytes = Math.min(...stretched.map(({ shareBytes }) => shareBytes));
+  // A lower value would evict the data above it. Without any value, the site keeps that data.
+  const isLossless = boxes.every(({ copies }) => copies.every(({ bytes }) => bytes < fittingBytes));
+  const orLower = isLossless ? `, or lower it to ${maxmemoryText(fittingBytes)}` : "";
+  return [`maxmemory does not fit the memory of ${names}; remove that setting${orLower}`];
 }
 
 /** Names the boxes that cannot hold a copy which they have, or which the site needs them to take. */
 function sizeRisks(survey: Survey, plan: MemoryPlan): string[] {
   const members = staying(survey);
-  const { shards } = sizeOf(survey.site.shape, members);
-  const lacking = unprotectedOwners(survey);
+  const { shards, replicas } = sizeOf(survey.site.shape, members);
+  // An extra replica is no substitute, because it gives way as the data grows.
+  const regular = plan.boxes.flatMap(({ copies }) => copies).filter(({ isExtra }) => !isExtra);
+  const lacking = survey.owners.filter(
+    ({ id }) => regular.filter(({ shardId }) => shardId === id).length <= replicas,
+  );
   const totalBytes = survey.owners.reduce((sum, owner) => sum + heldBytes(owner), 0);
   const isGrowing = survey.isServed && survey.owners.length < shards;
   const hosts = survey.boxes.filter(({ member }) => !member.isWitness && members.includes(member));
   return hosts.flatMap((host) => {
     const box = memoryOf(plan, host);
     const missing = lacking.filter(({ id }) => box.hasVacancy && !box.holds(id)).map(heldBytes);
-    if (isGrowing && box.copies.length === 0) missing.push(totalBytes / shards);
+    const isNew = isGrowing && box.copies.length === 0;
+    if (isNew) missing.push(totalBytes / shards);
     const shardBytes = Math.max(0, ...missing, ...box.copies.map(({ bytes }) => bytes));
     const size = megabytes(shardBytes, "rounded up");
-    if (!box.isLargeEnough(shardBytes)) {
+    if (isNew ? !box.hasRoomForNewShard(shardBytes) : !box.isLargeEnough(shardBytes)) {
       const most = megabytes(box.copyBytesMax, "rounded down");
       return `${box.shown} has too little memory for a shard of ${size}; give it more memory, or delete keys until each shard is below ${most}`;
     }

@@ -35,9 +35,7 @@ export function planMemory(survey: Survey): MemoryPlan {
   const { replicas } = sizeOf(survey.site.shape, staying(survey));
   const copies = boxes.flatMap((box) => box.copies);
   const sizes = new Map(copies.map(({ shardId, bytes }) => [shardId, bytes]));
-  const shards = new Map(
-    [...sizes].map(([id, bytes]) => [id, limitsOf(id, bytes, boxes, 1 + replicas)]),
-  );
+  const shards = new Map(sizes.keys().map((id) => [id, limitsOf(id, sizes, boxes, 1 + replicas)]));
   const followsData =
     copies.some(({ isExtra }) => isExtra) || boxes.some(({ isOverbooked }) => isOverbooked);
   return { boxes, shards, followsData };
@@ -53,17 +51,22 @@ export function shardIdOf({ id, primaryId }: NodeReport): string {
   return primaryId ?? id;
 }
 
-/** Returns the size of a node's data. It is capped at the node's limit, because a full node is slightly above that. */
-export function heldBytes({ usedBytes, limitBytes }: NodeReport): number {
-  return Math.min(usedBytes, limitBytes);
+/**
+ * Returns the size of a node's data. A full node is slightly above the plan's limit, which must not make its box seem too
+ * small. But `maxmemory` may have been lowered to far below the data.
+ */
+export function heldBytes({ usedBytes, limitBytes, site }: NodeReport): number {
+  return limitBytes === site?.configuredBytes ? usedBytes : Math.min(usedBytes, limitBytes);
 }
 
 function limitsOf(
   shardId: string,
-  shardBytes: number,
+  sizes: ReadonlyMap<string, number>,
   boxes: readonly BoxMemory[],
   wantedCount: number,
 ): ShardOrders {
+  const shardBytes = sizes.get(shardId) ?? 0;
+  const otherSizes = [...sizes].flatMap(([id, bytes]) => (id === shardId ? [] : bytes));
   const held = boxes.flatMap((box) =>
     box.copies.filter((copy) => copy.shardId === shardId).map((copy) => ({ box, copy })),
   );
@@ -71,8 +74,8 @@ function limitsOf(
     .filter(({ copy }) => !copy.isExtra)
     .map(({ box, copy }) => ({ box, bytes: box.limitFor(copy) }));
   const expected = boxes
-    .filter((box) => box.hasVacancy && !box.holds(shardId) && box.isLargeEnough(shardBytes))
-    .map((box) => ({ box, bytes: box.copyBytesMax }))
+    .filter((box) => !box.holds(shardId) && box.mayGet(shardBytes))
+    .map((box) => ({ box, bytes: box.limitOnceFilled(shardBytes, otherSizes) }))
     .sort((left, right) => right.bytes - left.bytes)
     .slice(0, Math.max(0, wantedCount - present.length));
   const bounds = [...present, ...expected];
@@ -89,6 +92,9 @@ function limitsOf(
 
 function boxesOf(survey: Survey): BoxMemory[] {
   const usualCount = usualNodeCount(survey.site);
+  const finalCount = sizeOf(survey.site.shape, staying(survey)).nodesPerHost;
+  const plannedCount = Math.max(usualCount, finalCount);
+  const regularCount = Math.max(plannedCount, earlierCount(survey));
   const configuredOf = ({ report }: Box): number =>
     Math.max(0, ...report.nodes.map(({ site }) => site?.configuredBytes ?? 0));
   const hosts = survey.boxes.filter(({ member }) => !member.isWitness);
@@ -97,30 +103,34 @@ function boxesOf(survey: Survey): BoxMemory[] {
   const commonBytes = running.length === 0 ? 0 : Math.min(...running.map(configuredOf));
   const answering = hosts.map((box) => ({
     ...box,
-    copies: copiesOn(survey, box),
+    copies: copiesOn(survey, box, regularCount),
     configuredBytes: running.includes(box) ? configuredOf(box) : commonBytes,
   }));
   const silent = survey.awaited
     .filter(({ member }) => !member.isWitness)
     .map((box) => ({ ...box, report: undefined, copies: [], configuredBytes: commonBytes }));
-  return [...answering, ...silent].map((facts) => new BoxMemory({ ...facts, usualCount }));
+  return [...answering, ...silent].map(
+    (facts) => new BoxMemory({ ...facts, usualCount, plannedCount }),
+  );
 }
 
 /** Returns the copies on a box, beginning with the one that the site would miss least. */
-function copiesOn(survey: Survey, box: Box): Copy[] {
+function copiesOn(survey: Survey, box: Box, regularCount: number): Copy[] {
   const isHolder = ({ id, slots, primaryId }: BoxNode): boolean =>
     slots.length > 0 || primaryId !== undefined || survey.followersOf(id).length > 0;
-  // The number of other current copies of a replica's shard. Without any, the node must keep its data.
+  // The number of other current copies of a replica's shard. Without any, the node must keep its data. That also
+  // holds if the primary's disk fails or the copies differ, because the replica may then be the only sound one.
   const otherCopies = (node: BoxNode): number => {
     const primary = survey.nodes.find(({ id }) => id === node.primaryId);
-    if (primary === undefined) return 0;
+    if (primary === undefined || primary.box.report.diskTrouble || primary.comparison?.differs)
+      return 0;
     const others = survey.followersOf(primary.id).filter((each) => each !== node);
     return 1 + others.filter(({ isSynchronized }) => isSynchronized).length;
   };
   const holders = survey.nodes
     .filter((node) => node.box === box && isHolder(node))
     .sort((left, right) => otherCopies(right) - otherCopies(left) || right.port - left.port);
-  const extraCount = holders.length - regularCount(survey);
+  const extraCount = holders.length - regularCount;
   return holders.map((node, at) => {
     const shardId = shardIdOf(node);
     const primary = survey.nodes.find(({ id }) => id === shardId);
@@ -130,10 +140,11 @@ function copiesOn(survey: Survey, box: Box): Copy[] {
 }
 
 /**
- * Returns how many copies of a box are regular. In a site with a fixed number of shards, a new box lowers the usual
- * number before it has taken any copy over. That must not turn the only replica of a shard into an extra one.
+ * Returns how many copies a box may still hold from before the site has grown. With a fixed number of shards, a new box
+ * lowers the usual number before it has taken any copy over. That must not turn the only replica of a shard into an extra
+ * one. While a box with copies is missing, those beyond the usual number stand in for it.
  */
-function regularCount({ site, awaited }: Survey): number {
-  const foundingCount = awaited.length > 0 ? 0 : sizeOf(site.shape, site.seats).nodesPerHost;
-  return Math.max(usualNodeCount(site), foundingCount);
+function earlierCount({ site, awaited }: Survey): number {
+  const hasStandIns = awaited.some(({ member }) => !member.isWitness && !member.isEmpty);
+  return hasStandIns ? 0 : sizeOf(site.shape, site.seats).nodesPerHost;
 }

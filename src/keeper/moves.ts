@@ -1,6 +1,7 @@
 /** Plans the next slot migration for `decide.ts`, so that all shards end up with about the same number of slots. */
 
 import { assert } from "../base/assert.ts";
+import { fitTolerance } from "../base/memory-shares.ts";
 import { sharesOf, transfersOf } from "../base/redis/slot-shares.ts";
 import { megabytes } from "../base/text/megabytes.ts";
 import { bytesNeeded } from "./box-memory.ts";
@@ -43,6 +44,10 @@ export function nextMove(
   const count = Math.max(1, Math.min(transfer.count, Math.floor(mostBytes / bytesPerSlot)));
   const bytes = count * bytesPerSlot;
   const what = `${count} slots from ${source.shown} to ${target.shown}`;
+  // A new box must not cost a cache its keys. But in a cache that is full anyway, new writes soon fill the target too, and
+  // the slots would never even out.
+  const isEvicting = source.usedBytes * fitTolerance >= source.limitBytes && !isOverbooked;
+  const mayEvict = dissolved > 0 || isEvicting || target.site?.limitingBoxes === undefined;
   // The target primary and all its replicas receive the data, so each of them needs enough memory.
   for (const node of transfer.target.copies.values()) {
     const { shown, report } = node.box;
@@ -51,7 +56,7 @@ export function nextMove(
       const free = megabytes(report.freeBytes, "rounded up");
       return wait(`${what} need ${needed}, but ${shown} has ${free} free`);
     }
-    if (!node.evicts && node.usedBytes + bytes > node.limitBytes) {
+    if (!(node.evicts && mayEvict) && node.usedBytes + bytes > node.limitBytes) {
       const needed = megabytes(bytes, "rounded up");
       return wait(`${what} need ${needed}, which is beyond the memory limit of ${node.shown}`);
     }

@@ -170,7 +170,9 @@ export function place(shards: readonly Shard[], constraints: Constraints): Place
       // Prefer to keep the replicas on a box's lowest ports, because only its highest-numbered node can be removed.
       if (copy !== undefined) return copy.port - box.report.port;
       if (!takes(box, shard)) return undefined;
-      return movesCopies ? copyCost : forbiddenCost;
+      // Prefer a box on which the shard can reach its full size.
+      const penalty = memoryOf(memory, box).isOverbooked ? copyCost : 0;
+      return penalty + (movesCopies ? copyCost : forbiddenCost);
     },
   });
   return [...others].map(([shard, boxes]) =>

@@ -3,7 +3,6 @@
  * `decide.ts` chooses the steps that lead there.
  */
 
-import { fitTolerance } from "../base/memory-shares.ts";
 import { megabytes } from "../base/text/megabytes.ts";
 import { Arrangement, isFree } from "./arrange.ts";
 import { bytesNeeded } from "./box-memory.ts";
@@ -73,11 +72,12 @@ function grown(outset: Outset, present: readonly Shard[]): Plan {
   const totalBytes = present.reduce((sum, { bytes }) => sum + bytes, 0);
   const needed = bytesNeeded((totalBytes * (1 + size.replicas)) / size.hosts);
   const growth = survey.site.shape.shards === undefined ? size.shards - present.length : 0;
-  const shardBytes = (totalBytes / size.shards) * fitTolerance;
+  const shardBytes = totalBytes / size.shards;
   const small = hosts
     .filter((box) => !leaving.includes(box) && isEmptyBox(survey, box))
     .filter(
-      (box) => box.report.freeBytes < needed || memoryOf(memory, box).copyBytesMax < shardBytes,
+      (box) =>
+        box.report.freeBytes < needed || !memoryOf(memory, box).hasRoomForNewShard(shardBytes),
     )
     .slice(0, growth);
   const count = size.shards - small.length;

@@ -47,6 +47,8 @@ export interface Member {
   readonly voterId?: string | undefined;
   /** The box's memory, which limits its shards even while it is switched off. Releases before 0.5.0 drop this field. */
   readonly memoryBytes?: number | undefined;
+  /** True if the box holds no copy of any shard. Releases before 0.5.0 drop this field. */
+  readonly isEmpty?: boolean | undefined;
 }
 
 export interface Site {

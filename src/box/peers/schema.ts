@@ -75,6 +75,7 @@ const member = fields<Member>({
   state: z.enum(["member", "leaving", "gone"]),
   voterId: z.optional(word),
   memoryBytes: z.optional(count),
+  isEmpty: z.optional(flag),
 });
 
 export const siteSchema: z.ZodMiniType<Site> = fields<Site>({

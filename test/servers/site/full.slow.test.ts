@@ -87,13 +87,13 @@ test(
       expect.stringContaining("fits a maxmemory of at most"),
     ]);
     await large.must(...raise, "--yes");
+    await untilStatus(site, /at risk: maxmemory does not fit/);
+    expect(await fill(site)).toEqual(["OOM"]);
+    await deleteDownTo(site, 0.5 * SIZE * MIB);
     const [, fitting] = await untilStatus(
       site,
       /at risk: maxmemory does not fit .* lower it to (\d+mb)/,
     );
-    expect(await fill(site)).toEqual(["OOM"]);
-    await deleteDownTo(site, 0.95 * Number.parseInt(fitting, 10) * MIB);
-    await untilStatus(site, /Memory +8\d % full/);
     await large.must("config", "set", "maxmemory", fitting);
     await site.untilHealthy();
     expect(site.memoryKills).toEqual([]);

@@ -43,7 +43,7 @@ test("after a second kill, the node waits until much more memory is free", () =>
 test("without more memory, the attempts become rarer, up to a limit", () => {
   const { kills, kill } = watch();
   kill(7000, 0);
-  let nowMs = 0;
+  let nowMs = 2000;
   const minutes = Array.from({ length: 5 }, () => {
     const startMs = nowMs;
     kill(7000, nowMs);
@@ -53,5 +53,22 @@ test("without more memory, the attempts become rarer, up to a limit", () => {
     }
     return (nowMs - startMs) / 60_000;
   });
-  expect(minutes).toEqual([2, 4, 8, 16, 16]);
+  expect(minutes).toEqual([0.5, 1, 2, 4, 4]);
+});
+
+test("two nodes that are killed at once both restart", () => {
+  const { kills, kill } = watch();
+  kill(7000, 0);
+  kill(7001, 100);
+  expect(kills.isStarved(7001)).toBe(false);
+});
+
+test("two nodes do not take turns at running out of memory", () => {
+  const { kills, kill } = watch();
+  kill(7001, 0);
+  kill(7000, 5000);
+  kills.onMeasured(20, 500, 6000);
+  kill(7001, 7000);
+  kills.onMeasured(480, 500, 8000);
+  expect([7000, 7001].map((port) => kills.isStarved(port))).toEqual([true, true]);
 });

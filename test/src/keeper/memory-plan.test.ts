@@ -10,7 +10,11 @@ const oneShard = { a: "X", b: "x", c: "x" };
 function sized(boxes, { sizes = {}, used = 100, maxmemory = 0, memory = {}, ...rest } = {}) {
   const bytesOf = (id) => (sizes[id] ?? 512) * megabyte;
   const shape = rest.shape ?? (/Y/.test(Object.values(boxes).join()) ? {} : { shards: 1 });
-  const members = siteOf(boxes).members.map((each) => ({ ...each, memoryBytes: bytesOf(each.id) }));
+  const members = siteOf(boxes).members.map((each) => ({
+    ...each,
+    memoryBytes: bytesOf(each.id),
+    isEmpty: each.id === rest.empty,
+  }));
   const details = { site: { shape, members }, boxes: {}, nodes: {} };
   const reports = reportsOf(boxes);
   const currentIds = reports.flatMap(({ nodes }) => nodes.map(({ id }) => id));
@@ -62,6 +66,8 @@ describe("the limit of a shard", () => {
     const boxes = { c: { memory: undefined } };
     const nodes = { "c:7000": { limitBytes: 200 * megabyte } };
     expect(limits(sized(oneShard, { boxes, nodes }))).toEqual(["X 200 c"]);
+    // The limit of such a replica rises with its data.
+    expect(limits(sized(oneShard, { boxes, nodes, used: 200 }))).toEqual(["X 198 c"]);
   });
 });
 
@@ -77,7 +83,7 @@ describe("a box that is too small", () => {
 
   test("is named if it joins as a fourth box", () => {
     const survey = sized({ ...usual, d: "- -" }, { sizes: { d: 256 }, used: 140 });
-    expect(decide(survey).text).toBe("d is too small for shards of 108 MB");
+    expect(decide(survey).text).toBe("d is too small for shards of 105 MB");
     expect(reasonOf(survey)).toStartWith("d has too little memory for a shard of 105 MB");
   });
 
@@ -86,6 +92,28 @@ describe("a box that is too small", () => {
     expect(limits(survey)).toEqual(["X 332 a,b", "Y 267 c", "Z 40 c"]);
     expect(decide(survey).kind).toBe("idle");
     expect(reasonOf(survey)).toStartWith("c has too little memory for a shard of 247 MB");
+  });
+
+  test.each(["silent", "loading"])("limits a shard while it is %s only if it holds copies", (c) => {
+    const options = { sizes: { a: 1024, b: 1024 }, used: 350 };
+    expect(limits(sized({ ...oneShard, c }, options))).toEqual(["X 332 c"]);
+    expect(limits(sized({ ...oneShard, c }, { ...options, empty: "c" }))).toEqual(["X 691 a,b"]);
+  });
+
+  test("is named although larger boxes keep extra replicas in its place", () => {
+    const survey = sized(
+      { a: "X Z y", b: "Y x z", c: "- -" },
+      { sizes: { a: 2048, b: 2048 }, used: 200 },
+    );
+    expect(reasonOf(survey)).toStartWith("c has too little memory for a shard of 200 MB");
+  });
+
+  test("gets no slots that would evict keys", () => {
+    const target = { limitBytes: 20 * megabyte, site: { limitingBoxes: ["d"] }, evicts: true };
+    const boxes = { ...usual, a: "X w", d: "W=0 z" };
+    expect(decide(sized(boxes, { nodes: { "d:7000": target } })).text).toEndWith(
+      "beyond the memory limit of d:7000",
+    );
   });
 
   test("stops asking for a copy that it cannot load", () => {
@@ -108,9 +136,25 @@ describe("a maxmemory that does not fit", () => {
     const survey = sized(usual, { maxmemory: 300, used: { X: 245, Y: 20, Z: 20 } });
     expect(limits(survey)).toEqual(["X 285 a,b", "Y 60 b", "Z 60 a"]);
     expect(reasonOf(survey)).toBe(
-      "maxmemory does not fit the memory of a, b and c; remove it, or lower it to 153mb",
+      "maxmemory does not fit the memory of a, b and c; remove that setting",
     );
+    expect(reasonOf(sized(usual, { maxmemory: 300 }))).toEndWith(", or lower it to 153mb");
     expect(healthOf(sized(usual, { maxmemory: 153 })).level).toBe("healthy");
+  });
+
+  test("does not overbook a box that is off", () => {
+    const options = { sizes: { a: 1024, b: 1024 }, maxmemory: 300, used: 150 };
+    expect(limits(sized({ a: "X Z", b: "Y x", c: "silent" }, options))).toEqual([
+      "X 332 a,b",
+      "Y 172 c",
+      "Z 172 c",
+    ]);
+  });
+
+  test("still counts the data after it was lowered", () => {
+    const nodes = { "a:7000": { limitBytes: 153 * megabyte } };
+    const survey = sized(usual, { maxmemory: 153, used: { X: 247, Y: 20, Z: 20 }, nodes });
+    expect(limits(survey)).toEqual(["X 267 a,b", "Y 40 b", "Z 40 a"]);
   });
 
   test("may use swap space, which otherwise does not count", () => {
@@ -142,6 +186,11 @@ test("a full site first moves a replica to a new box", () => {
   expect(next({ a: "X w", d: "W=0 z" })).toMatch(/^move \d+ slots from \S+ to d:7000/);
 });
 
+test("a box can leave a full site if the finished layout fits", () => {
+  const boxes = { a: "X -", b: "Y", c: "Z", d: "x", e: "y", f: "z leaving" };
+  expect(decide(sized(boxes, { used: 150, shape: { shards: 3 } })).kind).toBe("task");
+});
+
 describe("an extra replica", () => {
   const without = { a: "X Z", b: "Y x", c: "silent" };
   const withExtras = { a: "X Z y", b: "Y x z", c: "silent" };
@@ -170,6 +219,12 @@ describe("an extra replica", () => {
     expect(decide(sized(withExtras, { used: 90, nodes })).kind).toBe("idle");
   });
 
+  test("stays if the disk of its primary fails", () => {
+    const boxes = { b: { diskTrouble: "has a full disk" } };
+    const survey = sized({ ...withExtras, b: "Y x" }, { used: 90, boxes });
+    expect(decide(survey).action).toEqual({ kind: "failover", port: 7002 });
+  });
+
   test("also gives way to other programs, and does not return at once", () => {
     const boxesWith = (free) => ({
       a: { freeBytes: free * megabyte },
@@ -185,6 +240,8 @@ describe("an extra replica", () => {
     const boxes = { a: "X z", b: "Y", c: "Z", d: "x", e: "y", f: "-" };
     const survey = sized(boxes, { used: 153, shape: { shards: 3 } });
     expect(decide(survey).text).toBe("make f:7000 a replica of c:7000");
+    const options = { used: 153, shape: { shards: 3 }, empty: "f" };
+    expect(decide(sized({ ...boxes, f: "silent" }, options)).kind).toBe("idle");
   });
 });
 
