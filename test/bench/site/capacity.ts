@@ -8,8 +8,9 @@ import { join } from "node:path";
 import { attempt } from "../../../src/base/attempt.ts";
 import { infoText } from "../../../src/resp/info-fields.ts";
 import { hashSlot } from "../../support/clients/hash-slot.ts";
-import { within } from "../../support/run/time.ts";
+import { pace, within } from "../../support/run/time.ts";
 import { MIB } from "../../support/servers/peak-memory.ts";
+import { until } from "../../support/servers/server.ts";
 import { ownersOf, replicasOf, TestSite } from "../../support/site/site.ts";
 import type { BoxNode, NodeState, TestBox } from "../../support/site/site-box.ts";
 import { connect } from "../../support/workloads/confirmed-writes.ts";
@@ -31,6 +32,7 @@ const SHARE_IN_OUTAGE = 0.1;
 const SHARE_PER_ROUND = 0.05;
 const ROUNDS_MAX = 200;
 const WAIT_MS = 300_000;
+const POLL_MS = 200;
 const SAMPLE_EVERY_MS = 25;
 
 interface Plan {
@@ -105,7 +107,20 @@ async function overwriteUntilRewritten(site: TestSite): Promise<void> {
   }
 }
 
-/** Stops a box until it has missed more than the backlog holds. It receives all data while it still has its old files. */
+async function rewrite(node: BoxNode): Promise<void> {
+  const isIdle = async () =>
+    !/aof_rewrite_(?:in_progress|scheduled):1/.test(
+      String(await node.must("INFO", "persistence")),
+    ) || pace(POLL_MS).then(() => false);
+  await until(isIdle, WAIT_MS);
+  await node.must("BGREWRITEAOF");
+  await until(isIdle, WAIT_MS);
+}
+
+/**
+ * Stops a box until neither the backlog nor the log of a primary has the writes that it has missed. It then receives all
+ * data while it still has its old files.
+ */
 async function synchronizeFully(site: TestSite): Promise<void> {
   await overwrite(site, SHARE_BEFORE_OUTAGE);
   const before = await site.untilHealthy();
@@ -115,6 +130,7 @@ async function synchronizeFully(site: TestSite): Promise<void> {
   await box.must("down");
   await box.kill();
   await overwrite(site, SHARE_IN_OUTAGE);
+  await Promise.all(ownersOf(await site.untilServed()).map(({ node }) => rewrite(node)));
   box.start();
   if (syncsOf(await site.untilHealthy()) <= syncsOf(before))
     throw new Error("there was no full synchronization");

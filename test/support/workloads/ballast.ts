@@ -4,7 +4,7 @@
  *
  * The values are made with COPY from incompressible templates. They have their full size in memory, in snapshots and in
  * full synchronizations, but add only a few kilobytes a second to the replication stream. A slow link therefore still
- * carries the stream, and a short outage still ends with a partial synchronization.
+ * carries the stream, and replicas still become lazy.
  */
 import { Prng } from "../../../src/base/prng.ts";
 import { infoText } from "../../../src/resp/info-fields.ts";
