@@ -17,10 +17,11 @@ import {
   setNow,
 } from "./base/frame";
 import { canAllocate, free, setShortageHooks, usedMemory } from "./base/memory";
-import { initMemory } from "./base/pages";
+import { initMemory, returnExcessPages } from "./base/pages";
 import { freeHeldInput, freeQueue, releaseReservedInput } from "./base/pending-input";
 import { seedRandom } from "./base/random";
 import { Stats } from "./base/stats";
+import { defragInBackground, recoverFor } from "./defrag/pace";
 import { settleMemory } from "./execution/completion";
 import { releaseWaits } from "./keyspace/blocking";
 import {
@@ -57,7 +58,7 @@ import { sweepSeries } from "./types/series/sweep";
 /** Prepares the instance. Returns 0 when its memory is too small. */
 export function init(seedLow: u32, seedHigh: u32, databaseCount: u32): i32 {
   if (!initMemory() || !canAllocate(8 << 20)) return 0;
-  setShortageHooks(freeForAllocation, releaseReservedInput);
+  setShortageHooks(recoverFor, freeForAllocation, releaseReservedInput);
   setHiddenSampleHooks(freeHiddenSamples, hiddenBytes);
   const seed = ((<u64>seedHigh) << 32) | seedLow;
   initFrame();
@@ -234,6 +235,13 @@ export function resizeTables(budget: u32): u32 {
   settleMemory();
   publishFrame();
   return more;
+}
+
+/** Does one short step of defragmentation, or of returning free pages. Returns false if there was nothing to do. */
+export function recoverMemory(): bool {
+  const hasWorked = returnExcessPages() || defragInBackground();
+  if (hasWorked) settleMemory();
+  return hasWorked;
 }
 
 export function expireCycle(nowMs: f64, budget: u32): u32 {

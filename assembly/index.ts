@@ -14,6 +14,7 @@ export {
   setSetting,
 } from "./base/frame";
 export { isMemoryLimited, limitMemory, purgeLength, takePurgeable } from "./base/pages";
+export { setSystemPage } from "./base/residency";
 export { commandStatsPtr, errorStatsPtr, resetErrorStats, statsPtr } from "./base/stats";
 export { addCommand, clearCommands } from "./command-table";
 export { execute, resume, serveBlocked, skipBlocked } from "./execution/dispatch";
@@ -54,6 +55,7 @@ export {
   init,
   keyCount,
   listKeysInSlot,
+  recoverMemory,
   resizeTables,
   tableBytes,
 } from "./host-calls";
@@ -89,6 +91,7 @@ export { loadBegin, loadChunk, loadEnd, loadedBytes, loadReserve } from "./rdb/l
 export { loadAdopt, loadedExpiredKeys, loadedKeys, loadedValueBytes } from "./rdb/load-keys";
 export { loadAux, loadFault, loadFunctions } from "./rdb/load-report";
 export { loadLinksAtEnd } from "./rdb/series-sources";
+export { snapshotHoldsTooMuch, snapshotTakeHeldWrite } from "./snapshot/burden";
 export { digest, digestValue } from "./snapshot/digest";
 export {
   snapshotBegin,

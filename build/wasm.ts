@@ -6,7 +6,7 @@
  *   engine-verify.wasm  the same as engine-release, with invariant checks and assertions. It is scalar, so that the
  *                       engine's tests run both kinds of code.
  *   engine-draft.wasm   engine-verify with SIMD and without optimization, which replaces the last two in quick tests
- * They import only the clock, the limits for replies, and the renewal of views. `engine-release` is also searched for parts of AssemblyScript's managed runtime. That
+ * They import only the clock, the limits for replies, the renewal of views, and the release of pages. `engine-release` is also searched for parts of AssemblyScript's managed runtime. That
  * needs its text format, which takes two seconds more, so the first build does not do it. `engine-draft` keeps the names of its
  * functions, so it is searched directly.
  *

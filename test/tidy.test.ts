@@ -42,7 +42,7 @@ const MANAGER_ORDER: readonly (readonly string[])[] = [
 const NODE_ORDER: readonly (readonly string[])[] = [
   ["clock", "system", "observers", "gates"],
   ["modules"],
-  ["stats", "lazy-free"],
+  ["stats", "lazy-free", "defrag"],
   ["clients"],
   ["journal", "host-command"],
   ["commons"],
@@ -71,6 +71,7 @@ const ENGINE_ORDER: readonly (readonly string[])[] = [
   ["structures"],
   ["command-table", "digest", "keyspace", "rdb", "rewrite", "snapshot"],
   ["types"],
+  ["defrag"],
   ["execution"],
   ["host-calls"],
   ["index", "lua", "verify"],

@@ -24,6 +24,7 @@ import {
   FREE_HEAD,
   findRun,
   firstPage,
+  fitsBudget,
   freePages,
   LARGE,
   limitPage,
@@ -34,19 +35,23 @@ import {
   releaseRun,
   SLAB,
   topPage,
+  usedPages,
 } from "./pages";
 
 const SMALL_MAX: usize = 16384;
-const CLASS_COUNT: u32 = 87;
+export const CLASS_COUNT: u32 = 87;
 /** The largest number of pages in a slab. */
 const SLAB_PAGES_MAX: u32 = 32;
 /** Bytes that `canAllocate` always keeps free, for small objects that are allocated without a check. */
 const SLACK: usize = 2 << 20;
 
 /** Per class, the first page of the first slab with free objects; 0: none. */
-const classHeads: usize = memory.data(87 * 4, 16);
+export const classHeads: usize = memory.data(87 * 4, 16);
 
 let usedBytes: usize = 0;
+/** Over all slabs: the objects that they can hold, and the bytes at their ends that are too few for an object. */
+let slabObjects: u32 = 0;
+let slabTailBytes: usize = 0;
 let peakBytes: usize = 0;
 /** The part of `usedBytes` that is reserved for input that has not arrived. */
 export let inputReservedBytes: usize = 0;
@@ -61,6 +66,16 @@ export function usedMemory(): usize {
  */
 export function reserveForInput(bytes: isize): void {
   inputReservedBytes += bytes;
+}
+
+/** Returns the size of all free objects in slabs. Only allocations of the same class can use them. */
+export function slabSlackBytes(): usize {
+  return ((<usize>usedPages()) << PAGE_SHIFT) - usedBytes - slabTailBytes;
+}
+
+/** Returns an upper bound of the number of allocations. */
+export function countObjects(): u32 {
+  return slabObjects + usedPages() / <u32>(SMALL_MAX >> PAGE_SHIFT);
 }
 
 export function peakMemory(): usize {
@@ -156,7 +171,7 @@ export function canAllocateAll(bytes: usize, longest: usize): bool {
   if (bytes > 0xf0000000 || (VERIFY && isRefused())) return false;
   if (VERIFY) allowAllocation(bytes);
   const pages = <u32>((bytes + SLACK) >> PAGE_SHIFT) + 1;
-  if (topPage + pages < limitPage) return true;
+  if (topPage + pages < limitPage && inline.always(fitsBudget(pages))) return true;
   if (hasFreeMemory(bytes, longest)) return true;
   if (releaseEmpty() && hasFreeMemory(bytes, longest)) return true;
   return inputReservedBytes != 0 && releaseReservedHook() && hasFreeMemory(bytes, longest);
@@ -167,6 +182,7 @@ export function hasFreeMemory(bytes: usize, longest: usize): bool {
   if (VERIFY && checksLeft == 0) return false;
   if (VERIFY) allowAllocation(bytes);
   const pages = <u32>((bytes + SLACK) >> PAGE_SHIFT) + 1;
+  if (!fitsBudget(pages)) return false;
   if (ensureTop(pages)) return true;
   // Memory cannot grow further: needs one run for the longest object, and the other pages in runs of any length.
   return pagesLeft() >= pages + SLAB_PAGES_MAX && canAllocateRun(<u32>(longest >> PAGE_SHIFT) + 1);
@@ -174,6 +190,7 @@ export function hasFreeMemory(bytes: usize, longest: usize): bool {
 
 /** Hooks that free memory in other modules: objects that wait to be freed, and reservations. See `setShortageHooks`. */
 let freeMoreHook: (tries: u32, bytes: usize) => bool = noGarbage;
+let recoverHook: (bytes: usize) => void = (_bytes: usize): void => {};
 let releaseReservedHook: () => bool = noReservations;
 
 function noGarbage(_tries: u32, _bytes: usize): bool {
@@ -184,19 +201,22 @@ function noReservations(): bool {
 }
 
 /**
- * Sets the hooks. Each returns false when there is nothing left to free; `tries` counts the earlier calls of
+ * Sets the hooks. `recover` loses no data. The others return false when there is nothing left to free; `tries` counts the earlier calls of
  * `freeMore` for the same request.
  */
 export function setShortageHooks(
+  recover: (bytes: usize) => void,
   freeMore: (tries: u32, bytes: usize) => bool,
   releaseReserved: () => bool,
 ): void {
+  recoverHook = recover;
   freeMoreHook = freeMore;
   releaseReservedHook = releaseReserved;
 }
 
-/** As `canAllocateAll`. When memory is short, frees the objects that wait to be freed, and may evict keys. */
+/** As `canAllocateAll`. When memory is short, frees the objects that wait to be freed, and may move or evict keys. */
 export function ensureMemory(bytes: usize, longest: usize): bool {
+  recoverHook(bytes);
   for (let tries: u32 = 0; !canAllocateAll(bytes, longest); tries++) {
     if (!freeMoreHook(tries, bytes)) return canAllocateAll(bytes, longest);
   }
@@ -247,7 +267,14 @@ function newSlab(sizeClass: u32): u32 {
   head.free = 0;
   head.next = 0;
   head.previous = 0;
+  head.isEmptying = false;
+  slabObjects += head.capacity;
+  slabTailBytes += tailBytes(head);
   return page;
+}
+
+function tailBytes(slab: PageMeta): usize {
+  return ((<usize>slab.length) << PAGE_SHIFT) - <usize>slab.capacity * classSize(slab.sizeClass);
 }
 
 /**
@@ -325,6 +352,7 @@ export function free(ptr: usize): void {
   const headPtr = classHeads + ((<usize>sizeClass) << 2);
   if (live == slab.capacity - 1) {
     const first = load<u32>(headPtr);
+    slab.isEmptying = false;
     slab.next = first;
     slab.previous = 0;
     if (first != 0) PageMeta.of(first).previous = page;
@@ -339,6 +367,8 @@ function releaseSlab(page: u32, slab: PageMeta, headPtr: usize): void {
   if (slab.next != 0) PageMeta.of(slab.next).previous = slab.previous;
   if (slab.previous != 0) PageMeta.of(slab.previous).next = slab.next;
   else store<u32>(headPtr, slab.next);
+  slabObjects -= slab.capacity;
+  slabTailBytes -= tailBytes(slab);
   releaseRun(page, slab.length);
 }
 

@@ -4,6 +4,16 @@
  * of its slabs there, too.
  */
 
+import {
+  GROUP_BYTES,
+  initResidency,
+  markPages,
+  markReturned,
+  occupiedPages,
+  residentPages,
+  returnPages,
+  systemPagePages,
+} from "./residency";
 import { renew } from "./views";
 
 export const PAGE_SHIFT: u32 = 12;
@@ -23,6 +33,12 @@ let wasmPagesMax: u32 = MAX_PAGES >> 4;
 let sparePages: u32 = SPARE_PAGES;
 /** WASM pages of the allocator and the spare region together. */
 let spareEnd: u32 = WASM_PAGES_MAX;
+/** How many pages may be in use. */
+let budgetPages: u32 = MAX_PAGES;
+/** The budget that the host has set, even while it is suspended or raised. Without one, all addresses. */
+export let targetPages: u32 = MAX_PAGES;
+/** Whether more than 27/32 of `targetPages` are in use. Data without fragmentation takes at most four fifths. */
+export let isMemoryTight: bool = false;
 /** With more pages in use, data may exceed its ceiling. */
 let ceilingPages: u32 = u32.MAX_VALUE;
 
@@ -41,6 +57,7 @@ export const LARGE: u8 = 4;
  *  +16 u16 carved   objects ever allocated from the slab     +18 u16 capacity
  *  +20 u32 next     +24 u32 previous              list of the bin, or of the slabs with free objects
  *  +28 u32 dirty    pages at the start of a free run that may still hold system memory: see `takePurgeable`
+ *                   in a slab: `isEmptying`
  */
 @unmanaged
 export class PageMeta {
@@ -55,6 +72,14 @@ export class PageMeta {
   next: u32;
   previous: u32;
   dirty: u32;
+
+  /** Whether defragmentation moves objects out of this slab. */
+  @inline get isEmptying(): bool {
+    return this.dirty != 0;
+  }
+  @inline set isEmptying(value: bool) {
+    this.dirty = value ? 1 : 0;
+  }
 
   @inline static of(page: u32): PageMeta {
     return changetype<PageMeta>(metaBase + ((<usize>page) << 5));
@@ -86,6 +111,8 @@ export function limitMemory(pages: u32): void {
   wasmPagesMax = addressPagesMax;
   sparePages = wasmPagesMax >> 4;
   spareEnd = wasmPagesMax + sparePages;
+  budgetPages = MAX_PAGES;
+  setTarget(0);
 }
 
 /** Returns whether `limitMemory` has taken addresses away. */
@@ -97,15 +124,55 @@ export function isMemoryLimited(): bool {
 let nextBudget: f64 = -1;
 /** Pages that a budget leaves free at least, for input and replies: 8 MiB. */
 const WORKING_PAGES: u32 = 2048;
+/** Where gaps between runs can be returned to the system, the addresses may be this multiple of the budget. */
+const ADDRESSES_PER_BUDGET: u32 = 3;
+/** With larger pages of the system than 16 KiB, most gaps cannot be returned. */
+const SMALL_SYSTEM_PAGE_PAGES: u32 = 4;
+/** Free pages are returned this many at a time, to save calls. */
+const RETURNED_PAGES_MIN: u32 = 64;
 
 /**
  * Limits the allocator to `bytes`, or to what it holds already with room to work. From `ceilingBytes` on, memory counts
- * as nearly full. 0 means no limit for both.
+ * as nearly full. 0 means no limit for both. A suspended budget refuses nothing, but memory is still recovered to meet it.
  */
-export function budgetMemory(bytes: f64, ceilingBytes: f64): void {
+export function budgetMemory(bytes: f64, ceilingBytes: f64, isSuspended: bool): void {
   ceilingPages = ceilingBytes == 0 ? u32.MAX_VALUE : pagesIn(ceilingBytes);
-  nextBudget = bytes;
+  nextBudget = isSuspended ? 0 : bytes;
   applyBudget();
+  setTarget(bytes);
+}
+
+function setTarget(bytes: f64): void {
+  targetPages = min(bytes == 0 ? MAX_PAGES : pagesIn(bytes), (addressPagesMax << 4) - firstPage);
+  updateTightness();
+}
+
+function updateTightness(): void {
+  isMemoryTight = usedPages() > (targetPages >> 5) * 27;
+}
+
+/**
+ * Records that pages have come into use. Free pages stay resident, which makes their next use cheap, up to 7/8 of the
+ * budget; beyond that, a 64th of it does. Only as much is returned as was taken, so that no call takes long.
+ */
+function noteTaken(page: u32, count: u32): void {
+  const before = residentPages;
+  markPages(page, count, true);
+  updateTightness();
+  if (residentPages <= max(before, residentPagesMax())) return;
+  const most = max(before, residentPagesMax());
+  returnPages(most - min(most, RETURNED_PAGES_MIN), topPage);
+}
+
+function residentPagesMax(): u32 {
+  return max(targetPages - (targetPages >> 3), occupiedPages + (targetPages >> 6));
+}
+
+/** Returns a megabyte of free pages to the system if too many are resident. Returns whether it has done so. */
+export function returnExcessPages(): bool {
+  if (systemPagePages == 0 || residentPages <= residentPagesMax()) return false;
+  returnPages(residentPages - min(residentPages, 256), topPage);
+  return true;
 }
 
 function pagesIn(bytes: f64): u32 {
@@ -118,16 +185,27 @@ function applyBudget(): void {
   const wanted = nextBudget == 0 ? MAX_PAGES : pagesIn(nextBudget);
   nextBudget = -1;
   const used = usedPages();
-  const needed = max(topPage + 1, firstPage + used + max(used >> 3, WORKING_PAGES));
-  const pages = min((max(firstPage + wanted, needed) + 15) >> 4, addressPagesMax);
+  const fits = used <= wanted - (wanted >> 4);
+  budgetPages = max(wanted, used + max(fits ? 0 : used >> 3, WORKING_PAGES));
+  const returnsGaps = systemPagePages != 0 && systemPagePages <= SMALL_SYSTEM_PAGE_PAGES;
+  const end = firstPage + budgetPages * (returnsGaps ? ADDRESSES_PER_BUDGET : 1);
+  const pages = min((max(end, topPage + 1) + 15) >> 4, addressPagesMax);
   if (pages != wasmPagesMax) spareDirty = 0;
   wasmPagesMax = pages;
   limitPage = min(limitPage, pages << 4);
-  sparePages = min(min(spareEnd - pages, SPARE_PAGES), (pages - (firstPage >> 4)) >> 2);
+  sparePages = min(min(spareEnd - pages, SPARE_PAGES), (usablePages() + 15) >> 6);
 }
 
-function usedPages(): u32 {
+export function usedPages(): u32 {
   return topPage - firstPage - freePages;
+}
+
+function usablePages(): u32 {
+  return min(budgetPages, (wasmPagesMax << 4) - firstPage);
+}
+
+export function fitsBudget(pages: u32): bool {
+  return usedPages() + pages <= budgetPages;
 }
 
 /** Returns how many bytes the allocator could use without a budget. */
@@ -137,26 +215,29 @@ export function addressBytesMax(): f64 {
 
 /** Returns how many bytes the allocator may use in total. */
 export function memoryMax(): f64 {
-  return <f64>((wasmPagesMax << 4) - firstPage) * <f64>PAGE_SIZE;
+  return <f64>usablePages() * <f64>PAGE_SIZE;
 }
 
 /** Returns how many of these bytes are in no allocation and no slab. */
 export function memoryLeft(): f64 {
-  return <f64>((wasmPagesMax << 4) - topPage + freePages) * <f64>PAGE_SIZE;
+  return max(<f64>usablePages() - <f64>usedPages(), 0) * <f64>PAGE_SIZE;
 }
 
 /** Returns whether less than an eighth of the memory is left, or data may have reached its ceiling. */
 export function memoryNearlyFull(): bool {
-  const left = (wasmPagesMax << 4) - topPage + freePages;
-  return left < ((wasmPagesMax << 4) - firstPage) >> 3 || usedPages() >= ceilingPages;
+  const usable = usablePages();
+  return usedPages() > usable - (usable >> 3) || usedPages() >= ceilingPages;
 }
 
 /** Places the page table after the static data. Returns false when memory cannot hold it. */
 export function initMemory(): bool {
   metaBase = (__heap_base + PAGE_SIZE - 1) & ~(PAGE_SIZE - 1);
-  const dataStart = metaBase + <usize>(addressPagesMax << 4) * PAGE_META_BYTES;
+  const metaEnd = metaBase + <usize>(addressPagesMax << 4) * PAGE_META_BYTES;
+  initResidency(metaEnd);
+  const dataStart = metaEnd + <usize>addressPagesMax * GROUP_BYTES;
   topPage = <u32>((dataStart + PAGE_SIZE - 1) >> PAGE_SHIFT);
   firstPage = topPage;
+  setTarget(0);
   limitPage = min(<u32>memory.size(), wasmPagesMax) << 4;
   return ensureTop(512);
 }
@@ -208,6 +289,8 @@ let isSpareInUse: bool = false;
 /** As `spareRegion`, for a reply that stays there until `releaseSpare`. */
 export function takeSpare(): usize {
   isSpareInUse = true;
+  // The reply is outside the budget, so it needs the memory of the free pages.
+  returnPages(0, topPage);
   return spareRegion();
 }
 
@@ -313,6 +396,7 @@ export function allocateRun(pages: u32): u32 {
     if (length > pages) {
       binPush(found + pages, length - pages, lessDirty(PageMeta.of(found).dirty, pages));
     }
+    noteTaken(found, pages);
     return found;
   }
   // The last run may be free and end at the top: extend it instead of leaving it unused.
@@ -320,6 +404,7 @@ export function allocateRun(pages: u32): u32 {
   if (!ensureTop(pages - (topPage - start))) unreachable();
   if (start != topPage) binRemove(start);
   topPage = start + pages;
+  noteTaken(start, pages);
   return start;
 }
 
@@ -344,6 +429,8 @@ export function releaseRun(page: u32, length: u32): void {
     }
   }
   binPush(start, total, total);
+  markPages(page, length, false);
+  updateTightness();
 }
 
 /** Takes the `extra` pages that follow a run, from a free run or from the top. Returns false when they are in use. */
@@ -352,6 +439,7 @@ export function extendRun(page: u32, length: u32, extra: u32): bool {
   if (end == topPage) {
     if (!ensureTop(extra)) return false;
     topPage += extra;
+    noteTaken(end, extra);
     return true;
   }
   const after = PageMeta.of(end);
@@ -364,6 +452,7 @@ export function extendRun(page: u32, length: u32, extra: u32): bool {
   const dirty = after.dirty;
   binRemove(end);
   if (available > extra) binPush(end + extra, available - extra, lessDirty(dirty, extra));
+  noteTaken(end, extra);
   return true;
 }
 
@@ -399,6 +488,7 @@ export function takePurgeable(pages: u32, most: u32): usize {
       const meta = PageMeta.of(page);
       if (meta.dirty >= pages) {
         meta.dirty = takeDirty(meta.dirty, meta.length, pages, most);
+        markReturned(page + meta.dirty, <u32>(purgeBytes >> PAGE_SHIFT));
         return (<usize>(page + meta.dirty)) << PAGE_SHIFT;
       }
       page = meta.next;

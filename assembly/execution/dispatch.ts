@@ -36,6 +36,7 @@ import {
 } from "../base/frame";
 import { LongCommand } from "../base/long-command";
 import { beginCheckedAllocations, endCheckedAllocations } from "../base/memory";
+import { isMemoryTight } from "../base/pages";
 import { Stats } from "../base/stats";
 import { TimeSlice } from "../base/time-slices";
 import { Command, CommandFlag } from "../command-ids";
@@ -83,7 +84,7 @@ import {
   takeInput,
   unparseCommand,
 } from "./input";
-import { reserveMemory } from "./memory-reserve";
+import { reserveMemory, yieldsForRecovery } from "./memory-reserve";
 import { beginRecord, changeRecord, endRecord, recordExecEnd } from "./monitored";
 import {
   isHttp,
@@ -299,6 +300,10 @@ function checkAndRun(state: ClientState): i32 {
     replyArity(row);
     noteRejected(row);
     return refuse(state);
+  }
+  if (isMemoryTight && !runsAgain && yieldsForRecovery(row)) {
+    unparseCommand(state);
+    return Yield.Slice;
   }
   if (runsAgain) {
     // All checks were made before the command blocked, but the user may have lost rights since.

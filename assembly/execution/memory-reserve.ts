@@ -4,9 +4,11 @@ import { ClientFlag } from "../abi";
 import { ClientState } from "../base/client";
 import { Arg, argc, client, clientFlags } from "../base/frame";
 import { canAllocateAll } from "../base/memory";
+import { isMemoryTight } from "../base/pages";
 import { closeLargestClient } from "../base/pending-input";
-import { Command } from "../command-ids";
+import { Command, CommandFlag } from "../command-ids";
 import { CommandRow } from "../command-table";
+import { recoverBeforeWrite, recoverFor, STEP_WORK } from "../defrag/pace";
 import { freeForAllocation } from "../keyspace/eviction";
 import { Journal } from "../keyspace/journal";
 import { SlotDirectory } from "../keyspace/slot-directory";
@@ -64,7 +66,10 @@ function hasEnoughMemory(row: CommandRow): bool {
   const isLongValue = longest > LONG_VALUE && Arg.length(1) <= LONG_VALUE;
   // The value is in the journal once, since it needs no DEL, and it is not copied when its entry is rewritten.
   if (isLongValue && row.firstKey == row.lastKey) bytes -= longest;
-  if (bytes > MEMORY_MAX || !Journal.reserve(<usize>bytes)) return false;
+  if (bytes > MEMORY_MAX) return false;
+  // The journal may need as much again.
+  if (isMemoryTight || bytes > LONG_VALUE) recoverFor(<usize>min(bytes << 1, MEMORY_MAX));
+  if (!Journal.reserve(<usize>bytes)) return false;
   if (isLongValue && keepsValue(row.id) && ClientState.at(client).ownedArguments != 0) {
     bytes -= longest;
     longest = 0;
@@ -97,4 +102,18 @@ export function reserveMemory(row: CommandRow): bool {
     }
   }
   return true;
+}
+
+/**
+ * Lets a command that may write recover memory first, while memory is tight. Returns true if other clients should run
+ * before the command is tried again.
+ */
+export function yieldsForRecovery(row: CommandRow): bool {
+  const mayWrite = (row.flags & (CommandFlag.Write | CommandFlag.MayReplicate)) != 0;
+  if (!mayWrite && row.id != Command.Exec) return false;
+  // A command is parsed again after each step, which must not take longer than the step.
+  while (recoverBeforeWrite(STEP_WORK + argc)) {
+    if ((clientFlags & ClientFlag.Internal) == 0) return true;
+  }
+  return false;
 }

@@ -1,15 +1,17 @@
 /**
  * Decides whether a write must be delayed. `checks.ts` calls this for every write, and the engine returns
- * `Yield.Paused` if the write has to wait. There are two reasons:
+ * `Yield.Paused` if the write has to wait. There are three reasons:
  *
  * - A large value that a snapshot has not saved completely must not change, because the file must contain the data of a
  *   single moment. The snapshot saves that value next, and `src/node/persistence/snapshots.ts` then resumes the client.
  *   Deleting a whole key does not wait: the snapshot keeps deleted values until they are saved.
+ * - A snapshot holds too much memory on a full node (`snapshot/burden.ts`).
  * - A key that MIGRATE is sending must not change. `src/node/commands/migrate.ts` resumes the client.
  *
  * Reads do not wait. A script that may write waits before it begins: for the snapshot of the keys that it names, and
  * for every MIGRATE, because it may change other keys, too.
  */
+
 import { ClientFlag } from "../abi";
 import { ClientState } from "../base/client";
 import { Arg, argc, argv, client, clientFlags, setArguments } from "../base/frame";
@@ -20,6 +22,7 @@ import { slotOf } from "../keyspace/keyspace";
 import { MovingKeys } from "../keyspace/moving-keys";
 import { mustBeSavedFirst } from "../keyspace/snapshot-progress";
 import { QueuedCommand } from "../keyspace/transaction";
+import { waitsForMemory } from "../snapshot/burden";
 import { requestSaving } from "../snapshot/snapshot";
 import { Keys } from "./command-keys";
 import { runsScript, scriptCommandFlags } from "./script-flags";
@@ -53,6 +56,7 @@ function wouldChange(row: CommandRow, database: Database): bool {
     if ((scriptCommandFlags(row) & writes) == 0) return false;
     if (MovingKeys.any) return true;
   } else if ((row.flags & CommandFlag.Write) == 0) return false;
+  if (waitsForMemory()) return true;
   const flushes =
     row.id == Command.FlushAll || row.id == Command.FlushDb || row.id == Command.SwapDb;
   if (flushes) return MovingKeys.any;

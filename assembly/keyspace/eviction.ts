@@ -21,6 +21,7 @@ import { LongCommand } from "../base/long-command";
 import { alloc, canAllocate, free, inputReservedBytes, usedMemory } from "../base/memory";
 import { memoryLeft, memoryMax, memoryNearlyFull } from "../base/pages";
 import { randomBelow } from "../base/random";
+import { recoverableBytes } from "../base/sparse-slabs";
 import { Stats } from "../base/stats";
 import { Gate, MaxMemoryPolicy, Setting } from "../settings";
 import { SnapshotOutput } from "../snapshot/output";
@@ -35,12 +36,11 @@ import {
   releaseUnused,
 } from "./database";
 import { Entry } from "./entry";
-import { freeSomeGarbage } from "./flush";
+import { canFreeGarbage, freeSomeGarbage, lazyFree } from "./flush";
 import { HiddenSlots } from "./hidden-slots";
 import { isImportMode } from "./import-mode";
 import { Journal } from "./journal";
 import { deleteFound, lfuDecayed, lfuPolicy, slotOf } from "./keyspace";
-import { freeGarbage, hasGarbage } from "./lazy-free";
 import { notify } from "./notify";
 import { SAMPLE_MAX, Sample, sampleKeys } from "./sample";
 import { SnapshotMarks } from "./snapshot-marks";
@@ -63,7 +63,7 @@ const pool: usize = memory.data(16 * 24, 16);
 let poolCount: u32 = 0;
 /** Database from which a random policy takes its next key. */
 let nextDatabase: u32 = 0;
-/** Elements of large values that are freed per step. */
+/** Flushed keys, or elements of large values, that are freed per step. */
 const GARBAGE_BUDGET: u32 = 1024;
 /** When memory is short, at most this many attempts evict keys, and each of them at most `SHORTAGE_KEYS`. */
 const SHORTAGE_TRIES: u32 = 64;
@@ -96,8 +96,8 @@ function candidate(index: u32): Candidate {
 
 /**
  * Returns how many bytes of the engine's memory data may take. A sixteenth remains free for input and for the work of
- * commands. When fragmentation leaves less than that, the limit is lower, so that some data is evicted and pages become
- * free.
+ * commands. When even defragmentation would leave less than that, the limit is lower, so that some data is evicted and
+ * pages become free.
  */
 export function dataMax(): f64 {
   return dataMaxAfterFreeing(0);
@@ -109,7 +109,8 @@ const KEPT_SHARE: f64 = 1.0 / 16;
 function dataMaxAfterFreeing(bytes: f64): f64 {
   const most = memoryMax();
   const kept = most * KEPT_SHARE;
-  const left = memoryLeft() + <f64>inputReservedBytes + bytes;
+  let left = memoryLeft() + <f64>inputReservedBytes + bytes;
+  if (left < kept) left += <f64>recoverableBytes();
   if (left >= kept) return most - kept;
   const least = kept / 4;
   return ((most - kept) * max<f64>(left - least, 0)) / (kept - least);
@@ -223,8 +224,8 @@ export function evict(): EvictionResult {
   releaseUnused();
   while (overLimit()) {
     if (left-- == 0) return continueLater();
-    if (hasGarbage()) {
-      freeGarbage(GARBAGE_BUDGET);
+    if (canFreeGarbage()) {
+      lazyFree(GARBAGE_BUDGET);
       continue;
     }
     const hidden = hiddenBytes();

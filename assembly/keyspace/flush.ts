@@ -2,8 +2,9 @@
  * Emptying databases. A flushed database is replaced by an empty one at once. The old one is freed immediately, or
  * lazily, in slices between event loop iterations. It is kept while a running snapshot still reads it.
  */
+
 import { Stat } from "../abi";
-import { canAllocate } from "../base/memory";
+import { canAllocate, usedMemory } from "../base/memory";
 import { Stats } from "../base/stats";
 import { signalDatabase } from "./blocking";
 import {
@@ -13,10 +14,12 @@ import {
   databaseExists,
   existingCount,
   freeDatabase,
+  nextExisting,
   releaseUnused,
   replaceDatabase,
 } from "./database";
-import { freeGarbage } from "./lazy-free";
+import { freeGarbage, hasGarbage } from "./lazy-free";
+import { SnapshotMarks } from "./snapshot-marks";
 import { invalidateDatabase } from "./tracking";
 import { freeEntries } from "./walk";
 import { exchangeBytes, exchangeWatchers, touchDatabase } from "./watch";
@@ -30,6 +33,8 @@ const GARBAGE_MAX: u32 = 64;
 let firstGarbage: usize = 0;
 let garbageCount: u32 = 0;
 let keepsFlushed: bool = false;
+/** The part of `SnapshotMarks.keptBytes` that is in flushed databases. */
+let keptBytes: f64 = 0;
 
 /** Called for a database that is freed although the snapshot still needs it. */
 let freedEarlyHook: (database: Database) => void = ignoreFreed;
@@ -43,6 +48,20 @@ export function onDatabaseFreedEarly(hook: (database: Database) => void): void {
 /** While this is on, flushed databases are kept for the snapshot. */
 export function keepFlushedDatabases(on: bool): void {
   keepsFlushed = on;
+  SnapshotMarks.keptBytes -= keptBytes;
+  keptBytes = 0;
+}
+
+/** Counts a database as memory of the snapshot instead of as data. Its size is estimated from its share of the keys. */
+function countAsKept(database: Database): void {
+  let keys: f64 = 0;
+  for (let index = nextExisting(0); index < countDatabases(); index = nextExisting(index + 1)) {
+    keys += <f64>databaseAt(index).keys;
+  }
+  const dataBytes = max(<f64>usedMemory() - SnapshotMarks.keptBytes, 0);
+  const bytes = floor((dataBytes * <f64>database.keys) / keys);
+  keptBytes += bytes;
+  SnapshotMarks.keptBytes += bytes;
 }
 
 /** Empties the database with that index; -1: all databases. */
@@ -68,6 +87,7 @@ function flushOne(index: u32, lazily: bool): void {
     freeEntries(database, u32.MAX_VALUE);
     return;
   }
+  if (keepsFlushed && database.savedPosition >= 0) countAsKept(database);
   const fresh = replaceDatabase(database);
   exchangeWatchers(database, fresh);
   retire(database, lazily);
@@ -107,7 +127,13 @@ export function lazyFree(budget: u32): u32 {
   return <u32>Stats.get(Stat.LazyfreePending);
 }
 
-/** Frees some garbage because memory is short. Returns false when nothing is left to free. */
+/** Frees some garbage because memory is short. Returns false when there was none. */
 export function freeSomeGarbage(): bool {
-  return lazyFree(4096) != 0;
+  if (!canFreeGarbage()) return false;
+  lazyFree(4096);
+  return true;
+}
+
+export function canFreeGarbage(): bool {
+  return hasGarbage() || (garbageCount != 0 && !keepsFlushed);
 }

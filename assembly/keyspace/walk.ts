@@ -169,8 +169,8 @@ export function freeEntries(database: Database, budget: u32): u32 {
 /** The result is stored so that the compiler keeps the loads. */
 let touched: u32 = 0;
 
-/** Loads what is needed to free the entries of a bucket, so that the processor handles the cache misses in parallel. */
-function prefetchEntries(bucket: usize, taken: i32): void {
+/** Loads what is needed to free or move the entries of a bucket, so that the processor handles the cache misses in parallel. */
+export function prefetchEntries(bucket: usize, taken: i32): void {
   let sum: u32 = 0;
   for (let left = taken; left != 0; left &= left - 1) {
     const e = load<usize>(bucket + 16 + ((<usize>ctz(left)) << 2));

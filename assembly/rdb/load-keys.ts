@@ -7,6 +7,7 @@ import { LoadMode, LoadStatus } from "../abi";
 import { copyBytes } from "../base/bytes";
 import { isReplica, Settings } from "../base/frame";
 import { alloc, canAllocate, free, usableSize } from "../base/memory";
+import { isMemoryTight, targetPages, usedPages } from "../base/pages";
 import { adoptAside, asideDatabase, createAside, dropAside } from "../keyspace/aside";
 import {
   countDatabases,
@@ -18,6 +19,7 @@ import {
   removeFound,
 } from "../keyspace/database";
 import { valueBytes as bytesOfValue, freeEntry } from "../keyspace/entry";
+import { freeSomeGarbage } from "../keyspace/flush";
 import { isImportMode } from "../keyspace/import-mode";
 import { Journal } from "../keyspace/journal";
 import { journalExpired } from "../keyspace/keyspace";
@@ -102,6 +104,15 @@ function selectedDatabase(): Database {
   if ((mode & LoadMode.Aside) == 0) return databaseAt(selected);
   const known = asideDatabase(selected);
   return changetype<Database>(known != 0 ? known : createAside(selected));
+}
+
+/**
+ * Frees deleted data while memory is tight. Returns false if the load must fail, because it keeps the old data and both
+ * together exceed the budget.
+ */
+export function makeRoomToLoad(): bool {
+  while (isMemoryTight && freeSomeGarbage());
+  return (mode & (LoadMode.Check | LoadMode.Aside)) == 0 || usedPages() <= targetPages;
 }
 
 /** Reads a key of this type: a string with its value, any other type with the beginning of its value. */

@@ -25,6 +25,7 @@ import {
   endKeys,
   endValue,
   loadNow,
+  makeRoomToLoad,
   NextKey,
   noteExpiry,
   readElement,
@@ -98,6 +99,7 @@ export function loadsFile(): bool {
 
 /** Returns the address where the host writes the next `length` bytes, or 0 when memory cannot grow. */
 export function loadReserve(length: u32): usize {
+  if (!makeRoomToLoad()) return 0;
   if (start > 0) {
     memory.copy(buffer, buffer + start, filled - start);
     filled -= start;

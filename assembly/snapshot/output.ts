@@ -6,7 +6,7 @@
  * saved are written to `side`, which is appended to `main` after the value.
  */
 import { ByteStream } from "../base/frame";
-import { alloc, canAllocate, free } from "../base/memory";
+import { alloc, canAllocate, free, resize } from "../base/memory";
 import { crc64 } from "../rdb/crc64";
 
 /** A stream of this length becomes a block. */
@@ -136,7 +136,9 @@ function seal(toSide: bool): bool {
   const ptr = alloc(offsetof<Block>());
   const block = Block.at(ptr);
   block.next = 0;
-  block.base = stream.base;
+  // Unused capacity would count as data. A long run shrinks in place.
+  const isLong = stream.length >= BLOCK_BYTES;
+  block.base = isLong ? resize(stream.base, stream.length, stream.length) : stream.base;
   block.length = stream.length;
   const before = toSide ? sideLast : last;
   if (before != 0) Block.at(before).next = ptr;

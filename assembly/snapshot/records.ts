@@ -80,6 +80,10 @@ export class SnapshotRecords {
     return currentEntry == e;
   }
 
+  @inline static pointsTo(e: usize): bool {
+    return currentEntry == e || waitedFor == e;
+  }
+
   /** Whether there is a current big value, or one that must be saved before the walk continues. */
   @inline static get pending(): bool {
     return currentEntry != 0 || waitedFor != 0 || keptFirst != 0;

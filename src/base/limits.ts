@@ -328,6 +328,17 @@ export const saveCheckPeriodMs = 1000;
 export const purgePeriodMs = 1000;
 export const purgeSliceMs = 1;
 
+/** Defragmentation in the background works for this many milliseconds, and then rests for that many. */
+export const defragSliceMs = 1;
+export const defragRestMs = 9;
+
+/** The part of a node's budget that each of the host's buffers for writes may use, and its least size. */
+export const bufferShare = 1 / 32;
+export const bufferBytesMin = 1024 * 1024;
+
+/** Writes wait at most this many milliseconds for a snapshot to release memory. Then the snapshot fails. */
+export const snapshotBurdenMsMax = 2000;
+
 /**
  * MIGRATE writes payloads for `migrationSliceMs` per turn, in steps of about `migrationStepBytes`, while the target has
  * not confirmed more than `migrationAheadBytes`. It keeps a connection for `migrationConnectionMs`

@@ -398,6 +398,11 @@ export class Engine {
     return this.wasm.lazyFree(budget);
   }
 
+  /** Does a short step of defragmentation, or returns free pages. Returns false if there was nothing to do. */
+  recoverMemory(): boolean {
+    return this.wasm.recoverMemory() === 1;
+  }
+
   /** Continues to resize hash tables. Returns true if there is more to do. */
   resizeTables(budget: number): boolean {
     return this.wasm.resizeTables(budget) === 1;

@@ -15,6 +15,8 @@ export interface EngineExports {
   isMemoryLimited(): number;
   /** See `assembly/base/ceiling.ts`. */
   setCeiling(dataBytes: number, budgetBytes: number): void;
+  /** Lets the engine release free memory in pages of this size. Must be called before `init`. */
+  setSystemPage(bytes: number): void;
   /** After `inputReserve` has returned 0: 1 if memory was short, 0 if the client has exceeded its own limit. */
   inputLackedMemory(): number;
   framePtr(): number;
@@ -143,6 +145,8 @@ export interface EngineExports {
   expireCycleExamined(): number;
   /** Runs one slice of lazy freeing, which frees up to `budget` keys. Returns how many are left. */
   lazyFree(budget: number): number;
+  /** Does a step of defragmentation, or returns free pages. Returns 0 if there was nothing to do. */
+  recoverMemory(): number;
   resizeTables(budget: number): number;
   /**
    * Writes facts about the key in argument `index` of the current host command to the output region: the words of
@@ -209,6 +213,10 @@ export interface EngineExports {
   snapshotNextUrgent(budget: number): number;
   /** Returns 1 if a client waits for a value to be saved. */
   snapshotHasWaitingClient(): number;
+  /** Returns 1 if writes must wait until the snapshot has released memory. */
+  snapshotHoldsTooMuch(): number;
+  /** Returns 1 if a write was held for that reason since the last call. */
+  snapshotTakeHeldWrite(): number;
   /**
    * Sets the output region to the waiting bytes, including those that writes have added since. Returns their length.
    */

@@ -14,7 +14,15 @@ const ampleBytes = 16 * 2 ** 30;
 /** Under a limit, a sixteenth of it stays free. Lua takes 16 MiB for scripts, and as much for functions. */
 const reserveBytes = { least: 24 << 20, usual: 64 << 20, most: 256 << 20 };
 
+/** The means by which the engine returns free memory to the system at once, when its budget is nearly used. */
+export interface SystemPages {
+  /** Returns the size of the system's pages, or 0 if they cannot be released. */
+  sizeIn(memory: Uint8Array): number;
+  release(memory: Uint8Array, address: number, length: number): void;
+}
+
 export interface InstanceOptions {
+  readonly systemPages?: SystemPages;
   /** The limit of the process's addresses, if it has one. */
   readonly addressBytes?: number | undefined;
   /** With a clock, the engine notices that a call has taken long, and returns for a new time. */
@@ -34,10 +42,14 @@ export interface EngineInstance {
  */
 export function instantiate(
   module: WebAssembly.Module,
-  { addressBytes = ampleBytes, wallMs = () => 0 }: InstanceOptions = {},
+  { addressBytes = ampleBytes, wallMs = () => 0, systemPages }: InstanceOptions = {},
 ): EngineInstance {
   const guard = new ReplyGuard();
-  const views = { renew: (): void => memory.renew() };
+  const views = {
+    renew: (): void => memory.renew(),
+    release: (address: number, length: number): void =>
+      systemPages?.release(memory.bytes, address >>> 0, length >>> 0),
+  };
   const imports = { clock: { wallMs }, guard: guard.imports, views };
   const instance = new WebAssembly.Instance(module, imports);
   const wasm = instance.exports as unknown as EngineExports;
@@ -48,6 +60,7 @@ export function instantiate(
     if (pages < pagesMax) wasm.limitMemory(Math.floor((pages * 16) / 17));
   }
   const memory = new EngineMemory(wasm);
+  wasm.setSystemPage(systemPages?.sizeIn(memory.bytes) ?? 0);
   return { wasm, memory, guard };
 }
 

@@ -55,6 +55,16 @@ export class Snapshot {
     return this.outcome(this.modules.wasm.snapshotNextUrgent(budget));
   }
 
+  /** True if memory is short and the snapshot holds much of it. Writes then get `Yield.Paused`. */
+  get holdsTooMuch(): boolean {
+    return this.modules.wasm.snapshotHoldsTooMuch() === 1;
+  }
+
+  /** Returns true if a write was held because of `holdsTooMuch` since the last call. */
+  takeHeldWrite(): boolean {
+    return this.modules.wasm.snapshotTakeHeldWrite() === 1;
+  }
+
   /** True if a client waits for a value to be saved: its last call returned `Yield.Paused`. */
   get hasWaitingClient(): boolean {
     return this.modules.wasm.snapshotHasWaitingClient() === 1;

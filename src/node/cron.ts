@@ -1,4 +1,5 @@
 /** Runs a node's periodic background work, like serverCron in Redis. */
+
 import { Client as Field, Stat } from "../../assembly/abi.ts";
 import { Gate } from "../../assembly/settings.ts";
 import {
@@ -13,6 +14,7 @@ import {
 } from "../base/limits.ts";
 import { type Client, ClientState } from "./clients/client.ts";
 import type { Commons } from "./commons.ts";
+import { Defrag } from "./defrag.ts";
 import type { Execution } from "./execution/execution.ts";
 
 /** A periodic task that a higher-level component registers with the cron. */
@@ -37,6 +39,7 @@ export class Cron {
   activeExpire = true;
   /** Set while a node of a site does not know the time. */
   holdsExpiry = false;
+  private readonly defrag: Defrag;
   private readonly tasks: CronTask[] = [];
   private readonly clientQueue: Client[] = [];
   /** Monotonic times: of the last look at due keys, of the next one by a timer, and until which the next round may wait. */
@@ -56,6 +59,7 @@ export class Cron {
     private readonly node: Commons,
     private readonly execution: Execution,
   ) {
+    this.defrag = new Defrag(node);
     execution.dueChanged.add(() => this.planLook());
   }
 
@@ -148,6 +152,7 @@ export class Cron {
     this.lookAtDueKeys();
     node.lazyFree.begin();
     this.resizeTables();
+    this.defrag.begin();
     this.execution.afterChanges();
     if (nowMs - this.lastPurgeMs >= purgePeriodMs) this.purge(nowMs);
   }

@@ -66,6 +66,7 @@ export function openDataServices(node: BareNode, tls?: ServerTls, loop?: PolledL
     onSlice: (tookMs) => node.diagnostics.latencyMonitor.add("snapshot", tookMs),
   });
   node.pauses.snapshotAwaited.add(() => snapshots.prioritize());
+  node.cron.add(snapshots);
   const onJournal = (): void => node.journal.schedule();
   const loader = new DatasetLoader({ engine, clock, log, soon, onJournal, pace, libraries });
   const connectWith =

@@ -31,6 +31,8 @@ export function dictNew(keyOffset: u32): usize {
   SegmentCell.set(d, newBuckets(1), 1, 0);
   store<u32>(d, 0, 8);
   store<u32>(d, keyOffset, 12);
+  // The salt follows from the first address, and stays when defragmentation moves the table.
+  store<u16>(d, <u16>((d >> 4) % 65521) + 1, 14);
   return d;
 }
 

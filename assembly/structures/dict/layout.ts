@@ -2,7 +2,7 @@
  * The memory layout of the hash table of dict.ts, and access to its parts.
  *
  *   table      +0 cell (see below; with a directory: its address, and the progress of `dictTakeAny`)
- *              +8 u32 records   +12 u8 key offset   +13 u8 depth of the directory (0: none)
+ *              +8 u32 records   +12 u8 key offset   +13 u8 depth of the directory (0: none)   +14 u16 seed of the salt
  *   directory  +0 u32 segments that are as deep as the directory   +8 1 << depth cells
  *   cell       +0 u32 address of the buckets   +4 u32 number of buckets << 8 | depth of the segment
  *   bucket     +0 12 x u8 tag (0: free)   +14 u8 overflow   +16 12 x u32 record
@@ -30,7 +30,7 @@ export class Dict {
     return load<u8>(d, 13);
   }
   @inline static salt(d: usize): u32 {
-    return (<u32>(d >> 3) * 0x9e3779b1) | 1;
+    return (((<u32>load<u16>(d, 14)) << 1) * 0x9e3779b1) | 1;
   }
   @inline static keyPtr(d: usize, record: usize): usize {
     return record + <usize>load<u8>(d, 12);

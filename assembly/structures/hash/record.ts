@@ -58,6 +58,10 @@ export class FieldRecord {
     const word = load<u32>(r, 4);
     return (word & OUT_OF_LINE) != 0 ? <usize>(word & ~FLAGS) : 0;
   }
+  /** Sets the address of an outline value that has moved. */
+  @inline static setRaw(r: usize, raw: usize): void {
+    store<u32>(r, <u32>raw | (load<u32>(r, 4) & FLAGS), 4);
+  }
 }
 
 function recordSize(fieldLength: u32, valueLength: u32, expires: bool): usize {

@@ -41,6 +41,9 @@ export class TreeCell {
   @inline static value(node: usize, index: u32): usize {
     return load<usize>(TreeCell.of(node, index), 16);
   }
+  @inline static valuePlace(node: usize, index: u32): usize {
+    return TreeCell.of(node, index) + 16;
+  }
   @inline static put(node: usize, index: u32, high: u64, low: u64, value: usize): void {
     const cell = TreeCell.of(node, index);
     store<u64>(cell, high);

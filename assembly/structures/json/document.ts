@@ -3,8 +3,10 @@
  * (`outline.ts`). In a large document, the root value is followed by the address of its `Shelf`, or 0. The shelf lists
  * the outlines: a count, and then, in order, each container's offset and the address of its outline.
  */
+
 import { copyBytes } from "../../base/bytes";
 import { alloc, canAllocate, free, resize, usableSize } from "../../base/memory";
+import { relocate } from "../../base/sparse-slabs";
 import { Outline, scanMembers } from "./outline";
 import { Work } from "./scratch";
 import { checkJson, Json } from "./value";
@@ -31,6 +33,15 @@ export class Shelf {
   static give(document: usize, shelf: usize): void {
     if (Json.size(document) < SHELF_BYTES_MIN) freeShelf(shelf);
     else store<usize>(Json.end(document), shelf);
+  }
+
+  /** Defragments the shelf and its outlines. */
+  static relocate(document: usize): void {
+    const shelf = relocate(Shelf.of(document));
+    Shelf.give(document, shelf);
+    for (let i: u32 = 0; i < countOn(shelf); i++) {
+      putOn(shelf, i, offsetOn(shelf, i), relocate(outlineOn(shelf, i)));
+    }
   }
 
   static drop(document: usize): void {

@@ -49,6 +49,12 @@ export class Quicklist {
 
 if (offsetof<Quicklist>() != 16) ERROR("Quicklist has 16 bytes");
 
+/** The node at which defragmentation continues in a list. It becomes 0 when that node is freed. */
+export class ListBookmark {
+  static list: usize = 0;
+  static node: usize = 0;
+}
+
 /** Creates an empty list with the configured node size. */
 export function newQuicklist(): usize {
   return quicklistWithFill(
@@ -121,6 +127,7 @@ export function removeNode(list: Quicklist, ptr: usize): void {
   if (node.next == 0) list.tail = node.previous;
   else QuickNode.at(node.next).previous = node.previous;
   list.count -= node.count;
+  if (ptr == ListBookmark.node) ListBookmark.node = 0;
   free(node.data);
   free(ptr);
 }

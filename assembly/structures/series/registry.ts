@@ -22,6 +22,9 @@ export class Registry {
   @inline static seriesAt(index: u32): usize {
     return load<usize>(cells + index * CELL, 8);
   }
+  @inline static setSeries(index: u32, series: usize): void {
+    store<usize>(cells + index * CELL, series, 8);
+  }
   @inline static setBits(index: u32, bits: u64): void {
     store<u64>(cells + index * CELL, bits);
   }
@@ -40,7 +43,7 @@ export class Registry {
       cells = index == 0 ? alloc(capacity * CELL) : resize(cells, index * CELL, capacity * CELL);
     }
     Registry.setBits(index, 0);
-    store<usize>(cells + index * CELL, series, 8);
+    Registry.setSeries(index, series);
     return index;
   }
 

@@ -80,6 +80,13 @@ export class NodeEntry {
   @inline static child(node: usize, at: u32): usize {
     return load<usize>(node + ((<usize>at) << 2), CHILDREN);
   }
+  /** These two return where the address of a record or a child is stored. */
+  @inline static leafPlace(leaf: usize, at: u32): usize {
+    return leaf + ((<usize>at) << 2) + LEAF_RECORDS;
+  }
+  @inline static childPlace(node: usize, at: u32): usize {
+    return node + ((<usize>at) << 2) + CHILDREN;
+  }
   @inline static below(node: usize, at: u32): u32 {
     return load<u32>(node + ((<usize>at) << 2), COUNTS);
   }

@@ -2,11 +2,13 @@
  * Creates the engine within the process's resource limits, and provides the messages that explain when a limit prevents
  * allocating memory or compiling code.
  */
+
 import { isRefusal } from "../../base/bytes/allocation.ts";
 import { Engine } from "../../engine/engine.ts";
 import { instantiate } from "../../engine/instantiate.ts";
 import { describeBound, type MemoryBound } from "../../node/stats/memory-limit.ts";
 import { addressLimit } from "../process/machine-memory.ts";
+import { systemPages } from "../process/release-memory.ts";
 import { engineAddresses, preventsCompiling } from "../process/reservations.ts";
 
 function adviceFor({ source }: MemoryBound): string {
@@ -27,7 +29,7 @@ export function startEngine(
   const addresses = addressLimit();
   const addressBytes = addresses && engineAddresses(addresses, holdsData);
   try {
-    const instance = instantiate(module, { addressBytes, wallMs });
+    const instance = instantiate(module, { addressBytes, wallMs, systemPages });
     return { engine: new Engine(options, instance), addresses };
   } catch (reason) {
     const note = shortageNote(reason);

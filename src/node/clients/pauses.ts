@@ -106,7 +106,8 @@ export class Pauses {
   /** Records a client whose next command is held: by a pause, or until the snapshot has saved the value that it changes. */
   hold(client: Client): void {
     this.held.add(client);
-    if (this.modules.engine.snapshot.hasWaitingClient) this.snapshotAwaited.notify();
+    const { snapshot } = this.modules.engine;
+    if (snapshot.takeHeldWrite() || snapshot.hasWaitingClient) this.snapshotAwaited.notify();
   }
 
   /** Runs the held commands again. Those that still have to wait are held again. */

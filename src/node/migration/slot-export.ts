@@ -194,7 +194,8 @@ export class SlotExport {
     if (this.held === undefined) this.link.write(copy);
     else this.held.push(copy);
     this.heldBytes += this.held === undefined ? 0 : copy.length;
-    if (this.heldBytes + this.link.unsentBytes > exportHeldBytesMax) {
+    const bytesMax = Math.min(exportHeldBytesMax, this.node.limits.shareBytes);
+    if (this.heldBytes + this.link.unsentBytes > bytesMax) {
       this.end("failed", "The target is too slow: too many writes are waiting to be sent to it");
     }
   }

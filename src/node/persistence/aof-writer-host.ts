@@ -1,5 +1,7 @@
 /** Builds the `AofWriterHost` that `AppendOnly` passes to each new writer. */
+
 import type { Commons } from "../commons.ts";
+import { bufferShareBytes } from "../stats/buffer-share.ts";
 import type { AofWriterHost } from "./aof-writer.ts";
 import type { Snapshots } from "./snapshots.ts";
 
@@ -28,6 +30,9 @@ export function writerHost(
     get maySync() {
       if (configuration.get("cluster-durable")) return true;
       return !(snapshots.running && configuration.get("no-appendfsync-on-rewrite"));
+    },
+    get shareBytes() {
+      return bufferShareBytes(node.diagnostics);
     },
     monotonicMs: () => clock.monotonicMs(),
     takeOffset: () => {

@@ -6,6 +6,8 @@ import type { AppendFile } from "./append-files.ts";
 
 /** Small buffered writes are packed into shared blocks. Successive blocks get larger, up to this size. */
 const heldBlockBytes = 64 * 1024;
+/** While the disk refuses writes, the buffer may be this many times as large, because an overflow costs a rewrite. */
+const sharesAfterFailure = 3;
 
 /**
  * The value of `appendfsync`, or "durable" in durable mode. In that mode no reply is sent for bytes that are still
@@ -20,6 +22,8 @@ export interface AofWriterHost {
   readonly policy: SyncPolicy;
   /** False while `no-appendfsync-on-rewrite` forbids syncing. */
   readonly maySync: boolean;
+  /** The bytes that may wait for a busy disk on this machine, if that is less than `aofHeldBytesMax`. */
+  readonly shareBytes?: number;
   monotonicMs(): number;
   /** Passes all pending journal bytes to the writer, and returns the replication offset at their end. */
   takeOffset(): number;
@@ -145,8 +149,14 @@ export class AofWriter {
     const mustWait = this.isSyncing && this.host.policy !== "no";
     if (mustWait || this.previous !== undefined || this.heldBytes > 0) this.hold(bytes);
     else if (!this.write(bytes)) this.hold(bytes);
-    if (this.heldBytes <= aofHeldBytesMax || (!this.hasFailed && this.writeHeld())) return;
-    this.lose("overflow", this.writeFailure ?? "");
+    if (!this.holdsMoreThan(1) || (!this.hasFailed && this.writeHeld())) return;
+    if (this.holdsMoreThan(sharesAfterFailure)) this.lose("overflow", this.writeFailure ?? "");
+  }
+
+  private holdsMoreThan(shares: number): boolean {
+    if (this.heldBytes === 0) return false;
+    const { shareBytes = aofHeldBytesMax } = this.host;
+    return this.heldBytes > Math.min(shares * shareBytes, aofHeldBytesMax);
   }
 
   private hold(bytes: Uint8Array): void {

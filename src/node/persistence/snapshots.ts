@@ -1,6 +1,7 @@
 /** Drives the engine's incremental snapshots, on which saves, rewrites and full synchronizations are built. */
 import { Family, SnapshotForm } from "../../../assembly/abi.ts";
 import {
+  snapshotBurdenMsMax,
   snapshotSliceMs,
   snapshotStepBytesMax,
   snapshotStepBytesMin,
@@ -46,6 +47,9 @@ export interface SnapshotSink {
  * snapshot contains the data set as of `start`, because each value is saved before it is modified. If a value is too
  * large to save on the spot, the client that wants to modify it waits until it has been saved. While a client waits,
  * slices are longer and ignore backpressure from the sink.
+ *
+ * On a full node, all writes wait while the snapshot holds too much memory, and backpressure applies again. If that
+ * lasts for `snapshotBurdenMsMax`, the snapshot fails.
  */
 export class Snapshots {
   /** When the last snapshot was started. */
@@ -55,6 +59,8 @@ export class Snapshots {
   private scheduled = false;
   /** True if a client may be blocked until the snapshot has saved a value that its command needs. */
   private clientsWaiting = false;
+  /** Since when clients have been waiting for the snapshot to release memory. */
+  private burdenSinceMs: number | undefined;
   /** Approximate number of bytes to encode per step, adjusted to the time that steps take. */
   private stepBytes = snapshotStepBytesMin;
   /** A token for the artificial delay (`Pace`) that the next step is waiting for, if any. */
@@ -95,6 +101,7 @@ export class Snapshots {
     this.sink = sink;
     this.family = family;
     this.delay = undefined;
+    this.burdenSinceMs = undefined;
     this.schedule();
     return true;
   }
@@ -140,7 +147,16 @@ export class Snapshots {
     if (this.sink?.ready === true) this.schedule();
   }
 
-  /** Called when a client waits for a value that is not saved yet. */
+  /** Looks after waiting clients while the sink takes nothing. */
+  cron(): void {
+    if (this.clientsWaiting) this.schedule();
+  }
+
+  get slackMs(): number {
+    return this.clientsWaiting ? 0 : Number.POSITIVE_INFINITY;
+  }
+
+  /** Called when a client waits for a value that is not saved yet, or for memory. */
   prioritize(): void {
     if (this.sink === undefined) return;
     this.clientsWaiting = true;
@@ -183,14 +199,32 @@ export class Snapshots {
     while (this.sink !== undefined && clock.monotonicMs() < until) {
       if (this.delay !== undefined && !snapshot.hasWaitingClient) break;
       if (this.sink.ready) this.step(false);
-      else if (!snapshot.hasWaitingClient) break;
+      else if (!this.mayRunAhead) break;
       else this.runTimed(() => snapshot.nextUrgent(this.stepBytes));
+      if (!snapshot.holdsTooMuch) this.burdenSinceMs = undefined;
     }
     this.modules.onSlice?.(clock.monotonicMs() - startedMs);
+    this.limitBurden();
     this.releaseClients();
     if (this.sink === undefined) return;
     const mayContinue = this.sink.ready && this.delay === undefined;
-    if (mayContinue || snapshot.hasWaitingClient) this.schedule();
+    if (mayContinue || this.mayRunAhead) this.schedule();
+  }
+
+  /** True if output should be produced although the sink does not take it. */
+  private get mayRunAhead(): boolean {
+    const { snapshot } = this.modules.engine;
+    return snapshot.hasWaitingClient && !snapshot.holdsTooMuch;
+  }
+
+  private limitBurden(): void {
+    if (!this.clientsWaiting || !this.modules.engine.snapshot.holdsTooMuch) {
+      this.burdenSinceMs = undefined;
+      return;
+    }
+    const nowMs = this.modules.clock.monotonicMs();
+    this.burdenSinceMs ??= nowMs;
+    if (nowMs - this.burdenSinceMs >= snapshotBurdenMsMax) this.fail("out of memory");
   }
 
   /** Encodes and writes the next bytes. */
@@ -255,7 +289,8 @@ export class Snapshots {
    * Resumes the waiting clients once the engine reports that none of them needs to wait for the snapshot any longer.
    */
   private releaseClients(): void {
-    if (!this.clientsWaiting || this.modules.engine.snapshot.hasWaitingClient) return;
+    const { snapshot } = this.modules.engine;
+    if (!this.clientsWaiting || snapshot.hasWaitingClient || snapshot.holdsTooMuch) return;
     this.clientsWaiting = false;
     this.modules.onSaved();
   }

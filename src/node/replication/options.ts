@@ -46,8 +46,8 @@ function streamMemoryBytes(configuration: Configuration): number {
   return Math.min(streamMemoryBytesMax, ...limits.map((bytes) => bytes / 2));
 }
 
-/** Returns the options of the core from the configuration. */
-export function replicationOptions(node: PeerParts): ReplicationOptions {
+/** Returns the options of the core from the configuration, and from the result of `bufferShareBytes`. */
+export function replicationOptions(node: PeerParts, shareBytes: number): ReplicationOptions {
   const { configuration } = node;
   const { user, password } = peerLogin(node);
   return {
@@ -62,7 +62,7 @@ export function replicationOptions(node: PeerParts): ReplicationOptions {
     timeoutMs: configuration.get("repl-timeout") * 1000,
     pingPeriodSeconds: configuration.get("repl-ping-replica-period"),
     backlogBytes: configuration.get("repl-backlog-size"),
-    streamMemoryBytes: streamMemoryBytes(configuration),
+    streamMemoryBytes: Math.min(streamMemoryBytes(configuration), shareBytes),
     backlogTtlMs: configuration.get("repl-backlog-ttl") * 1000,
     disklessSync: configuration.get("repl-diskless-sync"),
     disklessSyncDelayMs: configuration.get("repl-diskless-sync-delay") * 1000,

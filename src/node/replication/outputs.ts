@@ -10,6 +10,10 @@ import type { BareNode } from "../bare-node.ts";
 import { type Client, ClientState } from "../clients/client.ts";
 import type { SnapshotFile, SnapshotFiles, SnapshotSource } from "../persistence/files.ts";
 import type { SnapshotSink } from "../persistence/snapshots.ts";
+import { bufferShareBytes } from "../stats/buffer-share.ts";
+
+/** If the stream cannot be spilled to files, a replica is disconnected when it needs this many `bufferShareBytes`. */
+const sharesWithoutFiles = 3;
 
 interface Spool {
   readonly id: number;
@@ -118,9 +122,13 @@ export class ReplicaOutputs {
    */
   check(): void {
     const core = this.modules.core();
+    const { configuration, diagnostics } = this.node;
+    const bytesMax =
+      configuration.get("repl-backlog-size") + sharesWithoutFiles * bufferShareBytes(diagnostics);
     for (const client of [...this.attached.values()]) {
       client.streamBytes = core.pendingBytes(client.id);
-      this.node.limits.checkOutput(client);
+      if (client.streamBytes > bytesMax) this.node.limits.closeForOutput(client);
+      else this.node.limits.checkOutput(client);
     }
     for (const [id, before] of this.unsent) {
       const now = this.attached.get(id)?.link.pendingBytes ?? 0;

@@ -1,4 +1,5 @@
 /** Connects the replication state machine in `src/replication/` to the node's engine, sockets and files. */
+
 import { Frame, Stat } from "../../../assembly/abi.ts";
 import { unreachable } from "../../base/assert.ts";
 import type { Prng } from "../../base/prng.ts";
@@ -26,6 +27,7 @@ import type { SavedHistory } from "../persistence/header.ts";
 import type { DatasetLoader } from "../persistence/loader.ts";
 import type { Persistence } from "../persistence/persistence.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
+import { bufferShareBytes } from "../stats/buffer-share.ts";
 import { Downstream } from "./downstream.ts";
 import { LazyLink } from "./lazy-link.ts";
 import { replicaGateDirectives, replicationDirectives, replicationOptions } from "./options.ts";
@@ -117,6 +119,8 @@ export class NodeReplication implements ReplicationStream {
   private readonly checkWaits = (): void =>
     this.node.clients.waits.check(this.node.clock.steadyMs());
   private readonly flushNow = (): void => this.flushReplicas();
+  /** The `bufferShareBytes` that the core knows. */
+  private shareBytes = Number.POSITIVE_INFINITY;
 
   constructor(
     private readonly node: BareNode,
@@ -204,7 +208,7 @@ export class NodeReplication implements ReplicationStream {
   private newCore(): ReplicationCore {
     const { node } = this;
     const core = new ReplicationCore({
-      options: replicationOptions(node),
+      options: replicationOptions(node, this.shareBytes),
       random: this.modules.random,
       nowMs: node.clock.steadyMs(),
       primary: this.primaryAtStart,
@@ -466,6 +470,7 @@ export class NodeReplication implements ReplicationStream {
     const { stats } = this.node.diagnostics;
     stats.replicationInput.sample(stats.replicationInputBytes, nowMs);
     stats.replicationOutput.sample(stats.replicationOutputBytes, nowMs);
+    if (this.shareBytes !== bufferShareBytes(this.node.diagnostics)) this.configure();
     if (this.outputs.count > 0) this.outputs.check();
     this.downstream.warnOfLaterCommands();
     this.downstream.warnOfModules();
@@ -604,11 +609,14 @@ export class NodeReplication implements ReplicationStream {
     this.upstream.readLazily(this.core.lazy.isLazy ? this.lazyLink : undefined);
   }
 
+  private configure(): undefined {
+    this.shareBytes = bufferShareBytes(this.node.diagnostics);
+    this.handle({ kind: "configure", changes: replicationOptions(this.node, this.shareBytes) });
+  }
+
   private watchConfiguration(): void {
     const { configuration } = this.node;
-    const configure = (): undefined => {
-      this.handle({ kind: "configure", changes: replicationOptions(this.node) });
-    };
+    const configure = (): undefined => this.configure();
     configuration.onChange(replicationDirectives, configure);
     this.node.access.secretChanged.add(configure);
     configuration.onChange(replicaGateDirectives, () => {

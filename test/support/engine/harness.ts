@@ -38,11 +38,12 @@ export async function startOneEngine(databases = 16, seed = 1): Promise<Instance
   return startEngine(await loadBuild(), databases, seed);
 }
 
-export function startEngine(build: Build, databases = 16, seed = 1): Instance {
+export function startEngine(build: Build, databases = 16, seed = 1, pageBytes = 4096): Instance {
   const exports = { ...build.exports, memory: build.memory };
   const wasm = exports as unknown as EngineExports;
   // A test may have wrapped the exports.
   build.views["wasm"] = wasm;
+  wasm.setSystemPage(pageBytes);
   const instance = { wasm, memory: build.views, guard: new ReplyGuard() };
   const engine = new Engine({ databases, seed: [seed, seed * 7 + 1] }, instance);
   engine.setCommands(engineRows);

@@ -68,6 +68,9 @@ export const hostCalls: readonly HostCall[] = [
   ({ engine, prng }) => {
     engine.lazyFree(1 + prng.below(10_000));
     engine.resizeTables(1 + prng.below(1000));
+    engine.recoverMemory();
+    engine.snapshot.holdsTooMuch;
+    engine.snapshot.takeHeldWrite();
     engine.purge(4, () => true);
   },
   ({ engine, twin, prng }) => {

@@ -74,7 +74,10 @@ export async function loadBuild(name = buildNames[0]!, wallMs = () => 0): Promis
   const instance = new WebAssembly.Instance(await moduleOf(name), {
     clock: { wallMs },
     guard: guard.imports,
-    views: { renew: () => views.renew() },
+    views: {
+      renew: () => views.renew(),
+      release: (address: number, length: number) => views.view(address, length).fill(0),
+    },
   });
   const views = new EngineMemory(instance.exports);
   const memory = instance.exports["memory"] as WebAssembly.Memory;

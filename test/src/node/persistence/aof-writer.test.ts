@@ -58,7 +58,7 @@ test("how long writes and syncs take, and whether the disk was busy", () => {
 });
 
 /** A writer with `appendfsync always` whose syncs in the background end when the test says so. */
-function slowWriter() {
+function slowWriter(shareBytes?: number) {
   const calls: string[] = [];
   const running: ((failure: string | undefined) => void)[] = [];
   const file = (name: string): AppendFile => ({
@@ -71,6 +71,7 @@ function slowWriter() {
   let offset = 0;
   const writer = new AofWriter(file("first"), {
     policy: "always",
+    shareBytes,
     maySync: true,
     monotonicMs: () => 0,
     takeOffset: () => ++offset,
@@ -119,4 +120,13 @@ test("short writes that a sync has held reach the file whole, with few calls", (
   endSync();
   expect(Buffer.concat(written).equals(Buffer.concat(parts))).toBe(true);
   expect(written.length).toBeLessThan(20);
+});
+
+test("no more than the node's share waits for a busy disk", () => {
+  const { writer } = slowWriter(1000);
+  writer.startSync();
+  writer.append(new Uint8Array(1000));
+  expect(writer.bufferBytes).toBe(1000);
+  writer.append(new Uint8Array(1));
+  expect([writer.bufferBytes, writer.isLost]).toEqual([0, false]);
 });

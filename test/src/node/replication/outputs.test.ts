@@ -33,3 +33,19 @@ test("a thousand replicas that do not read their snapshot hold less than 100 MB"
   expect(outputs.heldBytes).toBeGreaterThan(0);
   expect(outputs.heldBytes).toBeLessThan(100_000_000);
 });
+
+test("a stream that cannot go to files takes only a part of the node's memory", () => {
+  const closed = [];
+  const node = {
+    execution: { flushOutput() {} },
+    clients: { makeReplica() {} },
+    configuration: { get: () => 1 << 20 },
+    diagnostics: { memoryWatch: { budgetBytes: 192 << 20 } },
+    engine: { setClientFlag() {} },
+    limits: { checkOutput() {}, closeForOutput: ({ id }) => closed.push(id) },
+  };
+  const outputs = new ReplicaOutputs(node, { core: () => ({ pendingBytes: (id) => id << 20 }) });
+  for (const id of [19, 20]) outputs.attach({ id });
+  outputs.check();
+  expect(closed).toEqual([20]);
+});
