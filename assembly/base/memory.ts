@@ -14,7 +14,9 @@
  * `alloc` traps when memory is exhausted. Callers check `canAllocate` first (dispatch does so for each command).
  * Design after "mimalloc: Free List Sharding in Action" (2019) and jemalloc's size classes.
  */
+
 import { VERIFY } from "../config";
+import { isLongMove, moveLong } from "./long-move";
 import {
   allocateRun,
   canAllocateRun,
@@ -388,7 +390,8 @@ export function resize(ptr: usize, kept: usize, size: usize): usize {
   if (roundedSize(size) == usable) return ptr;
   if (size > SMALL_MAX && usable > SMALL_MAX && resizeLarge(ptr, size)) return ptr;
   const target = alloc(size);
-  memory.copy(target, ptr, kept);
+  if (isLongMove(kept)) moveLong(target, ptr, kept);
+  else memory.copy(target, ptr, kept);
   free(ptr);
   return target;
 }

@@ -108,11 +108,12 @@ function selectedDatabase(): Database {
 
 /**
  * Frees deleted data while memory is tight. Returns false if the load must fail, because it keeps the old data and both
- * together exceed the budget.
+ * together nearly fill the budget.
  */
 export function makeRoomToLoad(): bool {
   while (isMemoryTight && freeSomeGarbage());
-  return (mode & (LoadMode.Check | LoadMode.Aside)) == 0 || usedPages() <= targetPages;
+  if ((mode & (LoadMode.Check | LoadMode.Aside)) == 0) return true;
+  return usedPages() <= targetPages - (targetPages >> 4);
 }
 
 /** Reads a key of this type: a string with its value, any other type with the beginning of its value. */
@@ -126,7 +127,7 @@ export function readKey(type: u32): bool {
   const owned = RdbString.owned;
   let done: bool;
   if (type == RdbType.String) {
-    const e = readStringEntry(key, length, expiryToStore(), clockToStore());
+    const e = readStringEntry(key, length, expiryToStore(), clockToStore(), true);
     done = e != 0 && putEntry(key, length, e);
   } else {
     done = keepKey(key, length) && beginValue(type);

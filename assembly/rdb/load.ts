@@ -7,7 +7,6 @@ import { LoadStatus } from "../abi";
 import { publishFrame, Settings, setNow } from "../base/frame";
 import { alloc, canAllocate, free, resize } from "../base/memory";
 import { Setting } from "../settings";
-import { crc64 } from "./crc64";
 import {
   Opcode,
   RDB_VERSION_CHECKSUM,
@@ -19,6 +18,7 @@ import {
 import { HashTemplates } from "./hash-template";
 import { ImportingSlots } from "./importing-slots";
 import { LeftOut } from "./left-out";
+import { LoadChecksum } from "./load-checksum";
 import {
   beginKeys,
   dropKey,
@@ -53,6 +53,8 @@ enum Part {
 
 const SIGNATURE_BYTES: usize = 9;
 const BUFFER_START: usize = 65536;
+/** After a long record, the buffer shrinks to this size. */
+const BUFFER_KEPT: usize = 4 << 20;
 const BUFFER_MAX: u64 = 3 << 30;
 /** "REDI" and "S"; "VALK" and "EY". */
 const REDIS_HEAD: u32 = 0x49444552;
@@ -72,7 +74,6 @@ let part: Part = Part.Signature;
 let version: u32 = 0;
 /** Whether the file has the signature of Valkey. */
 let isValkey: bool = false;
-let checksum: u64 = 0;
 let consumed: f64 = 0;
 
 /**
@@ -84,7 +85,7 @@ export function loadBegin(nowMs: f64, loadMode: u32): void {
   loadEnd();
   status = LoadStatus.More;
   part = Part.Signature;
-  checksum = 0;
+  LoadChecksum.value = 0;
   consumed = 0;
   beginKeys(<i64>nowMs, loadMode);
   forgetReport();
@@ -106,6 +107,10 @@ export function loadReserve(length: u32): usize {
     start = 0;
   }
   const size = <u64>filled + <u64>length;
+  if (capacity > BUFFER_KEPT && max(size, wanted) <= <u64>BUFFER_KEPT) {
+    buffer = resize(buffer, filled, BUFFER_KEPT);
+    capacity = BUFFER_KEPT;
+  }
   if (size > <u64>capacity && !growBuffer(size)) return 0;
   return buffer + filled;
 }
@@ -131,7 +136,7 @@ export function loadChunk(length: u32): LoadStatus {
   RdbReader.begin(buffer + start, filled - start);
   const from = RdbReader.at;
   let recordStart = from;
-  let summed = from;
+  LoadChecksum.at = from;
   while (part != Part.Checksum) {
     if (!readNext()) {
       RdbReader.at = recordStart;
@@ -141,7 +146,7 @@ export function loadChunk(length: u32): LoadStatus {
     }
     recordStart = RdbReader.at;
   }
-  checksum = crc64(checksum, summed, <i32>(recordStart - summed));
+  LoadChecksum.update();
   if (part == Part.Checksum) readChecksum();
   consumed += <f64>(RdbReader.at - from);
   start = RdbReader.at - buffer;
@@ -274,7 +279,7 @@ function readChecksum(): void {
     if (!RdbReader.skip(8)) return;
     const wanted = load<u64>(at);
     const compares = Settings.isOn(Setting.RdbChecksum) && !Settings.isOn(Setting.SkipChecksums);
-    if (wanted != 0 && wanted != checksum && compares) {
+    if (wanted != 0 && wanted != LoadChecksum.value && compares) {
       status = LoadStatus.BadChecksum;
       return;
     }

@@ -6,11 +6,13 @@
 import { Encoding, LoadStatus, ValueType } from "../abi";
 import { copyBytes } from "../base/bytes";
 import { now } from "../base/frame";
+import { isLongMove, moveLong } from "../base/long-move";
 import { alloc, canAllocate, free } from "../base/memory";
 import { Entry, INLINE_MAX, newEntry, newPointerEntry, RAW_HEADER } from "../keyspace/entry";
 import { freshClock, lfuPolicy } from "../keyspace/keyspace";
 import { parsedInt64, parseInt64 } from "../protocol/number";
 import { nameSeries } from "../structures/series/series";
+import { LoadChecksum } from "./load-checksum";
 import { dropLoading } from "./read-value";
 import { Loading } from "./read-value-state";
 import { RdbReader, RdbString } from "./reader";
@@ -34,9 +36,15 @@ export function loadedEntry(key: usize, keyLength: u32, expireAt: i64, clock: u3
 
 /**
  * Reads a string value. Returns a new entry with the key, which is not in any table yet, or 0 when this fails. `expireAt`
- * < 0: the key does not expire.
+ * < 0: the key does not expire. The value's bytes in a file's buffer may be lost afterwards.
  */
-export function readStringEntry(key: usize, keyLength: u32, expireAt: i64, clock: u32): usize {
+export function readStringEntry(
+  key: usize,
+  keyLength: u32,
+  expireAt: i64,
+  clock: u32,
+  isFromFile: bool,
+): usize {
   if (!RdbReader.string(1)) return 0;
   const ptr = RdbString.ptr;
   const length = RdbString.length;
@@ -58,7 +66,10 @@ export function readStringEntry(key: usize, keyLength: u32, expireAt: i64, clock
   } else {
     const raw = alloc(<usize>length + RAW_HEADER);
     store<u32>(raw, length);
-    memory.copy(raw + RAW_HEADER, ptr, length);
+    if (isFromFile && isLongMove(length)) {
+      LoadChecksum.update();
+      moveLong(raw + RAW_HEADER, ptr, length);
+    } else memory.copy(raw + RAW_HEADER, ptr, length);
     store<usize>(Entry.payload(e), raw);
   }
   free(owned);

@@ -183,7 +183,7 @@ function restoreValid(
   const key = Arg.ptr(1);
   const keyLength = Arg.length(1);
   let e: usize = 0;
-  if (isString) e = readStringEntry(key, keyLength, stored, clock);
+  if (isString) e = readStringEntry(key, keyLength, stored, clock, false);
   else if (Loading.ptr != 0) e = loadedEntry(key, keyLength, stored, clock);
   if (isSeries(e) && !mayUseLinks(seriesOf(e), mayUse)) {
     freeEntry(e);

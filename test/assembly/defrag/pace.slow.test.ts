@@ -1,7 +1,9 @@
 /** Data within the ceiling keeps the engine's resident memory within the budget, whatever sizes it had before. */
+
 import { beforeAll, expect, test } from "bun:test";
 import { ClientFlag, LoadStatus } from "../../../assembly/abi.ts";
 import { Gate, MaxMemoryPolicy, Setting } from "../../../assembly/settings.ts";
+import { shortDigestOf } from "../../support/engine/digest.ts";
 import { Session, sound, startEngine } from "../../support/engine/harness.ts";
 import { header, loadAll, NOW, snapshotOf } from "../../support/engine/rdb.ts";
 import { entry, loadBuild, loadBuilds } from "../../support/engine/unit-module.ts";
@@ -149,5 +151,20 @@ test("a file with one large value is never held beside the old data", async () =
     expect(status).toBe(LoadStatus.OutOfMemory);
   }
   expect(loadAll(engine, file)).toBe(LoadStatus.Done);
-  expect(residentBytes()).toBeLessThan(budget * 1.02);
+  expect(residentBytes()).toBeLessThan(budget);
+});
+
+test("a long string is not held twice when it is loaded, or moves in order to grow", async () => {
+  const { engine, session, set, residentBytes } = await start(ClientFlag.Primary);
+  engine.setSetting(Setting.Replica, 1);
+  engine.setSetting(Setting.RdbChecksum, 1);
+  for (let count = 0; count < 17; count++) {
+    session.call("APPEND", "key", "v".repeat(2_000_000));
+    expect(residentBytes()).toBeLessThan(budget);
+    set(100_000);
+  }
+  const before = shortDigestOf(engine);
+  expect(loadAll(engine, snapshotOf(engine, 1 << 19))).toBe(LoadStatus.Done);
+  expect(residentBytes()).toBeLessThan(budget);
+  expect(shortDigestOf(engine)).toBe(before);
 });
