@@ -42,6 +42,7 @@ import { endUnit, Journal } from "./keyspace/journal";
 import { deleteFound, refreshClock } from "./keyspace/keyspace";
 import { MovingKeys } from "./keyspace/moving-keys";
 import { notify } from "./keyspace/notify";
+import { clientSetRestoring } from "./keyspace/restore-session";
 import { continueMoves } from "./keyspace/slot-table";
 import { SnapshotMarks } from "./keyspace/snapshot-marks";
 import { packTables } from "./keyspace/table-packing";
@@ -80,6 +81,7 @@ export function clientFree(ptr: usize): void {
   unwatchAll(ptr);
   releaseWaits(state);
   if (Restoring.client == ptr) Restoring.drop();
+  clientSetRestoring(ptr, 0);
   dropJob(state);
   freeHeldInput(state);
   free(ptr);
@@ -90,6 +92,7 @@ export function clientReset(ptr: usize): void {
   const state = ClientState.at(ptr);
   freeQueue(state);
   unwatchAll(ptr);
+  clientSetRestoring(ptr, 0);
   const kept =
     ClientFlag.NeedsAuth |
     ClientFlag.Restricted |

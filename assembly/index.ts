@@ -72,6 +72,7 @@ export {
   setJournalTargets,
 } from "./keyspace/journal";
 export { journalOfSlots } from "./keyspace/journal-slots";
+export { clientSetRestoring } from "./keyspace/restore-session";
 export { slotStatesPtr } from "./keyspace/slot-states";
 export { trackingSweep, trackingSwitch, trackingTrim } from "./keyspace/tracking";
 export { keySlot } from "./protocol/crc16";

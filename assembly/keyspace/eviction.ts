@@ -42,6 +42,7 @@ import { isImportMode } from "./import-mode";
 import { Journal } from "./journal";
 import { deleteFound, lfuDecayed, lfuPolicy, slotOf } from "./keyspace";
 import { notify } from "./notify";
+import { RestoreSession } from "./restore-session";
 import { SAMPLE_MAX, Sample, sampleKeys } from "./sample";
 import { SnapshotMarks } from "./snapshot-marks";
 
@@ -156,6 +157,7 @@ function exceedsLimit(used: f64, hostBytes: f64, freedBytes: f64): bool {
 
 /** Returns whether data may grow by `bytes` in one step. Hidden samples and evicted keys make room afterwards. */
 export function fitsMemoryLimits(bytes: f64): bool {
+  if (RestoreSession.isCurrent) return true;
   if (hasEvictionPolicy()) return isWithinLimits(bytes);
   const used = bytes + dataBytes();
   return isWithinLimits(used) || isWithinLimits(used - hiddenBytes());
@@ -168,7 +170,7 @@ function isWithinLimits(used: f64): bool {
 }
 
 function hasEvictionPolicy(): bool {
-  if (isImportMode()) return false;
+  if (isImportMode() || RestoreSession.isOpen) return false;
   return <u32>Settings.value(Setting.MaxMemoryPolicy) != <u32>MaxMemoryPolicy.NoEviction;
 }
 
@@ -220,6 +222,9 @@ export function evict(): EvictionResult {
   if (!overLimit()) return EvictionResult.Enough;
   // Later commands of the file that is being loaded may depend on any key.
   if (!mayEvict() || (gates & Gate.Loading) != 0) return EvictionResult.Enough;
+  if (RestoreSession.isOpen)
+    return RestoreSession.isCurrent ? EvictionResult.Enough : EvictionResult.Nothing;
+  if (RestoreSession.isUntouched && hasEvictionPolicy()) return EvictionResult.Enough;
   let left = keysMax();
   releaseUnused();
   while (overLimit()) {

@@ -6,6 +6,7 @@
 import { ClientFlag } from "../abi";
 import { clientFlags, isReplica, Settings } from "../base/frame";
 import { Setting } from "../settings";
+import { RestoreSession } from "./restore-session";
 
 export function isImportMode(): bool {
   return Settings.isOn(Setting.ImportMode);
@@ -18,6 +19,11 @@ export function isImportSource(): bool {
 /** Returns whether the command repeats a write that another server, or this one before a restart, has accepted. */
 export function isReplayed(): bool {
   return (clientFlags & (ClientFlag.Primary | ClientFlag.Internal)) != 0;
+}
+
+/** Returns whether the command brings back an earlier state, in a replay or from a backup. */
+export function isRecreating(): bool {
+  return isReplayed() || RestoreSession.isCurrent;
 }
 
 /** Returns whether the command comes from the replication stream, which this node's journal must repeat byte for byte. */

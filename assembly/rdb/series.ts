@@ -140,6 +140,20 @@ export function beginSeries(version: u32): bool {
   return true;
 }
 
+/** After `beginSeries`: puts the samples of `earlier` before those that will be read. Both series share these chunks. */
+export function continueFrom(earlier: Series): bool {
+  if (Loading.state > 0) return RdbReader.corrupt();
+  if (!hasRoom(0, earlier.chunkCount << 4)) return RdbReader.outOfMemory();
+  const series = Series.at(Loading.ptr);
+  for (let index: u32 = 0; index < earlier.chunkCount; index++) {
+    earlier.chunkAt(index).users++;
+    series.insertChunk(index, earlier.chunkAt(index));
+  }
+  series.newest = earlier.newest;
+  series.newestValue = earlier.newestValue;
+  return true;
+}
+
 /** Reads a chunk, a part of a list of samples, or the end. */
 export function continueSeries(): bool {
   const series = Series.at(Loading.ptr);

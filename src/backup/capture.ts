@@ -1,6 +1,6 @@
 /**
- * The first step of making a backup: fetches a snapshot of each shard, validates it, and writes it to the local staging
- * folder (`Spool`).
+ * The first step of making a backup: fetches a snapshot of each shard, writes it to the local staging folder (`Spool`),
+ * and validates what it has written.
  */
 
 import type { Address } from "../base/net/address.ts";
@@ -14,7 +14,9 @@ import { UNFINISHED_KEY } from "../resp/site-orders.ts";
 import { hex, randomBytes, type Secret } from "../secret/secret.ts";
 import { packConfiguration, type SavedConfiguration } from "./configuration.ts";
 import { type Manifest, Packer, type StoredFile } from "./format.ts";
-import { PieceWriter } from "./pieces.ts";
+import { noteGarbage } from "./garbage.ts";
+import { fileSource, PieceWriter } from "./pieces.ts";
+import { bytesStep, slotsIn } from "./plain-files.ts";
 import { BackupReader } from "./reader.ts";
 import { holdsMark, markFinder } from "./restore-mark.ts";
 import { ask, findShards, openForSync, type Shard, timeOf, unreadable } from "./shards.ts";
@@ -119,26 +121,38 @@ export async function capture(
       const file = shards.indexOf(shard);
       const findsMark = mustSearch && holdsMark(shard) ? markFinder() : undefined;
       const writer = new PieceWriter(packer, file, (name, parts) => spool.save(name, parts));
-      reader.begin(`The data of ${node.address}`, true);
+      const progress = keyProgress(shard, count);
       await fetchData(tool, shard, (bytes) => {
         if (findsMark?.(bytes)) throw unfinished();
-        count(reader.push(bytes));
+        progress(bytes.length);
         writer.push(bytes);
+        noteGarbage(2 * bytes.length);
       });
-      const { keys, unknownKeys } = reader.end();
-      if (unknownKeys > 0)
-        tool.say(
-          "warning",
-          `${node.address} has ${unknownKeys} keys of types that Atoll does not support. Such a backup can be unpacked, but not restored.`,
-        );
+      progress(Infinity);
       const slots = slotRanges(node.slots).map(({ first, last }): [number, number] => [
         first,
         last,
       ]);
-      files[file] = { slots, keys: keys + unknownKeys, ...writer.end() };
+      files[file] = { slots, keys: 0, ...writer.end() };
     }
     if (layoutOf(await settledShards(tool, address)) !== layoutOf(shards))
       throw new BackupFault("Some slots moved to another primary during the backup");
+    const parts = files.map(({ slots, bytes, pieces }, file) => ({
+      name: `The data of ${shards[file]!.node.address}`,
+      length: bytes,
+      slots: slotsIn(slots),
+      chunks: fileSource(spool.folder, file, pieces, packer),
+    }));
+    const countBytes = bytesStep(tool, "Checking", parts);
+    for (const [file, part] of parts.entries()) {
+      const { keys, unknownKeys } = reader.check(part, countBytes);
+      if (unknownKeys > 0)
+        tool.say(
+          "warning",
+          `${shards[file]!.node.address} has ${unknownKeys} keys of types that Atoll does not support. Such a backup can be unpacked, but not restored.`,
+        );
+      files[file] = { ...files[file]!, keys: keys + unknownKeys };
+    }
     const manifest = packer.signed({
       format: 1,
       id,
@@ -157,6 +171,18 @@ export async function capture(
     spool.clear();
     throw error;
   }
+}
+
+/** Returns a function that takes the bytes as they arrive, and counts the keys that they probably hold. */
+function keyProgress({ info }: Shard, count: (keys: number) => void): (bytes: number) => void {
+  const keys = infoKeyCount(info);
+  const expectedBytes = infoNumber(info, "used_memory") || 1;
+  let share = 0;
+  return (bytes) => {
+    const before = Math.floor(share * keys);
+    share = Math.min(1, share + bytes / expectedBytes);
+    count(Math.floor(share * keys) - before);
+  };
 }
 
 async function fetchData(

@@ -4,7 +4,7 @@ import type { Secrets } from "../secret/secret.ts";
 import { choose, dwarfs, isWhole, readCatalog } from "./catalog.ts";
 import { type SavedConfiguration, unpackConfiguration } from "./configuration.ts";
 import { type Manifest, Packer, totalOf } from "./format.ts";
-import { unpackFile } from "./pieces.ts";
+import { fileSource } from "./pieces.ts";
 import { type BackupPart, slotsIn } from "./plain-files.ts";
 import { Spool } from "./spool.ts";
 import type { Store } from "./store.ts";
@@ -60,11 +60,11 @@ export async function withBackup(
   const spool = new Spool(workFolder, `from ${store.address}`);
   await download(store, spool, backup, tool.begin);
   await use(
-    manifest.files.map(({ slots, bytes }, file) => ({
+    manifest.files.map(({ slots, bytes, pieces }, file) => ({
       name: `file ${file + 1} of backup ${backup.number}`,
       length: bytes,
       slots: slotsIn(slots),
-      chunks: () => unpackFile(spool.folder, manifest, file, packer),
+      chunks: fileSource(spool.folder, file, pieces, packer),
     })),
     ` with${source && ` --name ${source}`} --number ${backup.number}`,
   );

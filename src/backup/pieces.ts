@@ -79,18 +79,29 @@ export function areIntact(folder: string, { files }: Manifest, onStep: () => voi
   });
 }
 
-/** Returns one RDB file, piece by piece. */
-export function* unpackFile(
+/** Returns a function that reads one RDB file from a position on. Each chunk is valid until the next one is read. */
+export function fileSource(
   folder: string,
-  { files }: Manifest,
   file: number,
+  pieces: number,
   packer: Packer,
-): Generator<Uint8Array> {
-  for (let piece = 0; piece < files[file]!.pieces; piece++) {
-    const name = pieceName(file, piece);
-    const stored = readPiece(folder, name);
-    const content = attempt(() => packer.unpack(stored, file, piece));
-    if (content === undefined) throw new BackupFault(`${join(folder, name)} is damaged`);
-    yield content;
-  }
+): (start?: number) => Iterable<Uint8Array> {
+  /** The position of each piece that has been reached. The format allows pieces of different lengths. */
+  const starts = [0];
+  return function* (start = 0) {
+    for (let piece = starts.findLastIndex((each) => each <= start); piece < pieces; piece++) {
+      const name = pieceName(file, piece);
+      const stored = readPiece(folder, name);
+      const content = attempt(() => packer.unpack(stored, file, piece));
+      if (content === undefined) throw new BackupFault(`${join(folder, name)} is damaged`);
+      freeBuffer(stored);
+      const position = starts[piece]!;
+      starts[piece + 1] = position + content.length;
+      try {
+        yield content.subarray(Math.max(0, start - position));
+      } finally {
+        freeBuffer(content);
+      }
+    }
+  };
 }

@@ -19,8 +19,8 @@ export interface BackupPart {
   readonly name: string;
   readonly length: number;
   readonly slots: ReadonlySet<number>;
-  /** Each is valid until the next one is read. */
-  readonly chunks: () => Iterable<Uint8Array>;
+  /** Returns the file from a position on. Each chunk is valid until the next one is read. */
+  readonly chunks: (start?: number) => Iterable<Uint8Array>;
 }
 
 export function slotsIn(ranges: readonly (readonly number[])[] = [[0, SLOT_COUNT]]): Set<number> {
@@ -75,7 +75,12 @@ export function openFolder(directory: string): BackupPart[] {
 export function openPart(path: string, slots: ReadonlySet<number>): BackupPart {
   const file = CheckedFile.open(path);
   if (typeof file === "string") fail(`Cannot read ${path}: ${file}`);
-  return { name: fromByteText(path), length: file.length, slots, chunks: () => file.chunks() };
+  return {
+    name: fromByteText(path),
+    length: file.length,
+    slots,
+    chunks: (start) => file.chunks(start),
+  };
 }
 
 function isFile(path: string): boolean {

@@ -1,13 +1,12 @@
 /**
- * Reads the keys in a backup's RDB files. The engine decodes the files incrementally, so only the data of the largest
- * slot must fit in memory.
+ * Reads the keys in a backup's RDB files. The engine decodes one key at a time, and a large value is divided into parts,
+ * so the memory does not depend on the data.
  */
 
 import { LoadStatus, MoveStatus } from "../../assembly/abi.ts";
 import { Setting } from "../../assembly/settings.ts";
-import { latin1Text } from "../base/bytes/bytes.ts";
-import { Prng } from "../base/prng.ts";
-import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
+import { latin1, latin1Text } from "../base/bytes/bytes.ts";
+import { keyHashSlot } from "../base/redis/hash-slot.ts";
 import { findDirective } from "../config/directives.ts";
 import type { Engine } from "../engine/engine.ts";
 import type { MovingKey } from "../engine/key-transfer.ts";
@@ -16,7 +15,14 @@ import { typeSettings } from "../engine/type-settings.ts";
 import { compileHostCode } from "../io/process/compiler-policy.ts";
 import { engineModule } from "../io/wasm/engine-module.ts";
 import { startEngine } from "../io/wasm/start-engine.ts";
+import { type CheckedKey, checkKeys, loadPlaceholder } from "./file-check.ts";
+import { FileWalk, LoadFault, type StoredKey } from "./file-walk.ts";
+import { collectYoung } from "./garbage.ts";
+import type { CommandOutput, Writing } from "./large/command-output.ts";
+import type { Abilities, Part, Splitter } from "./large/splitter.ts";
 import type { BackupPart } from "./plain-files.ts";
+import { RdbDamage } from "./rdb/format.ts";
+import { RdbInput } from "./rdb/input.ts";
 import type { SeriesRule } from "./series-rules.ts";
 import { type Shard, settingOf, timeOf } from "./shards.ts";
 import { BackupFault } from "./store.ts";
@@ -24,10 +30,11 @@ import type { BackupTool } from "./tool.ts";
 
 export interface PartFacts {
   readonly keys: number;
-  readonly expiredKeys: number;
   readonly unknownKeys: number;
-  /** After a check: the memory that keys and values need. */
-  readonly bytes: number;
+  /** The length of the RDB data. */
+  readonly length: number;
+  /** The memory that the server was using, if the file says. */
+  readonly savedBytes: number | undefined;
   /** The code of the function libraries. */
   readonly libraries: readonly string[];
 }
@@ -44,14 +51,21 @@ export interface BackupKey {
   readonly rules: readonly SeriesRule[] | undefined;
 }
 
+/** A key whose value is handled in parts. */
+export interface LargeKey extends CheckedKey {
+  readonly part: BackupPart;
+  readonly splitter: Splitter;
+}
+
 /** A batch ends when it has reached one of these sizes. */
-const batchBytes = 1024 * 1024;
-const batchKeys = 2000;
+const batchBytes = 256 * 1024;
+const batchKeys = 500;
 
 export class BackupReader {
-  private readonly random = new Prng(1);
-  private name = "";
-  private head = "";
+  private readonly input = new RdbInput();
+  /** The keys that `check` has divided, by their file and position. There is at most one for each megabyte of data. */
+  private readonly divided = new Map<BackupPart, Map<number, StoredKey>>();
+  private openPart: BackupPart | undefined;
   private status = LoadStatus.More;
 
   private constructor(
@@ -86,40 +100,35 @@ export class BackupReader {
     );
   }
 
-  /** The bytes of this file that are decoded. */
-  get offset(): number {
-    return this.engine.rdbReader.bytes;
-  }
-
-  /** Begins a file. With `check`, nothing of it is kept. */
-  begin(name: string, check: boolean): void {
-    this.name = name;
-    this.head = "";
-    this.status = LoadStatus.More;
-    this.engine.rdbReader.begin(this.nowMs, { check });
-  }
-
-  /** Returns the number of keys that this chunk has completed. */
-  push(chunk: Uint8Array): number {
-    const { rdbReader, journal } = this.engine;
-    if (this.status === LoadStatus.Done) return 0;
-    const { keys } = rdbReader;
-    journal.clear();
-    this.engine.lazyFree(2 ** 30);
-    if (this.head.length < 9) this.head += latin1Text(chunk.subarray(0, 9));
-    this.status = rdbReader.push(chunk);
-    if (this.status !== LoadStatus.More && this.status !== LoadStatus.Done) this.fail();
-    return rdbReader.keys - keys;
-  }
-
-  /** Decodes a whole file, and keeps nothing of it. */
-  check({ name, chunks }: BackupPart, countBytes?: (bytes: number) => void): PartFacts {
-    this.begin(name, true);
-    for (const chunk of chunks()) {
-      this.push(chunk);
-      countBytes?.(chunk.length);
+  /** Decodes a whole file, and keeps nothing of it. The other methods need this to have run. */
+  check(
+    part: BackupPart,
+    countBytes?: (bytes: number) => void,
+    onKey?: (key: CheckedKey) => void,
+  ): PartFacts {
+    const { engine, input } = this;
+    const { rdbReader } = engine;
+    const divided = new Map<number, StoredKey>();
+    this.divided.set(part, divided);
+    this.openPart = undefined;
+    input.open(counting(part, countBytes));
+    try {
+      rdbReader.begin(this.nowMs, { check: true });
+      const walk = new FileWalk(engine, input);
+      let keys = 0;
+      for (const checked of checkKeys(engine, walk)) {
+        keys++;
+        if (checked.splitter) divided.set(checked.stored.recordStart, checked.stored);
+        onKey?.(checked);
+      }
+      const libraries = rdbReader.functions()?.map(latin1Text);
+      if (libraries === undefined) throw new BackupFault(`${part.name}: out of memory`);
+      const savedBytes = Number(rdbReader.aux().get("used-mem")) || undefined;
+      const unknownKeys = rdbReader.leftOut().unknownValues;
+      return { keys, unknownKeys, length: walk.length, savedBytes, libraries };
+    } catch (error) {
+      throw this.explained(part, error);
     }
-    return this.end();
   }
 
   /** After a fault: false if the file may be good for a later server, or on a larger machine. */
@@ -127,87 +136,104 @@ export class BackupReader {
     return [LoadStatus.More, LoadStatus.BadSignature, LoadStatus.BadChecksum].includes(this.status);
   }
 
-  end(): PartFacts {
-    const { rdbReader } = this.engine;
-    if (this.status !== LoadStatus.Done) this.fail();
-    const libraries = rdbReader.functions()?.map(latin1Text);
-    if (libraries === undefined) throw new BackupFault(`${this.name}: out of memory`);
-    const { keys, expiredKeys, valueBytes: bytes } = rdbReader;
-    return { keys, expiredKeys, unknownKeys: rdbReader.leftOut().unknownValues, bytes, libraries };
-  }
-
-  private fail(): never {
-    const facts = {
-      version: this.head.slice(6, 9),
-      offset: this.offset,
-      fault: this.engine.rdbReader.fault(),
-    };
-    throw new BackupFault(`${this.name}: ${loadFailure(this.status, facts, this.advice).detail}`);
-  }
-
-  /** Returns the keys that have not expired, in batches. `isForValkey` tells the format for a slot. */
+  /** Returns the keys that are neither divided nor expired, in batches. `isForValkey` tells the format for a slot. */
   *batches(part: BackupPart, isForValkey: (slot: number) => boolean): Generator<BackupKey[]> {
     let batch: BackupKey[] = [];
     let bytes = 0;
-    this.begin(part.name, false);
-    for (const chunk of part.chunks()) {
-      this.push(chunk);
-      const isLast = this.status === LoadStatus.Done;
-      if (!isLast && this.engine.rdbReader.linksAtEnd) continue;
-      // The slot that was read last may continue in the next piece.
-      for (const { database, slot } of this.slotsWithKeys().slice(0, isLast ? undefined : -1)) {
-        for (const key of this.shuffledKeys(database, slot)) {
-          const taken = this.take(database, key, isForValkey(slot));
-          batch.push({ ...taken, slot });
-          bytes += key.length + taken.payload.length;
-          if (bytes < batchBytes && batch.length < batchKeys) continue;
-          yield batch;
-          batch = [];
-          bytes = 0;
-        }
+    try {
+      for (const { database, key } of this.loadedKeys(part)) {
+        const slot = keyHashSlot(key);
+        const taken = this.take(database, key, slot, isForValkey(slot));
+        batch.push(taken);
+        bytes += key.length + taken.payload.length;
+        if (bytes < batchBytes && batch.length < batchKeys) continue;
+        yield batch;
+        batch = [];
+        bytes = 0;
+        collectYoung();
       }
+    } catch (error) {
+      throw this.explained(part, error);
     }
-    this.end();
     yield batch;
   }
 
-  private slotsWithKeys(): { readonly database: number; readonly slot: number }[] {
-    const { engine } = this;
-    const found = [];
-    for (let database = 0; database < engine.databaseCount; database++) {
-      if (engine.keyCount(database) === 0) continue;
-      for (let slot = 0; slot < SLOT_COUNT; slot++) {
-        if (engine.slots.countKeys(slot, database) > 0) found.push({ database, slot });
+  /** Writes the commands that create a large key. `onValue` gets the small values that were made on the way. */
+  *write(
+    { part, stored, splitter }: LargeKey,
+    output: CommandOutput,
+    abilities: Abilities,
+    onValue?: (value: BackupKey) => void,
+  ): Writing {
+    const { engine, input } = this;
+    const { key, database, expiresMs } = stored;
+    this.open(part, stored.start);
+    engine.rdbReader.begin(this.nowMs);
+    const walk = new FileWalk(engine, input, database);
+    const payloadOf = (content: Part): Uint8Array => {
+      walk.loadPart(stored, content);
+      const value = this.take(database, key, keyHashSlot(key), abilities.isValkey);
+      onValue?.(value);
+      return value.payload;
+    };
+    try {
+      for (const _ of splitter.write(stored, output, { ...abilities, engine, payloadOf })) {
+        yield;
+        collectYoung();
       }
+    } catch (error) {
+      throw this.explained(part, error instanceof RdbDamage ? walk.damageOf(stored) : error);
     }
-    return found;
+    if (expiresMs !== undefined) yield* output.command("PEXPIREAT", expiryText(expiresMs));
+    yield;
   }
 
-  /**
-   * A file has the keys of a slot in the order of their table. In that order, the process that has written the file would
-   * fill its new table from one end, and need minutes for a slot with many keys.
-   */
-  private shuffledKeys(database: number, slot: number): Uint8Array[] {
-    const { engine, random } = this;
-    const keys = engine.slots.keys(slot, engine.slots.countKeys(slot, database), database);
-    if (keys === undefined) throw new BackupFault("out of memory");
-    for (let at = keys.length - 1; at > 0; at--) {
-      const other = random.below(at + 1);
-      [keys[at], keys[other]] = [keys[other] as Uint8Array, keys[at] as Uint8Array];
+  private open(part: BackupPart, position: number): void {
+    if (part === this.openPart) this.input.seek(position);
+    else this.input.open(part.chunks, position);
+    this.openPart = part;
+  }
+
+  /** Returns each key while it is in the engine. */
+  private *loadedKeys(part: BackupPart): Generator<StoredKey> {
+    const { rdbReader } = this.engine;
+    const divided = this.divided.get(part);
+    this.open(part, 0);
+    rdbReader.begin(this.nowMs);
+    const walk = new FileWalk(this.engine, this.input);
+    /** The time series of the oldest format get their links at the end of the file. */
+    const unlinked: StoredKey[] = [];
+    for (const stored of walk.keys(divided)) {
+      const { keys } = rdbReader;
+      const isDivided = divided?.has(stored.recordStart);
+      if (isDivided) loadPlaceholder(walk, stored);
+      else walk.load(stored);
+      if (rdbReader.keys === keys) continue;
+      if (isDivided) this.take(stored.database, stored.key, 0, false);
+      else if (rdbReader.linksAtEnd) unlinked.push(stored);
+      else yield stored;
     }
-    return keys;
+    yield* unlinked;
+  }
+
+  private explained({ name }: BackupPart, error: unknown): unknown {
+    if (!(error instanceof LoadFault)) return error;
+    this.status = error.status;
+    return new BackupFault(
+      `${name}: ${loadFailure(error.status, error.facts, this.advice).detail}`,
+    );
   }
 
   /** Removes a key from the engine. The time is 0, so that nothing expires here. */
-  private take(database: number, key: Uint8Array, isForValkey: boolean): Omit<BackupKey, "slot"> {
+  private take(database: number, key: string, slot: number, isForValkey: boolean): BackupKey {
     const { transfer } = this.engine;
-    const moving = transfer.begin(database, key, 0);
+    const moving = transfer.begin(database, latin1(key), 0);
     const payload = typeof moving === "number" ? this.payloadOf(moving, isForValkey) : undefined;
     if (typeof moving !== "number" || payload === undefined) throw new BackupFault("out of memory");
     const expiresMs = Math.max(0, transfer.expiry(moving));
     const rules = this.rulesOf(moving, database);
     transfer.end(moving, true, 0);
-    return { database, key: latin1Text(key), expiresMs, payload, rules };
+    return { database, key, slot, expiresMs, payload, rules };
   }
 
   private rulesOf(moving: MovingKey, database: number): SeriesRule[] | undefined {
@@ -235,4 +261,26 @@ export class BackupReader {
       if (status === MoveStatus.Done) return parts.length === 1 ? parts[0] : Buffer.concat(parts);
     }
   }
+}
+
+/** Some clients say "never" with the largest integer, which a double rounds up. */
+export function expiryText(ms: number): string {
+  return String(ms < 2 ** 63 ? ms : 2n ** 63n - 1n);
+}
+
+/** Counts each byte of the file once, however often it is read. */
+function counting(
+  { chunks }: BackupPart,
+  countBytes?: (bytes: number) => void,
+): BackupPart["chunks"] {
+  let counted = 0;
+  return function* (start = 0) {
+    let position = start;
+    for (const chunk of chunks(start)) {
+      position += chunk.length;
+      countBytes?.(Math.max(0, position - counted));
+      counted = Math.max(counted, position);
+      yield chunk;
+    }
+  };
 }

@@ -1,12 +1,16 @@
 /** Sends each key of a backup to the primary that owns its slot, as part of a restore. */
 
+import { ByteSink } from "../base/bytes/byte-sink.ts";
 import { globMatch } from "../base/text/glob.ts";
 import { SlotMap } from "../remote/slot-map.ts";
-import { encodeAround, encodeCommand } from "../resp/command.ts";
+import { encodeCommand } from "../resp/command.ts";
 import { infoVersion } from "../resp/info-fields.ts";
+import { CommandOutput } from "./large/command-output.ts";
+import { type Abilities, PAYLOAD_VERSION } from "./large/splitter.ts";
 import type { BackupPart } from "./plain-files.ts";
-import type { BackupKey, BackupReader } from "./reader.ts";
-import { nextReply, refusalOf, type Shard } from "./shards.ts";
+import { type BackupKey, type BackupReader, expiryText, type LargeKey } from "./reader.ts";
+import { ask, nextReply, refusalOf, type Shard } from "./shards.ts";
+import type { BackupTool } from "./tool.ts";
 
 /** Returns the keys in batches, by their new primary. Those of slots that belonged to other nodes have none. */
 export function* sharesOf(
@@ -26,29 +30,105 @@ export function isWanted({ key }: Pick<BackupKey, "key">, pattern: string | unde
   return pattern === undefined || globMatch(pattern, key);
 }
 
-/** Some clients say "never" with the largest integer, which a double rounds up. */
-function timeText(ms: number): string {
-  return String(ms < 2 ** 63 ? ms : 2n ** 63n - 1n);
+/** A primary holds what its replicas have not read, so the restore waits for them after this many bytes. */
+const UNCONFIRMED_BYTES_MAX = 4 * 1024 * 1024;
+const CONFIRMATION_MS_MAX = 30_000;
+/** A primary that gets nothing for long might close its connection as idle. */
+const IDLE_MS_MAX = 300;
+
+/** Sends the keys of one primary, no faster than its replicas take them. */
+export class KeySender {
+  private readonly node: Shard["node"];
+  private readonly sink = new ByteSink();
+  private unconfirmedBytes = 0;
+  /** A replica that has let the wait run out is not waited for again. */
+  private replicas: number;
+  private sentMs = performance.now();
+
+  constructor(
+    private readonly tool: BackupTool,
+    { node, info }: Shard,
+  ) {
+    this.node = node;
+    this.replicas = info.match(/^slave\d+:.*state=online/gm)?.length ?? 0;
+  }
+
+  async sendKeys(keys: readonly BackupKey[]): Promise<void> {
+    if (keys.length === 0) return this.keepAlive();
+    const { sink } = this;
+    let selected = this.node.databaseCount > 1 ? -1 : 0;
+    let replies = keys.length;
+    sink.length = 0;
+    for (const { database, key, expiresMs, payload } of keys) {
+      if (database !== selected) {
+        sink.append(encodeCommand(["SELECT", String(database)]));
+        selected = database;
+        replies++;
+      }
+      const time = expiryText(expiresMs);
+      sink.append(
+        `*6\r\n$7\r\nRESTORE\r\n$${key.length}\r\n${key}\r\n$${time.length}\r\n${time}\r\n$${payload.length}\r\n`,
+      );
+      sink.append(payload);
+      sink.append("\r\n$6\r\nABSTTL\r\n$7\r\nREPLACE\r\n");
+    }
+    await this.send(sink.buffer.subarray(0, sink.length), replies);
+    await this.awaitReplicas();
+  }
+
+  /** `meanwhile` runs after each batch, which may end within a command. */
+  async sendLarge(
+    reader: BackupReader,
+    large: LargeKey,
+    abilities: Abilities,
+    meanwhile: () => Promise<void>,
+  ): Promise<void> {
+    const { database, key } = large.stored;
+    if (this.node.databaseCount > 1) await ask(this.node, "SELECT", String(database));
+    // A value whose time has passed deletes the key, and needs no right to DEL.
+    await ask(this.node, "RESTORE", key, "1", emptyPayload(reader), "ABSTTL", "REPLACE");
+    const output = new CommandOutput(key);
+    for (const _ of reader.write(large, output, abilities)) {
+      const { bytes, commands, boundary } = output.take();
+      await this.send(bytes.subarray(0, boundary), commands);
+      if (commands > 0) await this.awaitReplicas();
+      await this.send(bytes.subarray(boundary), 0);
+      await meanwhile();
+    }
+  }
+
+  async keepAlive(): Promise<void> {
+    if (performance.now() - this.sentMs > IDLE_MS_MAX)
+      await this.send(encodeCommand(["DBSIZE"]), 1);
+  }
+
+  /** The caller may reuse the bytes afterwards. */
+  private async send(bytes: Uint8Array, replies: number): Promise<void> {
+    const { node } = this;
+    if (bytes.length === 0) return;
+    node.connection!.sendBytes(bytes);
+    for (let left = replies; left > 0; left--) {
+      const reply = await nextReply(node);
+      if (reply.type === "error") throw refusalOf(node, "keys", reply);
+    }
+    await node.connection!.flushed();
+    this.unconfirmedBytes += bytes.length;
+    this.sentMs = performance.now();
+  }
+
+  private async awaitReplicas(): Promise<void> {
+    if (this.unconfirmedBytes < UNCONFIRMED_BYTES_MAX) return;
+    this.unconfirmedBytes = 0;
+    const waitMs = Math.min(CONFIRMATION_MS_MAX, this.tool.silenceMsMax / 2);
+    const reply = await this.tool.tryCall(this.node, "WAIT", String(this.replicas), String(waitMs));
+    if (reply?.type === "integer") this.replicas = Number(reply.text);
+  }
 }
 
-/** Sends all keys at once. */
-export async function sendKeys({ node }: Shard, keys: readonly BackupKey[]): Promise<void> {
-  const pieces: Uint8Array[] = [];
-  let selected = node.databaseCount > 1 ? -1 : 0;
-  let replies = keys.length;
-  for (const { database, key, expiresMs, payload } of keys) {
-    if (database !== selected) {
-      pieces.push(encodeCommand(["SELECT", String(database)]));
-      selected = database;
-      replies++;
-    }
-    pieces.push(
-      ...encodeAround(["RESTORE", key, timeText(expiresMs)], [payload], ["ABSTTL", "REPLACE"]),
-    );
-  }
-  node.connection!.sendBytes(Buffer.concat(pieces));
-  for (; replies > 0; replies--) {
-    const reply = await nextReply(node);
-    if (reply.type === "error") throw refusalOf(node, "keys", reply);
-  }
+/** Returns the DUMP payload of an empty string. */
+function emptyPayload({ engine }: BackupReader): string {
+  const payload = Buffer.alloc(12);
+  payload[2] = PAYLOAD_VERSION;
+  payload.writeBigUInt64LE(engine.checksum(payload.subarray(0, 4)), 4);
+  return payload.toString("latin1");
 }

@@ -9,15 +9,19 @@ import { slotsText } from "../remote/managed-node.ts";
 import { infoKeyCount, infoNumber, infoText } from "../resp/info-fields.ts";
 import type { BackupPart } from "./plain-files.ts";
 import { BackupReader } from "./reader.ts";
-import { checkShard, type Load, type RestoreRules, rehearse, sum } from "./restore-check.ts";
+import { checkShard } from "./restore-check.ts";
 import { keepingAlive, secure } from "./restore-disk.ts";
-import { isWanted, sendKeys, sharesOf } from "./restore-keys.ts";
+import { isWanted, KeySender, sharesOf } from "./restore-keys.ts";
+import { type Load, type RestoreRules, sum } from "./restore-load.ts";
 import { FLUSH, holdsMark, RestoreMark } from "./restore-mark.ts";
+import { rehearse } from "./restore-rehearsal.ts";
 import { SeriesRuleCheck } from "./restore-series.ts";
 import { listRules, type SeriesRule } from "./series-rules.ts";
 import { ask, findShards, type Shard } from "./shards.ts";
 import { BackupFault } from "./store.ts";
 import type { BackupTool } from "./tool.ts";
+
+const WAIT: [string, ...string[]] = ["WAIT", "0", "0"];
 
 interface Target extends Shard {
   readonly load: Load;
@@ -66,7 +70,9 @@ export async function restoreParts(
     throw new BackupFault(`${shards[0].node.address} is a replica. Use the address of its primary`);
   const reader = await BackupReader.open(tool, shards, "restore");
   const series = new SeriesRuleCheck(pattern);
-  const loads = rehearse(tool, reader, parts, shards, options, series);
+  const loads = await rehearse(tool, reader, parts, shards, options, series, () =>
+    sameShards(tool, address, shards),
+  );
   const total = sum(loads.map(({ keys }) => keys));
   const missing = SLOT_COUNT - new Set(parts.flatMap(({ slots }) => [...slots])).size;
   if (missing > 0)
@@ -102,10 +108,13 @@ export async function restoreParts(
   }
   let stopped: SeriesRule[] = [];
   const sendAll = async (): Promise<void> => {
-    await fill(reader, parts, targets, pattern, tool.begin("Restoring", total, "keys"));
+    await fill(tool, reader, parts, targets, pattern, tool.begin("Restoring", total, "keys"));
     stopped = await series.stopped(targets);
   };
   try {
+    // The sessions end with their connections.
+    for (const { node, load } of targets)
+      if (load.abilities.hasSession) await ask(node, "CLIENT", "RESTORING", "ON");
     await (pattern ? addKeys : replace)(tool, targets, sendAll);
   } catch (error) {
     if (!(error instanceof BackupFault)) throw error;
@@ -122,6 +131,19 @@ export async function restoreParts(
   return stopped.length;
 }
 
+async function sameShards(
+  tool: BackupTool,
+  address: Address,
+  before: readonly Shard[],
+): Promise<Shard[]> {
+  const shards = await findShards(tool, address);
+  const layoutOf = (some: readonly Shard[]): string =>
+    some.map(({ node }) => slotsText(node.slots)).join(";");
+  if (layoutOf(shards) !== layoutOf(before))
+    throw new BackupFault("Slots have moved since the restore was planned");
+  return shards;
+}
+
 /** Looks again, because the check and the question take their time. */
 async function checkedTargets(
   tool: BackupTool,
@@ -130,11 +152,7 @@ async function checkedTargets(
   loads: readonly Load[],
   comingSettings?: Preparation["settings"],
 ): Promise<Target[]> {
-  const shards = await findShards(tool, address);
-  const layoutOf = (some: readonly Shard[]): string =>
-    some.map(({ node }) => slotsText(node.slots)).join(";");
-  if (layoutOf(shards) !== layoutOf(before))
-    throw new BackupFault("Slots have moved since the restore was planned");
+  const shards = await sameShards(tool, address, before);
   const targets: Target[] = [];
   for (const [index, shard] of shards.entries()) {
     const load = loads[index]!;
@@ -143,25 +161,43 @@ async function checkedTargets(
     const commands: [string, ...string[]][] = [];
     if (hasLibraries) commands.push(["FUNCTION", "FLUSH"]);
     for (const code of load.libraries) commands.push(["FUNCTION", "LOAD", "REPLACE", code]);
-    await checkShard(tool, shard, load, isWhole ? [FLUSH, ...commands] : [], comingSettings);
+    await checkShard(
+      tool,
+      shard,
+      load,
+      [...(isWhole ? [FLUSH] : []), ...commands, WAIT],
+      comingSettings,
+    );
     targets.push({ ...shard, load, hasLibraries, commands });
   }
   return targets;
 }
 
-/** A primary that gets nothing for long must not close its connection as idle. */
+/** The large keys come first, while the servers still have room to work and their memory is in one piece. */
 async function fill(
+  tool: BackupTool,
   reader: BackupReader,
   parts: readonly BackupPart[],
-  shards: readonly Shard[],
+  targets: readonly Target[],
   pattern: string | undefined,
   count: (keys: number) => void,
 ): Promise<void> {
+  const senders = new Map(targets.map((target) => [target, new KeySender(tool, target)]));
+  for (const [{ load }, sender] of senders) {
+    const meanwhile = async (): Promise<void> => {
+      for (const other of senders.values()) if (other !== sender) await other.keepAlive();
+      count(0);
+    };
+    for (const { key } of load.large) {
+      await sender.sendLarge(reader, key, load.abilities, meanwhile);
+      count(1);
+    }
+  }
   for (const part of parts) {
-    for (const shares of sharesOf(reader, part, shards)) {
-      const sent = shards.map(async (shard) => {
-        const keys = shares.get(shard)?.filter((key) => isWanted(key, pattern)) ?? [];
-        await (keys.length > 0 ? sendKeys(shard, keys) : ask(shard.node, "DBSIZE"));
+    for (const shares of sharesOf(reader, part, targets)) {
+      const sent = [...senders].map(async ([target, sender]) => {
+        const keys = shares.get(target)?.filter((key) => isWanted(key, pattern)) ?? [];
+        await sender.sendKeys(keys);
         count(keys.length);
       });
       await Promise.all(sent);

@@ -180,6 +180,16 @@ export const connectionCommands = family(defaults, [
         syntax: "on_off_skip(ON | OFF | SKIP)",
       },
       {
+        name: "restoring",
+        arity: 3,
+        flags: "admin noscript loading stale",
+        since: "255.255.255",
+        complexity: "O(1)",
+        summary:
+          "Internal command by which atoll restore suspends eviction and may exceed maxmemory",
+        syntax: "enabled(ON | OFF)",
+      },
+      {
         name: "setinfo",
         arity: 4,
         flags: "noscript loading stale",
@@ -291,6 +301,8 @@ CAPA <capability> [<capability> ...]
     Declare what the client understands. With REDIRECT, a replica sends it to its master.
 IMPORT-SOURCE (ON|OFF)
     While import-mode is on, let this connection see expired keys.
+RESTORING (ON|OFF)
+    Used by atoll restore: suspend eviction, and let this connection exceed maxmemory.
 (KILL|LIST) <filter> <value> [<filter> <value> ...]
     Both take the options of KILL, and these:
     * ID <id> [<id> ...], NAME <name>, IP <ip>, DB <index>

@@ -71,7 +71,7 @@ export function sentinelRows(): CommandRow[] {
   const shared = dataServerRows.filter(({ name }) => namesSharedWithSentinel.includes(name));
   return [
     ...shared.map((row) =>
-      row.without("capa", "import-source", "no-touch", "resttoken", "setinfo"),
+      row.without("capa", "import-source", "no-touch", "restoring", "resttoken", "setinfo"),
     ),
     ...sentinelCommands,
   ];

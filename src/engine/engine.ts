@@ -157,6 +157,11 @@ export class Engine {
     this.wasm.clientSetFlag(client, flag, on ? 1 : 0);
   }
 
+  /** See `assembly/keyspace/restore-session.ts`. */
+  setRestoring(client: ClientHandle, on: boolean): void {
+    this.wasm.clientSetRestoring(client, on ? 1 : 0);
+  }
+
   clientWord(client: ClientHandle, field: Client): number {
     return this.memory.words[(client >>> 2) + field] as number;
   }
@@ -321,9 +326,9 @@ export class Engine {
 
   // Keyspace.
 
-  /** Returns the checksum of a DUMP payload; 0 when memory is short. */
-  checksum(bytes: Uint8Array): bigint {
-    const checksum = lend(this.shared, bytes, (at) => this.wasm.crc64(0n, at, bytes.length));
+  /** Returns the checksum of a DUMP payload; 0 when memory is short. `before` is that of its earlier bytes. */
+  checksum(bytes: Uint8Array, before = 0n): bigint {
+    const checksum = lend(this.shared, bytes, (at) => this.wasm.crc64(before, at, bytes.length));
     return BigInt.asUintN(64, checksum ?? 0n);
   }
 

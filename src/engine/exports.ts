@@ -80,6 +80,7 @@ export interface EngineExports {
   clientFree(client: number): void;
   /** RESET: leaves MULTI, WATCH, READONLY and ASKING, and selects database 0 and RESP2. */
   clientReset(client: number): void;
+  clientSetRestoring(client: number, on: number): void;
   clientSetFlag(client: number, flag: number, on: number): void;
   /** Returns the address for the next `length` bytes of input; 0 when the query buffer would exceed its limit. */
   inputReserve(client: number, length: number): number;

@@ -11,7 +11,7 @@ export interface LoadFailure {
   readonly detail: string;
 }
 
-interface LoadFacts {
+export interface LoadFacts {
   /** The last three digits of the file's signature. */
   readonly version: string;
   /** Number of bytes before the record that could not be read. */

@@ -25,11 +25,11 @@ enum Prepared {
 
 let prepared: Prepared = Prepared.Nothing;
 
-/** Called before the entry is stored. Returns false when memory is short. */
-export function prepareRestoreJournal(e: usize): bool {
+/** Called before the entry is stored. A part of a value is journaled as it is. Returns false when memory is short. */
+export function prepareRestoreJournal(e: usize, isPart: bool): bool {
   prepared = Prepared.Nothing;
   noteModuleType(Entry.type(e));
-  if (!journalOn) return true;
+  if (!journalOn || isPart) return true;
   if (isOldPayload(Arg.ptr(3), Arg.length(3)) && !isEarlySeries(e, Arg.ptr(3))) return true;
   if (Entry.type(e) == ValueType.Hash && isLaterValue(e)) {
     prepared = Prepared.Commands;

@@ -3,14 +3,17 @@
  *
  * A large value is read in slices, so that other clients need not wait. The command runs again in each slice, and
  * continues at `Restoring`. There is one such value at a time; another RESTORE waits for it.
+ *
+ * With APPEND, which only Atoll has, the payload is a time series that replaces the one at the key, but keeps its samples
+ * before its own. `atoll restore` sends a large series in such parts, because no other command recreates all its state.
  */
 
-import { ClientFlag, LoadStatus, Notify } from "../../abi";
+import { ClientFlag, LoadStatus, Notify, ValueType } from "../../abi";
 import { Arg, argc, client, clientFlags, now, Settings, slot } from "../../base/frame";
 import { LongCommand } from "../../base/long-command";
 import { Database, find } from "../../keyspace/database";
 import { Entry, freeEntry } from "../../keyspace/entry";
-import { keepsPastTimes } from "../../keyspace/import-mode";
+import { isRecreating, keepsPastTimes } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase, deleteFound, insertEntry, lookupWrite } from "../../keyspace/keyspace";
 import { notify, notifyRefused } from "../../keyspace/notify";
@@ -26,6 +29,7 @@ import { beginValue, continueValue, dropLoading, loadedEmpty } from "../../rdb/r
 import { Loading } from "../../rdb/read-value-state";
 import { RdbReader } from "../../rdb/reader";
 import { Restoring } from "../../rdb/restoring";
+import { continueFrom } from "../../rdb/series";
 import { Setting } from "../../settings";
 import { DirtyCount } from "../dirty";
 import { isSeries, seriesOf } from "../series/common";
@@ -43,6 +47,7 @@ const READ_BYTES: usize = 64 << 10;
 const LOGGED_KEY_MAX: u32 = 128;
 
 let replace: bool = false;
+let appends: bool = false;
 let absolute: bool = false;
 let idle: i64 = -1;
 let frequency: i32 = -1;
@@ -50,12 +55,14 @@ let frequency: i32 = -1;
 /** Parses the options. Returns false after an error reply. */
 function parseOptions(): bool {
   replace = false;
+  appends = false;
   absolute = false;
   idle = -1;
   frequency = -1;
   for (let i: u32 = 4; i < argc; i++) {
     const more = i + 1 < argc;
     if (Arg.is(i, "replace")) replace = true;
+    else if (Arg.is(i, "append") && isRecreating()) appends = true;
     else if (Arg.is(i, "absttl")) absolute = true;
     else if (more && frequency == -1 && Arg.is(i, "idletime")) {
       if (!ParseArg.integer(++i)) return false;
@@ -89,6 +96,10 @@ export function restore(mayUse: (key: usize, length: u32) => bool): void {
   const keyLength = Arg.length(1);
   if (!replace && lookupWrite(database, slot, key, keyLength) != 0) {
     replyError("BUSYKEY Target key name already exists.");
+    return;
+  }
+  if (appends && !isSeries(lookupWrite(database, slot, key, keyLength))) {
+    replyError("ERR APPEND needs a key that holds a time series");
     return;
   }
   if (!ParseArg.integer(2)) return;
@@ -133,8 +144,9 @@ function takeTurn(): bool {
   return true;
 }
 
+/** APPEND runs in one slice, so that its key cannot change meanwhile. */
 function mayPause(): bool {
-  return (clientFlags & (ClientFlag.Executing | ClientFlag.Internal)) == 0;
+  return !appends && (clientFlags & (ClientFlag.Executing | ClientFlag.Internal)) == 0;
 }
 
 /** Adds the next bytes to the checksum. Returns false if more remain for the next slice. */
@@ -163,7 +175,7 @@ function restoreValid(
   const end = payload + Arg.length(3) - FOOTER_BYTES;
   const at = payload + Restoring.at;
   RdbReader.begin(at, end - at);
-  const isString = end != payload && load<u8>(payload) == <u8>RdbType.String;
+  const isString = !appends && end != payload && load<u8>(payload) == <u8>RdbType.String;
   if (isString) RdbReader.skip(1);
   else {
     const isRead = (Restoring.at != 0 || beginPayload(<u32>load<u16>(end))) && readElements();
@@ -210,7 +222,10 @@ function beginPayload(version: u32): bool {
   if (!RdbReader.skip(1)) return false;
   const type = <u32>load<u8>(at);
   const isValkey = version >= VALKEY_VERSION && type >= VALKEY_TYPES_FIRST;
-  return beginValue(isValkey ? type + VALKEY_TYPES : type);
+  if (!beginValue(isValkey ? type + VALKEY_TYPES : type)) return false;
+  if (!appends) return true;
+  if (Loading.type != <u32>ValueType.Series) return RdbReader.corrupt();
+  return continueFrom(seriesOf(find(currentDatabase(), slot, Arg.ptr(1), Arg.length(1))));
 }
 
 /** Reads the elements of one slice. Returns false when the payload is invalid or memory is short. */
@@ -230,7 +245,7 @@ function put(database: Database, e: usize, expires: bool, expireAt: i64): void {
   const length = Entry.keyLength(e);
   const obeys = keepsPastTimes();
   const hasExpired = expires && expireAt <= now && !obeys;
-  if (!hasExpired && !prepareRestoreJournal(e)) {
+  if (!hasExpired && !prepareRestoreJournal(e, appends)) {
     freeEntry(e);
     replyOutOfMemory();
     return;

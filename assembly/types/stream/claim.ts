@@ -15,7 +15,7 @@ import {
 } from "../../base/frame";
 import { canAllocate } from "../../base/memory";
 import { Database } from "../../keyspace/database";
-import { isFromPrimary, isReplayed } from "../../keyspace/import-mode";
+import { isFromPrimary, isRecreating } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase, lookupRead } from "../../keyspace/keyspace";
 import { beforeQuietWrite, beforeQuietWriteTo } from "../../keyspace/watch";
@@ -86,7 +86,7 @@ function parseClaim(i: u32): bool {
   for (; i < argc; i++) {
     const more = i + 1 < argc;
     if (Arg.is(i, "force")) {
-      forcesMissing = force && justId && isReplayed();
+      forcesMissing = force && justId && isRecreating();
       force = true;
     } else if (Arg.is(i, "justid")) justId = true;
     else if (more && Arg.is(i, "idle")) {
@@ -137,7 +137,7 @@ export function xClaim(): void {
   }
   // Invalid times count as the current time, because the client's clock may be wrong. A replayed time was
   // valid on the clock that it comes from.
-  const sound = deliveredAt >= 0 && (deliveredAt <= now || isReplayed());
+  const sound = deliveredAt >= 0 && (deliveredAt <= now || isRecreating());
   if (!sound) deliveredAt = now;
   const gap = openReplyGap();
   let count: u32 = 0;

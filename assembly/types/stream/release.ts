@@ -2,7 +2,7 @@
 import { Arg, argc, slot } from "../../base/frame";
 import { canAllocate } from "../../base/memory";
 import { Database } from "../../keyspace/database";
-import { isReplayed } from "../../keyspace/import-mode";
+import { isRecreating } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase, lookupWrite } from "../../keyspace/keyspace";
 import { beforeQuietWrite } from "../../keyspace/watch";
@@ -112,7 +112,7 @@ export function xNack(): void {
 
 /** Journals the command. If a client has repeated FORCE, that is left out, because it would mean more in a replay. */
 function journalRelease(database: Database): void {
-  let surplus = isReplayed() ? 0 : max(forceCount - 1, 0);
+  let surplus = isRecreating() ? 0 : max(forceCount - 1, 0);
   if (!Journal.begin(database.index, argc - <u32>surplus)) return;
   for (let i: u32 = 0; i < argc; i++) {
     if (surplus > 0 && i >= 4 && Arg.is(i, "force")) surplus--;
@@ -124,7 +124,7 @@ function journalRelease(database: Database): void {
 function release(database: Database, stream: Stream, group: Group, ms: u64, seq: u64): bool {
   const known = treeFind(group.pending, ms, seq);
   // See `writeForce` in rewrite/stream.ts.
-  const forcesMissing = forceCount > 1 && isReplayed();
+  const forcesMissing = forceCount > 1 && isRecreating();
   if (known == 0 && !forcesMissing && !(forceCount > 0 && findEntry(stream, ms, seq))) return false;
   const nack = known != 0 ? Nack.at(known) : addNack(group, ms, seq, 0, 0);
   if (retryCount >= 0) nack.deliveries = <u64>retryCount;

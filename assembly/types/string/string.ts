@@ -296,7 +296,8 @@ export function setRange(): void {
   }
   if (!checkLength(offset, added)) return;
   const length = max(had, <u32>offset + added);
-  if (!canAllocate(<usize>length * 2)) {
+  // A new string gets exactly its length, and `growString` checks the memory for one that exists.
+  if (e == 0 && !canAllocate(<usize>length + Arg.length(1))) {
     replyOutOfMemory();
     return;
   }

@@ -43,7 +43,7 @@ const changes = "it changes the connection, which other views share";
 const keepsState = byName({
   [changes]: `select watch discard readonly readwrite
     client|setname client|setinfo client|caching client|capa client|no-evict client|no-touch
-    client|import-source`,
+    client|import-source client|restoring`,
   "it blocks the connection, which other views share": "wait waitaof",
 });
 

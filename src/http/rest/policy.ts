@@ -29,7 +29,7 @@ const causes: ReadonlyMap<string, string> = new Map(
     [blocks]: "wait waitaof",
     [needsConnection]: `select watch unwatch hello reset quit asking readonly readwrite sync psync
       replconf cluster|syncslots script|debug client|reply client|tracking client|caching
-      client|setname client|capa client|no-evict client|no-touch client|import-source`,
+      client|setname client|capa client|no-evict client|no-touch client|import-source client|restoring`,
   }).flatMap(([cause, names]) => names.split(/\s+/).map((name) => [name, cause] as const)),
 );
 

@@ -1,5 +1,5 @@
 /** The CLIENT command. */
-import { ClientFlag, Region, replyTooLarge } from "../../../assembly/abi.ts";
+import { ClientFlag, Region, replyTooLarge, Stat } from "../../../assembly/abi.ts";
 import { hostReplyCopies } from "../../base/limits.ts";
 import {
   bulk,
@@ -38,6 +38,7 @@ export const clientHandler: Handler<BareNode> = container({
   "no-evict": (call) => switchFlag(call, ClientFlag.NoEvict),
   "no-touch": (call) => switchFlag(call, ClientFlag.NoTouch),
   "import-source": importSource,
+  restoring,
   pause,
   unpause,
   unblock,
@@ -148,6 +149,18 @@ function importSource(call: BareCall): ReplyValue {
   return isAllowed
     ? switchFlag(call, ClientFlag.ImportSource)
     : error("ERR Server is not in import mode");
+}
+
+/** See `assembly/keyspace/restore-session.ts`. The reply is the most memory that the data and the buffers may use. */
+function restoring(call: BareCall): ReplyValue {
+  const { engine, diagnostics } = call.node;
+  const word = call.word(2);
+  if (word !== "on" && word !== "off") return syntaxError;
+  engine.setRestoring(call.client.handle, word === "on");
+  engine.setClientFlag(call.client.handle, ClientFlag.NoEvict, word === "on");
+  // `Stat.MemoryMax` leaves a sixteenth of the engine's addresses free.
+  const addressBytes = Math.floor((engine.counters.stat(Stat.MemoryMax) * 16) / 15);
+  return integer(Math.min(diagnostics.memoryWatch.budgetBytes, addressBytes));
 }
 
 function pause(call: BareCall): ReplyValue {

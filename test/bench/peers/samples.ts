@@ -219,5 +219,6 @@ export const unmeasured: Readonly<Record<string, string>> = {
     bf.add bf.card bf.debug bf.exists bf.info bf.insert bf.loadchunk bf.madd bf.mexists bf.reserve bf.scandump`,
   "only Atoll has it":
     "acl|resttoken cluster|keeper cluster|verify history|hour history|day history|events history|help ts.mark ts.marks uplink|forget uplink|help uplink|report",
-  "needs a setting or a primary's link": "object|freq client|import-source xidmprecord",
+  "needs a setting or a primary's link":
+    "object|freq client|import-source client|restoring xidmprecord",
 };

@@ -1,0 +1,38 @@
+/** Finds out how a primary can take a restore. In a session (CLIENT RESTORING), Atoll suspends eviction and its limit for data. */
+import { ManagedNode } from "../remote/managed-node.ts";
+import { infoReplicas, infoVersion } from "../resp/info-fields.ts";
+import type { Abilities } from "./large/splitter.ts";
+import type { Shard } from "./shards.ts";
+import type { BackupTool } from "./tool.ts";
+
+/** Returns false if the server has no sessions, or denies them to this user. */
+async function allowsSession(tool: BackupTool, node: ManagedNode): Promise<boolean> {
+  return (await tool.tryCall(node, "CLIENT", "RESTORING", "OFF"))?.type === "integer";
+}
+
+export async function abilitiesOf(
+  tool: BackupTool,
+  shard: Shard,
+  hasLargeSeries: boolean,
+): Promise<Abilities> {
+  const isAtoll = infoVersion(shard.info, "atoll") !== undefined;
+  const hasSession = isAtoll && (await allowsSession(tool, shard.node));
+  return {
+    isAtoll,
+    isValkey: infoVersion(shard.info, "valkey") !== undefined,
+    hasSession,
+    appendsSeries: hasSession && hasLargeSeries && (await haveReplicasSessions(tool, shard)),
+  };
+}
+
+/** A server that has sessions also knows RESTORE ... APPEND. */
+async function haveReplicasSessions(tool: BackupTool, { info }: Shard): Promise<boolean> {
+  for (const { host, port } of infoReplicas(info)) {
+    const replica = new ManagedNode(host, port);
+    const isOpen = (await tool.open(replica)) === undefined;
+    const hasSession = isOpen && (await allowsSession(tool, replica));
+    replica.connection?.close();
+    if (!hasSession) return false;
+  }
+  return true;
+}
