@@ -25,8 +25,9 @@ const tools: Readonly<Record<(typeof toolNames)[number], Subcommand>> = {
   config: async (words) => (await import("./cli/up/config.ts")).config(words),
   recover: async (words) => (await import("./cli/recover/recover.ts")).recover(words),
   verify: async (words) => (await import("./cli/verify/verify.ts")).verify(words),
-  backup: async (words) => (await import("./cli/backup/backup.ts")).backup(words),
-  restore: async (words) => (await import("./cli/backup/restore.ts")).restore(words),
+  backup: (words) => frugally(async () => (await import("./cli/backup/backup.ts")).backup(words)),
+  restore: (words) =>
+    frugally(async () => (await import("./cli/backup/restore.ts")).restore(words)),
   uplink: async (words) => (await import("./cli/uplink/uplink.ts")).uplink(words),
   ping: async (words) => (await import("./cli/ping.ts")).ping(words),
   secret: async (words) => (await import("./cli/secret.ts")).secret(words),
@@ -85,6 +86,12 @@ async function runServer(words: readonly string[], name: string): Promise<Outcom
   return startWith(async (engineModule) =>
     (await import("./server/server.ts")).serve({ words, name, engineModule }),
   );
+}
+
+/** These tools run beside a full server. They collect their own garbage, and a quiet runtime needs less memory. */
+async function frugally(run: () => Promise<Outcome>): Promise<Outcome> {
+  (await import("./io/process/quiet-runtime.ts")).quietenRuntime();
+  return run();
 }
 
 async function runUp(words: readonly string[]): Promise<Outcome> {

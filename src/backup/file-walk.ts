@@ -125,9 +125,9 @@ export class FileWalk {
     if (this.engine.rdbReader.bytes !== this.pushed) throw this.damageOf(stored);
   }
 
-  damageOf({ key, type, recordStart: offset }: StoredKey): LoadFault {
+  damageOf({ key, type, recordStart: offset }: StoredKey, status = LoadStatus.Corrupt): LoadFault {
     const fault = { type, key: latin1(key.slice(0, 100)), detail: 0n };
-    return new LoadFault(LoadStatus.Corrupt, { version: this.signature.slice(6), offset, fault });
+    return new LoadFault(status, { version: this.signature.slice(6), offset, fault });
   }
 
   private readKey(type: number, database: number, expiresMs: number | undefined): StoredKey {
@@ -136,9 +136,9 @@ export class FileWalk {
     for (const piece of input.string().pieces) key += latin1Text(piece);
     const { position: start, weight } = input;
     skipValue(input, type, this.templates);
-    // At least the end of the file must follow.
-    input.nextByte();
     const isLarge = input.weight - weight > WHOLE_BYTES_MAX;
+    // A long string is skipped without being read, so the file may have ended within it.
+    if (isLarge) input.nextByte();
     return {
       input,
       type,
@@ -174,6 +174,7 @@ export class FileWalk {
 
   /** The engine gets the start of the damaged record, because it can usually say more about it. */
   private explain({ isShort }: RdbDamage): LoadFault {
+    if (this.status !== LoadStatus.More) return this.faultOf(LoadStatus.Corrupt);
     this.input.seek(this.passed);
     this.passUpTo(this.passed + this.input.peek(AHEAD_BYTES).length);
     return this.faultOf(isShort ? LoadStatus.More : LoadStatus.Corrupt);

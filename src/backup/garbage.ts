@@ -3,9 +3,9 @@ import { edenGC } from "bun:jsc";
 
 const YOUNG_BYTES_MAX = 1024 * 1024;
 /** What handling one key or buffer leaves behind, besides its content. */
-const OBJECT_BYTES = 1024;
+const OBJECT_BYTES = 512;
 /** Objects that were in use at one collection are only freed by a full one. */
-const COLLECTIONS_PER_FULL = 32;
+const COLLECTIONS_PER_FULL = 64;
 
 let youngBytes = 0;
 let collections = 0;

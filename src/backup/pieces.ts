@@ -47,6 +47,7 @@ export class PieceWriter {
       this.hasher.update(part);
       counts.storedBytes += part.length;
     }
+    freeBuffer(parts[0]!);
     counts.bytes += length;
     this.length = 0;
     collectPieces();

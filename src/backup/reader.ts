@@ -17,7 +17,7 @@ import { engineModule } from "../io/wasm/engine-module.ts";
 import { startEngine } from "../io/wasm/start-engine.ts";
 import { type CheckedKey, checkKeys, loadPlaceholder } from "./file-check.ts";
 import { FileWalk, LoadFault, type StoredKey } from "./file-walk.ts";
-import { collectYoung } from "./garbage.ts";
+import { collectYoung, noteGarbage } from "./garbage.ts";
 import type { CommandOutput, Writing } from "./large/command-output.ts";
 import type { Abilities, Part, Splitter } from "./large/splitter.ts";
 import type { BackupPart } from "./plain-files.ts";
@@ -59,7 +59,8 @@ export interface LargeKey extends CheckedKey {
 
 /** A batch ends when it has reached one of these sizes. */
 const batchBytes = 256 * 1024;
-const batchKeys = 500;
+const batchKeys = 1000;
+const garbagePerBatchBytes = 512 * 1024;
 
 export class BackupReader {
   private readonly input = new RdbInput();
@@ -179,7 +180,7 @@ export class BackupReader {
     try {
       for (const _ of splitter.write(stored, output, { ...abilities, engine, payloadOf })) {
         yield;
-        collectYoung();
+        noteGarbage(garbagePerBatchBytes);
       }
     } catch (error) {
       throw this.explained(part, error instanceof RdbDamage ? walk.damageOf(stored) : error);

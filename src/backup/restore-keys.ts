@@ -87,7 +87,7 @@ export class KeySender {
     if (this.node.databaseCount > 1) await ask(this.node, "SELECT", String(database));
     // A value whose time has passed deletes the key, and needs no right to DEL.
     await ask(this.node, "RESTORE", key, "1", emptyPayload(reader), "ABSTTL", "REPLACE");
-    const output = new CommandOutput(key);
+    const output = new CommandOutput(key, this.sink);
     for (const _ of reader.write(large, output, abilities)) {
       const { bytes, commands, boundary } = output.take();
       await this.send(bytes.subarray(0, boundary), commands);

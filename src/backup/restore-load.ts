@@ -37,6 +37,8 @@ export class Load {
   /** The longest argument, and the longest payload of a key that is sent whole. */
   largest = { key: "", length: 0 };
   longestPayload = 0;
+  /** The longest command for a key that is sent in parts. */
+  longestCommand = 0;
   /** The keys that are sent in parts, each with the memory that the server needs for it only while it arrives. */
   readonly large: { readonly key: LargeKey; workBytes: number }[] = [];
   /** An example of each command that each of them needs. */

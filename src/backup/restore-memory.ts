@@ -34,62 +34,96 @@ export interface Room {
   readonly replacedBytes: number;
 }
 
-/** Returns the reason to refuse the restore, or undefined. */
+/** In bytes, for the whole server. */
+interface Estimate {
+  readonly limit: number;
+  /** Whether the limit is `maxmemory`, and does not follow from a machine. */
+  readonly isConfigured: boolean;
+  /** What the server uses besides the restored keys. */
+  readonly rest: number;
+  readonly low: number;
+  readonly high: number;
+}
+
+/** Returns the reason to refuse the restore, with advice, or undefined. */
 export function memoryRefusal(load: Load, room: Room): string | undefined {
-  const { isForced, isWary, pattern } = load.rules;
+  const { isForced, pattern } = load.rules;
   const { isAtoll, hasSession } = load.abilities;
   if (pattern !== undefined && load.keys === 0) return undefined;
-  const figure = (name: string): number => infoNumber(room.info, name) ?? 0;
+  const estimate = estimateOf(load, room);
+  const { limit, isConfigured, rest, low, high } = estimate;
+  if (isAtoll) {
+    const stated = Math.max(room.budgetBytes ?? Infinity, room.comingLimit * BUDGET_FACTOR);
+    const budget = isConfigured ? stated : Math.min(stated, limit * BUDGET_FACTOR);
+    const peak = peakOf(load, rest + margin.bytes, low * margin.factor + margin.bytes);
+    if (peak > budget)
+      return refusalText(room, "does", peak, {
+        limit: low > limit && !isConfigured ? limit : budget,
+        isConfigured: false,
+      });
+  }
+  if (hasSession) return sessionRefusal(load, room, estimate);
+  const buffer = Math.max(load.longestPayload, load.longestCommand);
+  const savings = isAtoll ? 0 : (1 - otherGrowth.least) * (load.bytes - load.stringBytes);
+  const least = (low - savings) * margin.factor + margin.bytes + buffer;
+  const most = Math.max(least, high + buffer);
+  if (least > limit) return refusalText(room, "does", most, estimate);
+  return most > limit && !isForced ? refusalText(room, "may", most, estimate) : undefined;
+}
+
+/** The data fits the budget, so the restore would succeed. This judges the state in which it would leave the server. */
+function sessionRefusal(load: Load, room: Room, estimate: Estimate): string | undefined {
+  const { limit, low, high } = estimate;
+  const policy = infoText(room.info, "maxmemory_policy") ?? "";
+  const evicts =
+    policy.startsWith("allkeys-") || (policy.startsWith("volatile-") && load.expiringKeys > 0);
+  const isWhole = load.rules.pattern === undefined && load.keys > 0;
+  const needed = (isWhole ? Math.min(low, load.savedBytes) : low) / margin.factor;
+  // A server that does not evict accepts one last write of any size while it is below its limit.
+  if (needed - (evicts ? 0 : load.largestWrite) <= limit) return undefined;
+  const text = refusalText(room, "does", high, estimate);
+  // A script, or a limit that was lowered, may have left it even fuller. What it holds now, its replicas hold, too.
+  const heldBytes = Math.max(limit * BUDGET_FACTOR, infoNumber(room.info, "used_memory") ?? 0);
+  if (evicts || needed > heldBytes) return text;
+  if (load.rules.isForced) return undefined;
+  return `${text}. With --force, this node takes all its keys, but then refuses writes until some are deleted`;
+}
+
+function refusalText(
+  { address }: Room,
+  verb: "does" | "may",
+  needed: number,
+  { limit, isConfigured }: Pick<Estimate, "limit" | "isConfigured">,
+): string {
+  const need = `${verb === "does" ? "about" : "up to"} ${megabytes(needed)}`;
+  const advice = isConfigured
+    ? "Raise that limit if its machine and those of its replicas have the memory"
+    : "Use machines with more memory";
+  return `The backup ${verb} not fit: ${address} needs ${need} during the restore, and its ${isConfigured ? "'maxmemory'" : "memory"} allows ${megabytes(limit)}. ${advice}`;
+}
+
+function estimateOf(load: Load, { info, comingLimit, replacedBytes }: Room): Estimate {
+  const { isWary, pattern } = load.rules;
+  const { isAtoll } = load.abilities;
+  const figure = (name: string): number => infoNumber(info, name) ?? 0;
   const kept =
     pattern === undefined
       ? sum(["used_memory_startup", "mem_replication_backlog", "mem_clients_normal"].map(figure))
-      : figure("used_memory") - room.replacedBytes;
+      : figure("used_memory") - replacedBytes;
   const rest = Math.max(figure("used_memory_startup"), kept - figure("mem_not_counted_for_evict"));
-  const limit =
-    room.comingLimit || figure("maxmemory") || figure("total_system_memory") || Infinity;
-  const isConfigured =
-    room.comingLimit > 0 ||
-    (isAtoll ? infoText(room.info, "maxmemory_source") === "maxmemory" : figure("maxmemory") > 0);
-  const refusal = (needed: number, allowed: number, isCertain: boolean): string => {
-    const isSetting = isConfigured && allowed === limit;
-    const advice = isSetting
-      ? "Raise that limit if the machine has the memory"
-      : "Restore to machines with more memory";
-    return `The backup ${isCertain ? "does" : "may"} not fit: ${room.address} needs ${isCertain ? "about" : "up to"} ${megabytes(needed)} during the restore, and its ${isSetting ? "'maxmemory'" : "memory"} allows ${megabytes(allowed)}. ${advice}, or restore fewer keys with atoll restore --keys`;
+  const fixed = rest + (isAtoll ? slotTableBytes(load) : 0);
+  const growth = !isAtoll && isWary ? otherGrowth.most : margin.factor;
+  const tableBytes = (load.keys + load.expiringKeys) * keyBytes[isAtoll ? "atoll" : "other"];
+  const hasSetting = isAtoll
+    ? infoText(info, "maxmemory_source") === "maxmemory"
+    : figure("maxmemory") > 0;
+  return {
+    limit: comingLimit || figure("maxmemory") || figure("total_system_memory") || Infinity,
+    isConfigured: comingLimit > 0 || hasSetting,
+    rest,
+    low: load.bytes + (isAtoll ? load.keys * keyBytes.least : tableBytes) + fixed,
+    high: growth * (load.bytes + tableBytes) + fixed + margin.bytes,
   };
-
-  const slotBytes = isAtoll ? slotTableBytes(load) : 0;
-  const low = load.bytes + load.keys * keyBytes.least + slotBytes + rest;
-  const highKeyBytes = isAtoll
-    ? load.keys * keyBytes.atoll
-    : (load.keys + load.expiringKeys) * keyBytes.other;
-  const high = (growth: number): number =>
-    growth * (load.bytes + highKeyBytes) + slotBytes + rest + margin.bytes;
-  if (hasSession) {
-    // A server that does not evict accepts one last write of any size while it is below its limit.
-    const excess = infoText(room.info, "maxmemory_policy")?.startsWith("allkeys-")
-      ? 0
-      : load.largestWrite;
-    const lowest = pattern === undefined && load.keys > 0 ? Math.min(low, load.savedBytes) : low;
-    if (lowest - excess > limit * margin.factor) return refusal(high(margin.factor), limit, true);
-  } else {
-    const buffer = Math.max(
-      load.longestPayload,
-      ...load.large.map(({ workBytes }) => workBytes / COMMAND_COPIES),
-    );
-    const least = isAtoll
-      ? low + margin.bytes + buffer
-      : low - (1 - otherGrowth.least) * (load.bytes - load.stringBytes);
-    const isRough = !isAtoll && isWary;
-    const most = high(isRough ? otherGrowth.most : margin.factor) + buffer;
-    if (least > limit) return refusal(most, limit, true);
-    if (most > limit && !isForced) return refusal(most, limit, false);
-  }
-  if (!isAtoll) return undefined;
-  const stated = Math.max(room.budgetBytes ?? Infinity, room.comingLimit * BUDGET_FACTOR);
-  const budget = isConfigured ? stated : Math.min(stated, limit * BUDGET_FACTOR);
-  const peak = peakOf(load, rest + margin.bytes, low * margin.factor + margin.bytes);
-  return peak > budget ? refusal(peak, budget, true) : undefined;
 }
 
 /** The large keys come first, while the server still has room to work. */

@@ -146,6 +146,7 @@ function rehearseLarge(
   count(1);
   for (const [name, words] of output.used)
     load.commands.push([name, key, ...Array(Math.min(words, EXAMPLE_WORDS_MAX)).fill("0")]);
+  load.longestCommand = Math.max(load.longestCommand, output.longestCommand);
   load.noteArgument(key, output.longestArgument);
   if (!output.used.has("RESTORE"))
     load.largestWrite = Math.max(load.largestWrite, output.longestCommand);

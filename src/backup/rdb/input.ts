@@ -96,8 +96,15 @@ export class RdbInput {
   }
 
   byte(): number {
-    this.require(1);
+    if (this.at === this.filled) this.require(1);
     return this.window[this.at++]!;
+  }
+
+  /** Reads a signed little-endian integer of up to 4 bytes. */
+  integer(width: number): number {
+    let value = 0;
+    for (let index = 0; index < width; index++) value = (value >>> 8) | (this.byte() << 24);
+    return value >> (32 - 8 * width);
   }
 
   take(length: number): Pieces {
@@ -137,7 +144,7 @@ export class RdbInput {
       return { length, pieces: decompress(this, this.position + stored, length, this.lzfBuffer) };
     }
     const width = integerWidth(code);
-    const text = latin1(String(this.bytes(width).readIntLE(0, width)));
+    const text = latin1(String(this.integer(width)));
     return { length: text.length, pieces: [text] };
   }
 
@@ -159,7 +166,7 @@ export class RdbInput {
   }
 
   nextByte(): number {
-    this.require(1);
+    if (this.at === this.filled) this.require(1);
     return this.window[this.at]!;
   }
 

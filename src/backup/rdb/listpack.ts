@@ -49,7 +49,7 @@ export class ListpackReader {
     if (code === LONG_STRING) return input.take(input.bytes(4).readUInt32LE());
     const width = integerWidths[code - LONG_STRING - 1];
     if (width === undefined) throw new RdbDamage();
-    return width === 8 ? input.bytes(8).readBigInt64LE() : input.bytes(width).readIntLE(0, width);
+    return width === 8 ? input.bytes(8).readBigInt64LE() : input.integer(width);
   }
 
   integer(): number | bigint {

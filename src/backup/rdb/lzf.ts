@@ -13,7 +13,8 @@ export const LZF_BUFFER_BYTES = DISTANCE_MAX + PIECE_BYTES + COPY_MAX;
 
 interface Source {
   readonly position: number;
-  byte(): number;
+  peek(count: number): Uint8Array;
+  skip(count: number): void;
 }
 
 /** Reads up to the position `end`. Each piece lies in `buffer`, and is valid until the next one is read. */
@@ -35,18 +36,24 @@ export function* decompress(
 }
 
 function fill(source: Source, end: number, buffer: Uint8Array, start: number): number {
+  // A byte of the result takes at most two of the input.
+  const wanted = Math.min(end - source.position, 2 * (PIECE_BYTES + COPY_MAX));
+  const input = source.peek(wanted);
+  if (input.length < wanted) throw new RdbDamage(true);
+  let read = 0;
   let at = start;
-  while (source.position < end && at < start + PIECE_BYTES) {
-    const control = source.byte();
+  while (read < wanted && at < start + PIECE_BYTES) {
+    const control = input[read++]!;
     if (control < LITERALS_END) {
-      for (let left = control + 1; left > 0; left--) buffer[at++] = source.byte();
+      for (let left = control + 1; left > 0; left--) buffer[at++] = input[read++]!;
       continue;
     }
     let count = control >> 5;
-    if (count === LONG_COPY) count += source.byte();
-    let from = at - ((control & 31) << 8) - source.byte() - 1;
+    if (count === LONG_COPY) count += input[read++]!;
+    let from = at - ((control & 31) << 8) - input[read++]! - 1;
     if (from < 0) throw new RdbDamage();
     for (let left = count + 2; left > 0; left--) buffer[at++] = buffer[from++]!;
   }
+  source.skip(read);
   return at;
 }

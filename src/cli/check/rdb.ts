@@ -1,9 +1,13 @@
 /**
- * `atoll check-rdb`, also called through a link named `redis-check-rdb`: checks an RDB file. The engine loads it as the
- * server would, so a file that passes can be loaded. Texts and exit codes are those of redis-check-rdb.
+ * `atoll check-rdb`, also called through a link named `redis-check-rdb`: checks an RDB file. The engine decodes it as
+ * the server would, but one key or one part of a large value at a time. Texts and exit codes are those of redis-check-rdb.
  */
 import { LoadStatus } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
+import { checkKeys } from "../../backup/file-check.ts";
+import { FileWalk, LoadFault, type StoredKey } from "../../backup/file-walk.ts";
+import { SIGNATURE_BYTES } from "../../backup/rdb/format.ts";
+import { RdbInput } from "../../backup/rdb/input.ts";
 import { latin1Text, toByteText } from "../../base/bytes/bytes.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { loadFailure } from "../../engine/load-failure.ts";
@@ -13,11 +17,12 @@ import { engineModule } from "../../io/wasm/engine-module.ts";
 import { startEngine } from "../../io/wasm/start-engine.ts";
 import type { CommandTable } from "../shared/option-rows.ts";
 import { answerOptions, printLine } from "./options.ts";
+import { RepeatedKeys } from "./repeated-keys.ts";
 
 export const checkRdbTable = {
   name: "check-rdb",
   usage: ["FILE"],
-  about: `Loads an RDB file as the server would, and says where it is damaged. The file is not changed.
+  about: `Reads an RDB file as the server would, and says where it is damaged. The file is not changed.
 The exit code is 0 if it is valid, otherwise 1.`,
   options: {},
 } satisfies CommandTable;
@@ -62,29 +67,59 @@ export async function checkRdbFile(file: CheckedFile): Promise<number | undefine
   }
   const { engine } = started;
   engine.setSetting(Setting.RdbChecksum, 1);
-  const reader = engine.rdbReader;
-  reader.begin(Date.now());
-  const load = new RdbLoad(engine);
-  for (const chunk of file.chunks()) if (!load.push(chunk)) break;
-  const isValid = load.status === LoadStatus.Done;
-  // The last digits of `REDIS0010` or `VALKEY080`.
-  const version = latin1Text(file.head().subarray(6, 9));
-  if (isValid) {
-    if (Number(version) >= checksumVersion) {
-      printLine(`[offset ${reader.bytes}] ${checksumVerdict(file, reader.bytes)}`);
+  engine.rdbReader.begin(Date.now(), { check: true });
+  printFields(engine, file.read(0, headerBytesMax));
+  const counts = { keys: 0, expiring: 0, expired: 0 };
+  let length: number | undefined;
+  try {
+    length = checkAllKeys(engine, file, counts);
+    // The last digits of `REDIS0010` or `VALKEY080`.
+    if (Number(latin1Text(file.read(6, 3))) >= checksumVersion) {
+      printLine(`[offset ${length}] ${checksumVerdict(file, length)}`);
     }
-    printLine(`[offset ${reader.bytes}] \\o/ RDB looks OK! \\o/`);
-  } else {
-    const facts = { version, offset: reader.bytes, fault: reader.fault() };
+    printLine(`[offset ${length}] \\o/ RDB looks OK! \\o/`);
+  } catch (error) {
+    if (!(error instanceof LoadFault)) throw error;
     printLine("--- RDB ERROR DETECTED ---");
-    printLine(`[offset ${reader.bytes}] ${loadFailure(load.status, facts).detail}`);
+    printLine(`[offset ${error.facts.offset}] ${loadFailure(error.status, error.facts).detail}`);
   }
-  let expires = reader.expiredKeys;
-  for (let index = 0; index < databases; index++) expires += engine.expiresCount(index);
-  printLine(`[info] ${reader.keys + reader.expiredKeys} keys read`);
-  printLine(`[info] ${expires} expires`);
-  printLine(`[info] ${reader.expiredKeys} already expired`);
-  return isValid ? reader.bytes : undefined;
+  printLine(`[info] ${counts.keys} keys read`);
+  printLine(`[info] ${counts.expiring} expires`);
+  printLine(`[info] ${counts.expired} already expired`);
+  return length;
+}
+
+/** Returns the length of the RDB data, or throws `LoadFault`. */
+function checkAllKeys(
+  engine: Engine,
+  file: CheckedFile,
+  counts: Record<"keys" | "expiring" | "expired", number>,
+): number {
+  const nowMs = Date.now();
+  const input = new RdbInput();
+  const beginWalk = (): FileWalk => {
+    engine.rdbReader.begin(nowMs, { check: true });
+    return new FileWalk(
+      engine,
+      input.open((start) => file.chunks(start)),
+    );
+  };
+  const hasExpired = ({ expiresMs = Infinity }: StoredKey): boolean => expiresMs < nowMs;
+  const repeats = new RepeatedKeys(file.length);
+  const first = beginWalk();
+  for (const { stored } of checkKeys(engine, first)) {
+    counts.keys++;
+    if (stored.expiresMs !== undefined) counts.expiring++;
+    if (hasExpired(stored)) counts.expired++;
+    else repeats.note(stored);
+  }
+  if (!repeats.hasSuspects) return first.length;
+  const second = beginWalk();
+  for (const { stored } of checkKeys(engine, second)) {
+    if (!hasExpired(stored) && repeats.isRepeat(stored))
+      throw second.damageOf(stored, LoadStatus.DuplicateKey);
+  }
+  return first.length;
 }
 
 /** Returns what is known about a file that the engine has accepted. It accepts zero instead of a checksum. */
@@ -95,46 +130,16 @@ function checksumVerdict(file: CheckedFile, length: number): string {
     : "RDB file was saved with checksum disabled: no check performed.";
 }
 
-/** Passes a file to the engine, and prints the auxiliary fields at its beginning. */
-class RdbLoad {
-  status = LoadStatus.More;
-  /** Bytes that were read one at a time, so that the offset of each field is known; then infinite. */
-  private headerBytes = 0;
-  private decodedBytes = 0;
-  private fieldCount = 0;
-
-  constructor(private readonly engine: Engine) {}
-
-  /** Returns false when the file has ended or is invalid. */
-  push(chunk: Uint8Array): boolean {
-    let at = 0;
-    for (; this.headerBytes < headerBytesMax && at < chunk.length; at++) {
-      if (!this.load(chunk.subarray(at, at + 1))) return false;
-      this.headerBytes++;
-      this.showField();
-    }
-    return at === chunk.length || this.load(chunk.subarray(at));
-  }
-
-  private load(bytes: Uint8Array): boolean {
-    const { engine } = this;
-    this.status = engine.rdbReader.push(bytes);
-    // The deletions of expired keys are for replicas.
-    if (engine.journal.length > 0) engine.journal.clear();
-    return this.status === LoadStatus.More;
-  }
-
-  /** Prints a field if its last byte was just read. */
-  private showField(): void {
-    const { rdbReader } = this.engine;
-    if (rdbReader.bytes === this.decodedBytes) return;
-    const isSignature = this.decodedBytes === 0;
-    this.decodedBytes = rdbReader.bytes;
-    const fields = [...rdbReader.aux()];
-    if (fields.length > this.fieldCount) {
-      this.fieldCount = fields.length;
-      const [name, value] = fields[fields.length - 1] as [string, string];
-      printLine(`[offset ${rdbReader.bytes}] AUX FIELD ${name} = '${value}'`);
-    } else if (!isSignature) this.headerBytes = headerBytesMax;
+/** Prints the auxiliary fields at the beginning of a file. The engine gets one byte at a time, so that their offsets are known. */
+function printFields({ rdbReader }: Engine, head: Uint8Array): void {
+  let decodedBytes = SIGNATURE_BYTES;
+  let fieldCount = 0;
+  for (let at = 0; at < head.length; at++) {
+    if (rdbReader.push(head.subarray(at, at + 1)) !== LoadStatus.More) return;
+    if (rdbReader.bytes <= decodedBytes) continue;
+    decodedBytes = rdbReader.bytes;
+    const field = [...rdbReader.aux()][fieldCount++];
+    if (field === undefined) return;
+    printLine(`[offset ${decodedBytes}] AUX FIELD ${field[0]} = '${field[1]}'`);
   }
 }

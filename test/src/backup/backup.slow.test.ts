@@ -196,6 +196,10 @@ describeWithRedis("Redis 7.0", () => {
     expect(await rig.run(`restore ${old.address} target --yes`)).toMatch(
       /may not fit.*Nothing was changed/,
     );
+    await old.ask("CONFIG SET maxmemory-policy allkeys-lru");
+    expect(await rig.run(`restore ${old.address} target --yes --force`)).toMatch(
+      /^1 .*has evicted/s,
+    );
   });
 
   test("keeps its data if it cannot read a value of the backup", async () => {
@@ -305,15 +309,18 @@ test("large collections count for the memory, and no backup is made of a restore
     return rig.run(`restore ${address} target ${options}`);
   };
   expect(await restore(0.7, "--yes")).toMatch(/^1 .*does not fit.*Nothing was changed/s);
-  expect(await restore(0.7, "--yes --force")).toMatch(
-    /^1 .*OOM.*not complete.* with --name a --number 1/s,
+  // The checks do not try the right to each small key.
+  await ask("ACL SETUSER default resetkeys ~atoll-* ~1*");
+  expect(await restore(1.2, "--yes")).toMatch(
+    /^1 .*NOPERM.*not complete.* with --name a --number 1/s,
   );
+  await ask("ACL SETUSER default allkeys");
   expect(await rig.run(`backup ${address} target`)).toContain(
     "A restore is in progress or has failed",
   );
   expect(await ask("INFO persistence")).toContain("restore_is_unfinished:1");
   await ask("CONFIG SET maxmemory-policy allkeys-lru");
-  expect(await restore(0.7, "--yes --force")).toMatch(/^1 .*has evicted/s);
+  expect(await restore(0.7, "--yes --force")).toMatch(/^1 .*does not fit.*Nothing was changed/s);
   await ask("CONFIG SET maxmemory-policy noeviction");
   expect(await restore(1.2, "--yes")).toContain("301 keys restored");
   expect(await ask("INFO persistence")).not.toContain("restore_is_unfinished");

@@ -102,10 +102,16 @@ test.each([
     await ask(
       `CONFIG SET maxmemory ${infoNumber(String(await ask("INFO memory")), "used_memory")}`,
     );
+    // Without a session, the server behaves as those of earlier releases do.
+    await ask("ACL SETUSER default -client|restoring");
     const digest = await ask("DEBUG DIGEST");
     await rig.must(`backup ${address} target`);
     const refusal = await rig.run(`restore ${address} target --yes`);
     expect(refusal).toMatch(/^1 .*does not fit.*Nothing was changed/s);
+    expect(refusal).not.toContain("--force");
+    expect(await rig.run(`restore ${address} target --yes --force`)).toMatch(
+      /^1 .*Nothing was changed/s,
+    );
     const megabytes = Number(/about ([\d.]+) MB/.exec(refusal)![1]) + 0.1;
     await ask(`CONFIG SET maxmemory ${Math.ceil(megabytes * 2 ** 20)}`);
     await rig.must(`restore ${address} target --yes`);

@@ -1,9 +1,10 @@
 /** What the tests of backups share: the tool in a folder of its own, servers with data, and MinIO. */
 import { test } from "bun:test";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { AwsClient } from "aws4fetch";
+import { attempt } from "../../../src/base/attempt.ts";
 import { unless } from "../run/needs.ts";
 import { freePort } from "../run/ports.ts";
 import { minioProgram } from "../servers/later-servers.ts";
@@ -64,6 +65,20 @@ export class BackupRig extends AsyncDisposableStack {
     const text = await this.run(line, env);
     if (!text.startsWith("0 ")) throw new Error(`atoll ${line}: ${text}`);
     return text;
+  }
+
+  /** Runs the tool, which must succeed. Returns the most memory that it had, apart from the pages of its executable. */
+  async peakBytes(line: string): Promise<number> {
+    const child = this.spawn(line);
+    let peak = 0;
+    const timer = setInterval(() => {
+      const status = attempt(() => readFileSync(`/proc/${child.pid}/status`, "latin1")) ?? "";
+      peak = Math.max(peak, 1024 * Number(/RssAnon:\s*(\d+)/.exec(status)?.[1] ?? 0));
+    }, 10);
+    const code = await child.exited;
+    clearInterval(timer);
+    if (code !== 0) throw new Error(`atoll ${line}: ${await child.stderr.text()}`);
+    return peak;
   }
 
   async numbers(target: string): Promise<number[]> {

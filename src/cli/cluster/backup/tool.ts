@@ -52,6 +52,8 @@ export function backupToolOf(manager: ClusterManager): BackupTool {
       let saidMs = performance.now();
       return (count = 1) => {
         done += count;
+        // One large key may take long, and a box ends a tool whose lines stay the same.
+        if (count === 0) manager.progressLines?.beat();
         manager.progress?.advance(count);
         if (manager.progress !== undefined || performance.now() < saidMs + LINE_EVERY_MS) return;
         saidMs = performance.now();

@@ -20,6 +20,17 @@ describeWithRedis("the tools for files", () => {
     expect(text).toContain("RDB looks OK!");
   });
 
+  test("check-rdb finds a key that occurs twice in one database", async () => {
+    const fileWith = (between: string) =>
+      Buffer.from(`REDIS0004\0\x01k\x01a${between}\0\x01k\x01b\xff`, "latin1");
+    const directory = directoryWith({ twice: fileWith(""), apart: fileWith("\xfe\x01") });
+    expect(await atoll("redis-check-rdb", ["twice"], directory)).toEqual({
+      code: 1,
+      text: expect.stringContaining('duplicated key (key "k"'),
+    });
+    expect(await atoll("redis-check-rdb", ["apart"], directory)).toMatchObject({ code: 0 });
+  });
+
   test("check-rdb refuses a damaged file, one that is too short, and none", async () => {
     const damaged = Buffer.from(rdbFile);
     damaged[damaged.length - 12] = 0x7f;
