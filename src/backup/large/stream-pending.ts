@@ -19,8 +19,13 @@ const IDS_PER_READ = 4096;
 const force = ["FORCE", "FORCE"];
 
 /** The input stands before the groups, which exist on the server with all their consumers. */
-export function* writePending(input: RdbInput, type: number, output: CommandOutput): Writing {
-  const buffer = Buffer.alloc(SECTION_ENTRIES * ENTRY_BYTES);
+export function* writePending(
+  input: RdbInput,
+  type: number,
+  output: CommandOutput,
+  sectionEntries = SECTION_ENTRIES,
+): Writing {
+  const buffer = Buffer.alloc(sectionEntries * ENTRY_BYTES);
   for (let groups = input.length(); groups > 0; groups--) {
     const group = joined(input.string());
     input.skipLengths(3);
@@ -32,7 +37,7 @@ export function* writePending(input: RdbInput, type: number, output: CommandOutp
     let sectionStart = input.position;
     let releasedStart = 0;
     do {
-      const count = Math.min(left, SECTION_ENTRIES);
+      const count = Math.min(left, sectionEntries);
       input.seek(sectionStart);
       const section = readSection(input, buffer.subarray(0, count * ENTRY_BYTES));
       sectionStart = input.position;

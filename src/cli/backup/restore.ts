@@ -31,7 +31,7 @@ SOURCE is a target of atoll backup or a folder in it, an RDB file, or a folder o
     ),
     yes: flag("do not ask for confirmation"),
     force: flag(
-      "restore even if memory is tight, unless the data cannot fit; also if the server refuses the functions",
+      "restore even if memory is tight or the server refuses the functions, but not if the data cannot fit",
     ),
     "with-configuration": flag(
       "on a box of a site: also replace its shared settings and users with those in the backup",

@@ -23,7 +23,7 @@ export interface CommandFacts {
 
 /** Options that have another meaning for one command. */
 const specialRows: OptionRows = {
-  "restore force": flag("restore even if the data does not seem to fit in memory"),
+  "restore force": flag("restore even if memory is tight, unless the data cannot fit"),
   "import from": text("HOST:PORT", "the standalone server to import from"),
 };
 

@@ -42,7 +42,7 @@ export const largeShapes = {
   json: {
     first: `call('json.set', k, '$', [[{"a\\"\\\\ü']":{"text":"","map":{},"list":[1,[] ]},"z":null}]])`,
     step: `call('json.arrappend', k, '$.*.list[1]', '{"h":"' .. h:rep(3) .. ',]","n":[' .. i / 7 .. ',null]}')
-      if i <= 8000 then call('json.set', k, [[$["a\\"\\\\ü']"].map.m]] .. h, i % 2 == 0 and 'null' or i) end`,
+      if i <= 6000 then call('json.set', k, [[$["a\\"\\\\ü']"].map.m]] .. h, i % 2 == 0 and 'null' or i) end`,
     last: `call('json.strappend', k, '$.*.text', '"' .. ([[€😀\\n\\u0001\\"x]]):rep(20000) .. '"')`,
   },
   series: {

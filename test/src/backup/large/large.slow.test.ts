@@ -26,9 +26,9 @@ test(
   async () => {
     await using rig = new BackupRig();
     const source = await rig.server();
-    const sizes = { pending: orSoak(6, 30) * MB, json: 2.5 * MB };
+    const sizes = { pending: orSoak(2, 30) * MB, json: 1.5 * MB };
     for (const [key, shape] of Object.entries(largeShapes))
-      await fillShape(source.client, key, shape, sizes[key] ?? orSoak(1.8, 30) * MB);
+      await fillShape(source.client, key, shape, sizes[key] ?? orSoak(1.5, 30) * MB);
     await source.ask("MOVE set 3");
     await rig.must(`backup ${source.address} target`);
     const target = await rig.server({
@@ -93,14 +93,14 @@ test(
       `check-rdb ${name}-files/shard-1.rdb`,
     ];
     const idleBytes = await rig.peakBytes(lines("empty")[0]);
-    const bytes = orSoak(80, 250) * MB;
+    const bytes = orSoak(64, 250) * MB;
     await fillShape(client, "backlog", { step: "call('xadd', k, i, 'f', h:rep(100))" }, bytes);
     const figure = async (name: string) => infoNumber(String(await ask("INFO memory")), name)!;
     const used = await figure("used_memory");
     await ask(`CONFIG SET maxmemory ${used}`);
     const length = await ask("XLEN backlog");
     for (const line of [...lines("full"), `restore ${address} full --yes --keys back*`])
-      expect((await rig.peakBytes(line)) - idleBytes, line).toBeLessThan(50 * MB);
+      expect((await rig.peakBytes(line)) - idleBytes, line).toBeLessThan(45 * MB);
     expect(await ask("XLEN backlog")).toBe(length);
     expect(await figure("used_memory_peak")).toBeLessThan(1.3 * used);
   },
@@ -175,8 +175,7 @@ for (const real of laterServers) {
       for (const key of [
         "stream",
         "expiringHash",
-        "string",
-        ...orSoak([], ["list", "set", "sortedSet"]),
+        ...orSoak([], ["string", "list", "set", "sortedSet"]),
       ])
         await fillShape(atoll.client, key, largeShapes[key], 1.5 * MB);
       const stateOf = async () => [

@@ -1,0 +1,58 @@
+import { expect, test } from "bun:test";
+import { linkClient, wholeNode } from "../../support/servers/bare-node.ts";
+
+/** Returns the client of an open session and another one, on a node that is beyond its limit. */
+function restoring(policy: string) {
+  const node = wholeNode();
+  const [tool, other] = [linkClient(node), linkClient(node)].map(
+    ({ say }) =>
+      (line: string) =>
+        say(line).trimEnd(),
+  );
+  expect(tool("CLIENT RESTORING ON")).toMatch(/^:\d+$/);
+  expect(tool(`CONFIG SET maxmemory 1 maxmemory-policy ${policy}`)).toBe("+OK");
+  return { tool, other };
+}
+
+test.each(["noeviction", "allkeys-lru"])(
+  "with %s, only the session writes beyond the limit",
+  (policy) => {
+    const { tool, other } = restoring(policy);
+    expect([tool("SET a 1"), tool("BF.RESERVE b 0.01 2000000")]).toEqual(["+OK", "+OK"]);
+    expect(other("SET c 1")).toStartWith("-OOM");
+    other("CLIENT RESTORING OFF");
+    expect([tool("SET c 1"), other("DBSIZE")]).toEqual(["+OK", ":3"]);
+  },
+);
+
+test.each(["CLIENT RESTORING OFF", "RESET"])("%s ends the session", (line) => {
+  const { tool } = restoring("noeviction");
+  tool(line);
+  expect(tool("SET a 1")).toStartWith("-OOM");
+});
+
+test.each(["SET b 1", "CONFIG SET maxmemory 2"])(
+  "a restored cache keeps its keys until %s",
+  (line) => {
+    const { tool, other } = restoring("allkeys-lru");
+    tool("SET a 1");
+    tool("CLIENT RESTORING OFF");
+    expect(other("EXISTS a")).toBe(":1");
+    other(line);
+    expect(other("EXISTS a")).toBe(":0");
+  },
+);
+
+test("RESTORE ... APPEND needs a session and a time series", () => {
+  const { tool, other } = restoring("noeviction");
+  tool("CONFIG SET maxmemory 0");
+  expect(other("RESTORE k 0 x REPLACE APPEND")).toBe("-ERR syntax error");
+  expect(tool("RESTORE k 0 x REPLACE APPEND")).toContain("needs a key that holds a time series");
+});
+
+test("SETRANGE fills a string that takes most of the budget", () => {
+  const node = wholeNode();
+  const { say } = linkClient(node);
+  node.engine.setCeiling(32_000_000, 40_000_000);
+  for (const offset of [24_999_999, 0]) expect(say(`SETRANGE k ${offset} x`)).toBe(":25000000\r\n");
+});
