@@ -1,6 +1,6 @@
 /**
  * Measures how much data three equal boxes hold in each mode, and how much disk each needs for it. The site is filled until
- * it refuses writes. Its data is then overwritten through an automatic rewrite and a full synchronization.
+ * it refuses writes. On small boxes, its data is then overwritten through an automatic rewrite and a full synchronization.
  */
 import { randomBytes } from "node:crypto";
 import { readdirSync, statSync } from "node:fs";
@@ -30,6 +30,8 @@ const DELETED_SHARE = 0.02;
 const SHARE_BEFORE_OUTAGE = 0.7;
 const SHARE_IN_OUTAGE = 0.1;
 const SHARE_PER_ROUND = 0.05;
+/** Larger boxes are only filled, because overwriting their data takes very long. */
+const OVERWRITTEN_MEGABYTES_MAX = 512;
 const ROUNDS_MAX = 200;
 const WAIT_MS = 300_000;
 const POLL_MS = 200;
@@ -157,11 +159,13 @@ async function measure(site: TestSite): Promise<string[]> {
       keyCount += Number(await node.must("DBSIZE"));
     }
     disks.filled = megabytes(sample());
-    await write(site, "DEL", DELETED_SHARE);
-    await overwriteUntilRewritten(site);
-    disks.rewritten = megabytes(sample());
-    await synchronizeFully(site);
-    disks.synchronized = megabytes(sample());
+    if (site.box(0).memory.megabytes! <= OVERWRITTEN_MEGABYTES_MAX) {
+      await write(site, "DEL", DELETED_SHARE);
+      await overwriteUntilRewritten(site);
+      disks.rewritten = megabytes(sample());
+      await synchronizeFully(site);
+      disks.synchronized = megabytes(sample());
+    }
   } catch (reason) {
     failure = `FAILED: ${String(reason).split("\n")[0]}`;
   }
