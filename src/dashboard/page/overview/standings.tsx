@@ -1,9 +1,10 @@
 /** The lines in the overview that show the status of a site's memory and backups, and of the uplink. */
-import type { Fullness } from "../../../resp/site-memory.ts";
+
+import type { JSX } from "preact";
 import { percentText } from "../../../base/text/format.ts";
 import { memoryPartHigh } from "../../../deployment/findings/conditions.ts";
-import type { JSX } from "preact";
 import { type BackupStanding, backupText } from "../../../resp/keeper-info.ts";
+import type { Fullness } from "../../../resp/site-memory.ts";
 import { isSending, type UplinkStanding, uplinkText } from "../../../resp/uplink-info.ts";
 import { Badge, type Tone } from "../parts/parts.tsx";
 
