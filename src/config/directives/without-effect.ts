@@ -101,7 +101,7 @@ const allocator = {
   "disable-thp": yesOrNo(true, immutable),
   /** Would let the jemalloc allocator release memory on a background thread. */
   "jemalloc-bg-thread": yesOrNo(true),
-  /** Would defragment memory in the background. */
+  /** Would turn on defragmentation, which is always on. */
   activedefrag: yesOrNo(false),
   /** Would set the amount of wasted memory below which defragmentation does not start. */
   "active-defrag-ignore-bytes": memory(100 * mebibyte, positive64),
