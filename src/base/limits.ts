@@ -336,8 +336,8 @@ export const defragRestMs = 9;
 export const bufferShare = 1 / 32;
 export const bufferBytesMin = 1024 * 1024;
 
-/** Writes wait at most this many milliseconds for a snapshot to release memory. Then the snapshot fails. */
-export const snapshotBurdenMsMax = 2000;
+/** Writes wait at most this many milliseconds for a snapshot that makes no progress. Then the snapshot fails. */
+export const snapshotStallMsMax = 2000;
 
 /**
  * MIGRATE writes payloads for `migrationSliceMs` per turn, in steps of about `migrationStepBytes`, while the target has

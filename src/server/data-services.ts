@@ -1,8 +1,11 @@
+import { rewriteSpareBytes } from "../base/limits.ts";
 import { Prng } from "../base/prng.ts";
 import { dialIn } from "../io/epoll/dial.ts";
 import type { PolledLoop } from "../io/epoll/loop.ts";
 import { diskAppendFiles } from "../io/files/append-files.ts";
 import { DiskDataFiles } from "../io/files/data-files.ts";
+import { freeRoom } from "../io/files/disk.ts";
+import { absolutePath, pathBytes } from "../io/files/path.ts";
 import { DiskSnapshotFiles } from "../io/files/snapshot-files.ts";
 import { ServerConnection } from "../io/net/server-connection.ts";
 import type { ServerTls } from "../io/net/server-tls.ts";
@@ -56,10 +59,13 @@ export function openDataServices(node: BareNode, tls?: ServerTls, loop?: PolledL
   }
   const pace = new Pace(configuration, system);
   const onSaved = (): void => node.pauses.release();
+  const spareBytes = (): number =>
+    freeRoom(pathBytes(absolutePath("."))) - engine.usedMemory - rewriteSpareBytes;
   const snapshots = new Snapshots({
     engine,
     clock,
     soon,
+    disk: { files, spareBytes, log },
     onSaved,
     onValkeyEnd: () => warnOfOmissions(node),
     pace,

@@ -59,7 +59,8 @@ export const memoryDirectives = {
   "client-query-buffer-limit": memory(1024 * mebibyte, range(BigInt(mebibyte), int64Max)),
   /**
    * Disconnects a client whose unsent replies exceed the hard limit, or exceed the soft limit for the given seconds; a
-   * replica's excess goes to temporary files instead.
+   * replica's excess goes to temporary files instead, and if they cannot be written, the replica may be disconnected
+   * below the limit.
    */
   "client-output-buffer-limit": bufferLimits({
     normal: bufferLimit(0n, 0n, 0n),

@@ -1,8 +1,8 @@
 /** Drives the engine's incremental snapshots, on which saves, rewrites and full synchronizations are built. */
 import { Family, SnapshotForm } from "../../../assembly/abi.ts";
 import {
-  snapshotBurdenMsMax,
   snapshotSliceMs,
+  snapshotStallMsMax,
   snapshotStepBytesMax,
   snapshotStepBytesMin,
   snapshotStepMs,
@@ -12,6 +12,7 @@ import type { Engine } from "../../engine/engine.ts";
 import type { Clock } from "../clock.ts";
 import type { SnapshotFile } from "./files.ts";
 import type { Pace } from "./pace.ts";
+import { type OverflowDisk, SnapshotOverflow } from "./snapshot-overflow.ts";
 
 export interface SnapshotContent {
   readonly form: SnapshotForm;
@@ -48,8 +49,9 @@ export interface SnapshotSink {
  * large to save on the spot, the client that wants to modify it waits until it has been saved. While a client waits,
  * slices are longer and ignore backpressure from the sink.
  *
- * On a full node, all writes wait while the snapshot holds too much memory, and backpressure applies again. If that
- * lasts for `snapshotBurdenMsMax`, the snapshot fails.
+ * On a full node, all writes wait while the snapshot holds too much memory. Output that the sink does not take then
+ * overflows into a file, so that they wait only for the disk. The snapshot counts as running until the sink has taken
+ * all of it. If neither the sink nor the file takes anything for `snapshotStallMsMax` while writes wait, it fails.
  */
 export class Snapshots {
   /** When the last snapshot was started. */
@@ -59,8 +61,11 @@ export class Snapshots {
   private scheduled = false;
   /** True if a client may be blocked until the snapshot has saved a value that its command needs. */
   private clientsWaiting = false;
-  /** Since when clients have been waiting for the snapshot to release memory. */
-  private burdenSinceMs: number | undefined;
+  /** Since when clients have been waiting for memory without any progress of the snapshot. */
+  private stalledSinceMs: number | undefined;
+  private readonly overflow: SnapshotOverflow;
+  /** True if the engine has finished its part, and the rest of the snapshot is in `overflow`. */
+  private isEncoded = false;
   /** Approximate number of bytes to encode per step, adjusted to the time that steps take. */
   private stepBytes = snapshotStepBytesMin;
   /** A token for the artificial delay (`Pace`) that the next step is waiting for, if any. */
@@ -70,6 +75,7 @@ export class Snapshots {
     private readonly modules: {
       readonly engine: Engine;
       readonly clock: Clock;
+      readonly disk: OverflowDisk;
       readonly soon: (action: () => void) => void;
       /** Called when clients that waited for a value to be saved may continue. */
       readonly onSaved: () => void;
@@ -79,7 +85,9 @@ export class Snapshots {
       /** Called with the duration of each slice, in milliseconds. */
       readonly onSlice?: (tookMs: number) => void;
     },
-  ) {}
+  ) {
+    this.overflow = new SnapshotOverflow(modules.disk);
+  }
 
   get running(): boolean {
     return this.sink !== undefined && !this.sink.givesWay;
@@ -101,7 +109,8 @@ export class Snapshots {
     this.sink = sink;
     this.family = family;
     this.delay = undefined;
-    this.burdenSinceMs = undefined;
+    this.stalledSinceMs = undefined;
+    this.isEncoded = false;
     this.schedule();
     return true;
   }
@@ -111,8 +120,7 @@ export class Snapshots {
    * relies on the data not changing.
    */
   private giveWay(sink: SnapshotSink): void {
-    this.sink = undefined;
-    this.modules.engine.snapshot.end();
+    this.detach();
     this.schedule();
     sink.failed("it was interrupted by a snapshot with higher priority");
   }
@@ -139,7 +147,10 @@ export class Snapshots {
   /** Completes the running snapshot before it returns, and ignores the sink's `ready`. */
   completeNow(): void {
     const { sink } = this;
-    while (sink !== undefined && this.sink === sink) this.step(true);
+    while (sink !== undefined && this.sink === sink) {
+      if (this.overflow.isEmpty) this.encode(sink, { blocking: true });
+      else this.drain(sink);
+    }
   }
 
   /** Continues the snapshot when the sink accepts bytes again. */
@@ -147,9 +158,9 @@ export class Snapshots {
     if (this.sink?.ready === true) this.schedule();
   }
 
-  /** Looks after waiting clients while the sink takes nothing. */
+  /** Looks after waiting clients and memory while the sink takes nothing. */
   cron(): void {
-    if (this.clientsWaiting) this.schedule();
+    if (this.clientsWaiting || this.nextStep() === "overflow") this.schedule();
   }
 
   get slackMs(): number {
@@ -170,9 +181,14 @@ export class Snapshots {
 
   private stop(): void {
     if (this.sink === undefined) return;
-    this.sink = undefined;
-    this.modules.engine.snapshot.end();
+    this.detach();
     this.releaseClients();
+  }
+
+  private detach(): void {
+    this.sink = undefined;
+    this.overflow.reset();
+    this.modules.engine.snapshot.end();
   }
 
   /** Stops the running snapshot and notifies its sink. */
@@ -197,41 +213,46 @@ export class Snapshots {
     const startedMs = clock.monotonicMs();
     const until = startedMs + (this.clientsWaiting ? snapshotUrgentSliceMs : snapshotSliceMs);
     while (this.sink !== undefined && clock.monotonicMs() < until) {
-      if (this.delay !== undefined && !snapshot.hasWaitingClient) break;
-      if (this.sink.ready) this.step(false);
-      else if (!this.mayRunAhead) break;
-      else this.runTimed(() => snapshot.nextUrgent(this.stepBytes));
-      if (!snapshot.holdsTooMuch) this.burdenSinceMs = undefined;
+      const step = this.nextStep();
+      if (step === undefined) break;
+      if (step === "drain") this.drain(this.sink);
+      else if (step === "runAhead") this.runTimed(() => snapshot.nextUrgent(this.stepBytes));
+      else this.encode(this.sink, { overflows: step === "overflow" });
+      this.stalledSinceMs = undefined;
     }
     this.modules.onSlice?.(clock.monotonicMs() - startedMs);
-    this.limitBurden();
+    this.limitStall();
     this.releaseClients();
-    if (this.sink === undefined) return;
-    const mayContinue = this.sink.ready && this.delay === undefined;
-    if (mayContinue || this.mayRunAhead) this.schedule();
+    if (this.nextStep() !== undefined) this.schedule();
   }
 
-  /** True if output should be produced although the sink does not take it. */
-  private get mayRunAhead(): boolean {
-    const { snapshot } = this.modules.engine;
-    return snapshot.hasWaitingClient && !snapshot.holdsTooMuch;
+  /** Returns what the snapshot can do now, if anything. */
+  private nextStep(): "drain" | "write" | "overflow" | "runAhead" | undefined {
+    const { sink, overflow } = this;
+    if (sink === undefined) return undefined;
+    const { ready } = sink;
+    if (ready && !overflow.isEmpty) return "drain";
+    if (this.isEncoded) return undefined;
+    const { hasWaitingClient, holdsTooMuch } = this.modules.engine.snapshot;
+    if (this.delay !== undefined && !hasWaitingClient && !holdsTooMuch) return undefined;
+    if (ready) return "write";
+    if (holdsTooMuch) return overflow.isWritable ? "overflow" : undefined;
+    return hasWaitingClient ? "runAhead" : undefined;
   }
 
-  private limitBurden(): void {
+  private limitStall(): void {
     if (!this.clientsWaiting || !this.modules.engine.snapshot.holdsTooMuch) {
-      this.burdenSinceMs = undefined;
+      this.stalledSinceMs = undefined;
       return;
     }
     const nowMs = this.modules.clock.monotonicMs();
-    this.burdenSinceMs ??= nowMs;
-    if (nowMs - this.burdenSinceMs >= snapshotBurdenMsMax) this.fail("out of memory");
+    this.stalledSinceMs ??= nowMs;
+    if (nowMs - this.stalledSinceMs >= snapshotStallMsMax) this.fail("out of memory");
   }
 
-  /** Encodes and writes the next bytes. */
-  private step(blocking: boolean): void {
+  /** Encodes the next bytes, and writes them to the sink or to the overflow file. */
+  private encode(sink: SnapshotSink, { blocking = false, overflows = false }): void {
     const { engine, pace } = this.modules;
-    const { sink } = this;
-    if (sink === undefined) return;
     const savedBefore = engine.snapshot.savedKeys;
     // With a budget of one byte, each step saves a single key, and the end of the file takes a separate step.
     const budget = pace?.savesSlowly === true ? 1 : this.stepBytes;
@@ -239,7 +260,11 @@ export class Snapshots {
     const savedKeys = engine.snapshot.savedKeys - savedBefore;
     const view = engine.snapshot.view();
     let failure = engine.snapshot.failed ? "out of memory" : undefined;
-    if (failure === undefined && view.length > 0) failure = sink.write(view);
+    if (failure === undefined && view.length > 0) {
+      if (!overflows) failure = sink.write(view);
+      // Bytes that the file refuses stay in the engine.
+      else if (!this.overflow.append(view)) return;
+    }
     engine.snapshot.dropView();
     // Writing may have closed the last connection that needed the snapshot, which stops it.
     if (this.sink !== sink) return;
@@ -247,8 +272,22 @@ export class Snapshots {
       if (savedKeys > 0) this.rest(savedKeys, blocking);
       return;
     }
-    this.sink = undefined;
-    engine.snapshot.end();
+    this.isEncoded = true;
+    if (failure !== undefined || this.overflow.isEmpty) this.finish(sink, failure);
+    else engine.snapshot.end();
+  }
+
+  /** Moves the next bytes from the overflow file to the sink. */
+  private drain(sink: SnapshotSink): void {
+    const bytes = this.overflow.take();
+    const failure = typeof bytes === "string" ? bytes : sink.write(bytes);
+    if (this.sink !== sink) return;
+    const isComplete = this.isEncoded && this.overflow.isEmpty;
+    if (isComplete || failure !== undefined) this.finish(sink, failure);
+  }
+
+  private finish(sink: SnapshotSink, failure: string | undefined): void {
+    this.detach();
     if (failure === undefined && this.family === Family.Valkey) this.modules.onValkeyEnd?.();
     if (failure === undefined) sink.end();
     else sink.failed(failure);

@@ -88,17 +88,19 @@ test("the sizes of the values change, and then the replica freezes", async () =>
   expect(await field(primary, "stats", "sync_full")).toBe("1");
 }, 180_000);
 
-test("a replica that does not read its snapshot is dropped, and costs no keys", async () => {
-  const primary = await start();
+test("a replica that freezes during its snapshot costs no keys, and needs no second one", async () => {
+  const [primary, replica] = await Promise.all([start(), start()]);
   await primary.write(1, 50_000);
-  const replica = await primary.server.connect();
-  await replica.must("REPLCONF", "capa", "eof");
-  replica.pause();
-  replica.send("PSYNC ? -1\r\n");
+  await primary.client.must("CONFIG", "SET", "rdb-key-save-delay", "100000");
+  await replica.client.must("REPLICAOF", "127.0.0.1", `${primary.server.port}`);
   await until(async () => (await field(primary, "persistence", "rdb_bgsave_in_progress")) === "1");
+  replica.server.process.kill("SIGSTOP");
+  await primary.client.must("CONFIG", "SET", "rdb-key-save-delay", "0");
   for (let round = 0; round < 8; round++) await primary.write(0.1, 50_000);
-  expect(await field(primary, "replication", "connected_slaves")).toBe("0");
-  replica.close();
+  replica.server.process.kill("SIGCONT");
+  await settled(primary, replica);
+  await expectSameData(primary, replica);
+  expect(await field(primary, "stats", "sync_full")).toBe("1");
 }, 180_000);
 
 test("the gaps of deleted keys are closed without further writes", async () => {

@@ -39,7 +39,14 @@ test("the delay of a stopped snapshot does not end that of the next one", async 
   const turns: (() => void)[] = [];
   const clock = new SystemClock();
   const soon = (action: () => void): void => void turns.push(action);
-  const snapshots = new Snapshots({ engine, clock, soon, onSaved: () => undefined, pace });
+  const snapshots = new Snapshots({
+    engine,
+    clock,
+    soon,
+    disk: {} as never,
+    onSaved: () => undefined,
+    pace,
+  });
   const runTurns = (): void => {
     for (let turn = turns.shift(); turn !== undefined; turn = turns.shift()) turn();
   };

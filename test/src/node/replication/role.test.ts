@@ -38,7 +38,7 @@ function start(): { replication: NodeReplication; load: () => void } {
     persistence: {} as never,
     appendOnly: { marks: { settle() {} } } as never,
     files: new DiskSnapshotFiles(),
-    snapshots: new Snapshots({ ...modules, onSaved: soon }),
+    snapshots: new Snapshots({ ...modules, disk: {} as never, onSaved: soon }),
     loader,
     random: new Prng(1),
   });
