@@ -1,17 +1,17 @@
 /** The tools find the keys of a file by themselves, and must come to the same verdict as the engine's loader. */
 import { expect, test } from "bun:test";
-import { LoadStatus } from "../../../assembly/abi.ts";
-import { Setting } from "../../../assembly/settings.ts";
-import { checkKeys } from "../../../src/backup/file-check.ts";
-import { FileWalk, LoadFault } from "../../../src/backup/file-walk.ts";
-import { RdbInput } from "../../../src/backup/rdb/input.ts";
-import { Prng } from "../../../src/base/prng.ts";
-import { startOneEngine } from "../../support/engine/harness.ts";
-import { NOW } from "../../support/engine/rdb.ts";
-import { key, rdbFile, text } from "../../support/engine/rdb-file.ts";
-import { foreign, samples } from "../../support/engine/rdb-samples.ts";
-import { orSoak } from "../../support/run/effort.ts";
-import { testSeed } from "../../support/run/seed.ts";
+import { LoadStatus } from "../../../../assembly/abi.ts";
+import { Setting } from "../../../../assembly/settings.ts";
+import { checkKeys } from "../../../../src/backup/file-check.ts";
+import { FileWalk, LoadFault } from "../../../../src/backup/file-walk.ts";
+import { RdbInput } from "../../../../src/backup/rdb/input.ts";
+import { Prng } from "../../../../src/base/prng.ts";
+import { startOneEngine } from "../../../support/engine/harness.ts";
+import { NOW } from "../../../support/engine/rdb.ts";
+import { key, rdbFile, text } from "../../../support/engine/rdb-file.ts";
+import { foreign, samples } from "../../../support/engine/rdb-samples.ts";
+import { orSoak } from "../../../support/run/effort.ts";
+import { testSeed } from "../../../support/run/seed.ts";
 
 const { engine } = await startOneEngine();
 engine.setSetting(Setting.RdbLoadUnknown, 1);
