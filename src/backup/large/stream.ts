@@ -20,7 +20,7 @@ import { writePending } from "./stream-pending.ts";
 /** Up to this many pending entries travel with their groups. */
 const PENDING_AT_ONCE_MAX = 16_384;
 /** The memory of a pending entry, with its places in the lists of its group and its consumer. */
-const PENDING_BYTES = 80;
+const PENDING_BYTES = 72;
 /** The length, and two numbers each for the last, the first and the largest deleted ID. The count of added entries follows. */
 const COUNTERS = 7;
 
