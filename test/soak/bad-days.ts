@@ -17,7 +17,7 @@ import { whileForwarding } from "./upgrade-uplink.ts";
 const usage = `npm run bad-days -- [options]
   --faults N           so many faults (default 200)
   --shards 1|3         (default 3)
-  --memory A,B,C       the megabytes of the three boxes, which are kept 90 % full (default 384,384,640);
+  --memory A,B,C       the megabytes of the three boxes, which are kept 90 % full (default 320,320,512);
                        "none" gives boxes without limits and with little data, as --upgrade-from always has
   --seed N             (default: a new one)
   --node-timeout MS    (default 1000)
@@ -92,7 +92,7 @@ if (values.help || ![1, 3].includes(shards) || names.some((name) => !known.inclu
   fail(usage);
 if (values["without-mode"] && !values.durable) fail(usage);
 if (values.uplink && (values.durable || values["upgrade-from"] === undefined)) fail(usage);
-const sizes = values.memory ?? "384,384,640";
+const sizes = values.memory ?? "320,320,512";
 const memory = sizes === "none" ? undefined : sizes.split(",").map(number);
 if (memory !== undefined && (memory.length !== 3 || memory.includes(0))) fail(usage);
 if (values.memory !== undefined && values["upgrade-from"] !== undefined) fail(usage);
