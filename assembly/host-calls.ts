@@ -81,7 +81,7 @@ export function clientFree(ptr: usize): void {
   unwatchAll(ptr);
   releaseWaits(state);
   if (Restoring.client == ptr) Restoring.drop();
-  clientSetRestoring(ptr, 0);
+  clientSetRestoring(ptr, 0, 0);
   dropJob(state);
   freeHeldInput(state);
   free(ptr);
@@ -92,7 +92,7 @@ export function clientReset(ptr: usize): void {
   const state = ClientState.at(ptr);
   freeQueue(state);
   unwatchAll(ptr);
-  clientSetRestoring(ptr, 0);
+  clientSetRestoring(ptr, 0, 0);
   const kept =
     ClientFlag.NeedsAuth |
     ClientFlag.Restricted |

@@ -13,7 +13,7 @@ export {
   scratchPtr,
   setSetting,
 } from "./base/frame";
-export { isMemoryLimited, limitMemory, purgeLength, takePurgeable } from "./base/pages";
+export { isMemoryLimited, limitMemory, memoryMax, purgeLength, takePurgeable } from "./base/pages";
 export { setSystemPage } from "./base/residency";
 export { commandStatsPtr, errorStatsPtr, resetErrorStats, statsPtr } from "./base/stats";
 export { addCommand, clearCommands } from "./command-table";
@@ -72,7 +72,7 @@ export {
   setJournalTargets,
 } from "./keyspace/journal";
 export { journalOfSlots } from "./keyspace/journal-slots";
-export { clientSetRestoring } from "./keyspace/restore-session";
+export { clientSetRestoring, restoringClient } from "./keyspace/restore-session";
 export { slotStatesPtr } from "./keyspace/slot-states";
 export { trackingSweep, trackingSwitch, trackingTrim } from "./keyspace/tracking";
 export { keySlot } from "./protocol/crc16";

@@ -31,6 +31,7 @@ import { Command } from "../command-ids";
 import { runsAgain } from "../keyspace/blocking";
 import { firstToRelease, releaseUnused } from "../keyspace/database";
 import { isFromPrimary } from "../keyspace/import-mode";
+import { RestoreSession } from "../keyspace/restore-session";
 import { replyError, replyOutOfMemory } from "../protocol/reply";
 import { Restoring } from "../rdb/restoring";
 import { Gate } from "../settings";
@@ -174,7 +175,7 @@ export function refreshStats(): void {
   if (memoryNearlyFull() != isNearlyFull) {
     isNearlyFull = !isNearlyFull;
     Stats.set(Stat.NearlyFull, isNearlyFull ? 1 : 0);
-    setOwnGate(Gate.MaxMemory, isNearlyFull);
+    setOwnGate(Gate.MaxMemory, isNearlyFull || RestoreSession.isOpen);
   }
   Stats.set(Stat.UsedMemory, <f64>usedMemory());
   Stats.set(Stat.PeakMemory, <f64>peakMemory());

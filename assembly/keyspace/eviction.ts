@@ -159,7 +159,7 @@ function exceedsLimit(used: f64, hostBytes: f64, freedBytes: f64): bool {
 export function fitsMemoryLimits(bytes: f64): bool {
   if (RestoreSession.isCurrent) return true;
   if (hasEvictionPolicy()) return isWithinLimits(bytes);
-  const used = bytes + dataBytes();
+  const used = bytes + dataBytes() + RestoreSession.reservedBytes;
   return isWithinLimits(used) || isWithinLimits(used - hiddenBytes());
 }
 
@@ -219,11 +219,10 @@ function evictSeveral(sparesLasting: bool): bool {
 
 /** Evicts keys until the limit is met, or one call has done enough. */
 export function evict(): EvictionResult {
-  if (!overLimit()) return EvictionResult.Enough;
+  if (!RestoreSession.isOpen && !overLimit()) return EvictionResult.Enough;
   // Later commands of the file that is being loaded may depend on any key.
   if (!mayEvict() || (gates & Gate.Loading) != 0) return EvictionResult.Enough;
-  if (RestoreSession.isOpen)
-    return RestoreSession.isCurrent ? EvictionResult.Enough : EvictionResult.Nothing;
+  if (RestoreSession.isOpen) return makeRoomInRestore();
   if (RestoreSession.isUntouched && hasEvictionPolicy()) return EvictionResult.Enough;
   let left = keysMax();
   releaseUnused();
@@ -243,6 +242,17 @@ export function evict(): EvictionResult {
     // Only buffers exceed the limit. The hidden samples stay, but they must not cost a key or a write.
     if (!needsHidden) break;
     if (!freeHiddenSamples() && evictOne(false) == Victim.None) return EvictionResult.Nothing;
+  }
+  return EvictionResult.Enough;
+}
+
+/** Only garbage is freed. The session itself may always write. */
+function makeRoomInRestore(): EvictionResult {
+  releaseUnused();
+  for (let left = keysMax(); !isWithinLimits(dataBytes() + RestoreSession.reservedBytes); left--) {
+    if (left == 0 || !canFreeGarbage())
+      return RestoreSession.isCurrent ? EvictionResult.Enough : EvictionResult.Nothing;
+    lazyFree(GARBAGE_BUDGET);
   }
   return EvictionResult.Enough;
 }

@@ -1,30 +1,44 @@
 /**
  * CLIENT RESTORING: the connection of `atoll restore`, which has checked that its data fits. The backup of a full server
  * needs all of `maxmemory`, and buffers on top of that. So this connection may write beyond the limit for data, though
- * not beyond the budget, and no key is evicted meanwhile.
+ * not beyond the budget, and no key is evicted meanwhile. Other clients may only use the room that it has not reserved.
  */
 import { Stat } from "../abi";
-import { client, Settings } from "../base/frame";
+import { client, Settings, setOwnGate } from "../base/frame";
 import { Stats } from "../base/stats";
-import { Setting } from "../settings";
+import { Gate, Setting } from "../settings";
 
 /** The client that restores; 0: none. */
 let owner: usize = 0;
+let reserved: f64 = 0;
 /** The count of changes, and `maxmemory`, when the last session ended. */
 let changesAtEnd: f64 = -1;
 let limitAtEnd: f64 = 0;
 
 /** Begins or ends the session of a client. A new session replaces an earlier one, whose tool may have lost its network. */
-export function clientSetRestoring(ptr: usize, on: i32): void {
-  if (on != 0) owner = ptr;
-  else if (owner == ptr) {
+export function clientSetRestoring(ptr: usize, on: i32, reservedBytes: f64): void {
+  if (on != 0) {
+    owner = ptr;
+    reserved = reservedBytes;
+  } else if (owner == ptr) {
     owner = 0;
+    reserved = 0;
     changesAtEnd = Stats.get(Stat.Dirty);
     limitAtEnd = Settings.value(Setting.MaxMemory);
   }
+  setOwnGate(Gate.MaxMemory, owner != 0 || Stats.get(Stat.NearlyFull) != 0);
+}
+
+export function restoringClient(): usize {
+  return owner;
 }
 
 export class RestoreSession {
+  /** The memory for the data that is still to come. */
+  static get reservedBytes(): f64 {
+    return reserved;
+  }
+
   static get isOpen(): bool {
     return owner != 0;
   }

@@ -31,8 +31,10 @@ export function* checkKeys({ rdbReader }: Engine, walk: FileWalk): Generator<Che
       walk.load(stored);
     }
     noteGarbage(stored.key.length);
-    if (rdbReader.keys > keys)
-      yield { stored, splitter, bytes: rdbReader.valueBytes - valueBytes + (plainBytes ?? 0) };
+    if (rdbReader.keys === keys) continue;
+    const bytes = rdbReader.valueBytes - valueBytes + (plainBytes ?? 0);
+    for (const seam of splitter?.seams?.(stored) ?? []) walk.loadPart(stored, seam);
+    yield { stored, splitter, bytes };
   }
 }
 

@@ -159,7 +159,7 @@ export class BackupReader {
     yield batch;
   }
 
-  /** Writes the commands that create a large key. `onValue` gets the small values that were made on the way. */
+  /** Writes the commands that create a large value, without its expiry time. `onValue` gets the small values that were made on the way. */
   *write(
     { part, stored, splitter }: LargeKey,
     output: CommandOutput,
@@ -167,7 +167,7 @@ export class BackupReader {
     onValue?: (value: BackupKey) => void,
   ): Writing {
     const { engine, input } = this;
-    const { key, database, expiresMs } = stored;
+    const { key, database } = stored;
     this.open(part, stored.start);
     engine.rdbReader.begin(this.nowMs);
     const walk = new FileWalk(engine, input, database);
@@ -185,8 +185,12 @@ export class BackupReader {
     } catch (error) {
       throw this.explained(part, error instanceof RdbDamage ? walk.damageOf(stored) : error);
     }
-    if (expiresMs !== undefined) yield* output.command("PEXPIREAT", expiryText(expiresMs));
     yield;
+  }
+
+  /** From now on, `batches` returns this key like a small one. */
+  keepWhole({ part, stored }: LargeKey): void {
+    this.divided.get(part)?.delete(stored.recordStart);
   }
 
   private open(part: BackupPart, position: number): void {

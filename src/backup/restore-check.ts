@@ -3,9 +3,11 @@
 import { keyHashSlot } from "../base/redis/hash-slot.ts";
 import { megabytes } from "../base/text/megabytes.ts";
 import { quote } from "../config/quoting.ts";
+import { trailerBytes } from "../engine/function-dump.ts";
 import { encodeAround } from "../resp/command.ts";
+import { seriesSplitter } from "./large/series.ts";
 import type { Load, Sample } from "./restore-load.ts";
-import { memoryRefusal } from "./restore-memory.ts";
+import { COMMAND_COPIES, memoryRefusal, type Room } from "./restore-memory.ts";
 import { TRIAL_FUNCTION } from "./restore-rehearsal.ts";
 import { ask, nextReply, refusalOf, type Shard, settingOf } from "./shards.ts";
 import { BackupFault } from "./store.ts";
@@ -28,7 +30,7 @@ async function tryLibraries({ node }: Shard, trial: Uint8Array): Promise<void> {
   throw new BackupFault(`${message}. Use --force to restore the keys anyway`);
 }
 
-/** Returns the memory that a restore by pattern frees, because it deletes each large key before it sends it. */
+/** Returns the memory that a restore by pattern frees if it deletes each large key before it sends it. */
 async function replacedBytesOf(tool: BackupTool, { node }: Shard, load: Load): Promise<number> {
   let bytes = 0;
   for (const { key } of load.rules.pattern === undefined ? [] : load.large) {
@@ -54,29 +56,51 @@ export async function checkShard(
   const budgetBytes = hasSession
     ? Number((await ask(node, "CLIENT", "RESTORING", "ON")).text)
     : undefined;
-  const refusal = memoryRefusal(load, {
+  const room = {
     address: node.address,
     info: shard.info,
     comingLimit: Number(coming?.get("maxmemory") ?? 0),
     budgetBytes,
-    replacedBytes: await replacedBytesOf(tool, shard, load),
-  });
+    replacedBytes: 0,
+  };
+  load.deletesFirst = memoryRefusal(load, room) !== undefined;
+  if (load.deletesFirst) room.replacedBytes = await replacedBytesOf(tool, shard, load);
+  const refusal = memoryRefusal(load, room);
   if (refusal !== undefined) throw new BackupFault(refusal);
+  let lengthMax = Infinity;
   for (const name of ["proto-max-bulk-len", "client-query-buffer-limit"]) {
     const { key, length } = load.largest;
-    if (length > Number(coming?.get(name) ?? (await settingOf(tool, node, name)) ?? Infinity))
+    const setting = coming?.get(name) ?? (await settingOf(tool, node, name));
+    lengthMax = Math.min(lengthMax, Number(setting ?? Infinity));
+    if (length > lengthMax)
       throw new BackupFault(
         `The key ${quote(key.slice(0, 100))} is ${megabytes(length)}, which is more than '${name}' of ${node.address} allows. Raise that setting`,
       );
   }
+  if (load.abilities.appendsSeries && coming === undefined)
+    preferWholeSeries(load, room, lengthMax);
   // FLUSHALL also works where RESTORE does not, as while the cluster is down.
   await tryValue(shard, undefined);
   for (const sample of load.samples.values()) await tryValue(shard, sample);
   if (load.trial && !isForced) await tryLibraries(shard, load.trial);
   if (node.databaseCount > 1)
     for (const database of load.databases.keys()) await ask(node, "SELECT", String(database));
-  await tryCommands(tool, shard, [...commands, ...load.commands]);
+  await tryCommands(tool, shard, commands);
   if (hasSession) await ask(node, "CLIENT", "RESTORING", "OFF");
+}
+
+/** Every release can replay a series that is sent whole, so parts are only for series that do not fit otherwise. */
+function preferWholeSeries(load: Load, room: Room, lengthMax: number): void {
+  const inParts = load.large;
+  load.large = inParts.map((each) => {
+    const { splitter, stored } = each.key;
+    if (splitter !== seriesSplitter) return each;
+    const length = 1 + stored.end - stored.start + trailerBytes;
+    return { ...each, workBytes: length < lengthMax ? length * COMMAND_COPIES : Infinity };
+  });
+  load.large.sort((one, other) => other.workBytes - one.workBytes);
+  if (memoryRefusal(load, room) !== undefined) load.large = inParts;
+  else load.abilities = { ...load.abilities, appendsSeries: false };
 }
 
 /** A server checks the name of a command, and the user's right to it, when it queues it. */

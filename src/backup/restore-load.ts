@@ -16,6 +16,18 @@ export interface RestoreRules {
 
 export type Sample = Pick<BackupKey, "key" | "payload">;
 
+export interface LargeLoad {
+  readonly key: LargeKey;
+  /** The name under which the value is built. */
+  readonly stagingName: string;
+  /** The memory that the server needs only while the value arrives. */
+  workBytes: number;
+  batches: number;
+}
+
+/** A restore releases its reserved memory in steps of this size. */
+export const RESERVATION_STEP_BYTES = 256 * 1024;
+
 export class Load {
   keys = 0;
   expiringKeys = 0;
@@ -39,10 +51,13 @@ export class Load {
   longestPayload = 0;
   /** The longest command for a key that is sent in parts. */
   longestCommand = 0;
-  /** The keys that are sent in parts, each with the memory that the server needs for it only while it arrives. */
-  readonly large: { readonly key: LargeKey; workBytes: number }[] = [];
-  /** An example of each command that each of them needs. */
-  readonly commands: [string, ...string[]][] = [];
+  /** The keys that are read in parts. */
+  large: LargeLoad[] = [];
+  /** Whether a restore by pattern must delete each large key first, to have room for the new value. */
+  deletesFirst = false;
+  /** For each `RESERVATION_STEP_BYTES` of the other keys, how many of those keys have been sent by then. */
+  readonly steps: number[] = [];
+  private readonly small = { keys: 0, bytes: 0 };
   abilities: Abilities = {
     isAtoll: false,
     isValkey: false,
@@ -63,6 +78,11 @@ export class Load {
     if (!this.databases.has(database))
       this.databases.set(database, new Uint8ClampedArray(SLOT_COUNT));
     this.databases.get(database)![slot]!++;
+    if (splitter !== undefined) return;
+    const { small, steps } = this;
+    small.keys++;
+    small.bytes += bytes;
+    while ((steps.length + 1) * RESERVATION_STEP_BYTES <= small.bytes) steps.push(small.keys);
   }
 
   addSample(sample: Sample): void {

@@ -3,9 +3,10 @@
  * error away from the point where a restore would fail:
  *
  * - In a session, Atoll takes data beyond its limit. A low estimate must be near that limit, so that the backup of a full
- *   server passes, and a high estimate must fit the budget, which is at least a quarter larger.
+ *   server passes, and a high estimate must fit the budget, which is larger.
  * - Other servers refuse writes or evict keys at their limit, so the high estimate must fit that. With --force, the low one must.
  */
+import { dataShare, engineBudget, stretchedDataShare } from "../base/memory-shares.ts";
 import { megabytes } from "../base/text/megabytes.ts";
 import { infoNumber, infoText } from "../resp/info-fields.ts";
 import { type Load, sum } from "./restore-load.ts";
@@ -20,8 +21,6 @@ const margin = { factor: 1.04, bytes: 512 * 1024 };
 const otherGrowth = { least: 0.6, most: 2.2 };
 /** A server holds a command in its input and in its journal, which has some spare room. */
 export const COMMAND_COPIES = 2.2;
-/** Atoll's budget in relation to a limit that it derives from a machine, which in a site may be that of a replica. */
-const BUDGET_FACTOR = 1.25;
 
 export interface Room {
   readonly address: string;
@@ -53,8 +52,7 @@ export function memoryRefusal(load: Load, room: Room): string | undefined {
   const estimate = estimateOf(load, room);
   const { limit, isConfigured, rest, low, high } = estimate;
   if (isAtoll) {
-    const stated = Math.max(room.budgetBytes ?? Infinity, room.comingLimit * BUDGET_FACTOR);
-    const budget = isConfigured ? stated : Math.min(stated, limit * BUDGET_FACTOR);
+    const budget = budgetOf(room);
     const peak = peakOf(load, rest + margin.bytes, low * margin.factor + margin.bytes);
     if (peak > budget)
       return refusalText(room, "does", peak, {
@@ -71,6 +69,20 @@ export function memoryRefusal(load: Load, room: Room): string | undefined {
   return most > limit && !isForced ? refusalText(room, "may", most, estimate) : undefined;
 }
 
+/** Returns the most that Atoll may allocate. In a site, a coming `maxmemory` only raises that if the present one holds it down. */
+function budgetOf({ info, budgetBytes, comingLimit }: Room): number {
+  const limit = infoNumber(info, "maxmemory") || Infinity;
+  if (infoText(info, "maxmemory_source") !== "maxmemory") return budgetBytes ?? limit / dataShare;
+  const machineBytes = engineBudget(infoNumber(info, "total_system_memory") || Infinity, 1);
+  return Math.max(budgetBytes ?? Infinity, Math.min(comingLimit / dataShare, machineBytes));
+}
+
+/** Returns the memory that a session reserves at its start, besides the `workBytes` of large keys. */
+export function reservationOf(load: Load): number {
+  const tableBytes = (load.keys + load.expiringKeys) * keyBytes.least + slotTableBytes(load);
+  return load.bytes + tableBytes + load.longestPayload * COMMAND_COPIES;
+}
+
 /** The data fits the budget, so the restore would succeed. This judges the state in which it would leave the server. */
 function sessionRefusal(load: Load, room: Room, estimate: Estimate): string | undefined {
   const { limit, low, high } = estimate;
@@ -83,7 +95,7 @@ function sessionRefusal(load: Load, room: Room, estimate: Estimate): string | un
   if (needed - (evicts ? 0 : load.largestWrite) <= limit) return undefined;
   const text = refusalText(room, "does", high, estimate);
   // A script, or a limit that was lowered, may have left it even fuller. What it holds now, its replicas hold, too.
-  const heldBytes = Math.max(limit * BUDGET_FACTOR, infoNumber(room.info, "used_memory") ?? 0);
+  const heldBytes = Math.max(limit / dataShare, infoNumber(room.info, "used_memory") ?? 0);
   if (evicts || needed > heldBytes) return text;
   if (load.rules.isForced) return undefined;
   return `${text}. With --force, this node takes all its keys, but then refuses writes until some are deleted`;
@@ -102,7 +114,9 @@ function refusalText(
   return `The backup ${verb} not fit: ${address} needs ${need} during the restore, and its ${isConfigured ? "'maxmemory'" : "memory"} allows ${megabytes(limit)}. ${advice}`;
 }
 
-function estimateOf(load: Load, { info, comingLimit, replacedBytes }: Room): Estimate {
+function estimateOf(load: Load, room: Room): Estimate {
+  const { info, replacedBytes } = room;
+  const comingLimit = Math.min(room.comingLimit, budgetOf(room) * stretchedDataShare);
   const { isWary, pattern } = load.rules;
   const { isAtoll } = load.abilities;
   const figure = (name: string): number => infoNumber(info, name) ?? 0;
@@ -119,7 +133,7 @@ function estimateOf(load: Load, { info, comingLimit, replacedBytes }: Room): Est
     : figure("maxmemory") > 0;
   return {
     limit: comingLimit || figure("maxmemory") || figure("total_system_memory") || Infinity,
-    isConfigured: comingLimit > 0 || hasSetting,
+    isConfigured: comingLimit > 0 ? comingLimit === room.comingLimit : hasSetting,
     rest,
     low: load.bytes + (isAtoll ? load.keys * keyBytes.least : tableBytes) + fixed,
     high: growth * (load.bytes + tableBytes) + fixed + margin.bytes,

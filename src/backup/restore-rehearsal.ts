@@ -1,4 +1,5 @@
 /** Decodes all files of a backup as the restore will, and notes what each primary would get. It changes nothing. */
+
 import { latin1 } from "../base/bytes/bytes.ts";
 import { keyHashSlot } from "../base/redis/hash-slot.ts";
 import { functionDump } from "../engine/function-dump.ts";
@@ -6,14 +7,15 @@ import { SlotMap } from "../remote/slot-map.ts";
 import { CommandOutput } from "./large/command-output.ts";
 import { seriesSplitter } from "./large/series.ts";
 import { WHOLE_BYTES_MAX } from "./large/splitter.ts";
+import { renewalOf, StagingNames, type Words } from "./large/staging.ts";
 import { type BackupPart, bytesStep } from "./plain-files.ts";
 import { RdbType } from "./rdb/format.ts";
 import type { BackupKey, BackupReader, LargeKey, PartFacts } from "./reader.ts";
-import { isWanted, sharesOf } from "./restore-keys.ts";
-import { Load, type RestoreRules, sum } from "./restore-load.ts";
+import { closingOf, isWanted, sharesOf } from "./restore-keys.ts";
+import { type LargeLoad, Load, type RestoreRules, sum } from "./restore-load.ts";
 import { COMMAND_COPIES } from "./restore-memory.ts";
 import type { SeriesRuleCheck } from "./restore-series.ts";
-import { abilitiesOf } from "./restore-session.ts";
+import { abilitiesOf, allowsAll } from "./restore-session.ts";
 import type { Shard } from "./shards.ts";
 import { BackupFault } from "./store.ts";
 import type { BackupTool } from "./tool.ts";
@@ -37,13 +39,23 @@ export async function rehearse(
     load.abilities = await abilitiesOf(tool, shard, hasLargeSeries);
   }
   const count = tool.begin("Assigning", sum(sources.map(({ keys }) => keys)), "keys");
-  for (const load of loads.values()) {
+  const needs = new Map<LargeLoad, Words[]>();
+  for (const load of loads.values())
     for (const each of load.large)
-      each.workBytes = rehearseLarge(reader, each.key, load, series, count);
+      needs.set(each, rehearseLarge(reader, each, load, series, count));
+  for (const [index, { node }] of needs.size > 0 ? (await reconnect()).entries() : []) {
+    const load = loads.get(shards[index]!)!;
+    for (const each of load.large.splice(0)) {
+      if (await allowsAll(tool, node, needs.get(each)!)) {
+        load.large.push(each);
+        count(1);
+      } else reader.keepWhole(each.key);
+    }
     load.large.sort((one, other) => other.workBytes - one.workBytes);
   }
   // These are only read for their rules.
-  for (const key of otherSeries) rehearseLarge(reader, key, new Load(rules), series, count);
+  for (const each of otherSeries) rehearseLarge(reader, each, new Load(rules), series, count);
+  count(otherSeries.length);
   for (const part of parts) {
     for (const shares of sharesOf(reader, part, shards)) {
       for (const [shard, load] of loads)
@@ -81,7 +93,7 @@ interface Measured {
   expired: number;
   foreign: number;
   /** The large time series that do not match the pattern. */
-  readonly otherSeries: LargeKey[];
+  readonly otherSeries: LargeLoad[];
 }
 
 /** Checks the files, and adds each key to the load of its primary. */
@@ -93,6 +105,13 @@ function measure(
 ): Measured {
   const result: Measured = { sources: [], expired: 0, foreign: 0, otherSeries: [] };
   const owners = SlotMap.of([...loads], ([{ node }]) => node.slots);
+  const names = new StagingNames();
+  const largeLoad = (key: LargeKey): LargeLoad => ({
+    key,
+    stagingName: names.of(key.stored.key),
+    workBytes: 0,
+    batches: 0,
+  });
   const countBytes = bytesStep(tool, "Checking", parts);
   for (const part of parts) {
     const { name, length, slots } = part;
@@ -107,9 +126,9 @@ function measure(
       else if (load === undefined) result.foreign++;
       else if (isWanted(stored, load.rules.pattern)) {
         load.add(checked, slot);
-        if (splitter) load.large.push({ key: { ...checked, splitter, part }, workBytes: 0 });
+        if (splitter) load.large.push(largeLoad({ ...checked, splitter, part }));
       } else if (splitter === seriesSplitter)
-        result.otherSeries.push({ ...checked, splitter, part });
+        result.otherSeries.push(largeLoad({ ...checked, splitter, part }));
     });
     // A single append-only file begins as an RDB file does.
     if (facts.length < length && name.endsWith(".aof"))
@@ -125,31 +144,44 @@ function measure(
   return result;
 }
 
-/** Makes the commands of a large key, and drops them. Returns the memory that the server needs only while they run. */
+/** Makes the commands of a large key, and drops them. Returns an example of each. */
 function rehearseLarge(
   reader: BackupReader,
-  large: LargeKey,
+  each: LargeLoad,
   load: Load,
   series: SeriesRuleCheck,
   count: (keys: number) => void,
-): number {
-  const { key, type } = large.stored;
-  const output = new CommandOutput(key);
+): Words[] {
+  const { key: large } = each;
+  const { key } = large.stored;
+  const name = large.splitter.isSentWhole?.(load.abilities) ? key : each.stagingName;
+  const output = new CommandOutput(name);
   const onValue = (value: BackupKey): void => {
     series.add(value);
     load.addSample(value);
   };
   for (const _ of reader.write(large, output, load.abilities, onValue)) {
     output.take();
+    each.batches++;
     count(0);
   }
-  count(1);
-  for (const [name, words] of output.used)
-    load.commands.push([name, key, ...Array(Math.min(words, EXAMPLE_WORDS_MAX)).fill("0")]);
   load.longestCommand = Math.max(load.longestCommand, output.longestCommand);
   load.noteArgument(key, output.longestArgument);
   if (!output.used.has("RESTORE"))
     load.largestWrite = Math.max(load.largestWrite, output.longestCommand);
+  each.workBytes = workBytesOf(large, output, load);
+  const examples = [...output.used].map(
+    ([command, words]): Words => [
+      command,
+      name,
+      ...Array(Math.min(words, EXAMPLE_WORDS_MAX)).fill("0"),
+    ],
+  );
+  return [...examples, ...(name === key ? [] : renewalOf(name)), ...closingOf(large, output)];
+}
+
+function workBytesOf(large: LargeKey, output: CommandOutput, load: Load): number {
+  const { type } = large.stored;
   if (output.longestCommand > WHOLE_BYTES_MAX) return output.longestCommand * COMMAND_COPIES;
   // Releases without sessions ask for twice the length of a string in each SETRANGE.
   const { isAtoll, hasSession } = load.abilities;

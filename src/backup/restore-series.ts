@@ -25,7 +25,7 @@ function shardWith(shards: readonly Shard[], key: string): Shard | undefined {
 
 export class SeriesRuleCheck {
   /** Rules that only one of their keys has named so far, by `ruleText`. */
-  private readonly halves = new Set<string>();
+  private readonly halves = new Map<string, string>();
   private readonly inBackup = new Map<string, SeriesRule>();
   private readonly matching: Pick<BackupKey, "database" | "key">[] = [];
   private endangered: SeriesRule[] = [];
@@ -39,8 +39,12 @@ export class SeriesRuleCheck {
     for (const rule of rules) {
       if (!this.matches(rule.source) && !this.matches(rule.destination)) continue;
       const text = ruleText(rule);
-      if (this.halves.delete(text)) this.inBackup.set(text, rule);
-      else this.halves.add(text);
+      // A large series may be added twice, which must not count as both sides of its rule.
+      if ((this.halves.get(text) ?? key) === key) this.halves.set(text, key);
+      else {
+        this.halves.delete(text);
+        this.inBackup.set(text, rule);
+      }
     }
   }
 

@@ -15,6 +15,7 @@ import { isWanted, KeySender, sharesOf } from "./restore-keys.ts";
 import { type Load, type RestoreRules, sum } from "./restore-load.ts";
 import { FLUSH, holdsMark, RestoreMark } from "./restore-mark.ts";
 import { rehearse } from "./restore-rehearsal.ts";
+import { Reservation } from "./restore-reservation.ts";
 import { SeriesRuleCheck } from "./restore-series.ts";
 import { listRules, type SeriesRule } from "./series-rules.ts";
 import { ask, findShards, type Shard } from "./shards.ts";
@@ -25,6 +26,7 @@ const WAIT: [string, ...string[]] = ["WAIT", "0", "0"];
 
 interface Target extends Shard {
   readonly load: Load;
+  readonly reservation: Reservation;
   readonly hasLibraries: boolean;
   /** They replace its libraries. */
   readonly commands: readonly [string, ...string[]][];
@@ -112,9 +114,6 @@ export async function restoreParts(
     stopped = await series.stopped(targets);
   };
   try {
-    // The sessions end with their connections.
-    for (const { node, load } of targets)
-      if (load.abilities.hasSession) await ask(node, "CLIENT", "RESTORING", "ON");
     await (pattern ? addKeys : replace)(tool, targets, sendAll);
   } catch (error) {
     if (!(error instanceof BackupFault)) throw error;
@@ -168,7 +167,13 @@ async function checkedTargets(
       [...(isWhole ? [FLUSH] : []), ...commands, WAIT],
       comingSettings,
     );
-    targets.push({ ...shard, load, hasLibraries, commands });
+    targets.push({
+      ...shard,
+      load,
+      reservation: new Reservation(shard, load),
+      hasLibraries,
+      commands,
+    });
   }
   return targets;
 }
@@ -182,14 +187,16 @@ async function fill(
   pattern: string | undefined,
   count: (keys: number) => void,
 ): Promise<void> {
-  const senders = new Map(targets.map((target) => [target, new KeySender(tool, target)]));
+  const senders = new Map(
+    targets.map((target) => [target, new KeySender(tool, target, target.reservation)]),
+  );
   for (const [{ load }, sender] of senders) {
     const meanwhile = async (): Promise<void> => {
       for (const other of senders.values()) if (other !== sender) await other.keepAlive();
       count(0);
     };
-    for (const { key } of load.large) {
-      await sender.sendLarge(reader, key, load.abilities, meanwhile);
+    for (const large of load.large) {
+      await sender.sendLarge(reader, large, load, meanwhile);
       count(1);
     }
   }
@@ -210,9 +217,10 @@ async function addKeys(
   targets: readonly Target[],
   sendAll: () => Promise<void>,
 ): Promise<void> {
-  await sendAll();
   const changed = targets.filter(({ load }) => load.keys > 0);
-  for (const target of changed) await complete(target);
+  for (const { reservation } of changed) await reservation.begin();
+  await sendAll();
+  for (const target of changed) await target.reservation.endAfter(() => complete(target));
   await secureAll(tool, changed);
 }
 
@@ -225,19 +233,25 @@ async function replace(
   const first = targets.find(holdsMark)!;
   const others = targets.filter((each) => each !== first);
   const mark = await RestoreMark.open(tool, first);
+  await first.reservation.begin();
   const isAtomic = await mark.replaceData();
   // Its warnings come again at the end. With one shard, a failure would only cost the data in memory, too.
   if (others.length > 0) await keepingAlive(others, secure(tool, first));
   else if (!isAtomic) await secure(tool, first).catch(() => undefined);
-  for (const { node } of others) await ask(node, ...FLUSH);
+  for (const { node, reservation } of others) {
+    await reservation.begin();
+    await ask(node, ...FLUSH);
+  }
   await sendAll();
   await mark.renew();
   const faults: unknown[] = [];
   const note = (fault: unknown): unknown => faults.push(fault);
   // The libraries come last. If a shard refuses them, that costs neither the keys nor the other shards' libraries.
-  for (const target of targets) await complete(target).catch(note);
+  for (const target of targets)
+    await target.reservation.endAfter(() => complete(target)).catch(note);
   await keepingAlive([first], secureAll(tool, others).catch(note));
-  if (faults.length === 0) await mark.remove().catch(note);
+  // Outside of a session, this write would make a full cache evict.
+  if (faults.length === 0) await first.reservation.endAfter(() => mark.remove()).catch(note);
   await secureAll(tool, [first]).catch(note);
   if (faults.length > 0) throw faults[0];
 }
@@ -250,10 +264,10 @@ async function secureAll(tool: BackupTool, shards: readonly Shard[]): Promise<vo
   }
 }
 
-async function complete({ node, info, commands }: Target): Promise<void> {
+async function complete({ node, reservation, commands }: Target): Promise<void> {
   for (const words of commands) await ask(node, ...words);
-  const evictedIn = (text: string): number => infoNumber(text, "evicted_keys") ?? 0;
-  const evicted = evictedIn((await ask(node, "INFO", "stats")).text) - evictedIn(info);
+  const { text } = await ask(node, "INFO", "stats");
+  const evicted = (infoNumber(text, "evicted_keys") ?? 0) - reservation.evictedBefore;
   if (evicted > 0)
     throw new BackupFault(
       `Node ${node.address} has evicted ${evicted} keys: its memory is too small`,

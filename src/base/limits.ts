@@ -594,3 +594,6 @@ export const hiddenExampleKeyLengthMax = 200;
 /** How often series with hidden samples are counted if there are many, and how often the log may mention them. */
 export const hiddenCountPeriodMs = 5000;
 export const hiddenLogPeriodMs = 60_000;
+
+/** The session of a restore (CLIENT RESTORING) ends when its client has been silent for this long. */
+export const restoreSilenceMsMax = 60_000;

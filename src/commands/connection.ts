@@ -181,13 +181,13 @@ export const connectionCommands = family(defaults, [
       },
       {
         name: "restoring",
-        arity: 3,
+        arity: -3,
         flags: "admin noscript loading stale",
         since: "255.255.255",
         complexity: "O(1)",
         summary:
           "Internal command by which atoll restore suspends eviction and may exceed maxmemory",
-        syntax: "enabled(ON | OFF)",
+        syntax: "enabled(ON | OFF) [reserved-bytes:integer]",
       },
       {
         name: "setinfo",
@@ -301,7 +301,7 @@ CAPA <capability> [<capability> ...]
     Declare what the client understands. With REDIRECT, a replica sends it to its master.
 IMPORT-SOURCE (ON|OFF)
     While import-mode is on, let this connection see expired keys.
-RESTORING (ON|OFF)
+RESTORING (ON|OFF) [<reserved-bytes>]
     Used by atoll restore: suspend eviction, and let this connection exceed maxmemory.
 (KILL|LIST) <filter> <value> [<filter> <value> ...]
     Both take the options of KILL, and these:

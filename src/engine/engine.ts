@@ -1,7 +1,7 @@
 /** The host's typed interface to the WebAssembly engine, which holds the data and runs the data commands. */
 import {
   Client,
-  type ClientFlag,
+  ClientFlag,
   EvictionResult,
   Frame,
   Region,
@@ -158,8 +158,18 @@ export class Engine {
   }
 
   /** See `assembly/keyspace/restore-session.ts`. */
-  setRestoring(client: ClientHandle, on: boolean): void {
-    this.wasm.clientSetRestoring(client, on ? 1 : 0);
+  setRestoring(client: ClientHandle, on: boolean, reservedBytes = 0): void {
+    this.wasm.clientSetRestoring(client, on ? 1 : 0, reservedBytes);
+    this.setClientFlag(client, ClientFlag.NoEvict, on);
+  }
+
+  isRestoring(client: ClientHandle): boolean {
+    return this.wasm.restoringClient() >>> 0 === client >>> 0;
+  }
+
+  /** The most that the engine can allocate in all. */
+  get memoryMax(): number {
+    return this.wasm.memoryMax();
   }
 
   clientWord(client: ClientHandle, field: Client): number {

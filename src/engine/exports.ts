@@ -80,7 +80,9 @@ export interface EngineExports {
   clientFree(client: number): void;
   /** RESET: leaves MULTI, WATCH, READONLY and ASKING, and selects database 0 and RESP2. */
   clientReset(client: number): void;
-  clientSetRestoring(client: number, on: number): void;
+  clientSetRestoring(client: number, on: number, reservedBytes: number): void;
+  restoringClient(): number;
+  memoryMax(): number;
   clientSetFlag(client: number, flag: number, on: number): void;
   /** Returns the address for the next `length` bytes of input; 0 when the query buffer would exceed its limit. */
   inputReserve(client: number, length: number): number;

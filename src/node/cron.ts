@@ -11,6 +11,7 @@ import {
   moveSliceBuckets,
   purgePeriodMs,
   purgeSliceMs,
+  restoreSilenceMsMax,
 } from "../base/limits.ts";
 import { type Client, ClientState } from "./clients/client.ts";
 import type { Commons } from "./commons.ts";
@@ -210,8 +211,19 @@ export class Cron {
       clients.sampleMemory(client);
       client.link.noteLasting?.();
       if (client.link.pendingBytes > 0) this.node.limits.checkOutput(client);
+      if (engine.isRestoring(client.handle)) this.endSilentRestore(client);
       if (timeoutMs > 0) this.closeIdle(client, timeoutMs);
     }
+  }
+
+  private endSilentRestore(client: Client): void {
+    const { clock, engine, log } = this.node;
+    if (clock.monotonicMs() - client.lastActiveMs <= restoreSilenceMsMax) return;
+    engine.setRestoring(client.handle, false);
+    log.warning(
+      `The restore from ${client.link.remoteAddress} has been silent for ${restoreSilenceMsMax / 1000} seconds. ` +
+        "Its reserved memory is released, and maxmemory-policy applies again.",
+    );
   }
 
   private closeIdle(client: Client, timeoutMs: number): void {

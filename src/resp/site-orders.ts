@@ -12,6 +12,8 @@ import { type LimitFacts, readLimitFacts } from "./site-memory.ts";
 export const BOX_VARIABLE = "ATOLL_BOX";
 /** This key exists in database 0 from a restore's FLUSHALL to its end, also after a failure. No backup is made of such data. */
 export const UNFINISHED_KEY = "atoll-restore-is-unfinished";
+/** A restore builds a large value under a name that begins with this. */
+export const STAGING_PREFIX = "atoll-restoring:";
 /** In the directory of a box. */
 export const BOX_SOCKET = "atoll-box.sock";
 /** For a node that has more databases than the site: how many of them its clients may use, until the orders name more. */

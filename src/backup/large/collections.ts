@@ -1,15 +1,26 @@
 /** Divides large strings, lists, sets, sorted sets and hashes. */
+
 import { lengthBytes, RdbDamage, RdbType } from "../rdb/format.ts";
 import type { RdbInput } from "../rdb/input.ts";
 import { ListpackReader } from "../rdb/listpack.ts";
 import { skipElement } from "../rdb/skip.ts";
 import type { CommandOutput, Writing } from "./command-output.ts";
-import { PART_BYTES, type Run, runsOf, type Splitter, WHOLE_BYTES_MAX } from "./splitter.ts";
+import { mayRepeatMember } from "./repeated-members.ts";
+import {
+  dryRun,
+  Indivisible,
+  PART_BYTES,
+  type Run,
+  runsOf,
+  type Splitter,
+  WHOLE_BYTES_MAX,
+} from "./splitter.ts";
 
 /** The weight of the elements of one command. */
 const COMMAND_BYTES = 16 * 1024;
 /** A node of a list that is one element, and no listpack. */
 const PLAIN_NODE = 1;
+const PACKED_NODE = 2;
 /** The latest time at which a field may expire. */
 const EXPIRY_MS_MAX = 2 ** 48 - 1;
 
@@ -45,32 +56,57 @@ export const collectionTypes: ReadonlySet<number> = new Set([
 export const collectionSplitter: Splitter = {
   *parts({ input, type }) {
     const head = Buffer.from(input.bytes(type === RdbType.ExpiringHash ? 8 : 0));
-    for (const run of runsOf(input, input.length(), PART_BYTES, () => skipElement(input, type)))
-      yield run.weight > WHOLE_BYTES_MAX ? run.weight : [head, lengthBytes(run.count), run];
+    const soonestMs = head.length > 0 ? Number(head.readBigUInt64LE()) : 0;
+    const count = input.length();
+    const start = input.position;
+    for (const run of runsOf(input, count, PART_BYTES, () => skipElement(input, type))) {
+      const isHuge = run.weight > WHOLE_BYTES_MAX;
+      if (isHuge) dryRun((output) => writeRun(input, type, run, soonestMs, output));
+      yield isHuge ? run.weight : [head, lengthBytes(run.count), run];
+    }
+    if (type === RdbType.List || type === RdbType.ListOfListpacks) return;
+    input.seek(start);
+    if (mayRepeatMember(input, type, count)) throw new Indivisible();
   },
 
   *write({ input, type }, output) {
     const soonestMs = type === RdbType.ExpiringHash ? Number(input.bytes(8).readBigUInt64LE()) : 0;
-    for (const run of runsOf(input, input.length(), COMMAND_BYTES, () =>
-      skipElement(input, type),
-    )) {
-      input.seek(run.start);
-      if (type === RdbType.ListOfListpacks) {
-        for (let left = run.count; left > 0; left--) yield* writeListNode(input, output);
-      } else if (type === RdbType.SortedSet) yield* writeScored(input, run, output);
-      else if (type === RdbType.List || type === RdbType.Set) {
-        output.begin(type === RdbType.List ? "RPUSH" : "SADD", run.count);
-        for (let left = run.count; left > 0; left--) yield* output.argument(input.string());
-      } else yield* writeFields(input, type, run, soonestMs, output);
+    if (type === RdbType.ExpiringHash || type === RdbType.ValkeyHash) {
+      // An extra field keeps the temporary key alive, even if all fields so far have expired.
+      yield* output.command("HSET", output.key, "");
+      output.closing.push(["HDEL", output.key]);
     }
+    for (const run of runsOf(input, input.length(), COMMAND_BYTES, () => skipElement(input, type)))
+      yield* writeRun(input, type, run, soonestMs, output);
   },
 };
 
+function* writeRun(
+  input: RdbInput,
+  type: number,
+  run: Run,
+  soonestMs: number,
+  output: CommandOutput,
+): Writing {
+  input.seek(run.start);
+  if (type === RdbType.ListOfListpacks) {
+    for (let left = run.count; left > 0; left--) yield* writeListNode(input, output);
+  } else if (type === RdbType.SortedSet) yield* writeScored(input, run, output);
+  else if (type === RdbType.List || type === RdbType.Set) {
+    output.begin(type === RdbType.List ? "RPUSH" : "SADD", run.count);
+    for (let left = run.count; left > 0; left--) yield* output.argument(input.string());
+  } else yield* writeFields(input, type, run, soonestMs, output);
+}
+
 function* writeListNode(input: RdbInput, output: CommandOutput): Writing {
-  if (input.length() === PLAIN_NODE) {
+  const container = input.length();
+  if (container === PLAIN_NODE) {
+    const element = input.string();
+    if (element.length === 0) throw new RdbDamage();
     output.begin("RPUSH", 1);
-    return yield* output.argument(input.string());
+    return yield* output.argument(element);
   }
+  if (container !== PACKED_NODE) throw new RdbDamage();
   const node = new ListpackReader(input);
   while (node.hasNext()) {
     const count = node.count || 1;
@@ -110,6 +146,7 @@ function* writeFields(
   for (let left = run.count; left > 0; left--) {
     const distance = type === RdbType.ExpiringHash ? input.length() : 0;
     let expiresMs = distance === 0 ? -1 : soonestMs + distance - 1;
+    if (expiresMs === 0 || expiresMs > EXPIRY_MS_MAX) throw new RdbDamage();
     const start = input.position;
     yield* output.argument(input.string());
     yield* output.argument(input.string());

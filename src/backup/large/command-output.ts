@@ -27,6 +27,8 @@ export interface Batch {
 export class CommandOutput {
   /** For each command that was used, its smallest number of arguments after the key. */
   readonly used = new Map<string, number>();
+  /** Commands, without their key, that run in the transaction that gives the value its real name. */
+  readonly closing: [string, ...string[]][] = [];
   /** The length of the longest argument, and of the longest command. */
   longestArgument = 0;
   longestCommand = 0;
@@ -40,7 +42,7 @@ export class CommandOutput {
 
   /** Without a sink, the commands are only measured. */
   constructor(
-    private readonly key: string,
+    readonly key: string,
     private readonly sink?: ByteSink,
   ) {
     sink?.clear(Infinity);

@@ -10,6 +10,7 @@ const IDENTITY_BYTES = 9;
 
 export const jsonSplitter: Splitter = {
   isCopiedToGrow: true,
+  isSentWhole: ({ isAtoll }) => !isAtoll,
 
   *parts({ input }) {
     const identity = Buffer.from(input.bytes(IDENTITY_BYTES));

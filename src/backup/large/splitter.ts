@@ -4,9 +4,10 @@
  */
 import type { Engine } from "../../engine/engine.ts";
 import { trailerBytes } from "../../engine/function-dump.ts";
+import { collectYoung } from "../garbage.ts";
 import { RdbType } from "../rdb/format.ts";
-import type { Pieces, RdbInput } from "../rdb/input.ts";
-import type { CommandOutput, Writing } from "./command-output.ts";
+import type { RdbInput } from "../rdb/input.ts";
+import { CommandOutput, type Writing } from "./command-output.ts";
 
 /** A value of a higher `RdbInput.weight` is divided. */
 export const WHOLE_BYTES_MAX = 1024 * 1024;
@@ -37,7 +38,7 @@ export interface Abilities {
   readonly isValkey: boolean;
   /** The server has accepted CLIENT RESTORING. */
   readonly hasSession: boolean;
-  /** Its replicas know RESTORE ... APPEND, too. */
+  /** Large time series are sent in parts. That needs RESTORE ... APPEND on the replicas, too. */
   readonly appendsSeries: boolean;
 }
 
@@ -50,13 +51,17 @@ export interface Recipient extends Abilities {
 export interface Splitter {
   /** Returns small values that together need about the memory of the large one. A number stands for that many bytes. */
   parts(value: StoredValue): Iterable<Part | number>;
-  /** The key does not exist before. */
+  /** Returns small values that span the borders between the parts. They are checked, but not measured. */
+  seams?(value: StoredValue): Iterable<Part>;
+  /** Returns true if `write` is a single RESTORE, which needs no temporary name. */
+  isSentWhole?(abilities: Abilities): boolean;
+  /** Unless the value is sent whole, the key does not exist before. */
   write(value: StoredValue, output: CommandOutput, recipient: Recipient): Writing;
   /** The value is one block of memory, which the server may have to copy while it grows. */
   readonly isCopiedToGrow?: boolean;
 }
 
-/** Thrown by `Splitter.parts` for a valid value that must be handled whole. */
+/** Thrown by `Splitter.parts` for a value that must be handled whole, or whose validity only the engine can judge. */
 export class Indivisible extends Error {}
 
 /** Divides the next `total` elements into runs of about this weight. The caller may move the input between two runs. */
@@ -77,6 +82,15 @@ export function* runsOf(
   }
 }
 
+/** Decodes data as a restore does, and drops the commands. */
+export function dryRun(write: (output: CommandOutput) => Writing): void {
+  const output = new CommandOutput("");
+  for (const _ of write(output)) {
+    output.take();
+    collectYoung();
+  }
+}
+
 export function* piecesOf(input: RdbInput, part: Part): Generator<Uint8Array> {
   for (const each of part) {
     if (each instanceof Uint8Array) yield each;
@@ -90,21 +104,23 @@ export function* restoreModuleValue(
   part: Part,
   output: CommandOutput,
   engine: Engine,
+  lifeMs = 0,
   options: readonly string[] = [],
 ): Writing {
-  const content = [Uint8Array.of(RdbType.Module), ...part, Uint8Array.of(PAYLOAD_VERSION, 0)];
   let length = 1 + trailerBytes;
   for (const each of part)
     length += each instanceof Uint8Array ? each.length : each.end - each.start;
   output.begin("RESTORE", 3 + options.length);
-  output.word(0);
-  yield* output.argument({ length, pieces: withChecksum(engine, piecesOf(input, content)) });
+  output.word(lifeMs);
+  yield* output.argument({ length, pieces: modulePayload(input, part, engine) });
   for (const option of ["REPLACE", ...options]) output.word(option);
 }
 
-function* withChecksum(engine: Engine, pieces: Pieces["pieces"]): Generator<Uint8Array> {
+/** Returns the value of a module as a DUMP payload. */
+export function* modulePayload(input: RdbInput, part: Part, engine: Engine): Generator<Uint8Array> {
+  const content = [Uint8Array.of(RdbType.Module), ...part, Uint8Array.of(PAYLOAD_VERSION, 0)];
   let checksum = 0n;
-  for (const piece of pieces) {
+  for (const piece of piecesOf(input, content)) {
     checksum = engine.checksum(piece, checksum);
     yield piece;
   }

@@ -10,10 +10,11 @@ import { skipConsumerTimes, skipPending } from "../rdb/skip.ts";
 import type { CommandOutput, Writing } from "./command-output.ts";
 
 const SECTION_ENTRIES = 65_536;
-/** An entry of a section has its ID, the time of its last delivery, and the number of deliveries. */
+/** An entry of a section has its ID, the time of its last delivery, the number of deliveries, and whether a list has named it. */
 const TIME_OFFSET = STREAM_ID_BYTES;
 const COUNT_OFFSET = TIME_OFFSET + 8;
-const ENTRY_BYTES = COUNT_OFFSET + 8;
+const NAMED_OFFSET = COUNT_OFFSET + 8;
+const ENTRY_BYTES = NAMED_OFFSET + 1;
 const IDS_PER_READ = 4096;
 /** The repetition also applies to an entry that no longer exists: see `writeForce` in `assembly/rewrite/stream.ts`. */
 const force = ["FORCE", "FORCE"];
@@ -34,25 +35,30 @@ export function* writePending(
     const consumersStart = input.position;
     input.seek(listStart);
     let left = input.length();
+    const total = left;
+    const lastId = Buffer.alloc(STREAM_ID_BYTES);
     let sectionStart = input.position;
     let releasedStart = 0;
     do {
       const count = Math.min(left, sectionEntries);
       input.seek(sectionStart);
-      const section = readSection(input, buffer.subarray(0, count * ENTRY_BYTES));
+      const section = readSection(input, buffer.subarray(0, count * ENTRY_BYTES), lastId);
       sectionStart = input.position;
       left -= count;
       input.seek(consumersStart);
-      let found = 0;
+      let named = 0;
       for (let consumers = input.length(); consumers > 0; consumers--) {
         const consumer = joined(input.string());
         skipConsumerTimes(input, type);
-        found += yield* writeList(input, section, group, consumer, output);
+        named += yield* writeList(input, section, group, consumer, output);
       }
       releasedStart = input.position;
       if (type === RdbType.Stream5)
-        found += yield* writeList(input, section, group, undefined, output);
-      if (found !== count) throw new RdbDamage();
+        named += yield* writeList(input, section, group, undefined, output);
+      // Each entry must be in exactly one list, and the lists must have nothing else.
+      if (named !== total) throw new RdbDamage();
+      for (let at = NAMED_OFFSET; at < section.length; at += ENTRY_BYTES)
+        if (section[at] === 0) throw new RdbDamage();
     } while (left > 0);
     if (type !== RdbType.Stream5) continue;
     // Released entries are delivered in the order of their release, which the sections have lost.
@@ -70,15 +76,19 @@ export function* writePending(
   freeBuffer(buffer);
 }
 
-function readSection(input: RdbInput, section: Buffer): Buffer {
+/** The IDs must ascend from `lastId`, which is updated. */
+function readSection(input: RdbInput, section: Buffer, lastId: Buffer): Buffer {
   for (let at = 0; at < section.length; at += ENTRY_BYTES) {
     section.set(input.bytes(COUNT_OFFSET), at);
     section.writeBigUInt64LE(BigInt.asUintN(63, input.exactLength()), at + COUNT_OFFSET);
+    section[at + NAMED_OFFSET] = 0;
+    if (compare(section, at / ENTRY_BYTES, lastId, 0) <= 0) throw new RdbDamage();
+    section.copy(lastId, 0, at, at + STREAM_ID_BYTES);
   }
   return section;
 }
 
-/** Reads the IDs of a consumer, or the released ones, and writes those that are in the section. Returns their number. */
+/** Reads the IDs of a consumer, or the released ones, and writes those that are in the section. Returns the length of the list. */
 function* writeList(
   input: RdbInput,
   section: Buffer,
@@ -86,13 +96,13 @@ function* writeList(
   consumer: Buffer | undefined,
   output: CommandOutput,
 ): Generator<void, number> {
-  let found = 0;
-  for (let left = input.length(); left > 0; left -= IDS_PER_READ) {
+  const length = input.length();
+  for (let left = length; left > 0; left -= IDS_PER_READ) {
     const ids = input.bytes(Math.min(left, IDS_PER_READ) * STREAM_ID_BYTES);
     for (let offset = 0; offset < ids.length; offset += STREAM_ID_BYTES) {
       const at = search(section, ids, offset);
       if (at === undefined) continue;
-      found++;
+      section[at + NAMED_OFFSET] = 1;
       const id = idText(section, at);
       const count = section.readBigUInt64LE(at + COUNT_OFFSET);
       const timeMs = section.readBigInt64LE(at + TIME_OFFSET);
@@ -113,7 +123,7 @@ function* writeList(
           );
     }
   }
-  return found;
+  return length;
 }
 
 /** Returns the offset of the entry whose ID is at `offset` of `ids`. */

@@ -8,6 +8,8 @@ import { ListpackReader } from "../rdb/listpack.ts";
 import { skipElement, skipGroups } from "../rdb/skip.ts";
 import type { CommandOutput, Word, Writing } from "./command-output.ts";
 import {
+  dryRun,
+  Indivisible,
   PART_BYTES,
   type Part,
   runsOf,
@@ -43,26 +45,46 @@ export const streamSplitter: Splitter = {
     const state = readState(value);
     if (state.pending <= PENDING_AT_ONCE_MAX) yield state.whole;
     else yield* [state.withoutPending, state.pending * PENDING_BYTES];
+    try {
+      dryRun((output) => writeContent(value, state, state.pending > PENDING_AT_ONCE_MAX, output));
+    } catch (error) {
+      // Commands cannot build this stream, but the engine may still load it.
+      throw error instanceof RdbDamage ? new Indivisible() : error;
+    }
   },
 
   *write(value, output, recipient) {
-    const { input, type, start } = value;
+    const { input, type } = value;
     for (let left = input.length(); left > 0; left--) skipElement(input, type);
     const state = readState(value);
     // Only a session may claim an entry that was deleted while it was pending.
     const claims = state.pending > PENDING_AT_ONCE_MAX && recipient.hasSession;
     const payload = recipient.payloadOf(claims ? state.withoutPending : state.whole);
     yield* output.command("RESTORE", 0, payload, "REPLACE");
-    input.seek(start);
-    let newest = 0n;
-    for (let left = input.length(); left > 0; left--)
-      newest = yield* writeNode(input, newest, output);
-    if (newest > state.last) throw new RdbDamage();
-    yield* writeCounters(state, output);
-    input.seek(state.groupsStart);
-    if (claims) yield* writePending(input, type, output);
+    yield* writeContent(value, state, claims, output);
   },
 };
+
+function* writeContent(
+  { input, type, start }: StoredValue,
+  state: State,
+  claims: boolean,
+  output: CommandOutput,
+): Writing {
+  input.seek(start);
+  let newest = 0n;
+  let lastBase: Buffer = Buffer.alloc(0);
+  for (let left = input.length(); left > 0; left--) {
+    const base = joined(input.string());
+    if (base.length !== STREAM_ID_BYTES || base.compare(lastBase) <= 0) throw new RdbDamage();
+    lastBase = base;
+    newest = yield* writeNode(input, base, newest, output);
+  }
+  if (newest > state.last) throw new RdbDamage();
+  yield* writeCounters(state, output);
+  input.seek(state.groupsStart);
+  if (claims) yield* writePending(input, type, output);
+}
 
 interface State {
   readonly last: StreamId;
@@ -114,14 +136,15 @@ function idText(id: StreamId): string {
 /** Writes the entries of a node, which must be newer than `before`. Returns the newest ID so far. */
 function* writeNode(
   input: RdbInput,
+  base: Buffer,
   before: StreamId,
   output: CommandOutput,
 ): Generator<void, StreamId> {
-  const base = joined(input.string());
-  if (base.length !== STREAM_ID_BYTES) throw new RdbDamage();
   const baseMs = base.readBigUInt64BE();
   const baseSequence = base.readBigUInt64BE(8);
   const node = new ListpackReader(input);
+  let live = Number(node.integer());
+  let deleted = Number(node.integer());
   const names = readNames(node);
   let newest = before;
   while (node.hasNext()) {
@@ -131,11 +154,13 @@ function* writeNode(
     const sharesNames = (flags & SAME_FIELDS) !== 0;
     const count = sharesNames ? names.length : Number(node.integer());
     if ((flags & DELETED) !== 0) {
+      deleted--;
       for (let left = sharesNames ? count : 2 * count; left > 0; left--) node.skip();
     } else {
       const id = (ms << 64n) | sequence;
       if (id <= newest || count <= 0) throw new RdbDamage();
       newest = id;
+      live--;
       output.begin("XADD", 1 + 2 * count);
       output.word(`${ms}-${sequence}`);
       for (let index = 0; index < count; index++) {
@@ -145,21 +170,20 @@ function* writeNode(
       }
     }
     // An entry ends with the number of its elements.
-    node.skip();
+    if (Number(node.integer()) !== (sharesNames ? count + 3 : 2 * count + 4)) throw new RdbDamage();
   }
+  if (live !== 0 || deleted !== 0) throw new RdbDamage();
   return newest;
 }
 
-/** A node begins with its counts of live and of deleted entries, the field names that entries may share, and a zero. */
+/** After its counts of live and of deleted entries, a node has the field names that entries may share, and a zero. */
 function readNames(node: ListpackReader): Word[] {
-  node.skip();
-  node.skip();
   const names: Word[] = [];
   for (let left = Number(node.integer()); left > 0; left--) {
     const name = node.next();
     names.push(typeof name === "object" ? joined(name) : name);
   }
-  node.skip();
+  if (Number(node.integer()) !== 0) throw new RdbDamage();
   return names;
 }
 

@@ -14,12 +14,16 @@ export class ListpackReader {
   /** Undefined if the listpack has too many elements to say. */
   readonly count: number | undefined;
   private readonly input: RdbInput;
+  private readonly totalBytes: number;
+  private elements = 0;
   private elementStart: number | undefined;
 
   /** Reads the next string of `outer`. */
   constructor(outer: RdbInput) {
     this.input = outer.enterString();
-    const count = this.input.bytes(6).readUInt16LE(4);
+    const header = this.input.bytes(6);
+    const count = header.readUInt16LE(4);
+    this.totalBytes = header.readUInt32LE();
     this.count = count === UNKNOWN_COUNT ? undefined : count;
   }
 
@@ -27,12 +31,16 @@ export class ListpackReader {
     const { input, elementStart } = this;
     if (elementStart !== undefined) {
       const length = input.position - elementStart;
-      input.byte();
-      for (let step = 0; length >= (backLengthSteps[step] ?? Infinity); step++) input.byte();
+      let stated = input.byte();
+      for (let step = 0; length >= (backLengthSteps[step] ?? Infinity); step++)
+        stated = stated * 128 + (input.byte() ^ 128);
+      if (stated !== length) throw new RdbDamage();
+      this.elements++;
       this.elementStart = undefined;
     }
     if (input.nextByte() !== END) return true;
-    if (input.peek(2).length > 1) throw new RdbDamage();
+    if (input.peek(2).length > 1 || input.position + 1 !== this.totalBytes) throw new RdbDamage();
+    if (this.elements !== (this.count ?? this.elements)) throw new RdbDamage();
     return false;
   }
 

@@ -2,7 +2,9 @@
  * Periodically scans the site for streams and time series that match the uplink's patterns, and reports them to the
  * forwarder.
  */
+
 import { globMatch } from "../../base/text/glob.ts";
+import { STAGING_PREFIX } from "../../resp/site-orders.ts";
 import { namePart, streamOfStampsKey } from "../../uplink/names.ts";
 import type { Source } from "../../uplink/source.ts";
 import { isClockKey } from "../../uplink/status.ts";
@@ -162,8 +164,9 @@ export async function scanPrimaries(
       const [next, keys] = reply.items;
       if (next === undefined || keys === undefined) return reply.text;
       cursor = next.text;
+      // A value that a restore is still building must not be forwarded.
       onStep(
-        keys.items.map(({ text }) => text),
+        keys.items.map(({ text }) => text).filter((key) => !key.startsWith(STAGING_PREFIX)),
         cursor === "0",
       );
       if (cursor === "0") return undefined;

@@ -1,5 +1,5 @@
 /** The CLIENT command. */
-import { ClientFlag, Region, replyTooLarge, Stat } from "../../../assembly/abi.ts";
+import { ClientFlag, Region, replyTooLarge } from "../../../assembly/abi.ts";
 import { hostReplyCopies } from "../../base/limits.ts";
 import {
   bulk,
@@ -156,11 +156,11 @@ function restoring(call: BareCall): ReplyValue {
   const { engine, diagnostics } = call.node;
   const word = call.word(2);
   if (word !== "on" && word !== "off") return syntaxError;
-  engine.setRestoring(call.client.handle, word === "on");
-  engine.setClientFlag(call.client.handle, ClientFlag.NoEvict, word === "on");
-  // `Stat.MemoryMax` leaves a sixteenth of the engine's addresses free.
-  const addressBytes = Math.floor((engine.counters.stat(Stat.MemoryMax) * 16) / 15);
-  return integer(Math.min(diagnostics.memoryWatch.budgetBytes, addressBytes));
+  const reserved = call.count > 3 ? call.word(3) : "0";
+  if (call.count > (word === "on" ? 4 : 3)) return syntaxError;
+  if (!/^\d{1,15}$/.test(reserved)) return notAnInteger;
+  engine.setRestoring(call.client.handle, word === "on", Number(reserved));
+  return integer(diagnostics.memoryWatch.engineBudgetBytes);
 }
 
 function pause(call: BareCall): ReplyValue {

@@ -118,6 +118,12 @@ export class MemoryWatch {
     return Math.max(budgetOf(this.machine), Math.floor(this.limitBytes / part));
   }
 
+  /** The part of `budgetBytes` that the engine can use. On a primary of a site, the smallest box of the shard sets it. */
+  get engineBudgetBytes(): number {
+    const [, budgetBytes] = this.engineLimits;
+    return Math.min(budgetBytes || this.budgetBytes, this.node.engine.memoryMax);
+  }
+
   /** True if the memory of a machine sets `limitBytes`. In a site, that may be the machine of another box. */
   get isLimitedByMemory(): boolean {
     return this.limitBytes !== this.configured && this.isMachine(this.ceiling.bound);

@@ -1,7 +1,9 @@
 /** At every degree of fullness, a restore either brings back all keys, or changes nothing and gives advice that works. */
+
 import { expect, test } from "bun:test";
 import { infoNumber } from "../../../src/resp/info-fields.ts";
 import { orSoak } from "../../support/run/effort.ts";
+import { pace } from "../../support/run/time.ts";
 import { BackupRig, LIBRARY } from "../../support/tools/backups.ts";
 import { fillShape, largeShapes, smallShapes } from "../../support/tools/data-shapes.ts";
 
@@ -69,6 +71,26 @@ test.each([
       const advised = Number(/needs (?:about|up to) ([\d.]+) MB/.exec(text)![1]) + 0.1;
       if (share === shares[0]) expect(await restore(advised * MB)).toStartWith("0 ");
     }
+  },
+  timeoutMs,
+);
+
+test(
+  "a busy cache cannot take the room of the keys that are still to come",
+  async () => {
+    await using rig = new BackupRig();
+    const { address, ask, client, server } = await rig.server({
+      args: ["--maxmemory", "16mb", "--maxmemory-policy", "allkeys-lru"],
+    });
+    await fillShape(client, "key", smallShapes.kilobytes, 12 * MB, 500);
+    await ask("SAVE");
+    const write = `return redis.call('exists', 'atoll-restore-is-unfinished') == 1
+    and redis.call('setrange', ARGV[1], 1000000, 'x')`;
+    const restored = rig.run(`restore ${address} ${server.directory}/dump.rdb --yes`);
+    for (let key = 0; !(await Promise.race([restored, pace(1)])); key++)
+      await client.call("EVAL", write, 0, key);
+    expect(await restored).toStartWith("0 ");
+    expect(infoNumber(String(await ask("INFO memory")), "used_memory_peak")).toBeLessThan(19 * MB);
   },
   timeoutMs,
 );

@@ -25,7 +25,7 @@ export const largeShapes = {
     step: "call('xadd', k, i, 'f', i) call('xreadgroup', 'group', 'g', 'c' .. i % 4, 'streams', k, '>')",
     last: `call('xclaim', k, 'g', 'other', 0, 77, 'retrycount', 9, 'time', 1234)
       call('xnack', k, 'g', 'fail', 'ids', 3, call('xlen', k), 5, 600) call('xtrim', k, 'minid', 20)
-      call('xadd', k, 'idmp', 'producer', 'message', '*', 'f', 'v')`,
+      call('xcfgset', k, 'idmp-duration', 86400) call('xadd', k, 'idmp', 'producer', 'message', '*', 'f', 'v')`,
   },
   hash: { step: "call('hset', k, i, h:rep(i % 4))" },
   expiringHash: {

@@ -43,7 +43,9 @@ test(
     expect(await rig.must(`restore ${target.address} target --yes`)).toContain(
       "[OK] 12 keys restored",
     );
-    expect(await target.ask("COMMANDLOG LEN large-request")).toBe(0);
+    // Only the series is sent whole, because it fits.
+    const requests = await target.ask("COMMANDLOG GET -1 large-request");
+    expect(requests.map((request) => String(request[3][1]))).toEqual(["series"]);
     const calls = String(await target.ask("INFO commandstats"));
     for (const name of [
       "xadd",
@@ -108,7 +110,7 @@ test(
 );
 
 test(
-  "huge elements return, and damage or a missing right is found before anything is deleted",
+  "huge elements return, also without the rights for parts, and damage is found before anything is deleted",
   async () => {
     await using rig = new BackupRig();
     const { address, ask, client, server } = await rig.server();
@@ -136,9 +138,12 @@ test(
     // The key expires in 1970, and the file has no checksum.
     const expiry = file.indexOf("\0\x04gone") - 8;
     file.fill(0, expiry + 2, expiry + 8).fill(0, file.length - 8);
-    await ask("ACL SETUSER default -xadd");
-    expect(await restore(file)).toMatch(/refuses XADD.*Nothing was changed/);
-    await ask("ACL SETUSER default +xadd");
+    for (const rights of ["-@stream", ...orSoak([], ["-rename", "-multi", "-exec"])]) {
+      await ask(`ACL SETUSER default ${rights}`);
+      expect(await restore(file)).toContain("5 keys restored");
+      expect(await ask("DEBUG DIGEST")).toBe(digest);
+      await ask("ACL SETUSER default +@all");
+    }
     expect(await restore(file)).toMatch(/Left out 1 keys that have expired.*5 keys restored/s);
     expect(await ask("DEBUG DIGEST")).toBe(digest);
   },
@@ -146,10 +151,10 @@ test(
 );
 
 test(
-  "a series is sent whole if a replica might not be able to join its parts",
+  "a series is only divided if it does not fit whole, and the replicas can join its parts",
   async () => {
     await using rig = new BackupRig();
-    const { address, ask, client, server } = await rig.server();
+    const { address, ask, client, server } = await rig.server({ args: ["--appendonly", "yes"] });
     await fillShape(client, "series", largeShapes.series, 1.5 * MB);
     await ask("SAVE");
     const digest = await ask("DEBUG DIGEST");
@@ -160,6 +165,21 @@ test(
     await rig.must(`restore ${address} ${server.directory}/dump.rdb --yes`);
     expect(await ask("COMMANDLOG LEN large-request")).toBe(1);
     expect(await replica.ask("DEBUG DIGEST")).toBe(digest);
+
+    const line = `restore ${address} ${server.directory}/dump.rdb --yes`;
+    const stateOf = async (each: Server["ask"]) => [
+      await each("DEBUG DIGEST"),
+      await each("TS.GET {series}:std LATEST"),
+      await each("PTTL series"),
+    ];
+    const saved = await stateOf(ask);
+    await ask(`CONFIG SET proto-max-bulk-len ${MB}`);
+    expect(await rig.run(line)).toMatch(/proto-max-bulk-len.*Nothing was changed/);
+    await replica.ask("ACL SETUSER default +@all");
+    await rig.must(line);
+    expect([await stateOf(ask), await stateOf(replica.ask)]).toEqual([saved, saved]);
+    await ask("DEBUG LOADAOF");
+    expect(await stateOf(ask)).toEqual(saved);
   },
   timeoutMs,
 );
