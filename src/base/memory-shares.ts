@@ -26,3 +26,22 @@ export function engineBudget(machineBytes: number, count: number): number {
 export function dataCeiling(machineBytes: number, count: number): number {
   return Math.floor(engineBudget(machineBytes, count) * dataShare);
 }
+
+/**
+ * What a busy box needs beside its engines, as measured on bad days: the runtime of each node, and the box's own process
+ * together with one tool, such as a backup. With two nodes on about 450 MB or more, `engineBudget` leaves that much anyway.
+ */
+const busyRuntimeBytes = 50 * 2 ** 20;
+const boxAndToolBytes = 62 * 2 ** 20;
+/** The part of its budget that a full engine keeps resident (`assembly/base/pages.ts`). */
+const residentShare = 7 / 8;
+/** A box that is too small for a heavy load still gets this part of the budget, which works under a light one. */
+const tinyBoxShare = 2 / 3;
+
+/** Like `engineBudget`, for the nodes of a box in a site. */
+export function boxEngineBudget(boxBytes: number, count: number): number {
+  const usualBytes = engineBudget(boxBytes, count);
+  const safeBytes = ((boxBytes - boxAndToolBytes) / count - busyRuntimeBytes) / residentShare;
+  const leastBytes = Math.max(engineBytesMin, usualBytes * tinyBoxShare);
+  return Math.floor(Math.min(usualBytes, Math.max(safeBytes, leastBytes)));
+}

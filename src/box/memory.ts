@@ -3,6 +3,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../base/attempt.ts";
+import { boxEngineBudget } from "../base/memory-shares.ts";
 import {
   availableMemory,
   memoryBound,
@@ -14,6 +15,7 @@ import type { BoxLine } from "../keeper/effects.ts";
 import type { Look } from "../keeper/report.ts";
 import { parseClusterNodes } from "../resp/node-lines.ts";
 import { fullnessOf, fullnessText } from "../resp/site-memory.ts";
+import type { SiteOrders } from "../resp/site-orders.ts";
 import type { NodeExit, NodeProcess } from "../supervisor/node.ts";
 import { MemoryKills } from "./memory-kills.ts";
 
@@ -23,7 +25,7 @@ const IDLE_MEASURE_EVERY_MS = 30_000;
 export class MemoryGauge {
   readonly kills: MemoryKills;
   /** The memory of the machine or cgroup, which other boxes on the same machine may share. */
-  machineBytes = memoryBound().bytes;
+  private machineBytes = memoryBound().bytes;
   private freeBytes = 0;
   private swapBytes = 0;
   private measuredMs = Number.NEGATIVE_INFINITY;
@@ -50,6 +52,13 @@ export class MemoryGauge {
       kill: this.kills.report(nowMs),
     };
     return { freeBytes: this.freeBytes, memory };
+  }
+
+  /** Returns what each of this many nodes must know about its part of the box. */
+  orders(count: number): Pick<SiteOrders, "machineBytes" | "shares" | "budgetBytes"> {
+    const { machineBytes } = this;
+    const budgetBytes = boxEngineBudget(machineBytes / sharesFor(1), count);
+    return { machineBytes, shares: sharesFor(count), budgetBytes };
   }
 
   /**

@@ -8,7 +8,6 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { attempt } from "../base/attempt.ts";
 import { splitAddress } from "../base/net/address.ts";
-import { sharesFor } from "../io/process/machine-memory.ts";
 import type { Outlook } from "../keeper/effects.ts";
 import { type MemoryPlan, shardIdOf } from "../keeper/memory-plan.ts";
 import type { AbsentNode, Look, NodeReport, OwnNode } from "../keeper/report.ts";
@@ -341,8 +340,7 @@ export class BoxNodes {
   tell(outlook: Outlook, orders: SiteOrders, seen: readonly NodeReport[], plan: MemoryPlan): void {
     if (this.record === undefined) return;
     const { databases } = this.site;
-    const { machineBytes } = this.memory;
-    const all = { ...orders, databases, machineBytes, shares: sharesFor(this.usualCount) };
+    const all = { ...orders, databases, ...this.memory.orders(this.usualCount) };
     for (const [port, { link, answers }] of this.kept) {
       const node = seen.find((each) => each.port === port);
       const limits = node && plan.shards.get(shardIdOf(node));

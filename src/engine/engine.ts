@@ -163,6 +163,10 @@ export class Engine {
     this.setClientFlag(client, ClientFlag.NoEvict, on);
   }
 
+  get isInRestore(): boolean {
+    return this.wasm.restoringClient() !== 0;
+  }
+
   isRestoring(client: ClientHandle): boolean {
     return this.wasm.restoringClient() >>> 0 === client >>> 0;
   }

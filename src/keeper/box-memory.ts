@@ -1,7 +1,7 @@
 /** What one box can hold, given its memory and the copies that it has now. `memory-plan.ts` combines all boxes. */
-import { hostBytesKept } from "../base/limits.ts";
+import { engineBytesMin } from "../base/limits.ts";
 import {
-  dataCeiling,
+  boxEngineBudget,
   dataShare,
   engineBudget,
   fitTolerance,
@@ -70,7 +70,9 @@ export class BoxMemory {
     this.totalBytes = (report ? report.memory?.totalBytes : member.memoryBytes) ?? Infinity;
     const ownLimits = report?.memory ? [] : (report?.nodes ?? []).map(ownLimitOf);
     this.shareBytes =
-      ownLimits.length > 0 ? Math.max(...ownLimits) : dataCeiling(this.totalBytes, usualCount);
+      ownLimits.length > 0
+        ? Math.max(...ownLimits)
+        : Math.floor(boxEngineBudget(this.totalBytes, usualCount) * dataShare);
   }
 
   /** True if `maxmemory` asks for more than the box's memory safely allows. */
@@ -200,8 +202,12 @@ export class BoxMemory {
   private capacity(count: number): number {
     const { usualCount } = this.facts;
     const part = this.isStretched ? stretchedDataShare : dataShare;
-    const eachBytes = Math.floor(engineBudget(this.totalBytes + this.swapBytes, usualCount) * part);
-    return usualCount * eachBytes - Math.max(0, count - usualCount) * hostBytesKept * part;
+    const capacityFor = (nodes: number): number =>
+      nodes * Math.floor(boxEngineBudget(this.totalBytes + this.swapBytes, nodes) * part);
+    if (count <= usualCount) return capacityFor(usualCount);
+    // On a tiny box, each engine gets the least budget, whether or not the box has that much.
+    const isTiny = engineBudget(this.totalBytes + this.swapBytes, count) <= engineBytesMin;
+    return isTiny ? 0 : capacityFor(count);
   }
 
   private limitAmong(bytes: number, copies: Sizes): number {

@@ -44,6 +44,8 @@ export interface SiteOrders extends ShardOrders {
   /** The machine's memory, and among how many nodes it is divided. */
   readonly machineBytes?: number | undefined;
   readonly shares?: number | undefined;
+  /** What the engine of each of those nodes may allocate. */
+  readonly budgetBytes?: number | undefined;
   readonly isEncrypted?: boolean | undefined;
   readonly isDurable?: boolean | undefined;
   /** How many databases all nodes of the site have. */
@@ -88,17 +90,19 @@ export function ordersOfWords(words: readonly string[]): SiteOrders | undefined 
     "bootMs",
     "machineBytes",
     "shares",
+    "budgetBytes",
     "limitBytes",
     "holdBytes",
     "boxCount",
     "databases",
   ].map((name) => (values.has(name) ? Number(values.get(name)) : undefined));
-  const [bootMs, machineBytes, shares, limitBytes, holdBytes, boxCount, databases] = numbers;
+  const [bootMs, machineBytes, shares, budgetBytes, limitBytes, holdBytes, boxCount, databases] =
+    numbers;
   const nodePorts = values.get("nodePorts");
   const level = healthLevels.find((each) => each === values.get("level"));
   const areNumbers = numbers.every((each) => Number.isSafeInteger(each ?? 0));
   if (level === undefined || words.length % 2 !== 0 || !areNumbers) return undefined;
-  const amounts = [machineBytes, shares, limitBytes, holdBytes, boxCount, databases];
+  const amounts = [machineBytes, shares, budgetBytes, limitBytes, holdBytes, boxCount, databases];
   if (amounts.some((each = 1) => each < 1)) return undefined;
   return {
     health: { level, reason: values.get("reason") ?? "" },
@@ -115,6 +119,7 @@ export function ordersOfWords(words: readonly string[]): SiteOrders | undefined 
     bootMs,
     machineBytes,
     shares,
+    budgetBytes,
     limitBytes,
     limitingBoxes: values.get("limitingBoxes")?.split(","),
     holdBytes,

@@ -63,7 +63,9 @@ export class MemoryWatch {
   /** With strict overcommit: the part of the engine's fixed memory that data may use, so that a full node can still save. */
   private commitBytes: number | undefined;
   /** In a site: the ceiling that follows from the memory plan, which also caps `maxmemory`. */
-  private site: (SiteCeiling & { readonly isReplica: boolean }) | undefined;
+  private site:
+    | (SiteCeiling & { readonly isReplica: boolean; readonly budgetBytes: number })
+    | undefined;
 
   constructor(private readonly node: Pick<NodeModules, "engine" | "configuration" | "log">) {}
 
@@ -77,20 +79,24 @@ export class MemoryWatch {
 
   /** Follows the orders of the node's box in a site. A node that belongs to no shard gets no limit from the plan. */
   share(
-    orders: Pick<SiteOrders, "machineBytes" | "shares" | "limitBytes">,
+    orders: Pick<SiteOrders, "machineBytes" | "shares" | "budgetBytes" | "limitBytes">,
     isReplica: boolean,
   ): void {
     const { machine, site } = this;
-    if (machine === undefined) return;
+    // A restore has checked its data against the present limits. They may depend on the old data, which it deletes first.
+    if (machine === undefined || (site?.isReplica === false && this.node.engine.isInRestore))
+      return;
     const { machineBytes: bytes = machine.bytes, shares = machine.shares } = orders;
+    const { budgetBytes = engineBudget(bytes, shares) } = orders;
     const before = this.engineLimits.join();
     const ceiling = siteCeiling({
-      plannedBytes: orders.limitBytes ?? Math.max(this.configured, dataCeiling(bytes, shares)),
+      plannedBytes:
+        orders.limitBytes ?? Math.max(this.configured, Math.floor(budgetBytes * dataShare)),
       usedBytes: this.node.engine.usedMemory,
       lastBytes: isReplica || site?.isReplica ? undefined : site?.bytes,
       wasKept: site?.isKept === true,
     });
-    this.site = { ...ceiling, isReplica };
+    this.site = { ...ceiling, isReplica, budgetBytes };
     this.machine = { ...machine, bytes, shares };
     if (this.engineLimits.join() !== before) this.apply();
   }
@@ -115,7 +121,10 @@ export class MemoryWatch {
   get budgetBytes(): number {
     if (this.machine === undefined) return Number.POSITIVE_INFINITY;
     const part = this.site === undefined ? dataShare : stretchedDataShare;
-    return Math.max(budgetOf(this.machine), Math.floor(this.limitBytes / part));
+    return Math.max(
+      this.site?.budgetBytes ?? budgetOf(this.machine),
+      Math.floor(this.limitBytes / part),
+    );
   }
 
   /** The part of `budgetBytes` that the engine can use. On a primary of a site, the smallest box of the shard sets it. */

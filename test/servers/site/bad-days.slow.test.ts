@@ -98,7 +98,7 @@ testWithWeather(
     for (const { node, slots } of ownersOf(await site.look())) {
       // These tags are in the first, second and last third of the slots.
       const tag = ["b", "c", "a"].find((each) => hashSlot(each) >= slots[0].first);
-      for (let key = 0; (await memoryOf(node)).used < 0.4 * before.ceiling; key++)
+      for (let key = 0; (await memoryOf(node)).used < 0.35 * before.ceiling; key++)
         await node.must("SET", `{${tag}}${key}`, value);
     }
     await days.recover();

@@ -1,5 +1,5 @@
 /** The story of a site whose boxes are small and unequal, and whose data is near the limit. */
-import { dataCeiling } from "../../../src/base/memory-shares.ts";
+import { boxEngineBudget, dataShare } from "../../../src/base/memory-shares.ts";
 import { SLOT_COUNT } from "../../../src/base/redis/hash-slot.ts";
 import { restMsMax } from "../../../src/keeper/limits.ts";
 import { sizeOf } from "../../../src/keeper/shape.ts";
@@ -13,6 +13,7 @@ import type { Site } from "./site.ts";
 const megabyte = 2 ** 20;
 const foundingSizes = [512, 512, 512, 640, 1024, 2048];
 
+const shareOf = (bytes: number, count: number) => boxEngineBudget(bytes, count) * dataShare;
 const hostsOf = (site: Site): SimBox[] => site.members.filter((box) => !box.settings.isWitness);
 const ownersOf = (site: Site): BoxNode[] => site.nodes.filter((node) => node.up && node.slotCount);
 const sizeOfSite = ({ layout, members }: Site) =>
@@ -50,7 +51,7 @@ function welcome(site: Site, box: SimBox): void {
   box.start();
   const { shards, replicas, hosts, nodesPerHost } = sizeOfSite(site);
   const shardBytes = megabyte + (SLOT_COUNT * world.slotBytes) / shards;
-  const part = shardBytes / dataCeiling(box.memoryBytes, nodesPerHost);
+  const part = shardBytes / shareOf(box.memoryBytes, nodesPerHost);
   if (part <= 0.97) {
     if (world.prng.chance(0.3)) ambush(site);
     world.run(world.prng.below(10_000));
@@ -83,7 +84,7 @@ const events: readonly ((site: Site, box: SimBox) => void)[] = [
     const { world } = site;
     const { nodesPerHost, shards } = sizeOfSite(site);
     const leastBytes = Math.min(...hostsOf(site).map(({ memoryBytes }) => memoryBytes));
-    const slotBytes = (dataCeiling(leastBytes, nodesPerHost) * shards) / SLOT_COUNT;
+    const slotBytes = (shareOf(leastBytes, nodesPerHost) * shards) / SLOT_COUNT;
     switchOff(box);
     world.run(longQuietMs + world.prng.below(5000));
     // Take all that the site offers. The missing box must be able to load it when it returns.

@@ -190,7 +190,7 @@ export class Rules {
     const isEnough = copiesOf(primary, node).size > wantedReplicas(node.box);
     const holders = node.box.nodes.filter(({ isEmptyPrimary }) => !isEmptyPrimary);
     const isExtra = holders.length > usualNodeCount((node.box.record as BoxRecord).site);
-    const givesWay = isExtra && loadOf(holders) > node.box.memoryBytes * 0.75;
+    const givesWay = isExtra && loadOf(holders) > node.box.memoryBytes * 0.65;
     demand(
       isEnough || givesWay || !this.isCalm,
       () => `without ${node.name} its shard has too few replicas`,

@@ -13,6 +13,7 @@ test.each([
     ip: "::1",
     machineBytes: 9,
     shares: 2,
+    budgetBytes: 9,
     limitBytes: 8,
     limitingBoxes: ["a", "b:7010"],
     holdBytes: 7,

@@ -183,4 +183,8 @@ test("a replica that takes over keeps all the data that it has received", () => 
   engine.usedMemory = 150 << 20;
   watch.share({ limitBytes: 100 << 20 }, false);
   expect(watch.limitBytes).toBe(151 << 20);
+  // So does a restore of that data, which begins with a flush.
+  Object.assign(engine, { usedMemory: 0, isInRestore: true });
+  watch.share({ limitBytes: 100 << 20 }, false);
+  expect(watch.limitBytes).toBe(151 << 20);
 });
