@@ -28,11 +28,12 @@ export function dataCeiling(machineBytes: number, count: number): number {
 }
 
 /**
- * What a busy box needs beside its engines, as measured on bad days: the runtime of each node, and the box's own process
- * together with one tool, such as a backup. With two nodes on about 450 MB or more, `engineBudget` leaves that much anyway.
+ * What a busy box needs beside its engines, as measured on bad days. Each node has its runtime. The box adds its own
+ * process (22 MB), a tool such as a backup (40 MB), and the plain port and REST on one node. With two nodes on 512 MB or
+ * more, `engineBudget` leaves that much anyway.
  */
 const busyRuntimeBytes = 50 * 2 ** 20;
-const boxAndToolBytes = 62 * 2 ** 20;
+const boxAndToolBytes = 76 * 2 ** 20;
 /** The part of its budget that a full engine keeps resident (`assembly/base/pages.ts`). */
 const residentShare = 7 / 8;
 /** A box that is too small for a heavy load still gets this part of the budget, which works under a light one. */

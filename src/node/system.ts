@@ -8,6 +8,8 @@ export interface NodeSystem {
     /** For the end of such work: an idle node would keep the garbage. It takes some milliseconds. */
     collectAll(): void;
     /** For work that leaves much garbage within one turn. */
+    /** See `spareGarbageBytes`. */
+    spareBytes?: number;
     collectIfDue(): void;
     /** For work near a bound: collects all if there is more garbage in large buffers. */
     collectAbove(bufferBytes: number): void;

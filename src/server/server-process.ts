@@ -33,6 +33,7 @@ import { type BareNode, createBareNode } from "../node/bare-node.ts";
 import type { Client } from "../node/clients/client.ts";
 import { httpMemoryOf } from "../node/clients/http-memory.ts";
 import { applySettings } from "../node/settings.ts";
+import { spareGarbageBytes } from "../node/stats/buffer-share.ts";
 import { logBanner, logStart } from "./banner.ts";
 import { CronTimer } from "./cron-timer.ts";
 import { nodeClients, type OtherConnections } from "./node-clients.ts";
@@ -204,7 +205,9 @@ export class ServerProcess {
       orphans?.check(performance.now());
       this.compiler.check(node.journal.stream.isReplica);
       garbage.check();
-      growthGarbage.check(performance.now(), this.timer.isLight);
+      const spareBytes = spareGarbageBytes(node.diagnostics, node.engine.usedMemory);
+      if (node.system.garbage !== undefined) node.system.garbage.spareBytes = spareBytes;
+      growthGarbage.check(performance.now(), this.timer.isLight, spareBytes);
       task?.();
       this.tls.reloadIfChanged();
       http.checkConnections();

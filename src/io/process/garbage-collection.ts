@@ -35,6 +35,8 @@ export class GarbageWatch {
  * Reusing memory this soon is also faster than taking new pages.
  */
 export class TrafficGarbage {
+  /** Set on a node that has little memory left: how much garbage of either kind it can afford. */
+  spareBytes = Infinity;
   private youngBytes = 0;
   private bufferBytes = 0;
 
@@ -45,16 +47,20 @@ export class TrafficGarbage {
 
   /** `bufferBytes` is the part in large buffers, which may live long enough to become old. */
   add(bytes: number, bufferBytes = 0): void {
-    const wasDue = this.youngBytes >= youngBytesMax;
+    const wasDue = this.isDue;
     this.youngBytes += bytes;
     this.bufferBytes += bufferBytes;
-    if (!wasDue && this.youngBytes >= youngBytesMax) this.soon(() => this.collectIfDue());
+    if (!wasDue && this.isDue) this.soon(() => this.collectIfDue());
+  }
+
+  private get isDue(): boolean {
+    return this.youngBytes >= Math.min(youngBytesMax, this.spareBytes);
   }
 
   collectIfDue(): void {
-    if (this.youngBytes < youngBytesMax) return;
+    if (!this.isDue) return;
     this.youngBytes = 0;
-    if (this.bufferBytes < bufferBytesMax) this.collectYoung();
+    if (this.bufferBytes < Math.min(bufferBytesMax, this.spareBytes)) this.collectYoung();
     else this.collectAll();
   }
 
@@ -110,8 +116,11 @@ export class GrowthGarbage {
     private readonly collectYoung: () => void = edenGC,
   ) {}
 
-  /** Call this about once a second or more often, with the age of the process. `isLight` describes its load. */
-  check(nowMs: number, isLight = true): void {
+  /**
+   * Call this about once a second or more often, with the age of the process. `isLight` describes its load. Growth by
+   * `spareBytes` is collected at once, whatever the load.
+   */
+  check(nowMs: number, isLight = true, spareBytes = Infinity): void {
     if (nowMs < this.measureAtMs) return;
     // Measuring fails without /proc or without a free descriptor. The young objects are then collected every time.
     const use = attempt(this.measure);
@@ -121,7 +130,7 @@ export class GrowthGarbage {
     this.measureAtMs =
       nowMs + (isLight && growthSinceYoung < fastGrowthBytes ? calmMeasureMs : busyMeasureMs);
     const mayPause = isLight || growthBytes >= heavyGrowthBytes;
-    if (mayPause && nowMs >= this.allAtMs + gapMs)
+    if (growthBytes >= spareBytes || (mayPause && nowMs >= this.allAtMs + gapMs))
       this.collectAll(nowMs, growthBytes >= burstBytes);
     else if (growthSinceYoung >= youngGrowthBytes) {
       this.collectYoung();

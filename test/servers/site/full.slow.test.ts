@@ -89,7 +89,7 @@ test(
     await large.must(...raise, "--yes");
     await untilStatus(site, /at risk: maxmemory does not fit/);
     expect(await fill(site)).toEqual(["OOM"]);
-    await deleteDownTo(site, 0.45 * SIZE * MIB);
+    await deleteDownTo(site, 0.4 * SIZE * MIB);
     const [, fitting] = await untilStatus(
       site,
       /at risk: maxmemory does not fit .* lower it to (\d+mb)/,

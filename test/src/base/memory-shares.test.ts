@@ -15,7 +15,7 @@ test.each([
 test.each([
   [512, 1, 416],
   [512, 2, 192],
-  [320, 2, 90],
+  [320, 2, 82],
   [128, 1, 53],
 ])(
   "a box of %d MB with %d nodes keeps room for their runtimes and a tool",

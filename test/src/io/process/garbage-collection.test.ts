@@ -34,6 +34,9 @@ test("traffic has young objects collected after 8 MB, and all after 64 MB of buf
   expect(turn([1, 0], [63, 63])).toEqual(["young"]);
   expect(turn([8, 1])).toEqual(["all"]);
   expect(turn([8, 1])).toEqual(["young"]);
+  // A full node affords less.
+  garbage.spareBytes = 4 * 2 ** 20;
+  expect(turn([4, 3])).toEqual(["all"]);
 });
 
 const MB = 2 ** 20;
@@ -45,11 +48,11 @@ function watchedProcess() {
   let seconds = 0;
   let young: number[] = [];
   const garbage = new GrowthGarbage(measure, () => young.push(seconds));
-  const run = (count: number, isLight = true) => {
+  const run = (count: number, isLight = true, spareBytes = Infinity) => {
     const all: number[] = [];
     young = [];
     using _ = spyOn(Bun, "gc").mockImplementation(() => void all.push(seconds));
-    for (let left = count; left > 0; left--) garbage.check(1000 * ++seconds, isLight);
+    for (let left = count; left > 0; left--) garbage.check(1000 * ++seconds, isLight, spareBytes);
     return { young, all };
   };
   return { use, measure, run };
@@ -99,6 +102,16 @@ test("old garbage is bounded under a heavy load that never ends", () => {
   run(500);
   use.rss += 32 * MB;
   expect(run(500, false).all).toEqual([502]);
+});
+
+test("a full node collects its old garbage early, whatever its load", () => {
+  const { use, run } = watchedProcess();
+  run(500);
+  const collections = [3, 1, 4].map((megabytes) => {
+    use.rss += megabytes * MB;
+    return run(4, false, 4 * MB).all.length;
+  });
+  expect(collections).toEqual([0, 1, 1]);
 });
 
 test("a process that cannot measure its memory collects by the clock", () => {
