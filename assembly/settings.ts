@@ -100,7 +100,9 @@ export enum Setting {
   BloomExpansion = 66,
   /** How many of the last databases clients cannot select yet, because other nodes of the site lack them. */
   WithheldDatabases = 79,
-  Size = 80,
+  /** The budget is also that of the smallest replica, as on a primary of a site. */
+  SharesBudget = 80,
+  Size = 81,
 }
 
 /** The versions of Redis that changed old commands, in the form of `Setting.ReportedVersion`. */

@@ -91,6 +91,7 @@ async function runServer(words: readonly string[], name: string): Promise<Outcom
 /** These tools run beside a full server. They collect their own garbage, and a quiet runtime needs less memory. */
 async function frugally(run: () => Promise<Outcome>): Promise<Outcome> {
   (await import("./io/process/quiet-runtime.ts")).quietenRuntime();
+  (await import("./io/process/oom-score.ts")).offerToOomKiller("self");
   return run();
 }
 

@@ -45,6 +45,7 @@ import { asksPrimaries } from "../types/series/coverage";
 import { Keys, lastKeyOf } from "./command-keys";
 import { followsDurably } from "./completion";
 import { denyCommand } from "./denials";
+import { replicasHaveRoom } from "./memory-reserve";
 import {
   beginRejection,
   diskRefusal,
@@ -275,7 +276,8 @@ function queue(row: CommandRow): Verdict {
     replySimple("QUEUED");
     return Verdict.Replied;
   }
-  if (!canAllocate(queuedSize())) {
+  const size = queuedSize();
+  if (!replicasHaveRoom(row, state.queuedBytes + size) || !canAllocate(size)) {
     return reject(row, NO_MEMORY);
   }
   queueCommand(changetype<usize>(row), effectiveFlags(row));

@@ -2,23 +2,32 @@
 
 import { ClientFlag } from "../abi";
 import { ClientState } from "../base/client";
-import { Arg, argc, client, clientFlags } from "../base/frame";
+import { Arg, argc, client, clientFlags, Settings } from "../base/frame";
 import { canAllocateAll } from "../base/memory";
-import { isMemoryTight } from "../base/pages";
+import { isMemoryTight, memoryLeft, memoryMax } from "../base/pages";
 import { closeLargestClient } from "../base/pending-input";
 import { Command, CommandFlag } from "../command-ids";
 import { CommandRow } from "../command-table";
 import { recoverBeforeWrite, recoverFor, STEP_WORK } from "../defrag/pace";
 import { freeForAllocation } from "../keyspace/eviction";
+import { isRecreating } from "../keyspace/import-mode";
 import { Journal } from "../keyspace/journal";
 import { SlotDirectory } from "../keyspace/slot-directory";
 import { largestTable } from "../keyspace/slot-table";
+import { Setting } from "../settings";
 
 const MEMORY_MAX: u64 = 0xf0000000;
 /** For an entry that is rewritten, and a small string that becomes a raw one. */
 const ENTRY_BYTES: u64 = 16384;
 /** Strings of at least this length have their own allocation, which is not copied when the entry changes. */
 const LONG_VALUE: u32 = 32768;
+/** A replica holds a write this many more times until it has applied it: as input, in its journal, and for its file. */
+const REPLICA_COPIES: f64 = 3;
+/** Smaller writes always fit into the room that the budget keeps free. */
+const LARGE_WRITE: usize = 1 << 20;
+
+/** The size that `hasEnoughMemory` has estimated, which is at least that of the arguments. */
+let estimatedBytes: u64 = 0;
 
 /** Commands that only remove data. They must work when there is no memory left. */
 function onlyRemoves(id: u32): bool {
@@ -66,6 +75,7 @@ function hasEnoughMemory(row: CommandRow): bool {
   const isLongValue = longest > LONG_VALUE && Arg.length(1) <= LONG_VALUE;
   // The value is in the journal once, since it needs no DEL, and it is not copied when its entry is rewritten.
   if (isLongValue && row.firstKey == row.lastKey) bytes -= longest;
+  estimatedBytes = bytes;
   if (bytes > MEMORY_MAX) return false;
   // The journal may need as much again.
   if (isMemoryTight || bytes > LONG_VALUE) recoverFor(<usize>min(bytes << 1, MEMORY_MAX));
@@ -98,8 +108,31 @@ export function reserveMemory(row: CommandRow): bool {
     if (freeForAllocation(tries, argumentBytes())) continue;
     // Data that our primary has stored must be stored here too, so another client may lose its connection for it.
     if ((clientFlags & ClientFlag.Primary) == 0 || !closeLargestClient(ClientState.at(client))) {
-      return hasEnoughMemory(row);
+      if (!hasEnoughMemory(row)) return false;
+      break;
     }
+  }
+  // The commands of a transaction were checked together, when they were queued.
+  if (estimatedBytes < LARGE_WRITE || (clientFlags & ClientFlag.Executing) != 0) return true;
+  // The journal has just been reserved, and stands for the replica's own.
+  return replicasHaveRoom(row, argumentBytes(), REPLICA_COPIES - 1) && hasEnoughMemory(row);
+}
+
+/**
+ * Returns false if a write or a transaction of this size would take a replica beyond its budget. A replica cannot refuse
+ * it, so the primary must. A cache evicts keys for it, unless that would cost most of them.
+ */
+export function replicasHaveRoom(
+  row: CommandRow,
+  bytes: usize,
+  copies: f64 = REPLICA_COPIES,
+): bool {
+  if (bytes < LARGE_WRITE || !Settings.isOn(Setting.SharesBudget)) return true;
+  if ((row.flags & CommandFlag.Write) == 0 || onlyRemoves(row.id) || isRecreating()) return true;
+  const needed = min(<f64>bytes * copies, <f64>MEMORY_MAX);
+  recoverFor(<usize>needed);
+  for (let tries: u32 = 0; memoryLeft() < needed; tries++) {
+    if (<f64>bytes > memoryMax() / 8 || !freeForAllocation(tries, <usize>needed)) return false;
   }
   return true;
 }

@@ -45,7 +45,8 @@ function killRisk({ boxes }: Survey): string[] {
   const [first] = struck;
   if (first === undefined) return [];
   const names = listed(struck.map(({ shown }) => shown).sort());
-  const victim = first.isRepeated || struck.length > 1 ? "nodes repeatedly" : `node ${first.port}`;
+  const once = struck.length > 1 ? "a node on each" : `node ${first.port}`;
+  const victim = struck.some(({ isRepeated }) => isRepeated) ? "nodes repeatedly" : once;
   return [
     `${names} had too little memory, so the kernel has killed ${victim}; stop other programs there, add memory, or delete keys`,
   ];

@@ -83,9 +83,11 @@ function limitsOf(
   const holdBytes = Math.min(...held.map(({ box, copy }) => box.limitBesideExtras(copy)));
   if (limitBytes === Infinity) return {};
   const limiting = bounds.filter(({ bytes }) => bytes <= limitBytes * fitTolerance);
+  // Other boxes show these names too, so a port can be left out only if it is the same on all.
+  const hasOnePort = boxes.every(({ shown, member }) => shown !== member.name);
   return {
     limitBytes: Math.floor(limitBytes),
-    limitingBoxes: limiting.map(({ box }) => box.shown).sort(),
+    limitingBoxes: limiting.map(({ box }) => (hasOnePort ? box.shown : box.member.name)).sort(),
     holdBytes: holdBytes < limitBytes ? Math.max(1, Math.floor(holdBytes)) : undefined,
   };
 }

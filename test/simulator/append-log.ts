@@ -199,7 +199,11 @@ export class AppendLog {
       },
       libraries: { codes: [] },
       clients: { call: {} },
-      diagnostics: { diskWrites: { add: ignore }, latencyMonitor: { add: ignore } },
+      diagnostics: {
+        diskWrites: { add: ignore },
+        latencyMonitor: { add: ignore },
+        memoryWatch: { budgetBytes: Infinity },
+      },
       gates: { set: ignore, has: () => false },
     } as unknown as BareNode;
   }

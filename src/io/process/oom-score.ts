@@ -1,5 +1,7 @@
 /** Implements the directives `oom-score-adj` and `oom-score-adj-values`. */
+
 import { readFileSync, writeFileSync } from "node:fs";
+import { attempt } from "../../base/attempt.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { systemErrorText } from "../system-error.ts";
@@ -7,6 +9,11 @@ import { systemErrorText } from "../system-error.ts";
 /** The file that adjusts this process's score for the OOM killer. See proc(5). */
 const path = "/proc/self/oom_score_adj";
 const scoreMax = 1000;
+
+/** Makes the kernel end a tool first if memory runs out. It would otherwise end the largest process, which has the data. */
+export function offerToOomKiller(pid: number | "self"): void {
+  attempt(() => writeFileSync(`/proc/${pid}/oom_score_adj`, String(scoreMax)));
+}
 
 interface OomModules {
   readonly configuration: Configuration;

@@ -1,8 +1,8 @@
 /** Runs a tool of this executable as a child process. */
 
-import { existsSync, writeFileSync } from "node:fs";
-import { attempt } from "../../base/attempt.ts";
+import { existsSync } from "node:fs";
 import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
+import { offerToOomKiller } from "./oom-score.ts";
 import { ownCommand, RUNNING_PROGRAM } from "./own-program.ts";
 
 /** What the loader, TLS and the runtime need to work as they do in this process. */
@@ -40,8 +40,7 @@ export function startOwnTool(start: ToolStart): RunningTool {
     env: Object.fromEntries(kept),
     stdio: [latin1(start.input), "pipe", "pipe"],
   });
-  // If memory runs out, the kernel would end the larger process, which has the data.
-  attempt(() => writeFileSync(`/proc/${child.pid}/oom_score_adj`, "1000"));
+  offerToOomKiller(child.pid);
   const read = async (stream: ReadableStream<Uint8Array>, use: (text: string) => void) => {
     for await (const bytes of stream) use(latin1Text(bytes));
   };

@@ -4,6 +4,7 @@
  */
 
 import { Stat } from "../../../assembly/abi.ts";
+import { Setting } from "../../../assembly/settings.ts";
 import { engineBytesMin } from "../../base/limits.ts";
 import {
   dataCeiling,
@@ -94,11 +95,12 @@ export class MemoryWatch {
         orders.limitBytes ?? Math.max(this.configured, Math.floor(budgetBytes * dataShare)),
       usedBytes: this.node.engine.usedMemory,
       lastBytes: isReplica || site?.isReplica ? undefined : site?.bytes,
+      evicts: this.node.configuration.get("maxmemory-policy") !== "noeviction",
       wasKept: site?.isKept === true,
     });
     this.site = { ...ceiling, isReplica, budgetBytes };
     this.machine = { ...machine, bytes, shares };
-    if (this.engineLimits.join() !== before) this.apply();
+    if (site === undefined || this.engineLimits.join() !== before) this.apply();
   }
 
   /** Returns true if writes get OOM. For a replica, whose ceiling follows its data: if they would at once on a primary. */
@@ -189,7 +191,10 @@ export class MemoryWatch {
   }
 
   private apply(): void {
-    this.node.engine.setCeiling(...this.engineLimits);
+    const { engine } = this.node;
+    const [dataBytes, budgetBytes] = this.engineLimits;
+    engine.setCeiling(dataBytes, budgetBytes);
+    if (this.site !== undefined) engine.setSetting(Setting.SharesBudget, Number(budgetBytes > 0));
   }
 
   /** Call this at the start and when `maxmemory` has changed. */

@@ -4,14 +4,17 @@
  */
 import { fitTolerance } from "../../base/memory-shares.ts";
 
-/** Room above data that exceeds the plan, so that the buffers of new clients do not evict it. */
+/** Room above data that exceeds the plan, so that writes do not stop at once. A cache would only grow by it at each failover. */
 const headroomBytes = 2 ** 20;
+/** A cache gets only this much, so that the buffers of new clients evict no key. */
+const clientsBytes = 2 ** 16;
 
 export interface CeilingFacts {
   readonly plannedBytes: number;
   readonly usedBytes: number;
   /** The last ceiling of a primary. Undefined if the data has come from a file or from replication, and may have any size. */
   readonly lastBytes: number | undefined;
+  readonly evicts: boolean;
   /** True if the last ceiling was kept above the plan for the sake of the data. */
   readonly wasKept: boolean;
 }
@@ -22,7 +25,7 @@ export interface SiteCeiling {
 }
 
 export function siteCeiling(facts: CeilingFacts): SiteCeiling {
-  const { plannedBytes, usedBytes, lastBytes, wasKept } = facts;
+  const { plannedBytes, usedBytes, lastBytes, evicts, wasKept } = facts;
   // A write that has passed the last ceiling must not raise the next one.
   const mostBytes = lastBytes ?? Number.POSITIVE_INFINITY;
   const fittedBytes = Math.min(usedBytes, mostBytes);
@@ -31,5 +34,8 @@ export function siteCeiling(facts: CeilingFacts): SiteCeiling {
   // Until the data fits the plan, the memory of deleted keys stays usable. Otherwise a cache would shrink with each
   // eviction, and a queue would never accept a write.
   if (wasKept && lastBytes !== undefined) return { bytes: lastBytes, isKept: true };
-  return { bytes: Math.min(usedBytes + headroomBytes, mostBytes), isKept: true };
+  return {
+    bytes: Math.min(usedBytes + (evicts ? clientsBytes : headroomBytes), mostBytes),
+    isKept: true,
+  };
 }

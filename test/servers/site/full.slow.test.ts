@@ -96,6 +96,20 @@ test(
     );
     await large.must("config", "set", "maxmemory", fitting);
     await site.untilHealthy();
+
+    // These would be within the limit, but a replica holds a write several times before it has applied it.
+    const { limit } = await memoryOf(node);
+    await deleteDownTo(site, 0.6 * limit);
+    using stack = new DisposableStack();
+    const client = stack.adopt(await connect(node), (each) => each.close());
+    const set = (part) => ["SET", "large", Buffer.alloc(Math.floor(part * limit))];
+    const lastReply = async (...commands) => String((await client.pipeline(commands)).at(-1));
+    expect(await lastReply(set(0.2))).toContain("OOM");
+    expect(await lastReply(["MULTI"], ...Array(20).fill(set(0.01)), ["EXEC"])).toContain(
+      "EXECABORT",
+    );
+    expect(await lastReply(set(0.1))).toBe("OK");
+    await node.untilStored();
     expect(site.memoryKills).toEqual([]);
   },
   SITE_TIMEOUT_MS,

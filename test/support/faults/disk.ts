@@ -20,6 +20,7 @@ import { until } from "../servers/server.ts";
 /** In memory, so that the machine's own disk causes no delays. */
 const IMAGES = "/dev/shm";
 const MEGABYTES = 256;
+const FILL_PASSES_MAX = 10;
 /** With small blocks, a full disk refuses an append soon. */
 const BLOCK_BYTES = 1024;
 /** EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH: nothing more is written, not even the journal. */
@@ -92,10 +93,14 @@ export class TestDisk {
   }
 
   fill(): void {
-    const { bavail, bsize } = statfsSync(this.directory);
-    // It fails, but keeps what it got.
-    Bun.spawnSync(["fallocate", "--length", String(2 * bavail * bsize + bsize), this.filler]);
-    if (statfsSync(this.directory).bavail > 0) throw new Error(`${this.directory} is not full`);
+    const { blocks, bsize } = statfsSync(this.directory);
+    // A node frees room when the full disk ends its rewrite, so it can take several passes.
+    for (let pass = 0; pass < FILL_PASSES_MAX; pass++) {
+      // It fails, but keeps what it got.
+      Bun.spawnSync(["fallocate", "--length", String(2 * blocks * bsize), this.filler]);
+      if (statfsSync(this.directory).bavail === 0) return;
+    }
+    throw new Error(`${this.directory} is not full`);
   }
 
   /** Fills all but so many bytes. That outlasts `losePower`. */

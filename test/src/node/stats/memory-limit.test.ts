@@ -18,6 +18,7 @@ function fakeNode() {
     usedMemory: 0,
     hasAllAddresses: true,
     ceiling: [0, 0],
+    setSetting() {},
     setCeiling(dataBytes: number, budgetBytes: number) {
       this.ceiling = [dataBytes, budgetBytes];
     },
