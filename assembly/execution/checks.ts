@@ -277,7 +277,7 @@ function queue(row: CommandRow): Verdict {
     return Verdict.Replied;
   }
   const size = queuedSize();
-  if (!replicasHaveRoom(row, state.queuedBytes + size) || !canAllocate(size)) {
+  if (!replicasHaveRoom(row, <usize>state.queuedBytes + size) || !canAllocate(size)) {
     return reject(row, NO_MEMORY);
   }
   queueCommand(changetype<usize>(row), effectiveFlags(row));

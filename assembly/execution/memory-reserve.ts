@@ -26,9 +26,6 @@ const REPLICA_COPIES: f64 = 3;
 /** Smaller writes always fit into the room that the budget keeps free. */
 const LARGE_WRITE: usize = 1 << 20;
 
-/** The size that `hasEnoughMemory` has estimated, which is at least that of the arguments. */
-let estimatedBytes: u64 = 0;
-
 /** Commands that only remove data. They must work when there is no memory left. */
 function onlyRemoves(id: u32): bool {
   return (
@@ -75,7 +72,6 @@ function hasEnoughMemory(row: CommandRow): bool {
   const isLongValue = longest > LONG_VALUE && Arg.length(1) <= LONG_VALUE;
   // The value is in the journal once, since it needs no DEL, and it is not copied when its entry is rewritten.
   if (isLongValue && row.firstKey == row.lastKey) bytes -= longest;
-  estimatedBytes = bytes;
   if (bytes > MEMORY_MAX) return false;
   // The journal may need as much again.
   if (isMemoryTight || bytes > LONG_VALUE) recoverFor(<usize>min(bytes << 1, MEMORY_MAX));
@@ -104,32 +100,28 @@ function argumentBytes(): usize {
  * memory is still short.
  */
 export function reserveMemory(row: CommandRow): bool {
+  // The commands of a transaction were checked together, when they were queued.
+  const mustCheck =
+    Settings.isOn(Setting.SharesBudget) && (clientFlags & ClientFlag.Executing) == 0;
+  if (mustCheck && !replicasHaveRoom(row, argumentBytes())) return false;
   for (let tries: u32 = 0; !hasEnoughMemory(row); tries++) {
     if (freeForAllocation(tries, argumentBytes())) continue;
     // Data that our primary has stored must be stored here too, so another client may lose its connection for it.
     if ((clientFlags & ClientFlag.Primary) == 0 || !closeLargestClient(ClientState.at(client))) {
-      if (!hasEnoughMemory(row)) return false;
-      break;
+      return hasEnoughMemory(row);
     }
   }
-  // The commands of a transaction were checked together, when they were queued.
-  if (estimatedBytes < LARGE_WRITE || (clientFlags & ClientFlag.Executing) != 0) return true;
-  // The journal has just been reserved, and stands for the replica's own.
-  return replicasHaveRoom(row, argumentBytes(), REPLICA_COPIES - 1) && hasEnoughMemory(row);
+  return true;
 }
 
 /**
  * Returns false if a write or a transaction of this size would take a replica beyond its budget. A replica cannot refuse
  * it, so the primary must. A cache evicts keys for it, unless that would cost most of them.
  */
-export function replicasHaveRoom(
-  row: CommandRow,
-  bytes: usize,
-  copies: f64 = REPLICA_COPIES,
-): bool {
+export function replicasHaveRoom(row: CommandRow, bytes: usize): bool {
   if (bytes < LARGE_WRITE || !Settings.isOn(Setting.SharesBudget)) return true;
   if ((row.flags & CommandFlag.Write) == 0 || onlyRemoves(row.id) || isRecreating()) return true;
-  const needed = min(<f64>bytes * copies, <f64>MEMORY_MAX);
+  const needed = min(<f64>bytes * REPLICA_COPIES, <f64>MEMORY_MAX);
   recoverFor(<usize>needed);
   for (let tries: u32 = 0; memoryLeft() < needed; tries++) {
     if (<f64>bytes > memoryMax() / 8 || !freeForAllocation(tries, <usize>needed)) return false;
