@@ -116,11 +116,11 @@ export function reserveMemory(row: CommandRow): bool {
 
 /**
  * Returns false if a write or a transaction of this size would take a replica beyond its budget. A replica cannot refuse
- * it, so the primary must. A cache evicts keys for it, unless that would cost most of them.
+ * it, so the primary must. A cache evicts a limited number of keys for it, unless it is far too large.
  */
 export function replicasHaveRoom(row: CommandRow, bytes: usize): bool {
   if (bytes < LARGE_WRITE || !Settings.isOn(Setting.SharesBudget)) return true;
-  if ((row.flags & CommandFlag.Write) == 0 || onlyRemoves(row.id) || isRecreating()) return true;
+  if ((row.flags & CommandFlag.DenyOom) == 0 || isRecreating()) return true;
   const needed = min(<f64>bytes * REPLICA_COPIES, <f64>MEMORY_MAX);
   recoverFor(<usize>needed);
   for (let tries: u32 = 0; memoryLeft() < needed; tries++) {

@@ -6,12 +6,15 @@ import { quote } from "../config/quoting.ts";
 import { trailerBytes } from "../engine/function-dump.ts";
 import { encodeAround } from "../resp/command.ts";
 import { seriesSplitter } from "./large/series.ts";
+import { STAGING_MS } from "./large/staging.ts";
 import type { Load, Sample } from "./restore-load.ts";
 import { COMMAND_COPIES, memoryRefusal, type Room } from "./restore-memory.ts";
 import { TRIAL_FUNCTION } from "./restore-rehearsal.ts";
 import { ask, nextReply, refusalOf, type Shard, settingOf } from "./shards.ts";
 import { BackupFault } from "./store.ts";
 import type { BackupTool } from "./tool.ts";
+
+const LEFTOVER_HINT = `. If a restore was just interrupted, wait ${STAGING_MS / 60_000} minutes for its temporary key to expire`;
 
 function tryPayload(
   node: Shard["node"],
@@ -66,7 +69,9 @@ export async function checkShard(
   load.deletesFirst = memoryRefusal(load, room) !== undefined;
   if (load.deletesFirst) room.replacedBytes = await replacedBytesOf(tool, shard, load);
   const refusal = memoryRefusal(load, room);
-  if (refusal !== undefined) throw new BackupFault(refusal);
+  const mayHaveLeftover = load.rules.pattern !== undefined && load.large.length > 0;
+  if (refusal !== undefined)
+    throw new BackupFault(refusal + (mayHaveLeftover ? LEFTOVER_HINT : ""));
   let lengthMax = Infinity;
   for (const name of ["proto-max-bulk-len", "client-query-buffer-limit"]) {
     const { key, length } = load.largest;

@@ -92,13 +92,25 @@ function sessionRefusal(load: Load, room: Room, estimate: Estimate): string | un
   const isWhole = load.rules.pattern === undefined && load.keys > 0;
   const needed = (isWhole ? Math.min(low, load.savedBytes) : low) / margin.factor;
   // A server that does not evict accepts one last write of any size while it is below its limit.
-  if (needed - (evicts ? 0 : load.largestWrite) <= limit) return undefined;
+  const belowLimit = needed - (evicts ? 0 : load.largestWrite);
+  if (belowLimit <= limit)
+    return isWhole && !load.rules.isForced ? lastChanceRefusal(room, belowLimit) : undefined;
   const text = refusalText(room, "does", high, estimate);
   // A script, or a limit that was lowered, may have left it even fuller. What it holds now, its replicas hold, too.
   const heldBytes = Math.max(limit / dataShare, infoNumber(room.info, "used_memory") ?? 0);
   if (evicts || needed > heldBytes) return text;
   if (load.rules.isForced) return undefined;
   return `${text}. With --force, this node takes all its keys, but then refuses writes until some are deleted`;
+}
+
+/** A shard of a site may have its limit only because of the data that it holds, which the restore deletes. */
+function lastChanceRefusal(
+  { address, info, comingLimit }: Room,
+  needed: number,
+): string | undefined {
+  const emptyLimit = infoNumber(info, "cluster_site_empty_maxmemory") || Infinity;
+  if (needed <= Math.max(emptyLimit, comingLimit)) return undefined;
+  return `The backup needs about ${megabytes(needed)} on ${address}, but the boxes of that shard allow only ${megabytes(emptyLimit)} for new data. If the restore is interrupted, they will need more memory before you can repeat it. Give them more memory first, or add --force`;
 }
 
 function refusalText(

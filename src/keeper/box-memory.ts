@@ -207,7 +207,7 @@ export class BoxMemory {
     if (count <= usualCount) return capacityFor(usualCount);
     // On a tiny box, each engine gets the least budget, whether or not the box has that much.
     const isTiny = engineBudget(this.totalBytes + this.swapBytes, count) <= engineBytesMin;
-    return isTiny ? 0 : capacityFor(count);
+    return isTiny && count > this.regular.length ? 0 : capacityFor(count);
   }
 
   private limitAmong(bytes: number, copies: Sizes): number {

@@ -66,7 +66,13 @@ function limitsOf(
   wantedCount: number,
 ): ShardOrders {
   const shardBytes = sizes.get(shardId) ?? 0;
-  const otherSizes = [...sizes].flatMap(([id, bytes]) => (id === shardId ? [] : bytes));
+  const regular = boxes.flatMap(({ copies }) => copies).filter(({ isExtra }) => !isExtra);
+  const lacksCopy = (id: string): boolean =>
+    regular.filter((copy) => copy.shardId === id).length < wantedCount;
+  const otherSizesOn = (box: BoxMemory): number[] =>
+    [...sizes].flatMap(([id, bytes]) =>
+      id !== shardId && (box.holds(id) || (lacksCopy(id) && box.mayGet(bytes))) ? bytes : [],
+    );
   const held = boxes.flatMap((box) =>
     box.copies.filter((copy) => copy.shardId === shardId).map((copy) => ({ box, copy })),
   );
@@ -75,7 +81,7 @@ function limitsOf(
     .map(({ box, copy }) => ({ box, bytes: box.limitFor(copy) }));
   const expected = boxes
     .filter((box) => !box.holds(shardId) && box.mayGet(shardBytes))
-    .map((box) => ({ box, bytes: box.limitOnceFilled(shardBytes, otherSizes) }))
+    .map((box) => ({ box, bytes: box.limitOnceFilled(shardBytes, otherSizesOn(box)) }))
     .sort((left, right) => right.bytes - left.bytes)
     .slice(0, Math.max(0, wantedCount - present.length));
   const bounds = [...present, ...expected];
@@ -87,6 +93,10 @@ function limitsOf(
   const hasOnePort = boxes.every(({ shown, member }) => shown !== member.name);
   return {
     limitBytes: Math.floor(limitBytes),
+    emptyLimitBytes: Math.max(
+      1,
+      Math.floor(Math.min(...bounds.map(({ box }) => box.limitOnceFilled(0, [])))),
+    ),
     limitingBoxes: limiting.map(({ box }) => (hasOnePort ? box.shown : box.member.name)).sort(),
     holdBytes: holdBytes < limitBytes ? Math.max(1, Math.floor(holdBytes)) : undefined,
   };

@@ -4,12 +4,12 @@ export interface NodeSystem {
   expectLoad?(): void;
   /** Is told how many bytes the host has allocated for a short time, and how many of them in large buffers. */
   readonly garbage?: {
+    /** See `spareGarbageBytes`. */
+    spareBytes?: number;
     add(bytes: number, bufferBytes?: number): void;
     /** For the end of such work: an idle node would keep the garbage. It takes some milliseconds. */
     collectAll(): void;
     /** For work that leaves much garbage within one turn. */
-    /** See `spareGarbageBytes`. */
-    spareBytes?: number;
     collectIfDue(): void;
     /** For work near a bound: collects all if there is more garbage in large buffers. */
     collectAbove(bufferBytes: number): void;

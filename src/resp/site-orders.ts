@@ -25,7 +25,9 @@ export const BOX_HOSTS_VARIABLE = "ATOLL_BOX_HOSTS";
 export interface ShardOrders {
   /** The size that the shard may reach. */
   readonly limitBytes?: number | undefined;
-  /** The boxes whose memory sets that limit. */
+  /** The limit that the shard would have without its present data. */
+  readonly emptyLimitBytes?: number | undefined;
+  /** The boxes whose memory sets `limitBytes`. */
   readonly limitingBoxes?: readonly string[] | undefined;
   /** Above this size, the primary holds its writes back until an extra replica has given way. */
   readonly holdBytes?: number | undefined;
@@ -82,28 +84,31 @@ export function wordsOfOrders({
   );
 }
 
+const numberNames = [
+  "bootMs",
+  "machineBytes",
+  "shares",
+  "budgetBytes",
+  "limitBytes",
+  "emptyLimitBytes",
+  "holdBytes",
+  "boxCount",
+  "databases",
+] satisfies (keyof SiteOrders)[];
+
 /** Ignores names that it does not know. Returns undefined if the words are no orders. */
 export function ordersOfWords(words: readonly string[]): SiteOrders | undefined {
   const values = new Map<string | undefined, string | undefined>();
   for (let at = 0; at < words.length; at += 2) values.set(words[at], words[at + 1]);
-  const numbers = [
-    "bootMs",
-    "machineBytes",
-    "shares",
-    "budgetBytes",
-    "limitBytes",
-    "holdBytes",
-    "boxCount",
-    "databases",
-  ].map((name) => (values.has(name) ? Number(values.get(name)) : undefined));
-  const [bootMs, machineBytes, shares, budgetBytes, limitBytes, holdBytes, boxCount, databases] =
-    numbers;
+  const numbers = Object.fromEntries(
+    numberNames.flatMap((name) => (values.has(name) ? [[name, Number(values.get(name))]] : [])),
+  );
   const nodePorts = values.get("nodePorts");
   const level = healthLevels.find((each) => each === values.get("level"));
-  const areNumbers = numbers.every((each) => Number.isSafeInteger(each ?? 0));
+  const areNumbers = Object.entries(numbers).every(
+    ([name, value]) => Number.isSafeInteger(value) && (value >= 1 || name === "bootMs"),
+  );
   if (level === undefined || words.length % 2 !== 0 || !areNumbers) return undefined;
-  const amounts = [machineBytes, shares, budgetBytes, limitBytes, holdBytes, boxCount, databases];
-  if (amounts.some((each = 1) => each < 1)) return undefined;
   return {
     health: { level, reason: values.get("reason") ?? "" },
     voterIds: values.get("voterIds")?.split(","),
@@ -112,17 +117,10 @@ export function ordersOfWords(words: readonly string[]): SiteOrders | undefined 
     isEncrypted: values.get("isEncrypted") === "true" || undefined,
     isDurable: values.get("isDurable") === "true" || undefined,
     backup: readBackup((word) => values.get(`backup_${word}`)),
-    databases,
     share: values.get("share"),
     nodePorts: nodePorts === undefined ? undefined : readNodePorts(nodePorts),
-    boxCount,
-    bootMs,
-    machineBytes,
-    shares,
-    budgetBytes,
-    limitBytes,
     limitingBoxes: values.get("limitingBoxes")?.split(","),
-    holdBytes,
+    ...numbers,
   };
 }
 

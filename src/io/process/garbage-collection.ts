@@ -7,6 +7,8 @@ const connectionsPerCollection = 5000;
 /** Bytes of garbage after which the young objects are collected, and bytes of large buffers after which all are. */
 const youngBytesMax = 8 * 1024 * 1024;
 const bufferBytesMax = 64 * 1024 * 1024;
+/** Most large buffers die young, so a full node lets this multiple of its spare bytes pass between full collections. */
+const buffersPerSpare = 4;
 
 /**
  * Collects the host's garbage after many connections. The runtime counts the engine's memory as part of its heap, so
@@ -35,7 +37,7 @@ export class GarbageWatch {
  * Reusing memory this soon is also faster than taking new pages.
  */
 export class TrafficGarbage {
-  /** Set on a node that has little memory left: how much garbage of either kind it can afford. */
+  /** Set on a node that has little memory left: how much garbage it can afford. */
   spareBytes = Infinity;
   private youngBytes = 0;
   private bufferBytes = 0;
@@ -60,7 +62,8 @@ export class TrafficGarbage {
   collectIfDue(): void {
     if (!this.isDue) return;
     this.youngBytes = 0;
-    if (this.bufferBytes < Math.min(bufferBytesMax, this.spareBytes)) this.collectYoung();
+    if (this.bufferBytes < Math.min(bufferBytesMax, buffersPerSpare * this.spareBytes))
+      this.collectYoung();
     else this.collectAll();
   }
 

@@ -162,6 +162,11 @@ export class SiteMember {
     if (hold.hasRunOut !== hasRunOut) this.shareMemory();
   }
 
+  /** See `ShardOrders`. */
+  get emptyLimitBytes(): number | undefined {
+    return this.orders?.emptyLimitBytes;
+  }
+
   private get isBoxSilent(): boolean {
     return this.node.clock.steadyMs() - this.confirmedMs > siteHealthMsMax;
   }

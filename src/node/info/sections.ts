@@ -260,6 +260,7 @@ function site(node: Node): string {
     cluster_site_sentinel_port:${node.configuration.get("cluster-sentinel-port")}
     cluster_site_refusal:${facts.refusal ?? ""}
     cluster_site_maxmemory:${node.configuration.get("maxmemory")}
+    cluster_site_empty_maxmemory:${node.cluster?.site.emptyLimitBytes ?? 0}
     cluster_site_limiting_boxes:${escapeSeparators(facts.limitingBoxes?.join(" ") ?? "")}
     cluster_site_tls:${node.configuration.get("cluster-secret-tls")}
     cluster_site_config_version:${facts.configVersion ?? ""}

@@ -100,6 +100,13 @@ describe("a box that is too small", () => {
     expect(limits(sized({ ...oneShard, c }, { ...options, empty: "c" }))).toEqual(["X 691 a,b"]);
   });
 
+  test("is not assumed to hold a shard that has all its copies elsewhere", () => {
+    const options = { sizes: { a: 2048, b: 2048 }, used: { X: 400, Y: 170, Z: 20 } };
+    const survey = sized({ a: "X Z", b: "Y x", c: "silent" }, options);
+    expect(limits(survey)).toContain("Y 228 c");
+    expect(planMemory(survey).shards.get("Y").emptyLimitBytes >> 20).toBe(153);
+  });
+
   test("is named although larger boxes keep extra replicas in its place", () => {
     const survey = sized(
       { a: "X Z y", b: "Y x z", c: "- -" },

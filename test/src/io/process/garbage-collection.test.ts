@@ -36,7 +36,7 @@ test("traffic has young objects collected after 8 MB, and all after 64 MB of buf
   expect(turn([8, 1])).toEqual(["young"]);
   // A full node affords less.
   garbage.spareBytes = 4 * 2 ** 20;
-  expect(turn([4, 3])).toEqual(["all"]);
+  expect([turn([4, 3]), turn([12, 12])]).toEqual([["young"], ["all"]]);
 });
 
 const MB = 2 ** 20;

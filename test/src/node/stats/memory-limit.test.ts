@@ -189,3 +189,13 @@ test("a replica that takes over keeps all the data that it has received", () => 
   watch.share({ limitBytes: 100 << 20 }, false);
   expect(watch.limitBytes).toBe(151 << 20);
 });
+
+test("a cache that is above the plan does not grow by a megabyte with each start", () => {
+  const { engine, node, settings } = fakeNode();
+  settings["maxmemory-policy"] = "allkeys-lru";
+  const watch = new MemoryWatch(node);
+  watch.setBounds({ source: "machine", bytes: 512 << 20, shares: 1 }, undefined);
+  engine.usedMemory = 150 << 20;
+  watch.share({ limitBytes: 100 << 20 }, false);
+  expect(watch.limitBytes >> 20).toBe(150);
+});
