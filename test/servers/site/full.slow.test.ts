@@ -57,7 +57,7 @@ async function deleteDownTo(site, bytes) {
 }
 
 test(
-  "neither a larger box nor a high maxmemory overfills the small boxes",
+  "neither a larger box, a restore nor a high maxmemory overfills the small boxes",
   async () => {
     await using site = await TestSite.create({
       args: ["--shards", "1"],
@@ -79,6 +79,19 @@ test(
     );
     const remote = await large.run("status", node.address, "-a", large.password);
     expect(remote.text).toMatch(/Memory is 100 % full: .* sets the limit/);
+
+    const count = await keyCount(site);
+    const where = [
+      site.box(1).nodes[0].address,
+      "backups",
+      "--work-dir",
+      "work",
+      "--secret-file",
+      "site.key",
+    ];
+    await site.box(1).must("backup", ...where);
+    await site.box(1).must("restore", ...where, "--yes");
+    expect(await keyCount(site)).toBe(count);
 
     const raise = ["config", "set", "maxmemory", `${SIZE}mb`];
     const asked = await large.run(...raise);

@@ -100,7 +100,9 @@ export const hostCalls: readonly HostCall[] = [
     const clients = Array.from({ length: prng.below(200) }, (_, id) => engine.newClient(id));
     for (const client of clients.filter((handle) => handle !== 0)) {
       engine.setClientFlag(client, ClientFlag.ReadOnly, true);
+      engine.setRestoring(client, true, engine.memoryMax);
       engine.resetClient(client);
+      if (engine.isInRestore) throw new Error("a restore has outlived RESET");
       engine.consumed(client);
       engine.commandsRun(client);
       if (engine.repeat(client, 4096)) throw new Error("a command was repeated without input");

@@ -335,7 +335,8 @@ test("a table may be filled in the order of an earlier one at the same address",
 test("the cost of growing is spread evenly over inserts", () => {
   // Only this build counts the placed records.
   const build = builds.find(({ name }) => name.includes("verify")) as Build;
-  const table = new Table(build);
+  // Each table has its own salt, which decides whether a few more splits happen to fall into one of the short first stretches.
+  const tables = Array.from({ length: 4 }, () => new Table(build));
   const stretches: { readonly at: number; readonly perInsert: number }[] = [];
   const first = 8_000;
   const last = 130_000;
@@ -344,14 +345,16 @@ test("the cost of growing is spread evenly over inserts", () => {
     const before = entry(build, "dictPlaced")() >>> 0;
     // If all segments were split at the same size, nearly all records would move within a range like this.
     next = Math.ceil(next * 1.05);
-    for (; count < next; count++) table.set(`member:${count}`, count);
-    const placed = (entry(build, "dictPlaced")() >>> 0) - before;
+    for (; count < next; count++) for (const table of tables) table.set(`member:${count}`, count);
+    const placed = ((entry(build, "dictPlaced")() >>> 0) - before) / tables.length;
     if (from > 0) stretches.push({ at: from, perInsert: placed / (count - from) });
   }
   const worst = stretches.reduce((a, b) => (b.perInsert > a.perInsert ? b : a));
   const mean = stretches.reduce((sum, { perInsert }) => sum + perInsert, 0) / stretches.length;
   expect(mean).toBeLessThan(4);
   expect({ worst, fair: worst.perInsert < 8 }).toEqual({ worst, fair: true });
-  expect(table.sound()).toBe(true);
-  table.free();
+  for (const table of tables) {
+    expect(table.sound()).toBe(true);
+    table.free();
+  }
 });
