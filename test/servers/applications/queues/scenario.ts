@@ -120,7 +120,12 @@ export class QueueRun {
 
   async stopWorker(): Promise<void> {
     this.worker!.kill("SIGTERM");
-    await within(this.worker!.exited, PROGRESS_WITHIN_MS, "the end of the worker");
+    try {
+      await within(this.worker!.exited, PROGRESS_WITHIN_MS, "the end of the worker");
+    } catch (cause) {
+      // The clients show whether the worker still waits for a reply.
+      throw new Error(`${cause}\n${await this.call("CLIENT", "LIST")}\n${this.logs}`, { cause });
+    }
   }
 
   private text(name: string): string {
