@@ -69,6 +69,8 @@ export async function runQueue(
     // Workers fetch jobs ahead, and give them back when they are stopped.
     const last = String(run.accepted.at(-1));
     await run.until("the last job", () => run.lines("done").some(([number]) => number === last));
+    // Celery before 5.3 can hang if the signal interrupts its work: https://github.com/celery/celery/pull/7339.
+    await run.until("an idle worker at the end", () => run.isWorkerBlocked());
     await run.stopWorker();
     return { ...(await run.result(killedAtMs)), servedAfterMs };
   } finally {
