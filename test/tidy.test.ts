@@ -9,6 +9,7 @@ const root = dirname(import.meta.dir);
 /** The order of the folders. A file may import from its own folder's group and from the groups before it. */
 const HOST_ORDER: readonly (readonly string[])[] = [
   ["base"],
+  ["health"],
   ["resp"],
   ["config", "commands", "tls", "secret"],
   ["acl", "engine", "lua"],
@@ -237,7 +238,7 @@ function mayLeave(top: string, target: string): boolean {
 }
 
 // `src/resp/` is given its clock, timer and sockets, so the rules of the cores hold for it.
-const coreFiles = [...CORES, "resp"].flatMap((core) => sources(`src/${core}/**/*.ts`));
+const coreFiles = [...CORES, "health", "resp"].flatMap((core) => sources(`src/${core}/**/*.ts`));
 // Other tests create and remove folders in build/out meanwhile.
 const buildFolders = readdirSync(join(root, "build"), { withFileTypes: true })
   .filter((entry) => entry.isDirectory() && entry.name !== "out")

@@ -1,0 +1,59 @@
+/**
+ * Encodes causes as one word, for INFO and for commands, and checks causes that another process has sent. The sender may
+ * run a later release, so unknown causes and remedies are left out. The sender's sentence travels beside them.
+ */
+import { attempt } from "../base/attempt.ts";
+import type { Cause } from "./cause.ts";
+import type { Remedy } from "./remedy.ts";
+import { causeRows, remedyTemplates } from "./table.ts";
+import type { Values } from "./template.ts";
+
+export const causesMax = 16;
+const remediesMax = 8;
+const encodedBytesMax = 16 * 1024;
+
+/**
+ * Returns JSON in which all but harmless ASCII is percent-encoded, because client libraries split a line of INFO at
+ * colons and equals signs. Causes that exceed the limits are dropped from the end.
+ */
+export function encodeCauses(causes: readonly Cause[]): string {
+  const kept = causes.slice(0, causesMax);
+  const word = JSON.stringify(kept).replace(/[^!-~]|[%:=]/gu, encodeURIComponent);
+  return word.length <= encodedBytesMax ? word : encodeCauses(kept.slice(0, -1));
+}
+
+/** Returns undefined if the word is missing, as from a release before 0.5.0, or malformed. */
+export function decodeCauses(word: string | undefined): Cause[] | undefined {
+  if (word === undefined || word.length > encodedBytesMax) return undefined;
+  return checkedCauses(attempt(() => JSON.parse(decodeURIComponent(word))));
+}
+
+export function checkedCauses(value: unknown): Cause[] | undefined {
+  if (!Array.isArray(value)) return undefined;
+  return value.slice(0, causesMax).flatMap((each) => checkedCause(each) ?? []);
+}
+
+export function checkedCause(value: unknown): Cause | undefined {
+  const { code, subject, values, remedies } = propertiesOf(value);
+  if (!isKeyOf(causeRows, code) || typeof subject !== "string") return undefined;
+  if (!areValues(values) || !Array.isArray(remedies)) return undefined;
+  return { code, subject, values, remedies: remedies.slice(0, remediesMax).flatMap(checkedRemedy) };
+}
+
+function checkedRemedy(value: unknown): Remedy[] {
+  const { code, values } = propertiesOf(value);
+  return isKeyOf(remedyTemplates, code) && areValues(values) ? [{ code, values }] : [];
+}
+
+function isKeyOf<Table extends object>(table: Table, key: unknown): key is keyof Table {
+  return typeof key === "string" && Object.hasOwn(table, key);
+}
+
+function areValues(value: unknown): value is Values {
+  if (typeof value !== "object" || value === null) return false;
+  return Object.values(value).every((each) => typeof each === "string" || typeof each === "number");
+}
+
+export function propertiesOf(value: unknown): Record<string, unknown> {
+  return typeof value === "object" ? { ...value } : {};
+}
