@@ -9,13 +9,13 @@ import { siteName } from "../backup/source-name.ts";
 import { fromByteText, toByteText } from "../base/bytes/bytes.ts";
 import { addressText } from "../base/net/address.ts";
 import { printableUnicode } from "../base/text/printable.ts";
+import { backupText } from "../health/site.ts";
 import { startOwnTool } from "../io/process/own-tool.ts";
 import { type ToolEnd, type ToolJob, ToolRunner } from "../io/process/tool-runner.ts";
 import { type BackupPlan, backupDefaults, backupPlanOf } from "../keeper/backup-plan.ts";
 import type { CheckResult } from "../keeper/backup-proof.ts";
 import type { BackupResult, BackupSchedule } from "../keeper/backups.ts";
 import type { BoxRecord } from "../keeper/site.ts";
-import { backupText } from "../resp/keeper-info.ts";
 import type { BoxOptions } from "./options.ts";
 import { parseText } from "./share/text.ts";
 

@@ -10,15 +10,18 @@ import { unreachable } from "../base/assert.ts";
 import { messageOf } from "../base/attempt.ts";
 import { plainDatabases } from "../base/limits.ts";
 import { atollCommit, atollVersion } from "../base/version.ts";
+import { silences } from "../health/box-phrases.ts";
+import { usualCause } from "../health/cause.ts";
+import { type Health, healthFrom } from "../health/site.ts";
 import { failureOf } from "../io/files/disk.ts";
 import { GrowthGarbage } from "../io/process/garbage-collection.ts";
 import { uptimeMs } from "../io/process/uptime.ts";
 import { Keeper } from "../keeper/core.ts";
 import type { BoxLine, KeeperEffect, Outlook, Step, Wish } from "../keeper/effects.ts";
+import { CANNOT_HELP } from "../keeper/judge.ts";
 import { ownUsersBytesMax } from "../keeper/limits.ts";
 import type { Look } from "../keeper/report.ts";
 import type { BoxRecord } from "../keeper/site.ts";
-import type { Health } from "../resp/keeper-info.ts";
 import type { ShareRequest } from "../resp/site-orders.ts";
 import { guessableText, hex, randomBytes } from "../secret/secret.ts";
 import { readSecrets, type SecretWatcher } from "../secret/secret-file.ts";
@@ -39,7 +42,6 @@ import { adviceOf, BoxOutput, protectionLines } from "./output.ts";
 import { BOX_LOG } from "./paths.ts";
 import { isOwnAddress } from "./peers/addresses.ts";
 import { Peers } from "./peers/peers.ts";
-import { silences } from "./peers/settings.ts";
 import { startHeartbeats } from "./resting.ts";
 import { hasOwnPassword, ownSettings, settingsProblem, settingsWarnings } from "./settings.ts";
 import { ShareDesk } from "./share/desk.ts";
@@ -484,13 +486,15 @@ export class Box {
     const { outlook } = this.keeper;
     if (obstacle !== undefined) return { state: "waiting", text: obstacle };
     const isOutdated = outlook.state === "healthy" && health.level !== "healthy";
-    return isOutdated ? { ...outlook, state: "idle" } : outlook;
+    return isOutdated ? { state: "idle", text: CANNOT_HELP } : outlook;
   }
 
   private get health(): Health {
     const { obstacle } = this;
     if (obstacle === undefined) return this.keeper.healthAt(performance.now());
-    return { level: "at-risk", reason: `this box ${obstacle}` };
+    // Effects stay queued while the record cannot be saved.
+    const code = this.effects.length > 0 ? "box-unwritable" : "box-unbound";
+    return healthFrom("at-risk", [usualCause(code, { obstacle })]);
   }
 
   /**

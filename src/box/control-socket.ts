@@ -9,6 +9,7 @@ import { createServer } from "node:net";
 import * as z from "zod/mini";
 import { attempt } from "../base/attempt.ts";
 import { boxControlLinksMax } from "../base/limits.ts";
+import type { Health } from "../health/site.ts";
 import { withUmask } from "../io/files/umask.ts";
 import {
   callBox,
@@ -20,7 +21,6 @@ import {
 } from "../io/net/box-socket.ts";
 import { codeOf } from "../io/system-error.ts";
 import type { BoxLine, Outlook, Wish } from "../keeper/effects.ts";
-import type { Health } from "../resp/keeper-info.ts";
 import type { ShareReply, ShareRequest } from "../resp/site-orders.ts";
 import { deniedText } from "./paths.ts";
 import type { SiteOverview } from "./share/overview.ts";

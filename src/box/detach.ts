@@ -89,7 +89,7 @@ export async function detach(given: string, modules: UpModules): Promise<number>
       const { outlook, boxes, advice, dashboard } = state;
       const lines = [
         `The box runs in the background (process ${child.pid}).`,
-        summaryOf(outlook, boxes),
+        summaryOf(outlook, boxes, state.health),
         "",
         ...advice,
         ...dashboard,

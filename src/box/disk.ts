@@ -2,13 +2,14 @@
  * Monitors the disk that holds a box's directory, so that the keeper can move primaries off a box whose disk is
  * failing.
  */
+
 import { accessSync, constants } from "node:fs";
 import { access, open, unlink } from "node:fs/promises";
 import { join } from "node:path";
+import { FULL_DISK } from "../health/box-phrases.ts";
 import { freeRoom } from "../io/files/disk.ts";
 import { codeOf, isShortage } from "../io/system-error.ts";
 
-const FULL = "has a full disk";
 const READ_ONLY = "has a read-only disk";
 const SILENT = "has a disk that does not respond";
 
@@ -59,7 +60,7 @@ export class DiskWatch {
       if (call.isLate) this.finding = SILENT;
     }
     // A full disk is judged by its free space alone, so it needs no probe.
-    if (this.isFull) return FULL;
+    if (this.isFull) return FULL_DISK;
     const everyMs = isSuspect || this.finding ? SUSPECT_PROBE_EVERY_MS : PROBE_EVERY_MS;
     if (call === undefined && nowMs - this.probedMs >= everyMs) {
       this.probedMs = nowMs;
@@ -111,6 +112,6 @@ export class DiskWatch {
 }
 
 function clauseOf(code: string): string {
-  if (code === "ENOSPC" || code === "EDQUOT") return FULL;
+  if (code === "ENOSPC" || code === "EDQUOT") return FULL_DISK;
   return code === "EROFS" ? READ_ONLY : `has a failing disk (${code})`;
 }

@@ -2,11 +2,11 @@
  * The calls that a starting box makes to the other boxes before its first round and before it starts any node. They
  * detect a clone of this box, and fetch the latest shared configuration.
  */
+import { silences } from "../health/box-phrases.ts";
 import type { Keeper } from "../keeper/core.ts";
 import type { Answer } from "../keeper/report.ts";
 import { poll } from "../remote/poll.ts";
 import type { Peers } from "./peers/peers.ts";
-import { silences } from "./peers/settings.ts";
 
 const DIALLED_WITHIN_MS = 1_000;
 const MAJORITY_WITHIN_MS = 10_000;

@@ -3,6 +3,7 @@
  * commands.
  */
 
+import { clauseAfterName } from "../health/cause.ts";
 import { HeartbeatPage } from "../io/process/heartbeat-page.ts";
 import type { OwnNode } from "../keeper/report.ts";
 import type { Site } from "../keeper/site.ts";
@@ -10,20 +11,20 @@ import { CallFailure } from "../remote/call-failure.ts";
 import { ClientPool } from "../remote/client-pool.ts";
 import type { Login } from "../remote/login.ts";
 import { RespClient } from "../remote/resp-client.ts";
-import { comparisonReport, comparisonWarning, readComparison } from "../resp/comparison-info.ts";
-import { type DurableFacts, readDurableFacts } from "../resp/durable-info.ts";
-import { fileCheckWarning, readFileCheck } from "../resp/file-check-info.ts";
+import { comparisonReport, readComparison } from "../resp/comparison-info.ts";
+import { readDurableFacts } from "../resp/durable-info.ts";
+import { readFileCheck } from "../resp/file-check-info.ts";
 import { hiddenSamplesText } from "../resp/hidden-info.ts";
 import { infoKeyCount, infoNumber, infoText } from "../resp/info-fields.ts";
 import { isRunningJob, parseClusterNodes } from "../resp/node-lines.ts";
 import type { Reply } from "../resp/reply.ts";
 import { recordsIn } from "../resp/reply.ts";
-import { readSiteFacts, UNFINISHED_KEY } from "../resp/site-orders.ts";
+import { readSiteFacts } from "../resp/site-orders.ts";
 import { nodesPassword, nodesUser } from "../secret/derived.ts";
 import type { Secrets } from "../secret/secret.ts";
 import type { NodePlace } from "../supervisor/node.ts";
-import type { CertificateState } from "../tls/certificate-life.ts";
 import { COMPARED_DIRECTIVES } from "./digests.ts";
+import { nodeCauses } from "./node-causes.ts";
 
 export function loginOf(secrets: Secrets, site: Site): Login {
   return { user: nodesUser, password: nodesPassword(secrets, site.id) };
@@ -56,6 +57,7 @@ export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply
   const primary = view.find(({ id }) => id === own?.primaryId);
   const durable = readDurableFacts(info);
   const comparison = own?.isPrimary ? readComparison(info) : undefined;
+  const causes = nodeCauses(info, comparison);
   return {
     port,
     view,
@@ -73,57 +75,14 @@ export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply
     isPaused: infoNumber(info, "cluster_keeper_paused") === 1,
     offset: infoNumber(info, "master_repl_offset"),
     isTransferring: infoNumber(info, "master_sync_in_progress") === 1,
-    warning:
-      comparisonWarning(comparison) ??
-      warningOf(info, durable) ??
-      fileCheckWarning(readFileCheck(info)) ??
-      localUserWarning(info),
+    causes: causes.length > 0 ? causes : undefined,
+    warning: causes[0] && clauseAfterName(causes[0]),
     comparison: comparison && comparisonReport(comparison),
     hiddenSamples: hiddenSamplesText(info),
     site: readSiteFacts(info),
     durable,
     lacksLog: infoNumber(info, "aof_enabled") === 0 || undefined,
   };
-}
-
-function warningOf(info: string, durable: DurableFacts | undefined): string | undefined {
-  const clients = ["connected_clients", "connected_slaves", "cluster_connections"]
-    .map((field) => infoNumber(info, field) ?? 0)
-    .reduce((sum, count) => sum + count);
-  if (clients >= (infoNumber(info, "maxclients") ?? Number.POSITIVE_INFINITY)) {
-    return "has reached maxclients, and refuses new clients";
-  }
-  if (durable?.missingDiskBytes || infoNumber(info, "aof_rewrite_missing_bytes"))
-    return "has no room on its disk for a second copy of the data, which a rewrite of its append-only file needs";
-  if (infoNumber(info, "files_may_lack_writes") === 1 && infoText(info, "role") === "master")
-    return "has started with files that may lack writes, and is waiting for a node with more complete data";
-  if (infoText(info, "cluster_bus_secret_file_status") === "err")
-    return "cannot read the secret file, so it would fail to restart";
-  if (infoNumber(info, "restore_is_unfinished") === 1 && infoText(info, "role") === "master")
-    return `is in an unfinished restore: finish it, or delete the key ${UNFINISHED_KEY}`;
-  return certificateWarning(info);
-}
-
-function localUserWarning(info: string): string | undefined {
-  const names = infoText(info, "cluster_plain_unusable_users")?.replace(" ", " or ");
-  if (!names) return undefined;
-  return `cannot log local clients in as ${names}: the user is missing or disabled`;
-}
-
-function certificateWarning(info: string): string | undefined {
-  const state = infoText(info, "cluster_certificate_state") as CertificateState | undefined;
-  if (state === undefined || state === "ok") return undefined;
-  const endMs = (infoNumber(info, "cluster_certificate_end") ?? 0) * 1000;
-  const day = new Date(endMs).toISOString().slice(0, 10);
-  const clauses: Record<typeof state, string> = {
-    expiring: `expires on ${day}; renew it, and run atoll restart`,
-    expired: `has expired on ${day}; renew it, and run atoll restart`,
-    unreadable: "can no longer be loaded, so the node would fail to restart",
-    early: "is not valid yet according to the node's clock",
-    "not-for-servers": "is not issued for server authentication, so clients refuse it",
-  };
-  const clause = clauses[state];
-  return clause && `has a certificate that ${clause}`;
 }
 
 export class NodeLink {

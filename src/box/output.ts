@@ -3,10 +3,10 @@
 import { join } from "node:path";
 import { addressText, splitAddress } from "../base/net/address.ts";
 import { busPortIncrement } from "../cluster/limits.ts";
+import type { Health } from "../health/site.ts";
 import { cgroupWarning } from "../io/process/machine-memory.ts";
 import type { BoxLine, Outlook } from "../keeper/effects.ts";
 import type { BoxRecord } from "../keeper/site.ts";
-import type { Health } from "../resp/keeper-info.ts";
 import type { UpModules } from "../supervisor/modules.ts";
 import { commandLine, describeRoles } from "../supervisor/texts.ts";
 import { StatusLine } from "../terminal/status-line.ts";
@@ -39,12 +39,18 @@ export function healthLines(health: Health | undefined): string[] {
   return [`${health.level.replace("-", " ")}: ${health.reason}`];
 }
 
-export function summaryOf(outlook: Outlook, boxes: readonly BoxLine[]): string {
+/** The nodes of a site that is full or paused consider their cluster ok, so the verdict has the last word. */
+export function summaryOf(
+  outlook: Outlook,
+  boxes: readonly BoxLine[],
+  health: Health | undefined,
+): string {
   if (outlook.state === "forming" || boxes.length === 0) return outlookText(outlook);
   const nodes = boxes.flatMap(({ nodes }) => nodes);
   const primaries = nodes.filter(({ slots }) => slots.length > 0).length;
   const replicas = nodes.filter(({ primaryId }) => primaryId !== undefined).length;
-  const cluster = isServed(boxes) ? "ok" : nodes.some(({ isOk }) => isOk) ? "partly ok" : "down";
+  const ofNodes = isServed(boxes) ? "ok" : nodes.some(({ isOk }) => isOk) ? "partly ok" : "down";
+  const cluster = health?.level === "down" ? "down" : ofNodes;
   return `cluster ${cluster} | ${describeRoles(primaries, replicas)} | ${outlookText(outlook)}`;
 }
 
@@ -147,6 +153,7 @@ export class BoxOutput {
   private readonly progress: Progress;
   private hasAdvised = false;
   private verdict = "";
+  private health: Health | undefined;
 
   constructor(
     private readonly options: BoxOptions,
@@ -179,6 +186,7 @@ export class BoxOutput {
    * already says what is wrong.
    */
   showHealth(health: Health): void {
+    this.health = health;
     const [verdict = ""] = healthLines(health);
     if (!this.hasAdvised || verdict === this.verdict) return;
     this.verdict = verdict;
@@ -201,6 +209,6 @@ export class BoxOutput {
       ];
       this.log(["The cluster is running.", "", ...advice(), ...files, "", ""].join("\n"));
     }
-    this.progress.show(summaryOf(outlook, boxes));
+    this.progress.show(summaryOf(outlook, boxes, this.health));
   }
 }

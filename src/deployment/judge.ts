@@ -4,7 +4,7 @@
  */
 
 import { counted, countText } from "../base/text/format.ts";
-import type { Health } from "../resp/keeper-info.ts";
+import type { Health } from "../health/site.ts";
 import {
   damages,
   gaps,
@@ -14,7 +14,7 @@ import {
   refusals,
   storage,
 } from "./findings/conditions.ts";
-import { confirmingOf, durability, isDurable, isolatedPrimary } from "./findings/durable.ts";
+import { durability } from "./findings/durable.ts";
 import {
   headless,
   lostOthers,
@@ -27,13 +27,7 @@ import { idleKeeper, withKeeperAdvice } from "./findings/keeper.ts";
 import { monitoring } from "./findings/sentinel/outlook.ts";
 import { correctedHealth, lostNodes, siteHealthOf, siteVerdict } from "./findings/site.ts";
 import { uncovered, unsettled } from "./findings/slots.ts";
-import {
-  disagreements,
-  nodesReaching,
-  partitions,
-  servingNodes,
-  singleShard,
-} from "./findings/views.ts";
+import { disagreements, partitions, singleShard } from "./findings/views.ts";
 import { crowdedVoters, lostMajority, weakVotes } from "./findings/votes.ts";
 import type { Fleet, FleetNode } from "./fleet.ts";
 import { isProblem, type Problem } from "./problem.ts";
@@ -165,16 +159,6 @@ export function judgeUnasked(address: string, { code, text, shortText }: Problem
     nodes: [address],
   };
   return { verdict: verdictsBySeverity[finding.severity], findings: [finding] };
-}
-
-/** `atoll recover` replaces lost nodes of a cluster or a site. It cannot help a full node, and must not be run while another side serves. */
-export function isRecoverable(fleet: Fleet, verdict: Verdict): boolean {
-  if (verdict !== "down" || fleet.kind !== "cluster" || ownersOf(fleet).length === 0) return false;
-  const lost = ownersOf(fleet).filter(isDown);
-  if (lost.some((node) => nodesReaching(fleet, node).length > 0)) return false;
-  if (isolatedPrimary(fleet) !== undefined) return true;
-  if (fleet.cluster?.isDown) return servingNodes(fleet).length === 0;
-  return lost.length > 0 || (isDurable(fleet) && confirmingOf(fleet) === undefined);
 }
 
 export interface Headline {

@@ -2,12 +2,7 @@
  * Summarizes the keeper's status from what the nodes of a site report. A site is a cluster run by `atoll up --join`.
  */
 
-import {
-  type BackupStanding,
-  type Health,
-  type KeeperState,
-  takesSteps,
-} from "../resp/keeper-info.ts";
+import { type BackupStanding, type Health, type KeeperState, takesSteps } from "../health/site.ts";
 import { type Fullness, fullnessOf, type ShardMemory } from "../resp/site-memory.ts";
 import type { Fleet, FleetNode } from "./fleet.ts";
 

@@ -10,6 +10,7 @@ import type { Values } from "./template.ts";
 
 export const causesMax = 16;
 const remediesMax = 8;
+const valueLengthMax = 1024;
 const encodedBytesMax = 16 * 1024;
 
 /**
@@ -37,12 +38,31 @@ export function checkedCause(value: unknown): Cause | undefined {
   const { code, subject, values, remedies } = propertiesOf(value);
   if (!isKeyOf(causeRows, code) || typeof subject !== "string") return undefined;
   if (!areValues(values) || !Array.isArray(remedies)) return undefined;
-  return { code, subject, values, remedies: remedies.slice(0, remediesMax).flatMap(checkedRemedy) };
+  return {
+    code,
+    subject: shown(subject),
+    values: shownValues(values),
+    remedies: remedies.slice(0, remediesMax).flatMap(checkedRemedy),
+  };
 }
 
 function checkedRemedy(value: unknown): Remedy[] {
   const { code, values } = propertiesOf(value);
-  return isKeyOf(remedyTemplates, code) && areValues(values) ? [{ code, values }] : [];
+  return isKeyOf(remedyTemplates, code) && areValues(values)
+    ? [{ code, values: shownValues(values) }]
+    : [];
+}
+
+/** The values end up in terminals and logs, so they must not contain control characters. */
+function shown(text: string): string {
+  return text.slice(0, valueLengthMax).replace(/\p{C}/gu, "?");
+}
+
+function shownValues(values: Values): Values {
+  const entries = Object.entries(values);
+  return Object.fromEntries(
+    entries.map(([name, value]) => [name, typeof value === "string" ? shown(value) : value]),
+  );
 }
 
 function isKeyOf<Table extends object>(table: Table, key: unknown): key is keyof Table {

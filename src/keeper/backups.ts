@@ -15,7 +15,8 @@
 
 import { assert } from "../base/assert.ts";
 import { backOff } from "../base/backoff.ts";
-import type { BackupStanding } from "../resp/keeper-info.ts";
+import { type Cause, causeText, usualCause } from "../health/cause.ts";
+import type { BackupStanding } from "../health/site.ts";
 import type { BackupPlan } from "./backup-plan.ts";
 import { BackupProof, type CheckResult, isShut } from "./backup-proof.ts";
 import {
@@ -39,8 +40,8 @@ export class BackupSchedule {
   /** What this box reports to the others about backups. Undefined if no backups are configured. */
   report: BackupReport | undefined;
   standing: BackupStanding | undefined;
-  /** One message for each box that may be unable to restore the newest backup. */
-  risks: readonly string[] = [];
+  /** One cause for each box that may be unable to restore the newest backup. */
+  risks: readonly Cause[] = [];
   private proof = new BackupProof(0);
   private plan: BackupPlan | undefined;
   private retryMs = 0;
@@ -189,15 +190,15 @@ function graceMs(intervalMs: number): number {
   return Math.max(intervalMs / 2, backupGraceMsMin);
 }
 
-function obstacleText(box: Box): string {
-  return `${box.shown} cannot open the newest backup: ${reportIn(box).proof?.obstacle}`;
+function obstacleOf(box: Box): Cause {
+  const obstacle = reportIn(box).proof?.obstacle ?? "";
+  return usualCause("backup-unreadable", { subject: box.shown, obstacle });
 }
 
-function riskOf(box: Box): string[] {
+function riskOf(box: Box): Cause[] {
   const { proof } = reportIn(box);
-  if (proof?.isUntried)
-    return [`${box.shown} has not yet checked that it can open the newest backup`];
-  return isShut(proof) ? [obstacleText(box)] : [];
+  if (proof?.isUntried) return [usualCause("backup-untried", { subject: box.shown })];
+  return isShut(proof) ? [obstacleOf(box)] : [];
 }
 
 function standingOf(
@@ -213,12 +214,13 @@ function standingOf(
   const notes = [
     maker ? `${maker.shown} is ${reportIn(maker).doing}` : [],
     failed ? `${failed.shown} has failed: ${reportIn(failed).problem}` : [],
-    shut && !failed ? obstacleText(shut) : [],
+    shut && !failed ? causeText(obstacleOf(shut)) : [],
   ];
   return {
     state: isOverdue ? "overdue" : failed || shut ? "failing" : "ok",
     ageSeconds: ageMs === undefined ? undefined : Math.floor(ageMs / 1000),
     number: own.number,
     note: notes.flat().join("; "),
+    failure: failed && reportIn(failed).problem,
   };
 }

@@ -12,8 +12,9 @@
  */
 
 import { assert } from "../base/assert.ts";
+import { usualCause } from "../health/cause.ts";
+import { type Health, healthFrom } from "../health/site.ts";
 import { comparisonText } from "../resp/comparison-info.ts";
-import type { Health } from "../resp/keeper-info.ts";
 import type { SiteOrders } from "../resp/site-orders.ts";
 import { BackupSchedule } from "./backups.ts";
 import { farewells, firstSlots, isFailing, isReached, meetings } from "./chores.ts";
@@ -88,7 +89,7 @@ export class Keeper {
   /** The memory plan of the last round. */
   memory: MemoryPlan = { boxes: [], shards: new Map(), followsData: false };
   private readonly editor: TextEditor;
-  private health: Health = { level: "down", reason: "this box is looking for the other boxes" };
+  private health: Health = healthFrom("down", [usualCause("box-searching", {})]);
   /** The time at which the last round ended. */
   private roundMs = 0;
   private calledIp: string | undefined;
@@ -328,9 +329,7 @@ export class Keeper {
   healthAt(nowMs: number): Health {
     const knownMs = Math.max(this.roundMs, this.rest.confirmedMs);
     const isOld = this.health.level === "healthy" && nowMs - knownMs > staleMs;
-    return isOld
-      ? { level: "at-risk", reason: "this box has not been able to check the site recently" }
-      : this.health;
+    return isOld ? healthFrom("at-risk", [usualCause("box-unchecked", {})]) : this.health;
   }
 
   /** Returns the keeper's part of the instructions that the box sends to its nodes with CLUSTER KEEPER. */

@@ -4,11 +4,10 @@
  * can exist.
  */
 
-import { splitAddress } from "../base/net/address.ts";
-import { rangesText } from "../resp/node-lines.ts";
+import { clausesOf } from "../health/cause.ts";
 import { isFree, release } from "./arrange.ts";
 import { areSeatsClaiming, isAbandoned } from "./chores.ts";
-import { troubleText } from "./durable.ts";
+import { lossCauses } from "./loss.ts";
 import { bySlots, countOf } from "./ranges.ts";
 import type { Survey } from "./survey.ts";
 import { type Decision, firstOf, idle, type Rule, type Task, task, wait } from "./verdict.ts";
@@ -46,7 +45,7 @@ const coverRules: readonly Rule<Survey>[] = [
   },
   // A missing box or node may hold the only copy of the slots. Only an operator may give that data up, so just report
   // the problem.
-  { name: "report the loss", apply: (survey) => wait(lossText(survey)) },
+  { name: "report the loss", apply: (survey) => wait(clausesOf(lossCauses(survey))) },
 ];
 
 export function coverSlots(survey: Survey): Decision | undefined {
@@ -72,55 +71,4 @@ function claimUnowned(survey: Survey): Task | undefined {
   if (node === undefined) return undefined;
   const text = `give ${node.shown} ${countOf(unowned)} slots that have no owner`;
   return task(node.box, { kind: "claim", port: node.port, slots: unowned }, text);
-}
-
-/**
- * Explains to the operator why some slots have no primary. If the problem may not resolve itself, the message also
- * names the command that resolves it.
- */
-export function lossText(survey: Survey): string {
-  const { unserved, candidates, heir, boxes, lostOwnerIds, damaged } = survey;
-  const slots =
-    unserved.length > 3 ? `${countOf(unserved)} slots` : `the slots ${rangesText(unserved)}`;
-  // No primary is lost. Just after a slot migration, slots can seem to have no owner because the source's report is
-  // newer than the target's.
-  if (lostOwnerIds.length === 0 && survey.isComplete)
-    return `${slots} are moving to another primary`;
-  if (lostOwnerIds.length > 0 && survey.unattendedIds.length === lostOwnerIds.length) {
-    return `${slots} still seem to be served, by nodes whose box process is not responding`;
-  }
-  const busy = boxes.flatMap(({ member, report }) =>
-    report.absent
-      .filter(({ isBusy }) => isBusy)
-      .map(({ port }) => ({ ...splitAddress(member.name), port })),
-  );
-  const [stuck] = busy;
-  // Blame a stuck script only if no other box or node is missing, so that this message does not hide another cause.
-  if (stuck !== undefined && survey.absences(false).length === busy.length) {
-    const command = `atoll cli -h ${stuck.host} -p ${stuck.port} SCRIPT KILL`;
-    return `a node is stuck in a script; stop it with ${command}. If the script has written data, send SHUTDOWN NOSAVE instead: the box restarts the node`;
-  }
-  const isMissing = survey.absences().length > 0;
-  const best = heir ?? (isMissing ? candidates[0] : undefined);
-  if (best !== undefined && !survey.isElectionOverdue) {
-    return `${slots} have no primary; ${best.shown} will take over if it is a current copy`;
-  }
-  const [broken] = damaged;
-  const repair = broken && `on ${broken.box.shown}, run ${broken.damage?.command}`;
-  if (best?.durable?.memberIds.length) {
-    return `${slots} have no primary; ${best.shown} reports: ${troubleText(survey, best)}`;
-  }
-  if (best !== undefined) {
-    const fact = `${slots} have no primary, and ${best.shown} was not elected`;
-    if (!isMissing) return `${fact}; atoll recover promotes it with the data that it has`;
-    const remedy = repair ?? "bring it back";
-    return `${fact}; the missing primary may have newer data: ${remedy}, or give that data up with atoll recover`;
-  }
-  const fact = `no answering node has a copy of ${slots}`;
-  if (repair !== undefined) return `${fact}; ${repair}`;
-  if (isMissing && (survey.awaited.length === 0 || !survey.isElectionOverdue)) return fact;
-  const remedy = "atoll recover brings those slots back empty";
-  return isMissing
-    ? `${fact}; if the missing box is lost for good, ${remedy}`
-    : `${fact}; ${remedy}`;
 }

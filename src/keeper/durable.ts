@@ -2,11 +2,15 @@
  * The keeper's checks for durable mode. The nodes guarantee durability themselves; the keeper only has to leave them
  * enough copies to do so.
  */
+
 import { majorityOf } from "../base/redis/votes.ts";
+import { type Cause, cause, usualCause } from "../health/cause.ts";
+import { causesIn } from "../health/earlier-site.ts";
 import { durableReplicasMax, durableReplicasMin } from "./limits.ts";
 import type { BoxReport } from "./report.ts";
 import type { Shape, Site } from "./site.ts";
 import type { Box, BoxNode, Survey } from "./survey.ts";
+import { repairOf } from "./survey.ts";
 
 export const NEEDS_LOG = "durable writes need appendonly yes";
 export const NOT_DURABLE =
@@ -91,13 +95,18 @@ export function isNeeded({ owners, nodes }: Survey, box: Box): boolean {
 }
 
 /**
- * Explains why a node of a durable shard is not serving, and what the operator can do. It quotes the node's own
- * explanation, because only the nodes know which copy is the most complete.
+ * Returns why a node of a durable shard is not serving. It passes on the node's own causes, because only the nodes know
+ * which copy is the most complete.
  */
-export function troubleText(survey: Survey, node: BoxNode): string {
+export function stallCauses(survey: Survey, { durable, shown }: BoxNode): Cause[] {
+  const own = durable?.causes?.length ? durable.causes : causesIn(durable?.trouble ?? "");
   const [broken] = survey.damaged;
-  const cause = node.durable?.trouble || "it is waiting for a majority of its shard's nodes";
-  const trouble = [cause, ...survey.nodeWarnings().slice(0, 1)].join("; ");
-  if (broken === undefined) return trouble;
-  return `${trouble}; first look at the damaged files on ${broken.box.shown} with ${broken.damage?.command}`;
+  return [
+    ...(own.length > 0 ? own : [usualCause("durable-waiting", { subject: shown })]),
+    ...(broken ? [cause("durable-damaged", { subject: broken.shown }, ...repairOf(broken))] : []),
+  ];
+}
+
+export function stallOf(survey: Survey, owner: BoxNode): Cause[] {
+  return [usualCause("writes-stalled", { subject: owner.shown }), ...stallCauses(survey, owner)];
 }

@@ -2,7 +2,7 @@
  * The types exchanged between the keeper and its box: the actions that the box must perform, operators' requests, and
  * status lines. `port` always identifies a node of this box.
  */
-import type { toldStates } from "../resp/keeper-info.ts";
+import type { toldStates } from "../health/site.ts";
 import type { SlotRange } from "../resp/node-lines.ts";
 import type { AbsentNode, NodeReport, OwnSetting } from "./report.ts";
 import type { BoxRecord } from "./site.ts";

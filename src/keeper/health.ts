@@ -4,14 +4,18 @@
  * counts as a risk.
  */
 
+import { splitAddress } from "../base/net/address.ts";
 import { majorityOf, votesByRole } from "../base/redis/votes.ts";
-import type { Health } from "../resp/keeper-info.ts";
+import { diskCause } from "../health/box-phrases.ts";
+import { type Cause, cause, usualCause } from "../health/cause.ts";
+import { remedy } from "../health/remedy.ts";
+import { type Health, healthFrom } from "../health/site.ts";
 import type { Refusal } from "../resp/site-orders.ts";
 import type { BackupSchedule } from "./backups.ts";
-import { lossText } from "./cover.ts";
-import { isNeeded, stalledOwner, troubleText } from "./durable.ts";
+import { isNeeded, stalledOwner, stallOf } from "./durable.ts";
+import { lossCauses } from "./loss.ts";
 import { staying } from "./membership.ts";
-import { memoryRisks, roomAdvice } from "./memory-health.ts";
+import { memoryRisks, roomRemedies } from "./memory-health.ts";
 import { shardOf } from "./placement.ts";
 import { sizeOf } from "./shape.ts";
 import { versionName } from "./shared-state.ts";
@@ -20,17 +24,11 @@ import type { BoxNode, Survey } from "./survey.ts";
 
 type Backups = Pick<BackupSchedule, "standing" | "risks">;
 
-/** The health message lists at most this many reasons, followed by the number of remaining ones. */
-const reasonsShownMax = 4;
-
 export function healthOf(survey: Survey, backups?: Backups): Health {
-  const absences = survey.absences(false);
+  const absences = survey.absenceCauses();
   const troubles = [...absences, ...unfitness(survey), ...memoryRisks(survey)];
   const outage = outageOf(survey);
-  if (outage !== undefined) {
-    // Put the description of the outage last, because it ends with the command that the operator should run.
-    return { level: "down", reason: [summary(troubles), outage].filter(Boolean).join("; ") };
-  }
+  if (outage.length > 0) return healthFrom("down", [...outage, ...troubles]);
   // While a box or node is missing, leave out the missing replicas and votes (`weaknesses`), which are only its
   // consequences.
   const risks = [
@@ -40,96 +38,92 @@ export function healthOf(survey: Survey, backups?: Backups): Health {
     ...oddSettings(survey),
     ...lackOfBackup(backups),
   ];
-  return { level: risks.length === 0 ? "healthy" : "at-risk", reason: summary(risks) };
+  return healthFrom(risks.length === 0 ? "healthy" : "at-risk", risks);
 }
 
-function summary(reasons: readonly string[]): string {
-  const rest = reasons.length - reasonsShownMax;
-  return [...reasons.slice(0, reasonsShownMax), ...(rest > 0 ? [`and ${rest} more`] : [])].join(
-    "; ",
-  );
-}
-
-const refusalTexts: Readonly<Record<Refusal, string>> = {
-  disk: "cannot write its files, and refuses writes; free some space there, or repair the disk",
-  memory: "is full, and refuses writes",
-  replicas: "has fewer replicas than min-replicas-to-write, and refuses writes",
-  majority: "holds writes back, because it has lost contact with the majority; check its network",
-  time: "waits for the boxes to compare their clocks",
-  pause: "holds writes back for a CLIENT PAUSE; CLIENT UNPAUSE ends that",
-};
-
-/** Returns why some slots do not accept writes, or undefined if all do. */
-function outageOf(survey: Survey): string | undefined {
+/** Returns why some slots do not accept writes. The list is empty if all do. */
+function outageOf(survey: Survey): Cause[] {
   const { owners, nodes, unserved, lostOwnerIds, unattendedIds } = survey;
   const areAllOk = nodes.length > 0 && nodes.every(({ isOk }) => isOk);
   // Slots that no report claims are not necessarily down. The nodes of a box that does not answer may still be serving
   // them, and during a failover the reports come from different moments.
   const isLost = unserved.length > 0 && !(areAllOk && lostOwnerIds.length === unattendedIds.length);
-  if (isLost && !survey.site.wasWhole) return "the site is being created";
+  if (isLost && !survey.site.wasWhole) return [usualCause("founding", {})];
   const stopped = owners.find(({ isOk }) => !isOk);
   if (!survey.isMajority() && (isLost || stopped !== undefined)) {
-    return "this box takes no writes without the majority; start the other boxes, or repair the network. If that is not possible, run atoll recover";
+    return [usualCause("box-minority", {})];
   }
-  if (isLost) return lossText(survey);
+  if (isLost) return lossCauses(survey);
   const stalled = stalledOwner(survey);
-  if (stalled !== undefined)
-    return `${stalled.shown} confirms no writes: ${troubleText(survey, stalled)}`;
-  if (stopped !== undefined)
-    return `${stopped.shown} takes no writes until its cluster_state is ok; if that lasts, open the bus ports (client port + 10000) between the boxes`;
+  if (stalled !== undefined) return stallOf(survey, stalled);
+  if (stopped !== undefined) return [usualCause("primary-not-ok", { subject: stopped.shown })];
   const refusing = owners.find(({ site }) => site?.refusal !== undefined);
-  if (refusing?.site?.refusal === undefined) return undefined;
-  const { refusal } = refusing.site;
-  const text = `${refusing.shown} ${refusalTexts[refusal]}`;
-  return refusal === "memory" ? `${text}; ${roomAdvice(survey, refusing)}` : text;
+  return refusing?.site?.refusal ? [refusalCause(survey, refusing, refusing.site.refusal)] : [];
+}
+
+function refusalCause(survey: Survey, owner: BoxNode, refusal: Refusal): Cause {
+  const subject = owner.shown;
+  if (refusal === "memory")
+    return cause("refuses-memory", { subject }, ...roomRemedies(survey, owner));
+  if (refusal === "pause")
+    return usualCause("refuses-pause", { subject, ...splitAddress(subject) });
+  if (refusal === "replicas")
+    return usualCause("refuses-replicas", { subject, name: "min-replicas-to-write" });
+  return usualCause(`refuses-${refusal}`, { subject });
 }
 
 /** Returns what is wrong with the boxes and nodes that answer, and with the links between them. */
-function unfitness(survey: Survey): string[] {
+function unfitness(survey: Survey): Cause[] {
   const { boxes, cuts, twins, own } = survey;
-  const ofBoxes = boxes.flatMap(({ shown, report }) =>
-    [report.diskTrouble, report.clockTrouble, report.isStale ? "is slow to answer" : undefined]
-      .filter((trouble) => trouble !== undefined)
-      .map((trouble) => `${shown} ${trouble}`),
+  const ofBoxes = boxes.flatMap(
+    ({ shown: subject, report: { diskTrouble, clockTrouble, isStale } }) =>
+      [
+        diskTrouble === undefined ? [] : diskCause(subject, diskTrouble),
+        clockTrouble === undefined
+          ? []
+          : usualCause("clock-wrong", { subject, trouble: clockTrouble }),
+        isStale ? usualCause("box-slow", { subject }) : [],
+      ].flat(),
   );
   const ofLinks = (survey.isCutCertain ? cuts : []).map((cut) => {
-    const [one, other] = cut.map(({ name }) => shortName(name, own.port));
-    return `the link between ${one} and ${other} is broken`;
+    const [subject = "", other = ""] = cut.map(({ name }) => shortName(name, own.port));
+    return usualCause("link-broken", { subject, other });
   });
-  const ofTwins = twins === undefined ? [] : [`${twins} run copies of the same folder`];
-  return [...ofTwins, ...ofBoxes, ...ofLinks, ...survey.nodeWarnings()];
+  const ofTwins = twins === undefined ? [] : [usualCause("box-twins", { subject: twins })];
+  return [...ofTwins, ...ofBoxes, ...ofLinks, ...survey.nodeCauses()];
 }
 
 /**
  * Returns the reasons why the site might not survive the loss of one box. It assumes that all nodes answer and all
  * slots accept writes.
  */
-function weaknesses(survey: Survey): string[] {
-  if (!survey.isServed) return ["some slots are moving to another primary"];
+function weaknesses(survey: Survey): Cause[] {
+  if (!survey.isServed) return [usualCause("slots-moving", { slots: "some slots" })];
   const { replicas } = sizeOf(survey.site.shape, staying(survey));
-  if (replicas === 0) return ["the site was created with --replicas 0"];
+  if (replicas === 0) return [usualCause("no-replicas-wanted", {})];
   const ofShards = survey.owners.flatMap((owner) => shardWeakness(survey, owner, replicas) ?? []);
   const ofCopies = ofShards.length > 0 ? ofShards : memberWeakness(survey);
   return [...ofCopies, ...busWeakness(survey), ...voteWeakness(survey)];
 }
 
-function lackOfBackup(backups: Backups | undefined): readonly string[] {
+function lackOfBackup(backups: Backups | undefined): readonly Cause[] {
   const { standing, risks = [] } = backups ?? {};
   if (standing?.state !== "overdue") return risks;
-  return [standing.ageSeconds === undefined ? "no backup is known yet" : "the backup is overdue"];
+  return [usualCause(standing.ageSeconds === undefined ? "backup-unknown" : "backup-overdue", {})];
 }
 
-function lackOfMode({ site, nodes }: Survey): string[] {
+function lackOfMode({ site, nodes }: Survey): Cause[] {
   const lacking = site.isDurable ? nodes.filter(({ durable }) => durable === undefined) : [];
-  return lacking.map(({ shown }) => `${shown} is not running in durable mode`);
+  return lacking.map(({ shown }) => usualCause("node-not-durable", { subject: shown }));
 }
 
-function memberWeakness(survey: Survey): string[] {
+function memberWeakness(survey: Survey): Cause[] {
   const needed = survey.boxes.find((box) => isNeeded(survey, box));
-  return needed ? [`without ${needed.shown}, too few copies would be left to confirm writes`] : [];
+  return needed ? [usualCause("copies-needed", { subject: needed.shown })] : [];
 }
 
-function shardWeakness(survey: Survey, owner: BoxNode, wanted: number): string | undefined {
+function shardWeakness(survey: Survey, owner: BoxNode, wanted: number): Cause | undefined {
+  const subject = owner.shown;
   const isReady = (node: BoxNode): boolean => node !== owner && node.isSynchronized;
   const ready = [...shardOf(survey, owner).copies.values()].filter(isReady);
   const late = survey.followersOf(owner.id).filter((node) => !node.isSynchronized);
@@ -139,36 +133,38 @@ function shardWeakness(survey: Survey, owner: BoxNode, wanted: number): string |
   const behind = stuck ?? (ready.length < wanted ? late[0] : undefined);
   if (behind !== undefined) {
     const isShut = stuck !== undefined && !survey.areCut(stuck.box, owner.box);
-    const hint = isShut ? ", so check its log, and that no firewall closes that port" : "";
-    return `${behind.shown} holds no current copy of ${owner.shown}${hint}`;
+    const remedies = isShut ? [remedy("check-replica")] : [];
+    return cause("replica-behind", { subject: behind.shown, primary: subject }, ...remedies);
   }
-  if (ready.length < wanted) return `${owner.shown} lacks a replica`;
+  if (ready.length < wanted) return usualCause("replica-missing", { subject });
   if (ready.every(({ isBarred }) => isBarred)) {
-    return `cluster-replica-no-failover forbids the replicas of ${owner.shown} to take over`;
+    return usualCause("failover-barred", { subject, name: "cluster-replica-no-failover" });
   }
   if ([owner, ...ready].some(({ site }) => (site?.replicasMin ?? 0) >= ready.length)) {
-    return `after the loss of a box, min-replicas-to-write would stop the shard of ${owner.shown}`;
+    return usualCause("replicas-tight", { subject, name: "min-replicas-to-write" });
   }
   const full = ready.find(({ site }) => site?.refusal === "memory");
   if (full === undefined) return undefined;
   // A replica that follows the memory plan has the limit of its primary.
   const isPlanned = full.site?.configuredBytes !== undefined && full.limitBytes >= owner.limitBytes;
-  if (isPlanned) return `${owner.shown} is almost full; ${roomAdvice(survey, owner)}`;
-  return `${full.shown} has too little memory to take over from ${owner.shown}`;
+  if (isPlanned) return cause("almost-full", { subject }, ...roomRemedies(survey, owner));
+  return usualCause("replica-too-small", { subject: full.shown, primary: subject });
 }
 
 /** Returns problems on the cluster bus. The box processes may reach each other even though their nodes do not. */
-function busWeakness({ boxes, nodes, cuts }: Survey): string[] {
+function busWeakness({ boxes, nodes, cuts }: Survey): Cause[] {
   const odd = nodes.find(({ isOk }) => !isOk);
-  if (odd !== undefined) return [`the cluster is not ok for ${odd.shown}`];
+  if (odd !== undefined) return [usualCause("node-not-ok", { subject: odd.shown })];
   if (cuts.length > 0) return [];
   return boxes.flatMap(({ shown, report }) => {
     const missed = nodes.find(({ id }) => report.suspectedIds?.includes(id));
-    return missed === undefined ? [] : `the nodes of ${shown} do not reach ${missed.shown}`;
+    return missed === undefined
+      ? []
+      : usualCause("bus-broken", { subject: shown, node: missed.shown });
   });
 }
 
-function voteWeakness({ boxes, nodes, owners }: Survey): string[] {
+function voteWeakness({ boxes, nodes, owners }: Survey): Cause[] {
   // A node of release 0.1.0 does not report whether it votes, so infer that from its role.
   const hasVote = ({ site, box, slots, primaryId }: BoxNode): boolean => {
     const role = box.member.isWitness ? "witness" : primaryId ? "replica" : "primary";
@@ -182,19 +178,17 @@ function voteWeakness({ boxes, nodes, owners }: Survey): string[] {
   const needed = boxes.find(
     (box) => voters.filter((node) => node.box !== box).length < majorityOf(count),
   );
-  return needed === undefined
-    ? []
-    : [`without ${needed.shown}, too few votes would be left for a failover`];
+  return needed === undefined ? [] : [usualCause("votes-needed", { subject: needed.shown })];
 }
 
 /**
  * Reports nodes whose users or settings differ from the others', because clients would notice that after a failover.
  * The most common value is assumed to be the intended one.
  */
-function oddSettings({ nodes, own }: Survey): string[] {
+function oddSettings({ nodes, own }: Survey): Cause[] {
   const version = own.shared && versionName(own.shared.version);
   const behind = nodes.find(({ site }) => (site?.configVersion ?? version) !== version);
-  if (behind !== undefined) return [`${behind.shown} lacks the latest configuration`];
+  if (behind !== undefined) return [usualCause("config-behind", { subject: behind.shown })];
   const hosts = nodes.filter(({ box, digests }) => !box.member.isWitness && digests !== undefined);
   const names = new Set(hosts.flatMap(({ digests }) => Object.keys(digests ?? {})));
   return [...names].flatMap((name) => {
@@ -203,6 +197,9 @@ function oddSettings({ nodes, own }: Survey): string[] {
     const [usual, odd] = groups
       .sort((left, right) => right.length - left.length)
       .map(([node]) => node);
-    return usual && odd ? `${odd.shown} differs from ${usual.shown} in ${name}` : [];
+    if (usual === undefined || odd === undefined) return [];
+    // The digests of the users and of the plain port are named by phrases, and the others by their directives.
+    const way = name.includes(" ") ? remedy("align-settings") : remedy("change-setting", { name });
+    return cause("settings-differ", { subject: odd.shown, other: usual.shown, name }, way);
   });
 }

@@ -2,7 +2,7 @@
  * Delays the step that `decide.ts` has chosen until the site has been stable for long enough, and produces the keeper's
  * status text.
  */
-import type { Health } from "../resp/keeper-info.ts";
+import type { Health } from "../health/site.ts";
 import { decide, restart } from "./decide.ts";
 import type { Outlook } from "./effects.ts";
 import { ailingBoxes } from "./fitness.ts";
@@ -14,6 +14,8 @@ export interface Judgement {
   readonly outlook: Outlook;
   readonly due?: Task | undefined;
 }
+
+export const CANNOT_HELP = "no automatic repair is pending";
 
 export class Judge {
   /** How much longer a failover may explain why some slots have no primary, after a box has appeared or disappeared. */
@@ -63,8 +65,9 @@ export class Judge {
       if (this.isPaused) return say("paused", `paused by cluster-keeper-paused on ${pauser}`);
       if (!survey.isComplete) return say("waiting");
       if (ailingBoxes(survey).length > 0) return say("waiting", health.reason);
-      const state = health.level === "healthy" ? "healthy" : "idle";
-      return say(state, "nothing to do", ...survey.differences());
+      return health.level === "healthy"
+        ? say("healthy", "nothing to do", ...survey.differences())
+        : say("idle", CANNOT_HELP, ...survey.differences());
     }
     if (verdict.kind === "wait") return say("waiting", verdict.text);
 

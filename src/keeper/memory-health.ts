@@ -1,6 +1,9 @@
 /** Describes the risks in a site's memory plan, and what the operator can do about them. Used by `health.ts`. */
+
 import { listed } from "../base/text/format.ts";
 import { maxmemoryText, megabytes } from "../base/text/megabytes.ts";
+import { type Cause, cause, usualCause } from "../health/cause.ts";
+import { type Remedy, remedy } from "../health/remedy.ts";
 import type { BoxMemory } from "./box-memory.ts";
 import { mayHoldCopy } from "./fitness.ts";
 import { staying } from "./membership.ts";
@@ -9,7 +12,7 @@ import { shardOf } from "./placement.ts";
 import { sizeOf } from "./shape.ts";
 import type { BoxNode, Survey } from "./survey.ts";
 
-export function memoryRisks(survey: Survey): string[] {
+export function memoryRisks(survey: Survey): Cause[] {
   const plan = planMemory(survey);
   return [
     ...killRisk(survey),
@@ -19,16 +22,18 @@ export function memoryRisks(survey: Survey): string[] {
   ];
 }
 
+type RoomRemedy = Remedy<"delete-keys" | "add-box" | "give-memory" | "raise-site-limit">;
+
 /** Returns the ways to make room in the shard of this primary. It names `maxmemory` only if a higher one would fit. */
-export function roomAdvice(survey: Survey, owner: BoxNode): string {
+export function roomRemedies(survey: Survey, owner: BoxNode): RoomRemedy[] {
   const { configuredBytes = 0, limitingBoxes = [] } = owner.site ?? {};
   const fittingBytes = smallestBox(planMemory(survey))?.shareBytes ?? 0;
-  const ways = ["delete keys"];
-  if (survey.site.shape.shards === undefined) ways.push("add a box");
-  if (limitingBoxes.length > 0) ways.push(`give ${listed(limitingBoxes)} more memory`);
+  const ways: RoomRemedy[] = [remedy("delete-keys")];
+  if (survey.site.shape.shards === undefined) ways.push(remedy("add-box"));
+  if (limitingBoxes.length > 0) ways.push(remedy("give-memory", { boxes: listed(limitingBoxes) }));
   else if (configuredBytes === owner.limitBytes && configuredBytes + 2 ** 20 <= fittingBytes)
-    ways.push(`raise maxmemory to at most ${maxmemoryText(fittingBytes)}`);
-  return ways.join(", or ");
+    ways.push(remedy("raise-site-limit", { size: maxmemoryText(fittingBytes) }));
+  return ways;
 }
 
 /** Returns the box that allows the lowest `maxmemory`, among those whose size is known. */
@@ -38,7 +43,7 @@ export function smallestBox({ boxes }: MemoryPlan): BoxMemory | undefined {
     .sort((left, right) => left.shareBytes - right.shareBytes)[0];
 }
 
-function killRisk({ boxes }: Survey): string[] {
+function killRisk({ boxes }: Survey): Cause[] {
   const struck = boxes.flatMap(({ shown, report: { memory } }) =>
     memory?.kill ? { ...memory.kill, shown } : [],
   );
@@ -47,24 +52,24 @@ function killRisk({ boxes }: Survey): string[] {
   const names = listed(struck.map(({ shown }) => shown).sort());
   const once = struck.length > 1 ? "a node on each" : `node ${first.port}`;
   const victim = struck.some(({ isRepeated }) => isRepeated) ? "nodes repeatedly" : once;
-  return [
-    `${names} had too little memory, so the kernel has killed ${victim}; stop other programs there, add memory, or delete keys`,
-  ];
+  return [usualCause("memory-kill", { subject: names, victim, boxes: names })];
 }
 
-function maxmemoryRisk({ boxes }: MemoryPlan): string[] {
+function maxmemoryRisk({ boxes }: MemoryPlan): Cause[] {
   const stretched = boxes.filter(({ isStretched, copies }) => isStretched && copies.length > 0);
   if (stretched.length === 0) return [];
   const names = listed(stretched.map(({ shown }) => shown).sort());
   const fittingBytes = Math.min(...stretched.map(({ shareBytes }) => shareBytes));
   // A lower value would evict the data above it. Without any value, the site keeps that data.
   const isLossless = boxes.every(({ copies }) => copies.every(({ bytes }) => bytes < fittingBytes));
-  const orLower = isLossless ? `, or lower it to ${maxmemoryText(fittingBytes)}` : "";
-  return [`maxmemory does not fit the memory of ${names}; remove that setting${orLower}`];
+  const lower = isLossless
+    ? [remedy("lower-site-limit", { size: maxmemoryText(fittingBytes) })]
+    : [];
+  return [cause("limit-too-high", { subject: names }, remedy("remove-site-limit"), ...lower)];
 }
 
 /** Names the boxes that cannot hold a copy which they have, or which the site needs them to take. */
-function sizeRisks(survey: Survey, plan: MemoryPlan): string[] {
+function sizeRisks(survey: Survey, plan: MemoryPlan): Cause[] {
   const members = staying(survey);
   const { shards, replicas } = sizeOf(survey.site.shape, members);
   // An extra replica is no substitute, because it gives way as the data grows.
@@ -84,16 +89,21 @@ function sizeRisks(survey: Survey, plan: MemoryPlan): string[] {
     const size = megabytes(shardBytes, "rounded up");
     if (isNew ? !box.hasRoomForNewShard(shardBytes) : !box.isLargeEnough(shardBytes)) {
       const most = megabytes(box.copyBytesMax, "rounded down");
-      return `${box.shown} has too little memory for a shard of ${size}; give it more memory, or delete keys until each shard is below ${most}`;
+      return cause(
+        "box-too-small",
+        { subject: box.shown, size },
+        remedy("give-memory", { boxes: "it" }),
+        remedy("shrink-shards", { size: most }),
+      );
     }
     const isBusy = host.report.absent.length > 0 || host.report.memory?.kill !== undefined;
     if (isBusy || missing.every((bytes) => box.hasFreeMemoryFor(bytes))) return [];
-    return `${box.shown} has too little memory free for a shard of ${size}; stop other programs there, or delete keys`;
+    return usualCause("box-crowded", { subject: box.shown, size });
   });
 }
 
 /** Explains why the boxes that work do not stand in for one that is missing. */
-function extraReplicaRisk(survey: Survey, plan: MemoryPlan): string[] {
+function extraReplicaRisk(survey: Survey, plan: MemoryPlan): Cause[] {
   const hosts = survey.boxes.filter(({ member }) => !member.isWitness);
   const owners = unprotectedOwners(survey).filter((owner) => {
     const candidates = hosts
@@ -106,9 +116,7 @@ function extraReplicaRisk(survey: Survey, plan: MemoryPlan): string[] {
   });
   if (owners.length === 0) return [];
   const names = listed(owners.map(({ shown }) => shown).sort());
-  return [
-    `no extra replica of ${names} is kept, because that would leave too little memory for writes`,
-  ];
+  return [usualCause("no-extra-replica", { subject: names })];
 }
 
 function unprotectedOwners(survey: Survey): BoxNode[] {

@@ -4,9 +4,11 @@
  */
 
 import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
+import type { Silence } from "../health/box-phrases.ts";
+import type { Cause } from "../health/cause.ts";
+import type { Health } from "../health/site.ts";
 import type { ComparisonReport } from "../resp/comparison-info.ts";
 import type { DurableFacts } from "../resp/durable-info.ts";
-import type { Health } from "../resp/keeper-info.ts";
 import { type NodeLine, type SlotRange, slotSignature } from "../resp/node-lines.ts";
 import type { SiteFacts } from "../resp/site-orders.ts";
 import type { UplinkStanding } from "../resp/uplink-info.ts";
@@ -59,7 +61,10 @@ export interface FormerBox {
 export type DurableReport = Pick<
   DurableFacts,
   "state" | "memberIds" | "currentIds" | "trouble" | "waitUs" | "hasFreshReads"
->;
+> & {
+  /** Releases before 0.5.0 send only `trouble`. */
+  readonly causes?: readonly Cause[] | undefined;
+};
 
 /** The state of a node, mostly taken from its reply to INFO. */
 export interface NodeFigures {
@@ -82,7 +87,9 @@ export interface NodeFigures {
   readonly offset?: number | undefined;
   /** True while the node is receiving a full synchronization from its primary. */
   readonly isTransferring?: boolean | undefined;
-  /** A problem that concerns only this node, as a phrase to print after the node's name. */
+  /** The problems that concern only this node. Their subjects are empty. */
+  readonly causes?: readonly Cause[] | undefined;
+  /** The first of them as a phrase to print after the node's name, which is all that releases before 0.5.0 know. */
   readonly warning?: string | undefined;
   /**
    * A status phrase about the node's hidden time series samples. They may be hidden on purpose, so they do not affect
@@ -331,7 +338,7 @@ export type Answer =
   | {
       readonly contact: string;
       /** Why the box gave no answer, as a phrase to print after its name, such as "refuses the connection". */
-      readonly silence: string;
+      readonly silence: Silence;
     };
 
 /**

@@ -5,6 +5,10 @@
 
 import { addressText, splitAddress } from "../base/net/address.ts";
 import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
+import { type Absence, absenceCause, mismatches, silences } from "../health/box-phrases.ts";
+import { type Cause, cause, causeText, usualCause } from "../health/cause.ts";
+import { causesIn } from "../health/earlier-site.ts";
+import { type Remedy, remedy } from "../health/remedy.ts";
 import type { SlotRange } from "../resp/node-lines.ts";
 import type { SiteOrders } from "../resp/site-orders.ts";
 import type { BoxLine } from "./effects.ts";
@@ -30,7 +34,7 @@ export interface Box {
 export interface SilentBox {
   readonly member: Member;
   readonly shown: string;
-  readonly silence: string;
+  readonly silence: Absence;
   /** The replacement of this unreachable box, if a box with an empty disk has joined under the same name. */
   readonly successor: Box | undefined;
 }
@@ -367,23 +371,29 @@ export class Survey {
     });
   }
 
-  /** Returns the nodes' warnings, each prefixed with the name of its node. */
-  nodeWarnings(): string[] {
-    return this.nodes.flatMap(({ shown, warning }) => (warning ? `${shown} ${warning}` : []));
+  /** Returns the problems that the boxes have found on single nodes. */
+  nodeCauses(): Cause[] {
+    return this.nodes.flatMap(({ shown, causes, warning }) => {
+      if (causes?.length) return causes.map((each) => ({ ...each, subject: shown }));
+      return warning ? causesIn(`${shown} ${warning}`) : [];
+    });
   }
 
-  /**
-   * Returns a phrase for each missing box and node that says what is wrong with it. If `isCounted` is set and a box is
-   * missing, a count such as "2 of 3 boxes" comes first.
-   */
-  absences(isCounted = true): string[] {
-    const boxes = [
-      ...this.awaited.map(({ shown, silence }) => `${shown} ${silence}`),
-      ...this.emptySeats.map((name) => `${shortName(name, this.own.port)} has not joined yet`),
+  /** Returns a cause for each missing box and node. */
+  absenceCauses(): Cause[] {
+    const seats = this.emptySeats.map((name) => shortName(name, this.own.port));
+    return [
+      ...this.awaited.map(({ shown, silence }) => absenceCause(shown, silence)),
+      ...seats.map((subject) => usualCause("box-awaited", { subject })),
+      ...this.absentNodes.map(missingNodeCause),
     ];
-    const nodes = this.absentNodes.map((node) => `node ${node.shown} ${absenceText(node)}`);
-    const count = `${this.boxes.length} of ${this.boxes.length + boxes.length} boxes`;
-    return [...(isCounted && boxes.length > 0 ? [count] : []), ...boxes, ...nodes];
+  }
+
+  /** Describes each missing box and node. If a box is missing, a count such as "2 of 3 boxes" comes first. */
+  absences(): string[] {
+    const missingCount = this.awaited.length + this.emptySeats.length;
+    const count = `${this.boxes.length} of ${this.boxes.length + missingCount} boxes`;
+    return [...(missingCount > 0 ? [count] : []), ...this.absenceCauses().map(causeText)];
   }
 }
 
@@ -391,21 +401,23 @@ function sentinelText({ sentinelName }: BoxReport): string {
   return sentinelName ? `a Sentinel port for the name ${sentinelName}` : "no Sentinel port";
 }
 
-const absenceTexts = { starting: "is starting", loading: "is loading its data", down: "is down" };
-
-function absenceText({ reason, damage, isStarved }: AbsentNode): string {
-  if (damage !== undefined) return "has damaged files";
-  return isStarved ? "is down until its box has memory for it" : absenceTexts[reason];
+/** Damaged files get no remedy here, because the keeper replaces them by itself unless they may be the last copy. */
+function missingNodeCause({ shown: subject, reason, damage, isStarved }: MissingNode): Cause {
+  if (damage !== undefined) return cause("node-damaged", { subject });
+  return usualCause(isStarved ? "node-starved" : (`node-${reason}` as const), { subject });
 }
 
-function silenceOf(answer: Answer | undefined, site: Site): string {
-  if (answer === undefined) return "does not answer";
+export function repairOf({ box, damage }: MissingNode): Remedy<"examine-files">[] {
+  return damage ? [remedy("examine-files", { box: box.shown, command: damage.command })] : [];
+}
+
+function silenceOf(answer: Answer | undefined, site: Site): Absence {
+  if (answer === undefined) return silences.mute;
   if ("silence" in answer) return answer.silence;
   const other = answer.report.site;
-  if (site.isDurable && answer.report.wantsDurable === undefined)
-    return "runs a release without the durable mode, and cannot join";
-  if (other === undefined) return "has come back with an empty disk";
-  return other.id === site.id ? "is now the address of a different box" : "belongs to another site";
+  if (site.isDurable && answer.report.wantsDurable === undefined) return mismatches.notDurable;
+  if (other === undefined) return mismatches.emptied;
+  return other.id === site.id ? mismatches.otherBox : mismatches.otherSite;
 }
 
 function nodeName({ member }: Box, port: number): string {

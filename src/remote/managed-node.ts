@@ -4,9 +4,9 @@
  */
 
 import type { BuiltInModule } from "../base/redis/built-in-modules.ts";
+import type { KeeperState } from "../health/site.ts";
 import type { DurableFacts } from "../resp/durable-info.ts";
 import { infoNumber } from "../resp/info-fields.ts";
-import type { KeeperState } from "../resp/keeper-info.ts";
 import { type NodeLine, rangesText, type SlotRange } from "../resp/node-lines.ts";
 import type { ServerConnection } from "./connection.ts";
 

@@ -1,4 +1,5 @@
 /** Formats and parses the INFO fields that report whether a primary and its replicas have the same data. */
+import { type Cause, usualCause } from "../health/cause.ts";
 import { infoNumber, infoText } from "./info-fields.ts";
 
 export interface ComparisonStanding {
@@ -50,15 +51,14 @@ export function readComparison(info: string): ComparisonStanding | undefined {
   };
 }
 
-/** Returns a clause that follows the name of a primary, if its shard is at risk. */
-export function comparisonWarning(standing: ComparisonStanding | undefined): string | undefined {
+/** Returns why the primary's shard is at risk, if it is. The caller adds the primary's name as the subject. */
+export function comparisonCause(standing: ComparisonStanding | undefined): Cause | undefined {
   if (standing?.differingCount) {
-    return standing.repairedId === undefined
-      ? "and its replicas do not all have the same data; run atoll verify"
-      : "has sent a new copy to a replica whose data differed, and will compare it again";
+    const code = standing.repairedId === undefined ? "copies-differ" : "copy-replaced";
+    return usualCause(code, { subject: "" });
   }
   if (!standing?.isOverdue) return undefined;
-  return `could not compare its data with its replicas for two days, because ${standing.failure}`;
+  return usualCause("comparison-overdue", { subject: "", failure: standing.failure ?? "" });
 }
 
 /** What a status needs to know about a primary. */

@@ -1,5 +1,8 @@
 /** The fields of INFO CLUSTER about the durable mode. docs/reference/durable.md explains each. */
 
+import type { Cause } from "../health/cause.ts";
+import { causesIn } from "../health/earlier-site.ts";
+import { decodeCauses } from "../health/wire.ts";
 import { infoNumber, infoText } from "./info-fields.ts";
 import { unescaped } from "./keeper-info.ts";
 
@@ -14,7 +17,9 @@ export interface DurableFacts {
   /** The nodes whose majority counts. On the primary: those of them whose disks have all but the last two seconds. */
   readonly memberIds: readonly string[];
   readonly currentIds: readonly string[];
-  /** Why no write is confirmed, as far as this node knows; else "". */
+  /** Why no write is confirmed, as far as this node knows. */
+  readonly causes: readonly Cause[];
+  /** Those causes as a sentence, or "". */
   readonly trouble: string;
   /** The mean wait of a reply in the last two seconds; 0 if none has waited. */
   readonly waitUs: number;
@@ -34,13 +39,15 @@ export function readDurableFacts(info: string): DurableFacts | undefined {
   const number = (name: string): number => infoNumber(info, `cluster_durable_${name}`) ?? 0;
   const state = durableStates.find((each) => each === text("state"));
   if (state === undefined) return undefined;
+  const trouble = unescaped(text("trouble"));
   return {
     state,
     term: number("term"),
     hasFreshReads: text("reads") === "" ? undefined : text("reads") === "fresh",
     memberIds: text("members").match(/\w+/g) ?? [],
     currentIds: text("current").match(/\w+/g) ?? [],
-    trouble: unescaped(text("trouble")),
+    causes: decodeCauses(text("causes")) ?? causesIn(trouble),
+    trouble,
     waitUs: number("wait_usec"),
     waits: number("waits"),
     waitedUs: number("waited_usec"),

@@ -1,5 +1,7 @@
 /** Formats and parses the INFO fields that report a node's integrity check of its own files. */
+
 import { printable } from "../base/text/printable.ts";
+import { type Cause, usualCause } from "../health/cause.ts";
 import { infoNumber, infoText } from "./info-fields.ts";
 
 export interface FileCheckStanding {
@@ -49,11 +51,8 @@ export function readFileCheck(info: string): FileCheckStanding | undefined {
 
 export const DAMAGES_FILES = "has a disk that keeps damaging files, and should be replaced";
 
-/** Returns a clause that follows the name of a node, if its files put the site at risk. */
-export function fileCheckWarning(standing: FileCheckStanding | undefined): string | undefined {
-  if (standing?.damagedFiles)
-    return "has a damaged file that is not repaired yet; run atoll verify";
-  return standing?.isOverdue
-    ? "could not check its files for two weeks; run atoll verify"
-    : undefined;
+/** Returns why the node's files put the site at risk, if they do. The caller adds the node's name as the subject. */
+export function fileCheckCause(standing: FileCheckStanding | undefined): Cause | undefined {
+  if (standing?.damagedFiles) return usualCause("file-damaged", { subject: "" });
+  return standing?.isOverdue ? usualCause("file-check-overdue", { subject: "" }) : undefined;
 }

@@ -2,7 +2,7 @@
  * The format of a node's recorded metrics and events, which `HISTORY` returns as MessagePack. Later releases may add
  * fields, metric series and event kinds.
  */
-import type { KeeperState } from "./keeper-info.ts";
+import type { KeeperState } from "../health/site.ts";
 
 /** Of each step the highest value is kept. `lagBytes` is that of the slowest replica. */
 export const levelNames = [

@@ -3,8 +3,10 @@
  * shared configuration.
  */
 
+import { type BackupStanding, type Health, healthLevels } from "../health/site.ts";
+import { encodeCauses } from "../health/wire.ts";
 import { infoNumber, infoText } from "./info-fields.ts";
-import { type BackupStanding, type Health, healthLevels, readBackup } from "./keeper-info.ts";
+import { readBackup, readHealth } from "./keeper-info.ts";
 import { type NodePorts, readNodePorts, textOfNodePorts } from "./node-ports.ts";
 import { type LimitFacts, readLimitFacts } from "./site-memory.ts";
 
@@ -69,7 +71,10 @@ export function wordsOfOrders({
   ...rest
 }: SiteOrders): string[] {
   const values = {
-    ...health,
+    level: health.level,
+    reason: health.reason,
+    causes: encodeCauses(health.causes),
+    notes: health.notes && encodeCauses(health.notes),
     voterIds: voterIds?.join(),
     isUnfit,
     ...rest,
@@ -78,6 +83,7 @@ export function wordsOfOrders({
     backup_age_seconds: backup?.ageSeconds,
     backup_number: backup?.number,
     backup_note: backup?.note,
+    backup_failure: backup?.failure,
   };
   return Object.entries(values).flatMap(([name, value]) =>
     value === undefined ? [] : [name, String(value)],
@@ -110,7 +116,7 @@ export function ordersOfWords(words: readonly string[]): SiteOrders | undefined 
   );
   if (level === undefined || words.length % 2 !== 0 || !areNumbers) return undefined;
   return {
-    health: { level, reason: values.get("reason") ?? "" },
+    health: readHealth(level, values.get("reason") ?? "", (name) => values.get(name)),
     voterIds: values.get("voterIds")?.split(","),
     isUnfit: values.get("isUnfit") === "true",
     ip: values.get("ip"),

@@ -1,6 +1,8 @@
 /** Listens on the box port, and answers the boxes that call. */
+
 import type { Socket } from "bun";
 import { SendQueue } from "../../base/bytes/send-queue.ts";
+import { type Silence, silences } from "../../health/box-phrases.ts";
 import { type Listening, listenOnAll } from "../../io/net/listen.ts";
 import { readWaiting, wakeAtBytes } from "../../io/net/low-water.ts";
 import { descriptorOf, isDisconnected, throwIfBug } from "../../io/net/socket.ts";
@@ -10,7 +12,7 @@ import { BOX_PORT_DISTANCE } from "../options.ts";
 import { plainIp } from "./addresses.ts";
 import { Channel } from "./channel.ts";
 import { boxCallersMax, boxReportBytesMax, boxWakeBytes } from "./limits.ts";
-import { type LinkSettings, type Silence, silences } from "./settings.ts";
+import type { LinkSettings } from "./settings.ts";
 
 interface Caller {
   readonly socket: Socket<Caller | undefined>;

@@ -8,13 +8,14 @@
  */
 
 import { tlsWriteBytesMax } from "../../base/limits.ts";
+import { type Silence, silences } from "../../health/box-phrases.ts";
 import type { BoxReport } from "../../keeper/report.ts";
 import { type Role, SealedLink, type SealFault } from "../../secret/sealed.ts";
 import { includesSecret } from "../../secret/secret.ts";
 import type { TlsSession } from "../../tls/session.ts";
 import { ReportDeltas } from "./deltas.ts";
 import { boxReportBytesMax } from "./limits.ts";
-import { type LinkSettings, type Silence, silences } from "./settings.ts";
+import type { LinkSettings } from "./settings.ts";
 
 export interface ChannelOwner {
   write(bytes: Uint8Array): void;

@@ -5,11 +5,12 @@
 
 import { backOff } from "../../base/backoff.ts";
 import { splitAddress } from "../../base/net/address.ts";
+import { type Silence, silences } from "../../health/box-phrases.ts";
 import type { Answer, BoxReport } from "../../keeper/report.ts";
 import { BOX_PORT_DISTANCE } from "../options.ts";
 import { addressesFor } from "./addresses.ts";
 import { OutgoingLink } from "./outgoing.ts";
-import { type LinkSettings, type Silence, silences } from "./settings.ts";
+import type { LinkSettings } from "./settings.ts";
 
 /** If the addresses of a name fail for different reasons, the reason that comes first in this list is reported. */
 const byWeight: readonly Silence[] = Object.values(silences);

@@ -2,12 +2,14 @@
  * An outgoing connection to one address of a box, used by `Contact`. It is built on `node:net`, because `Bun.connect`
  * cannot be cancelled.
  */
+
 import { Socket } from "node:net";
+import { type Silence, silences } from "../../health/box-phrases.ts";
 import { codeOf } from "../../io/system-error.ts";
 import type { BoxReport } from "../../keeper/report.ts";
 import { plainIp } from "./addresses.ts";
 import { Channel } from "./channel.ts";
-import { type LinkSettings, type Silence, silences } from "./settings.ts";
+import type { LinkSettings } from "./settings.ts";
 
 /**
  * A connection error counts as a refusal only within this time, because a real refusal arrives within one round trip. A

@@ -3,6 +3,7 @@
  * calls and keeps these links, so two boxes have one for each direction.
  */
 
+import { silences } from "../../health/box-phrases.ts";
 import { addressesOf } from "../../io/net/addresses.ts";
 import type { Answer, BoxReport } from "../../keeper/report.ts";
 import { SecretTls } from "../../secret/secret-tls.ts";
@@ -11,7 +12,7 @@ import { Callers } from "./callers.ts";
 import { ReportCodec } from "./codec.ts";
 import { Contact } from "./contact.ts";
 import { boxLinkTimes } from "./limits.ts";
-import { type LinkSettings, silences } from "./settings.ts";
+import type { LinkSettings } from "./settings.ts";
 
 type ForTests = "resolve" | "times";
 export type PeersOptions = Omit<LinkSettings, ForTests | "tls" | "codec"> &

@@ -8,6 +8,8 @@ import { toByteText } from "../../base/bytes/bytes.ts";
 import { PORT_MAX } from "../../base/net/ip.ts";
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { printableUnicode } from "../../base/text/printable.ts";
+import { healthLevels } from "../../health/site.ts";
+import { checkedCauses } from "../../health/wire.ts";
 import { sharedTextBytesMax } from "../../keeper/limits.ts";
 import type {
   AbsentNode,
@@ -25,7 +27,6 @@ import type { SharedReport, SharedText, TextVersion } from "../../keeper/shared-
 import type { Member, Seat, Shape, Site } from "../../keeper/site.ts";
 import type { ComparisonReport } from "../../resp/comparison-info.ts";
 import { durableStates } from "../../resp/durable-info.ts";
-import { healthLevels } from "../../resp/keeper-info.ts";
 import { refusals, type SiteFacts } from "../../resp/site-orders.ts";
 import { type UplinkStanding, uplinkStates } from "../../resp/uplink-info.ts";
 import { boxListLengthMax, boxTextLengthMax } from "./limits.ts";
@@ -57,6 +58,8 @@ const sentence = z.pipe(
   z.string(),
   z.transform((text) => printableUnicode(toByteText(text.slice(0, boxTextLengthMax)))),
 );
+
+const causes = z.optional(z.pipe(z.unknown(), z.transform(checkedCauses)));
 
 const ranges = listOf(
   z.object({ first: slot, last: slot }).check(z.refine(({ first, last }) => first <= last)),
@@ -129,6 +132,7 @@ const durable = fields<DurableReport>({
   state: z.catch(z.enum(durableStates), "waiting"),
   memberIds: listOf(word),
   currentIds: listOf(word),
+  causes,
   trouble: sentence,
   waitUs: z.number(),
   hasFreshReads: z.optional(flag),
@@ -152,6 +156,7 @@ const node = fields<NodeReport>({
   layout: z.number(),
   offset: z.optional(bytes),
   isTransferring: z.optional(flag),
+  causes,
   warning: z.optional(sentence),
   comparison: z.optional(
     fields<ComparisonReport>({

@@ -3,7 +3,6 @@
  */
 
 import type { BoxReport } from "../../keeper/report.ts";
-import { faultTexts } from "../../secret/sealed.ts";
 import type { Secrets } from "../../secret/secret.ts";
 import type { SecretTls } from "../../secret/secret-tls.ts";
 import type { ReportCodec } from "./codec.ts";
@@ -36,21 +35,3 @@ export interface LinkSettings {
   readonly resolve: (host: string) => Promise<readonly string[]>;
   readonly times: typeof boxLinkTimes;
 }
-
-/**
- * The reasons why a box gives no answer, as phrases to print after its name. They are ordered from the most to the
- * least informative.
- */
-export const silences = {
-  otherSecret: faultTexts["wrong-secret"],
-  unreadable: "sends a report that this version of Atoll cannot read",
-  noTls: "has a release without TLS, and this site is encrypted",
-  altered: faultTexts.altered,
-  stranger: "is not an Atoll box",
-  refused: "refuses the connection",
-  mute: "does not answer",
-  unreachable: "cannot be reached",
-  unresolved: "cannot be resolved",
-} as const;
-
-export type Silence = (typeof silences)[keyof typeof silences];

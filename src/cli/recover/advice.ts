@@ -128,7 +128,11 @@ export function forRemainder(situation: Situation): string {
     if (unasked?.problem) return forUnasked(nodeName(situation, unasked), unasked.problem.text);
     return "Remove the cause that is named above. Giving up data would not help. The manual's page on troubleshooting explains each reason.";
   }
-  if (fleet.nodes.some(({ facts }) => facts?.durable?.trouble.includes("waits for two replicas")))
+  if (
+    fleet.nodes.some(({ facts }) =>
+      facts?.durable?.causes.some(({ code }) => code === "durable-joining"),
+    )
+  )
     return "Start two empty nodes with cluster-durable yes and appendonly yes, and add each with atoll cluster add-node --replica.";
   const missing = missingNodes(fleet).filter(({ problem }) => problem?.code === "silent");
   // For lost primaries and voters, the judge's advice is to run this command.

@@ -2,6 +2,7 @@
  * Collects the current state (`Situation`) for `atoll recover`. It queries the nodes and, when run on a box, also that
  * box's control socket.
  */
+
 import { type Address, addressText, isIpAddress, splitAddress } from "../../base/net/address.ts";
 import { isLoopback, normalIp } from "../../base/net/ip.ts";
 import { askBox } from "../../box/control-socket.ts";
@@ -13,10 +14,11 @@ import { askServer, askSetting, type Source } from "../../deployment/collect/sou
 import type { Fleet, FleetNode } from "../../deployment/fleet.ts";
 import { judge, judgeUnasked } from "../../deployment/judge.ts";
 import { isProblem } from "../../deployment/problem.ts";
+import { withCauses } from "../../health/earlier-site.ts";
+import type { Health } from "../../health/site.ts";
 import { RemoteSource } from "../../remote/deployment.ts";
 import type { Access } from "../../remote/login.ts";
 import { readComparison } from "../../resp/comparison-info.ts";
-import type { Health } from "../../resp/keeper-info.ts";
 import { recordsIn } from "../../resp/reply.ts";
 import { type SiteAccess, siteEntries } from "../status/site-nodes.ts";
 import {
@@ -37,7 +39,10 @@ const NODE_TIMEOUT_MS = 15_000;
 
 const noNodes: Fleet = { kind: "cluster", nowMs: 0, nodes: [], groups: [], missingRight: null };
 
-type State = Pick<Situation, "fleet" | "health" | "advice" | "site">;
+type State = Pick<Situation, "fleet" | "health" | "advice" | "site"> & {
+  /** Identifies what is wrong, without the sizes and ages that may change all the time. */
+  readonly troubles: readonly string[];
+};
 
 export class Observer {
   private steady: { readonly presence: string; readonly sinceMs: number } | undefined;
@@ -49,7 +54,7 @@ export class Observer {
   async look(): Promise<Situation> {
     const { target } = this;
     await using source = new RemoteSource({ ...target.login, timeoutMs: TIMEOUT_MS });
-    const state =
+    const { troubles, ...state } =
       target.kind === "box"
         ? await siteState(source, target.directory, target.host)
         : judgedState(await firstFleet(source, [addressText(target.address)]));
@@ -63,15 +68,14 @@ export class Observer {
       ...state,
       nodeTimeoutMs: Number(timeout) || NODE_TIMEOUT_MS,
       steadyMs: this.steadyMs(state.fleet),
-      verdictMs: this.verdictMs(state.health),
+      verdictMs: this.verdictMs(state.health, troubles),
       lastOffsets: await lastOffsets(source, lostPrimaries(state.fleet).length > 0 ? present : []),
       differences: differences.filter((difference) => difference !== undefined),
     };
   }
 
-  private verdictMs({ level, reason }: Health): number {
-    // A size or an age in the reason may change all the time.
-    const text = `${level} ${reason.replace(/\d+/g, "")}`;
+  private verdictMs({ level }: Health, troubles: readonly string[]): number {
+    const text = [level, ...troubles].join();
     this.verdict ??= { text, sinceMs: -Infinity };
     if (text !== this.verdict.text) this.verdict = { text, sinceMs: performance.now() };
     return performance.now() - this.verdict.sinceMs;
@@ -94,9 +98,11 @@ export class Observer {
 export function judgedState(fleet: Fleet, boxHealth?: Health): State {
   const { verdict, findings } = judge(fleet, boxHealth);
   const [worst] = findings;
+  const causes = worst?.causes ?? [];
   return {
     fleet,
-    health: { level: verdict, reason: worst?.reason ?? worst?.text ?? "" },
+    health: { level: verdict, reason: worst?.reason ?? worst?.text ?? "", causes },
+    troubles: [worst?.code ?? "", ...causes.map(({ code, subject }) => `${code} ${subject}`)],
     advice:
       findings.find(({ severity, advice }) => severity !== "remark" && advice !== "")?.advice ?? "",
   };
@@ -138,7 +144,7 @@ async function readBox(
     );
   const { shape } = file.record.site;
   return {
-    health,
+    health: withCauses(health),
     site: {
       boxes,
       outlook,

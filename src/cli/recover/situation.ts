@@ -2,11 +2,12 @@
  * `Situation`, the state of the deployment as `atoll recover` has observed it at one moment, and the functions with
  * which the planner queries it.
  */
+
 import { addressText, splitAddress } from "../../base/net/address.ts";
 import { type Fleet, type FleetNode, viewOf } from "../../deployment/fleet.ts";
+import type { Health } from "../../health/site.ts";
 import type { BoxLine, Outlook } from "../../keeper/effects.ts";
 import type { Shape } from "../../keeper/site.ts";
-import type { Health } from "../../resp/keeper-info.ts";
 
 export interface Situation {
   readonly fleet: Fleet;

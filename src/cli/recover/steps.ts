@@ -108,11 +108,11 @@ export function newerCopy(fleet: Fleet, step: Step): FleetNode | undefined {
   );
 }
 
-/** Only the members know whether a loss is needed, and whose files are the best. They say both in their trouble text. */
+/** Only the members know whether a loss is needed, and whose files are the best. */
 function durableSteps(fleet: Fleet, members: readonly FleetNode[]): Step[] {
   const primary = members.find(({ slots }) => slots.length > 0);
   const named = (primary ? [primary] : members).map(
-    ({ facts }) => /LOSE-DATA on ([^\s)]+)/.exec(facts?.durable?.trouble ?? "")?.[1],
+    ({ facts }) => facts?.durable?.causes.find(({ code }) => code === "durable-minority")?.subject,
   );
   // An idle primary reports no trouble until its replication links time out.
   const own = primary?.facts?.durable;

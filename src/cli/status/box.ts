@@ -13,16 +13,19 @@ import { collectFromAny } from "../../deployment/collect/entry.ts";
 import { lacksMajority } from "../../deployment/findings/durable.ts";
 import { correctedHealth, siteVerdict } from "../../deployment/findings/site.ts";
 import type { Fleet } from "../../deployment/fleet.ts";
-import { isRecoverable, judgeBoxAlone } from "../../deployment/judge.ts";
+import { type Judgement, judgeBoxAlone } from "../../deployment/judge.ts";
 import { isProblem } from "../../deployment/problem.ts";
+import { isRecoverable } from "../../deployment/recoverable.ts";
+import { withCauses } from "../../health/earlier-site.ts";
+import { advisesRecovery, type Health } from "../../health/site.ts";
 import type { BoxLine } from "../../keeper/effects.ts";
 import { countOf } from "../../keeper/ranges.ts";
 import { type AbsentNode, type NodeReport, reportOf } from "../../keeper/report.ts";
 import { RemoteSource } from "../../remote/deployment.ts";
-import type { Health } from "../../resp/keeper-info.ts";
 import { rangesText } from "../../resp/node-lines.ts";
 import { NodeProcess } from "../../supervisor/node.ts";
 import { reportError } from "../shared/report-error.ts";
+import { causeLines } from "./causes.ts";
 import { durableText } from "./durable.ts";
 import { type NodeRow, statusJson } from "./json.ts";
 import type { DirectoryStatus } from "./report.ts";
@@ -45,27 +48,19 @@ export async function boxStatus(
 ): Promise<DirectoryStatus | number> {
   const reply = await askBox(directory);
   if (!("state" in reply)) return statusWithoutBox(directory, reply, json);
-  const {
-    boxes,
-    outlook,
-    health: told,
-    phase,
-    pid,
-    version,
-    advice,
-    dashboard,
-    protection = [],
-  } = reply.state;
-  const needsNodes = told?.level === "down" ? json : mayLackCopies(boxes);
+  const { boxes, outlook, phase, pid, version, advice, dashboard, protection = [] } = reply.state;
+  const told = reply.state.health && withCauses(reply.state.health);
+  const needsNodes =
+    told?.level === "down" ? json || advisesRecovery(told.causes) : mayLackCopies(boxes);
   const fleet = needsNodes ? await askNodes(directory, boxes) : undefined;
   const health = fleet && told ? correctedHealth(fleet, told) : told;
   const isRunning = phase === "running";
-  const last = isRunning ? summaryOf(outlook, boxes) : `this box is ${phase}`;
+  const summary = isRunning ? summaryOf(outlook, boxes, health) : `this box is ${phase}`;
   const release = boxes.find(({ isOwn }) => isOwn)?.release ?? version;
   const isFormed = isRunning && outlook.state !== "forming";
-  const verdict = isFormed ? healthLines(health) : [];
+  const judged = isFormed ? health : undefined;
   // The command that ends an outage may need it.
-  const password = health?.level === "down" && verdict.length > 0 ? advice.slice(0, 1) : [];
+  const password = judged?.level === "down" ? advice.slice(0, 1) : [];
   const lines = boxLines(boxes, `process ${pid}, Atoll ${release}`);
   const durable = durableText(
     boxes.flatMap(({ nodes }) => nodes.map((node) => node.durable)),
@@ -74,8 +69,17 @@ export async function boxStatus(
   const mode = durable === undefined ? [] : [`Durable writes   ${durable}`];
   // A box of release 0.1.0 gives no verdict.
   const isGood = strict ? health?.level === "healthy" : health?.level !== "down";
-  const text = [...lines, ...dashboard, ...protection, ...mode, ...password, ...verdict, last];
-  const document = isFormed && health ? siteJson(boxes, health, fleet) : boxJson(boxes, last);
+  const text = [
+    ...lines,
+    ...dashboard,
+    ...protection,
+    ...mode,
+    ...password,
+    ...causeLines(judged?.causes, judged?.notes),
+    summary,
+    judged ? siteLine(judged) : boxLine(boxes),
+  ];
+  const document = judged ? siteJson(boxes, judged, fleet) : boxJson(boxes, summary);
   return { lines: json ? [document] : text, isGood: isFormed && isWell(boxes) && isGood };
 }
 
@@ -95,22 +99,40 @@ async function askNodes(directory: string, boxes: readonly BoxLine[]): Promise<F
   return isProblem(state) ? undefined : state;
 }
 
+function siteLine(health: Health): string {
+  return (
+    healthLines(health)[0] ??
+    "healthy: the site accepts writes, and would survive the loss of any one box"
+  );
+}
+
 function siteJson(boxes: readonly BoxLine[], health: Health, fleet: Fleet | undefined): string {
   const nodes = nodeRows(boxes);
   const troubled = nodes.filter(({ problem }) => problem !== null).map(({ address }) => address);
+  const findings = siteVerdict(health, troubled);
   return statusJson({
     verdict: health.level,
     deployment: "site",
-    recoverable: fleet !== undefined && isRecoverable(fleet, health.level),
-    findings: siteVerdict(health, troubled),
+    recoverable: isRecoverable(fleet, health.level, findings),
+    findings,
+    notes: health.notes,
     nodes,
   });
 }
 
 /** For a box that has no verdict of its keeper. */
-function boxJson(boxes: readonly BoxLine[], state: string): string {
+function judgeBox(boxes: readonly BoxLine[], state: string): Judgement {
   const hasServingNode = boxes.some(({ nodes }) => nodes.some(({ isOk }) => isOk));
-  const { verdict, findings } = judgeBoxAlone(state, hasServingNode);
+  return judgeBoxAlone(state, hasServingNode);
+}
+
+function boxLine(boxes: readonly BoxLine[]): string {
+  const { verdict } = judgeBox(boxes, "");
+  return `${verdict.replace("-", " ")}: this box cannot assess the site's health; other boxes may be serving clients`;
+}
+
+function boxJson(boxes: readonly BoxLine[], state: string): string {
+  const { verdict, findings } = judgeBox(boxes, state);
   return statusJson({
     verdict,
     deployment: "site",
@@ -227,7 +249,7 @@ async function statusWithoutBox(
   const { id, site, hasEnded } = file.record;
   if (hasEnded) {
     const reason = endedText(directory);
-    return { lines: [json ? boxJson([], reason) : reason], isGood: false };
+    return { lines: json ? [boxJson([], reason)] : [reason, boxLine([])], isGood: false };
   }
   const nodes: NodeReport[] = [];
   const absent: AbsentNode[] = [];
@@ -252,6 +274,7 @@ async function statusWithoutBox(
     ...boxLines(boxes, isDown ? "not running" : "no reply"),
     `${problem.charAt(0).toUpperCase()}${problem.slice(1)}.`,
     ...(isDown ? [`To start it, run: ${startCommand(directory, file)}`] : []),
+    boxLine(boxes),
   ];
   return { lines: json ? [boxJson(boxes, problem)] : lines, isGood: false };
 }

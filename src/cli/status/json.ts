@@ -1,10 +1,13 @@
 /** The output of `atoll status --json`. Programs read it, so fields may only be added. docs/reference/status.md describes them. */
+
 import type { SlotRanges } from "../../deployment/fleet.ts";
 import type { Judgement } from "../../deployment/judge.ts";
+import { type Cause, shownCause } from "../../health/cause.ts";
 
 export interface StatusDocument extends Judgement {
   readonly deployment: "server" | "replication" | "sentinel" | "cluster" | "site" | null;
   readonly recoverable: boolean;
+  readonly notes?: readonly Cause[] | undefined;
   readonly nodes: readonly NodeRow[];
 }
 
@@ -29,8 +32,10 @@ export function statusJson(document: StatusDocument): string {
     advice,
     nodes,
   }));
+  const causes = document.findings.flatMap(({ causes = [] }) => causes.map(shownCause));
+  const notes = (document.notes ?? []).map(shownCause);
   // A terminal would obey these control characters, which JSON leaves as they are.
-  return JSON.stringify({ ...document, findings }).replace(
+  return JSON.stringify({ ...document, findings, causes, notes }).replace(
     /[\x7f-\x9f]/g,
     (found) => `\\u00${found.charCodeAt(0).toString(16)}`,
   );

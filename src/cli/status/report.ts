@@ -10,17 +10,13 @@ import {
   roleOf,
   slotCountOf,
 } from "../../deployment/fleet.ts";
-import {
-  isRecoverable,
-  type Judgement,
-  judge,
-  judgeUnasked,
-  reassuranceOf,
-} from "../../deployment/judge.ts";
+import { type Judgement, judge, judgeUnasked, reassuranceOf } from "../../deployment/judge.ts";
 import { keepingOf } from "../../deployment/keeper.ts";
 import { isProblem, type Problem } from "../../deployment/problem.ts";
+import { isRecoverable } from "../../deployment/recoverable.ts";
 import { fullnessText } from "../../resp/site-memory.ts";
 import { oneLine } from "../../terminal/visible.ts";
+import { causeLines } from "./causes.ts";
 import { type StatusDocument, statusJson } from "./json.ts";
 
 /** What `atoll status --dir` has found. */
@@ -61,7 +57,8 @@ export function reportJson({ verdict, findings, fleet }: Report): string {
   return statusJson({
     verdict,
     deployment: fleet === undefined ? null : kindOf(fleet),
-    recoverable: fleet !== undefined && isRecoverable(fleet, verdict),
+    recoverable: isRecoverable(fleet, verdict, findings),
+    notes: fleet && keepingOf(fleet)?.health?.notes,
     findings,
     nodes: (fleet?.nodes ?? []).map((node) => ({
       address: node.address,
@@ -95,7 +92,8 @@ export function reportLines({ verdict, findings, fleet }: Report): string[] {
         `${headings[severity]}: ${text}`,
         ...(advice === "" ? [] : [`  ${advice}`]),
       ]),
-    fleet && isRecoverable(fleet, verdict) ? [recoveryText(fleet)] : [],
+    causeLines(worst?.causes, fleet && keepingOf(fleet)?.health?.notes),
+    fleet && isRecoverable(fleet, verdict, findings) ? [recoveryText(fleet)] : [],
   ];
   const lines = paragraphs.flatMap((each) => (each.length === 0 ? [] : [...each, ""]));
   return [...lines, `${verdict.replace("-", " ")}: ${why}`].map(oneLine);

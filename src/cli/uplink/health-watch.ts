@@ -2,11 +2,12 @@
  * Implements `--send-health`: periodically checks the health of the uplink's own site, as `atoll status HOST:PORT`
  * does, and caches the verdict for the status record.
  */
+
 import { atollVersion } from "../../base/version.ts";
 import { keepingOf } from "../../deployment/keeper.ts";
 import { isProblem } from "../../deployment/problem.ts";
-import { keeperReasonCodes } from "../../deployment/sites/reasons.ts";
 import { causesMax, type SiteHealth } from "../../deployment/sites/record.ts";
+import { groupOf } from "../../health/cause.ts";
 import type { DeploymentAccess } from "../../remote/deployment.ts";
 import type { Servers } from "./servers.ts";
 
@@ -69,7 +70,7 @@ export async function judgeOwnSite(
   const { verdict, findings } = isProblem(fleet) ? judgeUnasked("", fleet) : judge(fleet);
   const causes = findings
     .filter(({ severity }) => verdict !== "healthy" && severity !== "remark")
-    .flatMap(({ code, reason }) => (reason === undefined ? code : keeperReasonCodes(reason)));
+    .flatMap(({ code, causes }) => causes?.map(groupOf) ?? code);
   return {
     verdict,
     causes: [...new Set(causes)].slice(0, causesMax),

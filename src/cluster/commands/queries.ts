@@ -1,6 +1,7 @@
 /** The data for the CLUSTER subcommands that only read state, in the order of Redis 7.0's replies. */
 
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
+import type { Cause } from "../../health/cause.ts";
 import type { SiteFacts } from "../../resp/site-orders.ts";
 import {
   MESSAGE_TYPE_LABELS,
@@ -144,7 +145,7 @@ export class ClusterQueries {
     return this.context.state.nodeList.map(({ flags, link }) => (link ? flags : ~flags)).join();
   }
 
-  get durableTrouble(): string {
+  get durableTrouble(): Cause | undefined {
     return troubleOf(this.context.state);
   }
 

@@ -2,6 +2,7 @@
 
 import { addressText } from "../../base/net/address.ts";
 import { majorityOf } from "../../base/redis/votes.ts";
+import { type Cause, usualCause } from "../../health/cause.ts";
 import { NodeFlag } from "../bus/message.ts";
 import { isReachable } from "../failover/voters.ts";
 import type { ClusterNode, ClusterState } from "../state.ts";
@@ -9,43 +10,39 @@ import type { DurableCore } from "./core.ts";
 import { hasMoreData } from "./rules.ts";
 import { canLead, isStarting, type Status } from "./status.ts";
 
-/** Returns the reason why the shard cannot confirm writes, or "" if this node knows of none. */
-export function troubleOf(state: ClusterState): string {
-  if (state.durable === null) return "";
+/** Returns the reason why the shard cannot confirm writes, or undefined if this node knows of none. */
+export function troubleOf(state: ClusterState): Cause | undefined {
+  if (state.durable === null) return undefined;
   const { core, service } = state.durable;
   const { myself } = state;
   const isOrphan = myself.primary !== null && !isReachable(state, myself.primary);
-  if (service === "confirming" || (service === "none" && !isOrphan)) return "";
-  if (state.size > 1) return "the cluster has several shards but durable mode supports only one";
-  if (core.memberIds.length === 0 || core.acceptsLoss)
-    return "the primary waits for two replicas to join in durable mode";
+  if (service === "confirming" || (service === "none" && !isOrphan)) return undefined;
+  if (state.size > 1) return usualCause("durable-shards", {});
+  if (core.memberIds.length === 0 || core.acceptsLoss) return usualCause("durable-joining", {});
   const copies = copiesOf(state, core);
   const needed = majorityOf(core.memberIds.length);
   if (core.isLeader && copies.length >= needed) {
     const holders = core.holders(core.commitOffset + 1);
     const late = copies.filter(({ node }) => node !== myself && !holders.includes(node.id));
     const names = late.map(({ node }) => nameOf(node)).join(" and ") || "this node";
-    return `the last writes are not on enough disks; check the disk and the replication of ${names}`;
+    return usualCause("durable-late", { subject: names, nodes: names });
   }
   const whole = copies.filter(({ status }) => status.position !== null);
-  if (copies.some(({ status }) => isStarting(status)))
-    return "a node of the shard has not loaded its data yet";
+  if (copies.some(({ status }) => isStarting(status))) return usualCause("durable-loading", {});
   const best = whole.filter((one) => !whole.some(({ status }) => hasMoreData(status, one.status)));
   const name = best[0] === undefined ? "the node with the best data" : nameOf(best[0].node);
-  // Keep the words "LOSE-DATA on". `atoll recover` parses the address after them to find the best copy, also in replies
-  // from earlier releases.
-  if (whole.length < needed)
-    return (
-      `${whole.length} of ${core.memberIds.length} nodes are up with their data, and ${needed} are needed. If the others are ` +
-      `lost for good, atoll recover (CLUSTER FAILOVER LOSE-DATA on ${name}) continues with two new nodes, and may lose confirmed writes`
-    );
+  // The subject of these causes is the node with the best data, which `atoll recover` continues with.
+  const facts = { subject: name, node: name };
+  if (whole.length < needed) {
+    const counts = { count: whole.length, total: core.memberIds.length, needed };
+    return usualCause("durable-minority", { ...facts, ...counts });
+  }
   if (best.every(({ node }) => node.isReplica && node.is(NodeFlag.noFailover)))
-    return `${name} has the last writes, but cluster-replica-no-failover keeps it from taking over; send it CLUSTER FAILOVER FORCE`;
-  if (!best.some(({ status }) => canLead(status)))
-    return `${name} has the newest data in its files, but has not loaded it; restart it, or wait for the other nodes`;
+    return usualCause("durable-barred", facts);
+  if (!best.some(({ status }) => canLead(status))) return usualCause("durable-unloaded", facts);
   if (isOrphan && best[0]?.status.position?.term === 0)
-    return `the primary has failed before its first durable write; if no replica takes over, send CLUSTER FAILOVER FORCE to ${name}`;
-  return "the nodes are electing the one with the latest writes as their leader";
+    return usualCause("durable-unwritten", facts);
+  return usualCause("durable-electing", {});
 }
 
 /** Returns the address of a reachable member that has writes which this node may lack, if there is one. */

@@ -3,9 +3,11 @@
 import { keeperTextBytesMax } from "../../base/limits.ts";
 import { addressText } from "../../base/net/address.ts";
 import { printableUnicode } from "../../base/text/printable.ts";
-import { comparisonWarning, readComparison } from "../../resp/comparison-info.ts";
+import { diskCause } from "../../health/box-phrases.ts";
+import { clauseAfterName } from "../../health/cause.ts";
+import { comparisonCause, readComparison } from "../../resp/comparison-info.ts";
 import { readDurableFacts } from "../../resp/durable-info.ts";
-import { DAMAGES_FILES, fileCheckWarning, readFileCheck } from "../../resp/file-check-info.ts";
+import { DAMAGES_FILES, fileCheckCause, readFileCheck } from "../../resp/file-check-info.ts";
 import { infoDatabases, infoNumber, infoText } from "../../resp/info-fields.ts";
 import { type KeeperInfo, readKeeperInfo } from "../../resp/keeper-info.ts";
 import { readLimitFacts } from "../../resp/site-memory.ts";
@@ -96,9 +98,9 @@ function productOf(info: string): Pick<NodeFacts, "product" | "version"> {
 function damageOf(answer: Answer): string | undefined {
   const comparison = isReplica(answer) ? undefined : readComparison(answer.info);
   const files = readFileCheck(answer.info);
-  return (
-    comparisonWarning(comparison) ?? (files?.isDiskBad ? DAMAGES_FILES : fileCheckWarning(files))
-  );
+  const ofFiles = files?.isDiskBad ? diskCause("", DAMAGES_FILES) : fileCheckCause(files);
+  const cause = comparisonCause(comparison) ?? ofFiles;
+  return cause && clauseAfterName(cause);
 }
 
 function replicationOf(answer: Answer): ReplicationFacts {

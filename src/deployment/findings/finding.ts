@@ -4,6 +4,7 @@
  */
 
 import { listed, percentText } from "../../base/text/format.ts";
+import type { Cause } from "../../health/cause.ts";
 import { type Fleet, type FleetNode, keyCountOf, replicasOf, slotCountOf } from "../fleet.ts";
 import type { FindingCode } from "./codes.ts";
 
@@ -18,6 +19,8 @@ export interface Finding {
   readonly advice: string;
   /** Only for the verdict on a site, in place of advice. It comes from other machines, and has no markup. */
   readonly reason?: string;
+  /** The causes that the boxes or the durable nodes have reported. */
+  readonly causes?: readonly Cause[];
   /** With Sentinel: whether this prevents a failover (or makes it lose data), leaves it possible, or hides the answer. */
   readonly failover?: "prevented" | "possible" | "unknown";
   /** Addresses. */

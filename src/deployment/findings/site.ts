@@ -1,9 +1,11 @@
 /** Turns a site's health verdict into findings. The site's boxes compute that verdict, and these rules pass it on. */
 
-import type { Health } from "../../resp/keeper-info.ts";
+import { usualCause } from "../../health/cause.ts";
+import { advisesRecovery, type Health, healthFrom, withoutRecovery } from "../../health/site.ts";
 import type { Fleet } from "../fleet.ts";
 import { keepingOf } from "../keeper.ts";
-import { isolatedPrimary, isolationText } from "./durable.ts";
+import { mayServeElsewhere } from "../recoverable.ts";
+import { isolatedPrimary } from "./durable.ts";
 import { about, type Finding, isDown, isGivenUp, ownersOf } from "./finding.ts";
 import { returnOrLeave } from "./keeper.ts";
 
@@ -17,23 +19,28 @@ export function siteHealthOf(fleet: Fleet): Health | undefined {
   const keeping = keepingOf(fleet);
   if (keeping?.state !== "absent" || keeping.health?.level !== "at-risk") return keeping?.health;
   if (!fleet.cluster?.isDown && !ownersOf(fleet).some(isGivenUp)) return keeping.health;
-  return { level: "down", reason: "no box process answers, and not all slots are served" };
+  return healthFrom("down", [usualCause("boxes-absent", {})]);
 }
 
-/** The keeper believes a durable primary that reports no trouble. Asking its replicas can show that the site is down. */
+/** Corrects the keeper's verdict by what the nodes say now. */
 export function correctedHealth(fleet: Fleet, health: Health): Health {
-  const isolated = health.level === "down" ? undefined : isolatedPrimary(fleet);
+  const { level, causes } = health;
+  if (advisesRecovery(causes) && mayServeElsewhere(fleet))
+    return { ...health, ...healthFrom(level, causes.map(withoutRecovery)) };
+  // The keeper believes a durable primary that reports no trouble. Asking its replicas can show that the site is down.
+  const isolated = level === "down" ? undefined : isolatedPrimary(fleet);
   if (isolated === undefined) return health;
-  return {
-    level: "down",
-    reason: `${isolationText(isolated)}; start their boxes, or repair the network. If that is not possible, run atoll recover`,
-  };
+  const isolation = usualCause("durable-isolated", { subject: isolated.label });
+  return { ...health, ...healthFrom("down", [isolation, ...causes]) };
 }
 
 /** Returns no finding for a healthy site. */
-export function siteVerdict({ level, reason }: Health, nodes: readonly string[]): Finding[] {
+export function siteVerdict(
+  { level, reason, causes }: Health,
+  nodes: readonly string[],
+): Finding[] {
   if (level === "healthy") return [];
-  return [{ ...headlines[level], code: `site-${level}`, advice: "", reason, nodes }];
+  return [{ ...headlines[level], code: `site-${level}`, advice: "", reason, causes, nodes }];
 }
 
 export function lostNodes(fleet: Fleet): Finding[] {

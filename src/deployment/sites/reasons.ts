@@ -2,6 +2,7 @@
  * Converts a site's status messages to short codes for the centre, and converts the codes back to text for display
  * there. The full messages are not sent, because they contain the site's addresses, box names and key names.
  */
+import { siteCauses, siteGroups } from "../../health/table/site-causes.ts";
 import { isSending, type UplinkStanding } from "../../resp/uplink-info.ts";
 import { findingSummaries } from "../findings/codes.ts";
 
@@ -47,43 +48,16 @@ const uplinkReasons: readonly Reason[] = [
   ["other", /./, "see the uplink's log at the site"],
 ];
 
-/** For the reason of the keeper's verdict, which may have several parts. Each match counts. */
-const keeperReasons: readonly Reason[] = [
-  [
-    "box-missing",
-    /does not answer|refuses the connection|cannot be (?:reached|resolved)|has not joined|an empty disk|node \S+ is down|without the majority/,
-    "a box or a node does not answer",
-  ],
-  ["box-disk", /(?<!empty )\bdisk\b|cannot write|damaged files/, "a disk is full or failing"],
-  [
-    "box-memory",
-    /maxmemory|too little memory|is full, and refuses|is almost full/,
-    "a node is short of memory",
-  ],
-  ["box-clock", /\bclocks?\b/, "a clock is wrong"],
-  ["box-link", /the link between|do not reach/, "a link between boxes is broken"],
-  [
-    "few-copies",
-    /no current copy|lacks a replica|too few copies|--replicas 0/,
-    "there are too few copies",
-  ],
-  ["few-votes", /too few votes/, "the loss of a box would leave too few votes for a failover"],
-  ["box-settings", /differs from \S+ in|latest configuration/, "the nodes' settings differ"],
-  ["backup", /\bbackups?\b/, "the backups need attention"],
-];
-
 export function uplinkReasonCode(standing: UplinkStanding): string {
   if (!isSending(standing) && standing.state !== "failing") return "";
   return uplinkReasons.find(([, pattern]) => pattern.test(standing.reason))?.[0] ?? "";
 }
 
-export function keeperReasonCodes(reason: string): string[] {
-  return keeperReasons.filter(([, pattern]) => pattern.test(reason)).map(([code]) => code);
-}
-
 const texts = new Map<string, string>([
   ...Object.entries(findingSummaries),
-  ...[...uplinkReasons, ...keeperReasons].map(([code, , text]) => [code, text] as const),
+  ...Object.entries(siteGroups),
+  ...Object.entries(siteCauses).map(([code, { summary }]) => [code, summary] as const),
+  ...uplinkReasons.map(([code, , text]) => [code, text] as const),
 ]);
 
 /** The codes of later releases are shown as they are. */

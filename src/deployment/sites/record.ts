@@ -3,9 +3,10 @@
  * and a version, so an honest site cannot leak an address or a value through it, and a hostile site cannot show its own
  * text to the operator.
  */
+
 import { attempt } from "../../base/attempt.ts";
 import { dayMs } from "../../base/text/duration.ts";
-import { type Health, healthLevels } from "../../resp/keeper-info.ts";
+import { type Health, healthLevels } from "../../health/site.ts";
 import { type UplinkStanding, uplinkStates } from "../../resp/uplink-info.ts";
 
 /** The fields of the hash that a reader needs. `src/uplink/status.ts` explains them. */

@@ -11,6 +11,8 @@ export interface Row<RemedyCode extends string = string> {
 export interface ReportedRow<RemedyCode extends string = string> extends Row<RemedyCode> {
   /** The template of the clause that describes the cause. `{subject}` is the box, node or key that it concerns. */
   readonly text: string;
+  /** True if the remedies are shown on a line of their own, to keep the one-line reason of a site short. */
+  readonly isAdviceApart?: boolean;
   /** The released code under which a centre learns of this cause, if that is not the cause's own code. */
   readonly group?: string;
 }

@@ -1,8 +1,19 @@
-/** The causes that the boxes of a site find. */
-import type { ReportedRow } from "./row.ts";
-import type { siteRemedies } from "./site-remedies.ts";
+/** The causes that the boxes and nodes of a site find, and the groups in which a centre learns of them. */
+import { boxCauses } from "./box-causes.ts";
+import { nodeCauses } from "./node-causes.ts";
+import { outageCauses } from "./outage-causes.ts";
 
-export const siteCauses = {} as const satisfies Record<
-  string,
-  ReportedRow<keyof typeof siteRemedies>
->;
+export const siteCauses = { ...outageCauses, ...boxCauses, ...nodeCauses };
+
+/** The summaries of those groups that are not also the code of a finding. */
+export const siteGroups = {
+  "box-missing": "a box or a node does not answer",
+  "box-disk": "a disk is full or failing",
+  "box-memory": "a node is short of memory",
+  "box-clock": "a clock is wrong",
+  "box-link": "a link between boxes is broken",
+  "few-copies": "there are too few copies",
+  "few-votes": "the loss of a box would leave too few votes for a failover",
+  "box-settings": "the nodes' settings differ",
+  backup: "the backups need attention",
+} as const;

@@ -1,3 +1,68 @@
-/** The templates of the remedies for the causes in `site-causes.ts`. Each is a clause without a full stop. */
+/** The templates of the remedies for the causes that a site reports. Each is a clause without a full stop. */
 
-export const siteRemedies = {} as const;
+export const siteRemedies = {
+  // Boxes and links
+  "start-box": "start that box, or check its power and its network",
+  "start-founders": "start all boxes that the site is being created from",
+  "start-other-boxes": "start the other boxes, or repair the network",
+  "copy-secret": "give all boxes the same secret file",
+  "upgrade-box": "give all boxes the same release",
+  "correct-box": "check which program and which folder are in use at that address",
+  "empty-twin": "stop the box with the copied folder, and start it with an empty one",
+  "check-load": "check the load and the network of that box",
+  "check-network": "check its network",
+  "check-firewall": "check the network and the firewalls between the boxes",
+  "open-bus-ports": "if that lasts, open the bus ports (client port + 10000) between the boxes",
+  "read-box-log": "if that lasts, read the log of the box",
+  "read-node-log": "if that lasts, read the log of that node",
+  "check-replica": "check its log, and that no firewall closes that port",
+  "set-clock": "set the clock, and keep it right with NTP",
+  "new-site": "restore a backup into a new site that has replicas",
+
+  // Disks and files
+  "free-disk": "free some space there",
+  "mend-disk": "repair the disk",
+  "examine-files": "on {box}, run `{command}`",
+  "run-verify": "run `atoll verify`",
+  "finish-restore": "finish it by running `atoll restore` again",
+  "drop-restore-mark": "keep the present data, and delete the key `{key}`",
+  "restore-secret-file": "put the file back, and let the user of the box read it",
+  "renew-certificate": "renew it, and run `atoll restart`",
+  "check-backup-target": "check the target of the backups and its credentials",
+  "share-backup-access": "give that box the same key, credentials and mounts as the others",
+
+  // Lost primaries
+  "bring-primary-back": "bring it back",
+  "recover-majority": "run `atoll recover` if that is not possible",
+  "recover-promote": "`atoll recover` promotes it with the data that it has",
+  "recover-give-up": "give that data up with `atoll recover`",
+  "recover-empty":
+    "if the missing data is lost for good, `atoll recover` brings those slots back empty",
+
+  // Durable shards. The `atoll recover` of release 0.4.0 reads the address after the words "LOSE-DATA on".
+  "recover-durable":
+    "if the others are lost for good, `atoll recover` (CLUSTER FAILOVER LOSE-DATA on {node}) continues with two new nodes, and may lose confirmed writes",
+  "force-failover": "if no replica takes over, send `CLUSTER FAILOVER FORCE` to {node}",
+  "check-late-copies": "check the disk and the replication of {nodes}",
+  "restart-best-copy": "restart it, or wait for the other nodes",
+
+  // Clients and settings
+  "kill-script":
+    "stop it with `atoll cli -h {host} -p {port} SCRIPT KILL`, or with `FUNCTION KILL` if it is a function. If the script has written data, send `SHUTDOWN NOSAVE` instead: the box restarts the node",
+  "end-pause": "`atoll cli -h {host} -p {port} CLIENT UNPAUSE` ends that",
+  "bring-replica-back": "bring a replica back",
+  "change-setting": "change that setting, whose origin `atoll config get {name}` shows",
+  "align-settings": "make the boxes agree in their site.conf and their options",
+  "close-connections": "close connections that are not needed",
+  "enable-local-user": "define and enable that user in the site's configuration",
+
+  // Memory
+  "delete-keys": "delete keys",
+  "shrink-shards": "delete keys until each shard is below {size}",
+  "add-box": "add a box",
+  "give-memory": "give {boxes} more memory",
+  "stop-programs": "stop other programs there",
+  "raise-site-limit": "raise `maxmemory` to at most {size}",
+  "remove-site-limit": "remove the setting `maxmemory`",
+  "lower-site-limit": "lower `maxmemory` to {size}",
+} as const;

@@ -1,11 +1,12 @@
 /** Reads the reply to HISTORY EVENTS. It may come from any release, or from something that is not Atoll at all. */
+
 import { decode } from "@msgpack/msgpack";
 import { latin1 } from "../../base/bytes/bytes.ts";
 import { checkMessagePack } from "../../base/bytes/message-pack.ts";
 import { eventListBytesMax, historyEventsMax, keeperTextBytesMax } from "../../base/limits.ts";
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
+import { keeperStates } from "../../health/site.ts";
 import { type EventList, eventKinds, type HistoryEvent, ownName } from "../../resp/history.ts";
-import { keeperStates } from "../../resp/keeper-info.ts";
 import type { Reply } from "../../resp/reply.ts";
 
 /** An older event is a mistake, and might not even be a date. */

@@ -2,9 +2,9 @@
  * Defines Atoll's own metrics. Both `/metrics` and the list in docs/reference/metrics.md take names, types, labels and
  * descriptions from here. The metrics of a centre are defined in `sites-metrics.ts`, which is loaded only on demand.
  */
+import { backupStates, healthLevels, keeperStates } from "../../health/site.ts";
 import { diskUses } from "../../node/stats/disk-writes.ts";
 import { durableStates } from "../../resp/durable-info.ts";
-import { backupStates, healthLevels, keeperStates } from "../../resp/keeper-info.ts";
 import { uplinkStates } from "../../resp/uplink-info.ts";
 import { type AddDefinedSample, counter, type Exposition, gauge } from "./exposition.ts";
 
@@ -38,6 +38,11 @@ export const ownMetrics = {
   atoll_site_health: gauge(
     stateHelp("health of the site as this node's box sees it", healthLevels),
     "level",
+  ),
+  atoll_site_cause: gauge(
+    "1 for each cause for which the site is at risk or down, with the box or node that it concerns.",
+    "code",
+    "subject",
   ),
   atoll_keeper_state: gauge(
     `${stateHelp("state of the site's keeper", keeperStates)} Idle means that it has no step to take although the site is not healthy, and absent that the box process is silent.`,

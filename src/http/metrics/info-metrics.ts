@@ -1,18 +1,15 @@
 /** Derives Prometheus metrics from the fields of INFO, so that `/metrics` and INFO always show the same numbers. */
 
+import { toByteText } from "../../base/bytes/bytes.ts";
 import { printable } from "../../base/text/printable.ts";
+import { backupStates, healthLevels, keeperStates } from "../../health/site.ts";
+import { decodeCauses } from "../../health/wire.ts";
 import { linesOf } from "../../node/info/fields.ts";
 import { sections } from "../../node/info/sections.ts";
 import type { Node } from "../../node/node.ts";
 import { durableStates } from "../../resp/durable-info.ts";
 import { infoPairs, infoParts } from "../../resp/info-fields.ts";
-import {
-  backupStates,
-  healthLevels,
-  keeperStates,
-  readBackup,
-  unescaped,
-} from "../../resp/keeper-info.ts";
+import { readBackup, unescaped } from "../../resp/keeper-info.ts";
 import { isSending, readUplink, uplinkFigures, uplinkStates } from "../../resp/uplink-info.ts";
 import { isOwnMetric, type OwnMetricName, ownMetric, reasonLengthMax } from "./definitions.ts";
 import { counterNames, gaugeNames } from "./exporter-names.ts";
@@ -117,6 +114,12 @@ function addKeeper(output: Exposition, fields: Fields): void {
 
 function addSite(output: Exposition, fields: Fields): void {
   addState(output, "atoll_site_health", healthLevels, fields.get("cluster_site_health"));
+  const causes = decodeCauses(fields.get("cluster_site_causes")) ?? [];
+  if (causes.length === 0) return;
+  const add = ownMetric(output, "atoll_site_cause");
+  // A node may differ from the others in several settings, but a series may appear only once.
+  const distinct = new Map(causes.map((each) => [`${each.code} ${each.subject}`, each]));
+  for (const { code, subject } of distinct.values()) add(1, code, printable(toByteText(subject)));
 }
 
 /** INFO omits these fields while they are 0, but a graph should have no gaps. */
@@ -148,7 +151,7 @@ function addBackup(output: Exposition, fields: Fields): void {
   if (backup.ageSeconds !== undefined)
     ownMetric(output, "atoll_backup_age_seconds")(backup.ageSeconds);
   // The names of the backup's files are removed, because each one would create a new series.
-  const reason = / has failed: (.*)/.exec(backup.note)?.[1]?.replace(/\/\d{8,}-[^\s:]+/g, "");
+  const reason = backup.failure?.replace(/\/\d{8,}-[^\s:]+/g, "");
   if (reason !== undefined) ownMetric(output, "atoll_backup_failure")(1, reason);
 }
 

@@ -14,7 +14,8 @@ import {
 import { printable } from "../../base/text/printable.ts";
 import type { ClusterCore } from "../../cluster/core.ts";
 import type { ClusterEvent } from "../../cluster/events.ts";
-import type { BackupStanding, Health } from "../../resp/keeper-info.ts";
+import { usualCause } from "../../health/cause.ts";
+import { type BackupStanding, type Health, healthFrom } from "../../health/site.ts";
 import type { NodePorts } from "../../resp/node-ports.ts";
 import type { Refusal, SiteFacts, SiteOrders } from "../../resp/site-orders.ts";
 import type { DataNode } from "../data-node.ts";
@@ -292,7 +293,12 @@ export class SiteMember {
       told.ageSeconds === undefined ? undefined : told.ageSeconds + Math.floor(sinceMs / 1000);
     if (this.isBoxSilent && told.state === "ok")
       return { ...told, ageSeconds, state: "failing", note: "the box of this node is silent" };
-    return { ...told, ageSeconds, note: printable(told.note.slice(0, 2 * keeperTextBytesMax)) };
+    return {
+      ...told,
+      ageSeconds,
+      note: shown(told.note),
+      failure: told.failure && shown(told.failure),
+    };
   }
 
   /**
@@ -302,9 +308,9 @@ export class SiteMember {
   private get health(): Health {
     const told = this.orders?.health;
     if (told === undefined || (this.isBoxSilent && told.level === "healthy")) {
-      return { level: "at-risk", reason: "the box of this node is silent" };
+      return healthFrom("at-risk", [usualCause("own-box-silent", {})]);
     }
-    return { ...told, reason: printable(told.reason.slice(0, 2 * keeperTextBytesMax)) };
+    return { ...told, reason: shown(told.reason) };
   }
 
   get refusal(): Refusal | undefined {
@@ -323,4 +329,8 @@ function clockText(errorMs: number): string {
   if (errorMs === 0) return "The machine's clock agrees with the site's time again.";
   const distance = `${Math.round(Math.abs(errorMs) / 1000)} s ${errorMs > 0 ? "ahead of" : "behind"}`;
   return `The machine's clock is ${distance} the site's time. This node uses the site's time.`;
+}
+
+function shown(text: string): string {
+  return printable(text.slice(0, 2 * keeperTextBytesMax));
 }

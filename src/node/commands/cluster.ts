@@ -24,7 +24,7 @@ import type {
 } from "../../cluster/commands/queries.ts";
 import type { AdminReply } from "../../cluster/effects.ts";
 import type { AdminCommand } from "../../cluster/events.ts";
-import { toldStates } from "../../resp/keeper-info.ts";
+import { toldStates } from "../../health/site.ts";
 import { ordersOfWords } from "../../resp/site-orders.ts";
 import { nodesUser } from "../../secret/derived.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";

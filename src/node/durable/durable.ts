@@ -2,9 +2,11 @@
  * The entry point to durable mode on a node, in which a write is confirmed only once a majority of the shard has it on
  * disk.
  */
+
 import { Gate } from "../../../assembly/settings.ts";
 import type { Durable, Service } from "../../cluster/durable/state.ts";
 import { lagMsMax } from "../../cluster/limits.ts";
+import { type Cause, clausesOf, usualCause } from "../../health/cause.ts";
 import type { DurableFacts } from "../../resp/durable-info.ts";
 import type { DataNode } from "../data-node.ts";
 import { DurableCopy } from "./copy.ts";
@@ -13,7 +15,7 @@ import { HeldReplies } from "./held-replies.ts";
 export interface DurableModules {
   /** Returns the cluster's durable state. This is a function because CLUSTER RESET replaces the object. */
   readonly state: () => Durable;
-  readonly trouble: () => string;
+  readonly trouble: () => Cause | undefined;
   readonly step: () => void;
   readonly isSettled: () => boolean;
 }
@@ -141,7 +143,7 @@ export class DurableWrites {
     this.applyReads(service);
     if (service === this.service) return;
     if (service === "refusing" && this.service !== "none")
-      node.log.warning(`Refusing writes: ${this.trouble}.`);
+      node.log.warning(`Refusing writes: ${clausesOf(this.causes)}.`);
     this.service = service;
     // Pausing writes also stops expiry and eviction. Both calls cause the paused commands to be checked against the
     // gates again.
@@ -175,11 +177,11 @@ export class DurableWrites {
     return offset;
   }
 
-  private get trouble(): string {
+  private get causes(): Cause[] {
     const trouble = this.modules.trouble();
     const isFull = this.service !== "none" && this.node.clock.steadyMs() < this.refusals.untilMs;
-    if (trouble === "" || !isFull) return trouble;
-    return `${trouble}; the primary is rejecting connections, possibly from its replicas: check maxclients`;
+    if (trouble === undefined) return [];
+    return isFull ? [trouble, usualCause("durable-rejecting", {})] : [trouble];
   }
 
   get holdsReplies(): boolean {
@@ -203,13 +205,15 @@ export class DurableWrites {
     const [then = { ...stats, commitOffset: 0 }] = this.samples;
     const recentMs = (stats.waitedMs - then.waitedMs) / Math.max(1, stats.waits - then.waits);
     const hasBadDisk = service !== "none" && this.node.gates.has(Gate.DiskError | Gate.AofError);
+    const causes = hasBadDisk ? [usualCause("durable-disk", {})] : this.causes;
     return {
       state: hasBadDisk ? "refusing" : service,
       term: core.hardState.term,
       hasFreshReads: this.node.gates.has(Gate.FreshReads),
       memberIds: core.acceptsLoss ? [] : core.memberIds,
       currentIds: core.holders(Math.max(0, then.commitOffset)),
-      trouble: hasBadDisk ? "the primary cannot write its files" : this.trouble,
+      causes,
+      trouble: clausesOf(causes),
       waitUs: Math.round(recentMs * 1000),
       waits: stats.waits,
       waitedUs: Math.round(stats.waitedMs * 1000),

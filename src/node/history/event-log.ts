@@ -5,8 +5,8 @@ import {
   keeperPassingMs,
   slotEventsMergeMs,
 } from "../../base/limits.ts";
+import type { KeeperState } from "../../health/site.ts";
 import { type EventList, type HistoryEvent, ownName } from "../../resp/history.ts";
-import type { KeeperState } from "../../resp/keeper-info.ts";
 import type { Clock } from "../clock.ts";
 
 /**

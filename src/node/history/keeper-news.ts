@@ -1,7 +1,8 @@
 /** Stores the keeper's latest status, which the box sends to its node with CLUSTER KEEPER. */
+
 import { keeperAbsentMs, keeperTextBytesMax } from "../../base/limits.ts";
 import { printable } from "../../base/text/printable.ts";
-import type { KeeperState } from "../../resp/keeper-info.ts";
+import type { KeeperState } from "../../health/site.ts";
 import type { Clock } from "../clock.ts";
 import type { EventLog } from "./event-log.ts";
 

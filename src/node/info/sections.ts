@@ -1,4 +1,5 @@
 /** The sections of INFO. Titles, names and order of the fields follow those of redis-server. */
+
 import { Stat } from "../../../assembly/abi.ts";
 import { Redis } from "../../../assembly/settings.ts";
 import { moduleVersion } from "../../base/redis/built-in-modules.ts";
@@ -9,6 +10,7 @@ import {
   reportedVersion,
   reportsAtLeast,
 } from "../../config/reported-version.ts";
+import { encodeCauses } from "../../health/wire.ts";
 import { escapeSeparators } from "../../resp/keeper-info.ts";
 import { unusableLocalUsers } from "../access/local-users.ts";
 import type { Client } from "../clients/client.ts";
@@ -252,6 +254,8 @@ function site(node: Node): string {
   return fields`
     cluster_site_health:${facts.health.level}
     cluster_site_reason:${escapeSeparators(facts.health.reason)}
+    cluster_site_causes:${encodeCauses(facts.health.causes)}
+    cluster_site_notes:${encodeCauses(facts.health.notes ?? [])}
     cluster_site_boxes_vote:${Number(facts.doBoxesVote)}
     cluster_site_voters:${facts.voterCount}
     cluster_site_has_vote:${Number(facts.hasVote)}
@@ -278,6 +282,7 @@ function backup(node: Node): string {
     cluster_site_backup_age_seconds:${standing.ageSeconds ?? -1}
     cluster_site_backup_number:${standing.number ?? -1}
     cluster_site_backup_note:${escapeSeparators(standing.note)}
+    cluster_site_backup_failure:${escapeSeparators(standing.failure ?? "")}
   `;
 }
 
@@ -291,6 +296,7 @@ function durable(node: Node): string {
     cluster_durable_members:${facts.memberIds.join(" ")}
     cluster_durable_current:${facts.currentIds.join(" ")}
     cluster_durable_trouble:${escapeSeparators(facts.trouble)}
+    cluster_durable_causes:${encodeCauses(facts.causes)}
     cluster_durable_wait_usec:${facts.waitUs}
     cluster_durable_waits:${facts.waits}
     cluster_durable_waited_usec:${facts.waitedUs}

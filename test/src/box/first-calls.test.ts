@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { findTwin, hearMajority } from "../../../src/box/first-calls.ts";
-import { silences } from "../../../src/box/peers/settings.ts";
+import { silences } from "../../../src/health/box-phrases.ts";
 import { answer, emptyReport } from "../keeper/sites.ts";
 
 const own = emptyReport("d");

@@ -1,6 +1,7 @@
 /** Fleets for the dashboard's tests, without servers. The node with the number 2 has the port 7002. */
+
 import type { Fleet, FleetNode, NodeFacts } from "../../../src/deployment/fleet.ts";
-import type { Health, KeeperState } from "../../../src/resp/keeper-info.ts";
+import type { Health, KeeperState } from "../../../src/health/site.ts";
 
 const mebibyte = 1024 * 1024;
 

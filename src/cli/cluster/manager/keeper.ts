@@ -2,7 +2,8 @@
  * Warns the user of `atoll cluster` that the cluster is a site (`atoll up --join`), whose keeper may undo manual
  * changes.
  */
-import { readKeeperInfo, takesSteps } from "../../../resp/keeper-info.ts";
+import { takesSteps } from "../../../health/site.ts";
+import { readKeeperInfo } from "../../../resp/keeper-info.ts";
 import type { ClusterManager } from "./manager.ts";
 
 /** Call it after `load`, which has read the INFO of the first node. */

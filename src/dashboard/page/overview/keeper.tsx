@@ -1,9 +1,10 @@
 /** Shows what the site's keeper will do next or is waiting for, with a button to pause or resume it. */
+
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { isDown, namesOf } from "../../../deployment/findings/finding.ts";
 import { type Keeping, pausesKeeper, stepText } from "../../../deployment/keeper.ts";
-import type { KeeperState } from "../../../resp/keeper-info.ts";
+import type { KeeperState } from "../../../health/site.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { changeSetting } from "../data/setting.ts";
 import { useInquiry } from "../parts/asking.tsx";

@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import { percentText } from "../../../base/text/format.ts";
 import { memoryPartHigh } from "../../../deployment/findings/conditions.ts";
-import { type BackupStanding, backupText } from "../../../resp/keeper-info.ts";
+import { type BackupStanding, backupText } from "../../../health/site.ts";
 import type { Fullness } from "../../../resp/site-memory.ts";
 import { isSending, type UplinkStanding, uplinkText } from "../../../resp/uplink-info.ts";
 import { Badge, type Tone } from "../parts/parts.tsx";

@@ -5,6 +5,8 @@ import { useMemo } from "preact/hooks";
 import type { Finding } from "../../../deployment/findings/finding.ts";
 import { headlineOf, reassuranceOf } from "../../../deployment/judge.ts";
 import { keepingOf } from "../../../deployment/keeper.ts";
+import { causeWithAdvice } from "../../../health/cause.ts";
+import { adviceLines } from "../../../health/site.ts";
 import { uplinkAmong } from "../../../resp/uplink-info.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { Badge } from "../parts/parts.tsx";
@@ -26,6 +28,10 @@ export function Verdict({ findings }: { findings: readonly Finding[] }): JSX.Ele
   // A screen reader hears of another finding, but not of each new number in the same one.
   const spoken = useMemo(() => sentence, [worst?.code ?? sentence, worst?.nodes.toSorted().join()]);
   const others = findings.filter((finding) => finding !== worst);
+  const remarks = [
+    ...adviceLines(worst?.causes ?? []).map((text) => ["To do", text]),
+    ...(keeping?.health?.notes ?? []).map((note) => ["Note", causeWithAdvice(note)]),
+  ];
   return (
     <section class={`card overview-verdict ${tone}`} aria-label="Health">
       <div class="overview-lead">
@@ -46,8 +52,14 @@ export function Verdict({ findings }: { findings: readonly Finding[] }): JSX.Ele
       {keeping?.fullness && <Memory fullness={keeping.fullness} />}
       {keeping?.backup && <Backups standing={keeping.backup} />}
       {uplink && <Uplink standing={uplink} />}
-      {others.length > 0 && (
+      {others.length + remarks.length > 0 && (
         <ul class="overview-findings">
+          {remarks.map(([word, text]) => (
+            <li key={text}>
+              <Badge tone="neutral">{word}</Badge>
+              <p>{text}.</p>
+            </li>
+          ))}
           {others.map(({ code, severity, text, advice }, index) => (
             <li key={`${code} ${index}`}>
               <Badge tone={badges[severity][0]}>{badges[severity][1]}</Badge>

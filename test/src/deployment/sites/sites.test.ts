@@ -1,11 +1,11 @@
 import { expect, test } from "bun:test";
-import { silences } from "../../../../src/box/peers/settings.ts";
 import { reasons } from "../../../../src/cli/uplink/messages.ts";
 import { cells } from "../../../../src/deployment/sites/cells.ts";
 import { fairShare } from "../../../../src/deployment/sites/fair-share.ts";
 import { keeperReasonCodes, uplinkReasonCode } from "../../../../src/deployment/sites/reasons.ts";
 import { parseRecord } from "../../../../src/deployment/sites/record.ts";
 import { judgeSite, worstFirst } from "../../../../src/deployment/sites/row.ts";
+import { silences } from "../../../../src/health/box-phrases.ts";
 import { quietReport } from "../../../support/tools/site-records.ts";
 import { standingOf } from "../../../support/tools/uplink-standing.ts";
 

@@ -1,0 +1,42 @@
+/** Finds out why some slots have no primary, for the site's health and for the keeper's status. */
+import { splitAddress } from "../base/net/address.ts";
+import { type Cause, cause, usualCause } from "../health/cause.ts";
+import { remedy } from "../health/remedy.ts";
+import { rangesText } from "../resp/node-lines.ts";
+import { stallCauses } from "./durable.ts";
+import { countOf } from "./ranges.ts";
+import { repairOf, type Survey } from "./survey.ts";
+
+/** A remedy that gives up data is offered only once the problem is unlikely to resolve itself. */
+export function lossCauses(survey: Survey): Cause[] {
+  const { unserved, candidates, heir, lostOwnerIds } = survey;
+  const slots =
+    unserved.length > 3 ? `${countOf(unserved)} slots` : `the slots ${rangesText(unserved)}`;
+  // No primary is lost. Just after a slot migration, slots can seem to have no owner because the source's report is
+  // newer than the target's.
+  if (lostOwnerIds.length === 0 && survey.isComplete)
+    return [usualCause("slots-moving", { slots })];
+  if (lostOwnerIds.length > 0 && survey.unattendedIds.length === lostOwnerIds.length)
+    return [usualCause("slots-unattended", { slots })];
+  const missingCount = survey.absenceCauses().length;
+  const busy = survey.absentNodes.filter(({ isBusy }) => isBusy);
+  const [stuck] = busy;
+  // Blame a stuck script only if no other box or node is missing, so that it does not hide another cause.
+  if (stuck !== undefined && missingCount === busy.length)
+    return [usualCause("script-stuck", { subject: stuck.shown, ...splitAddress(stuck.shown) })];
+  const isMissing = missingCount > 0;
+  const best = heir ?? (isMissing ? candidates[0] : undefined);
+  const [repair] = survey.damaged.flatMap(repairOf);
+  if (best === undefined) {
+    if (repair !== undefined) return [cause("no-copy", { slots }, repair)];
+    const mayReturn = isMissing && (survey.awaited.length === 0 || !survey.isElectionOverdue);
+    return [cause("no-copy", { slots }, ...(mayReturn ? [] : [remedy("recover-empty")]))];
+  }
+  const facts = { subject: best.shown, slots };
+  if (!survey.isElectionOverdue) return [usualCause("electing", facts)];
+  if (best.durable?.memberIds.length)
+    return [usualCause("durable-headless", facts), ...stallCauses(survey, best)];
+  if (!isMissing) return [usualCause("not-elected", facts)];
+  const lossless = repair ?? remedy("bring-primary-back");
+  return [cause("newer-data-missing", facts, lossless, remedy("recover-give-up"))];
+}
