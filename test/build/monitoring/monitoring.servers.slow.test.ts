@@ -74,7 +74,11 @@ async function startBoxed() {
 }
 
 function tell(node: HttpNode, level, backup?) {
-  const orders = wordsOfOrders({ health: { level, reason: "a reason" }, isUnfit: false, backup });
+  const orders = wordsOfOrders({
+    health: { level, causes: [], reason: "a reason" },
+    isUnfit: false,
+    backup,
+  });
   return node.client.must("CLUSTER", "KEEPER", "idle", "nothing to do", ...orders);
 }
 

@@ -105,7 +105,7 @@ test(
     await deleteDownTo(site, 0.4 * SIZE * MIB);
     const [, fitting] = await untilStatus(
       site,
-      /at risk: maxmemory does not fit .* lower it to (\d+mb)/,
+      /at risk: maxmemory does not fit .* lower maxmemory to (\d+mb)/,
     );
     await large.must("config", "set", "maxmemory", fitting);
     await site.untilHealthy();

@@ -187,7 +187,7 @@ const sabotages: readonly (readonly [string, story: string, breach: RegExp, Sabo
     "weather",
     /all slots take writes|lost what was written/,
     (keeper) => {
-      keeper.healthAt = () => ({ level: "healthy", reason: "" });
+      keeper.healthAt = () => ({ level: "healthy", causes: [], reason: "" });
     },
   ],
   [
@@ -200,7 +200,7 @@ const sabotages: readonly (readonly [string, story: string, breach: RegExp, Sabo
       const healthAt = keeper.healthAt.bind(keeper);
       keeper.healthAt = (nowMs) =>
         healthAt(nowMs).reason.includes("votes")
-          ? { level: "healthy", reason: "" }
+          ? { level: "healthy", causes: [], reason: "" }
           : healthAt(nowMs);
     },
   ],

@@ -191,7 +191,7 @@ describe("the life of a site", () => {
         "CONFIG SET cluster-shared-users yes",
       );
     await locally("ACL SETUSER app on >mistyped");
-    const risk = await site.untilStatus(0, "| idle: nothing to do");
+    const risk = await site.untilStatus(0, "| idle: no automatic repair is pending");
     expect(risk).toMatch(RegExp(`^at risk: 127.0.0.1:${site.port(2)} differs .* passwords$`, "m"));
     expect(await codes()).toEqual([0, 1]);
     await locally("ACL DELUSER app");

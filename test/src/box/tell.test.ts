@@ -10,7 +10,7 @@ test("a node is told each change at once, and one of the first release only what
   const calls = [];
   const link = { call: async (...words) => calls.push(words.slice(2).join(" ")) };
   const [old] = nodesOf("X z");
-  const orders = { health: { level: "at-risk", reason: "x" }, isUnfit: false };
+  const orders = { health: { level: "at-risk", causes: [], reason: "x" }, isUnfit: false };
   const teller = new Teller();
   for (const text of ["one", "one", "two"]) teller.tell(link, old, { state: "idle", text }, orders);
   teller.tell(link, { ...old, site: {} }, { state: "idle", text: "three" }, orders);

@@ -43,7 +43,11 @@ test("an idle keeper still undoes changes that are made by hand", () => {
 
 test("the keeper's text does not repeat the reason of the verdict", () => {
   const next = "2 of 3 boxes; c is silent; next: start a node";
-  const health = { level: "at-risk", reason: "b has a full disk; 2 of 3 boxes; c is silent" };
+  const health = {
+    level: "at-risk",
+    causes: [],
+    reason: "b has a full disk; 2 of 3 boxes; c is silent",
+  };
   expect(stepText({ next, health })).toBe("next: start a node");
   expect(stepText({ next, health: undefined })).toBe(next);
 });

@@ -236,7 +236,7 @@ describe("after the loss of a disk", () => {
   test("a wait for the newest data says so, and names the command that ends it", () => {
     const boxes = { ...usual, c: "silent Z y" };
     expect(next(boxes, { overdue })).toEndWith(
-      `the missing primary may have newer data: bring it back, or give that data up with ${takeover}`,
+      `the missing primary may have newer data; bring it back, or give that data up with ${takeover}`,
     );
     expect(next({ ...boxes, a: "X -" }, { overdue })).toContain("lost for good, atoll recover");
     const ahead = { overdue, nodes: { "b:7002": { offset: 9 } } };
@@ -255,7 +255,7 @@ describe("after the loss of a disk", () => {
 
   test("lost slots are named, with what the operator can do", () => {
     expect(next({ ...emptied, a: "X -" })).toBe(
-      `no answering node has a copy of ${slots}; atoll recover brings those slots back empty`,
+      `no answering node has a copy of ${slots}; if the missing data is lost for good, atoll recover brings those slots back empty`,
     );
   });
 

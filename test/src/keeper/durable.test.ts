@@ -10,7 +10,11 @@ import { answer, answersOf, emptyReport, next, siteOf, surveyOf } from "./sites.
 const three = { a: "X", b: "x", c: "x" };
 const ids = ["X", "b0", "c0"];
 const site = { shape: { shards: 1 }, isDurable: true };
-const stalled = { state: "refusing", currentIds: [], trouble: "too few copies" };
+const stalled = {
+  state: "refusing",
+  currentIds: [],
+  trouble: "the last writes are not on enough disks",
+};
 const tight = { memberIds: [...ids, "lost"] };
 
 /** `facts` are those of the primary. */
@@ -75,9 +79,9 @@ test.each([
   ],
   ["at-risk", "c:7000 holds no current copy", durable({ currentIds: ["X", "b0"] })],
   ["at-risk", "too few copies would be left", durable(tight)],
-  ["down", "confirms no writes: too few copies", durable(stalled)],
+  ["down", "confirms no writes; the last writes are not on enough disks", durable(stalled)],
 ])("the verdict: %s %s", (level, reason, details) => {
-  expect(healthOf(surveyOf(three, details))).toEqual({
+  expect(healthOf(surveyOf(three, details))).toMatchObject({
     level,
     reason: expect.stringContaining(reason),
   });
@@ -105,7 +109,7 @@ test("damaged files are set aside only while writes are confirmed, or after LOSE
     { ...three, c: "down" },
     { ...durable(stalled), boxes: { c: { absent } } },
   );
-  expect(healthOf(survey).reason).toEndWith("on c with check-aof");
+  expect(healthOf(survey).reason).toEndWith("on c, run check-aof");
 });
 
 test("a box that the majority needs does not restart", () => {

@@ -143,9 +143,9 @@ describe("a maxmemory that does not fit", () => {
     const survey = sized(usual, { maxmemory: 300, used: { X: 245, Y: 20, Z: 20 } });
     expect(limits(survey)).toEqual(["X 285 a,b", "Y 60 b", "Z 60 a"]);
     expect(reasonOf(survey)).toBe(
-      "maxmemory does not fit the memory of a, b and c; remove that setting",
+      "maxmemory does not fit the memory of a, b and c; remove the setting maxmemory",
     );
-    expect(reasonOf(sized(usual, { maxmemory: 300 }))).toEndWith(", or lower it to 153mb");
+    expect(reasonOf(sized(usual, { maxmemory: 300 }))).toEndWith(", or lower maxmemory to 153mb");
     expect(healthOf(sized(usual, { maxmemory: 153 })).level).toBe("healthy");
   });
 

@@ -1,9 +1,10 @@
 import { expect, test } from "bun:test";
+import { clauseOf } from "../../../src/health/cause.ts";
 import {
+  comparisonCause,
   comparisonLines,
   comparisonReport,
   comparisonText,
-  comparisonWarning,
   readComparison,
 } from "../../../src/resp/comparison-info.ts";
 
@@ -26,9 +27,9 @@ test("INFO is read as it was written", () => {
 });
 
 test("a difference and lasting failures are risks", () => {
-  expect(comparisonWarning(equal)).toBeUndefined();
-  expect(comparisonWarning(different)).toContain("run atoll verify");
-  expect(comparisonWarning(failing)).toContain("because it rains");
+  expect(comparisonCause(equal)).toBeUndefined();
+  expect(clauseOf(comparisonCause(different))).toContain("run atoll verify");
+  expect(clauseOf(comparisonCause(failing))).toContain("because it rains");
 });
 
 test("the status has the oldest time, and counts the nodes that were left out", () => {

@@ -7,7 +7,7 @@ test("the ports of the nodes travel in a box's orders", () => {
     { id: "b".repeat(40), plainPort: 0, sentinelPort: 0 },
   ];
   const orders = {
-    health: { level: "healthy", reason: "" },
+    health: { level: "healthy", causes: [], reason: "" },
     isUnfit: false,
     nodePorts,
     boxCount: 3,

@@ -1,12 +1,14 @@
 import { expect, test } from "bun:test";
+import { usualCause } from "../../../src/health/cause.ts";
+import { healthFrom } from "../../../src/health/site.ts";
 import { ordersOfWords, readSiteFacts, wordsOfOrders } from "../../../src/resp/site-orders.ts";
 
-const least = { health: { level: "healthy", reason: "" }, isUnfit: false };
+const least = { health: { level: "healthy", causes: [], reason: "" }, isUnfit: false };
 
 test.each([
   least,
   {
-    health: { level: "down", reason: "b has a full disk" },
+    health: healthFrom("down", [usualCause("disk-full", { subject: "b" })]),
     isUnfit: true,
     voterIds: ["a", "b"],
     bootMs: -5,

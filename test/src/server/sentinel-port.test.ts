@@ -39,7 +39,11 @@ afterAll(() => server.stop());
 async function tell(plainPort?: number) {
   const id = await admin.must("CLUSTER", "MYID");
   const nodePorts = plainPort ? [{ id, plainPort, sentinelPort: port }] : [];
-  const orders = { health: { level: "healthy", reason: "" }, isUnfit: false, nodePorts };
+  const orders = {
+    health: { level: "healthy", causes: [], reason: "" },
+    isUnfit: false,
+    nodePorts,
+  };
   await admin.must("CLUSTER", "KEEPER", "healthy", "", ...wordsOfOrders(orders));
 }
 

@@ -1,6 +1,7 @@
 /** Fleets for the dashboard's tests, without servers. The node with the number 2 has the port 7002. */
 
 import type { Fleet, FleetNode, NodeFacts } from "../../../src/deployment/fleet.ts";
+import { withCauses } from "../../../src/health/earlier-site.ts";
 import type { Health, KeeperState } from "../../../src/health/site.ts";
 
 const mebibyte = 1024 * 1024;
@@ -146,7 +147,7 @@ export function judged(
     state: state ?? (level === "healthy" ? "healthy" : "idle"),
     next: "nothing to do",
     isPausedHere: false,
-    health: { level, reason },
+    health: withCauses({ level, reason }),
     doBoxesVote: true,
   };
   const hosts = fleet.nodes.map(({ host }) => host);

@@ -49,7 +49,7 @@ function outage(changes = {}, more = {}) {
   };
   return {
     fleet: { kind: "cluster", nodes: Object.values(nodes) },
-    health: { level: "down", reason: "two primaries are gone" },
+    health: { level: "down", causes: [], reason: "two primaries are gone" },
     advice: "",
     nodeTimeoutMs: 1000,
     steadyMs: 60_000,
@@ -206,7 +206,7 @@ describe("the plan", () => {
         kind: "cluster",
         nodes: [running("a", { slots: low }), running("b", { slots: high })],
       },
-      health: { level: "at-risk", reason: "the nodes of b do not reach a:7000" },
+      health: { level: "at-risk", causes: [], reason: "the nodes of b do not reach a:7000" },
     };
     const kinds = [4999, 5000].map((verdictMs) => planOf({ ...situation, verdictMs }).kind);
     expect(kinds).toEqual(["wait", "instruct"]);
@@ -326,7 +326,9 @@ describe("a session", () => {
     const full = { facts: null, problem: refusalOf("INFO", { text: "ERR max number" }) };
     const fleet = { ...changed(sampleFleet(), { 0: full }), isThorough: true };
     const site = inSite("a b c", {}, { outlook: { state: "idle" } });
-    const { code, text } = await run([{ ...site, ...judgedState(fleet, { level: "healthy" }) }]);
+    const { code, text } = await run([
+      { ...site, ...judgedState(fleet, { level: "healthy", causes: [] }) },
+    ]);
     expect(text).toMatch(/^at risk: .*What to do: .*max number/s);
     expect(code).toBe(2);
   });
@@ -344,7 +346,7 @@ describe("a session", () => {
   });
 
   test("warns of durable copies that the cluster has already forgotten", async () => {
-    const durable = { memberIds: ["a", "b", "c"], trouble: "" };
+    const durable = { memberIds: ["a", "b", "c"], causes: [], trouble: "" };
     const fleet = { kind: "cluster", nodes: [running("a", { slots: low, facts: { durable } })] };
     expect((await run([outage({}, { fleet })], {})).text).toMatch(
       /cannot reach the lost copies.*Never start/s,
@@ -365,7 +367,7 @@ describe("a session", () => {
   test("leaves the choice between two versions to the operator", async () => {
     const { c, d } = promoted;
     const differing = outage(promoted, {
-      health: { level: "at-risk", reason: "the copies differ" },
+      health: { level: "at-risk", causes: [], reason: "the copies differ" },
       differences: [{ primary: d, versions: [[d], [c]], examples: [] }],
     });
     expect(await run([differing])).toMatchObject({ code: 2, steps: [] });

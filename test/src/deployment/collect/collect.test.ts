@@ -1,8 +1,10 @@
 /** The thorough collection against scripted nodes. The test of the dashboard's census covers the walks between nodes. */
+
 import { expect, test } from "bun:test";
 import { collectFrom } from "../../../../src/deployment/collect/entry.ts";
 import { THIS_MACHINE } from "../../../../src/deployment/groups.ts";
-import { isRecoverable, judge } from "../../../../src/deployment/judge.ts";
+import { judge } from "../../../../src/deployment/judge.ts";
+import { isRecoverable } from "../../../../src/deployment/recoverable.ts";
 
 const replyOf = (value = "-NOPERM") =>
   Array.isArray(value)

@@ -1,7 +1,8 @@
 import { expect, test } from "bun:test";
 import { obstacleTo } from "../../../../src/dashboard/action-plans.ts";
 import { forecastOf } from "../../../../src/dashboard/page/actions/texts.ts";
-import { isRecoverable, judge } from "../../../../src/deployment/judge.ts";
+import { judge } from "../../../../src/deployment/judge.ts";
+import { isRecoverable } from "../../../../src/deployment/recoverable.ts";
 import { changed, failedNode, sampleFleet } from "../../../support/dashboard/sample-fleets.ts";
 
 const base = sampleFleet({ primaries: 1, replicas: 2 });
@@ -42,7 +43,7 @@ test("advice and actions fit the mode", () => {
   );
 });
 
-test.each([[undefined], [{ level: "healthy" }], [{ level: "at-risk" }]])(
+test.each([[undefined], [{ level: "healthy", causes: [] }], [{ level: "at-risk", causes: [] }]])(
   "an idle primary without its replicas is down, although the keeper says %j",
   (health) => {
     const fleetWith = (changes) => ({ ...shard(changes), isThorough: true });

@@ -2,10 +2,12 @@ import { expect, test } from "bun:test";
 import { reasons } from "../../../../src/cli/uplink/messages.ts";
 import { cells } from "../../../../src/deployment/sites/cells.ts";
 import { fairShare } from "../../../../src/deployment/sites/fair-share.ts";
-import { keeperReasonCodes, uplinkReasonCode } from "../../../../src/deployment/sites/reasons.ts";
+import { uplinkReasonCode } from "../../../../src/deployment/sites/reasons.ts";
 import { parseRecord } from "../../../../src/deployment/sites/record.ts";
 import { judgeSite, worstFirst } from "../../../../src/deployment/sites/row.ts";
 import { silences } from "../../../../src/health/box-phrases.ts";
+import { groupOf } from "../../../../src/health/cause.ts";
+import { causesIn } from "../../../../src/health/earlier-site.ts";
 import { quietReport } from "../../../support/tools/site-records.ts";
 import { standingOf } from "../../../support/tools/uplink-standing.ts";
 
@@ -91,7 +93,7 @@ test("local reasons become codes", () => {
     silences.unresolved,
     "has come back with an empty disk",
   ])
-    expect(keeperReasonCodes(`box1 ${silence}; the backup is overdue`)).toEqual([
+    expect(causesIn(`box1 ${silence}; the backup is overdue`).map(groupOf)).toEqual([
       "box-missing",
       "backup",
     ]);

@@ -86,7 +86,7 @@ test("a node counts each change of its report without being asked, and ignores t
   };
   try {
     const bootMs = Math.round(Date.now() - uptimeMs());
-    const orders = wordsOfOrders({ health: { level: "healthy", reason: "" }, bootMs });
+    const orders = wordsOfOrders({ health: { level: "healthy", causes: [], reason: "" }, bootMs });
     await changes(() => link.call("CLUSTER", "KEEPER", "healthy", "", ...orders));
     await changes(run("CLUSTER ADDSLOTSRANGE 0 16383"));
     await until(async () => (await link.look(server.pid)).isOk, 20_000);

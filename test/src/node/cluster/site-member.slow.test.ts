@@ -35,7 +35,12 @@ async function startNode(directory, ...more) {
   await client.must("AUTH", password);
   const words = (orders) => {
     const bootMs = Math.round(Date.now() - uptimeMs());
-    const all = { health: { level: "healthy", reason: "" }, isUnfit: false, bootMs, ...orders };
+    const all = {
+      health: { level: "healthy", causes: [], reason: "" },
+      isUnfit: false,
+      bootMs,
+      ...orders,
+    };
     return ["CLUSTER", "KEEPER", "healthy", "nothing to do", ...wordsOfOrders(all)];
   };
   const untilInfo = (text, ...command) =>

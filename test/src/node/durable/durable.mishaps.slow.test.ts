@@ -322,7 +322,7 @@ test("a long script closes no client while one replica is down", async () => {
 test("a primary whose clients leave no place for its replicas says so", async () => {
   const [primary] = await start(scaled(2000), "maxclients", 1);
   await primary.must("CLIENT", "KILL", "TYPE", "replica");
-  await until(async () => /check maxclients/.test((await factsOf(primary)).trouble), 20_000);
+  await until(async () => /because of maxclients/.test((await factsOf(primary)).trouble), 20_000);
   await primary.must("CONFIG", "SET", "maxclients", 100);
   expect(await (await untilWhole(shard.cluster)).call("SET", "a", 1)).toBe("OK");
 });
