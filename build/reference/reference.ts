@@ -2,9 +2,11 @@
  * `npm run reference`: updates the pages of the manual that are derived from the source. It writes commands.md and
  * options.md entirely. In the other pages it replaces only the marked parts, and the text around them is written by hand.
  */
+
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "../tools.ts";
+import { causeParts } from "./causes.ts";
 import { commandsPage } from "./commands.ts";
 import { directiveParts } from "./directives.ts";
 import { limitParts } from "./limits.ts";
@@ -16,7 +18,7 @@ import { otherDirectiveParts } from "./other-directives.ts";
 
 /** These pages name many directives without explaining them. */
 const lists =
-  /\b(?:commands|differences|directives|only-in-atoll|options|upgrading|limits|performance)\.md$/;
+  /\b(?:causes|commands|differences|directives|only-in-atoll|options|upgrading|limits|performance)\.md$/;
 
 /** Returns the text that each page should have, by its path. */
 export function referencePages(): Record<string, string> {
@@ -27,6 +29,7 @@ export function referencePages(): Record<string, string> {
   const filled = (name: string, parts: Parts): string =>
     withParts(readFileSync(join(docs, "reference", name), "utf8"), parts);
   return {
+    "docs/reference/causes.md": filled("causes.md", causeParts()),
     "docs/reference/commands.md": commandsPage(),
     "docs/reference/directives.md": filled("directives.md", {
       ...directiveParts(pages),

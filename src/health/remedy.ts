@@ -28,6 +28,14 @@ export function plainRemedyText({ code, values }: Remedy): string {
   return fill(withoutMarkup(remedyTemplates[code]), values);
 }
 
+/** Words a remedy at once, for a tool that finds the trouble and prints the advice itself. */
+export function instruction<Code extends RemedyCode>(
+  code: Code,
+  ...values: Arguments<ValuesOf<Templates[Code]>>
+): string {
+  return plainRemedyText(remedy(code, ...values));
+}
+
 /** A remedy as `atoll status --json` prints it. */
 export interface ShownRemedy {
   readonly code: RemedyCode;

@@ -8,7 +8,7 @@ import {
   replicasOf,
   slotCountOf,
 } from "../../deployment/fleet.ts";
-import { losslessWays, SAVE_BACKUPS } from "./advice.ts";
+import { losslessWays, MERGE_VERSIONS, SAVE_BACKUPS } from "./advice.ts";
 import { type Difference, missingNodes, nodeName, nodeNames, type Situation } from "./situation.ts";
 import { hasOffset, leavesNoKeys, offsetOf, type Step, shortfallOf } from "./steps.ts";
 
@@ -184,8 +184,6 @@ export function differenceLines(
       versions.map((nodes) => nodes.map(holder).join(", ")),
     ),
     ...(examples.length > 0 ? section("These differ, and there may be more:", examples) : []),
-    ...section("To recover without losing data:", [
-      "Read the keys on each node (on a replica, after READONLY), write the right values on the primary, and run atoll verify.",
-    ]),
+    ...section("To recover without losing data:", [MERGE_VERSIONS]),
   ];
 }

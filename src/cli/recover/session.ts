@@ -6,7 +6,7 @@
 import { unreachable } from "../../base/assert.ts";
 import { messageOf } from "../../base/attempt.ts";
 import { absenceTimeouts } from "../../keeper/limits.ts";
-import { forRemainder, notesFor, RUN_AGAIN, TRY_LATER } from "./advice.ts";
+import { forRemainder, KEEP_VERSION, notesFor, RUN_AGAIN, TRY_LATER } from "./advice.ts";
 import { breachOf, type Consent, keepStep, type Plan, planOf } from "./plan.ts";
 import { differenceLines, lossLines, stepLines, stepText, verdictLine } from "./report.ts";
 import type { Difference, Situation } from "./situation.ts";
@@ -130,11 +130,7 @@ export class RecoverySession {
     const answer = mayAsk
       ? await ask("Which node has the right version? (type its HOST:PORT, or nothing to stop): ")
       : "";
-    if (answer === "")
-      return this.end(
-        situation,
-        "Run this command again with --keep HOST:PORT, naming a node that has the right version.",
-      );
+    if (answer === "") return this.end(situation, KEEP_VERSION);
     this.keep = answer;
     this.consent = undefined;
     this.checkChoice(situation);

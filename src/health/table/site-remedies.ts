@@ -48,7 +48,7 @@ export const siteRemedies = {
 
   // Clients and settings
   "kill-script":
-    "stop it with `atoll cli -h {host} -p {port} SCRIPT KILL`, or with `FUNCTION KILL` if it is a function. If the script has written data, send `SHUTDOWN NOSAVE` instead: the box restarts the node",
+    "stop it with `atoll cli -h {host} -p {port} SCRIPT KILL`, or with `FUNCTION KILL` if it is a function. If the script has written data, send `SHUTDOWN NOSAVE` instead. A box then restarts the node, which loses what it has not saved",
   "end-pause": "`atoll cli -h {host} -p {port} CLIENT UNPAUSE` ends that",
   "bring-replica-back": "bring a replica back",
   "change-setting": "change that setting, whose origin `atoll config get {name}` shows",
@@ -62,7 +62,8 @@ export const siteRemedies = {
   "add-box": "add a box",
   "give-memory": "give {boxes} more memory",
   "stop-programs": "stop other programs there",
-  "raise-site-limit": "raise `maxmemory` to at most {size}",
-  "remove-site-limit": "remove the setting `maxmemory`",
-  "lower-site-limit": "lower `maxmemory` to {size}",
+  "raise-site-limit": "raise the limit as far as it fits with `atoll config set maxmemory {size}`",
+  "remove-site-limit":
+    "remove that setting, which `atoll config unset maxmemory` does unless a box or node has its own",
+  "lower-site-limit": "lower it with `atoll config set maxmemory {size}`",
 } as const;

@@ -1,9 +1,12 @@
 /** Sites on small boxes whose data is at the limit. The simulator's story "full" has the variants. */
+
 import { expect, test } from "bun:test";
 import { infoNumber } from "../../../src/resp/info-fields.ts";
 import { hashSlot } from "../../support/clients/hash-slot.ts";
+import { advised } from "../../support/health/remedies.ts";
 import { orSoak } from "../../support/run/effort.ts";
 import { MIB } from "../../support/servers/peak-memory.ts";
+import { follow } from "../../support/site/advice.ts";
 import { MemoryCgroup } from "../../support/site/memory-cgroup.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import { connect } from "../../support/workloads/confirmed-writes.ts";
@@ -103,11 +106,8 @@ test(
     await untilStatus(site, /at risk: maxmemory does not fit/);
     expect(await fill(site)).toEqual(["OOM"]);
     await deleteDownTo(site, 0.4 * SIZE * MIB);
-    const [, fitting] = await untilStatus(
-      site,
-      /at risk: maxmemory does not fit .* lower maxmemory to (\d+mb)/,
-    );
-    await large.must("config", "set", "maxmemory", fitting);
+    const [line] = await untilStatus(site, /at risk: maxmemory does not fit .* lower it .*/);
+    await follow(large, advised("lower-site-limit", line)[0]);
     await site.untilHealthy();
 
     // These would be within the limit, but a replica holds a write several times before it has applied it.

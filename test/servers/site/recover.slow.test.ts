@@ -1,9 +1,12 @@
 /** Outages of real boxes, which an operator ends with only `atoll status`, `atoll recover` and their instructions. */
+
 import { describe, expect, test } from "bun:test";
 import { renameSync } from "node:fs";
 import { testWithNetwork } from "../../support/faults/network.ts";
+import { advised } from "../../support/health/remedies.ts";
 import { elapse } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
+import { follow } from "../../support/site/advice.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import { untilStatus } from "./scenarios.ts";
 
@@ -32,8 +35,12 @@ async function keptKeys(site) {
   return kept;
 }
 
-async function recover(box, words, code, ...parts) {
-  const run = await box.run("recover", ...words);
+function recover(box, ...rest) {
+  return runAdvice(box, ["atoll recover"], ...rest);
+}
+
+async function runAdvice(box, [command], words, code, ...parts) {
+  const run = await box.run(...command.split(" ").slice(1), ...words);
   for (const part of parts) expect(run.text).toMatch(part);
   expect(run.code, run.text).toBe(code);
   return run.text;
@@ -51,10 +58,15 @@ describe("a site", () => {
       await using site = await TestSite.create();
       await foundWithKeys(site);
       const [survivor, ...lost] = site.boxes;
+      const login = [survivor.nodes[0].address, "--secret-file", "site.key"];
+      await survivor.must("backup", ...login, "saved");
       await Promise.all(lost.map((box) => box.losePower()));
-      await untilStatus(survivor, /^down: .*atoll recover/m);
-      const preview = await recover(
+      const [verdict] = await untilStatus(survivor, /^down: .*atoll recover.*/m);
+      const command = advised("recover-majority", verdict);
+      expect(advised("use-a-box", await recover(survivor, login, 1))).toEqual(command);
+      const preview = await runAdvice(
         survivor,
+        command,
         ["--yes"],
         1,
         "changed nothing",
@@ -62,10 +74,13 @@ describe("a site", () => {
       );
       const [announced, first, last] = /All keys in .*\((\d+)–(\d+)\)/.exec(preview);
 
+      expect(advised("replace-lost-boxes", preview)).toEqual(["atoll up"]);
       for (const box of lost) replace(box);
-      await untilStatus(lost[0], /^down: .*(?:was not elected|has a copy)/m);
-      await recover(
+      const [later] = await untilStatus(lost[0], /^down: .*was not elected; atoll recover.*/m);
+      expect(advised("recover-again", preview)).toEqual(command);
+      const outcome = await runAdvice(
         lost[0],
+        advised("recover-promote", later),
         ["--yes"],
         0,
         announced,
@@ -77,6 +92,12 @@ describe("a site", () => {
       );
       expect(promised).toHaveLength(2);
       expect(await keptKeys(site)).toEqual(promised);
+
+      const [restore, number, keys] = advised("restore-keys", outcome);
+      const missing = allKeys.find((key) => !promised.includes(key));
+      await follow(survivor, restore, ...login, "saved", number, "1", keys, missing, "--yes");
+      expect(await keptKeys(site)).toEqual(allKeys);
+      await (await ownerOf(site, missing)).must("DEL", missing);
 
       const [returned] = lost;
       await returned.must("down");
@@ -111,7 +132,7 @@ describe("a site", () => {
       await primary.box.losePower();
       await recover(behind, [], 1, "Start it", "--join");
       behind.start();
-      await untilStatus(behind, /^down: .*was not elected.*atoll recover/m);
+      const [verdict] = await untilStatus(behind, /^down: .*was not elected.*atoll recover.*/m);
       await recover(
         witness,
         ["--dry-run"],
@@ -119,8 +140,9 @@ describe("a site", () => {
         `Start ${primary.box.name}`,
         /with 3 keys.*lacks at least [\d.]+ KiB/,
       );
-      await recover(
+      await runAdvice(
         behind,
+        advised("recover-give-up", verdict),
         ["--yes"],
         2,
         "cannot reach the old primary",
@@ -133,14 +155,17 @@ describe("a site", () => {
 
       // With two copies, no majority can settle a difference.
       const owner = await ownerOf(site, "a");
-      await owner.must(
-        "EVAL",
-        "redis.set_repl(redis.REPL_NONE) redis.call('SET', KEYS[1], 1)",
-        1,
-        "a",
-      );
-      await behind.run("verify");
-      await untilStatus(behind, /same data/);
+      const diverge = async () => {
+        await owner.must(
+          "EVAL",
+          "redis.set_repl(redis.REPL_NONE) redis.call('SET', KEYS[1], 1)",
+          1,
+          "a",
+        );
+        await behind.run("verify");
+        await untilStatus(behind, /same data/);
+      };
+      await diverge();
       const versions = await recover(
         behind,
         ["--yes"],
@@ -148,7 +173,17 @@ describe("a site", () => {
         '"a" in database 0',
         /What to do: .*--keep/,
       );
-      await recover(behind, ["--yes", "--keep", /(\S+) \(replica/.exec(versions)[1]], 0);
+      const [readOnly, verify] = advised("merge-versions", versions);
+      const replica = site.members.find((node) => node !== owner && node.box !== witness);
+      const [, value] = await replica.mustAll([[readOnly], ["GET", "a"]]);
+      await owner.must("SET", "a", value);
+      await follow(behind, verify);
+      await site.untilHealthy();
+
+      await diverge();
+      const [option] = advised("keep-version", versions);
+      const keep = option.replace("HOST:PORT", /(\S+) \(replica/.exec(versions)[1]).split(" ");
+      await recover(behind, ["--yes", ...keep], 0);
       expect(await keptKeys(site)).toEqual(allKeys);
     },
     SITE_TIMEOUT_MS,
@@ -163,8 +198,14 @@ describe("a site", () => {
       const survivor = site.boxes.find((box) => (box === primary.box) === (role === "primary"));
       const lost = site.boxes.filter((box) => box !== survivor);
       await Promise.all(lost.map((box) => box.losePower()));
-      await untilStatus(survivor, /^down: .*atoll recover/m);
-      expect(JSON.parse((await survivor.run("status", "--json")).text).recoverable).toBe(true);
+      // From the first moment on, no reply may advise a recovery and deny that one is possible.
+      const advisesRecovery = async () => {
+        const { text } = await survivor.run("status", "--json");
+        if (!text.includes("atoll recover")) return false;
+        expect(JSON.parse(text).recoverable, text).toBe(true);
+        return true;
+      };
+      await until(advisesRecovery, 90_000);
       await recover(
         survivor,
         ["--yes"],
@@ -200,7 +241,7 @@ describe("a site", () => {
       site.move(new Map(site.boxes.map((box, index) => [box, index + 5])));
       for (const box of site.boxes) box.start();
       await untilStatus(site.box(0), /^down: .*atoll recover/m);
-      await recover(
+      const text = await recover(
         site.box(0),
         ["--yes"],
         1,
@@ -208,7 +249,9 @@ describe("a site", () => {
         /What to do: .*new addresses in --join/,
       );
 
-      await Promise.all(site.boxes.map((box) => box.must("down")));
+      const [down, option] = advised("use-new-addresses", text);
+      expect(site.box(0).args[0]).toBe(option);
+      await Promise.all(site.boxes.map((box) => follow(box, down)));
       await until(() => site.running.length === 0, 30_000);
       listAddresses();
       for (const box of site.boxes) box.start();

@@ -143,9 +143,11 @@ describe("a maxmemory that does not fit", () => {
     const survey = sized(usual, { maxmemory: 300, used: { X: 245, Y: 20, Z: 20 } });
     expect(limits(survey)).toEqual(["X 285 a,b", "Y 60 b", "Z 60 a"]);
     expect(reasonOf(survey)).toBe(
-      "maxmemory does not fit the memory of a, b and c; remove the setting maxmemory",
+      "maxmemory does not fit the memory of a, b and c; remove that setting, which atoll config unset maxmemory does unless a box or node has its own",
     );
-    expect(reasonOf(sized(usual, { maxmemory: 300 }))).toEndWith(", or lower maxmemory to 153mb");
+    expect(reasonOf(sized(usual, { maxmemory: 300 }))).toEndWith(
+      ", or lower it with atoll config set maxmemory 153mb",
+    );
     expect(healthOf(sized(usual, { maxmemory: 153 })).level).toBe("healthy");
   });
 
@@ -175,7 +177,12 @@ describe("a maxmemory that does not fit", () => {
 
 test.each([
   [usual, 0, ["a", "b"], "delete keys, or add a box, or give a and b more memory"],
-  [oneShard, 100, undefined, "delete keys, or raise maxmemory to at most 332mb"],
+  [
+    oneShard,
+    100,
+    undefined,
+    "delete keys, or raise the limit as far as it fits with atoll config set maxmemory 332mb",
+  ],
   [oneShard, 332, undefined, "delete keys"],
 ])("a full site gives only advice that fits (%#)", (boxes, maxmemory, limitingBoxes, advice) => {
   const limitBytes = (maxmemory || 153) * megabyte;

@@ -1,6 +1,6 @@
 /**
  * Takes the commands of a remedy from Atoll's output, so that a test can follow the advice as an operator would.
- * `test/src/health/table.test.ts` fails if a remedy names a command and no test calls `advised` with the remedy's code.
+ * `test/src/health/table/table.test.ts` fails if a remedy names a command and no test calls `advised` with the remedy's code.
  */
 import type { RemedyCode } from "../../../src/health/remedy.ts";
 import { remedyTemplates } from "../../../src/health/table.ts";

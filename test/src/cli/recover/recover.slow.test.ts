@@ -1,7 +1,10 @@
 /** Tests `atoll recover HOST:PORT` on manually configured clusters. Sites are tested in test/servers/site. */
+
 import { afterEach, describe, expect, test } from "bun:test";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
-import { durable, untilWhole } from "../../../support/cluster/durable.ts";
+import { durable, factsOf, untilWhole } from "../../../support/cluster/durable.ts";
+import { advised } from "../../../support/health/remedies.ts";
+import { runProgram } from "../../../support/run/programs.ts";
 import { laterServers, testWithLater } from "../../../support/servers/later-servers.ts";
 import { atollCommand, until } from "../../../support/servers/server.ts";
 
@@ -19,6 +22,23 @@ async function recover(words, code, ...parts) {
   const text = (await Promise.all([child.stdout.text(), child.stderr.text()])).join("");
   for (const part of parts) expect(text).toMatch(part);
   expect(await child.exited, text).toBe(code);
+  return text;
+}
+
+/** Runs an advised command, with a new member in place of its placeholder. */
+async function follow(command, member) {
+  const words = command.replace("NEW_ADDRESS", member?.address).split(" ").slice(1);
+  const { code, output, errors } = await runProgram([...atollCommand(), ...words]);
+  expect(code, output + errors).toBe(0);
+}
+
+async function untilTrouble(member, code) {
+  await until(
+    async () => (await factsOf(member)).causes[0]?.code === code,
+    30_000,
+    () => member.history,
+  );
+  return (await factsOf(member)).trouble;
 }
 
 /** The first member gets the key "b". */
@@ -102,19 +122,49 @@ describe("a cluster by hand", () => {
   test("a durable shard continues from its last copy, and asks for two replicas", async () => {
     const [primary, other, survivor] = (await form(3, 1, { args: durable })).members;
     await Promise.all([primary.kill(), other.kill()]);
+    const trouble = await untilTrouble(survivor, "durable-minority");
+    expect(advised("recover-durable", trouble)).toEqual(["atoll recover"]);
     await recover(
       [survivor.address, "--yes"],
       1,
       "even confirmed ones",
       "What to do: Start two empty nodes",
     );
-    await recover(
+    const text = await recover(
       [survivor.address, "--yes"],
       1,
       "changed nothing",
       "What to do: Start two empty nodes",
     );
     await recover([primary.address], 1, `Cannot ask ${primary.address}`);
+    const [options, add] = advised("add-durable-replicas", text);
+    const { members } = await start({ kinds: ["atoll", "atoll"], args: options.split(" ") });
+    for (const member of members) await follow(add, member);
+    await until(async () => (await survivor.call("GETSET", "b", "kept")) === "kept", 30_000);
+  });
+
+  test("a durable replica that may not take over is told to", async () => {
+    const cluster = await form(3, 1, { args: durable });
+    const [primary, ...replicas] = cluster.members;
+    for (const replica of replicas)
+      await replica.must("CONFIG", "SET", "cluster-replica-no-failover", "yes");
+    await primary.kill();
+    const trouble = await untilTrouble(replicas[0], "durable-barred");
+    const heir = replicas.find(({ address }) => trouble.endsWith(address));
+    await heir.must(...advised("force-failover", trouble)[0].split(" "));
+    await until(async () => (await heir.call("GETSET", "b", "kept")) === "kept", 30_000);
+  });
+
+  test("a lost replica is replaced", async () => {
+    const cluster = await form(2, 1);
+    const [primary, replica] = cluster.members;
+    await replica.kill();
+    const [remove, add] = advised("replace-node", await recover([primary.address], 2));
+    const [member] = (await start({ kinds: ["atoll"] })).members;
+    await follow(remove);
+    await follow(add, member);
+    await until(async () => (await member.must("DBSIZE")) === 1, 30_000);
+    expect(await primary.clusterNodes()).toHaveLength(2);
   });
 });
 

@@ -1,4 +1,5 @@
 /** The comparison of copies with real processes: in a durable shard that is made by hand, and in a site. */
+
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { readingOf } from "../../../../src/cli/up/probe.ts";
@@ -7,6 +8,7 @@ import { readComparison } from "../../../../src/resp/comparison-info.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { durable, folderOf, logOf, untilWhole } from "../../../support/cluster/durable.ts";
 import { flipInMemory } from "../../../support/faults/flip-in-memory.ts";
+import { advised } from "../../../support/health/remedies.ts";
 import { scaled } from "../../../support/run/machine-speed.ts";
 import { atollCommand, until } from "../../../support/servers/server.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../../support/site/site.ts";
@@ -167,7 +169,9 @@ test(
     expect(text).toContain('"own" in database 0');
     expect(code).toBe(1);
     await untilStatus(/at risk.* do not all have the same data; run atoll verify/i);
-    await box.must("verify", "--keep", /--keep (\S+)/.exec(text)[1], "--yes");
+    const [command] = advised("run-verify", (await box.run("status")).text);
+    const again = await box.run(...command.split(" ").slice(1));
+    await box.must("verify", "--keep", /--keep (\S+)/.exec(again.text)[1], "--yes");
     await site.untilHealthy();
     await untilStatus(/Copies +3 nodes compared at 2.* UTC; no difference/);
     for (const member of site.members) expect(await member.must("DBSIZE")).toBe(1);

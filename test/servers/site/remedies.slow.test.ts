@@ -1,0 +1,170 @@
+/** Creates trouble in a real site, and follows the advice of `atoll status` until the site is healthy with its data. */
+
+import { expect, test } from "bun:test";
+import { appendFileSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { UNFINISHED_KEY } from "../../../src/resp/site-orders.ts";
+import { createIdentity } from "../../../src/tls/certificates.ts";
+import { advised } from "../../support/health/remedies.ts";
+import { follow, untilCause } from "../../support/site/advice.ts";
+import { sharedSite } from "../../support/site/shared-site.ts";
+import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
+import { connect } from "../../support/workloads/confirmed-writes.ts";
+import { untilStatus } from "./scenarios.ts";
+
+const shared = sharedSite(() => TestSite.create({ args: ["--shards", "1"] }));
+const primaryOf = async (site) => ownersOf(await site.untilHealthy())[0].node;
+
+function testRemedy(name, body) {
+  const run = shared(async (site) => {
+    const primary = await primaryOf(site);
+    await primary.must("SET", "kept", name);
+    await primary.must("WAITAOF", 1, 2, 0);
+    await body({ site, primary, box: primary.box });
+    expect(await (await primaryOf(site)).must("GET", "kept")).toBe(name);
+  });
+  test(name, run, SITE_TIMEOUT_MS);
+}
+
+testRemedy("a client has paused the writes", async ({ primary, box }) => {
+  await primary.must("CLIENT", "PAUSE", 600_000, "WRITE");
+  const [command] = advised("end-pause", await untilCause(primary, "refuses-pause"));
+  await follow(box, command);
+});
+
+testRemedy(
+  "a full site is down in every form of the status, until its limit is raised",
+  async ({ primary, box }) => {
+    await box.must("config", "set", "maxmemory", "1kb", "--yes");
+    const text = await untilCause(primary, "refuses-memory");
+    expect(text).toMatch(/\ncluster down .*\ndown: [^\n]*is full[^\n]*\n$/);
+    expect(text).not.toMatch(/cluster ok|nothing to do/);
+    for (const where of [[], [primary.address, "--secret-file", "site.key"]]) {
+      const { verdict, recoverable, causes } = JSON.parse(
+        (await box.run("status", ...where, "--json")).text,
+      );
+      expect([verdict, recoverable, causes[0].code]).toEqual(["down", false, "refuses-memory"]);
+    }
+    await follow(box, advised("raise-site-limit", text)[0]);
+  },
+);
+
+testRemedy("maxmemory does not fit", async ({ primary, box }) => {
+  await box.must("config", "set", "maxmemory", "9000gb", "--yes");
+  await follow(box, advised("remove-site-limit", await untilCause(primary, "limit-too-high"))[0]);
+});
+
+testRemedy("a setting was changed on one node", async ({ primary, box }) => {
+  await primary.must("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
+  const [command] = advised("change-setting", await untilCause(primary, "settings-differ"));
+  expect(await follow(box, command)).toMatch(/allkeys-lru.*CONFIG SET/);
+  await primary.must("CONFIG", "SET", "maxmemory-policy", "noeviction");
+});
+
+testRemedy("a restore was interrupted", async ({ site, primary, box }) => {
+  const where = [primary.address, "saved", "--secret-file", "site.key"];
+  await box.must("backup", ...where);
+  await primary.must("SET", UNFINISHED_KEY, 1);
+  const text = await untilCause(primary, "restore-unfinished");
+  await primary.must("DEL", ...advised("drop-restore-mark", text));
+  await site.untilHealthy();
+
+  await primary.mustAll([["FLUSHALL"], ["SET", UNFINISHED_KEY, 1]]);
+  const [command] = advised("finish-restore", await untilCause(primary, "restore-unfinished"));
+  await follow(box, command, ...where, "--yes");
+});
+
+testRemedy(
+  "a primary that nobody may replace is stuck in a script or a function",
+  async ({ site, primary, box }) => {
+    await box.must("config", "set", "cluster-replica-no-failover", "yes", "--yes");
+    await box.must("config", "set", "busy-reply-threshold", "100");
+    const loop = "while true do redis.sha1hex('') end";
+    await primary.must(
+      "FUNCTION",
+      "LOAD",
+      `#!lua name=l\nredis.register_function('f', function() ${loop} end)`,
+    );
+    const observer = site.members.find((node) => node !== primary);
+    const calls = [
+      ["EVAL", loop, 0],
+      ["FCALL", "f", 0],
+      ["EVAL", `redis.call('SET', 'kept', 1) ${loop}`, 0],
+    ];
+    for (const [at, call] of calls.entries()) {
+      await untilCause(observer, "failover-barred");
+      const client = await connect(primary);
+      const ended = client.call(...call).catch(() => "closed");
+      const commands = advised("kill-script", await untilCause(observer, "script-stuck"));
+      await follow(box, at === 0 ? commands[0] : commands[0].replace("SCRIPT KILL", commands[at]));
+      expect(String(await ended)).toMatch(at < 2 ? /killed/ : /closed/);
+      client.close();
+    }
+    await box.must("config", "unset", "cluster-replica-no-failover", "--yes");
+  },
+);
+
+testRemedy("a certificate has expired", async ({ site, primary }) => {
+  const { box } = site.members.find((node) => node !== primary);
+  const path = join(box.setup.home, "node.pem");
+  const issue = (validDays) => {
+    const { cert, key } = createIdentity({ name: "node", usage: ["server"], validDays });
+    writeFileSync(path, cert + key);
+  };
+  issue(-1);
+  appendFileSync(join(box.directory, "site.conf"), `tls-cert-file ${path}\ntls-key-file ${path}\n`);
+  await box.nodes[0].must("CONFIG", "SET", "tls-cert-file", path, "tls-key-file", path);
+  const [command] = advised("renew-certificate", await untilCause(primary, "certificate"));
+  issue(100);
+  await follow(box, command);
+});
+
+test(
+  "the only copy has damaged files, and is later lost",
+  async () => {
+    await using site = await TestSite.create({ args: ["--replicas", "0"] });
+    for (const box of site.boxes) box.start();
+    const owners = ownersOf(await site.untilServed()).sort(
+      (one, other) => one.slots[0].first - other.slots[0].first,
+    );
+    const [node, other] = owners.map((owner) => owner.node);
+    await other.must("SET", "c", "kept");
+    await untilCause(node, "no-replicas-wanted");
+    for (const key of ["kept", "spoiled", "later"])
+      await node.mustAll([
+        ["SET", `{b}${key}`, key],
+        ["WAITAOF", 1, 0, 0],
+      ]);
+    const { box } = node;
+    await box.kill();
+    const folder = join(box.directory, `${node.port}/appendonlydir`);
+    const path = join(
+      folder,
+      readdirSync(folder).find((name) => name.endsWith("incr.aof")),
+    );
+    writeFileSync(
+      path,
+      readFileSync(path, "latin1").replace("$7\r\nspoiled", "?7\r\nspoiled"),
+      "latin1",
+    );
+    box.start();
+    const [line] = await untilStatus(box, /^down: .*check-aof.*/m);
+    const [command] = advised("examine-files", line);
+    expect(advised("examine-copy", (await box.run("recover")).text)).toEqual([command]);
+    const repair = Bun.spawn([site.program, ...command.split(" ").slice(1)], {
+      stdin: Buffer.from("y\n"),
+    });
+    expect(await repair.exited).toBe(0);
+    await site.untilServed();
+    expect(await node.must("GET", "{b}kept")).toBe("kept");
+
+    await box.kill();
+    box.emptyDisk();
+    box.start();
+    const [loss] = await untilStatus(box, /^down: no answering node.*atoll recover.*/m);
+    await box.run(...advised("recover-empty", loss)[0].split(" ").slice(1), "--yes");
+    await site.untilServed();
+    expect(await other.must("GET", "c")).toBe("kept");
+  },
+  SITE_TIMEOUT_MS,
+);
