@@ -168,6 +168,7 @@ export class BadDays {
     const sinceMs = performance.now();
     for (; performance.now() < sinceMs + scaled(this.site.waitMs); await pace(POLL_MS)) {
       this.checkMemory();
+      for (const { disk } of without) disk.keepFull();
       if (this.clients.areServed(sinceMs, ignored)) return;
     }
     const errors = [...this.clients.errors].map(

@@ -41,6 +41,7 @@ export function missingDisks(): string | undefined {
 let disks = 0;
 
 export class TestDisk {
+  private isFilled = false;
   private readonly image = join(IMAGES, `atoll-disk-${process.pid}-${disks++}`);
   private readonly filler: string;
 
@@ -93,6 +94,7 @@ export class TestDisk {
   }
 
   fill(): void {
+    this.isFilled = true;
     const { blocks, bsize } = statfsSync(this.directory);
     // A node frees room when the full disk ends its rewrite, so it can take several passes.
     for (let pass = 0; pass < FILL_PASSES_MAX; pass++) {
@@ -103,6 +105,11 @@ export class TestDisk {
     throw new Error(`${this.directory} is not full`);
   }
 
+  /** After `fill`, takes the room that has been freed since. A rewrite that fails deletes its file, possibly much later. */
+  keepFull(): void {
+    if (this.isFilled && existsSync(this.filler) && freeRoom(this.directory) > 0) this.fill();
+  }
+
   /** Fills all but so many bytes. That outlasts `losePower`. */
   leaveFree(bytes: number): void {
     this.makeRoom();
@@ -111,6 +118,7 @@ export class TestDisk {
   }
 
   makeRoom(): void {
+    this.isFilled = false;
     rmSync(this.filler, { force: true });
     must("sync", "--file-system", this.directory);
   }
