@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { UNFINISHED_KEY } from "../../../src/resp/site-orders.ts";
 import { createIdentity } from "../../../src/tls/certificates.ts";
 import { advised } from "../../support/health/remedies.ts";
+import { elapse } from "../../support/run/time.ts";
 import { follow, untilCause } from "../../support/site/advice.ts";
 import { sharedSite } from "../../support/site/shared-site.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
@@ -117,6 +118,30 @@ testRemedy("a certificate has expired", async ({ site, primary }) => {
   const [command] = advised("renew-certificate", await untilCause(primary, "certificate"));
   issue(100);
   await follow(box, command);
+});
+
+testRemedy("an incomplete replica has the newest writes", async ({ site, primary, box }) => {
+  const [complete, newest] = site.members.filter((node) => node !== primary);
+  await complete.box.losePower();
+  await primary.mustAll([
+    ["SET", "newer", "value"],
+    ["WAIT", 1, 0],
+  ]);
+  // A replica counts as current until it is two seconds behind.
+  await elapse(4000);
+  // A client's write makes a replica incomplete.
+  await newest.mustAll([
+    ["CONFIG", "SET", "replica-read-only", "no"],
+    ["FUNCTION", "FLUSH"],
+  ]);
+  await box.losePower();
+  complete.box.start();
+  await untilCause(newest, "newer-data-missing");
+  const { text } = await newest.box.run("recover", "--yes");
+  expect(text).toContain(`${newest.box.name}:${newest.port} has newer writes`);
+  await newest.must(...advised("choose-takeover", text)[0].split(" "));
+  box.start();
+  expect(await (await primaryOf(site)).must("GET", "newer")).toBe("value");
 });
 
 test(

@@ -1,9 +1,10 @@
 /** Tests `atoll recover HOST:PORT` on manually configured clusters. Sites are tested in test/servers/site. */
 
 import { afterEach, describe, expect, test } from "bun:test";
-import { TestCluster } from "../../../support/cluster/cluster.ts";
+import { ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { durable, factsOf, untilWhole } from "../../../support/cluster/durable.ts";
 import { advised } from "../../../support/health/remedies.ts";
+import { freePorts } from "../../../support/run/ports.ts";
 import { runProgram } from "../../../support/run/programs.ts";
 import { laterServers, testWithLater } from "../../../support/servers/later-servers.ts";
 import { atollCommand, until } from "../../../support/servers/server.ts";
@@ -153,6 +154,30 @@ describe("a cluster by hand", () => {
     const heir = replicas.find(({ address }) => trouble.endsWith(address));
     await heir.must(...advised("force-failover", trouble)[0].split(" "));
     await until(async () => (await heir.call("GETSET", "b", "kept")) === "kept", 30_000);
+  });
+
+  test("primaries that have all moved find each other again", async () => {
+    const { members } = await form(2, 2, { args: ["--appendonly", "yes"] });
+    await Promise.all(members.map((member) => member.kill()));
+    await using stack = new AsyncDisposableStack();
+    const [one, other] = members.map(({ directory, args }) =>
+      stack.adopt(new ClusterMember("atoll", freePorts(1), directory, args), (member) =>
+        member.kill(),
+      ),
+    );
+    await Promise.all([one.start(), other.start()]);
+    const [meet] = advised("meet-moved-node", await recover([one.address, "--dry-run"], 1));
+    await other.must(...meet.split(" "));
+    await until(
+      async () => (await one.call("GET", "b")) === "kept",
+      30_000,
+      () => one.history,
+    );
+    await until(
+      async () => (await other.call("SET", "a", 1)) === "OK",
+      30_000,
+      () => other.history,
+    );
   });
 
   test("a lost replica is replaced", async () => {

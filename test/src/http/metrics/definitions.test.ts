@@ -1,5 +1,7 @@
 import { expect, test } from "bun:test";
 import { sourceOf } from "../../../../build/reference/source.ts";
+import { usualCause } from "../../../../src/health/cause.ts";
+import { encodeCauses } from "../../../../src/health/wire.ts";
 import { ownMetrics } from "../../../../src/http/metrics/definitions.ts";
 import { Exposition } from "../../../../src/http/metrics/exposition.ts";
 import { addInfoMetrics } from "../../../../src/http/metrics/info-metrics.ts";
@@ -12,9 +14,11 @@ const otherFields =
   file_check_damaged_files file_check_bad_disk file_check_damage_found cluster_bus_secrets cluster_bus_secret_file_status
   cluster_bus_links_sealed cluster_bus_links_open cluster_bus_links_refused`.split(/\s+/);
 
+const fullDisk = usualCause("disk-full", { subject: "plant-backup" });
 const output = new Exposition();
 addInfoMetrics(output, [
   ...[...plainFields, ...otherFields].map((field) => `${field}:1`),
+  `cluster_site_causes:${encodeCauses([fullDisk, fullDisk])}`,
   "cluster_site_backup_state:failing",
   "cluster_site_backup_note:a has failed%3A full",
   "uplink_state:offline",
@@ -25,6 +29,12 @@ const fromInfo = output.text().match(/(?<=^# TYPE )atoll_\w+/gm);
 test("the server writes every metric that is defined", () => {
   const fromNode = sourceOf("src/http/metrics/metrics.ts").match(/\batoll_\w+/g);
   expect([...fromInfo, ...fromNode].sort()).toEqual(Object.keys(ownMetrics).sort());
+});
+
+test("each cause of a site's verdict is one series", () => {
+  expect(output.text().match(/^atoll_site_cause.*/gm)).toEqual([
+    'atoll_site_cause{code="disk-full",subject="plant-backup"} 1',
+  ]);
 });
 
 test("every number of the plain port and of the uplink in INFO has a metric", () => {

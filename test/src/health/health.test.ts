@@ -1,0 +1,175 @@
+/** Follows causes from the keeper to their readers, also from and to processes of other releases. */
+import { expect, test } from "bun:test";
+import fc from "fast-check";
+import { reportSchema } from "../../../src/box/peers/schema.ts";
+import { silences } from "../../../src/health/box-phrases.ts";
+import { causeText, groupOf, usualCause } from "../../../src/health/cause.ts";
+import { causesIn, failureIn } from "../../../src/health/earlier-site.ts";
+import {
+  adviceLines,
+  advisesRecovery,
+  healthFrom,
+  withoutRecovery,
+} from "../../../src/health/site.ts";
+import { causesMax, decodeCauses, encodeCauses } from "../../../src/health/wire.ts";
+import { healthOf } from "../../../src/keeper/health.ts";
+import { Survey } from "../../../src/keeper/survey.ts";
+import { ordersOfWords, wordsOfOrders } from "../../../src/resp/site-orders.ts";
+import { forAll } from "../../support/run/property.ts";
+import { answersOf, reportsOf, usual } from "../keeper/sites.ts";
+
+const without = { a: "X Z", b: "Y x", c: "silent z y" };
+const onNode = (changes) => ({ nodes: { "c:7000": changes } });
+const late = usualCause("durable-late", { nodes: "a" });
+const stalled = {
+  state: "refusing",
+  memberIds: [],
+  currentIds: ["a1"],
+  waitUs: 0,
+  trouble: "",
+  causes: [late],
+};
+const policies = {
+  nodes: {
+    all: { digests: { "maxmemory-policy": "1" } },
+    "c:7000": { digests: { "maxmemory-policy": "2" } },
+  },
+};
+
+/** Each trouble concerns the box "c": its first cause, the code at the centre, and the site. */
+const troubles = [
+  ["box-silent", "box-missing", without, {}],
+  ["wrong-secret", "wrong-secret", without, { silence: silences.otherSecret }],
+  ["node-down", "box-missing", { ...usual, c: "Z down" }, {}],
+  ["disk-full", "box-disk", usual, { boxes: { c: { diskTrouble: "has a full disk" } } }],
+  [
+    "clock-wrong",
+    "box-clock",
+    usual,
+    { boxes: { c: { clockTrouble: "has a clock that is not set" } } },
+  ],
+  ["settings-differ", "box-settings", usual, policies],
+  [
+    "copies-differ",
+    "copies-differ",
+    usual,
+    onNode({ causes: [usualCause("copies-differ", { subject: "" })] }),
+  ],
+  [
+    "clients-full",
+    "clients-full",
+    usual,
+    onNode({ warning: "has reached maxclients, and refuses new clients" }),
+  ],
+  ["writes-stalled", "durable-stalled", usual, onNode({ durable: stalled })],
+  ["replica-behind", "few-copies", { ...usual, c: "Z y?" }, {}],
+];
+
+/** Returns the verdict as a node receives it, after the reports have crossed the network. */
+function verdictWith(name, boxes, { silence = silences.mute, ...details }) {
+  const renamed = (value) =>
+    JSON.parse(JSON.stringify(value).replaceAll('"c:7000"', () => JSON.stringify(`${name}:7000`)));
+  const [own] = renamed(reportsOf(boxes, details));
+  const answers = renamed(answersOf(boxes, details)).map((answer) =>
+    answer.report
+      ? { ...answer, report: reportSchema.parse(answer.report) }
+      : { ...answer, silence },
+  );
+  const health = healthOf(new Survey(own.site, own, answers));
+  return ordersOfWords(wordsOfOrders({ health })).health;
+}
+
+const codesOf = (causes) => causes.map(({ code }) => code);
+
+test.each(troubles)("%s reaches the centre as %s", (code, group, boxes, details) => {
+  const { causes } = verdictWith("plant-backup", boxes, details);
+  expect(causes[0]).toMatchObject({
+    code,
+    subject: expect.stringMatching(/^plant-backup(:700\d)?$/),
+  });
+  expect(groupOf(causes[0])).toBe(group);
+  expect(causes.map(groupOf)).not.toContain("backup");
+});
+
+test("no name of a box changes a cause, whether it is sent or read from an earlier release's sentence", () => {
+  const word = fc.oneof(
+    fc.constantFrom(
+      ..."backup disk clock maxmemory node the this without no {subject} $& %3A küche".split(" "),
+    ),
+    fc.stringMatching(/^[a-z\d.]{2,12}$/),
+  );
+  const names = fc.array(word, { minLength: 1, maxLength: 3 }).map((words) => words.join("-"));
+  forAll(800, fc.tuple(names, fc.constantFrom(...troubles)), ([name, [, , boxes, details]]) => {
+    const expected = codesOf(verdictWith("c", boxes, details).causes);
+    const { causes, reason } = verdictWith(name, boxes, details);
+    expect(codesOf(causes)).toEqual(expected);
+    expect(causeText(causes[0])).toContain(name);
+    expect(codesOf(causesIn(reason))).toEqual(expected);
+  });
+});
+
+test.each([
+  [
+    "b refuses the connection; c cannot be reached; this box takes no writes without the majority; start the other boxes, or repair the network. If that is not possible, run atoll recover",
+    "box-silent b, box-silent c, box-minority ",
+  ],
+  [
+    "the slots [0-5460] have no primary; a:7001 will take over if it is a current copy",
+    "electing a:7001",
+  ],
+  [
+    "the slots [0-9],[20-29] have no primary, and a:7001 was not elected; the missing primary may have newer data: bring it back, or give that data up with atoll recover",
+    "not-elected a:7001",
+  ],
+  [
+    "no answering node has a copy of 12 slots; if the missing box is lost for good, atoll recover brings those slots back empty",
+    "no-copy ",
+  ],
+  [
+    "1 of 3 nodes are up with their data, and 2 are needed. If the others are lost for good, atoll recover (CLUSTER FAILOVER LOSE-DATA on [::1]:7000) continues with two new nodes, and may lose confirmed writes",
+    "durable-minority [::1]:7000",
+  ],
+  ["b:7000 is full, and refuses writes; delete keys, or raise maxmemory", "refuses-memory b:7000"],
+  [
+    "b has a failing disk (EIO); the backup is overdue; and 2 more",
+    "disk-failing b, backup-overdue ",
+  ],
+  ["b is haunted", "unknown-cause "],
+])("release 0.4.0 says: %s", (reason, expected) => {
+  const { health } = ordersOfWords(["level", "down", "reason", reason]);
+  expect(health.causes.map(({ code, subject }) => `${code} ${subject}`).join(", ")).toBe(expected);
+  expect(advisesRecovery(health.causes)).toBe(reason.includes("atoll recover"));
+  expect(healthFrom("down", health.causes.map(withoutRecovery)).reason).not.toContain(
+    "atoll recover",
+  );
+});
+
+test("the error of a backup is found in the note of an earlier release", () => {
+  expect(failureIn("a is uploading; b has failed: no room")).toBe("no room");
+  expect(failureIn("a is uploading")).toBeUndefined();
+});
+
+test("advice that the reason leaves out gets a line of its own", () => {
+  const { causes, reason } = verdictWith("c", without, { silence: silences.otherSecret });
+  expect(reason).toBe("c has another secret");
+  expect(adviceLines(causes)).toEqual([
+    "c has another secret: give all boxes the same secret file",
+  ]);
+});
+
+test("the encoding is safe in INFO, is bounded, and skips what a later release has added", () => {
+  const full = usualCause("disk-full", { subject: "küche:7000=\r\n" });
+  const later = [
+    { ...full, code: "constructor" },
+    { ...full, remedies: [{ code: "pray", values: {} }] },
+  ];
+  expect(encodeCauses(later)).toMatch(/^[!-9;<>-~]+$/);
+  expect(decodeCauses(encodeCauses(later))).toEqual([
+    { ...full, subject: "küche:7000=??", remedies: [] },
+  ]);
+  expect(decodeCauses(encodeCauses(Array(99).fill(full)))).toHaveLength(causesMax);
+  expect(decodeCauses(encodeCauses([full, { ...full, subject: "x".repeat(20_000) }]))).toHaveLength(
+    1,
+  );
+  for (const word of ["", "%", "{}", "null"]) expect(decodeCauses(word)).toBeUndefined();
+});
