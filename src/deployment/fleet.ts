@@ -44,6 +44,8 @@ export interface FleetNode {
   readonly role: "primary" | "replica" | "sentinel";
   /** True for a primary that only votes, and cannot have slots or replicas. */
   readonly isWitness?: boolean;
+  /** True for a node of a cluster that has `cluster-replica-no-failover`. */
+  readonly isBarred?: boolean;
   /** For a replica, the address of its primary. */
   readonly primary: string | null;
   /** The name of the sentinel's group. */
@@ -68,6 +70,8 @@ export interface FleetNode {
   readonly place?: Place;
   /** The remaining fields are only in a thorough fleet, and only for nodes to which they apply. */
   readonly view?: ClusterView | Problem;
+  /** For a node that cannot be reached from here: the addresses of the nodes that are in contact with it, if any. */
+  readonly reachedBy?: readonly string[];
   readonly setup?: ServerSetup;
   /** `min-replicas-to-write`, if it is in force. */
   readonly replicasToWrite?: number | Problem;
@@ -87,6 +91,10 @@ export interface ClusterView extends ClusterFacts {
   readonly openSlots: readonly number[];
   /** The other nodes that this node neither suspects nor counts as failed. */
   readonly reachedIds: readonly string[];
+  /** Those of `reachedIds` to which it also has a connection. */
+  readonly connectedIds: readonly string[];
+  /** See `FleetNode.isBarred`. */
+  readonly isBarred: boolean;
   /** Equal for all nodes that agree about the owners of the slots. */
   readonly signature: string;
 }
@@ -101,10 +109,16 @@ export interface ReplicationFacts {
   readonly replicaCount: number;
   /** The replicas that count for `min-replicas-to-write`. Null if that setting is off. */
   readonly goodReplicaCount: number | null;
+  /** The ports of the replicas that have recently acknowledged the stream. */
+  readonly heardPorts?: readonly number[];
+  /** True while FAILOVER pauses writes until a replica has caught up. */
+  readonly awaitsSuccessor?: boolean;
   /** The rest is about a replica. This is the address that it replicates from. */
   readonly source: string | null;
   /** Why a replica of Atoll knows that its data is incomplete, and not merely behind. */
   readonly shortfall?: string;
+  /** True if it has recently received something from its primary. */
+  readonly hearsPrimary?: boolean;
   readonly priority: number;
   /** Negative if the link was never up. */
   readonly linkDownMs: number;
@@ -121,6 +135,8 @@ export interface NodeFacts {
   readonly isLoading: boolean;
   /** True for a sentinel that does not act, because it distrusts its clock. */
   readonly isTilted?: boolean;
+  /** The time until a CLIENT PAUSE ends. Redis does not report pauses. */
+  readonly pauseLeftMs?: number;
   readonly memoryBytes: number;
   /** The part of `memoryBytes` that does not count for the ceiling, such as buffers for replicas. */
   readonly uncountedBytes: number;
@@ -146,6 +162,7 @@ export interface NodeFacts {
     readonly isRunning: boolean;
     /** Of the last snapshot or write to the append-only file. */
     readonly hasFailed: boolean;
+    readonly hasFailedRewrite?: boolean;
     readonly isAppendOnly: boolean;
   };
   readonly durable?: DurableFacts;
@@ -162,6 +179,10 @@ export interface NodeFacts {
 
 export function viewOf({ view }: FleetNode): ClusterView | undefined {
   return view === undefined || isProblem(view) ? undefined : view;
+}
+
+export function hearsPrimary({ facts }: FleetNode): boolean {
+  return facts?.replication.hearsPrimary === true;
 }
 
 export function roleOf(node: FleetNode): FleetNode["role"] | "witness" {

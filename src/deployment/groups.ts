@@ -92,7 +92,7 @@ export interface ServerSetup {
 }
 
 /** A member that could not be asked. A `stranger` is a sentinel that runs, but does not monitor this primary. */
-export interface Unasked {
+export interface Unasked extends Pick<Problem, "obstacle"> {
   readonly place: Place;
   readonly code: Problem["code"] | "stranger";
   readonly text: string;

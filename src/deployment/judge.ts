@@ -4,16 +4,9 @@
  */
 
 import { counted, countText } from "../base/text/format.ts";
+import { remedy } from "../health/remedy.ts";
 import type { Health } from "../health/site.ts";
-import {
-  damages,
-  gaps,
-  lag,
-  links,
-  mixedVersions,
-  refusals,
-  storage,
-} from "./findings/conditions.ts";
+import { damages, gaps, lag, links, mixedVersions, storage } from "./findings/conditions.ts";
 import { durability } from "./findings/durable.ts";
 import {
   headless,
@@ -22,15 +15,25 @@ import {
   placement,
   unprotected,
 } from "./findings/failures.ts";
-import { allSlotCount, type Finding, isDown, linkStateOf, ownersOf } from "./findings/finding.ts";
+import {
+  allSlotCount,
+  type Finding,
+  type FindingCode,
+  isDown,
+  isRecovery,
+  linkStateOf,
+  ownersOf,
+} from "./findings/finding.ts";
 import { idleKeeper, withKeeperAdvice } from "./findings/keeper.ts";
+import { refusals } from "./findings/refusals.ts";
 import { monitoring } from "./findings/sentinel/outlook.ts";
 import { correctedHealth, lostNodes, siteHealthOf, siteVerdict } from "./findings/site.ts";
 import { uncovered, unsettled } from "./findings/slots.ts";
-import { disagreements, partitions, singleShard } from "./findings/views.ts";
+import { disagreements, forbiddenTakeovers, partitions, singleShard } from "./findings/views.ts";
 import { crowdedVoters, lostMajority, weakVotes } from "./findings/votes.ts";
 import type { Fleet, FleetNode } from "./fleet.ts";
 import { isProblem, type Problem } from "./problem.ts";
+import { isRecoverable } from "./recoverable.ts";
 
 export type Verdict = Health["level"];
 
@@ -59,6 +62,7 @@ const clusterRules: readonly Rule[] = [
   damages,
   links,
   unprotected,
+  forbiddenTakeovers,
   singleShard,
   idleKeeper,
   unsettled,
@@ -112,7 +116,13 @@ export function judge(fleet: Fleet, keeperHealth = siteHealthOf(fleet)): Judgeme
     found.filter(({ severity }) => severity === each),
   );
   const worst = findings[0]?.severity ?? "remark";
-  if (health === undefined) return { verdict: verdictsBySeverity[worst], findings };
+  if (health === undefined) {
+    const verdict = verdictsBySeverity[worst];
+    return {
+      verdict,
+      findings: isRecoverable(fleet, verdict, findings) ? findings : findings.map(withoutRecovery),
+    };
+  }
   const troubled = fleet.nodes.filter(
     (node) => isDown(node) || (linkStateOf(node) ?? "up") !== "up",
   );
@@ -130,6 +140,11 @@ export function judge(fleet: Fleet, keeperHealth = siteHealthOf(fleet)): Judgeme
   };
 }
 
+/** No finding may advise `atoll recover` while the report says that it cannot help. */
+function withoutRecovery<Code extends FindingCode>(finding: Finding<Code>): Finding<Code> {
+  return { ...finding, remedies: finding.remedies.filter((each) => !isRecovery(each)) };
+}
+
 function isUnasked({ facts, view }: FleetNode): boolean {
   return facts === null || (view !== undefined && isProblem(view));
 }
@@ -140,24 +155,22 @@ export function judgeBoxAlone(state: string, hasServingNode: boolean): Judgement
     severity: hasServingNode ? "warning" : "bad",
     code: "no-verdict",
     text: `This box cannot assess the site's health (${state}).`,
-    advice: "Run `atoll status` on another box. The site may still be serving clients.",
+    remedies: [remedy("ask-another-box")],
     nodes: [],
   };
   return { verdict: verdictsBySeverity[finding.severity], findings: [finding] };
 }
 
 /** Judges a deployment whose first node could not be asked. A server that refuses the user is running, but that is all that is known. */
-export function judgeUnasked(address: string, { code, text, shortText }: Problem): Judgement {
-  const isSilent = code === "silent";
-  const finding: Finding = {
-    severity: isSilent ? "bad" : "warning",
-    code: isSilent ? "unreachable" : "denied",
-    text: `Cannot ask ${address}: ${(shortText ?? text).replace(/\.$/, "")}.`,
-    advice: isSilent
-      ? "Check the process, the address, and whether it needs TLS. If there are other nodes, ask one of them: they may still be serving clients."
-      : "The state is unknown, which counts as a risk.",
-    nodes: [address],
-  };
+export function judgeUnasked(address: string, problem: Problem): Judgement {
+  const text = `Cannot ask ${address}: ${(problem.shortText ?? problem.text).replace(/\.$/, "")}.`;
+  const nodes = [address];
+  const check =
+    problem.obstacle === "script" ? remedy("stop-busy-script") : remedy("check-address");
+  const finding: Finding =
+    problem.code === "silent"
+      ? { severity: "bad", code: "unreachable", text, remedies: [check], nodes }
+      : { severity: "warning", code: "denied", text, remedies: [remedy("assume-risk")], nodes };
   return { verdict: verdictsBySeverity[finding.severity], findings: [finding] };
 }
 

@@ -5,6 +5,8 @@ export interface Problem {
   readonly text: string;
   /** Set for a silent server that is running, but replies with an error: because of a script, or for another reason. */
   readonly obstacle?: "script" | "error";
+  /** True if the server has accepted the connection, and then not replied in time. */
+  readonly isStalled?: boolean;
   /** After a failure to connect: the reason alone, for a sentence that has the address already. */
   readonly shortText?: string;
 }

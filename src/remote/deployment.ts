@@ -34,9 +34,15 @@ export interface DeploymentAccess extends Access {
   readonly expectsSentinels?: boolean;
   /** For each connection and each reply. */
   readonly timeoutMs: number;
+  /** Where the user gives the password, for messages. By default, they name the options. */
+  readonly passwordOrigin?: string;
+  /** See `Source.reachesAllNodes`. */
+  readonly reachesAllNodes?: boolean;
   /** See `Source.renamed`. */
   readonly renamed?: ReadonlyMap<string, string> | undefined;
 }
+
+const PASSWORD_OPTIONS = { server: "--password", sentinel: "--sentinel-password" } as const;
 
 /** A sentinel announces itself at this interval. */
 const HELLO_EVERY_MS = 2_000;
@@ -54,6 +60,7 @@ export async function collectDeployment(
 export class RemoteSource implements ListeningSource {
   readonly isThorough = true;
   readonly renamed: DeploymentAccess["renamed"];
+  readonly reachesAllNodes: boolean;
   readonly followsAnnouncements: boolean;
   readonly triesSentinelLogin: boolean;
   private readonly logins: Readonly<Record<LoginKind, Login>>;
@@ -67,6 +74,7 @@ export class RemoteSource implements ListeningSource {
 
   constructor(private readonly access: DeploymentAccess) {
     this.renamed = access.renamed;
+    this.reachesAllNodes = access.reachesAllNodes ?? false;
     const { password, sentinels = { password }, expectsSentinels = false } = access;
     this.logins = { server: access, sentinel: sentinels };
     this.followsAnnouncements = expectsSentinels || !(password || sentinels.password);
@@ -143,7 +151,8 @@ export class RemoteSource implements ListeningSource {
       onMessage,
     }).catch(problemOf);
     if (isProblem(client)) return client;
-    const problem = await logIn(client, this.logins[kind], kind).catch(problemOf);
+    const origin = this.access.passwordOrigin ?? PASSWORD_OPTIONS[kind];
+    const problem = await logIn(client, this.logins[kind], origin).catch(problemOf);
     if (problem !== undefined) client.close();
     return problem ?? client;
   }
@@ -164,7 +173,7 @@ export async function connectLikeCollector({
   ...options
 }: RespClientOptions): Promise<RespClient> {
   const client = await RespClient.connect(options);
-  const problem = await logIn(client, { user, password }, "server");
+  const problem = await logIn(client, { user, password }, PASSWORD_OPTIONS.server);
   if (problem === undefined) return client;
   client.close();
   throw new Error(`cannot log in to ${addressText(options)}: ${problem.text}`);
@@ -174,22 +183,25 @@ export async function connectLikeCollector({
 async function logIn(
   client: RespClient,
   { user, password }: Login,
-  kind: LoginKind,
+  origin: string,
 ): Promise<Problem | undefined> {
-  const option = kind === "server" ? "--password" : "--sentinel-password";
   const pong = await client.send(["PING"]);
   // The server closes the connection after these errors.
   if (isError(pong, /^(?:DENIED|ERR max number)/)) return refusalOf("the connection", pong);
   if (user === undefined && !isError(pong, /^NOAUTH/)) return undefined;
   const auth = authCommand({ user, password: user === undefined ? password : (password ?? "") });
   if (auth === undefined)
-    return { code: "denied", text: `it needs a password; give it with ${option}` };
+    return { code: "denied", text: `it needs a password; give it with ${origin}` };
   // An error may quote the command, and with it the password.
   if ((await client.send(auth)).type !== "error") return undefined;
-  return { code: "denied", text: `it refuses the password; give the right one with ${option}` };
+  return { code: "denied", text: `it refuses the password; give the right one with ${origin}` };
 }
 
 function problemOf(error: unknown): Problem {
   const { code, message, detail } = CallFailure.from(error);
-  return { ...silence(message), ...(code === "unreachable" && { shortText: detail }) };
+  return {
+    ...silence(message),
+    ...(code === "unreachable" && { shortText: detail }),
+    ...(code === "timeout" && { isStalled: true }),
+  };
 }

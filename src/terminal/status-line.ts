@@ -18,14 +18,15 @@ export class StatusLine {
     return this.columns() !== undefined;
   }
 
-  /** Replaces the status line. */
-  set(text: string): void {
+  /** Replaces the status line. In a narrow window, `text` is shortened to leave room for `ending`. */
+  set(text: string, ending = ""): void {
     const columns = this.columns();
     if (columns === undefined) {
-      this.write(`${text}\n`);
+      this.write(`${text}${ending}\n`);
       return;
     }
-    const shown = text.slice(0, Math.max(1, columns - 1));
+    const width = Math.max(1, columns - 1);
+    const shown = (text.slice(0, Math.max(0, width - ending.length)) + ending).slice(0, width);
     this.write(`${this.erasure()}${shown}`);
     this.shown = shown.length;
   }

@@ -105,7 +105,8 @@ export function forUnreached(name: string): string {
 
 /** The judge leaves a lost primary to the sentinels at first, so its advice lacks the way to force a failover. */
 export function forServers({ fleet, advice }: Situation): string {
-  const isLost = (node: FleetNode): boolean => isDown(node) && node.problem?.obstacle === undefined;
+  const isLost = (node: FleetNode): boolean =>
+    isDown(node) && !node.reachedBy && node.problem?.obstacle === undefined;
   if (fleet.kind !== "sentinel" || !ownersOf(fleet).some(isLost)) return advice || TRY_LATER;
   const group = ownersOf(fleet).find(isLost)?.group ?? "GROUP";
   return `${instruction("start-monitored")}${restartCaution(fleet)} ${instruction("sentinel-takeover", { group })}`;
@@ -136,7 +137,9 @@ export function forRemainder(situation: Situation): string {
     )
   )
     return instruction("add-durable-replicas", { address });
-  const missing = missingNodes(fleet).filter(({ problem }) => problem?.code === "silent");
+  const missing = missingNodes(fleet).filter(
+    ({ problem, reachedBy }) => problem?.code === "silent" && !reachedBy,
+  );
   // For lost primaries and voters, the judge's advice is to run this command.
   if (missing.length > 0 && (fleet.cluster?.isDown || lostPrimaries(fleet).length > 0))
     return [...losslessWays(situation), AGAIN].join(" ");

@@ -11,6 +11,7 @@ import { isOwnAddress } from "../../box/peers/addresses.ts";
 import { quote } from "../../config/quoting.ts";
 import { collectFromAny } from "../../deployment/collect/entry.ts";
 import { askServer, askSetting, type Source } from "../../deployment/collect/source.ts";
+import { adviceOf } from "../../deployment/findings/finding.ts";
 import type { Fleet, FleetNode } from "../../deployment/fleet.ts";
 import { judge, judgeUnasked } from "../../deployment/judge.ts";
 import { isProblem } from "../../deployment/problem.ts";
@@ -104,15 +105,18 @@ export function judgedState(fleet: Fleet, boxHealth?: Health): State {
     health: { level: verdict, reason: worst?.reason ?? worst?.text ?? "", causes },
     troubles: [worst?.code ?? "", ...causes.map(({ code, subject }) => `${code} ${subject}`)],
     advice:
-      findings.find(({ severity, advice }) => severity !== "remark" && advice !== "")?.advice ?? "",
+      findings
+        .filter(({ severity }) => severity !== "remark")
+        .map(adviceOf)
+        .find(Boolean) ?? "",
   };
 }
 
 async function firstFleet(source: RemoteSource, entries: readonly string[]): Promise<Fleet> {
   const state = await collectFromAny(source, entries);
   if (!isProblem(state)) return state;
-  const { text, advice } = judgeUnasked(entries[0]!, state).findings[0]!;
-  throw new Error(state.code === "silent" ? `${text} ${advice}` : text);
+  const finding = judgeUnasked(entries[0]!, state).findings[0]!;
+  throw new Error(state.code === "silent" ? `${finding.text} ${adviceOf(finding)}` : finding.text);
 }
 
 async function siteState(source: RemoteSource, directory: string, ownHost: string): Promise<State> {

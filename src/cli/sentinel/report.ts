@@ -2,6 +2,7 @@
 
 import { addressText } from "../../base/net/address.ts";
 import { counted } from "../../base/text/format.ts";
+import { adviceOf } from "../../deployment/findings/finding.ts";
 import type { FailoverOutlook } from "../../deployment/findings/sentinel/outlook.ts";
 import { allListed } from "../../deployment/findings/sentinel/watched.ts";
 import { distinct, type Group } from "../../deployment/groups.ts";
@@ -30,15 +31,18 @@ export function describeOutlook(
       choice,
     ],
   };
+  const advice = findings.map(adviceOf);
   const lines = [
     `${name}: primary ${addressText(primary.place)}, ${counted(replicaCount, "replica")}, ` +
       `${counted(views.length + unasked.length, "sentinel")}, quorum ${quorum}`,
     ...answers[answer],
     // Findings in a row share their advice.
-    ...findings.flatMap(({ failover = "possible", text, advice }, index) => [
-      ...(advice === findings[index - 1]?.advice ? [] : [""]),
+    ...findings.flatMap(({ failover = "possible", text }, index) => [
+      ...(advice[index] === advice[index - 1] ? [] : [""]),
       `${headings[failover]}: ${text}`,
-      ...(advice === "" || advice === findings[index + 1]?.advice ? [] : [`  ${advice}`]),
+      ...(advice[index] === "" || advice[index] === advice[index + 1]
+        ? []
+        : [`  ${advice[index]}`]),
     ]),
   ];
   return lines.map((line) => `${oneLine(line)}\n`).join("");

@@ -1,8 +1,10 @@
 /** The output of `atoll status --json`. Programs read it, so fields may only be added. docs/reference/status.md describes them. */
 
+import { adviceOf } from "../../deployment/findings/finding.ts";
 import type { SlotRanges } from "../../deployment/fleet.ts";
 import type { Judgement } from "../../deployment/judge.ts";
 import { type Cause, shownCause } from "../../health/cause.ts";
+import { shownRemedy } from "../../health/remedy.ts";
 
 export interface StatusDocument extends Judgement {
   readonly deployment: "server" | "replication" | "sentinel" | "cluster" | "site" | null;
@@ -25,12 +27,13 @@ export interface NodeRow {
 }
 
 export function statusJson(document: StatusDocument): string {
-  const findings = document.findings.map(({ code, severity, text, reason, advice, nodes }) => ({
-    code,
-    severity,
-    text: reason ? `${text.slice(0, -1)}: ${reason}.` : text,
-    advice,
-    nodes,
+  const findings = document.findings.map((finding) => ({
+    code: finding.code,
+    severity: finding.severity,
+    text: finding.reason ? `${finding.text.slice(0, -1)}: ${finding.reason}.` : finding.text,
+    advice: adviceOf(finding),
+    remedies: finding.remedies.map(shownRemedy),
+    nodes: finding.nodes,
   }));
   const causes = document.findings.flatMap(({ causes = [] }) => causes.map(shownCause));
   const notes = (document.notes ?? []).map(shownCause);

@@ -1,15 +1,10 @@
 /** `atoll status` for the directory of a cluster or Sentinel setup that `atoll up` has made. */
 
-import { addressText } from "../../base/net/address.ts";
 import { megabytes } from "../../base/text/megabytes.ts";
-import { collectFromAny } from "../../deployment/collect/entry.ts";
-import { silence } from "../../deployment/collect/source.ts";
 import { judgeFailover } from "../../deployment/findings/single-shard.ts";
 import { keyCountOf } from "../../deployment/fleet.ts";
-import { isProblem } from "../../deployment/problem.ts";
 import { isLinked, type Watch, watchOf } from "../../deployment/roster.ts";
 import type { CallFailure, Refusal } from "../../remote/call-failure.ts";
-import { RemoteSource } from "../../remote/deployment.ts";
 import { comparisonReport, comparisonText, readComparison } from "../../resp/comparison-info.ts";
 import { hiddenSamplesText } from "../../resp/hidden-info.ts";
 import { uplinkAmong, uplinkText } from "../../resp/uplink-info.ts";
@@ -17,18 +12,23 @@ import { addressLines, servedPorts } from "../../supervisor/dashboard.ts";
 import { NodeProcess } from "../../supervisor/node.ts";
 import { suspension } from "../../supervisor/processes.ts";
 import { suggest } from "../../supervisor/texts.ts";
+import { oneLine } from "../../terminal/visible.ts";
 import { type FoundCluster, passwordFor } from "../up/control.ts";
 import { placesOf } from "../up/layout.ts";
 import { SENTINEL_SETUP } from "../up/options.ts";
 import { type NodeReading, StatusProbe } from "../up/probe.ts";
 import { summarize } from "../up/summary.ts";
 import { durableText } from "./durable.ts";
-import { type DirectoryStatus, type Report, reportOf } from "./report.ts";
+import { type DirectoryStatus, findingLines, type Report, verdictLine } from "./report.ts";
 
 const PROBE_TIMEOUT_MS = 2_000;
 
-/** The status is good when every node responds and reports that the cluster is ok. */
-export async function localStatus(found: FoundCluster): Promise<DirectoryStatus> {
+/** The status is good when every node responds and reports that the cluster is ok, and the verdict is not down. */
+export async function localStatus(
+  found: FoundCluster,
+  report: Report,
+  isStrict: boolean,
+): Promise<DirectoryStatus> {
   const lines: string[] = [];
   const password = passwordFor(found);
   const nodes = await Promise.all(
@@ -71,25 +71,13 @@ export async function localStatus(found: FoundCluster): Promise<DirectoryStatus>
   if (nodes.some(({ running }) => running === undefined)) {
     const options = found.layout.sentinel ? ["--sentinel"] : [];
     lines.push(`${suggest("up", found.directory, ...options)} starts the nodes that are down.`);
+  } else {
+    // While nodes are stopped, the command above is the advice, because it lets replicas take over first.
+    const troubles = report.findings.filter(({ severity }) => severity !== "remark");
+    if (!problem) lines.push(...troubles.flatMap(findingLines).map(oneLine));
   }
-  return { lines, isGood: isOk };
-}
-
-/** A sentinel knows more than a server, so the collection begins at one if possible. */
-export async function localReport(found: FoundCluster): Promise<Report> {
-  const places = placesOf(found.directory, found.layout).toSorted(
-    (left, right) => Number(right.kind === "sentinel") - Number(left.kind === "sentinel"),
-  );
-  const addresses = places.map((place) => addressText(place));
-  await using source = new RemoteSource({
-    password: passwordFor(found),
-    tls: places[0]?.tls,
-    timeoutMs: PROBE_TIMEOUT_MS,
-  });
-  const state = await collectFromAny(source, addresses);
-  const lacksSentinels = !isProblem(state) && state.kind === "servers";
-  const gap = lacksSentinels && { sentinelProblem: silence("none of them answers") };
-  return reportOf(addresses[0] ?? found.directory, { ...state, ...gap });
+  const isAccepted = isStrict ? report.verdict === "healthy" : report.verdict !== "down";
+  return { lines: [...lines, verdictLine(report)], isGood: isOk && isAccepted };
 }
 
 /** Returns a node's line of `atoll status`. `pid` is undefined when its process was not found. `failure`: see `StatusProbe`. */

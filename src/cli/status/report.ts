@@ -2,7 +2,13 @@
 
 import { counted } from "../../base/text/format.ts";
 import { megabytes } from "../../base/text/megabytes.ts";
-import { isDown } from "../../deployment/findings/finding.ts";
+import {
+  adviceOf,
+  type Finding,
+  isDown,
+  isRecovery,
+  recovery,
+} from "../../deployment/findings/finding.ts";
 import {
   type Fleet,
   type FleetNode,
@@ -14,6 +20,7 @@ import { type Judgement, judge, judgeUnasked, reassuranceOf } from "../../deploy
 import { keepingOf } from "../../deployment/keeper.ts";
 import { isProblem, type Problem } from "../../deployment/problem.ts";
 import { isRecoverable } from "../../deployment/recoverable.ts";
+import { remedyText } from "../../health/remedy.ts";
 import { fullnessText } from "../../resp/site-memory.ts";
 import { oneLine } from "../../terminal/visible.ts";
 import { causeLines } from "./causes.ts";
@@ -78,32 +85,45 @@ export function reportJson({ verdict, findings, fleet }: Report): string {
 const headings = { bad: "Problem", warning: "Warning", remark: "Note" } as const;
 
 /** The last line begins with the verdict. */
-export function reportLines({ verdict, findings, fleet }: Report): string[] {
-  const [worst] = findings;
-  const why =
-    verdict !== "healthy" && worst ? (worst.reason ?? worst.text) : fleet && reassuranceOf(fleet);
+export function reportLines(report: Report): string[] {
+  const { findings, fleet } = report;
   const fullness = fleet && keepingOf(fleet)?.fullness;
   const paragraphs = [
     fleet?.nodes.map((node) => `${node.address}  ${nodeText(node)}`) ?? [],
     fullness ? [`Memory is ${fullnessText(fullness)}.`] : [],
-    findings
-      .filter(({ reason }) => reason === undefined)
-      .flatMap(({ severity, text, advice }) => [
-        `${headings[severity]}: ${text}`,
-        ...(advice === "" ? [] : [`  ${advice}`]),
-      ]),
-    causeLines(worst?.causes, fleet && keepingOf(fleet)?.health?.notes),
-    fleet && isRecoverable(fleet, verdict, findings) ? [recoveryText(fleet)] : [],
+    findings.flatMap(findingLines),
+    causeLines(findings[0]?.causes, fleet && keepingOf(fleet)?.health?.notes),
+    recoveryLines(report),
   ];
   const lines = paragraphs.flatMap((each) => (each.length === 0 ? [] : [...each, ""]));
-  return [...lines, `${verdict.replace("-", " ")}: ${why}`].map(oneLine);
+  return [...lines.map(oneLine), verdictLine(report)];
 }
 
-function recoveryText(fleet: Fleet): string {
-  const address = fleet.nodes.find(({ isSelf }) => isSelf)?.address;
-  const command =
-    kindOf(fleet) === "site" ? "`atoll recover` on a box" : `\`atoll recover ${address}\``;
-  return `If this lasts, run ${command}. It shows the recovery options, and asks before it gives up data.`;
+export function findingLines(finding: Finding): string[] {
+  if (finding.reason !== undefined) return [];
+  const advice = adviceOf(finding);
+  return [
+    `${headings[finding.severity]}: ${finding.text}`,
+    ...(advice === "" ? [] : [`  ${advice}`]),
+  ];
+}
+
+export function verdictWords({ verdict }: Report): string {
+  return verdict.replace("-", " ");
+}
+
+export function verdictLine(report: Report): string {
+  const { verdict, findings, fleet } = report;
+  const [worst] = findings;
+  const why =
+    verdict !== "healthy" && worst ? (worst.reason ?? worst.text) : fleet && reassuranceOf(fleet);
+  return oneLine(`${verdictWords(report)}: ${why}`);
+}
+
+function recoveryLines({ verdict, findings, fleet }: Report): string[] {
+  if (fleet === undefined || !isRecoverable(fleet, verdict, findings)) return [];
+  const isAdvised = findings.some(({ remedies }) => remedies.some(isRecovery));
+  return isAdvised ? [] : [remedyText(recovery(fleet))];
 }
 
 function nodeText(node: FleetNode): string {

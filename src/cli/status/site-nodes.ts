@@ -14,7 +14,7 @@ export interface SiteAccess {
   /** The address at which the box's own nodes listen. */
   readonly host: string;
   /** It always has TLS, so the nodes' password never crosses the network in the clear. */
-  readonly login: Access;
+  readonly login: Access & { readonly reachesAllNodes: true };
 }
 
 /** Throws if the files of the box cannot be read. */
@@ -29,7 +29,10 @@ export function siteAccess(directory: string): SiteAccess {
   if (typeof own === "string") throw new Error(own);
   const tls = new TlsOptions();
   tls.take(["--secret-file", file.secretFile], 0, "utf8");
-  return { host: own.places[0]?.host ?? "127.0.0.1", login: { ...own.login, tls } };
+  return {
+    host: own.places[0]?.host ?? "127.0.0.1",
+    login: { ...own.login, tls, reachesAllNodes: true },
+  };
 }
 
 /** The nodes of a new box have never heard of lost primaries, so the nodes that know the owners of the most slots come first. */

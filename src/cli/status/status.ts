@@ -10,9 +10,18 @@ import { type CommandTable, flag } from "../shared/option-rows.ts";
 import { type Arguments, readArguments } from "../shared/option-table.ts";
 import { reportError } from "../shared/report-error.ts";
 import { directoryOption, readDirectoryCommand } from "../up/command.ts";
-import { findCluster } from "../up/control.ts";
-import { localReport, localStatus } from "./local.ts";
-import { isGood, type Report, reportJson, reportLines, reportOf } from "./report.ts";
+import { findCluster, passwordFor } from "../up/control.ts";
+import { placesOf } from "../up/layout.ts";
+import { localStatus } from "./local.ts";
+import { localReport } from "./local-report.ts";
+import {
+  type DirectoryStatus,
+  isGood,
+  type Report,
+  reportJson,
+  reportLines,
+  reportOf,
+} from "./report.ts";
 
 export const statusTable = {
   name: "status",
@@ -26,13 +35,12 @@ its dashboard. A box shows all boxes and the next step, and needs no password. O
 that of REDISCLI_AUTH or VALKEYCLI_AUTH, or else the one in the files of a Sentinel setup.`,
   options: {
     ...directoryOption,
-    strict: flag("exit with 0 only if the verdict is healthy; for HOST:PORT or a box"),
+    strict: flag("exit with 0 only if the verdict is healthy"),
     json: flag("print the verdict, the findings with their codes, and the nodes as JSON"),
     ...deploymentOptions,
   },
   notes: `Exit code: 0 if all nodes answer and the verdict is not down, otherwise 1. For a cluster or Sentinel
-setup in PATH, without --json, it is 0 if all nodes answer, the state is ok, and no copy is known
-to be damaged.`,
+setup in PATH, without --json, the state must also be ok, and no copy known to be damaged.`,
   wordsMax: 1,
 } satisfies CommandTable;
 
@@ -73,13 +81,15 @@ async function statusOfDirectory(argv: readonly string[]): Promise<number> {
   if (misplaced !== undefined) return fail(`--${misplaced} needs a HOST:PORT`);
   const found = findCluster("status", command.directory);
   if (typeof found === "number") return found;
-  if (strict && !("box" in found))
-    return fail("--strict is for a box of atoll up --join, or for a HOST:PORT");
-  if (json && !("box" in found)) return show(await localReport(found), command.values);
-  const shown =
-    "box" in found
-      ? await (await import("./box.ts")).boxStatus(found.box, command.values)
-      : await localStatus(found);
+  if ("box" in found)
+    return showDirectory(await (await import("./box.ts")).boxStatus(found.box, command.values));
+  const report = await localReport(placesOf(found.directory, found.layout), passwordFor(found));
+  return json
+    ? show(report, command.values)
+    : showDirectory(await localStatus(found, report, strict));
+}
+
+function showDirectory(shown: DirectoryStatus | number): number {
   if (typeof shown === "number") return shown;
   print(shown.lines);
   return shown.isGood ? 0 : 1;

@@ -13,19 +13,18 @@ import { NodeStop } from "../../supervisor/stop.ts";
 import { suggest } from "../../supervisor/texts.ts";
 import { currentDirectory } from "../../terminal/environment.ts";
 import { StatusLine } from "../../terminal/status-line.ts";
+import { verdictLine, verdictWords } from "../status/report.ts";
 import { ClusterTopology } from "./cluster-topology.ts";
 import { type Layout, nounOf, placesOf, saveRecord } from "./layout.ts";
 import type { UpOptions } from "./options.ts";
-import { StatusProbe } from "./probe.ts";
 import { SentinelTopology } from "./sentinel/topology.ts";
-import { summarize } from "./summary.ts";
+import { StatusWatch } from "./status-watch.ts";
 import { clientArguments } from "./tls.ts";
 import type { Topology } from "./topology.ts";
 
 /** All nodes start at once, perhaps on one slow and busy core. A node that ends is noticed at once. */
 const READY_WITHIN_MS = 120_000;
 const STATUS_EVERY_MS = 1_000;
-const PROBE_TIMEOUT_MS = 2_000;
 
 /** Manages the nodes from the start of the first one until all have ended or `atoll up` detaches. */
 export class UpRun {
@@ -181,25 +180,27 @@ export class UpRun {
     const stopping = this.stopped.promise.then(() => {
       isStopping = true;
     });
-    const probes = placesOf(this.directory, this.layout).map(
-      (place) => new StatusProbe(place, PROBE_TIMEOUT_MS, this.topology.password),
+    const watch = new StatusWatch(
+      this.layout,
+      placesOf(this.directory, this.layout),
+      this.topology.password,
     );
     this.restarter.watch();
     let lastHealth = "";
+    let lastVerdict = "healthy";
     while (!isStopping) {
-      const readings = await Promise.race([
-        Promise.all(probes.map((probe) => probe.read())),
-        stopping,
-      ]);
-      if (readings === undefined || isStopping) break;
-      const { health, load } = summarize(this.layout, readings);
-      if (this.line.isTerminal || health !== lastHealth) {
-        this.line.set(`${health} | ${load}`);
-      }
+      const status = await Promise.race([watch.read(), stopping]);
+      if (status === undefined || isStopping) break;
+      const { health, load, report } = status;
+      const isNewVerdict = report.verdict !== lastVerdict;
+      if (isNewVerdict) this.line.print(`${verdictLine(report)}\n`);
+      if (this.line.isTerminal || isNewVerdict || health !== lastHealth)
+        this.line.set(`${health} | ${load}`, ` | ${verdictWords(report)}`);
       lastHealth = health;
+      lastVerdict = report.verdict;
       await Promise.race([Bun.sleep(STATUS_EVERY_MS), stopping]);
     }
-    for (const probe of probes) probe.close();
+    watch.close();
   }
 
   /** Stops the nodes. Returns false when some are still running because they cannot save. */

@@ -1,4 +1,4 @@
-/** The status line of `atoll up`, which is also the last line of `atoll status`. */
+/** The status line of `atoll up`, which `atoll status` also prints. */
 import { megabytes } from "../../base/text/megabytes.ts";
 import { keyCountOf } from "../../deployment/fleet.ts";
 import {

@@ -49,6 +49,7 @@ export async function collectCluster(round: Round): Promise<Members | Problem> {
       id: line.id,
       role: line.flags.includes("slave") ? "replica" : "primary",
       isWitness: witnessIds.includes(line.id),
+      ...(line.flags.includes("nofailover") && { isBarred: true }),
       primary: endpoints.get(line.primaryId ?? "")?.address ?? null,
       slots: rangesOf(line),
       epoch: line.epoch,
@@ -84,6 +85,7 @@ async function askView(source: Source, address: string): Promise<ClusterView | P
   const lines = parseClusterNodes(nodes.text);
   const own = lines.find(({ flags }) => flags.includes("myself"));
   if (own === undefined) return silence("CLUSTER NODES does not list the node itself");
+  const reached = lines.filter((line) => line !== own && isReached(line));
   return {
     ...readClusterFacts(info.text),
     id: own.id,
@@ -91,7 +93,9 @@ async function askView(source: Source, address: string): Promise<ClusterView | P
     primaryId: own.primaryId,
     slots: rangesOf(own),
     openSlots: own.openSlots.map((text) => Number.parseInt(text.slice(1), 10)),
-    reachedIds: lines.filter((line) => line !== own && isReached(line)).map(({ id }) => id),
+    reachedIds: reached.map(({ id }) => id),
+    connectedIds: reached.filter(({ isConnected }) => isConnected).map(({ id }) => id),
+    isBarred: own.flags.includes("nofailover"),
     signature: slotSignature(lines),
   };
 }

@@ -6,6 +6,7 @@ import { splitAddress } from "../../base/net/address.ts";
 import type { Fleet, FleetNode } from "../fleet.ts";
 import { isProblem, type Problem } from "../problem.ts";
 import { collectCluster } from "./cluster.ts";
+import { withContacts } from "./contacts.ts";
 import { factsOf } from "./facts.ts";
 import { endpointAt, type Member, type Members, portOf, type Round } from "./round.ts";
 import { collectSentinel } from "./sentinel.ts";
@@ -40,7 +41,7 @@ export async function collect(source: Source, start: Start): Promise<Fleet | Pro
     : found.members;
   const nowMs = source.nowMs();
   const nodes = nodesOf(members, address, nowMs);
-  return {
+  const fleet: Fleet = {
     kind,
     isThorough,
     nowMs,
@@ -49,6 +50,7 @@ export async function collect(source: Source, start: Start): Promise<Fleet | Pro
     missingRight: null,
     ...(cluster && { cluster }),
   };
+  return isThorough && !source.reachesAllNodes ? withContacts(fleet) : fleet;
 }
 
 function findMembers(

@@ -4,6 +4,7 @@ import { infoNumber, infoParts, infoText } from "../../resp/info-fields.ts";
 import type { Fleet } from "../fleet.ts";
 import { isProblem, type Problem } from "../problem.ts";
 import { collect } from "./collect.ts";
+import { isOutOfReach } from "./contacts.ts";
 import { roleIn } from "./facts.ts";
 import { remoteProblem } from "./round.ts";
 import {
@@ -46,7 +47,7 @@ export async function collectFrom(
   if (infoText(info, "role") === undefined) return silence("its reply to INFO names no role");
   const servers = await collect(source, { address, kind: "servers" });
   if (isProblem(servers) || !infoNumber(info, "pubsub_channels")) return servers;
-  const watched = (await sentinelsOf(source, address)) ?? servers;
+  const watched = (await sentinelsOf(source, address, servers)) ?? servers;
   if (isProblem(watched)) return { ...servers, sentinelProblem: watched };
   if (includes(watched, reading)) return watched;
   return {
@@ -96,7 +97,10 @@ async function behindSentinelPort(
     splitAddress(named),
     await source.locate(splitAddress(address)),
   );
-  return remoteProblem(place) ?? behindPlainPort(source, addressText(place));
+  const state = remoteProblem(place) ?? (await behindPlainPort(source, addressText(place)));
+  if (!isProblem(state) || !isOutOfReach(state)) return state;
+  const text = `it is the Sentinel port of a box, and the working primary that it names, ${named}, cannot be reached from here; use the usual port of a node`;
+  return { code: "denied", text };
 }
 
 /** A plain port hides the cluster. The run ID shows whether the usual port on the same host leads to the same cluster. */
@@ -122,9 +126,11 @@ async function behindPlainPort(source: Source, plainAddress: string): Promise<Fl
 async function sentinelsOf(
   source: ListeningSource,
   server: string,
+  { nodes }: Fleet,
 ): Promise<Fleet | Problem | undefined> {
   const counts = await askServer(source, server, "PUBSUB", "NUMSUB", HELLO_CHANNEL);
-  if (isProblem(counts)) return counts;
+  // The user of a single server does not need this right, because sentinels would have no replica to promote.
+  if (isProblem(counts)) return counts.code === "denied" && nodes.length === 1 ? undefined : counts;
   if (!Number(counts.items[1]?.text)) return undefined;
   if (!source.followsAnnouncements) {
     const text =

@@ -16,6 +16,12 @@ import { readUplinkInfo } from "../../resp/uplink-info.ts";
 import type { NodeFacts, ReplicationFacts } from "../fleet.ts";
 import type { Answer } from "./source.ts";
 
+/**
+ * A link counts as up for a minute after its other end has lost power. By default, a primary pings its replicas every
+ * ten seconds, so a link that has been silent for longer than this is no sign of life.
+ */
+const HEARD_WITHIN_SECONDS = 15;
+
 function numberIn(info: string, field: string): number {
   return infoNumber(info, field) ?? 0;
 }
@@ -53,6 +59,9 @@ export function factsOf(answer: Answer, primary: Answer | undefined, nowMs: numb
     uptimeSeconds: number("uptime_in_seconds"),
     isLoading: isLoading(answer),
     ...(number("sentinel_tilt") === 1 && { isTilted: true }),
+    ...(infoText(info, "paused_reason") === "client_pause" && {
+      pauseLeftMs: number("paused_timeout_milliseconds"),
+    }),
     memoryBytes: number("used_memory"),
     uncountedBytes: number("mem_not_counted_for_evict"),
     ceilingBytes: limit || number("total_system_memory"),
@@ -107,6 +116,8 @@ function replicationOf(answer: Answer): ReplicationFacts {
   const { info } = answer;
   const host = infoText(info, "master_host");
   const shortfall = infoText(info, "replica_lacks_data");
+  const isRecent = (seconds = -1): boolean => seconds >= 0 && seconds <= HEARD_WITHIN_SECONDS;
+  const acknowledgements = [...info.matchAll(/^slave\d+:.*,port=(\d+),.*,lag=(\d+)/gm)];
   return {
     id: infoText(info, "master_replid") ?? "",
     formerId: infoText(info, "master_replid2") ?? "",
@@ -114,6 +125,13 @@ function replicationOf(answer: Answer): ReplicationFacts {
     fileOffset: infoNumber(info, "replica_file_offset"),
     replicaCount: numberIn(info, "connected_slaves"),
     goodReplicaCount: infoNumber(info, "min_slaves_good_slaves") ?? null,
+    heardPorts: acknowledgements.flatMap(([, port, lag]) =>
+      isRecent(Number(lag)) ? Number(port) : [],
+    ),
+    awaitsSuccessor: infoText(info, "master_failover_state") === "waiting-for-sync",
+    hearsPrimary:
+      isRecent(infoNumber(info, "master_last_io_seconds_ago")) ||
+      isRecent(infoNumber(info, "master_sync_last_io_seconds_ago")),
     source: host === undefined ? null : addressText(host, numberIn(info, "master_port")),
     ...(shortfall && { shortfall: shown(shortfall) }),
     priority: infoNumber(info, "slave_priority") ?? 100,
@@ -154,6 +172,7 @@ function saveOf(info: string, nowMs: number): NodeFacts["save"] {
     isRunning: number("rdb_bgsave_in_progress") === 1,
     hasFailed:
       hasFailed("rdb_last_bgsave_status") || (isAppendOnly && hasFailed("aof_last_write_status")),
+    ...(isAppendOnly && hasFailed("aof_last_bgrewrite_status") && { hasFailedRewrite: true }),
     isAppendOnly,
   };
 }

@@ -20,6 +20,8 @@ export interface Source {
    * its collection all the time, so it only reads INFO from the other nodes and does not wait for slow ones.
    */
   readonly isThorough: boolean;
+  /** True on a machine of the deployment itself, where a node that cannot be reached counts as down at once. */
+  readonly reachesAllNodes?: boolean;
   /** The servers' names for renamed commands, by the usual name in capitals. */
   readonly renamed?: ReadonlyMap<string, string> | undefined;
   nowMs(): number;
@@ -52,7 +54,7 @@ export function silence(text: string): Problem {
 export function refusalOf(command: string, { text }: Reply): Problem {
   if (text.startsWith("BUSY"))
     return {
-      ...silence("It is busy with a script. SCRIPT KILL or FUNCTION KILL ends it."),
+      ...silence("It is busy with a script."),
       obstacle: "script",
     };
   const isUnknown = text.startsWith("ERR unknown");

@@ -5,6 +5,7 @@
 
 import { durationText } from "../../base/text/duration.ts";
 import { bytesText, listed, percentText } from "../../base/text/format.ts";
+import { remedy } from "../../health/remedy.ts";
 import {
   type Fleet,
   type FleetNode,
@@ -14,7 +15,7 @@ import {
   replicasOf,
 } from "../fleet.ts";
 import { isProblem } from "../problem.ts";
-import { about, type Finding, isDown, linkStateOf, ownersOf } from "./finding.ts";
+import { about, type Finding, isDown, linkStateOf, namesOf, type RemedyFor } from "./finding.ts";
 
 /** A node logs a warning at the same share. */
 export const memoryPartHigh = 0.9;
@@ -35,56 +36,29 @@ function worstOf(fleet: Fleet, least: number, measure: (facts: NodeFacts) => num
     .sort((left, right) => valueFor(right) - valueFor(left));
 }
 
-function isFull({ role, facts }: FleetNode): boolean {
+export function isFull({ role, facts }: FleetNode): boolean {
   if (role !== "primary" || !facts?.ceilingBytes) return false;
   // Eviction makes room only while there are keys.
   if (facts.evicts && keyCountOf({ facts }) > 0) return false;
   return (facts.memoryBytes - facts.uncountedBytes) / facts.ceilingBytes >= memoryPartFull;
 }
 
-function roomAdvice({ kind }: Fleet, { facts }: FleetNode): string {
-  const boxes = facts?.limit?.limitingBoxes;
-  if (boxes !== undefined)
-    return `Delete keys, give ${listed(boxes)} more memory, or set a \`maxmemory-policy\` that evicts.`;
-  if (facts?.keeper !== undefined)
-    return "Delete keys, or set a `maxmemory-policy` that evicts. If you have set `maxmemory`, `atoll config` checks whether a higher value fits.";
-  return `Delete keys, ${kind === "cluster" ? "add a primary, " : ""}raise \`maxmemory\`, or set a \`maxmemory-policy\` that evicts.`;
-}
-
-/** If the setting is in force but unknown, it asks for at least one replica. */
-function lacksReplicas({ facts, replicasToWrite }: FleetNode): boolean {
-  const needed = typeof replicasToWrite === "number" ? replicasToWrite : 1;
-  return (facts?.replication.goodReplicaCount ?? needed) < needed;
-}
-
-/** The states in which a running server refuses commands. */
-export function refusals(fleet: Fleet): Finding[] {
-  const owners = ownersOf(fleet);
-  const failed = fleet.nodes.filter(({ facts }) => facts?.save.hasFailed);
-  const stopsWrites = failed.some((node) => owners.includes(node) && !node.ignoresFailedSave);
-  const loading = fleet.nodes.filter(
-    (node) => node.facts?.isLoading && linkStateOf(node) !== "synchronizing",
-  );
-  const hurts = loading.some(({ role }) => role === "primary");
+export function roomRemedies({ kind }: Fleet, { facts }: FleetNode): RemedyFor<"memory-full">[] {
+  // A node that evicts is full only when no key is left, so only a higher limit helps it.
+  if (facts?.keeper !== undefined) {
+    const boxes = facts.limit?.limitingBoxes;
+    const raise = boxes
+      ? remedy("enlarge-boxes", { boxes: listed(boxes) })
+      : remedy("raise-site-limit");
+    return facts.evicts ? [raise] : [remedy("shrink-data"), raise, remedy("let-site-evict")];
+  }
+  if (facts?.evicts) return [remedy("raise-server-limit"), remedy("keep-setting")];
   return [
-    ...about(owners.filter(isFull), "bad", "memory-full", ({ names, first, pick }) => [
-      `${names} ${pick("is at its", "are at their")} memory ceiling: writes that need more are refused.`,
-      first.facts?.evicts
-        ? "Raise `maxmemory`, because no key is left to evict."
-        : roomAdvice(fleet, first),
-    ]),
-    ...about(failed, stopsWrites ? "bad" : "warning", "failed-save", ({ names, pick }) => [
-      `${names} could not save: ${pick("it", "they")} may refuse writes, and a restart loses data.`,
-      "The log says why. Check the free space and the permissions of the folder, then save again.",
-    ]),
-    ...about(owners.filter(lacksReplicas), "bad", "too-few-replicas", ({ names, pick }) => [
-      `${names} ${pick("has", "have")} fewer current replicas than min-replicas-to-write, so writes are refused.`,
-      "Start the missing replicas, or lower `min-replicas-to-write`.",
-    ]),
-    ...about(loading, hurts ? "bad" : "warning", "loading", ({ names, pick }) => [
-      `${names} ${pick("is loading its", "are loading their")} data, and cannot serve keys yet.`,
-      "Wait until that has finished.",
-    ]),
+    remedy("shrink-data"),
+    ...(kind === "cluster" ? [remedy("add-primary")] : []),
+    remedy("raise-server-limit"),
+    remedy("let-server-evict"),
+    remedy("keep-setting"),
   ];
 }
 
@@ -100,14 +74,20 @@ function lacksKeys(replica: FleetNode, primary: FleetNode | undefined): boolean 
 export function damages(fleet: Fleet): Finding[] {
   const damaged = fleet.nodes.filter(({ facts }) => facts?.damage);
   const emptied = fleet.nodes.filter((node) => lacksKeys(node, nodeAt(fleet, node.primary)));
+  const growing = fleet.nodes.filter(({ facts }) => facts?.save.hasFailedRewrite);
   return [
+    ...about(growing, "warning", "failed-rewrite", ({ names, pick }) => [
+      `${names} could not rewrite ${pick("its append-only file", "their append-only files")}, which may fill the disk.`,
+      remedy("check-folder"),
+      remedy("rewrite-file"),
+    ]),
     ...about(damaged, "warning", "damaged-copy", ({ first }) => [
       `${first.label} ${first.facts?.damage}.`,
-      "`atoll verify` compares the copies and checks the files.",
+      remedy("verify-deployment", { address: first.address }),
     ]),
     ...about(emptied, "warning", "missing-keys", ({ names, pick }) => [
       `${names} ${pick("has fewer than half of its primary's", "have fewer than half of their primaries'")} keys, although replication is up to date.`,
-      "A client may have deleted keys there. Set `replica-read-only yes`, and restart the replica without its data files, so that it copies all data.",
+      remedy("copy-afresh"),
     ]),
   ];
 }
@@ -127,15 +107,16 @@ export function storage(fleet: Fleet): Finding[] {
   return [
     ...about(near, "warning", "memory-high", ({ names, first, pick }) => [
       `${names} ${pick("uses", "use up to")} ${percentText(memoryPartOf(first.facts))} of ${pick("its", "their")} memory, and cannot evict keys.`,
-      `At the ceiling, writes are refused. ${roomAdvice(fleet, first)}`,
+      ...roomRemedies(fleet, first),
     ]),
     ...about(hiding, "warning", "hidden-samples", ({ names, pick }) => [
       `${names} ${pick("hides", "hide")} samples of time series, and will free them within a day.`,
-      "A clock has jumped, or a retention was shortened. `INFO hidden-series` shows the commands that bring the samples back.",
+      remedy("show-hidden-series"),
     ]),
     ...about(unsaved, "remark", "unsaved", ({ names, first, pick }) => [
       `${names} ${pick(`has not saved for ${durationText(first.facts!.save.ageSeconds)}`, "have not saved for over an hour")}: a restart may lose the changes since.`,
-      "If the data matters, set `save` or `appendonly yes`.",
+      remedy("enable-append-only"),
+      remedy("keep-setting"),
     ]),
   ];
 }
@@ -156,13 +137,16 @@ export function links(fleet: Fleet): Finding[] {
   const copying = replicas.filter((node) => linkStateOf(node) === "synchronizing");
   const cut = replicas.filter((node) => linkStateOf(node) === "down" && !node.facts?.isLoading);
   return [
-    ...about(cut, "warning", "link-down", ({ names, pick }) => [
+    ...about(cut, "warning", "link-down", ({ names, first, pick }) => [
       `${names} ${pick("has no link to its primary: its copy is", "have no link to their primaries: their copies are")} out of date.`,
-      "If this persists, read the replica's log, and check the network and `masterauth`.",
+      remedy("read-replica-log"),
+      // A box manages the login of its nodes.
+      ...(first.facts?.keeper ? [] : [remedy("set-replica-login")]),
     ]),
     ...about(copying, "warning", "synchronizing", ({ names, pick }) => [
       `${names} ${pick("is copying all data from its primary", "are copying all data from their primaries")}, and cannot take over yet.`,
-      "Wait until that has finished. If it happens often, raise `repl-backlog-size`.",
+      remedy("await-end"),
+      remedy("raise-backlog"),
     ]),
   ];
 }
@@ -171,7 +155,7 @@ export function lag(fleet: Fleet): Finding[] {
   const behind = worstOf(fleet, lagBytesHigh, ({ link }) => link?.lagBytes ?? 0);
   return about(behind, "warning", "lag", ({ names, first, pick }) => [
     `${names} ${pick("is", "are up to")} ${bytesText(first.facts?.link?.lagBytes ?? 0)} behind: a failure of the primary would lose those writes.`,
-    "Check the network, and the load on the replica's machine.",
+    remedy("check-replica-load"),
   ]);
 }
 
@@ -185,18 +169,25 @@ export function gaps(fleet: Fleet): Finding[] {
     )[0];
   };
   const { sentinelProblem, isThorough } = fleet;
+  const distant = fleet.nodes.filter((node) => node.reachedBy && !isDown(node));
+  const contacts = new Set(distant.flatMap(({ reachedBy = [] }) => reachedBy));
+  const contactNames = namesOf(fleet.nodes.filter(({ address }) => contacts.has(address)));
   return [
+    ...about(distant, "warning", "out-of-reach", ({ names, pick }) => [
+      `${names} cannot be reached from here, but ${pick("is", "are")} running according to ${contactNames}.`,
+      remedy("ask-from-inside"),
+    ]),
     ...about(denied, isThorough ? "warning" : "remark", "denied", ({ names, pick }) => [
       `${names} ${pick("does not show its", "do not show their")} statistics to this user.`,
-      "To see them, the user needs the same password there, and the right to run `INFO`.",
+      remedy("allow-info"),
     ]),
     ...about(fleet.nodes.filter(gapOf), "warning", "unchecked", ({ names, first }) => [
       `${names} could not be checked completely: ${gapOf(first)}.`,
-      "Check again as a user with more permissions, from a machine that reaches all nodes.",
+      remedy("ask-with-rights"),
     ]),
     ...about(sentinelProblem ? fleet.nodes : [], "warning", "unchecked", () => [
       `Sentinels may monitor these servers, but could not be asked: ${sentinelProblem?.text}.`,
-      "Run `atoll status` with the address of a sentinel.",
+      remedy("ask-sentinel"),
     ]),
   ];
 }
@@ -209,6 +200,6 @@ export function mixedVersions(fleet: Fleet): Finding[] {
   );
   return about(versions.size > 1 ? fleet.nodes : [], "remark", "versions", () => [
     `The nodes run ${listed([...versions].sort())}.`,
-    "That is fine during an upgrade or a migration. After a failover, newer commands may be missing.",
+    remedy("accept-versions"),
   ]);
 }

@@ -3,9 +3,10 @@
  * failure.
  */
 import { majorityOf } from "../../base/redis/votes.ts";
+import { remedy } from "../../health/remedy.ts";
 import type { DurableFacts } from "../../resp/durable-info.ts";
 import { type Fleet, type FleetNode, viewOf } from "../fleet.ts";
-import { about, type Finding, isDown, isGivenUp } from "./finding.ts";
+import { about, type Finding, isDown, isGivenUp, withEvidence } from "./finding.ts";
 
 export function isDurable({ nodes }: Fleet): boolean {
   return nodes.some(({ facts }) => facts?.durable !== undefined);
@@ -54,23 +55,24 @@ export function durability(fleet: Fleet): Finding[] {
   return [
     ...about(isolated ? [isolated] : [], "bad", "durable-stalled", ({ first }) => [
       `${isolationText(first)}.`,
-      "Start the replicas again, or repair the network.",
+      remedy("start-nodes", { nodes: "the replicas" }),
     ]),
-    ...about(troubled, "bad", "durable-stalled", ({ first }) => [
-      "No writes can be confirmed.",
-      `${first.label} reports: ${first.facts?.durable?.trouble}.`,
-    ]),
+    ...withEvidence(
+      `${troubled[0]?.label} reports: ${troubled[0]?.facts?.durable?.trouble}.`,
+      about(troubled, "bad", "durable-stalled", () => ["No writes can be confirmed."]),
+    ),
     ...about(tight, "warning", "durable-tight", () => [
       `Only ${currentIds.length} of ${memberIds.length} durable copies are current: one more failure stops all writes.`,
-      "Start the nodes that are down, check the disks, or add a replica.",
+      remedy("restore-durable-copies"),
     ]),
     ...about(cramped, "warning", "durable-cramped", ({ names, pick }) => [
       `${names} ${pick("has", "have")} no room on disk for a second copy of the data.`,
-      "Free some disk space. Otherwise the append-only file cannot be rewritten, and fills the disk.",
+      remedy("make-room-for-rewrite"),
     ]),
     ...about(lacking, "warning", "durable-lacking", ({ names, pick }) => [
       `${names} ${pick("is", "are")} not in durable mode, although other nodes are.`,
-      "Set `appendonly yes` and `cluster-durable yes` there.",
+      remedy("make-node-durable"),
+      remedy("keep-setting"),
     ]),
   ];
 }

@@ -4,22 +4,27 @@
  */
 
 import { counted } from "../../base/text/format.ts";
-import { type Fleet, type FleetNode, replicasOf } from "../fleet.ts";
+import { remedy } from "../../health/remedy.ts";
+import { type Fleet, type FleetNode, hearsPrimary, replicasOf } from "../fleet.ts";
 import {
   about,
   allSlotCount,
   type Finding,
   isDown,
   isGivenUp,
+  linkStateOf,
   livingReplicasOf,
   machinesOf,
   namesOf,
   ownersOf,
-  restartCaution,
+  type RemedyFor,
+  recovery,
+  restartCautions,
   slotSumOf,
   stakeOf,
+  withEvidence,
 } from "./finding.ts";
-import { nodesReaching } from "./views.ts";
+import { isTakeoverForbidden, nodesReaching } from "./views.ts";
 import { canReplace } from "./votes.ts";
 
 /** `has failed` is said only of nodes that the cluster or the sentinel has declared so. */
@@ -34,13 +39,41 @@ function fateOf(nodes: readonly FleetNode[]): string {
 function reasonOf(nodes: readonly FleetNode[]): string {
   const node = nodes.find((each) => !isGivenUp(each));
   if (!node?.problem) return "";
-  return `${nodes.length > 1 ? `${node.label}: ` : ""}${node.problem.text.replace(/\.$/, "")}. `;
+  return `${nodes.length > 1 ? `${node.label}: ` : ""}${node.problem.text.replace(/\.$/, "")}.`;
 }
 
 /** A primary that replies with an error, or that another node still reaches, is running. */
 function isLost(fleet: Fleet, node: FleetNode): boolean {
-  if (fleet.kind === "servers") return node.problem?.obstacle === undefined;
+  const isLinked = (replica: FleetNode): boolean => (linkStateOf(replica) ?? "down") !== "down";
+  if (fleet.kind === "servers")
+    return node.problem?.obstacle === undefined && !replicasOf(fleet, node).some(isLinked);
   return isGivenUp(node) && nodesReaching(fleet, node).length === 0;
+}
+
+function isInScript({ problem }: FleetNode): boolean {
+  return problem?.obstacle === "script";
+}
+
+/** The dashboard does not wait for slow nodes, so it needs more than a missing reply to report an outage. */
+function isSurelySilent(fleet: Fleet, node: FleetNode): boolean {
+  if (fleet.isThorough) return true;
+  if (fleet.kind !== "servers") return false;
+  return node.problem?.obstacle !== undefined || !replicasOf(fleet, node).some(hearsPrimary);
+}
+
+function takeoverRemedies(fleet: Fleet, stuck: readonly FleetNode[]): RemedyFor<"lost-stuck">[] {
+  const replicas = stuck.flatMap((node) => livingReplicasOf(fleet, node));
+  if (fleet.kind === "cluster") {
+    const couldElect = stuck.every((node) => canReplace(fleet, node));
+    return [
+      couldElect ? remedy("permit-takeover", { replicas: namesOf(replicas) }) : recovery(fleet),
+    ];
+  }
+  // Sentinels may be promoting another replica at this moment.
+  if (fleet.sentinelProblem !== undefined) return [];
+  // Only the primary knew all replicas, so there may be more than those that were found.
+  const replica = replicas.length === 1 ? namesOf(replicas) : "the replica with the newest data";
+  return [remedy("promote-replica", { replica }), remedy("follow-successor")];
 }
 
 export function lostPrimaries(fleet: Fleet): Finding[] {
@@ -48,7 +81,9 @@ export function lostPrimaries(fleet: Fleet): Finding[] {
   const lost = down.filter((node) => isLost(fleet, node));
   const silent = down.filter((node) => !lost.includes(node));
   const alone = lost.filter((node) => livingReplicasOf(fleet, node).length === 0);
-  const waiting = lost.filter((node) => !alone.includes(node) && canReplace(fleet, node));
+  const waiting = lost.filter(
+    (node) => !alone.includes(node) && canReplace(fleet, node) && !isTakeoverForbidden(fleet, node),
+  );
   const stuck = lost.filter((node) => !alone.includes(node) && !waiting.includes(node));
   const stop = (nodes: readonly FleetNode[]): string =>
     `that stops ${fleet.cluster?.isDown ? "the cluster" : stakeOf(fleet, nodes)}`;
@@ -56,28 +91,31 @@ export function lostPrimaries(fleet: Fleet): Finding[] {
     nodes.length === 1 && livingReplicasOf(fleet, nodes[0]!).length === 1
       ? namesOf(livingReplicasOf(fleet, nodes[0]!))
       : "a replica";
-  const isCertain = fleet.isThorough || fleet.kind === "servers";
-  const byHand =
-    fleet.kind === "servers"
-      ? `run \`REPLICAOF NO ONE\` on ${heirs(stuck)}, which loses any writes that it has not received`
-      : `\`atoll recover\` lets ${heirs(stuck)} take over`;
+  const isCertain = silent.some((node) => isSurelySilent(fleet, node));
   return [
-    ...about(alone, "bad", "lost-alone", ({ pick }) => [
+    ...about(alone, "bad", "lost-alone", ({ names }) => [
       `${fateOf(alone)}, and no replica can take over: ${stop(alone)}.`,
-      `Start ${pick("it", "them")} again, or restore the data from a backup.`,
+      remedy("start-nodes", { nodes: names }),
+      remedy("restore-data"),
     ]),
-    ...about(stuck, "bad", "lost-stuck", ({ pick }) => [
+    ...about(stuck, "bad", "lost-stuck", ({ names }) => [
       `${fateOf(stuck)}, and no replica takes over by itself: ${stop(stuck)}.`,
-      `Start ${pick("it", "them")} again. If that is not possible, ${byHand}.${restartCaution(fleet)}`,
+      remedy("start-nodes", { nodes: names }),
+      ...restartCautions(fleet),
+      ...takeoverRemedies(fleet, stuck),
     ]),
     ...about(waiting, "bad", "lost-waiting", () => [
       `${fateOf(waiting)}: ${stop(waiting)} until ${heirs(waiting)} takes over.`,
-      "That usually takes seconds. If it does not happen, run `atoll recover`.",
+      remedy("await-election"),
+      recovery(fleet),
     ]),
-    ...about(silent, isCertain ? "bad" : "warning", "silent-primary", ({ pick }) => [
-      `${fateOf(silent)}: that may stop ${stakeOf(fleet, silent)}.`,
-      `${reasonOf(silent)}Check the ${pick("process and its machine", "processes and their machines")}, and the network.`,
-    ]),
+    ...withEvidence(
+      reasonOf(silent),
+      about(silent, isCertain ? "bad" : "warning", "silent-primary", () => [
+        `${fateOf(silent)}: that may stop ${stakeOf(fleet, silent)}.`,
+        silent.some(isInScript) ? remedy("stop-busy-script") : remedy("check-processes"),
+      ]),
+    ),
   ];
 }
 
@@ -87,22 +125,35 @@ export function lostOthers(fleet: Fleet): Finding[] {
   const down = fleet.nodes.filter((node) => isDown(node) && !owners.includes(node));
   const isCovered = fleet.kind !== "cluster" || slotSumOf(owners) === allSlotCount;
   const isServing = isCovered && !owners.some(isDown) && !fleet.cluster?.isDown;
-  const forGood = fleet.kind === "cluster" ? "remove" : "its primary soon forgets";
+  const forGood =
+    fleet.kind === "cluster" ? remedy("remove-lost-node") : remedy("await-forgetting");
   const failed = down.filter(({ standing }) => standing === "failed");
   return [failed, down.filter((node) => !failed.includes(node))].flatMap((nodes) =>
-    about(nodes, "warning", nodes === failed ? "failed" : "silent", ({ pick }) => [
-      `${fateOf(nodes)}${isServing ? ", but all keys are still served" : ""}.`,
-      `${reasonOf(nodes)}Start ${pick("it", "them")} again, or check the network. If ${pick("it is", "they are")} gone for good, ${forGood} ${pick("it", "them")}.`,
-    ]),
+    withEvidence(
+      reasonOf(nodes),
+      about(nodes, "warning", nodes === failed ? "failed" : "silent", ({ names }) => [
+        `${fateOf(nodes)}${isServing ? ", but all keys are still served" : ""}.`,
+        ...(nodes.every(isInScript)
+          ? [remedy("stop-busy-script")]
+          : [remedy("start-nodes", { nodes: names }), forGood]),
+      ]),
+    ),
   );
 }
 
 /** Servers that replicate from each other in a ring have no primary. */
 export function headless(fleet: Fleet): Finding[] {
-  const isRing = fleet.kind === "servers" && ownersOf(fleet).length === 0;
-  return about(isRing ? fleet.nodes : [], "bad", "no-primary", () => [
+  if (fleet.kind !== "servers" || ownersOf(fleet).length > 0) return [];
+  // Nobody sends anything in a ring. But the local end of a tunnel to a replica may have the address of its primary.
+  if (fleet.nodes.every(hearsPrimary)) {
+    return about(fleet.nodes, "warning", "out-of-reach", () => [
+      "The primary is running, but from here its address leads to a replica.",
+      remedy("ask-from-inside"),
+    ]);
+  }
+  return about(fleet.nodes, "bad", "no-primary", () => [
     "Every server is a replica, so none accepts writes.",
-    "Run `REPLICAOF NO ONE` on the server with the newest data.",
+    remedy("promote-replica", { replica: "the server with the newest data" }),
   ]);
 }
 
@@ -112,7 +163,8 @@ export function unprotected(fleet: Fleet): Finding[] {
     const left = fleet.nodes.filter(({ hasLostReplica }) => hasLostReplica);
     return about(left, "warning", "no-replica", ({ names }) => [
       `${names} has lost its last replica.`,
-      "Start the replica again. If it was removed on purpose, this warning ends after `repl-backlog-ttl`.",
+      remedy("start-nodes", { nodes: "the replica" }),
+      remedy("await-backlog-end"),
     ]);
   }
   const owners = ownersOf(fleet).filter((node) => !isDown(node));
@@ -128,8 +180,8 @@ export function unprotected(fleet: Fleet): Finding[] {
   return about(bare, "warning", "no-replica", ({ names, pick }) => [
     `${names} ${pick("has", "have")} no ${hasDead ? "working " : ""}replica: a failure of ${cause} ${stakeOf(fleet, worst)}.`,
     hasDead || fleet.nodes.some(isReplaced)
-      ? "Start the nodes that are down, or add a replica on another machine."
-      : `Add ${pick("a replica", "a replica for each")} on another machine.`,
+      ? remedy("start-or-add-replica")
+      : remedy("add-replica"),
   ]);
 }
 
@@ -143,7 +195,7 @@ export function placement(fleet: Fleet): Finding[] {
   return [
     ...about(beside, "warning", "replica-beside", ({ names, pick }) => [
       `${names} ${pick("has its replica on its", "have their replicas on their")} own machine: if that machine fails, both copies are unavailable.`,
-      "Add a replica on another machine, or let two primaries swap their replicas.",
+      remedy("add-replica"),
     ]),
     ...about(
       isSpread || fleet.kind === "sentinel" ? [] : fleet.nodes,
@@ -151,7 +203,7 @@ export function placement(fleet: Fleet): Finding[] {
       "one-machine",
       () => [
         `${fleet.nodes.length === 2 ? "Both nodes" : `All ${counted(fleet.nodes.length, "node")}`} run on one machine.`,
-        "That is fine for development. To survive a failure of the machine, spread them over several.",
+        remedy("spread-nodes"),
       ],
     ),
   ];

@@ -5,18 +5,32 @@
 
 import { listed, percentText } from "../../base/text/format.ts";
 import type { Cause } from "../../health/cause.ts";
+import { type Remedy, remedy, remedyText } from "../../health/remedy.ts";
+import type { findingRows } from "../../health/table.ts";
 import { type Fleet, type FleetNode, keyCountOf, replicasOf, slotCountOf } from "../fleet.ts";
-import type { FindingCode } from "./codes.ts";
 
-export interface Finding {
+export type FindingCode = keyof typeof findingRows;
+
+/** The remedies that the table allows for a finding. */
+export type RemedyFor<Code extends FindingCode> = Remedy<
+  (typeof findingRows)[Code]["remedies"][number]
+>;
+
+export type Finding<Code extends FindingCode = FindingCode> = {
+  [Each in Code]: FindingWith<Each>;
+}[Code];
+
+interface FindingWith<Code extends FindingCode> {
   /** `bad`: clients suffer now. `warning`: they will after one more mishap. A `remark` does not keep all from being well. */
   readonly severity: "bad" | "warning" | "remark";
   /** With `nodes`, it tells the same finding from one collection to the next, while its numbers change. */
-  readonly code: FindingCode;
+  readonly code: Code;
   /** One sentence: what is wrong. */
   readonly text: string;
-  /** What to do. Commands stand between backticks. */
-  readonly advice: string;
+  /** What a node or the connection to it has reported, as a sentence. It is shown before the remedies. */
+  readonly evidence?: string;
+  /** What to do, in the order in which the operator should read it. */
+  readonly remedies: readonly RemedyFor<Code>[];
   /** Only for the verdict on a site, in place of advice. It comes from other machines, and has no markup. */
   readonly reason?: string;
   /** The causes that the boxes or the durable nodes have reported. */
@@ -25,6 +39,15 @@ export interface Finding {
   readonly failover?: "prevented" | "possible" | "unknown";
   /** Addresses. */
   readonly nodes: readonly string[];
+}
+
+/** Returns the text below a finding, or "". Commands stand between backticks. */
+export function adviceOf({ evidence, remedies }: Finding): string {
+  return [evidence, ...remedies.map(remedyText)].filter(Boolean).join(" ");
+}
+
+export function withEvidence(evidence: string, findings: readonly Finding[]): Finding[] {
+  return findings.map((finding) => ({ ...finding, evidence }));
 }
 
 /** The nodes of one finding, for its sentences. */
@@ -37,21 +60,37 @@ export interface Subject {
 }
 
 /** Returns one finding for all of these nodes, or none if there are none. */
-export function about(
+export function about<Code extends FindingCode>(
   nodes: readonly FleetNode[],
   severity: Finding["severity"],
-  code: FindingCode,
-  say: (subject: Subject) => readonly [text: string, advice: string],
-): Finding[] {
+  code: Code,
+  say: (subject: Subject) => readonly [text: string, ...remedies: NoInfer<RemedyFor<Code>>[]],
+): Finding<Code>[] {
   const [first] = nodes;
   if (first === undefined) return [];
   const pick = (one: string, many: string): string => (nodes.length === 1 ? one : many);
-  const [text, advice] = say({ names: namesOf(nodes), first, pick });
-  return [{ severity, code, text, advice, nodes: nodes.map(({ address }) => address) }];
+  const [text, ...remedies] = say({ names: namesOf(nodes), first, pick });
+  return [{ severity, code, text, remedies, nodes: nodes.map(({ address }) => address) }];
 }
 
 export function namesOf(nodes: readonly FleetNode[]): string {
   return listed([...new Set(nodes.map(({ label }) => label))]);
+}
+
+/** Returns the address to put into a command for the operator, who is known to reach that node. */
+export function askedAddress({ nodes }: Fleet): string {
+  return nodes.find(({ isSelf }) => isSelf)?.address ?? "HOST:PORT";
+}
+
+/** Outside a box, `atoll recover` needs an address, and refuses the nodes of a site. */
+export function recovery(fleet: Fleet): Remedy<"recover-cluster" | "recover-on-box"> {
+  return fleet.nodes.some(({ facts }) => facts?.keeper)
+    ? remedy("recover-on-box")
+    : remedy("recover-cluster", { address: askedAddress(fleet) });
+}
+
+export function isRecovery({ code }: Remedy): boolean {
+  return code === "recover-cluster" || code === "recover-on-box";
 }
 
 export const allSlotCount = 16_384;
@@ -89,7 +128,8 @@ export function isGivenUp({ standing }: FleetNode): boolean {
 }
 
 export function isDown(node: FleetNode): boolean {
-  return isGivenUp(node) || (node.problem?.code === "silent" && node.standing !== "joining");
+  if (isGivenUp(node)) return true;
+  return node.problem?.code === "silent" && node.standing !== "joining" && !node.reachedBy;
 }
 
 /** The primaries that have data. */
@@ -104,17 +144,22 @@ export function livingReplicasOf(fleet: Fleet, primary: FleetNode): FleetNode[] 
 }
 
 /**
- * Returns what must follow any advice to start lost primaries, with a leading space, or "". Nobody can ask such a primary how it
- * saves its data. Only a site and the durable mode are known to protect the replicas.
+ * Returns what must follow any advice to start lost primaries. Nobody can ask such a primary how it saves its data.
+ * Only a site and the durable mode are known to protect the replicas.
  */
-export function restartCaution(fleet: Fleet): string {
+export function restartCautions(fleet: Fleet): Remedy<"protect-replicas">[] {
   const isExposed = ownersOf(fleet)
     .filter(isDown)
     .flatMap((primary) => replicasOf(fleet, primary))
     .some((node) => keyCountOf(node) > 0 && !node.facts?.keeper && !node.facts?.durable);
-  return isExposed
-    ? " But do not start a primary that has crashed without an append-only file: it may overwrite its replicas with old data, or empty them. Promote a replica first."
-    : "";
+  return isExposed ? [remedy("protect-replicas")] : [];
+}
+
+/** Returns `restartCautions` as text with a leading space, or "". */
+export function restartCaution(fleet: Fleet): string {
+  return restartCautions(fleet)
+    .map((each) => ` ${remedyText(each)}`)
+    .join("");
 }
 
 export function linkStateOf(node: FleetNode): "up" | "down" | "synchronizing" | undefined {

@@ -4,9 +4,18 @@
  */
 
 import { listed } from "../../base/text/format.ts";
+import { remedy } from "../../health/remedy.ts";
 import type { Fleet } from "../fleet.ts";
 import { isUnkept, keepingOf, pausesKeeper } from "../keeper.ts";
-import { about, type Finding, isDown, machinesOf, namesOf } from "./finding.ts";
+import {
+  about,
+  type Finding,
+  type FindingCode,
+  isDown,
+  machinesOf,
+  namesOf,
+  type RemedyFor,
+} from "./finding.ts";
 
 export function idleKeeper(fleet: Fleet): Finding[] {
   const keeping = keepingOf(fleet);
@@ -16,21 +25,23 @@ export function idleKeeper(fleet: Fleet): Finding[] {
   const pausing = nodes.filter(pausesKeeper);
   const machines = machinesOf(unkept);
   const [process, is] = machines.length > 1 ? ["processes", "are"] : ["process", "is"];
-  const findings = about(unkept, "warning", "keeper-absent", () => [
+  const findings: Finding[] = about(unkept, "warning", "keeper-absent", () => [
     `The box ${process} on ${listed(machines) || "this machine"} ${is} not reporting: if a node there exits, it will not be restarted.`,
-    "Read the box's log, and start `atoll up --join` there again.",
+    remedy("start-box-process"),
   ]);
   if (state === "paused") {
     const isNamed = pausing.length > 0 && pausing.length < nodes.length;
-    const remedy =
-      pausing.length === 0 && fleet.nodes.some(isDown)
-        ? "The node that has paused it does not answer: start its box, or remove that box with `atoll leave --box NAME`."
-        : `To resume, set \`cluster-keeper-paused no\` ${isNamed ? "there" : "on all nodes"}.`;
+    const isSilent = pausing.length === 0 && fleet.nodes.some(isDown);
     findings.push({
       severity: "warning",
       code: "keeper-paused",
       text: `The keeper is paused${isNamed ? ` on ${namesOf(pausing)}` : ""}: after a failure, nothing restores replicas and primaries.`,
-      advice: `Failovers still happen. ${remedy}`,
+      evidence: `Failovers still happen.${isSilent ? " The node that has paused it does not answer." : ""}`,
+      remedies: [
+        isSilent
+          ? remedy("return-or-leave")
+          : remedy("unpause-keeper", { nodes: isNamed ? namesOf(pausing) : "all nodes" }),
+      ],
       nodes: isNamed ? pausing.map(({ address }) => address) : [],
     });
   }
@@ -39,34 +50,29 @@ export function idleKeeper(fleet: Fleet): Finding[] {
       severity: "remark",
       code: "keeper-waits",
       text: "The keeper is waiting.",
-      advice: "If this persists, `atoll status` on a box shows what each box reports.",
+      remedies: [remedy("ask-keeper")],
       nodes: [],
     });
   return findings;
 }
 
-export const returnOrLeave =
-  "Start the box again, or check the network. If it is gone for good, run `atoll leave --box NAME` on another box.";
-const founding = "The keeper assigns the slots. `atoll status` on a box shows what it waits for.";
-
 /** The usual advice would work against the keeper. */
-const adviceByCode: Partial<Record<Finding["code"], string>> = {
-  "no-slots": founding,
-  uncovered: founding,
-  failed: returnOrLeave,
-  silent: returnOrLeave,
-  "no-replica": "Start the boxes that are down, or add a box. The keeper places the replicas.",
-  "replica-beside":
-    "The keeper keeps a primary and its replicas on different boxes. Give each box a machine of its own.",
-  "crowded-votes":
-    "The keeper spreads the primaries when all boxes answer. With only two boxes, add one with `--witness`.",
-  "no-election": "Add another box, either with data or with `--witness`.",
+const keeperRemedies: { readonly [Code in FindingCode]?: RemedyFor<Code> } = {
+  "no-slots": remedy("ask-keeper"),
+  uncovered: remedy("ask-keeper"),
+  failed: remedy("return-or-leave"),
+  silent: remedy("return-or-leave"),
+  "no-replica": remedy("start-or-add-box"),
+  "replica-beside": remedy("give-boxes-machines"),
+  "crowded-votes": remedy("add-voting-box"),
+  "no-election": remedy("add-voting-box"),
 };
 
 export function withKeeperAdvice(fleet: Fleet, findings: Finding[]): Finding[] {
-  if (!keepingOf(fleet)?.isActive) return findings;
-  return findings.map((finding) => ({
-    ...finding,
-    advice: adviceByCode[finding.code] ?? finding.advice,
-  }));
+  return keepingOf(fleet)?.isActive ? findings.map(withKeeperRemedy) : findings;
+}
+
+function withKeeperRemedy<Code extends FindingCode>(finding: Finding<Code>): Finding<Code> {
+  const replacement: RemedyFor<Code> | undefined = keeperRemedies[finding.code];
+  return replacement === undefined ? finding : { ...finding, remedies: [replacement] };
 }

@@ -1,13 +1,13 @@
 /** Turns a site's health verdict into findings. The site's boxes compute that verdict, and these rules pass it on. */
 
 import { usualCause } from "../../health/cause.ts";
+import { remedy } from "../../health/remedy.ts";
 import { advisesRecovery, type Health, healthFrom, withoutRecovery } from "../../health/site.ts";
 import type { Fleet } from "../fleet.ts";
 import { keepingOf } from "../keeper.ts";
 import { mayServeElsewhere } from "../recoverable.ts";
 import { isolatedPrimary } from "./durable.ts";
 import { about, type Finding, isDown, isGivenUp, ownersOf } from "./finding.ts";
-import { returnOrLeave } from "./keeper.ts";
 
 const headlines = {
   "at-risk": { severity: "warning", text: "The site is at risk." },
@@ -40,12 +40,12 @@ export function siteVerdict(
   nodes: readonly string[],
 ): Finding[] {
   if (level === "healthy") return [];
-  return [{ ...headlines[level], code: `site-${level}`, advice: "", reason, causes, nodes }];
+  return [{ ...headlines[level], code: `site-${level}`, remedies: [], reason, causes, nodes }];
 }
 
 export function lostNodes(fleet: Fleet): Finding[] {
   return about(fleet.nodes.filter(isDown), "warning", "lost-nodes", ({ names, pick }) => [
     `${names} ${pick("does", "do")} not answer.`,
-    returnOrLeave,
+    remedy("return-or-leave"),
   ]);
 }

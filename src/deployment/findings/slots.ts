@@ -1,11 +1,13 @@
 /** Health rules that report cluster slots that have no owner, are being migrated, or are unevenly distributed. */
 
 import { counted, countText } from "../../base/text/format.ts";
+import { remedy } from "../../health/remedy.ts";
 import { type Fleet, slotCountOf, viewOf } from "../fleet.ts";
 import { keepingOf } from "../keeper.ts";
 import {
   about,
   allSlotCount,
+  askedAddress,
   type Finding,
   isDown,
   isGivenUp,
@@ -31,24 +33,22 @@ export function uncovered(fleet: Fleet): Finding[] {
   // A node that is loading may not have listed the others.
   const isLoading = fleet.nodes.some(({ isSelf, facts }) => isSelf && facts?.isLoading);
   if (fleet.kind !== "cluster" || isLoading) return [];
-  const bad = (code: Finding["code"], text: string, advice: string): Finding[] => [
-    { severity: "bad", code, text, advice, nodes: [] },
-  ];
+  const outage = { severity: "bad", nodes: [] } as const;
   const count = allSlotCount - slotSumOf(fleet.nodes);
   if (count === allSlotCount) {
-    const advice = "Run `atoll cluster create`, or add this node to a cluster.";
-    return bad("no-slots", "The cluster is not set up: no node has slots.", advice);
+    const text = "The cluster is not set up: no node has slots.";
+    return [{ ...outage, code: "no-slots", text, remedies: [remedy("create-cluster")] }];
   }
   if (count > 0) {
     const stake = fleet.cluster?.isDown ? "the cluster" : shareText(count);
     const text = `${counted(count, "slot has", "slots have")} no owner: that stops ${stake}.`;
-    return bad("uncovered", text, "Run `atoll cluster fix`.");
+    const remedies = [remedy("cover-slots", { address: askedAddress(fleet) })];
+    return [{ ...outage, code: "uncovered", text, remedies }];
   }
   if (!fleet.cluster?.isDown || ownersOf(fleet).some(isGivenUp) || lostMajority(fleet).length > 0)
     return [];
-  const advice =
-    "This is normal for a few seconds after a start. If it persists, run `atoll cluster check`.";
-  return bad("cluster-down", "This node says that the cluster is down.", advice);
+  const text = "This node says that the cluster is down.";
+  return [{ ...outage, code: "cluster-down", text, remedies: [remedy("check-cluster-bus")] }];
 }
 
 export function unsettled(fleet: Fleet): Finding[] {
@@ -60,8 +60,8 @@ export function unsettled(fleet: Fleet): Finding[] {
     sources.length > 0 ? [] : fleet.nodes.filter((node) => viewOf(node)?.openSlots.length);
   // A box may have a spare node, and the shares of the slots are the keeper's business.
   const keeping = keepingOf(fleet);
-  const finishMove =
-    "If no slot migration is running, one was interrupted: `atoll cluster fix` completes it.";
+  const address = askedAddress(fleet);
+  const finishMove = remedy("finish-move", { address });
   const empty = fleet.nodes.filter(
     (node) =>
       node.role === "primary" &&
@@ -82,15 +82,15 @@ export function unsettled(fleet: Fleet): Finding[] {
     ]),
     ...about(joining, "remark", "joining", ({ names, pick }) => [
       `${names} ${pick("is", "are")} joining the cluster.`,
-      "If this persists, check that the port of the cluster bus can be reached.",
+      remedy("check-cluster-bus"),
     ]),
     ...about(keeping ? [] : empty, "remark", "empty-primary", ({ names, pick }) => [
       `${names} ${pick("is a primary", "are primaries")} without slots.`,
-      `Rebalance to give ${pick("it", "them")} a share of the keys.`,
+      remedy("rebalance", { address }),
     ]),
     ...about(keeping?.isActive ? [] : uneven, "remark", "imbalance", ({ names }) => [
       `The slots are spread unevenly: ${names} has ${countText(most)}, and ${owners.at(-1)?.label} has ${countText(least)}.`,
-      "Rebalance, unless that is intended.",
+      remedy("rebalance", { address }),
     ]),
   ];
 }

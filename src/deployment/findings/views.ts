@@ -2,8 +2,19 @@
  * Health rules that compare each node's own view of the cluster, to find partitions and disagreements. These views are
  * available only if the state was collected in thorough mode.
  */
+
+import { remedy } from "../../health/remedy.ts";
 import { type Fleet, type FleetNode, viewOf } from "../fleet.ts";
-import { about, allSlotCount, type Finding, namesOf, ownersOf } from "./finding.ts";
+import {
+  about,
+  allSlotCount,
+  askedAddress,
+  type Finding,
+  isDown,
+  livingReplicasOf,
+  namesOf,
+  ownersOf,
+} from "./finding.ts";
 import { judgeFailover } from "./single-shard.ts";
 
 /** Takes each node's `slotSignature`. Returns true if all nodes have the same view of who owns which slots. */
@@ -19,8 +30,10 @@ export function servingNodes({ nodes }: Fleet): FleetNode[] {
 }
 
 /** Returns the nodes that still hear from this one. While there are any, it must not be replaced by force. */
-export function nodesReaching({ nodes }: Fleet, { id }: FleetNode): FleetNode[] {
-  return nodes.filter((node) => viewOf(node)?.reachedIds.includes(id));
+export function nodesReaching({ nodes }: Fleet, { id, reachedBy }: FleetNode): FleetNode[] {
+  return nodes.filter(
+    (node) => viewOf(node)?.reachedIds.includes(id) || reachedBy?.includes(node.address),
+  );
 }
 
 /** A node that is cut off stops the clients that ask it. If it has no slots, they can use the others. */
@@ -31,7 +44,7 @@ export function partitions(fleet: Fleet): Finding[] {
   const hurts = ownersOf(fleet).some((node) => cut.includes(node));
   return about(cut, hurts ? "bad" : "warning", "cut-off", ({ names }) => [
     `The cluster is down for ${names}, but ok for ${namesOf(serving)}.`,
-    "This is normal for a few seconds after a start or a failover. If it persists, check the network and the ports of the cluster bus.",
+    remedy("check-cluster-bus"),
   ]);
 }
 
@@ -58,7 +71,7 @@ export function disagreements(fleet: Fleet): Finding[] {
   if (rivals.length > 0) {
     return about(rivals, "bad", "two-primaries", ({ names }) => [
       `${names} accept writes for the same slots, and the writes of one side will be lost.`,
-      "Stop the clients of one side, save its data if it matters, and then repair the network between the nodes.",
+      remedy("stop-one-side"),
     ]);
   }
   const asked = fleet.nodes.filter(viewOf);
@@ -66,7 +79,24 @@ export function disagreements(fleet: Fleet): Finding[] {
   const isSettled = ownersOf(fleet).length === 0 || doSignaturesAgree(signatures);
   return about(isSettled ? [] : asked, "warning", "disagreement", () => [
     "The nodes disagree about the owners of the slots.",
-    "This is normal for a few seconds after a failover or a slot migration. If it persists, run `atoll cluster check`.",
+    remedy("check-slots", { address: askedAddress(fleet) }),
+  ]);
+}
+
+export function isTakeoverForbidden(fleet: Fleet, primary: FleetNode): boolean {
+  const replicas = livingReplicasOf(fleet, primary);
+  return replicas.length > 0 && replicas.every((node) => (viewOf(node) ?? node).isBarred);
+}
+
+export function forbiddenTakeovers(fleet: Fleet): Finding[] {
+  const exposed = ownersOf(fleet).filter(
+    (node) => !isDown(node) && isTakeoverForbidden(fleet, node),
+  );
+  const replicas = namesOf(exposed.flatMap((node) => livingReplicasOf(fleet, node)));
+  return about(exposed, "warning", "takeover-forbidden", ({ names }) => [
+    `No replica of ${names} is allowed to take over, because cluster-replica-no-failover is set.`,
+    remedy("permit-takeover", { replicas }),
+    remedy("keep-setting"),
   ]);
 }
 
@@ -76,6 +106,6 @@ export function singleShard(fleet: Fleet): Finding[] {
     return [];
   return about(ownersOf(fleet), "warning", "no-failover", () => [
     verdict.text,
-    "Start the nodes that are down, or add a replica or a witness.",
+    remedy("restore-voters"),
   ]);
 }

@@ -8,9 +8,18 @@ import {
   votesByRole,
 } from "../../base/redis/votes.ts";
 import { listed } from "../../base/text/format.ts";
+import { remedy } from "../../health/remedy.ts";
 import { type Fleet, type FleetNode, roleOf } from "../fleet.ts";
 import { isDurable } from "./durable.ts";
-import { about, type Finding, isGivenUp, machinesOf, ownersOf, restartCaution } from "./finding.ts";
+import {
+  about,
+  type Finding,
+  isGivenUp,
+  machinesOf,
+  ownersOf,
+  recovery,
+  restartCautions,
+} from "./finding.ts";
 
 /** Returns the voters of a cluster: the primaries, then the replicas, then the witnesses. Not for a site whose boxes vote. */
 export function votersOf(fleet: Fleet): FleetNode[] {
@@ -42,10 +51,12 @@ export function lostMajority(fleet: Fleet): Finding[] {
   const lost = voters.filter(isGivenUp);
   const left = voters.length - lost.length;
   if (voters.length < 2 || left >= majorityOf(voters.length)) return [];
-  const loss = isDurable(fleet) ? "even confirmed writes" : "data";
-  return about(lost, "bad", "no-majority", ({ names, pick }) => [
+  return about(lost, "bad", "no-majority", ({ names }) => [
     `The cluster is down: it reaches ${left} of its ${voters.length} voters, which is not a majority.`,
-    `Start ${names} again, or repair the network. Only if ${pick("it is", "they are")} lost for good, run \`atoll recover\`, which may have to give up ${loss}, and asks first.${restartCaution(fleet)}`,
+    remedy("start-nodes", { nodes: names }),
+    ...restartCautions(fleet),
+    recovery(fleet),
+    ...(isDurable(fleet) ? [remedy("mind-confirmed-writes")] : []),
   ]);
 }
 
@@ -62,10 +73,7 @@ export function weakVotes(fleet: Fleet): Finding[] {
         " not fail over by itself.",
         " not fail over by themselves: one primary is not a majority.",
       ),
-    pick(
-      "For automatic failover, it needs a witness, or two replicas and `cluster-replicas-vote yes`.",
-      "Add a witness or a third shard.",
-    ),
+    owners.length === 1 ? remedy("let-replicas-vote") : remedy("add-third-voter"),
   ]);
 }
 
@@ -79,6 +87,6 @@ export function crowdedVoters(fleet: Fleet): Finding[] {
     .filter((crowd) => voters.length - crowd.length < majorityOf(voters.length));
   return about(crowds.flat(), "warning", "crowded-votes", () => [
     `${listed(machinesOf(crowds.flat()))} ${crowds.length === 1 ? "has" : "each have"} ${crowds[0]!.length} of the ${voters.length} voters: if that machine fails, nothing fails over.`,
-    "Fail over to replicas on other machines. With only two machines, add a witness on a third.",
+    remedy("spread-voters"),
   ]);
 }

@@ -3,8 +3,9 @@
  * there. The full messages are not sent, because they contain the site's addresses, box names and key names.
  */
 import { siteCauses, siteGroups } from "../../health/table/site-causes.ts";
+
+import { findingRows } from "../../health/table.ts";
 import { isSending, type UplinkStanding } from "../../resp/uplink-info.ts";
-import { findingSummaries } from "../findings/codes.ts";
 
 type Reason = readonly [code: string, pattern: RegExp, text: string];
 
@@ -54,7 +55,7 @@ export function uplinkReasonCode(standing: UplinkStanding): string {
 }
 
 const texts = new Map<string, string>([
-  ...Object.entries(findingSummaries),
+  ...Object.entries(findingRows).map(([code, { summary }]) => [code, summary] as const),
   ...Object.entries(siteGroups),
   ...Object.entries(siteCauses).map(([code, { summary }]) => [code, summary] as const),
   ...uplinkReasons.map(([code, , text]) => [code, text] as const),

@@ -55,6 +55,10 @@ export class Pauses {
     return this.pauses.has(purpose);
   }
 
+  get(purpose: PausePurpose): Pause | undefined {
+    return this.pauses.get(purpose);
+  }
+
   end(purpose: PausePurpose): void {
     this.pauses.delete(purpose);
     this.apply();

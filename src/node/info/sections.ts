@@ -160,7 +160,7 @@ function clients(node: AnyNode): string {
   const nowMs = node.clock.steadyMs();
   const { stats } = node.diagnostics;
   const { counters } = node.engine;
-  return fields`
+  const counts = fields`
     connected_clients:${node.clients.size - node.clients.replicas.size}
     cluster_connections:${node.cluster?.router.linkCount ?? 0}
     maxclients:${node.configuration.get("maxclients")}
@@ -174,6 +174,18 @@ function clients(node: AnyNode): string {
     total_watched_keys:${counters.stat(Stat.WatchedKeys)}
     total_blocking_keys:${node.clients.blocked.keyCount}
     total_blocking_keys_on_nokey:${node.clients.blocked.neededKeyCount}
+  `;
+  return counts + clientPause(node, nowMs);
+}
+
+/** These fields are Valkey's. They appear only during a CLIENT PAUSE. */
+function clientPause(node: AnyNode, nowMs: number): string {
+  const pause = node.pauses.get("client");
+  if (pause === undefined || pause.untilMs <= nowMs) return "";
+  return fields`
+    paused_reason:client_pause
+    paused_actions:${pause.mode}
+    paused_timeout_milliseconds:${Math.ceil(pause.untilMs - nowMs)}
   `;
 }
 

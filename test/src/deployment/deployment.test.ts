@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { adviceOf } from "../../../src/deployment/findings/finding.ts";
 import { judge, reassuranceOf } from "../../../src/deployment/judge.ts";
 import { changed, failedNode, sampleFleet } from "../../support/dashboard/sample-fleets.ts";
 
@@ -41,7 +42,10 @@ test.each([
 });
 
 test.each([
-  [{ 0: failedNode }, /^down lost-stuck: .*do not start a primary/],
+  [
+    { 0: failedNode, 1: { facts: { link: { state: "down" } } } },
+    /^down lost-stuck: .*do not start a primary/,
+  ],
   [
     { 0: { facts: null, problem: { code: "silent", text: "Busy", obstacle: "script" } } },
     /^down silent-primary: Busy/,
@@ -50,5 +54,17 @@ test.each([
   [{ 1: { facts: { keys: [] } } }, /^at-risk missing-keys/],
 ])("a primary with a replica: %j", (changes, outline) => {
   const { verdict, findings } = judge(changed(sampleFleet({ kind: "servers" }), changes));
-  expect(`${verdict} ${findings[0]?.code}: ${findings[0]?.advice}`).toMatch(outline);
+  expect(`${verdict} ${findings[0]?.code}: ${adviceOf(findings[0])}`).toMatch(outline);
+});
+
+test("no promotion is advised behind the back of sentinels that could not be asked", () => {
+  const lost = changed(sampleFleet({ kind: "servers" }), {
+    0: failedNode,
+    1: { facts: { link: { state: "down" } } },
+  });
+  const advice = (fleet) => judge(fleet).findings.map(adviceOf).join();
+  expect(advice(lost)).toContain("REPLICAOF");
+  expect(advice({ ...lost, sentinelProblem: { code: "silent", text: "no route" } })).not.toContain(
+    "REPLICAOF",
+  );
 });

@@ -34,3 +34,9 @@ test("all rows are erased after the window has become narrower", () => {
   line.clear();
   expect(screen.writes.at(-1)).toBe("\r\x1b[2A\x1b[J");
 });
+
+test("a narrow window keeps the ending", () => {
+  const { screen, line } = open(15);
+  line.set("cluster ok | 3 primaries", " | down");
+  expect(screen.writes[0]).toEndWith("cluster | down");
+});

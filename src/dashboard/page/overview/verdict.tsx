@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
-import type { Finding } from "../../../deployment/findings/finding.ts";
+import { adviceOf, type Finding } from "../../../deployment/findings/finding.ts";
 import { headlineOf, reassuranceOf } from "../../../deployment/judge.ts";
 import { keepingOf } from "../../../deployment/keeper.ts";
 import { causeWithAdvice } from "../../../health/cause.ts";
@@ -44,7 +44,7 @@ export function Verdict({ findings }: { findings: readonly Finding[] }): JSX.Ele
           <p>Reason: {worst.reason}</p>
         ) : (
           <p class="muted">
-            <Advice text={worst?.advice ?? reassuranceOf(fleet)} />
+            <Advice text={worst ? adviceOf(worst) : reassuranceOf(fleet)} />
           </p>
         )}
       </div>
@@ -60,13 +60,13 @@ export function Verdict({ findings }: { findings: readonly Finding[] }): JSX.Ele
               <p>{text}.</p>
             </li>
           ))}
-          {others.map(({ code, severity, text, advice }, index) => (
-            <li key={`${code} ${index}`}>
-              <Badge tone={badges[severity][0]}>{badges[severity][1]}</Badge>
+          {others.map((finding, index) => (
+            <li key={`${finding.code} ${index}`}>
+              <Badge tone={badges[finding.severity][0]}>{badges[finding.severity][1]}</Badge>
               <p>
-                {text}{" "}
+                {finding.text}{" "}
                 <span class="muted">
-                  <Advice text={advice} />
+                  <Advice text={adviceOf(finding)} />
                 </span>
               </p>
             </li>

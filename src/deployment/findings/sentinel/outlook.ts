@@ -5,6 +5,7 @@
 
 import { VOTERS_MIN } from "../../../base/redis/votes.ts";
 import { listed } from "../../../base/text/format.ts";
+import { remedy } from "../../../health/remedy.ts";
 import type { Fleet } from "../../fleet.ts";
 import type { Group, Place } from "../../groups.ts";
 import { about, type Finding } from "../finding.ts";
@@ -59,11 +60,12 @@ export function monitoring(fleet: Fleet): Finding[] {
     ...merged,
     ...about(primaries, "remark", "few-sentinels", () => [
       `Fewer than three sentinels monitor ${listed(few.map(({ name }) => name))}: if one of them fails, no failover is possible.`,
-      "Run three sentinels, on three machines.",
+      remedy("spread-sentinels"),
     ]),
     ...about(groups.length === 0 && fleet.isThorough ? nodes : [], "bad", "no-groups", () => [
       "This sentinel monitors nothing, so it cannot direct clients to a primary.",
-      "Run `SENTINEL MONITOR` there.",
+      remedy("monitor-primary", { group: "GROUP" }),
+      remedy("set-auth-pass", { group: "GROUP" }),
     ]),
   ];
 }

@@ -3,8 +3,9 @@
  * Valkey and Atoll.
  */
 import { addressText } from "../../../base/net/address.ts";
+import { remedy } from "../../../health/remedy.ts";
 import { at, distinct, type Place, type Seen, type SentinelView } from "../../groups.ts";
-import type { Finding } from "../finding.ts";
+import type { Finding, RemedyFor } from "../finding.ts";
 import { finding, type Watched } from "./watched.ts";
 
 /** A replica is too old when its link has been down for so many times down-after-milliseconds. */
@@ -25,37 +26,30 @@ function refreshed({ servers }: Watched, seen: Seen): Seen {
 }
 
 /** Returns why this sentinel would not promote the replica, or undefined. */
-function flawOf(
-  watched: Watched,
-  sentinel: SentinelView,
-  replica: Seen,
-): [reason: string, advice: string, code?: Finding["code"]] | undefined {
+function flawOf(watched: Watched, sentinel: SentinelView, replica: Seen): Finding | undefined {
   const facts = at(watched.servers, replica.place)?.facts;
+  const start = `Replica ${addressText(replica.place)} cannot be promoted`;
+  const unfit = (reason: string, ...remedies: RemedyFor<"unfit-replica">[]): Finding =>
+    finding("unfit-replica", [replica], "possible", `${start}: ${reason}.`, ...remedies);
   if (replica.contact !== "good" || replica.id === "")
-    return ["the sentinels get no answer from it", ""];
+    return unfit("the sentinels get no answer from it");
   if (replica.id === sentinel.primary.id)
-    return [
+    return unfit(
       "it is the primary under another address",
-      `Run SENTINEL RESET ${watched.name} on each sentinel.`,
-    ];
-  if (facts?.role === "primary")
-    return [
-      "it is a primary itself",
-      "The sentinels should make it a replica within seconds.",
-      "two-primaries",
-    ];
-  if (facts?.isLoading) return ["it is loading its data", ""];
-  if (replica.priority === 0)
-    return [
-      "its replica-priority is 0",
-      "If that is not intended: CONFIG SET replica-priority 100.",
-    ];
+      remedy("reset-sentinels", { group: watched.name }),
+    );
+  if (facts?.role === "primary") {
+    const text = `${start}: it is a primary itself.`;
+    return finding("two-primaries", [replica], "possible", text, remedy("await-demotion"));
+  }
+  if (facts?.isLoading) return unfit("it is loading its data");
+  if (replica.priority === 0) return unfit("its replica-priority is 0", remedy("raise-priority"));
   const limitMs = LINK_DOWN_FACTOR * sentinel.downAfterMs + sentinel.primary.downMs;
   if (replica.linkDownMs <= limitMs) return undefined;
-  return [
+  return unfit(
     `its link has been down for ${seconds(replica.linkDownMs)}, and the limit is ${seconds(limitMs)}`,
-    "Its log says why it cannot connect.",
-  ];
+    remedy("read-replica-log"),
+  );
 }
 
 function seconds(ms: number): string {
@@ -86,15 +80,7 @@ export function chooseReplica(watched: Watched, leaders: readonly SentinelView[]
   const [best] = fit;
   const findings = [
     ...(best === undefined ? [lackOfReplicas(watched, unfit.length)] : []),
-    ...unfit.map(({ place, flaw }) =>
-      finding(
-        flaw![2] ?? "unfit-replica",
-        [{ place }],
-        "possible",
-        `Replica ${addressText(place)} cannot be promoted: ${flaw![0]}.`,
-        flaw![1],
-      ),
-    ),
+    ...unfit.flatMap(({ flaw }) => flaw ?? []),
     ...fit.flatMap((replica) => judgeData(watched, replica, replica === best, leaders[0]!.primary)),
   ];
   const rivals = fit.filter(
@@ -114,8 +100,8 @@ function lackOfReplicas(watched: Watched, knownCount: number): Finding {
   const { place } = watched.sentinels[0]!.primary;
   const hasSome = (at(watched.servers, place)?.facts.replication.replicaCount ?? 0) > 0;
   const advice = hasSome
-    ? "The primary does have replicas. Sentinels learn of them within 10 s if they can log in to it; host names need resolve-hostnames."
-    : `Start one with 'replicaof ${place.host} ${place.port}'. If there is one, its log says why it cannot connect.`;
+    ? remedy("await-discovery")
+    : remedy("start-first-replica", { host: place.host, port: place.port });
   return finding("no-replica", [{ place }], "prevented", "The sentinels know no replica.", advice);
 }
 
@@ -127,8 +113,8 @@ function judgeData(
   primary: Seen,
 ): Finding[] {
   const that = `Replica ${addressText(replica.place)}`;
-  const wait = "Wait until it has synchronized. If it does not, its log says why.";
-  const loss = (text: string, advice: string): Finding[] =>
+  const wait = remedy("read-replica-log");
+  const loss = (text: string, advice: RemedyFor<"wrong-data">): Finding[] =>
     isChosen
       ? [
           finding(
@@ -148,7 +134,7 @@ function judgeData(
     wanted?.role === "primary" &&
     own.replication.id !== wanted.replication.id
   ) {
-    const advice = `Run there: REPLICAOF ${primary.place.host} ${primary.place.port}`;
+    const advice = remedy("follow-primary", { host: primary.place.host, port: primary.place.port });
     return loss(
       `${that} has the data of ${own.replication.source}, not that of the primary.`,
       advice,

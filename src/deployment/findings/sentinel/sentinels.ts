@@ -6,6 +6,7 @@
 import { addressText } from "../../../base/net/address.ts";
 import { isLoopback } from "../../../base/net/ip.ts";
 import { sentinelVotesNeeded } from "../../../base/redis/votes.ts";
+import { remedy } from "../../../health/remedy.ts";
 import { at, distinct, isSame, type Seen, type SentinelView } from "../../groups.ts";
 import type { Finding } from "../finding.ts";
 import { finding, type Located, labels, notAsked, sentinelsThat, type Watched } from "./watched.ts";
@@ -34,7 +35,7 @@ function votersOf(watched: Watched, sentinel: SentinelView): Seen[] {
 function obstacleOf(
   watched: Watched,
   sentinel: SentinelView,
-): Pick<Finding, "text" | "advice"> | undefined {
+): Pick<Finding<"no-quorum">, "text" | "remedies"> | undefined {
   const { quorum, peers } = sentinel;
   const known = peers.length + 1;
   const voters = votersOf(watched, sentinel);
@@ -44,22 +45,22 @@ function obstacleOf(
   if (known < quorum) {
     return {
       text: `the quorum is ${quorum}, but the number of known sentinels is ${known}`,
-      advice:
-        `Start more sentinels, or lower the quorum: SENTINEL SET ${watched.name} quorum N. Sentinels find each ` +
-        "other through the primary, if they use the same name and may use its channel __sentinel__:hello.",
+      remedies: [
+        remedy("lower-quorum", { group: watched.name, count: sentinelVotesNeeded(known, 1) }),
+      ],
     };
   }
   if (voters.length + 1 < votesNeeded(sentinel)) {
     return {
       text: `only ${voters.length + 1} of ${known} sentinels would vote, and ${votesNeeded(sentinel)} are needed`,
-      advice: "A leader needs the quorum, and the majority of all sentinels that it has ever seen.",
+      remedies: [remedy("restore-sentinels")],
     };
   }
   // Without the views of the others, this sentinel stands for any of them.
   if ((watched.isThorough && isTilted(sentinel)) || agreeing < quorum)
     return {
       text: `too few sentinels are out of TILT mode for the quorum of ${quorum}`,
-      advice: "",
+      remedies: [],
     };
   return undefined;
 }
@@ -81,14 +82,14 @@ export function judgeSentinels(watched: Watched): Finding[] {
 
 function judgeElection(watched: Watched): Finding[] {
   if (electable(watched).length > 0) return [];
-  const { text, advice } = obstacleOf(watched, watched.sentinels[0]!)!;
+  const { text, remedies } = obstacleOf(watched, watched.sentinels[0]!)!;
   return [
     finding(
       "no-quorum",
       [watched.sentinels[0]!.primary],
       "prevented",
       `No sentinel can be elected: ${text}.`,
-      advice,
+      ...remedies,
     ),
   ];
 }
@@ -109,7 +110,8 @@ function judgeAgreement({ name, sentinels }: Watched): Finding[] {
         sentinels,
         "prevented",
         `The sentinels disagree about the primary. ${views.join(" ")}`,
-        `If this persists, run SENTINEL REMOVE ${name} and SENTINEL MONITOR with the right address on those that are wrong.`,
+        remedy("monitor-afresh", { group: name, quorum: sentinels[0]!.quorum }),
+        remedy("set-auth-pass", { group: name }),
       ),
     );
   }
@@ -123,7 +125,7 @@ function judgeAgreement({ name, sentinels }: Watched): Finding[] {
         sentinels,
         "possible",
         `The sentinels differ in ${settings[key]}: ${values}.`,
-        `Give each the same value: SENTINEL SET ${name} ${settings[key]} N.`,
+        remedy("align-sentinels", { group: name, setting: settings[key] }),
       ),
     );
   }
@@ -135,9 +137,7 @@ function judgeStates({ sentinels, answeringSentinels }: Watched): Finding[] {
   const busy = sentinels.filter(({ isFailingOver }) => isFailingOver);
   if (busy.length > 0) {
     const text = `A failover is in progress at ${labels(busy)}.`;
-    findings.push(
-      finding("failing-over", busy, "prevented", text, "Check again when it has ended."),
-    );
+    findings.push(finding("failing-over", busy, "prevented", text, remedy("await-end")));
   }
   const tilted = answeringSentinels.filter(({ facts }) => facts.isTilted);
   if (tilted.length > 0) {
@@ -147,7 +147,7 @@ function judgeStates({ sentinels, answeringSentinels }: Watched): Finding[] {
         tilted,
         "possible",
         `${sentinelsThat(tilted, "is", "are")} in TILT mode, and will not act.`,
-        "TILT mode ends 30 s after the last jump of the clock or pause of the process. If it returns, look at the machine's load.",
+        remedy("await-tilt-end"),
       ),
     );
   }
@@ -159,7 +159,7 @@ function judgeStates({ sentinels, answeringSentinels }: Watched): Finding[] {
         twins,
         "possible",
         `Sentinels ${labels(twins)} have the same ID, so they count as one.`,
-        "If a file was copied: stop that sentinel, delete the line 'sentinel myid', and start it.",
+        remedy("renew-sentinel-id"),
       ),
     );
   }
@@ -169,8 +169,7 @@ function judgeStates({ sentinels, answeringSentinels }: Watched): Finding[] {
 function judgePeers(watched: Watched): Finding[] {
   const { name, sentinels, answeringSentinels, unaskedSentinels } = watched;
   const findings: Finding[] = [];
-  const forget = `run SENTINEL RESET ${name} on each other sentinel, 30 s apart.`;
-  const add = (...parts: Parameters<typeof finding>): void => void findings.push(finding(...parts));
+  const forget = remedy("reset-sentinels", { group: name });
   for (const { place } of distinct([...answeringSentinels, ...unaskedSentinels])) {
     const that = addressText(place);
     const unasked = at(unaskedSentinels, place);
@@ -183,49 +182,56 @@ function judgePeers(watched: Watched): Finding[] {
     const refused = seeing("refused");
     if (unasked?.code === "stranger") {
       const text = `${that} counts for the majority, but does not monitor '${name}'.`;
-      add(
-        "sentinel-stranger",
-        [unasked],
-        "possible",
-        text,
-        `Let it monitor the primary, or ${forget}`,
+      findings.push(
+        finding(
+          "sentinel-stranger",
+          [unasked],
+          "possible",
+          text,
+          remedy("monitor-primary", { group: name }),
+          remedy("set-auth-pass", { group: name }),
+          forget,
+        ),
       );
       continue;
     }
     if (unasked?.code === "silent" && good.length + refused.length === 0) {
       const text = `Sentinel ${that} does not reply, but still counts for the majority.`;
-      add("failed", [unasked], "possible", text, `Start it. If it is gone for good, ${forget}`);
+      findings.push(
+        finding(
+          "failed",
+          [unasked],
+          "possible",
+          text,
+          remedy("start-nodes", { nodes: "it" }),
+          forget,
+        ),
+      );
       continue;
     }
     findings.push(...notAsked(watched, "Sentinel", unasked));
     if (silent.length > 0) {
       const text = `${sentinelsThat(silent, "gets", "get")} no reply from sentinel ${that}.`;
-      add(
-        "no-contact",
-        [{ place }],
-        "possible",
-        text,
-        "Look at firewalls, and at its bind, protected-mode and TLS settings.",
+      findings.push(
+        finding("no-contact", [{ place }], "possible", text, remedy("check-listening")),
       );
     }
     if (refused.length > 0) {
-      add(
-        "login-refused",
-        [{ place }],
-        "possible",
-        `${sentinelsThat(refused, "cannot", "cannot")} log in to sentinel ${that}.`,
-        "Give all sentinels the same requirepass, or set sentinel-user and sentinel-pass. Without a password, look at protected-mode.",
+      findings.push(
+        finding(
+          "login-refused",
+          [{ place }],
+          "possible",
+          `${sentinelsThat(refused, "cannot", "cannot")} log in to sentinel ${that}.`,
+          remedy("set-sentinel-pass"),
+        ),
       );
     }
     const unaware = seeing(undefined);
     if (unaware.length > 0 && unasked === undefined) {
       const text = `${sentinelsThat(unaware, "does", "do")} not know sentinel ${that}.`;
-      add(
-        "no-contact",
-        [{ place }],
-        "possible",
-        text,
-        "If this persists, look at its announce-ip, and at its access to the primary.",
+      findings.push(
+        finding("no-contact", [{ place }], "possible", text, remedy("check-announcement")),
       );
     }
   }
@@ -236,7 +242,7 @@ function everyoneNamedBy({ primary, replicas, peers }: SentinelView): Seen[] {
   return [primary, ...replicas, ...peers];
 }
 
-function judgeLoopback({ sentinels, unaskedServers }: Watched): Finding[] {
+function judgeLoopback({ name, sentinels, unaskedServers }: Watched): Finding[] {
   const named = sentinels.flatMap(everyoneNamedBy);
   const loopback = distinct(named.filter(({ place }) => isLoopback(place.ip)));
   const isSpread = new Set([...sentinels, ...named].map(({ place }) => place.machine)).size > 1;
@@ -248,7 +254,8 @@ function judgeLoopback({ sentinels, unaskedServers }: Watched): Finding[] {
       loopback,
       isSpread ? "prevented" : "possible",
       `The sentinels announce ${labels(loopback)}. Other machines cannot use a loopback address.`,
-      "Use addresses that all machines reach in 'sentinel monitor', 'replicaof', 'replica-announce-ip' and 'sentinel announce-ip'.",
+      remedy("announce-addresses"),
+      remedy("reset-sentinels", { group: name }),
     ),
   ];
 }
@@ -268,15 +275,10 @@ function judgeMachines(watched: Watched): Finding[] {
       ? "All sentinels are"
       : `Too many sentinels (${labels(beside)}) are`;
   const text = `${who} on the primary's machine. If that machine fails, there is no failover.`;
-  const found = finding(
-    "crowded-votes",
-    beside,
-    "possible",
-    text,
-    "Run three sentinels on three machines.",
-  );
+  const spread = remedy("spread-sentinels");
   // Whoever runs everything on one machine does not expect to outlive it.
   const everyone = [...all, ...watched.sentinels.flatMap(everyoneNamedBy)];
   const isOneMachine = everyone.every(({ place }) => place.machine === machine);
-  return [isOneMachine ? { ...found, severity: "remark", code: "one-machine" } : found];
+  if (!isOneMachine) return [finding("crowded-votes", beside, "possible", text, spread)];
+  return [{ ...finding("one-machine", beside, "possible", text, spread), severity: "remark" }];
 }

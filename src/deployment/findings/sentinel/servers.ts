@@ -3,6 +3,7 @@
  * replicating a new primary.
  */
 import { addressText } from "../../../base/net/address.ts";
+import { remedy } from "../../../health/remedy.ts";
 import {
   at,
   distinct,
@@ -15,7 +16,7 @@ import {
   type UserFacts,
 } from "../../groups.ts";
 import { isProblem } from "../../problem.ts";
-import type { Finding } from "../finding.ts";
+import type { Finding, RemedyFor } from "../finding.ts";
 import {
   type Answering,
   allListed,
@@ -64,7 +65,8 @@ function judgePrimary({ name, sentinels, servers }: Watched): Finding[] {
       [{ place }],
       "prevented",
       `${addressText(place)} is monitored as the primary, but is a replica${source}.`,
-      `Every sentinel needs the address of the one primary in 'sentinel monitor ${name}', not that of the server beside it.`,
+      remedy("monitor-afresh", { group: name, quorum: sentinels[0]!.quorum }),
+      remedy("set-auth-pass", { group: name }),
     );
   });
 }
@@ -83,8 +85,11 @@ function judgeContact(watched: Watched, place: Place): Finding[] {
   const watching = sentinels.filter(({ primary }) => isSame(primary.place, place));
   if (unasked?.code === "silent" && good.length + refused.length === 0) {
     if (watching.length > 0) return [judgeOutage(name, watching)];
-    const advice = `Start it. If it is gone for good, run SENTINEL RESET ${name} on each sentinel.`;
-    return [finding("failed", [unasked], "possible", `Replica ${that} is down.`, advice)];
+    const remedies = [
+      remedy("start-nodes", { nodes: "it" }),
+      remedy("reset-sentinels", { group: name }),
+    ];
+    return [finding("failed", [unasked], "possible", `Replica ${that} is down.`, ...remedies)];
   }
   const findings = notAsked(watched, "Server", unasked, watching.length > 0);
   // They would take a working primary for dead, and the next one as well.
@@ -96,7 +101,7 @@ function judgeContact(watched: Watched, place: Place): Finding[] {
         [{ place }],
         isBlind && unasked === undefined ? "prevented" : "possible",
         `${sentinelsThat(silent, "gets", "get")} no reply from server ${that}.`,
-        "Look at firewalls, and at its bind, protected-mode and TLS settings.",
+        remedy("check-listening"),
       ),
     );
   }
@@ -107,7 +112,7 @@ function judgeContact(watched: Watched, place: Place): Finding[] {
         [{ place }],
         isBlind ? "prevented" : "possible",
         `${sentinelsThat(refused, "cannot", "cannot")} log in to server ${that}.`,
-        `All servers need the same password, and each sentinel needs it: SENTINEL SET ${name} auth-pass PASSWORD (and auth-user).`,
+        remedy("set-auth-pass", { group: name }),
       ),
     );
   }
@@ -125,7 +130,7 @@ function judgeOutage(name: string, watching: readonly SentinelView[]): Finding {
     [primary],
     "prevented",
     `${that} has been down for ${Math.round(downMs / 1000)} s, and has not been replaced.`,
-    `After a failed attempt, sentinels may wait for twice the failover-timeout. SENTINEL FAILOVER ${name} does not wait.`,
+    remedy("force-sentinel-failover", { group: name }),
   );
 }
 
@@ -136,7 +141,11 @@ function judgeCommands(watched: Watched, server: Audited, isCandidate: boolean):
   const usesTransactions = watched.answeringSentinels.some(
     ({ facts }) => facts.product !== "Atoll",
   );
-  const report = (commands: readonly string[], how: string, advice: string): Finding[] => {
+  const report = (
+    commands: readonly string[],
+    how: string,
+    ...remedies: RemedyFor<"missing-commands">[]
+  ): Finding[] => {
     const needed = commands.filter((each) => usesTransactions || !/^(?:MULTI|EXEC)$/.test(each));
     if (needed.length === 0) return [];
     const isFatal = usesTransactions || needed.includes("SLAVEOF");
@@ -151,11 +160,12 @@ function judgeCommands(watched: Watched, server: Audited, isCandidate: boolean):
         [server],
         isFatal && isCandidate ? "prevented" : "possible",
         text,
-        advice,
+        ...remedies,
       ),
     ];
   };
-  const rename = `Remove its rename-command. Or give each sentinel 'sentinel rename-command ${watched.name} OLD NEW', and run this check with --renamed OLD=NEW.`;
+  const sentinel = addressText(watched.sentinels[0]!.place);
+  const rename = remedy("tell-renamed-commands", { group: watched.name, sentinel });
   const findings = isProblem(absent)
     ? [
         finding(
@@ -165,7 +175,7 @@ function judgeCommands(watched: Watched, server: Audited, isCandidate: boolean):
           `Whether ${that} has the commands that a failover needs: ${absent.text}.`,
         ),
       ]
-    : report(absent, "does not have", rename);
+    : report(absent, "does not have", remedy("restore-commands"), rename);
   if (isProblem(forbidden)) {
     const text = `Whether the sentinels may change the role of ${that}: ${forbidden.text}.`;
     return [...findings, finding("unchecked", [server], "unknown", text)];
@@ -173,8 +183,8 @@ function judgeCommands(watched: Watched, server: Audited, isCandidate: boolean):
   for (const [user, entries] of Map.groupBy(forbidden, (entry) => entry.user)) {
     const commands = entries.map(({ command }) => command);
     const rules = commands.map((each) => `+${each.toLowerCase().replace(" ", "|")}`).join(" ");
-    const advice = `Allow it there: ACL SETUSER ${user} ${rules}`;
-    findings.push(...report(commands, `forbids the user '${user}'`, advice));
+    const allow = remedy("allow-failover-commands", { user, rules });
+    findings.push(...report(commands, `forbids the user '${user}'`, allow));
   }
   return findings;
 }
@@ -218,7 +228,9 @@ function judgeLogin(servers: readonly Audited[], server: Audited): Finding[] {
         [server],
         "possible",
         `${who} a replica of ${labels(targets)}: ${failure}.`,
-        "Give all servers, the primary too, the same users and the same masterauth (and masteruser): CONFIG SET, then CONFIG REWRITE.",
+        remedy("share-replica-user"),
+        remedy("set-replica-login"),
+        remedy("keep-setting"),
       ),
     );
   }
@@ -252,7 +264,7 @@ function judgeFile({ place, hasFile, hasFailedRewrite }: Audited): Finding[] {
       [{ place }],
       "possible",
       `Server ${addressText(place)} ${cause}. After a failover, a restart would give it its old role.`,
-      "Start it with a writable configuration file in a writable directory.",
+      remedy("give-config-file"),
     ),
   ];
 }
@@ -269,7 +281,8 @@ function judgeWrites({ sentinels }: Watched, { place, settings }: Audited): Find
       [{ place }],
       "possible",
       `As the primary, ${addressText(place)} would refuse writes: min-replicas-to-write is ${settings.replicasToWrite}, and the number of replicas left would be ${left}.`,
-      "Add a replica, or lower the setting.",
+      remedy("start-or-add-replica"),
+      remedy("require-fewer-replicas", { count: left }),
     ),
   ];
 }

@@ -3,8 +3,10 @@
  * Sentinel health rules share.
  */
 import { addressText } from "../../../base/net/address.ts";
+import { remedy } from "../../../health/remedy.ts";
 import type { Fleet, NodeFacts } from "../../fleet.ts";
 import {
+  at,
   distinct,
   type Group,
   keyOf,
@@ -13,8 +15,7 @@ import {
   type ServerSetup,
   type Unasked,
 } from "../../groups.ts";
-import type { FindingCode } from "../codes.ts";
-import type { Finding } from "../finding.ts";
+import type { Finding, FindingCode, RemedyFor } from "../finding.ts";
 
 export interface Located {
   readonly place: Place;
@@ -34,6 +35,8 @@ export interface Watched {
   readonly unaskedSentinels: readonly Unasked[];
   readonly servers: readonly Answering[];
   readonly unaskedServers: readonly Unasked[];
+  /** The members that sentinels are in contact with, although they cannot be reached from here. */
+  readonly outOfReach: readonly Located[];
 }
 
 export function watchedOf(
@@ -61,6 +64,7 @@ export function watchedOf(
     unaskedSentinels: [...unasked, ...missing(peersWithoutViews)],
     servers: answering(servers),
     unaskedServers: missing(servers),
+    outOfReach: nodes.flatMap(({ place, reachedBy }) => (place && reachedBy ? { place } : [])),
   };
 }
 
@@ -72,32 +76,36 @@ const outageCodes: readonly FindingCode[] = [
   "primary-disputed",
 ];
 
-export function finding(
-  code: FindingCode,
+export function finding<Code extends FindingCode>(
+  code: Code,
   subjects: readonly Located[],
   failover: NonNullable<Finding["failover"]>,
   text: string,
-  advice = "",
-): Finding {
+  ...remedies: NoInfer<RemedyFor<Code>>[]
+): Finding<Code> {
   const severity = outageCodes.includes(code) ? "bad" : "warning";
   return {
     severity,
     code,
     failover,
     text,
-    advice,
+    remedies,
     nodes: subjects.map(({ place }) => addressText(place)),
   };
 }
 
 /** The dashboard has one remark for all nodes that refuse its visitor. */
 export function notAsked(
-  { isThorough }: Watched,
+  { isThorough, outOfReach }: Watched,
   noun: "Server" | "Sentinel",
   unasked: Unasked | undefined,
   isPrimary = false,
 ): Finding[] {
   if (unasked === undefined || (unasked.code === "denied" && !isThorough)) return [];
+  if (at(outOfReach, unasked.place) !== undefined) {
+    const text = `${noun} ${addressText(unasked.place)} cannot be reached from here, but sentinels are in contact with it.`;
+    return [finding("out-of-reach", [unasked], "unknown", text, remedy("ask-from-inside"))];
+  }
   const silentCode = isPrimary && isThorough ? "silent-primary" : "silent";
   const codes = {
     silent: silentCode,
@@ -106,6 +114,8 @@ export function notAsked(
     stranger: "sentinel-stranger",
   } as const;
   const text = `${noun} ${addressText(unasked.place)}: ${unasked.text.replace(/\.$/, "")}.`;
+  if (unasked.obstacle === "script")
+    return [finding(silentCode, [unasked], "unknown", text, remedy("stop-busy-script"))];
   return [finding(codes[unasked.code], [unasked], "unknown", text)];
 }
 

@@ -94,7 +94,15 @@ describe("the plan", () => {
     return outage({ c: copy("c", 10), d: copy("d", 20) });
   };
   const servers = (kind) =>
-    outage({}, judgedState(changed(sampleFleet({ kind }), { 0: failedNode })));
+    outage(
+      {},
+      judgedState(
+        changed(sampleFleet({ kind }), {
+          0: failedNode,
+          1: { facts: { link: { state: "down" } } },
+        }),
+      ),
+    );
 
   test.each([
     ["takes the replica that is ahead", outage(), "takeOver d; claim d"],

@@ -1,6 +1,7 @@
 /** `atoll status` while replicas, Sentinel, a cluster and a site lose their members. */
 import { afterEach, beforeAll, expect, test } from "bun:test";
 import { TestCluster, useExecutable } from "../../../support/cluster/cluster.ts";
+import { untilReported } from "../../../support/health/operator.ts";
 import { scaled } from "../../../support/run/machine-speed.ts";
 import { freePort, freePorts } from "../../../support/run/ports.ts";
 import { startServer, type TestServer } from "../../../support/servers/server.ts";
@@ -39,8 +40,14 @@ const untilSays = (server, outline: RegExp, ...more: string[]) =>
 test("a primary with a replica", async () => {
   const [primary, replica] = await startPair();
   primary.process.kill("SIGSTOP");
+  await untilSays(replica, /^1 down silent-primary$/);
+  const client = await replica.connect();
+  await client.must("AUTH", "pw");
+  await client.must("CLIENT", "KILL", "TYPE", "master");
+  client.close();
   await untilSays(replica, /^1 down lost-stuck$/);
   primary.process.kill("SIGCONT");
+  await untilSays(replica, /^0 healthy$/);
   replica.process.kill("SIGSTOP");
   await untilSays(primary, /^1 at-risk silent no-replica$/);
   await replica.signal("SIGKILL");
@@ -115,6 +122,9 @@ test("a site, by each of its ports and by its directory", async () => {
   const withTls = [`${box.host}:${site.port}`, "--secret-file", `${box.setup.home}/${SECRET_FILE}`];
   for (const words of [at(site.port), withTls, at(plainPort), at(sentinelPort), directory])
     expect((await untilStatus(/^0 healthy$/, words)).deployment).toBe("site");
+  const tunnel = { password: box.password, isTunnel: true };
+  await untilReported({ address: `${box.host}:${site.port}` }, /^at-risk out-of-reach$/, tunnel);
+  await untilReported({ address: `${box.host}:${sentinelPort}` }, /^at-risk denied$/, tunnel);
   await second.kill();
   await untilStatus(/^1 at-risk site-at-risk lost-nodes$/, at(site.port));
   await third.kill();

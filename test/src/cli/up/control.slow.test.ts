@@ -107,7 +107,8 @@ test("status names a wrong or missing password, and does not call the cluster do
       [command("status"), "needs a password; set REDISCLI_AUTH"],
     ]) {
       const { code, output } = await runProgram(words);
-      expect(output).toEndWith(`\nstate unknown: a node ${problem}\n`);
+      expect(output).toContain(`\nstate unknown: a node ${problem}\n`);
+      expect(output).toMatch(/\nat risk: Cannot ask .* with REDISCLI_AUTH\.\n$/);
       expect(code).toBe(1);
     }
   } finally {

@@ -295,7 +295,19 @@ describe("atoll up", () => {
       "nodes of a killed atoll up are used by the next one, can be detached, and are stopped by atoll down",
       async () => {
         const killed = up();
-        await killed.prints("cluster ok");
+        await killed.prints(/^cluster ok .* \| at risk$/m);
+        expect(run("status", "--dir", home, "--strict").code).toBe(1);
+        await ask(first, "CONFIG", "SET", "min-replicas-to-write", "1");
+        for (const words of [["--dir", home], [`127.0.0.1:${first}`]]) {
+          expect(run("status", ...words)).toMatchObject({
+            code: 1,
+            text: expect.stringMatching(
+              /CONFIG SET .*\ndown: [^\n]* min-replicas-to-write[^\n]*\n$/s,
+            ),
+          });
+        }
+        await killed.prints(/^down: .* min-replicas-to-write.*\n.* \| down$/m);
+        await ask(first, "CONFIG", "SET", "min-replicas-to-write", "0");
         expect(await killed.stop("SIGKILL")).not.toBe(0);
         const pids = [0, 1, 2].map((index) => pidOf(first + index));
         process.kill(pids[0] ?? 0, "SIGKILL");

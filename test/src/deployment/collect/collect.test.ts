@@ -2,6 +2,7 @@
 
 import { expect, test } from "bun:test";
 import { collectFrom } from "../../../../src/deployment/collect/entry.ts";
+import { adviceOf } from "../../../../src/deployment/findings/finding.ts";
 import { THIS_MACHINE } from "../../../../src/deployment/groups.ts";
 import { judge } from "../../../../src/deployment/judge.ts";
 import { isRecoverable } from "../../../../src/deployment/recoverable.ts";
@@ -41,6 +42,8 @@ async function run(nodes) {
   const outline = [verdict, ...codes, ...(isRecoverable(fleet, verdict) ? ["(recover)"] : [])].join(
     " ",
   );
+  if (!isRecoverable(fleet, verdict))
+    expect(findings.map(adviceOf).join()).not.toContain("atoll recover");
   return { outline, asked: [...asked] };
 }
 
@@ -71,6 +74,9 @@ test.each([
   expect((await run({ "a:1": first, "b:1": second })).outline).toBe(expected);
 });
 
+const replicaOf = (host, link) =>
+  `role:slave master_host:${host} master_port:1 master_link_status:${link}`;
+
 test.each([
   ["down loading", "role:master loading:1"],
   ["at-risk loading", "role:slave cluster_enabled:1 loading:1"],
@@ -78,6 +84,16 @@ test.each([
   ["at-risk unchecked", "role:master min_slaves_good_slaves:1"],
   ["at-risk memory-high", "role:master maxmemory:100 used_memory:100 mem_not_counted_for_evict:5"],
   ["down no-primary link-down", "role:slave master_host:a master_port:1"],
+  ["at-risk out-of-reach", replicaOf("b", "up master_last_io_seconds_ago:10")],
+  ["at-risk out-of-reach", replicaOf("a", "up master_last_io_seconds_ago:10")],
+  ["down silent-primary", replicaOf("b", "up master_last_io_seconds_ago:16")],
+  ["down lost-stuck", replicaOf("b", "down master_last_io_seconds_ago:-1")],
+  [
+    "at-risk synchronizing out-of-reach",
+    replicaOf("b", "down master_sync_in_progress:1 master_sync_last_io_seconds_ago:0"),
+  ],
+  ["at-risk out-of-reach", "role:master slave0:ip=b,port=1,state=online,offset=1,lag=1"],
+  ["at-risk silent no-replica", "role:master slave0:ip=b,port=1,state=online,offset=1,lag=16"],
   ["use the usual port of a node", "role:master plain_client:1"],
   ["usual port to see why", "sentinel_masters:0"],
   ["names no role", "hello"],
@@ -113,4 +129,16 @@ test.each([
     "b:1": node("master", "myself,master", flags),
   };
   expect((await run(nodes)).outline).toMatch(outline);
+});
+
+test("a replica without the cluster bus is not told to replace a primary that still feeds it", async () => {
+  const lines = [
+    "a a:1@2 myself,slave b 0 0 1 connected",
+    line("b", "master,fail?", "0"),
+    line("c", "master,fail?", "1-16383"),
+  ];
+  const replica = member("slave master_last_io_seconds_ago:1", "fail", ...lines);
+  expect((await run({ "a:1": replica })).outline).toBe(
+    "down no-majority lost-alone silent-primary",
+  );
 });

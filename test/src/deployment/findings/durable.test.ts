@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { obstacleTo } from "../../../../src/dashboard/action-plans.ts";
 import { forecastOf } from "../../../../src/dashboard/page/actions/texts.ts";
+import { adviceOf } from "../../../../src/deployment/findings/finding.ts";
 import { judge } from "../../../../src/deployment/judge.ts";
 import { isRecoverable } from "../../../../src/deployment/recoverable.ts";
 import { changed, failedNode, sampleFleet } from "../../../support/dashboard/sample-fleets.ts";
@@ -33,7 +34,7 @@ test.each([
 test("advice and actions fit the mode", () => {
   const { address } = base.nodes[2];
   const alone = shard({ 0: failedNode, 1: failedNode });
-  expect(judge(alone).findings[0].advice).toMatch(/atoll recover.*even confirmed writes/);
+  expect(adviceOf(judge(alone).findings[0])).toMatch(/atoll recover.*even confirmed writes/);
   expect(obstacleTo({ kind: "failover", replica: address, mode: "takeover" }, alone)).toContain(
     "majority",
   );

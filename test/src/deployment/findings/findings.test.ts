@@ -1,7 +1,9 @@
 import { expect, test } from "bun:test";
-import { shareText } from "../../../../src/deployment/findings/finding.ts";
+import { root } from "../../../../build/tools.ts";
+import { adviceOf, shareText } from "../../../../src/deployment/findings/finding.ts";
 import type { Fleet } from "../../../../src/deployment/fleet.ts";
 import { judge } from "../../../../src/deployment/judge.ts";
+import { findingRows } from "../../../../src/health/table.ts";
 import {
   changed,
   failedNode,
@@ -207,6 +209,19 @@ const cases: Record<string, [Fleet, string, string?]> = {
     "lost-stuck",
     "bad: 7000 does not answer, and no replica takes over by itself: that stops all writes.",
   ],
+  "the dashboard gets no answer from a primary that feeds its replica": [
+    changed(pair, { 0: silentNode, 1: { facts: { replication: { hearsPrimary: true } } } }),
+    "silent-primary",
+    "warning: 7000 does not answer: that may stop all writes.",
+  ],
+  "no replica may take over": [changed(six, { 3: { isBarred: true } }), "takeover-forbidden"],
+  "one of two replicas may take over": [changed(seven, { 3: { isBarred: true } }), ""],
+  "a paused replica": [
+    changed(watched, { 1: { facts: { pauseLeftMs: 4500 } } }),
+    "writes-held",
+    "warning: CLIENT PAUSE holds back all writes on 7001 for up to 5 s.",
+  ],
+  "a failed rewrite": [changed(six, { 3: save({ hasFailedRewrite: true }) }), "failed-rewrite"],
   "a server refuses the user": [
     changed(watched, {
       1: { facts: null, problem: { code: "denied", text: "" }, reportedLink: "down" },
@@ -237,7 +252,9 @@ test.each(Object.entries(cases))("%s", (_, [fleet, codes, first]) => {
   const findings = judge(fleet).findings;
   expect(findings.map(({ code }) => code).join(" ")).toBe(codes);
   if (first !== undefined) expect(`${findings[0]?.severity}: ${findings[0]?.text}`).toBe(first);
-  for (const { code, text, advice } of findings) {
+  for (const finding of findings) {
+    const { code, text } = finding;
+    const advice = adviceOf(finding);
     expect(`${text} ${advice}`).not.toMatch(/undefined|NaN|null/);
     // While the sentinels replace a primary, there is nothing to do.
     expect(advice).toMatch(code === "primary-down" ? /^$/ : /^[A-Z].*\.$/);
@@ -245,7 +262,9 @@ test.each(Object.entries(cases))("%s", (_, [fleet, codes, first]) => {
 });
 
 test.each([1, 4])("the advice says why node %d is silent", (index) => {
-  expect(judge(changed(six, { [index]: silentNode })).findings[0]?.advice).toStartWith("No way. ");
+  expect(adviceOf(judge(changed(six, { [index]: silentNode })).findings[0])).toStartWith(
+    "No way. ",
+  );
 });
 
 test.each([
@@ -259,17 +278,20 @@ test.each([
 });
 
 test("with a running keeper, no advice works against it", () => {
-  const adviceOf = (fleet: Fleet) =>
-    judge(fleet)
-      .findings.map(({ advice }) => advice)
-      .join(" ");
+  const allAdvice = (fleet: Fleet) => judge(fleet).findings.map(adviceOf).join(" ");
   const lost = changed(boxes, { 3: failedNode });
-  expect(adviceOf(kept(lost, "waiting"))).toContain("atoll leave --box");
-  expect(adviceOf(kept(lost, "waiting"))).not.toMatch(/remove|add a replica/i);
-  expect(adviceOf(kept(lost, "paused"))).toContain("add a replica");
-  expect(adviceOf(kept(lost, "paused"))).toContain("that has paused it does not answer");
-  expect(adviceOf(kept(lost, "paused", "", true))).toContain("paused no` on all nodes");
+  expect(allAdvice(kept(lost, "waiting"))).toContain("atoll leave --box");
+  expect(allAdvice(kept(lost, "waiting"))).not.toMatch(/remove|add a replica/i);
+  expect(allAdvice(kept(lost, "paused"))).toContain("add a replica");
+  expect(allAdvice(kept(lost, "paused"))).toContain("that has paused it does not answer");
+  expect(allAdvice(kept(lost, "paused", "", true))).toContain("paused no` on all nodes");
   const bare = changed(boxes, { 0: { slots: [] }, 1: { slots: [] }, 2: { slots: [] } });
-  expect(adviceOf(bare)).toContain("atoll cluster create");
-  expect(adviceOf(kept(bare, "forming"))).not.toContain("atoll cluster");
+  expect(allAdvice(bare)).toContain("atoll cluster create");
+  expect(allAdvice(kept(bare, "forming"))).not.toContain("atoll cluster");
+});
+
+test("the manual explains every code, and no other", async () => {
+  const page = await Bun.file(`${root}/docs/reference/status.md`).text();
+  const rows = page.slice(page.indexOf("\n## Codes")).matchAll(/^\| `([a-z-]+)` \|/gm);
+  expect(Array.from(rows, ([, code]) => code)).toEqual(Object.keys(findingRows));
 });
