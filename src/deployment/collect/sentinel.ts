@@ -92,7 +92,11 @@ class SentinelWalk {
       for (const view of await Promise.all(next.map(({ place }) => this.view(place, name)))) {
         if ("code" in view) unasked.push(view);
         // The user may have named the first sentinel by another address than the one that it announces.
-        else if (view.id === first.id && !views.some(({ peers }) => at(peers, ownPlace)))
+        else if (
+          view.id === first.id &&
+          !views.some(({ peers }) => at(peers, ownPlace)) &&
+          (await this.isFirst(view.place))
+        )
           views[0] = view;
         else views.push(view);
       }
@@ -108,6 +112,13 @@ class SentinelWalk {
       views,
       unasked,
     };
+  }
+
+  /** A sentinel with a copied file has the same ID as the first one, but another run ID. */
+  private async isFirst(place: Place): Promise<boolean> {
+    const reading = await this.read(place, "sentinel");
+    const runId = infoText(this.round.ownReading.info, "run_id");
+    return isAnswer(reading) && infoText(reading.info, "run_id") === runId;
   }
 
   private async view(place: Place, name: string): Promise<SentinelView | Unasked> {

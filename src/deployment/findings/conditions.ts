@@ -49,7 +49,7 @@ export function roomRemedies({ kind }: Fleet, { facts }: FleetNode): RemedyFor<"
     const boxes = facts.limit?.limitingBoxes;
     const raise = boxes
       ? remedy("enlarge-boxes", { boxes: listed(boxes) })
-      : remedy("raise-site-limit");
+      : remedy("raise-own-site-limit");
     return facts.evicts ? [raise] : [remedy("shrink-data"), raise, remedy("let-site-evict")];
   }
   if (facts?.evicts) return [remedy("raise-server-limit"), remedy("keep-setting")];

@@ -11,7 +11,7 @@ const forMemory = [
   "add-primary",
   "keep-setting",
   "enlarge-boxes",
-  "raise-site-limit",
+  "raise-own-site-limit",
   "let-site-evict",
 ] as const;
 

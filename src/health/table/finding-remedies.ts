@@ -122,7 +122,7 @@ const forSites = {
   "add-voting-box":
     "The keeper spreads the votes when all boxes answer. With only two boxes, add a third, either with data or with `--witness`.",
   "enlarge-boxes": "To hold more data, give {boxes} more memory.",
-  "raise-site-limit":
+  "raise-own-site-limit":
     "If you have set a limit, `atoll config set maxmemory SIZE` checks whether a higher one fits, and applies it.",
   "let-site-evict":
     "If the data is only a cache, `atoll config set maxmemory-policy allkeys-lru` lets the site delete the least recently used keys.",

@@ -50,7 +50,9 @@ export async function send(nodes, commands: readonly string[], blanks = {}): Pro
     for (const command of commands) await node.must(...wordsOf(command, blanks));
 }
 
-/** `more` has what the operator would answer or add, such as a login. */
+/** Answers a question with yes. `more` has what the operator would add, such as a login. */
 export function runAdvised([command]: readonly string[], blanks = {}, ...more: string[]) {
-  return runProgram([...atollCommand(), ...wordsOf(command, blanks).slice(1), ...more]);
+  return runProgram([...atollCommand(), ...wordsOf(command, blanks).slice(1), ...more], {
+    input: "yes\n",
+  });
 }

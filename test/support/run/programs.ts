@@ -8,6 +8,7 @@ export interface ProgramRun {
 
 export interface ProgramOptions {
   readonly cwd?: string;
+  readonly input?: string;
   /** Added to the environment. */
   readonly env?: Readonly<Record<string, string>>;
 }
@@ -26,7 +27,7 @@ export async function runProgram(
   const child = Bun.spawn([...command], {
     cwd: options.cwd ?? "/",
     env: { ...environment(), ...options.env },
-    stdin: "ignore",
+    stdin: options.input === undefined ? "ignore" : Buffer.from(options.input),
     stdout: "pipe",
     stderr: "pipe",
   });

@@ -23,8 +23,8 @@ async function start(count, kind = "atoll", args = []) {
   return cluster.members;
 }
 
-async function follow(commands, blanks = {}, ...more) {
-  const { code, output, errors } = await runAdvised(commands, blanks, ...more);
+async function follow(commands, blanks = {}) {
+  const { code, output, errors } = await runAdvised(commands, blanks);
   expect(code, output + errors).toBe(0);
 }
 
@@ -47,7 +47,7 @@ test("slots that are missing, open or uneven", async () => {
     await expectKept();
   };
   const blanks = { ADDRESSES: cluster.members.map(({ address }) => address).join(" ") };
-  await follow(advised("create-cluster", await untilReported(first, /no-slots/)), blanks, "--yes");
+  await follow(advised("create-cluster", await untilReported(first, /no-slots/)), blanks);
   await cluster.untilOk();
   await store();
   await expectWell();
@@ -59,7 +59,7 @@ test("slots that are missing, open or uneven", async () => {
   await send(first, ["CLUSTER DELSLOTS 0"]);
   const text = await untilReported(first, /uncovered.* disagreement/);
   expect((await runAdvised(advised("check-slots", text))).output).toContain("don't agree");
-  await follow(advised("cover-slots", text), {}, "--yes");
+  await follow(advised("cover-slots", text));
   await expectWell();
 
   await follow([

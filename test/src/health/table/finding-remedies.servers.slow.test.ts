@@ -145,7 +145,7 @@ test("hidden samples, and data that is never saved", async () => {
   const server = await startPrimary();
   await send(server, ["TS.ADD t 1000 1", "TS.ADD t 9000 1", "TS.ALTER t RETENTION 10"]);
   const [show] = advised("show-hidden-series", await untilReported(server, /hidden-samples/));
-  const [undo] = /TS\.ALTER.*\d/.exec(await server.must(...wordsOf(show)));
+  const [undo] = /(?<=undo=).*/.exec(await server.must(...wordsOf(show)));
   await send(server, [undo.replaceAll('"', "")]);
   expect(await server.must("TS.RANGE", "t", "-", "+")).toHaveLength(2);
   await expectWell(server);
