@@ -1,9 +1,10 @@
 /** Follows the advice of `atoll status` for clusters that are made by hand. */
 import { afterEach, expect, test } from "bun:test";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { forRemainder } from "../../../../src/cli/recover/advice.ts";
 import { judgedState } from "../../../../src/cli/recover/observer.ts";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
-import { untilWhole } from "../../../support/cluster/durable.ts";
+import { folderOf, logOf, untilWhole } from "../../../support/cluster/durable.ts";
 import {
   runAdvised,
   send,
@@ -18,8 +19,8 @@ import { until } from "../../../support/servers/server.ts";
 let cluster: TestCluster;
 afterEach(() => cluster?.stop());
 
-async function start(count, kind = "atoll", args = []) {
-  cluster = await TestCluster.start({ kinds: Array(count).fill(kind), args });
+async function start(count, kind = "atoll") {
+  cluster = await TestCluster.start({ kinds: Array(count).fill(kind) });
   return cluster.members;
 }
 
@@ -91,7 +92,7 @@ test("a tunnel, and a replica that may not take over", () => forbidTakeover("ato
 for (const kind of laterServers)
   testWithLater([kind], `the same with ${kind}`, () => forbidTakeover(kind));
 
-test("one shard gets votes and the durable mode", async () => {
+test("one shard gets votes and the durable mode, and repairs a file", async () => {
   const [primary, replica, last] = await start(3);
   await cluster.form(1);
   await store();
@@ -106,17 +107,24 @@ test("one shard gets votes and the durable mode", async () => {
   await untilHealthy(primary);
   for (const node of [primary, replica]) await expectNoOutageThroughTunnel(node);
   await expectKept();
+
+  writeFileSync(logOf(primary), "!", { flag: "r+" });
+  // The node would repair the file as soon as it finds the damage.
+  const obstacle = `${folderOf(primary)}/appendonly.aof.manifest.tmp`;
+  mkdirSync(obstacle);
+  await runAdvised([`atoll verify ${primary.address}`]);
+  const text = await untilReported(replica, /damaged-copy/);
+  rmSync(obstacle, { recursive: true });
+  await follow(advised("verify-deployment", text));
+  await untilHealthy(primary);
+  await expectKept();
 });
 
-test("copies that differ, and a primary that nobody replaces", async () => {
-  const [primary, replica] = await start(2, "atoll", ["--enable-debug-command", "yes"]);
+test("a primary that nobody replaces", async () => {
+  const [primary, replica] = await start(2);
   await cluster.form(1);
   await store();
-  await send(primary, ["DEBUG POPULATE 1 stray"]);
-  await runAdvised([`atoll verify ${primary.address}`]);
-  const verify = advised("verify-deployment", await untilReported(replica, /damaged-copy/));
-  expect((await runAdvised(verify)).output).toContain("stray:0");
-
+  await until(async () => (await replica.must("DBSIZE")) === 1);
   await primary.kill();
   await runAdvised(
     advised("recover-cluster", await untilReported(replica, /lost-stuck/)),
