@@ -7,7 +7,7 @@ export interface Problem {
   readonly obstacle?: "script" | "error";
   /** True if the server has accepted the connection, and then not replied in time. */
   readonly isStalled?: boolean;
-  /** After a failure to connect: the reason alone, for a sentence that has the address already. */
+  /** The reason alone, for a report that has the address and the remedy already. */
   readonly shortText?: string;
 }
 

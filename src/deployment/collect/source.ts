@@ -54,7 +54,8 @@ export function silence(text: string): Problem {
 export function refusalOf(command: string, { text }: Reply): Problem {
   if (text.startsWith("BUSY"))
     return {
-      ...silence("It is busy with a script."),
+      ...silence("It is busy with a script. SCRIPT KILL or FUNCTION KILL ends it."),
+      shortText: "It is busy with a script.",
       obstacle: "script",
     };
   const isUnknown = text.startsWith("ERR unknown");

@@ -39,7 +39,9 @@ function fateOf(nodes: readonly FleetNode[]): string {
 function reasonOf(nodes: readonly FleetNode[]): string {
   const node = nodes.find((each) => !isGivenUp(each));
   if (!node?.problem) return "";
-  return `${nodes.length > 1 ? `${node.label}: ` : ""}${node.problem.text.replace(/\.$/, "")}.`;
+  const { text, shortText = text } = node.problem;
+  const reason = isInScript(node) ? shortText : text;
+  return `${nodes.length > 1 ? `${node.label}: ` : ""}${reason.replace(/\.$/, "")}.`;
 }
 
 /** A primary that replies with an error, or that another node still reaches, is running. */
