@@ -142,7 +142,10 @@ async function renamedCommands({ primary, replica, first, says, expectWell }) {
   await send(first, [`SENTINEL SET ${GROUP} quorum 2 down-after-milliseconds 2000`]);
   await primary.kill();
   await until(async () => Number((await first.primary())["s-down-time"]) > 15_500, 40_000);
-  await send(first, advised("force-sentinel-failover", await says(/primary-down/)));
+  const failover = advised("force-sentinel-failover", await says(/primary-down/));
+  const { fleet } = await statusOf(first, { password: PASSWORD });
+  expect(advised("sentinel-takeover", forServers(judgedState(fleet)))).toEqual(failover);
+  await send(first, failover);
   await until(async () => (await first.primaryAddress()) === replica.address);
   await says(/^at-risk/);
   expect(await replica.must("GETSET", "key", "new")).toBe("stored");
