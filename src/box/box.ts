@@ -214,15 +214,17 @@ export class Box {
   }
 
   /**
-   * Applies a new record to the nodes, the backups and the uplink. It also rereads the users defined in this box's
-   * local files. Every change of the shared configuration begins by changing the record, so the box that makes the
-   * change works with a current list of those users.
+   * Applies a new record to the nodes, the backups and the uplink. It also rereads the users and directives in this
+   * box's files. Every change of the shared configuration begins by changing the record, so the box that makes the
+   * change works with a current list of them.
    */
   private follow(record: BoxRecord): void {
     this.nodes.follow(record);
     this.backups.follow(record);
     this.uplink.follow(record.shared?.text ?? "");
-    const userNames = [...new Set(this.nodes.readOwn().userNames)];
+    const own = this.nodes.readOwn();
+    this.keeper.ownDirectives = Object.keys(own.values);
+    const userNames = [...new Set(own.userNames)];
     this.keeper.ownUsers = userNames.join().length < ownUsersBytesMax ? userNames : undefined;
   }
 

@@ -86,6 +86,8 @@ export class Keeper {
   isUnsaved = false;
   /** The users defined in this box's local files. The box sets this field, and it is sent in the `SharedReport`. */
   ownUsers: readonly string[] | undefined;
+  /** The directives that those files set. They are reported in the same way. */
+  ownDirectives: readonly string[] | undefined;
   /** The memory plan of the last round. */
   memory: MemoryPlan = { boxes: [], shards: new Map(), followsData: false };
   private readonly editor: TextEditor;
@@ -147,6 +149,7 @@ export class Keeper {
       promised,
       version,
       isUnsaved: this.isUnsaved,
+      ownDirectives: this.ownDirectives,
       ownUsers: this.ownUsers,
       isProposing: this.editor.isProposing,
       ticket: this.editor.ticket,

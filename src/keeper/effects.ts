@@ -99,5 +99,6 @@ export interface BoxLine {
   readonly absent: readonly AbsentNode[];
   /** The settings and users that the box defines locally. Each field is undefined if the box has not reported it. */
   readonly ownSettings?: readonly OwnSetting[] | undefined;
+  readonly ownDirectives?: readonly string[] | undefined;
   readonly ownUsers?: readonly string[] | undefined;
 }

@@ -27,6 +27,8 @@ export interface SharedReport extends Pick<SharedText, "promised" | "version"> {
   readonly isUnsaved?: boolean | undefined;
   /** The users defined in the box's local files. Undefined if there are too many to report. */
   readonly ownUsers?: readonly string[] | undefined;
+  /** The directives that the box's local settings override at present. Releases before 0.5.0 do not send them. */
+  readonly ownDirectives?: readonly string[] | undefined;
   readonly isProposing?: boolean | undefined;
   /**
    * The box's place in the queue for changing the configuration: the promised version number at the time when its

@@ -339,6 +339,7 @@ export class Survey {
         nodes,
         absent,
         ownSettings: box?.report.ownSettings,
+        ownDirectives: box?.report.shared?.ownDirectives,
         ownUsers: box?.report.shared?.ownUsers,
       };
     };

@@ -107,6 +107,7 @@ const sharedReport = fields<SharedReport>({
   version,
   content: z.optional(z.object(content)),
   isUnsaved: z.optional(flag),
+  ownDirectives: z.optional(listOf(sentence)),
   ownUsers: z.optional(listOf(z.string())),
   ticket: z.optional(count),
   isProposing: z.optional(flag),

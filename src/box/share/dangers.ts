@@ -3,23 +3,11 @@
  * the state of the running nodes. `atoll config` requires `--yes` for them.
  */
 
-import { maxmemoryText, megabytes } from "../../base/text/megabytes.ts";
 import { backupsKept } from "../../keeper/backup-plan.ts";
-import type { BoxMemory } from "../../keeper/box-memory.ts";
-import type { NodeReport } from "../../keeper/report.ts";
 import { parseRetention } from "../../uplink/settings.ts";
+import { nodeDangers, type RunningBox } from "./node-dangers.ts";
 
 type Settings = ReadonlyMap<string, string>;
-type RunningNode = Pick<
-  NodeReport,
-  "id" | "primaryId" | "usedBytes" | "limitBytes" | "evicts" | "slots"
->;
-
-export interface RunningSite {
-  readonly nodes: readonly RunningNode[];
-  /** The box with the least memory for each node, according to the site's memory plan. */
-  readonly smallestBox: Pick<BoxMemory, "shown" | "shareBytes"> | undefined;
-}
 
 /** A backup interval below this, without a unit, was probably meant as hours or minutes. */
 const secondsMin = 300;
@@ -45,27 +33,16 @@ export function changesRotation(before: Settings, after: Settings): boolean {
 export function dangersOf(
   before: Settings,
   after: Settings,
-  { nodes, smallestBox }: RunningSite,
+  boxes: readonly RunningBox[],
   backupCount: number | undefined,
 ): string[] {
   const changed = (name: string): string | undefined =>
     before.get(name) === after.get(name) ? undefined : after.get(name);
-  const primaries = nodes.filter(({ slots }) => slots.length > 0);
   const interval = changed("backup-interval") ?? "";
   const usualCount = before.has("backup-target") ? keptBy(before) : 0;
   const surplus = changesRotation(before, after) ? (backupCount ?? usualCount) - keptBy(after) : 0;
-  const replicasMin = Number(changed("min-replicas-to-write") ?? 0);
-  const lacksReplicas = ({ id }: RunningNode): boolean =>
-    nodes.filter(({ primaryId }) => primaryId === id).length < replicasMin;
   return [
-    memoryDanger(changed("maxmemory"), changed("maxmemory-policy"), primaries),
-    smallestBox !== undefined &&
-      Number(changed("maxmemory")) > smallestBox.shareBytes &&
-      `the memory of ${smallestBox.shown} fits a maxmemory of at most ${maxmemoryText(smallestBox.shareBytes)}. With more, the site is at risk, and a shard still stops growing when that box is full`,
-    changed("ts-retention-follows-clock") === "yes" &&
-      "ts-retention-follows-clock deletes each time series whose samples are older than its retention",
-    primaries.some(lacksReplicas) &&
-      `min-replicas-to-write ${replicasMin} stops writes: a primary has fewer replicas`,
+    ...nodeDangers(before, after, boxes),
     /^\d+$/.test(interval) &&
       Number(interval) < secondsMin &&
       `backup-interval ${interval} means seconds, so new backups soon replace all old ones. Write ${interval}h, or ${interval}s`,
@@ -113,22 +90,4 @@ function uplinkDangers(before: Settings, after: Settings): (string | false)[] {
       hasOtherStreams &&
       "the outbox's group stays in streams that the uplink no longer sends, so ACKED deletes nothing there. Switch uplink-outbox off first, or run atoll uplink remove afterwards",
   ];
-}
-
-function memoryDanger(
-  limit: string | undefined,
-  policy: string | undefined,
-  primaries: readonly RunningNode[],
-): string | undefined {
-  if ((limit ?? policy) === undefined) return undefined;
-  const limitOf = ({ limitBytes }: RunningNode): number =>
-    limit === undefined ? limitBytes : Number(limit) || Infinity;
-  const [fullest] = primaries
-    .filter((node) => node.usedBytes > limitOf(node))
-    .sort((one, other) => other.usedBytes - one.usedBytes);
-  if (fullest === undefined) return undefined;
-  const evicts = policy === undefined ? fullest.evicts : policy !== "noeviction";
-  const bytes = limitOf(fullest);
-  const size = bytes < 2 ** 20 ? `${bytes} bytes` : megabytes(bytes);
-  return `a primary uses ${megabytes(fullest.usedBytes)}, so with a maxmemory of ${size} it ${evicts ? "deletes keys" : "refuses writes"}`;
 }

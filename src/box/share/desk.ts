@@ -6,7 +6,6 @@
 import { resolve } from "node:path";
 import { backupDefaults } from "../../keeper/backup-plan.ts";
 import type { Keeper } from "../../keeper/core.ts";
-import { smallestBox } from "../../keeper/memory-health.ts";
 import { versionName } from "../../keeper/shared-state.ts";
 import type { EditEnd, TextChange } from "../../keeper/shared-text.ts";
 import type { ShareReply, ShareRequest } from "../../resp/site-orders.ts";
@@ -15,6 +14,7 @@ import { defaultLines } from "../node-config.ts";
 import type { BoxOptions } from "../options.ts";
 import type { OwnSettings } from "../settings.ts";
 import { ignoredUplinkSettings } from "./box-settings.ts";
+import type { RunningBox } from "./node-dangers.ts";
 import { reportedSettings, type SiteOverview } from "./overview.ts";
 import { answerShare } from "./requests.ts";
 import { linesOf, parseText } from "./text.ts";
@@ -43,8 +43,7 @@ export class ShareDesk {
       usersOfBoxes: () => [userNames, ...keeper.usersOfMembers],
       isDurable: this.keeper.record?.site.isDurable === true,
       ownDirectives: Object.keys(values),
-      nodes: keeper.lines().flatMap(({ nodes }) => nodes),
-      smallestBox: smallestBox(keeper.memory),
+      runningBoxes: () => this.runningBoxes(),
       countBackups: (settings) => countBackups(settings, siteId),
       edit,
     });
@@ -78,6 +77,16 @@ export class ShareDesk {
   onEnded({ id, problem }: EditEnd): void {
     this.waiting.get(id)?.(problem);
     this.waiting.delete(id);
+  }
+
+  private runningBoxes(): RunningBox[] {
+    const lines = this.keeper.lines();
+    return this.keeper.memory.boxes.map(({ member, shown, totalBytes, shareBytes }) => ({
+      nodes: [],
+      ...lines.find(({ name }) => name === member.name),
+      shown,
+      shareBytes: totalBytes === Infinity ? Infinity : shareBytes,
+    }));
   }
 
   private edit(change: TextChange): Promise<string | undefined> {

@@ -3,9 +3,10 @@
  * result as `atoll config apply` does.
  */
 import { defaultUser } from "../../acl/user.ts";
+import { cleanText } from "../../base/text/saved-text.ts";
 import { didYouMean } from "../../base/text/spelling.ts";
 import { directiveEntries, findDirective } from "../../config/directives.ts";
-import { asArgument } from "../../config/quoting.ts";
+import { asArgument, splitArguments, trimLine } from "../../config/quoting.ts";
 import { boxSettingNames } from "./box-settings.ts";
 import { checkText } from "./check.ts";
 import { formatText, linesOf, rulesOf, type SiteText } from "./text.ts";
@@ -115,15 +116,29 @@ export function unsetLines(text: SiteText, words: readonly string[], isDurable: 
  * That happens when the operator expects the command to add rules rather than replace them. The first argument is the
  * configuration after the change.
  */
-export function lockOuts({ users }: SiteText, words: readonly string[]): string[] {
+export function lockOuts({ users }: SiteText, words: readonly string[], verb = "set"): string[] {
   const [word = "", name = "", ...typed] = words;
   if (word.toLowerCase() !== "user" || typed.some((rule) => /^off$/i.test(rule))) return [];
-  const rules = users.get(name) ?? [];
-  const canLogIn = rules.includes("on") && rules.some(isPasswordRule);
-  if (canLogIn && rules.some((rule) => /(?:^|[ (])\+/.test(rule))) return [];
+  const inability = inabilityOf(users.get(name) ?? []);
+  if (inability === undefined) return [];
   return [
-    `set replaces all rules, so the user ${asArgument(name)} could not ${canLogIn ? "run any command" : "log in"}. Give on, a password, keys and commands, or add single rules with ACL SETUSER`,
+    `${verb} replaces all rules, so the user ${asArgument(name)} could not ${inability}. Give on, a password, keys and commands, or add single rules with ACL SETUSER`,
   ];
+}
+
+/** Returns the same warning for the first user that works `before`, and that its line in an applied file locks out. */
+export function lockOutsOfFile(before: SiteText, after: SiteText, file: string): string[] {
+  return cleanText(file)
+    .split("\n")
+    .map((line) => splitArguments(trimLine(line)) ?? [])
+    .filter(([, name = ""]) => inabilityOf(before.users.get(name) ?? []) === undefined)
+    .flatMap((words) => lockOuts(after, words, "apply"))
+    .slice(0, 1);
+}
+
+function inabilityOf(rules: readonly string[]): "log in" | "run any command" | undefined {
+  if (!rules.includes("on") || !rules.some(isPasswordRule)) return "log in";
+  return rules.some((rule) => /(?:^|[ (])\+/.test(rule)) ? undefined : "run any command";
 }
 
 function isPasswordRule(rule: string): boolean {

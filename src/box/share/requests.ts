@@ -14,11 +14,13 @@ import type { TextChange } from "../../keeper/shared-text.ts";
 import type { ShareReply, ShareRequest } from "../../resp/site-orders.ts";
 import { SITE_CONFIG } from "../paths.ts";
 import { checkText } from "./check.ts";
-import { changesRotation, dangersOf, type RunningSite } from "./dangers.ts";
-import { lockOuts, setLine, unsetLines } from "./line-edits.ts";
+import { changesRotation, dangersOf } from "./dangers.ts";
+import { lockOuts, lockOutsOfFile, setLine, unsetLines } from "./line-edits.ts";
+import type { RunningBox } from "./node-dangers.ts";
 import { formatText, parseText, rulesOf, type SiteText } from "./text.ts";
 
-export interface ShareHost extends RunningSite {
+export interface ShareHost {
+  runningBoxes(): readonly RunningBox[];
   /** This box's current copy of the shared configuration. */
   readonly text: string;
   /**
@@ -95,7 +97,7 @@ async function carryOut(edit: Edit | string, host: ShareHost): Promise<ShareRepl
     const before = parseText(stored);
     const after = edit.next(parseText(stored), before, stored);
     if (typeof after === "string") return { refusal: after };
-    dangers = dangersOf(before.settings, after.settings, host, edit.backupCount);
+    dangers = dangersOf(before.settings, after.settings, host.runningBoxes(), edit.backupCount);
     dangers.push(...(edit.dangers ?? []));
     if (dangers.length > 0 && !edit.isTrial && !edit.isConfirmed)
       return { refusal: `${dangers.join("; ")}. If you mean that, add --yes` };
@@ -158,7 +160,8 @@ async function applying(
     return text;
   };
   const backupCount = isConfirmed ? undefined : await endangeredBackups(checked, host);
-  return { next, warnings: checked.warnings, backupCount, isTrial, isConfirmed };
+  const dangers = lockOutsOfFile(parseText(host.text), checked, file);
+  return { next, warnings: checked.warnings, dangers, backupCount, isTrial, isConfirmed };
 }
 
 /** Counts the backups in the target, if the change may delete some of them. */

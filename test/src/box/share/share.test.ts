@@ -10,7 +10,7 @@ import { savedForms } from "../../../support/samples/saved-forms.ts";
 const figures = { usedBytes: 50 << 20, limitBytes: 90 << 20, evicts: false };
 const nodes = [
   { ...figures, id: "a", slots: [{ first: 0, last: 9 }] },
-  { ...figures, id: "b", primaryId: "a", slots: [] },
+  { ...figures, id: "b", primaryId: "a", slots: [], isSynchronized: true },
 ];
 let text = "";
 let backupCount: number | undefined;
@@ -31,8 +31,7 @@ function ask(request) {
     text,
     usersOfBoxes: () => [[], otherBox],
     ownDirectives: ["maxmemory"],
-    nodes,
-    smallestBox: { shown: "b", shareBytes: 4 * 2 ** 30 },
+    runningBoxes: () => [{ shown: "b", shareBytes: 4 * 2 ** 30, nodes }],
     countBackups: async () => backupCount,
     edit,
   });
@@ -366,3 +365,11 @@ test.each(["-flushall", "on +@all", "on >new -flushall"])(
     expect((await set("user", "default", "off")).refusal).toBeUndefined();
   },
 );
+
+test("apply asks before it locks a working user out, unless the line says off", async () => {
+  await apply("user app on >pw +get");
+  expect((await apply("user app -flushall")).refusal).toMatch(/could not log in.*add --yes/);
+  expect((await apply("user app on >pw")).refusal).toContain("could not run any command");
+  for (const file of ["user app off", "user app on"])
+    expect((await apply(file)).refusal).toBeUndefined();
+});
