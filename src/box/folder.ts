@@ -13,7 +13,7 @@ import { PORT_MAX } from "../base/net/ip.ts";
 import { failureOf } from "../io/files/disk.ts";
 import { withUmask } from "../io/files/umask.ts";
 import { codeOf } from "../io/system-error.ts";
-import { NOT_DURABLE } from "../keeper/durable.ts";
+import { notDurableText } from "../keeper/durable.ts";
 import { type BoxRecord, shortName } from "../keeper/site.ts";
 import { writeIfChanged } from "../supervisor/config-file.ts";
 import { NODES_MAX, RECORD } from "../supervisor/directory.ts";
@@ -22,6 +22,7 @@ import { readTraces } from "./former.ts";
 import type { BoxOptions } from "./options.ts";
 import { BOX_FILE } from "./paths.ts";
 import { sharedSchema, siteSchema } from "./peers/schema.ts";
+import { roleChangeAdvice } from "./role-change.ts";
 
 /**
  * The newest format number of `atoll-box.json`. Only durable sites write it; other encrypted sites write 2, and the
@@ -221,16 +222,17 @@ export function matchFolder(
   if (typeof file === "string") return file;
   if (options.requiresTls && !file.record.site.isEncrypted)
     return "--require-tls would shut out boxes of earlier releases. Add it when atoll status says that the site is encrypted";
-  if (options.wantsDurable && !file.record.site.isDurable) return NOT_DURABLE;
-  return mismatch(directory, options, file, file.record.site.shape) ?? file.record;
+  if (options.wantsDurable && !file.record.site.isDurable) return notDurableText(file.record.site);
+  return mismatch(directory, options, file, file.record) ?? file.record;
 }
 
 function mismatch(
   directory: string,
   options: BoxOptions,
   file: Pick<BoxFile, "port" | "isWitness">,
-  shape = options.shape,
+  record?: BoxRecord,
 ): string | undefined {
+  const shape = record?.site.shape ?? options.shape;
   const contains = `${directory} contains a box`;
   // Refuse to run as root in another user's directory. That user, typically a service account, could not modify the
   // files that root would create.
@@ -243,7 +245,9 @@ function mismatch(
   }
   if (file.isWitness !== options.isWitness) {
     const remedy = file.isWitness ? "is a witness; add --witness" : "holds data; omit --witness";
-    return `${contains} that ${remedy}. To change that, run atoll leave, and join again with an empty directory`;
+    if (record?.hasEnded) return endedText(directory);
+    const advice = record === undefined ? "" : `. ${roleChangeAdvice(record, file.isWitness)}`;
+    return `${contains} that ${remedy}${advice}`;
   }
   for (const name of ["shards", "replicas"] as const) {
     const was = shape[name];

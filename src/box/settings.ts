@@ -37,8 +37,8 @@ const FROM_SECRET = "it is derived from --secret-file";
 const SAME_FOR_ALL = "all nodes of the box would get the same port";
 const OWN_TLS = "a site has TLS on its usual ports, with certificates derived from --secret-file";
 /** Directives that verify peers' certificates. In a site they have no effect, except on the HTTP port. */
-const PEER_CHECKS = /^tls-(?:auth-clients|ca-cert|client-|expected-peer)/;
-const NO_PEER_CHECKS =
+export const PEER_CHECKS = /^tls-(?:auth-clients|ca-cert|client-|expected-peer)/;
+export const NO_PEER_CHECKS =
   "the clients of a site log in by password, and its nodes trust only --secret-file";
 
 /**
@@ -46,8 +46,9 @@ const NO_PEER_CHECKS =
  * use instead.
  */
 const RESERVED: ReadonlyMap<string, string> = new Map([
-  ...["port", "dir", "bind"].map((name) => [name, `use --${name} of atoll up`] as const),
-  ["bind-source-addr", "use --bind of atoll up"],
+  ["port", "use --port of atoll up for a new box"],
+  ["dir", "use --dir of atoll up"],
+  ...reserve("use --bind of atoll up", "bind bind-source-addr"),
   ["cluster-plain-port", "use --plain-port of atoll up"],
   ["cluster-plain-socket", "use --plain-socket of atoll up"],
   ...["socket-permissions", "socket-group", "socket-user", "loopback-user"].map(
@@ -56,7 +57,7 @@ const RESERVED: ReadonlyMap<string, string> = new Map([
   ["cluster-sentinel-port", "use --sentinel-port of atoll up"],
   ["cluster-sentinel-name", "use --sentinel-name of atoll up"],
   ["cluster-node-timeout", "use --node-timeout of atoll up"],
-  ["cluster-witness", "use --witness of atoll up"],
+  ["cluster-witness", "use --witness of atoll up for a new box"],
   ["cluster-require-tls", "use --require-tls of atoll up"],
   ["cluster-durable", "use atoll durable, or --durable of atoll up for a new site"],
   ["daemonize", "use --detach of atoll up"],

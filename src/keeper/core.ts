@@ -418,8 +418,7 @@ export class Keeper {
       const refusal = removalProblem(survey, id);
       if (refusal !== undefined) return { refusal };
       if (this.seen.diskTrouble !== undefined) {
-        const remedy =
-          "stop it when its primaries have moved, and run atoll leave --box on another box";
+        const remedy = `stop it when its primaries have moved, and run atoll leave --box ${stage.own.name} on another box`;
         return { refusal: `this box ${this.seen.diskTrouble}; ${remedy}` };
       }
       stage.setState(id, "leaving");

@@ -13,8 +13,6 @@ import type { Box, BoxNode, Survey } from "./survey.ts";
 import { repairOf } from "./survey.ts";
 
 export const NEEDS_LOG = "durable writes need appendonly yes";
-export const NOT_DURABLE =
-  "the site is not durable; start this box without --durable, and switch the site with atoll durable";
 
 /** Returns why a cluster with these numbers of shards and replicas, or with a witness, cannot use durable mode. */
 export function durableShapeProblem(
@@ -31,8 +29,18 @@ export function durableShapeProblem(
   return undefined;
 }
 
+/** Returns the refusal for a box with `--durable` whose site is not durable. */
+export function notDurableText({ shape, members }: Site): string {
+  const hasWitness = members.some(({ isWitness, state }) => isWitness && state !== "gone");
+  const misfit = durableShapeProblem(shape, hasWitness);
+  const refusal = "the site is not durable; start this box without --durable";
+  return misfit === undefined
+    ? `${refusal}, and switch the site with atoll durable`
+    : `${refusal}. The site cannot be switched, because ${misfit}`;
+}
+
 export function durableJoinProblem(own: BoxReport, site: Site): string | undefined {
-  if (!site.isDurable) return own.wantsDurable ? NOT_DURABLE : undefined;
+  if (!site.isDurable) return own.wantsDurable ? notDurableText(site) : undefined;
   if (own.isWitness) return "the site is durable, so a witness cannot join it";
   return own.lacksLog ? `this box has appendonly no, but the site's ${NEEDS_LOG}` : undefined;
 }

@@ -8,7 +8,7 @@ import { BACKS_UP_CONFIGURATION } from "./backup-plan.ts";
 import { stalledOwner } from "./durable.ts";
 import { recordedMemoryTolerance } from "./limits.ts";
 import type { Answer, BoxReport } from "./report.ts";
-import { shapeProblem } from "./shape.ts";
+import { shapeFlaw } from "./shape.ts";
 import { isNewerText, learned, noText, type SharedText } from "./shared-state.ts";
 import { type BoxRecord, type Member, mergeSites, type Site, withMember } from "./site.ts";
 import type { SilentBox, Survey } from "./survey.ts";
@@ -151,18 +151,21 @@ export function staying({ site, boxes, awaited }: Survey): Member[] {
   let members = [...boxes, ...awaited].map(({ member }) => member);
   for (const leaver of members.filter(({ state }) => state === "leaving")) {
     const rest = members.filter((member) => member !== leaver);
-    if (shapeProblem(site.shape, rest) === undefined) members = rest;
+    if (shapeFlaw(site.shape, rest) === undefined) members = rest;
   }
   return members;
 }
 
 /** Returns why the site cannot do without this member, or undefined. */
 export function removalProblem(survey: Survey, id: string): string | undefined {
-  const problem = shapeProblem(
-    survey.site.shape,
-    staying(survey).filter((member) => member.id !== id),
-  );
-  return problem && `let another box join first: ${problem}`;
+  const { shape } = survey.site;
+  const rest = staying(survey).filter((member) => member.id !== id);
+  const flaw = shapeFlaw(shape, rest);
+  if (flaw === undefined) return undefined;
+  // With a fixed number of shards and replicas, a further box with data adds no vote.
+  const helps = (isWitness: boolean): boolean =>
+    shapeFlaw(shape, [...rest, { isWitness }]) === undefined;
+  return `let ${helps(true) && !helps(false) ? "a witness" : "another box"} join first: ${flaw}`;
 }
 
 export type Dismissal =
@@ -179,18 +182,23 @@ export function dismissal(survey: Survey, name: string, losesData: boolean): Dis
     [member.name, shown].includes(name);
   const { site, heir, lostOwnerIds } = survey;
   const box = survey.silent.find(isMeant);
-  if (box === undefined && !survey.boxes.some(isMeant)) {
+  const running = box === undefined ? survey.boxes.find(isMeant) : undefined;
+  if (box === undefined && running === undefined) {
     return refuse(`the site has no box ${name}`);
   }
   // Refuse to remove a box that answers, because it can hand over its data first. But allow `--lose-data` for a lost
   // primary, because the box may have lost one node's directory.
-  if (box === undefined && !(losesData && survey.isComplete && lostOwnerIds.length > 0)) {
-    return refuse(`${name} is still running; run atoll leave on that box`);
+  if (running !== undefined && !(losesData && survey.isComplete && lostOwnerIds.length > 0)) {
+    const advice = `${name} is still running; run atoll leave on that box`;
+    const obstacle = removalProblem(survey, running.member.id);
+    return refuse(obstacle === undefined ? advice : `${advice}, but ${obstacle}`);
   }
   // Require a majority. Otherwise each side of a network partition could remove the other side, and become a majority
   // itself.
   if (!survey.isMajority()) {
-    return refuse("this box does not reach the majority of the boxes; let more boxes join first");
+    return refuse(
+      "this box does not reach the majority of the boxes; start the others, or repair the network. If they are lost, let more boxes join first",
+    );
   }
   // The remaining boxes must still be able to survive the loss of one. That needs no check if a new box has replaced
   // this one, because the number of boxes stays the same.

@@ -35,7 +35,7 @@ export function usualNodeCount({ shape, members, seats, wasWhole }: Site): numbe
  * Returns why these boxes cannot form a valid site with the given numbers of shards and replicas, or undefined if they
  * can.
  */
-export function shapeProblem(shape: Shape, boxes: Boxes): string | undefined {
+export function shapeFlaw(shape: Shape, boxes: Boxes): string | undefined {
   const { hosts, shards, replicas, nodesPerHost } = sizeOf(shape, boxes);
   const witnesses = boxes.length - hosts;
   if (boxes.length < boxesMin) return "a site needs three boxes, or two and a witness";
@@ -49,8 +49,17 @@ export function shapeProblem(shape: Shape, boxes: Boxes): string | undefined {
   const votes = (shards === 1 ? 1 + replicas : shards) + witnesses;
   const mostOnOneBox = Math.ceil(shards / hosts);
   if (replicas === 0 || (votes - mostOnOneBox) * 2 > votes) return undefined;
-  const remedy = shards === 1 ? "use --replicas 2" : `use --shards ${hosts}`;
-  return `with ${shapeText(shape)}, one of ${boxes.length} boxes has ${mostOnOneBox} of ${votes} votes, so no failover could replace it; ${remedy}`;
+  return `with ${shapeText(shape)}, one of ${boxes.length} boxes has ${mostOnOneBox} of ${votes} votes, so no failover could replace it`;
+}
+
+/** Like `shapeFlaw`, for a site that is not founded yet. It adds an option that would help, if there is one. */
+export function shapeProblem(shape: Shape, boxes: Boxes): string | undefined {
+  const flaw = shapeFlaw(shape, boxes);
+  if (flaw === undefined) return undefined;
+  const { hosts, shards } = sizeOf(shape, boxes);
+  const option = shards === 1 ? { replicas: 2 } : { shards: hosts };
+  const helps = shapeFlaw({ ...shape, ...option }, boxes) === undefined;
+  return helps ? `${flaw}; use ${shapeText(option)}` : flaw;
 }
 
 export function shapeText({ shards, replicas }: Shape): string {

@@ -12,10 +12,11 @@ import { configErrorText } from "../../config/errors.ts";
 import { loadConfiguration } from "../../config/load.ts";
 import { splitArguments, trimLine } from "../../config/quoting.ts";
 import { configEnvironment } from "../../io/files/disk.ts";
+import { NEEDS_LOG } from "../../keeper/durable.ts";
 import { nodesUser } from "../../secret/derived.ts";
 import { ignoredSettings } from "../ignored-settings.ts";
 import { SITE_CONFIG } from "../paths.ts";
-import { problemAsNode, reservation } from "../settings.ts";
+import { NO_PEER_CHECKS, PEER_CHECKS, problemAsNode, reservation } from "../settings.ts";
 import { boxLineProblem, boxSettingsOf, isForBoxes } from "./box-settings.ts";
 import { DELETED_USER, rulesOf, type SiteText } from "./text.ts";
 
@@ -41,7 +42,7 @@ export function checkText(
     return "the file is empty. To remove all users and settings, apply one with only a comment";
   const rows = lines.map((line) => (line.startsWith("#") ? [] : (splitArguments(line) ?? [])));
   for (const [index, row] of rows.entries()) {
-    const problem = rowProblem(row);
+    const problem = rowProblem(row, isDurable);
     if (problem !== undefined) return `line ${index + 1}: ${problem}`;
   }
   const isDeletion = (row: readonly string[] = []): boolean =>
@@ -73,7 +74,10 @@ export function checkText(
   return { settings: new Map([...settings, ...ofBoxes]), users, warnings };
 }
 
-function rowProblem([word = "", ...values]: readonly string[]): string | undefined {
+function rowProblem(
+  [word = "", ...values]: readonly string[],
+  isDurable: boolean,
+): string | undefined {
   const [first, ...rest] = values;
   const entry = findDirective(word);
   const name = entry?.name ?? word.toLowerCase();
@@ -82,6 +86,9 @@ function rowProblem([word = "", ...values]: readonly string[]): string | undefin
   if (reserved !== undefined) return `${name} cannot be set: ${reserved}`;
   if (/key-\w+-delay$/.test(name))
     return `${name} is for tests, and could keep the nodes from starting`;
+  if (PEER_CHECKS.test(name))
+    return `${name} cannot be set: ${NO_PEER_CHECKS}. For the HTTP port, put it into each ${SITE_CONFIG} with http-tls yes`;
+  if (name === "appendonly" && isDurable) return `${name} cannot be set: ${NEEDS_LOG}`;
   if (OF_ONE_BOX.test(name))
     return `${name} depends on the files or addresses of a box; put it into each ${SITE_CONFIG}`;
   if (entry?.directive.flags.sensitive && name !== "requirepass")

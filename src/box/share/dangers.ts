@@ -78,6 +78,7 @@ function uplinkDangers(before: Settings, after: Settings): (string | false)[] {
     settings.get("uplink-outbox") === "yes"
       ? Number(settings.get("uplink-outbox-groups") ?? 1)
       : Infinity;
+  const outboxNames = ["uplink-outbox", "uplink-outbox-groups"].filter((name) => before.has(name));
   const hasOtherStreams = ["uplink-keys", "uplink-prefix", "uplink-db"].some(
     (name) => before.get(name) !== after.get(name),
   );
@@ -88,6 +89,6 @@ function uplinkDangers(before: Settings, after: Settings): (string | false)[] {
       "uplink-outbox deletes all entries at the site that are sent and acknowledged, including existing ones",
     hadOutbox &&
       hasOtherStreams &&
-      "the outbox's group stays in streams that the uplink no longer sends, so ACKED deletes nothing there. Switch uplink-outbox off first, or run atoll uplink remove afterwards",
+      `the outbox's group stays in streams that the uplink no longer sends, so ACKED deletes nothing there. First run atoll config unset ${outboxNames.join(" ")}, or run atoll uplink remove afterwards`,
   ];
 }

@@ -26,6 +26,9 @@ export type LineEdit =
  */
 const OUTPUT_LIMITS = "client-output-buffer-limit";
 
+/** In a site, `nopass` gives the user `default` the password that is derived from the secret. */
+const KEEP_RULES = "send ACL SETUSER default nopass";
+
 function refused(reason: string): Refusal {
   return { kind: "refused", reason };
 }
@@ -56,7 +59,7 @@ export function setLine(text: SiteText, words: readonly string[], isDurable: boo
     return refused("set user needs a name and all rules of that user, each as its own argument");
   if (name === "requirepass" && first === "")
     return refused(
-      "a site always has a password. To use the password derived from its secret, unset requirepass",
+      `a site always has a password. To use the password derived from its secret, ${restrictsDefault(text) ? KEEP_RULES : "unset requirepass"}`,
     );
 
   const known = checkedWith(text, [], isDurable);
@@ -100,7 +103,7 @@ export function unsetLines(text: SiteText, words: readonly string[], isDurable: 
       if (found.name === "user") return refused("to remove a user, write unset user NAME");
       if (found.name === "requirepass" && restrictsDefault(text))
         return refused(
-          "the user default has rules besides its password. To remove them too, unset user default",
+          `the user default has rules besides its password. To keep them, ${KEEP_RULES}. To remove them too, unset user default`,
         );
       if (found.name === "requirepass") removeUser("default");
       else if (!text.settings.delete(found.name)) absent.push(found.name);

@@ -181,3 +181,13 @@ test("only a durable site takes --durable, and has a record that earlier release
   const directory = member(record);
   expect([matchFolder(directory, options), readBoxFile(directory).format]).toEqual([record, 3]);
 });
+
+test("a refusal advises no command that this box's site would refuse", () => {
+  const refusal = (record, option) => matchFolder(member(record), boxOptions(option));
+  const record = boxRecord({ shards: 1 });
+  const durable = { ...record, site: { ...record.site, isDurable: true } };
+  expect(refusal(record, "--durable")).toEndWith("switch the site with atoll durable");
+  expect(refusal(boxRecord(), "--durable")).toEndWith("because durable writes need --shards 1");
+  expect(refusal(durable, "--witness")).toEndWith("A durable site cannot have a witness");
+  expect(refusal({ ...record, hasEnded: true }, "--witness")).toContain("To join as a new box");
+});

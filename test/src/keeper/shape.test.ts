@@ -25,7 +25,7 @@ test.each([
   [{}, 33, 0, "a site has at most 32 boxes"],
   [{}, 1, 2, "a site needs two boxes that are not witnesses"],
   [{ replicas: 2 }, 2, 1, "--replicas 2 needs 3 boxes for data, not 2"],
-  [{ shards: 99 }, 3, 0, "a box runs at most 64 nodes"],
+  [{ shards: 99 }, 3, 0, "a box runs at most 64 nodes; use --shards 3"],
   [
     { shards: 4 },
     3,

@@ -1,6 +1,7 @@
 import { beforeEach, expect, test } from "bun:test";
 import { hashOf } from "../../../../src/acl/user.ts";
 import { ignoredUplinkSettings, uplinkWords } from "../../../../src/box/share/box-settings.ts";
+import { checkText } from "../../../../src/box/share/check.ts";
 import { nodeShareOf } from "../../../../src/box/share/node-share.ts";
 import { answerShare } from "../../../../src/box/share/requests.ts";
 import { parseText } from "../../../../src/box/share/text.ts";
@@ -372,4 +373,41 @@ test("apply asks before it locks a working user out, unless the line says off", 
   expect((await apply("user app on >pw")).refusal).toContain("could not run any command");
   for (const file of ["user app off", "user app on"])
     expect((await apply(file)).refusal).toBeUndefined();
+});
+
+/** Returns the words of the advice that the first group of `pattern` finds in a refusal. */
+const adviceIn = ({ refusal }, pattern: RegExp): string[] => pattern.exec(refusal)[1].split(" ");
+
+test("the advice for an empty requirepass restores the site's password, and lifts no rules", async () => {
+  await apply("requirepass old");
+  await unset(...adviceIn(await set("requirepass", ""), /unset (.*)/));
+  expect(text).toBe("");
+  for (const attempt of [() => set("requirepass", ""), () => unset("requirepass")]) {
+    await apply("user default on >old ~a:* +get");
+    await setUser(...adviceIn(await attempt(), /ACL SETUSER ([\w ]+)/));
+    expect(text).toMatch(/^user default on nopass .*~a:\* .*-@all \+get$/);
+  }
+});
+
+test.each(["", "uplink-outbox-groups 2"])(
+  "the advised way ends an outbox with %j",
+  async (line) => {
+    await ask({ kind: "apply", text: `${uplink}uplink-outbox yes\n${line}`, isConfirmed: true });
+    await unset(...adviceIn(await set("uplink-keys", "b:*"), /atoll config unset (.*?),/));
+    expect((await set("uplink-keys", "b:*")).refusal).toBeUndefined();
+  },
+);
+
+test("an outdated file and a short interval are accepted in the advised form", async () => {
+  await apply("backup-target /backups");
+  const old = await show();
+  await set("backup-interval", ...adviceIn(await set("backup-interval", "24"), /Write (\w+)/));
+  expect(stored("backup-interval")).toBe("24h");
+  await apply(old.replace(adviceIn(await apply(old), /remove the line "(.*)"/).join(" "), ""));
+  expect(text).toBe("backup-target /backups");
+});
+
+test("a refusal does not point to a site.conf that would refuse the line, too", () => {
+  expect(checkText("appendonly no", true)).toEndWith("durable writes need appendonly yes");
+  expect(checkText("tls-auth-clients yes")).toEndWith("site.conf with http-tls yes");
 });
