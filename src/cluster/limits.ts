@@ -30,6 +30,10 @@ export const settledTickFraction = 4;
 export const fullTickPeriodMs = 5000;
 /** How often a full ping is sent on a link that otherwise uses short pings. */
 export const fullPingPeriodMs = 30_000;
+/** A node of a site pings each peer on its own link at least once in this many node timeouts. */
+export const siteOwnPingTimeouts = 2;
+/** A site is at risk while a ping between two of its nodes has gone unanswered for this long, or for the node timeout. */
+export const sitePongMsMax = 2000;
 
 /**
  * A node counts as overloaded when a tick is late by the node timeout divided by `lateTickFraction`. For the next

@@ -15,7 +15,6 @@ import { advanceManualFailover, expireManualFailover } from "./failover/manual-f
 import { watchOwnFile } from "./failover/own-file.ts";
 import { countShard, migrateIfSpare, type ShardCounts } from "./failover/spare-replicas.ts";
 import {
-  fullPingPeriodMs,
   fullTickPeriodMs,
   lateTickFraction,
   leasePingPeriodMs,
@@ -37,6 +36,7 @@ import { deleteNode } from "./membership/members.ts";
 import { replicate } from "./membership/roles.ts";
 import { updateSettled } from "./membership/settled.ts";
 import { probe } from "./membership/short-pings.ts";
+import { isLinkUntested } from "./membership/unanswered.ts";
 import { followGrandPrimary } from "./slots/claims.ts";
 import type { ClusterNode } from "./state.ts";
 
@@ -199,9 +199,10 @@ function replaceSilentLink(context: ClusterContext, node: ClusterNode): void {
   const { link, pingSentMs, dataReceivedMs } = node;
   if (link === null || pingSentMs === 0) return;
   const timeoutMs = options.nodeTimeoutMs * (nowMs < overloadedUntilMs ? overloadPatience : 1);
-  // A lease needs pongs on our outbound link, so messages that still arrive on the peer's link to us do not count then.
+  // A site's leases and its health need pongs on our outbound link, so messages that still arrive on the peer's link to
+  // us do not count there.
   const silentMs =
-    nowMs - (needsLease(context) ? pingSentMs : Math.max(pingSentMs, dataReceivedMs));
+    nowMs - (context.site !== null ? pingSentMs : Math.max(pingSentMs, dataReceivedMs));
   if (nowMs - link.createdMs > timeoutMs && silentMs > timeoutMs / 2) closeLink(context, link);
 }
 
@@ -214,8 +215,7 @@ function isPingDue(context: ClusterContext, node: ClusterNode): boolean {
   const { nowMs, options, myself } = context;
   const earlyMs = context.isSettled ? settledTickMs(context) - tickMs : 0;
   if (nowMs - node.pongReceivedMs > options.nodeTimeoutMs / 2 - earlyMs) return true;
-  // Ping now and then even if the peer keeps pinging us, because its pings do not show that our outbound link works.
-  if (context.isSettled && nowMs - node.answeredMs >= fullPingPeriodMs) return true;
+  if (isLinkUntested(context, node)) return true;
   const isSilent = nowMs - node.dataReceivedMs > leaseSilenceMsMax;
   return isSilent && getsLeasePings(context, myself, node);
 }

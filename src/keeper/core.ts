@@ -206,10 +206,11 @@ export class Keeper {
     const idsOf = (some: typeof lines): string[] => [...new Set(some.map(({ id }) => id))];
     const owners = lines.filter(({ slots }) => slots.length > 0);
     const failing = lines.filter(isFailing);
+    const unansweredIds = nodes.flatMap(({ site }) => site?.unansweredIds ?? []);
     this.opinions = {
       ownerIds: idsOf(owners),
       reachedIds: idsOf(owners.filter(isReached)),
-      suspectedIds: idsOf(failing),
+      suspectedIds: [...new Set([...idsOf(failing), ...unansweredIds])],
     };
     this.failedPrimaryIds = idsOf(failing.filter(({ isPrimary }) => isPrimary));
   }

@@ -275,7 +275,7 @@ export interface BoxReport {
    * died.
    */
   readonly reachedIds?: readonly string[] | undefined;
-  /** The IDs of the nodes that this box's nodes have flagged as `fail?` or `fail`. */
+  /** The IDs of the nodes that this box's nodes have flagged as `fail?` or `fail`, or whose pongs are overdue. */
   readonly suspectedIds?: readonly string[] | undefined;
   /**
    * `silentIds` lists the members that did not answer this box's last call. `doubtedIds` lists those that it has seen

@@ -140,6 +140,8 @@ export interface SiteFacts extends LimitFacts {
   readonly voterCount: number;
   /** The replicas that have all but the last moments of this primary's writes. */
   readonly currentIds: readonly string[];
+  /** The nodes that have not answered this node's ping in time. Releases before 0.5.0 do not report them. */
+  readonly unansweredIds?: readonly string[] | undefined;
   /** `min-replicas-to-write`, if that is in force. */
   readonly replicasMin?: number | undefined;
   /** Releases without TLS have none of these three. */
@@ -165,6 +167,7 @@ export function readSiteFacts(info: string): SiteFacts | undefined {
     hasVote: infoNumber(info, "cluster_site_has_vote") === 1,
     voterCount,
     currentIds: infoText(info, "cluster_site_current_replicas")?.match(/\w+/g) ?? [],
+    unansweredIds: infoText(info, "cluster_site_unanswered_nodes")?.match(/\w+/g) ?? undefined,
     hasTls: (infoText(info, "cluster_site_tls") ?? "no") !== "no" || undefined,
     configVersion: infoText(info, "cluster_site_config_version"),
     oddSettings: infoText(info, "cluster_site_config_differs")?.match(/\S+/g) ?? undefined,

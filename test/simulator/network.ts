@@ -72,6 +72,7 @@ export class Network {
   private readonly cut = new Set<string>();
   /** By machine: when its last partition ended. */
   private readonly healedMs = new Map<string, number>();
+  private walls: (readonly [caller: Host, callee: Host])[] = [];
   private readonly hosts: Host[] = [];
   readonly ends = new Set<End>();
 
@@ -100,6 +101,15 @@ export class Network {
     this.blockOneWay(right, left);
   }
 
+  /** A firewall drops the connections that one host makes to the other's port. Those in the other direction still work. */
+  wall(caller: Host, callee: Host): void {
+    this.walls.push([caller, callee]);
+  }
+
+  isWalled(caller: Host, callee: Host): boolean {
+    return this.walls.some(([source, target]) => source === caller && target === callee);
+  }
+
   /** Lets these hosts reach only each other. */
   isolate(group: readonly Host[]): void {
     const names = group.map(({ name }) => name);
@@ -119,6 +129,7 @@ export class Network {
     for (const name of this.cut) this.healedMs.set(name, this.scheduler.nowMs);
     this.cut.clear();
     this.blocked.clear();
+    this.walls = [];
     this.loss = 0;
   }
 
@@ -152,7 +163,8 @@ export class Network {
       (host) => host.address === address && (host.machine?.ip ?? loopback) === near.peerIp,
     );
     if (near.closed || target === undefined) return;
-    if (!this.connected(near.host, target) || target.asleepUntilMs >= this.scheduler.nowMs) {
+    const isOpen = this.connected(near.host, target) && !this.isWalled(near.host, target);
+    if (!isOpen || target.asleepUntilMs >= this.scheduler.nowMs) {
       this.scheduler.after(waitMs, () => this.tryToConnect(near, address, waitMs * 2));
       return;
     }
@@ -180,6 +192,7 @@ export class End implements Socket {
   readonly ownIp: string;
   private peer: End | null = null;
   private opened = false;
+  private isCaller = false;
   private readonly unsent: Packet[] = [];
   /** Bytes on their way to the peer. Null is the end of the stream. */
   private readonly flight: Item[] = [];
@@ -202,6 +215,7 @@ export class End implements Socket {
 
   join(peer: End): void {
     this.peer = peer;
+    this.isCaller = true;
     peer.peer = this;
     peer.opened = true;
   }
@@ -261,7 +275,8 @@ export class End implements Socket {
     if (head === undefined || head.at > this.network.scheduler.nowMs) return;
     const { scheduler } = this.network;
     const isAsleep = peer.host.asleepUntilMs >= scheduler.nowMs;
-    if (isAsleep || this.network.isBlocked(this.host, peer.host)) {
+    const isWalled = this.isCaller && this.network.isWalled(this.host, peer.host);
+    if (isAsleep || isWalled || this.network.isBlocked(this.host, peer.host)) {
       this.isWaiting = true;
       scheduler.after(retryMs, () => {
         this.isWaiting = false;

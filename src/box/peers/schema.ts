@@ -117,6 +117,7 @@ const siteFacts = fields<SiteFacts>({
   hasVote: flag,
   voterCount: count,
   currentIds: listOf(word),
+  unansweredIds: z.optional(listOf(word)),
   hasTls: z.optional(flag),
   configVersion: z.optional(word),
   oddSettings: z.optional(listOf(word)),

@@ -19,6 +19,7 @@ import { canFailOver, isReachable as isHeard, reachableVoters } from "../failove
 import { nodeLine } from "../file/node-line.ts";
 import type { ClusterConfig } from "../file/nodes-conf.ts";
 import { toConfig, toRecord } from "../file/saved-state.ts";
+import { unansweredIds } from "../membership/unanswered.ts";
 import { slotState } from "../slots/claims.ts";
 import { emptySlots, hasSlot, slotRanges, withoutSlots } from "../slots/slot-bitmap.ts";
 import type { ClusterNode } from "../state.ts";
@@ -134,6 +135,7 @@ export class ClusterQueries {
       hasVote: electorate.hasVote(myself),
       voterCount: electorate.voterCount,
       currentIds,
+      unansweredIds: unansweredIds(this.context),
     };
   }
 

@@ -27,7 +27,7 @@ export function reportedFacts(cluster: ClusterRuntime, secretState: () => string
   cluster.layoutChanging.add(() => layoutChanges++);
   return () => {
     const nowMs = node.clock.steadyMs();
-    const { hasVote, voterCount, currentIds } = queries.siteFacts;
+    const { hasVote, voterCount, currentIds, unansweredIds } = queries.siteFacts;
     const isLoading = node.gates.has(Gate.Loading | Gate.AsyncLoading);
     const facts: Fact[] = [
       configuration.changeCount,
@@ -38,6 +38,7 @@ export function reportedFacts(cluster: ClusterRuntime, secretState: () => string
       hasVote,
       voterCount,
       currentIds.join(),
+      unansweredIds?.join(),
       site.config.version,
       site.refusal,
       isLoading,

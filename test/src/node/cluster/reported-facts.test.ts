@@ -29,6 +29,7 @@ const fieldsByFact = {
   "hasVote,": "cluster_site_has_vote",
   "voterCount,": "cluster_site_voters",
   "currentIds.join": "cluster_site_current_replicas",
+  "unansweredIds?.join": "cluster_site_unanswered_nodes",
   "config.version": "cluster_site_config_version",
   "site.refusal": "cluster_site_refusal",
   "isLoading,": "loading",
