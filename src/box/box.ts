@@ -14,6 +14,7 @@ import { silences } from "../health/box-phrases.ts";
 import { usualCause } from "../health/cause.ts";
 import { type Health, healthFrom } from "../health/site.ts";
 import { failureOf } from "../io/files/disk.ts";
+import { bootId } from "../io/process/boot-id.ts";
 import { GrowthGarbage } from "../io/process/garbage-collection.ts";
 import { uptimeMs } from "../io/process/uptime.ts";
 import { Keeper } from "../keeper/core.ts";
@@ -121,6 +122,7 @@ export class Box {
         ownSettings: reportedSettings(settings, options),
         lacksLog: own["appendonly"] === "no" || undefined,
         machineName: hostname(),
+        bootId: bootId(),
         release: RELEASE,
       },
       this.runId,

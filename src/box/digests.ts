@@ -3,6 +3,7 @@
  * digests, so no password has to leave its box.
  */
 import { createHash, createHmac } from "node:crypto";
+import { SECRETS_DIGEST } from "../keeper/secret-health.ts";
 import { clientsPassword, nodesUser } from "../secret/derived.ts";
 import type { Secrets } from "../secret/secret.ts";
 
@@ -19,6 +20,23 @@ export const COMPARED_DIRECTIVES = [
   "notify-keyspace-events",
 ];
 
+interface SiteSecrets {
+  readonly secrets: Secrets;
+  readonly siteId: string;
+}
+
+/** Returns the digest by which boxes find one that has missed a change of the secret. */
+export function secretsDigest({ secrets, siteId }: SiteSecrets): Record<string, string> {
+  return {
+    [SECRETS_DIGEST]: secrets.map(({ fingerprint }) => shortHash(siteId, fingerprint)).join(),
+  };
+}
+
+/** Keeps only 16 bits. That is enough to detect a misconfiguration, but useless for guessing a password. */
+function shortHash(siteId: string, text: string): string {
+  return createHmac("sha256", siteId).update(text).digest("hex").slice(0, 4);
+}
+
 /**
  * Returns the digests of one node's users and settings. `users` are the lines of ACL LIST, and `settings` the reply to
  * CONFIG GET.
@@ -26,14 +44,10 @@ export const COMPARED_DIRECTIVES = [
 export function digestsOf(
   users: readonly string[],
   settings: readonly string[],
-  { secrets, siteId }: { readonly secrets: Secrets; readonly siteId: string },
+  { secrets, siteId }: SiteSecrets,
 ): Record<string, string> {
-  // Keep only 16 bits. That is enough to detect a misconfiguration, but useless to an attacker who is guessing
-  // passwords.
-  const digest = (text: string): string =>
-    createHmac("sha256", siteId).update(text).digest("hex").slice(0, 4);
-  // Mask the passwords derived from the site's secret. The secret is rotated one box at a time, so they may
-  // legitimately differ.
+  const digest = (text: string): string => shortHash(siteId, text);
+  // Mask the passwords derived from the site's secret, because `secretsDigest` reports a difference in those.
   const derived = secrets.map(
     (secret) => `#${createHash("sha256").update(clientsPassword(secret)).digest("hex")}`,
   );

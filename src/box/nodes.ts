@@ -35,7 +35,7 @@ import { NodeStop } from "../supervisor/stop.ts";
 import { accessDirectives, outdatedDirectives } from "./access-directives.ts";
 import { damageOf, markTooLarge, setAside } from "./damage.ts";
 import { lostDatabaseProblem } from "./databases.ts";
-import { digestsOf } from "./digests.ts";
+import { digestsOf, secretsDigest } from "./digests.ts";
 import { DiskWatch } from "./disk.ts";
 import { isDamaged, readBoxFile } from "./folder.ts";
 import { readTraces } from "./former.ts";
@@ -196,8 +196,10 @@ export class BoxNodes {
       const link = new NodeLink(
         place,
         () => this.login,
-        (users, settings) =>
-          digestsOf(users, settings, { secrets: this.modules.secrets(), siteId: this.site.id }),
+        (users, settings) => {
+          const site = { secrets: this.modules.secrets(), siteId: this.site.id };
+          return { ...digestsOf(users, settings, site), ...secretsDigest(site) };
+        },
       );
       const node = {
         link,

@@ -258,6 +258,7 @@ export class Keeper {
       clockTrouble: this.clock.trouble(this.roundMs),
       level: this.health.level,
       release,
+      bootId: this.settings.bootId,
       nodeTimeoutMs,
       hasOwnPassword,
       ownSettings: this.settings.ownSettings,

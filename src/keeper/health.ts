@@ -14,9 +14,11 @@ import type { Refusal } from "../resp/site-orders.ts";
 import type { BackupSchedule } from "./backups.ts";
 import { isNeeded, stalledOwner, stallOf } from "./durable.ts";
 import { lossCauses } from "./loss.ts";
+import { machineNotes } from "./machines.ts";
 import { staying } from "./membership.ts";
 import { memoryRisks, roomRemedies } from "./memory-health.ts";
 import { shardOf } from "./placement.ts";
+import { SECRETS_DIGEST, secretNotes, secretRisks } from "./secret-health.ts";
 import { sizeOf } from "./shape.ts";
 import { versionName } from "./shared-state.ts";
 import { shortName } from "./site.ts";
@@ -25,6 +27,11 @@ import type { BoxNode, Survey } from "./survey.ts";
 type Backups = Pick<BackupSchedule, "standing" | "risks">;
 
 export function healthOf(survey: Survey, backups?: Backups): Health {
+  const notes = [...secretNotes(survey), ...machineNotes(survey)];
+  return { ...verdictOf(survey, backups), notes };
+}
+
+function verdictOf(survey: Survey, backups: Backups | undefined): Health {
   const absences = survey.absenceCauses();
   const troubles = [...absences, ...unfitness(survey), ...memoryRisks(survey)];
   const outage = outageOf(survey);
@@ -35,6 +42,7 @@ export function healthOf(survey: Survey, backups?: Backups): Health {
     ...lackOfMode(survey),
     ...troubles,
     ...(absences.length === 0 ? weaknesses(survey) : []),
+    ...secretRisks(survey),
     ...oddSettings(survey),
     ...lackOfBackup(backups),
   ];
@@ -191,6 +199,7 @@ function oddSettings({ nodes, own }: Survey): Cause[] {
   if (behind !== undefined) return [usualCause("config-behind", { subject: behind.shown })];
   const hosts = nodes.filter(({ box, digests }) => !box.member.isWitness && digests !== undefined);
   const names = new Set(hosts.flatMap(({ digests }) => Object.keys(digests ?? {})));
+  names.delete(SECRETS_DIGEST);
   return [...names].flatMap((name) => {
     const having = hosts.filter(({ digests }) => digests?.[name] !== undefined);
     const groups = [...Map.groupBy(having, ({ digests }) => digests?.[name]).values()];

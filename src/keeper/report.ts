@@ -24,6 +24,7 @@ export interface BoxSettings {
   readonly list: readonly string[];
   /** The host name of the machine. */
   readonly machineName?: string | undefined;
+  readonly bootId?: string | undefined;
   /** The first client port. */
   readonly port: number;
   readonly isWitness: boolean;
@@ -295,6 +296,8 @@ export interface BoxReport {
   /** The site's health as this box sees it. When it changes, the other boxes start a round immediately. */
   readonly level?: Health["level"] | undefined;
   readonly release?: string | undefined;
+  /** The boot ID of the kernel, which boxes on one machine share. Releases before 0.5.0 do not send it. */
+  readonly bootId?: string | undefined;
   /** Settings that should be the same on all boxes. */
   readonly nodeTimeoutMs?: number | undefined;
   readonly hasOwnPassword?: boolean | undefined;

@@ -268,6 +268,7 @@ export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
   isStale: z.optional(flag),
   level: z.catch(z.optional(z.enum(healthLevels)), undefined),
   release: z.optional(sentence),
+  bootId: z.optional(word),
   nodeTimeoutMs: z.optional(count),
   hasOwnPassword: z.optional(flag),
   ownSettings: z.optional(listOf(ownSetting)),

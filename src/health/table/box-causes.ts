@@ -29,6 +29,28 @@ export const boxCauses = {
     remedies: ["copy-secret"],
     isAdviceApart: true,
   },
+  "secret-missing": {
+    summary: "a box lacks the new secret that other boxes have",
+    text: "{subject} has not changed to the new secret yet",
+    remedies: ["copy-newest-secret"],
+    group: "box-settings",
+  },
+  "secret-outdated": {
+    summary: "a box still accepts a secret that other boxes have dropped",
+    text: "{subject} still accepts the old secret",
+    remedies: ["copy-newest-secret"],
+    group: "box-settings",
+  },
+  "secret-changing": {
+    summary: "a change of the secret is not finished; this is only a note",
+    text: "the site accepts both the old and the new secret",
+    remedies: ["drop-old-secret"],
+  },
+  "machine-shared": {
+    summary: "several boxes run on one machine; this is only a note",
+    text: "{subject} run on one machine, and would fail together",
+    remedies: ["separate-boxes"],
+  },
   "box-release": {
     summary: "a box runs a release that does not work with the site",
     text: "{subject} {silence}",

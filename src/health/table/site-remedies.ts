@@ -6,6 +6,10 @@ export const siteRemedies = {
   "start-founders": "start all boxes that the site is being created from",
   "start-other-boxes": "start the other boxes, or repair the network",
   "copy-secret": "give all boxes the same secret file",
+  "copy-newest-secret": "copy the secret file of {other} to that box",
+  "drop-old-secret":
+    "once all boxes and clients have the new one, remove the first secret from the file on each box",
+  "separate-boxes": "unless this is a trial, give each box its own machine",
   "upgrade-box": "give all boxes the same release",
   "correct-box": "check which program and which folder are in use at that address",
   "empty-twin": "stop the box with the copied folder, and start it with an empty one",

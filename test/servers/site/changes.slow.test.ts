@@ -11,7 +11,7 @@ import { until } from "../../support/servers/server.ts";
 import { sharedSite } from "../../support/site/shared-site.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import type { NodeState } from "../../support/site/site-box.ts";
-import { replaceAndRestart, underLoad, withReplicasWatched } from "./scenarios.ts";
+import { replaceAndRestart, underLoad, untilStatus, withReplicasWatched } from "./scenarios.ts";
 
 /** More than the keeper waits after a change, with the node timeout of these tests. */
 const STEADY_MS = scaled(4000);
@@ -80,7 +80,16 @@ test(
             const info = () => node.must("CLUSTER", "INFO").then(String, String);
             await until(async () => (await info()).includes(wanted), 60_000);
           }
+          if (box !== site.box(1)) continue;
+          const trouble = secrets.includes(old)
+            ? "has not changed to the new"
+            : "still accepts the old";
+          await untilStatus(site, new RegExp(`at risk.* ${site.box(2).name} ${trouble} secret`));
         }
+        await site.untilHealthy();
+        const status = await site.box(0).must("status");
+        expect(status.includes("both the old and the new secret")).toBe(secrets.includes(old));
+        expect(status).toContain("run on one machine");
       }
     });
     expect(roles(await site.untilHealthy())).toEqual(roles(before));
