@@ -1,12 +1,14 @@
 /** An operator changes a site of real boxes while clients write. No write may be lost, confirmed or not. */
 
 import { expect, test } from "bun:test";
-import { readlinkSync } from "node:fs";
+import { readFileSync, readlinkSync } from "node:fs";
+import { join } from "node:path";
+import { root } from "../../../build/tools.ts";
 import { countOf } from "../../../src/keeper/ranges.ts";
 import { RespClient } from "../../support/clients/resp-client.ts";
 import { orSoak } from "../../support/run/effort.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
-import { elapse } from "../../support/run/time.ts";
+import { elapse, pace } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
 import { sharedSite } from "../../support/site/shared-site.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
@@ -102,6 +104,71 @@ test(
     expect(pids.map((pid) => readlinkSync(`/proc/${pid}/exe`))).toEqual(
       Array(9).fill(site.program),
     );
+  }),
+  SITE_TIMEOUT_MS,
+);
+
+/** Returns the different replies that new connections to all nodes get for this password. */
+async function loginsWith(site: TestSite, password: string): Promise<string> {
+  const replies = site.members.map(async ({ host, port }) => {
+    const client = await RespClient.connect({ host, port });
+    const [reply] = await client.pipeline([["AUTH", password]]).finally(() => client.close());
+    return reply === "OK" ? "accepted" : "refused";
+  });
+  return [...new Set(await Promise.all(replies))].join();
+}
+
+test(
+  "the guide's commands change the password of the user default without a failed login",
+  onSite(async (site) => {
+    const box = site.box(0);
+    const guide = readFileSync(join(root, "docs/run/security.md"), "utf8");
+    const [adding, removing] = guide.match(/(?<=```sh\n)[^`]*acl setuser default[^`]*/g);
+    const address = `-h ${box.host} -p ${site.port}`;
+    const run = (script: string) =>
+      Bun.spawn(["sh", "-ec", script.replace("-p 7000", address)], {
+        cwd: box.setup.home,
+        env: { ...process.env, PATH: `${site.directory}:${process.env.PATH}` },
+      }).stdout.text();
+    /** Logs in with the password `used` until the script has had the `wanted` effect on the `other` one. */
+    const follow = async (script: string, used: string, other: string, wanted: string) => {
+      const output = run(script);
+      const logins = new Set<string>();
+      await until(async () => {
+        const isDone = (await loginsWith(site, other)) === wanted;
+        logins.add(await loginsWith(site, used));
+        return isDone || pace(50).then(() => false);
+      }, site.waitMs);
+      expect([await output, ...logins]).toEqual(["OK\n", "accepted"]);
+    };
+    await follow(adding, box.password, "a-new-password", "accepted");
+    await site.untilHealthy();
+    await follow(removing, "a-new-password", box.password, "refused");
+
+    await run("atoll cli -p 7000 --secret-file site.key acl setuser default nopass");
+    await until(async () => (await loginsWith(site, box.password)) === "accepted", site.waitMs);
+    expect(await loginsWith(site, "a-new-password")).toBe("refused");
+  }),
+  SITE_TIMEOUT_MS,
+);
+
+test(
+  "a full cache loses its maxmemory-policy only after a confirmation",
+  onSite(async (site) => {
+    const box = site.box(0);
+    await box.must("config", "set", "maxmemory-policy", "allkeys-lru");
+    await box.must("config", "set", "maxmemory", "16mb");
+    // The hash tag "06S" belongs to slot 0.
+    const { node } = ownersOf(await site.untilHealthy()).find(({ slots }) => slots[0].first === 0);
+    await node.mustAll(
+      Array.from({ length: 400 }, (_, at) => ["SETRANGE", `{06S}${at}`, 50_000, "x"]),
+    );
+    await untilStatus(site, /(?:9\d|100)[.\d]* ?% full/);
+    expect(await box.run("config", "unset", "maxmemory-policy")).toMatchObject({
+      code: 1,
+      text: expect.stringContaining("with maxmemory-policy noeviction it refuses writes"),
+    });
+    await box.must("config", "unset", "maxmemory", "maxmemory-policy");
   }),
   SITE_TIMEOUT_MS,
 );
