@@ -3,9 +3,9 @@
  * operator, and to move the files away so that the node can start empty.
  */
 
-import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type DamageNote, damageNoteName } from "../io/files/damage-note.ts";
+import { type DamageNote, leaveDamageNote } from "../io/files/damage-note.ts";
+import { manifestName } from "../persistence/manifest.ts";
 import { DAMAGED, moveDamaged, noteIn } from "../supervisor/damaged-files.ts";
 import { type NodePlace, NodeProcess } from "../supervisor/node.ts";
 import { commandLine } from "../supervisor/texts.ts";
@@ -56,14 +56,13 @@ export function markTooLarge(
     appenddirname = "appendonlydir",
     appendfilename = "appendonly.aof",
   } = settings;
-  const note: DamageNote = {
+  leaveDamageNote(directory, {
     reason: "its box has too little memory for its data",
     kind: "aof",
-    file: `${appenddirname}/${appendfilename}.manifest`,
+    file: `${appenddirname}/${manifestName(appendfilename)}`,
     clusterFile: "nodes.conf",
     dataFiles: [dbfilename, appenddirname, appendfilename],
-  };
-  writeFileSync(join(directory, damageNoteName), `${JSON.stringify(note)}\n`);
+  });
 }
 
 /**

@@ -62,11 +62,15 @@ export class MemoryGauge {
   }
 
   /**
-   * Returns a phrase about the node's end if a lack of memory has caused it. The kernel kills the largest process, which
-   * may be a primary. If that happens repeatedly, one of the `running` replicas is stopped in its favour, so that the
-   * operator can still read and delete keys.
+   * Records a node's end, and returns a phrase about it if a lack of memory has caused it. The kernel kills the largest
+   * process, which may be a primary. If that happens repeatedly, one of the `running` replicas is stopped in its favour,
+   * so that the operator can still read and delete keys.
    */
-  explain(node: NodeProcess, exit: NodeExit, running: readonly NodeProcess[]): string | undefined {
+  handleExit(
+    node: NodeProcess,
+    exit: NodeExit,
+    running: readonly NodeProcess[],
+  ): string | undefined {
     const { kills, yielding } = this;
     const { port } = node.place;
     const primaryPort = yielding.get(node);

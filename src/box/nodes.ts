@@ -448,7 +448,7 @@ export class BoxNodes {
       nodes: this.processes,
       start: (place) => this.watch(this.adopt(place) ?? this.start(place)),
       print: this.modules.print,
-      explain: (node, exit) => this.memory.explain(node, exit, this.running),
+      handleExit: (node, exit) => this.memory.handleExit(node, exit, this.running),
       isStarved: ({ port }) => this.memory.kills.isStarved(port),
       login: () => this.login,
       warnings: (node) => this.dashboard.warnings([node]),

@@ -1,4 +1,6 @@
 /** Logs why the server failed to start. If damaged files are the cause, it also informs the box that runs the node. */
+
+import { attempt } from "../base/attempt.ts";
 import { fromByteText } from "../base/bytes/bytes.ts";
 import { leaveDamageNote } from "../io/files/damage-note.ts";
 import type { NodeModules } from "../node/modules.ts";
@@ -22,5 +24,6 @@ export function reportFault(
         ? [rdb, rdb]
         : [`${directory}/${manifestName(aof)}`, "the append-only file"];
   const dataFiles = [rdb, directory, aof];
-  leaveDamageNote({ reason: `${what} is damaged`, kind, file, clusterFile, dataFiles });
+  const note = { reason: `${what} is damaged`, kind, file, clusterFile, dataFiles };
+  attempt(() => leaveDamageNote(".", note));
 }

@@ -13,8 +13,8 @@ export interface RestarterModules {
   readonly print: (text: string) => void;
   /** Undefined if a node may return at once. */
   readonly waitForTakeover?: (place: NodePlace) => Promise<void>;
-  /** Returns a phrase about a node's end, if the caller knows more than the exit status and the log say. */
-  readonly explain?: (node: NodeProcess, exit: NodeExit) => string | undefined;
+  /** Lets the caller act on a node's end. Returns a phrase about it, if the caller knows more than the node's log. */
+  readonly handleExit?: (node: NodeProcess, exit: NodeExit) => string | undefined;
   /** Returns true for as long as a node must stay down for lack of memory. */
   readonly isStarved?: (place: NodePlace) => boolean;
   readonly login?: () => Login;
@@ -102,7 +102,7 @@ export class NodeRestarter {
 
   private async endOf(node: NodeProcess): Promise<string> {
     const exit = await node.exited;
-    return this.modules.explain?.(node, exit) ?? `died ${node.exitText(exit)}`;
+    return this.modules.handleExit?.(node, exit) ?? `died ${node.exitText(exit)}`;
   }
 
   /** Returns true if the delay was cut short. */

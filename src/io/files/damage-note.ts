@@ -4,7 +4,7 @@
  */
 
 import { writeFileSync } from "node:fs";
-import { attempt } from "../../base/attempt.ts";
+import { join } from "node:path";
 import type { DamagedPart } from "../../persistence/fault.ts";
 
 export const damageNoteName = "atoll-damage.json";
@@ -21,7 +21,7 @@ export interface DamageNote {
   readonly dataFiles: readonly string[];
 }
 
-/** Writes to the working directory. The note need not be durable, because each start writes it again. */
-export function leaveDamageNote(note: DamageNote): void {
-  attempt(() => writeFileSync(damageNoteName, `${JSON.stringify(note)}\n`));
+/** Throws the file system's errors. The note need not be durable, because each start writes it again. */
+export function leaveDamageNote(directory: string, note: DamageNote): void {
+  writeFileSync(join(directory, damageNoteName), `${JSON.stringify(note)}\n`);
 }
