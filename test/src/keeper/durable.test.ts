@@ -39,6 +39,7 @@ test("founders must agree", () => {
 test.each([
   [{ isWitness: true }, site, "a witness cannot join"],
   [{ lacksLog: true }, site, "appendonly"],
+  [{ wantsDurable: true }, { shape: { shards: 1 } }, "atoll durable"],
   [{ wantsDurable: true }, {}, "without --durable. The site cannot be switched"],
 ])("a box with %j does not join", (own, site, text) => {
   expect(searchSite(emptyReport("d", own), answersOf(three, { site })).text).toContain(text);
