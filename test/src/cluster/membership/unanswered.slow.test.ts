@@ -1,8 +1,8 @@
 /** The cluster bus between the two replicas of a shard is blocked, while their boxes and their primary reach both. */
 import { expect, test } from "bun:test";
-import { settlingMaxMs } from "./settling.ts";
-import { Site } from "./site.ts";
-import { nodeTimeoutMs, SiteWorld } from "./world.ts";
+import { settlingMaxMs } from "../../../simulator/site/settling.ts";
+import { Site } from "../../../simulator/site/site.ts";
+import { nodeTimeoutMs, SiteWorld } from "../../../simulator/site/world.ts";
 
 const faults = {
   "all packets": (network, one, other) => {
