@@ -209,7 +209,10 @@ const sabotages: readonly (readonly [string, story: string, breach: RegExp, Sabo
 /** Seeds that catch the planted faults which the first seeds miss. */
 const catchingSeeds: Readonly<Record<string, number[]>> = {
   "founds a site although there is one": [4],
-  "empties an heir": [6],
+  "empties an heir": [25],
+  "overlooks the pause": [9],
+  "overlooks a bad disk": [4],
+  "lets the primaries vote": [8],
   "acts during a step": [5],
   "leaves primaries where they are": [12],
   "overlooks a silent node": [66],
