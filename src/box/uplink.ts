@@ -7,12 +7,15 @@ import { resolve } from "node:path";
 import { attempt } from "../base/attempt.ts";
 import { addressText } from "../base/net/address.ts";
 import { printableUnicode } from "../base/text/printable.ts";
+import { type Cause, cause } from "../health/cause.ts";
+import { uplinkSilenceMs, uplinkText } from "../health/uplink.ts";
+import { explainedBy } from "../health/uplink-text.ts";
 import { startOwnTool } from "../io/process/own-tool.ts";
 import { type ToolEnd, ToolRunner } from "../io/process/tool-runner.ts";
 import { essenceOf } from "../keeper/report.ts";
 import type { UplinkDuty } from "../keeper/uplink.ts";
 import { CallFailure } from "../remote/call-failure.ts";
-import { uplinkSilenceMs, uplinkText, wordsOfUplink } from "../resp/uplink-info.ts";
+import { wordsOfUplink } from "../resp/uplink-info.ts";
 import type { NodeLink } from "./look.ts";
 import type { BoxOptions } from "./options.ts";
 import { standingSchema } from "./peers/schema.ts";
@@ -163,18 +166,17 @@ export class BoxUplink {
     this.stop();
     if (run.refusal === undefined) this.logEarlyLines(run);
     const nowMs = performance.now();
-    if (run.task === "run" && cause !== this.duty.standingAt(nowMs)?.reason)
-      this.log(`The uplink has stopped: ${cause}.`);
+    const { reason } = explainedBy([cause]);
+    if (run.task === "run" && reason !== this.duty.standingAt(nowMs)?.reason)
+      this.log(`The uplink has stopped: ${reason}.`);
     this.duty.onEnded(end.kind === "exited" && end.code === 0, cause, nowMs);
   }
 }
 
-function causeOf(end: ToolEnd, { refusal }: Run): string {
-  if (end.kind === "silent") return "its process has stopped reporting";
-  if (end.kind === "unstarted") return `its process cannot start: ${end.reason}`;
-  const how =
-    end.code === null
-      ? "was killed; the machine may be out of memory"
-      : `exited with code ${end.code}`;
-  return refusal ?? `its process ${how}`;
+function causeOf(end: ToolEnd, { refusal }: Run): Cause {
+  if (end.kind === "silent") return cause("uplink-hung", {});
+  if (end.kind === "unstarted") return cause("uplink-unstarted", { error: end.reason });
+  if (refusal !== undefined) return cause("uplink-misconfigured", { error: refusal });
+  if (end.code === null) return cause("uplink-killed", {});
+  return cause("uplink-exited", { code: end.code });
 }

@@ -3,11 +3,11 @@
  * cluster or a site. `collect/` builds it, `judge.ts` assesses its health, and the dashboard and the tools display it.
  */
 
+import type { UplinkStanding } from "../health/uplink.ts";
 import type { ClusterFacts } from "../resp/cluster-info.ts";
 import type { DurableFacts } from "../resp/durable-info.ts";
 import type { KeeperInfo } from "../resp/keeper-info.ts";
 import type { LimitFacts } from "../resp/site-memory.ts";
-import type { UplinkStanding } from "../resp/uplink-info.ts";
 import type { Group, Place, ServerSetup } from "./groups.ts";
 import { isProblem, type Problem } from "./problem.ts";
 

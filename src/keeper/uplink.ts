@@ -17,12 +17,10 @@
  */
 
 import { backOff } from "../base/backoff.ts";
-import {
-  agedUplink,
-  type UplinkStanding,
-  unstartedUplink,
-  withWarning,
-} from "../resp/uplink-info.ts";
+import { type Cause, cause, causeText } from "../health/cause.ts";
+import { remedy } from "../health/remedy.ts";
+import { agedUplink, figuresOf, type UplinkStanding, withWarning } from "../health/uplink.ts";
+import { explainedBy } from "../health/uplink-text.ts";
 import {
   retryDoublingsMax,
   uplinkCheckEveryMs,
@@ -60,9 +58,6 @@ interface Heard {
   readonly atMs: number;
 }
 
-const outdatedWarning =
-  "runs the uplink with release 0.3, which sends no status record, and ignores the outbox and the limits at the centre";
-
 const noRetry = { atMs: -Infinity, pauseMs: 0 };
 
 export class UplinkDuty {
@@ -99,11 +94,9 @@ export class UplinkDuty {
   standingAt(nowMs: number): UplinkStanding | undefined {
     const standing = this.latest && agedUplink(this.latest.standing, nowMs - this.latest.atMs);
     if (standing === undefined || !this.isRunnerOutdated) return standing;
-    const failure = this.outage?.checkFailure;
-    const advice = failure
-      ? `before you upgrade that box, repair this box's test of the centre: ${failure}`
-      : "upgrade that box";
-    return withWarning(standing, `${this.runner} ${outdatedWarning}; ${advice}`);
+    const error = this.outage?.checkFailure;
+    const advice = error ? remedy("repair-centre-test", { error }) : remedy("upgrade-uplink-box");
+    return withWarning(standing, cause("uplink-outdated", { subject: this.runner ?? "" }, advice));
   }
 
   /**
@@ -152,21 +145,26 @@ export class UplinkDuty {
   /**
    * Called when the uplink process or its connection test has exited by itself, or could not start. `cause` says why.
    */
-  onEnded(isSuccess: boolean, cause: string, nowMs: number): void {
+  onEnded(isSuccess: boolean, cause: Cause, nowMs: number): void {
     const { task, outage, retry } = this;
     this.task = undefined;
     if (task === "check" && outage !== undefined) {
       outage.checkMs = nowMs + uplinkCheckEveryMs;
-      outage.checkFailure = isSuccess ? undefined : cause;
+      outage.checkFailure = isSuccess ? undefined : causeText(cause);
       if (isSuccess) outage.takeoverMs = nowMs + outage.graceMs;
     }
     if (task !== "run") return;
     const hasLasted = nowMs - retry.atMs > 2 * uplinkRetryMsMax;
     const pauseMs = hasLasted ? uplinkRetryMsMin : backOff(retry.pauseMs, uplinkRetryMsMax);
     this.retry = { atMs: nowMs + pauseMs, pauseMs };
-    const before = this.standingAt(nowMs) ?? unstartedUplink(cause);
-    const state_seconds = before.state === "stopped" ? before.state_seconds : 0;
-    const standing = { ...before, state: "stopped", reason: cause, state_seconds } as const;
+    const before = this.standingAt(nowMs);
+    const state_seconds = before?.state === "stopped" ? before.state_seconds : 0;
+    const standing = {
+      state: "stopped",
+      ...figuresOf((name) => before?.[name] ?? 0),
+      ...explainedBy([cause]),
+      state_seconds,
+    } as const;
     this.inherited ??= this.latest;
     this.report = { ...this.report, standing };
     this.note(standing, nowMs);

@@ -295,14 +295,14 @@ ${retentionLimit}
 local isLimited = get('limit') ~= ''
 for at = first, #ARGV, 2 do
   local time = ARGV[at] + 0
-  local reply = isLimited and isAhead(time) and {err = 'ahead of the retention'}
+  local reply = isLimited and isAhead(time) and {err = 'TSDB: ahead of the retention'}
     or isMissing and redis.pcall('TS.ADD', key, ARGV[at], ARGV[at + 1], unpack(creation))
     or redis.pcall('TS.ADD', key, ARGV[at], ARGV[at + 1], 'ON_DUPLICATE', 'LAST')
   if type(reply) ~= 'table' or not reply.err then
     isMissing, oldest, newest = false, oldest or time, math.max(newest or 0, time)
-  elseif reply.err:find('retention') then
+  elseif reply.err:find('^%u* ?TSDB: .*retention') then
     if not (isLimited and oldest and oldest <= time and time < newest) then dropped = dropped + 1 end
-  elseif reply.err:find('invalid value') then dropped = dropped + 1
+  elseif reply.err:find('^%u* ?TSDB: invalid value') then dropped = dropped + 1
   else return reply end
 end
 if isLimited and oldest then set('span', whole(oldest) .. ' ' .. whole(newest)) end

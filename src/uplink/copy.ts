@@ -2,11 +2,14 @@
  * Tracks what an uplink knows about the centre's copy of one key. `Track` and the jobs use it to build the requests for
  * the scripts in `centre.ts`, and to interpret their replies.
  */
+
 import { assert } from "../base/assert.ts";
+import { type Cause, cause } from "../health/cause.ts";
 import { fieldsOf, type Reply } from "../resp/reply.ts";
 import { actions, anyHead, lacksLabels, lacksSeries, otherHead } from "./centre.ts";
 import { type Mark, oldestOf, parseMark, parsePosition, type Stamp, stampsMax } from "./marks.ts";
 import { stateKeyOf } from "./names.ts";
+import { centreRefusal } from "./refusals.ts";
 
 export interface Request {
   /** The keys and arguments of the script. */
@@ -33,7 +36,7 @@ export type Verdict =
    * (`erased`), or the parts of a large entry (`partsLost`).
    */
   | { readonly kind: "rolledBack" | "erased" | "partsLost" }
-  | { readonly kind: "refused"; readonly reason: string };
+  | { readonly kind: "refused"; readonly cause: Cause };
 
 /** A value of `head` that matches no write. A check that expects it always gets the full state in reply. */
 const unknownHead = "?";
@@ -72,9 +75,12 @@ export class CentreCopy {
   private confirmedHead = "";
   private highestNumber = 0;
 
-  constructor(prefix: string, key: string) {
-    this.key = prefix + key;
-    this.stateKey = stateKeyOf(prefix, key);
+  constructor(
+    prefix: string,
+    private readonly siteKey: string,
+  ) {
+    this.key = prefix + siteKey;
+    this.stateKey = stateKeyOf(prefix, siteKey);
   }
 
   get rival(): string {
@@ -221,7 +227,9 @@ export class CentreCopy {
     this.doubt();
     this.needsLabels ||= text === lacksLabels;
     if (type === "array" || text === otherHead || text === lacksLabels) return { kind: "stale" };
-    return { kind: "refused", reason: text === lacksSeries ? noSeries : text };
+    if (text === lacksSeries)
+      return { kind: "refused", cause: cause("centre-lacks-series", { subject: this.siteKey }) };
+    return { kind: "refused", cause: centreRefusal(this.siteKey, text) };
   }
 
   private adopt(head: string, fields: ReadonlyMap<string, Reply>): Verdict {
@@ -268,8 +276,6 @@ export class CentreCopy {
     return { kind: "control", words, head: this.head, epoch: this.epoch };
   }
 }
-
-const noSeries = "the server does not support time series, which need Redis 8 or Atoll";
 
 function branchOf(head: string): string {
   return head.split("/")[0]!;

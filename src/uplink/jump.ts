@@ -5,6 +5,8 @@
  * To a running uplink, it looks as if a second uplink had sent the items. A jump that is interrupted before it writes
  * the cursor has no effect.
  */
+
+import type { Cause } from "../health/cause.ts";
 import { hasUnsent, markAfter, markAt } from "./advance.ts";
 import { entryProblem } from "./large-entry.ts";
 import {
@@ -21,6 +23,7 @@ import {
   surplusOf,
 } from "./marks.ts";
 import { nameTagOf } from "./names.ts";
+import { siteRefusal } from "./refusals.ts";
 import type { Look, Reading, SiteSteps, Source, Wanted } from "./source.ts";
 import { validStamps } from "./stamps.ts";
 
@@ -35,13 +38,12 @@ export interface Jump {
   readonly skipped?: { readonly id: string; readonly problem: string | undefined };
 }
 
-type Refusal = Extract<Reading, { kind: "refused" }>;
+/** A refusal without a cause means that the key has changed since it was read. */
+type Refusal = { readonly kind: "refused"; readonly cause?: Cause };
 export type JumpPlan = { readonly kind: "jump"; readonly jump: Jump } | { readonly kind: "none" };
 export type JumpStamp =
   | { readonly kind: "stamped"; readonly branch: string; readonly cursor: string }
   | Refusal;
-
-export const changedMeanwhile = "the key has changed in the meantime; run the command again";
 
 export function readKey(source: Source, wanted?: Wanted): SiteSteps<Reading> {
   return source.read(wanted, (stored) => stored);
@@ -92,14 +94,16 @@ export function* stampJump(source: Source, jump: Jump, randomName: string): Site
     stamps: [{ branch, note: openingNote(base, before.look.added) }],
     obsolete: stamps.length > 0 ? surplusOf(stamps, jump.start.branch) : before.look.stamps,
   });
-  if (created!.type === "error") return { kind: "refused", reason: created!.text };
+  if (created!.type === "error")
+    return { kind: "refused", cause: siteRefusal(source.key, created!.text) };
   const after = yield* readKey(source);
   if (after.kind !== "look" || !stillHolds(source, jump, after.look)) return refusalOf(after);
   const cursor = markText(jump.target, source.textOf);
   const stamp = { branch, note: `${base}:${after.look.added}:${cursor}` };
   const [reply] = yield source.write({ kind: "extend", stamps: [stamp], obsolete: [] });
   if (reply!.text === "1") return { kind: "stamped", branch, cursor };
-  return { kind: "refused", reason: reply!.type === "error" ? reply!.text : changedMeanwhile };
+  if (reply!.type !== "error") return { kind: "refused" };
+  return { kind: "refused", cause: siteRefusal(source.key, reply!.text) };
 }
 
 function startIn(source: Source, look: Look, cursors: Cursors): Start {
@@ -124,5 +128,5 @@ function stillHolds(source: Source, { look, start, skipped }: Jump, now: Look): 
 }
 
 function refusalOf(reading: Reading): Refusal {
-  return reading.kind === "refused" ? reading : { kind: "refused", reason: changedMeanwhile };
+  return reading.kind === "refused" ? reading : { kind: "refused" };
 }

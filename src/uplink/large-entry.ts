@@ -3,6 +3,9 @@
  * reply, so a dead link is noticed and other keys can send in between. After a disconnection or an error, only the
  * missing parts are sent.
  */
+
+import { type Remedy, remedy } from "../health/remedy.ts";
+import { promptWord, shellWord } from "./command-words.ts";
 import type { CentreCopy, Request } from "./copy.ts";
 import { checksumOf } from "./names.ts";
 import type { Page } from "./source.ts";
@@ -15,8 +18,13 @@ const entryMegabytesMax = 32;
 /** The maximum number of fields in an entry. A Lua script cannot pass many more arguments to XADD. */
 export const fieldsMax = 3950;
 
-export const entryRemedy =
-  "Delete it with XDEL to let the stream continue, or run atoll uplink skip";
+/** Returns the ways to let a stream continue without the entry that blocks it. */
+export function entryRemedies(key: string, id: string): Remedy<"skip-entry" | "delete-entry">[] {
+  return [
+    remedy("skip-entry", { key: shellWord(key), id }),
+    remedy("delete-entry", { key: promptWord(key), id }),
+  ];
+}
 
 /**
  * Returns the reason why the page's first entry can never be sent, if there is one. Other entries need no check,

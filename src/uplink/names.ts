@@ -26,6 +26,14 @@ export function stateKeyOf(prefix: string, key: string): string {
   return usual.find((name) => keyHashSlot(name) === slot) ?? `${start}#{${tagFor(slot)}}${key}`;
 }
 
+/** Returns a name in the same slot, under which an operator can keep a key. Each `occasion` gives another name. */
+export function spareKeyOf(key: string, occasion: string): string {
+  const slot = keyHashSlot(key);
+  const end = `:old-${nameTagOf(occasion)}`;
+  const usual = [key + end, `{${key}}${end}`];
+  return usual.find((name) => keyHashSlot(name) === slot) ?? `{${tagFor(slot)}}${key}${end}`;
+}
+
 /** Returns the name of the hash that holds a stream's checkpoints at a site that runs Redis or Valkey. */
 export function stampsKeyOf(prefix: string, key: string): string {
   const slot = keyHashSlot(key);

@@ -6,8 +6,13 @@
  * The group only follows the progress recorded by `marks.ts`, and never determines what is sent. It may therefore lag
  * after a crash or a failover, and two uplinks may both move it. At worst, this delays a deletion.
  */
+
+import { type Cause, cause } from "../health/cause.ts";
+import { remedy } from "../health/remedy.ts";
+import type { Reply } from "../resp/reply.ts";
 import { type Cursors, startOf } from "./marks.ts";
-import { failureOf, type Look, type SiteSteps } from "./source.ts";
+import { meansGone, withoutScriptPlace } from "./refusals.ts";
+import type { Look, SiteSteps } from "./source.ts";
 import type { StreamSource } from "./stream.ts";
 
 export interface OutboxOptions {
@@ -31,7 +36,7 @@ export class Outbox {
   isSettled = true;
   /** The number of consecutive failures. A single failure is normal after a slot has moved. */
   private failures = 0;
-  private lastError = "";
+  private lastFailure: Cause | undefined;
   private other: { readonly group: string; readonly id: string; polls: number } | undefined;
 
   /** If `options` is undefined, the outbox is disabled, and any outbox group left by an earlier run is removed. */
@@ -40,8 +45,8 @@ export class Outbox {
     private readonly options: OutboxOptions | undefined,
   ) {}
 
-  get problem(): string | undefined {
-    return this.failures > 1 ? this.lastError : undefined;
+  get problem(): Cause | undefined {
+    return this.failures > 1 ? this.lastFailure : undefined;
   }
 
   /**
@@ -67,9 +72,9 @@ export class Outbox {
     const [reply] = yield [
       options ? source.moveOutbox(look, start, options.groupsMin) : source.removeOutbox(),
     ];
-    const hasFailed = reply!.type === "error" && failureOf(reply!).kind === "refused";
+    this.lastFailure = failureIn(source.key, reply!);
+    const hasFailed = this.lastFailure !== undefined;
     this.failures = hasFailed ? this.failures + 1 : 0;
-    if (hasFailed) this.lastError = reply!.text.replace(/^ERR /, "");
     this.lacksGroups = reply!.text === "lacksGroups" && look.length > 0;
     this.isSettled = !hasFailed && look.length === 0;
     const [group, id] = reply!.items.map(({ text }) => text);
@@ -77,4 +82,11 @@ export class Outbox {
     else if (this.other?.group === group && this.other.id === id) this.other.polls++;
     else this.other = { group, id, polls: 1 };
   }
+}
+
+function failureIn(subject: string, { type, text }: Reply): Cause | undefined {
+  if (text === "lacksAcked") return cause("outbox-unsupported", { subject });
+  if (text === "lacksXtrim") return cause("outbox-denied", { subject }, remedy("grant-xtrim"));
+  if (type !== "error" || meansGone(text)) return undefined;
+  return cause("outbox", { subject, error: withoutScriptPlace(text).replace(/^ERR /, "") });
 }

@@ -2,6 +2,7 @@
  * Reads a time series at the site for the uplink. Its checkpoints are stored inside the series with TS.MARK, which also
  * records the timestamps of samples written out of order.
  */
+import { cause } from "../health/cause.ts";
 import { fieldsOf, type Reply } from "../resp/reply.ts";
 import { type Position, parseStamp, type Span, type Stamp } from "./marks.ts";
 import { checksumOf } from "./names.ts";
@@ -55,8 +56,8 @@ export class SeriesSource implements Source {
     const replies = yield commands;
     const error = replies.find(({ type }) => type === "error");
     if (error?.text.startsWith("ERR unknown command"))
-      return { kind: "refused", reason: "time series can only be sent from Atoll" };
-    if (error !== undefined) return failureOf(error);
+      return { kind: "refused", cause: cause("foreign-series", { subject: key }) };
+    if (error !== undefined) return failureOf(key, error);
     const [state, range, rest] = replies;
     const [added, length, first, newest, marks] = state!.items;
     const words: string[] = [];

@@ -231,7 +231,7 @@ export const outboxScript = `#!lua flags=allow-oom
 ${stamps}
 ${isAboveFunction}
 if not pcall(redis.acl_check_cmd, 'XACKDEL', key, outbox, 'IDS', 1, '0-1') then
-  return redis.error_reply('ERR it needs Atoll, or Redis 8.2 or later, because this server lacks ACKED')
+  return 'lacksAcked'
 end
 local confirmed, proof, slowest, workers, position = ARGV[5], ARGV[7], ARGV[5], 0, nil
 local otherOutbox
@@ -247,7 +247,7 @@ for _, stamp in ipairs(inGroup() or place == 'hash' and inHash() or {}) do isPro
 if not isProved then return 0 end
 if position ~= confirmed then redis.call('XGROUP', 'SETID', key, outbox, confirmed, 'ENTRIESREAD', ARGV[6]) end
 if not redis.acl_check_cmd('XTRIM', key, 'MINID', 0) then
-  return redis.error_reply("ERR the site's user needs the right +xtrim")
+  return 'lacksXtrim'
 end
 if workers < ARGV[8] + 0 then return 'lacksGroups' end
 local time, sequence = slowest:match('(%d+)-(%d+)')

@@ -2,8 +2,11 @@
  * Defines `Source`, the interface through which an uplink reads a key at the site and stores its checkpoints.
  * `stream.ts` and `series.ts` implement it.
  */
+
+import type { Cause } from "../health/cause.ts";
 import type { Reply } from "../resp/reply.ts";
 import type { Mark, Position, Stamp } from "./marks.ts";
+import { meansGone, siteRefusal } from "./refusals.ts";
 
 /** A command and its arguments, as byte strings with one character per byte. */
 export type Command = readonly string[];
@@ -82,7 +85,7 @@ export type Reading =
    * `gone` means that the key no longer exists. `again` means that it changed during the read and must be read again.
    */
   | { readonly kind: "gone" | "again" }
-  | { readonly kind: "refused"; readonly reason: string };
+  | { readonly kind: "refused"; readonly cause: Cause };
 
 export type Entry = Pick<Stamp, "branch" | "note">;
 
@@ -135,7 +138,6 @@ export function bytesOf(words: readonly string[]): number {
 /**
  * Classifies an error from reading a key: either the key no longer exists with this type, or the site refused the read.
  */
-export function failureOf({ text }: Reply): Reading {
-  const isGone = /WRONGTYPE|no such key|key does not exist|not a TSDB key/.test(text);
-  return isGone ? { kind: "gone" } : { kind: "refused", reason: text };
+export function failureOf(key: string, { text }: Reply): Reading {
+  return meansGone(text) ? { kind: "gone" } : { kind: "refused", cause: siteRefusal(key, text) };
 }

@@ -107,7 +107,7 @@ export class StreamSource implements Source {
   *read(wanted: Wanted | undefined, complete: CompleteStamps): SiteSteps<Reading> {
     if (this.place === undefined) {
       const [reply] = yield [this.script(placeScript)];
-      if (reply!.type === "error") return failureOf(reply!);
+      if (reply!.type === "error") return failureOf(this.key, reply!);
       this.place = reply!.text as StampPlace;
     }
     const range = wanted
@@ -119,7 +119,7 @@ export class StreamSource implements Source {
       const isSliced = reply!.items.at(-1)!.items.at(-1)!.text === "1";
       return isSliced ? yield* this.readSlices(look) : { kind: "look", look };
     }
-    const failure = failureOf(reply!);
+    const failure = failureOf(this.key, reply!);
     if (failure.kind === "gone") yield [this.script(cleanScript)];
     this.place = undefined;
     return failure;
@@ -164,7 +164,7 @@ export class StreamSource implements Source {
       const [reply] = yield [
         ["EVAL", sliceScript, "1", this.key, id, `${from}`, `${from + sliceBytes}`],
       ];
-      if (reply!.type === "error") return failureOf(reply!);
+      if (reply!.type === "error") return failureOf(this.key, reply!);
       text += reply!.text;
     }
     const words = [id, count];

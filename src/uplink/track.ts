@@ -3,11 +3,13 @@
  * the key at the site and learn what to send, and later passes in the centre's replies. `marks.ts` defines the terms
  * and rules, and `copy.ts` builds the requests to the centre.
  */
+
+import { type Cause, cause } from "../health/cause.ts";
 import type { Reply } from "../resp/reply.ts";
 import { hasUnsent, markAfter, markAt } from "./advance.ts";
 import type { CentreLimits } from "./centre-limits.ts";
 import { CentreCopy, type Request, type Verdict } from "./copy.ts";
-import { entryProblem, entryRemedy, LargeEntry, partBytes } from "./large-entry.ts";
+import { entryProblem, entryRemedies, LargeEntry, partBytes } from "./large-entry.ts";
 import { type Account, accountNameOf, backlogOf, type Ledger } from "./ledger.ts";
 import {
   type Cursors,
@@ -23,10 +25,10 @@ import {
 } from "./marks.ts";
 import { nameTagOf } from "./names.ts";
 import { Outbox, type OutboxOptions } from "./outbox.ts";
+import { meansGone, siteRefusal } from "./refusals.ts";
 import {
   bytesOf,
   type Entry,
-  failureOf,
   type Look,
   type SiteSteps,
   type Source,
@@ -61,7 +63,7 @@ export type Outcome =
    * key no longer exists.
    */
   | { readonly kind: "again" | "rest" | "gone" }
-  | { readonly kind: "refused"; readonly reason: string }
+  | { readonly kind: "refused"; readonly cause: Cause }
   /** The next entry was too large for this poll. To read it, call `visit` with an `entryBytes` of at least `bytes`. */
   | { readonly kind: "large"; readonly bytes: number }
   | { readonly kind: "send"; readonly batch: Batch }
@@ -105,6 +107,8 @@ export class Track {
   evicted = 0;
   /** True if the key has disappeared from a centre that does not reveal whether it evicts keys. */
   hasVanished = false;
+  /** The ID of the last entry that this process has begun to send in parts. */
+  largeId: string | undefined;
   private readonly terms: StreamTerms | undefined;
   private own: Entry | undefined;
   /** The position after which the next poll expects to read items. */
@@ -202,7 +206,7 @@ export class Track {
     const outcome = yield* this.openBranch(1, openingNote(base, look.added), look.stamps);
     const { refusal } = this.stamps;
     if (refusal !== undefined && look.stamps.length > 0)
-      return { kind: "refused", reason: refusal };
+      return { kind: "refused", cause: siteRefusal(this.source.key, refusal) };
     const origin = hasOrigin ? accountNameOf(look) : undefined;
     if (mayBeRenamed && this.own) this.options.ledger.noteArrival(this.source.key, look, origin);
     return outcome;
@@ -335,7 +339,7 @@ export class Track {
       note,
     };
     const failure = yield* this.stamps.write({ kind: "create", stamps: [own], obsolete });
-    if (failure !== undefined) return refusalOf(failure);
+    if (failure !== undefined) return refusalOf(this.source.key, failure);
     this.own = own;
     this.hasBacklog = true;
     return { kind: "again" };
@@ -345,8 +349,15 @@ export class Track {
     const { source, copy } = this;
     const { epoch } = copy;
     const { page } = look;
-    const problem = source.type === "stream" ? entryProblem(page) : undefined;
-    if (problem !== undefined) return { kind: "refused", reason: `${problem}. ${entryRemedy}` };
+    const [firstId = ""] = page.words;
+    const excess = source.type === "stream" ? entryProblem(page) : undefined;
+    if (excess !== undefined) {
+      const facts = { subject: source.key, excess };
+      return {
+        kind: "refused",
+        cause: cause("entry-too-large", facts, ...entryRemedies(source.key, firstId)),
+      };
+    }
     if (page.largeBytes !== undefined) return { kind: "large", bytes: page.largeBytes };
     const mark = markAt(markAfter(start, look), look, this.hasLate(look));
     const cursor = markText(mark, source.textOf);
@@ -358,7 +369,7 @@ export class Track {
         stamps: [extended],
         obsolete: [],
       });
-      if (failure !== undefined) return refusalOf(failure);
+      if (failure !== undefined) return refusalOf(this.source.key, failure);
       this.own = extended;
     }
     const ofType = this.terms
@@ -374,6 +385,7 @@ export class Track {
       const request = copy.batch("batch", own.branch, state.concat(page.words));
       return { kind: "send", batch: { ...request, ...facts } };
     }
+    this.largeId = firstId;
     const entry = new LargeEntry(page.words, copy);
     const words = [...state, entry.whenComplete];
     this.upload = { entry, finish: () => ({ ...copy.batch("join", own.branch, words), ...facts }) };
@@ -469,7 +481,7 @@ function hasStamp({ stamps }: Look, name: string): boolean {
  * Converts a failed checkpoint write into an outcome. If the key was deleted or replaced, this is not an error, and the
  * key is simply read again.
  */
-function refusalOf(reply: Reply): Outcome {
-  const isRefused = reply.type === "error" && failureOf(reply).kind === "refused";
-  return isRefused ? { kind: "refused", reason: reply.text } : { kind: "again" };
+function refusalOf(key: string, reply: Reply): Outcome {
+  const isRefused = reply.type === "error" && !meansGone(reply.text);
+  return isRefused ? { kind: "refused", cause: siteRefusal(key, reply.text) } : { kind: "again" };
 }

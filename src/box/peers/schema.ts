@@ -9,6 +9,7 @@ import { PORT_MAX } from "../../base/net/ip.ts";
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { printableUnicode } from "../../base/text/printable.ts";
 import { healthLevels } from "../../health/site.ts";
+import { type UplinkStanding, uplinkStates } from "../../health/uplink.ts";
 import { checkedCauses } from "../../health/wire.ts";
 import { sharedTextBytesMax } from "../../keeper/limits.ts";
 import type {
@@ -28,7 +29,6 @@ import type { Member, Seat, Shape, Site } from "../../keeper/site.ts";
 import type { ComparisonReport } from "../../resp/comparison-info.ts";
 import { durableStates } from "../../resp/durable-info.ts";
 import { refusals, type SiteFacts } from "../../resp/site-orders.ts";
-import { type UplinkStanding, uplinkStates } from "../../resp/uplink-info.ts";
 import { boxListLengthMax, boxTextLengthMax } from "./limits.ts";
 
 /**
@@ -214,6 +214,10 @@ const backup = fields<BackupReport>({
 export const standingSchema: z.ZodMiniType<UplinkStanding> = fields<UplinkStanding>({
   state: z.catch(z.enum(uplinkStates), "failing"),
   reason: sentence,
+  causes: z.pipe(
+    z.optional(z.unknown()),
+    z.transform((value) => checkedCauses(value) ?? []),
+  ),
   state_seconds: count,
   lag_seconds: count,
   keys: count,

@@ -3,12 +3,14 @@
  * cluster, and retries are spaced out to save traffic.
  */
 
+import { type Cause, cause } from "../../health/cause.ts";
+import { remedy } from "../../health/remedy.ts";
 import { Backoff } from "../../remote/backoff.ts";
 import { parseClusterSlots } from "../../remote/slot-map.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Connection } from "./connection.ts";
 import type { End } from "./options.ts";
-import { longPauseFactor, type Peer, type PeerEvent } from "./peer.ts";
+import { longPauseFactor, type Peer, type PeerEvent, type PeerStep } from "./peer.ts";
 import { leadsToSite } from "./same-server.ts";
 import { isForbidden, isTemporary, Servers, searchMs } from "./servers.ts";
 import type { SiteServers } from "./site-servers.ts";
@@ -18,6 +20,8 @@ import type { SiteServers } from "./site-servers.ts";
  * URL never comes back.
  */
 const pauseFactorMax = 12;
+
+const addressRemedies = [remedy("announce-centre-ip"), remedy("announce-centre-name")];
 
 export class CentreServers extends Servers {
   /**
@@ -40,17 +44,19 @@ export class CentreServers extends Servers {
     super(options, onNews);
   }
 
-  async checkAddress(peer: Peer): Promise<string | undefined> {
+  async checkAddress(peer: Peer): Promise<Cause | undefined> {
     if (peer === this.seed) return undefined;
     const isOwn = await leadsToSite(peer.address, await this.site.addresses(), this.seed.address);
-    return isOwn ? "this is a node of the site itself" : undefined;
+    return isOwn
+      ? cause("centre-announces-site", { subject: peer.name }, ...addressRemedies)
+      : undefined;
   }
 
   async checkServer(
     peer: Peer,
     connection: Connection,
     isLoggedIn: boolean,
-  ): Promise<string | undefined> {
+  ): Promise<Cause | undefined> {
     if (peer === this.seed || !isLoggedIn) return undefined;
     const reply = await connection.call(["CLUSTER", "SLOTS"]);
     if (reply === undefined || nodeIdsIn(reply).some((id) => this.nodeIds.has(id)))
@@ -58,21 +64,21 @@ export class CentreServers extends Servers {
     // If the user may not run CLUSTER SLOTS, the node IDs cannot be compared. The only evidence of membership is then
     // that this node accepts the same login and applies the same restriction.
     if (isForbidden(reply) && this.slotsRefusal !== undefined) return undefined;
-    if (isForbidden(reply) || isTemporary(reply)) return reply.text;
+    if (isForbidden(reply)) return this.causeOf(peer, reply.text, "login");
+    if (isTemporary(reply)) return this.causeOf(peer, reply.text, "connection");
     // The centre may have been rebuilt with new node IDs. Only the node named in the URL can confirm that, so connect
     // to it.
     void this.seed.open();
-    return "this server does not belong to the centre's cluster";
+    return cause("centre-announces-stranger", { subject: peer.name }, ...addressRemedies);
   }
 
-  adviceFor(peer: Peer, reason: string): string | undefined {
-    if (peer === this.seed) return undefined;
-    const ofAddress =
-      "The centre announces this address; if it is wrong, set cluster-announce-ip there, or cluster-announce-hostname and cluster-preferred-endpoint-type";
-    const isLoginRefused = /WRONGPASS|NOAUTH|NOPERM/.test(reason);
-    return isLoginRefused
-      ? `Create the site's user on every node of the centre. ${ofAddress}`
-      : ofAddress;
+  causeOf(peer: Peer, error: string, step: PeerStep): Cause {
+    const facts = { subject: peer.name, error };
+    // Only an announced address that has never worked is likely to be wrong.
+    if (peer === this.seed || peer.hasOpened)
+      return cause(step === "login" ? "centre-login" : "centre-unreachable", facts);
+    if (step === "connection") return cause("centre-unreachable", facts, ...addressRemedies);
+    return cause("centre-login", facts, remedy("create-centre-user"), ...addressRemedies);
   }
 
   /**

@@ -3,12 +3,15 @@
 import { addressText } from "../../base/net/address.ts";
 import { keyHashSlot } from "../../base/redis/hash-slot.ts";
 import { printableUnicode } from "../../base/text/printable.ts";
+import { cause, causeWithAdvice } from "../../health/cause.ts";
+import { remedy } from "../../health/remedy.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { rightsScript } from "../../uplink/centre.ts";
 import { stateKeyOf } from "../../uplink/names.ts";
+import { withoutScriptPlace } from "../../uplink/refusals.ts";
 import { reportError } from "../shared/report-error.ts";
 import { openEnds } from "./ends.ts";
-import { evictsAnyKey, reasons, withoutScriptPlace } from "./messages.ts";
+import { policyWarnings } from "./findings.ts";
 import type { UplinkOptions } from "./options.ts";
 import type { Peer } from "./peer.ts";
 import type { Servers } from "./servers.ts";
@@ -76,7 +79,12 @@ async function tryKey(
     return `${node}: the user may not run ${denied.items.map(({ text }) => text).join(", ")} for ${keys[0]}`;
   const ofSeries = seriesWarnings[series.text];
   if (ofSeries !== undefined) warnings.add(ofSeries);
-  else if (limits.retentionMs && mayAlter?.text !== "1") warnings.add(reasons.retentionDenied);
-  if (evictsAnyKey(policy.text)) warnings.add(reasons.policy(policy.text));
+  else if (limits.retentionMs && mayAlter?.text !== "1")
+    warnings.add(
+      causeWithAdvice(
+        cause("retention-denied", { subject: `${prefix}*` }, remedy("grant-retention")),
+      ),
+    );
+  for (const each of policyWarnings([policy.text])) warnings.add(causeWithAdvice(each));
   return undefined;
 }

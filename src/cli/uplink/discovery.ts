@@ -4,6 +4,7 @@
  */
 
 import { globMatch } from "../../base/text/glob.ts";
+import { type Cause, cause } from "../../health/cause.ts";
 import { STAGING_PREFIX } from "../../resp/site-orders.ts";
 import { namePart, streamOfStampsKey } from "../../uplink/names.ts";
 import type { Source } from "../../uplink/source.ts";
@@ -41,7 +42,7 @@ export class Discovery {
   /** True once a scan has covered all primaries. */
   hasPassed = false;
   /** The reason why the last scan missed part of the site, or undefined if it was complete. */
-  problem: string | undefined;
+  problem: Cause | undefined;
   /** The patterns that have never matched. */
   readonly unmatched: Set<string>;
   /** Copies of the site's own keys that another uplink has sent back. */
@@ -59,7 +60,8 @@ export class Discovery {
     for (;;) {
       await this.site.refresh();
       this.extraSteps = 0;
-      this.problem = (await this.search()) ?? this.site.slotsRefusal;
+      const error = (await this.search()) ?? this.site.slotsRefusal;
+      this.problem = error === undefined ? undefined : cause("site-unsearchable", { error });
       this.hasPassed ||= this.problem === undefined;
       if (this.problem === undefined) this.options.onSearch();
       await Bun.sleep(Math.max(this.options.intervalMs, this.extraSteps * pauseMsPerStep));
@@ -160,7 +162,7 @@ export async function scanPrimaries(
     for (let cursor = "0"; ; ) {
       const reply = await connection?.call(["SCAN", cursor, ...options]);
       if (reply === undefined) return peer.problem;
-      if (reply.text.includes("unknown type")) return undefined;
+      if (reply.text.startsWith("ERR unknown type")) return undefined;
       const [next, keys] = reply.items;
       if (next === undefined || keys === undefined) return reply.text;
       cursor = next.text;

@@ -2,88 +2,90 @@
  * Collects an uplink's current problems for the reporter. Any entry in `troubles` puts the uplink in the state
  * `failing`, whereas `warnings` can accompany any state.
  */
-import { addressText } from "../../base/net/address.ts";
-import { type Forwarder, keysMax } from "./forwarder.ts";
-import type { Key } from "./key.ts";
-import { evictsAnyKey, isList, reasons } from "./messages.ts";
-import type { UplinkOptions } from "./options.ts";
-import type { Servers } from "./servers.ts";
 
-/** A key is reported as failing after this many consecutive failures. */
-const failuresMin = 2;
-const shownKeyLengthMax = 80;
+import { addressText } from "../../base/net/address.ts";
+import { type Cause, cause } from "../../health/cause.ts";
+import { remedy } from "../../health/remedy.ts";
+import { sharedBy } from "../../health/uplink-text.ts";
+import { type Forwarder, keysMax } from "./forwarder.ts";
+import {
+  dataWarnings,
+  failing,
+  heldBack,
+  type KeyRule,
+  lacksGroups,
+  visibleGroup,
+} from "./key-causes.ts";
+import type { UplinkOptions } from "./options.ts";
 
 export interface Findings {
   /**
    * Problems that put the uplink in the state `failing`, most important first. All failing keys are summarized in one
-   * message.
+   * cause.
    */
-  readonly troubles: readonly string[];
-  readonly warnings: readonly string[];
+  readonly troubles: readonly Cause[];
+  readonly warnings: readonly Cause[];
   readonly failingKeys: number;
 }
 
 export function findingsOf(forwarder: Forwarder, options: UplinkOptions, nowMs: number): Findings {
   const { centre, discovery, verifier } = forwarder;
   const keys = [...forwarder.keys.values()];
-  const about = (reasonOf: (key: Key) => string | false | undefined): string[] => {
-    const found = keys.filter(reasonOf);
-    const [first] = found;
-    return first ? [aboutKeys(first.track.source.key, found.length, `${reasonOf(first)}`)] : [];
+  const about = (rule: KeyRule): Cause[] => {
+    const found = keys.filter((key) => rule(key, nowMs));
+    const first = found[0] && rule(found[0], nowMs);
+    return first ? [sharedBy(found.length, first)] : [];
   };
+  const isOnline = centre.problem === undefined;
+  const unreached: KeyRule = ({ peer }) => (isOnline ? peer?.trouble : undefined);
+  const ofNode = keys.find((key) => unreached(key, nowMs))?.peer?.trouble;
   const unmatched = discovery.hasPassed ? [...discovery.unmatched] : [];
-  const [looped] = discovery.looped;
-  const policy = verifier.policies.find(evictsAnyKey);
   const isSameServer = addressText(options.site.address) === addressText(options.centre.address);
   const troubles = [
-    ...about((key) => troubleOf(key, centre, nowMs)),
-    ...(keys.length > keysMax
-      ? [`more than ${keysMax} keys match the patterns, and further keys are not sent`]
-      : []),
-    ...unmatched.filter(isList).map(reasons.unmatched),
+    ...about(failing),
+    ...(ofNode === undefined ? [] : [ofNode]),
+    ...(keys.length > keysMax ? [cause("too-many-keys", { count: keysMax })] : []),
+    ...unmatched
+      .filter(isList)
+      .map((subject) => cause("no-match", { subject }, remedy("split-patterns"))),
   ];
   const warnings = [
-    ...about(({ track }) => track.isShrinking && reasons.shrinking),
-    ...about(({ track }) => track.copy.unmetLimit === "unread" && reasons.unread),
-    ...about(({ track }) => track.copy.unmetLimit === "denied" && reasons.retentionDenied),
-    ...about(({ track }) => track.hasVanished && reasons.vanished(track.copy)),
-    ...about(({ rival }) => rival && !rival.isLive && nowMs < rival.untilMs && reasons.formerRival),
-    ...about(({ track: { stamps } }) => stamps.refusal && reasons.unsaved(stamps.refusal)),
-    ...about(({ track: { copy } }) => copy.renumberedTo && reasons.renumbered(copy)),
-    ...about(
-      ({ erasures }) =>
-        erasures && erasures.count > 1 && nowMs < erasures.untilMs && erasures.reason,
-    ),
-    ...(policy === undefined ? [] : [reasons.policy(policy)]),
-    ...(verifier.isSweepDelayed ? [reasons.unchecked] : []),
-    ...(isSameServer ? [reasons.sameServer] : []),
-    ...(looped === undefined ? [] : [aboutKeys(looped, discovery.looped.size, reasons.loop)]),
-    ...about(({ track }) => track.outbox?.lacksGroups && reasons.lacksGroups),
-    ...about(({ track: { outbox } }) => outbox?.heldBy && reasons.heldBack(outbox.heldBy)),
-    ...unmatched.filter((pattern) => !isList(pattern)).map(reasons.unmatched),
+    ...dataWarnings.flatMap(about),
+    ...policyWarnings(verifier.policies),
+    ...(verifier.isSweepDelayed ? [cause("keys-unchecked", {}, remedy("recheck-keys"))] : []),
+    ...(isSameServer ? [cause("centre-is-site", {})] : []),
+    ...loopWarnings(discovery.looped),
+    ...about(lacksGroups),
+    ...about(heldBack),
+    ...unmatched
+      .filter((pattern) => !isList(pattern))
+      .map((subject) => cause("no-match", { subject })),
     // Only the first warning is reported to the centre. This warning comes last because it involves no data loss and
     // may persist for years.
-    ...about(({ track }) => track.source.place === "denied" && reasons.visibleGroup),
+    ...about(visibleGroup),
   ];
-  const failingKeys = troubles.length && keys.filter((key) => troubleOf(key, centre, nowMs)).length;
+  const failingKeys =
+    troubles.length && keys.filter((key) => failing(key, nowMs) ?? unreached(key, nowMs)).length;
   return { troubles, warnings, failingKeys };
 }
 
-export function aboutKeys(first: string, count: number, reason: string): string {
-  return `${shownKey(first)}${count > 1 ? `, and ${count - 1} more` : ""}: ${reason}`;
+/** Returns a warning if one of these values of `maxmemory-policy` lets the centre evict any key. */
+export function policyWarnings(policies: readonly string[]): Cause[] {
+  const policy = policies.find((each) => each.startsWith("allkeys"));
+  if (policy === undefined) return [];
+  return [cause("centre-evicts", { policy }, remedy("stop-centre-evictions"))];
 }
 
-export function shownKey(name: string): string {
-  return name.slice(0, shownKeyLengthMax);
+function loopWarnings(looped: ReadonlySet<string>): Cause[] {
+  const [subject] = looped;
+  if (subject === undefined) return [];
+  return [sharedBy(looped.size, cause("forwarding-loop", { subject }, remedy("narrow-patterns")))];
 }
 
-function troubleOf(key: Key, centre: Servers, nowMs: number): string | undefined {
-  const { track, failure, peer, rival } = key;
-  if (failure !== undefined && failure.count >= failuresMin)
-    return `at the ${failure.end}: ${failure.reason}`;
-  if (rival?.isLive && nowMs < rival.untilMs) return `at the centre: ${reasons.rival}`;
-  if (track.evicted > 0) return `at the centre: ${reasons.evicted(track.copy)}`;
-  if (track.outbox?.problem)
-    return `at the site: the outbox does not work: ${track.outbox.problem}`;
-  return centre.problem === undefined ? peer?.trouble : undefined;
+/**
+ * Whether the pattern looks like several patterns separated by spaces. It is still treated as one pattern, because key
+ * names may contain spaces, and splitting `room *` would send every key.
+ */
+function isList(pattern: string): boolean {
+  return /\S\s+\S/.test(pattern);
 }

@@ -6,6 +6,7 @@
 import { unreachable } from "../../base/assert.ts";
 import { addressText } from "../../base/net/address.ts";
 import { keyHashSlot } from "../../base/redis/hash-slot.ts";
+import { type Cause, cause } from "../../health/cause.ts";
 import { TrafficGarbage } from "../../io/process/garbage-collection.ts";
 import { scripts } from "../../uplink/centre.ts";
 import type { Verdict } from "../../uplink/copy.ts";
@@ -17,9 +18,9 @@ import { type Batch, type Outcome, Track } from "../../uplink/track.ts";
 import { Discovery } from "./discovery.ts";
 import { openEnds } from "./ends.ts";
 import { type Key, longestWaitingFirst } from "./key.ts";
+import { keepsVanishing, lacksRoom, outranked } from "./key-causes.ts";
 import { LargeReads } from "./large-reads.ts";
 import { Line } from "./line.ts";
-import { reasons } from "./messages.ts";
 import type { UplinkOptions } from "./options.ts";
 import { Retries } from "./retries.ts";
 import type { Servers } from "./servers.ts";
@@ -52,10 +53,15 @@ const visitGarbageBytes = 16_000;
 const itemGarbageBytes = 2000;
 
 /**
- * The `Failure.cause` for a key that could not be read at the site. Any successful poll of the key clears such a
+ * The `Failure.retryGroup` for a key that could not be read at the site. Any successful poll of the key clears such a
  * failure.
  */
 const unreadable = "unreadable";
+
+const resentNotice =
+  "the centre has lost data that it had confirmed, so the uplink is resending what the site still has";
+const labelsNotice =
+  "some of its label names or values are reserved at the centre, so an underscore was appended to them";
 
 export class Forwarder {
   readonly site: Servers;
@@ -258,10 +264,10 @@ export class Forwarder {
     switch (outcome.kind) {
       case "again":
         if (key.readings < readingsMax) this.due.add(key);
-        else this.failAtSite(key, reasons.restless, true);
+        else this.failAtSite(key, cause("key-restless", { subject: track.source.key }), true);
         break;
       case "rest":
-        if (key.failure?.cause === unreadable) this.due.add(key);
+        if (key.failure?.retryGroup === unreadable) this.due.add(key);
         else if (!couldSend || track.waiting > 0) break;
         this.retries.succeed(key);
         break;
@@ -280,7 +286,7 @@ export class Forwarder {
         )
           this.retries.fail(
             key,
-            { end: "centre", reason: key.erasures.reason, cause: undefined },
+            { end: "centre", cause: key.erasures.cause, retryGroup: undefined },
             0,
           );
         else this.largeReads.enqueue(key, outcome.bytes);
@@ -294,7 +300,7 @@ export class Forwarder {
         this.standBack(key);
         break;
       case "refused":
-        this.failAtSite(key, outcome.reason, couldSend);
+        this.failAtSite(key, outcome.cause, couldSend);
         break;
       case "gone":
         key.isGone = true;
@@ -316,7 +322,7 @@ export class Forwarder {
     const nowMs = performance.now();
     if (key.outranked?.head !== head) key.outranked = { head, sinceMs: nowMs };
     if (nowMs < key.outranked.sinceMs + this.rivalMs) {
-      this.retries.fail(key, { end: "centre", reason: reasons.outranked, cause: "rival" }, 0);
+      this.retries.fail(key, { end: "centre", cause: outranked(key), retryGroup: "rival" }, 0);
       track.doubt();
     } else if (track.copy.isVerified) {
       void this.send(key, track.touch(""));
@@ -354,15 +360,16 @@ export class Forwarder {
 
   private onVerdict(key: Key, verdict: Verdict, wastedBytes: number): void {
     if (verdict.kind === "taken" && verdict.labels?.length)
-      this.onNotice(key, reasons.labels(verdict.labels));
+      this.onNotice(key, `${labelsNotice}: ${verdict.labels.join(" ")}`);
     if (verdict.kind === "rolledBack" || verdict.kind === "erased")
-      this.onNotice(key, reasons.resent);
-    if (verdict.kind === "erased") this.retries.onErased(key, reasons.erased);
-    if (verdict.kind === "partsLost") this.retries.noteErasure(key, reasons.noRoom);
+      this.onNotice(key, resentNotice);
+    if (verdict.kind === "erased") this.retries.onErased(key, keepsVanishing(key));
+    if (verdict.kind === "partsLost") this.retries.noteErasure(key, lacksRoom(key));
     if (verdict.kind !== "refused") return;
     // The first word of an error is its code.
-    const cause = `${key.peer && addressText(key.peer.address)} ${verdict.reason.split(" ")[0]}`;
-    this.retries.fail(key, { end: "centre", reason: verdict.reason, cause }, wastedBytes);
+    const [errorCode] = String(verdict.cause.values.error ?? "").split(" ");
+    const retryGroup = `${key.peer && addressText(key.peer.address)} ${verdict.cause.code} ${errorCode}`;
+    this.retries.fail(key, { end: "centre", cause: verdict.cause, retryGroup }, wastedBytes);
     key.trial ??= "due";
     key.track.slowDown();
   }
@@ -371,11 +378,15 @@ export class Forwarder {
    * Records a failure at the site. `isOfSending` means that it occurred while preparing to send. A later poll that only
    * counts the backlog cannot clear such a failure, but it does clear a plain read failure.
    */
-  private failAtSite(key: Key, reason: string, isOfSending: boolean): void {
+  private failAtSite(key: Key, cause: Cause, isOfSending: boolean): void {
     key.readings = 0;
     this.urgent.delete(key);
     if (key.failure?.end === "centre" && key.failure.isPaused) return;
-    this.retries.fail(key, { end: "site", reason, cause: isOfSending ? undefined : unreadable }, 0);
+    this.retries.fail(
+      key,
+      { end: "site", cause, retryGroup: isOfSending ? undefined : unreadable },
+      0,
+    );
   }
 }
 

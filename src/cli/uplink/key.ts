@@ -2,18 +2,19 @@
  * The scheduling and retry state that the forwarder keeps for each key, in addition to the protocol state in the key's
  * `Track`.
  */
+import type { Cause } from "../../health/cause.ts";
 import type { Track } from "../../uplink/track.ts";
 import type { Connection } from "./connection.ts";
 import type { Peer } from "./peer.ts";
 
 export interface Failure {
   readonly end: "site" | "centre";
-  readonly reason: string;
+  readonly cause: Cause;
   /**
    * Identifies a cause that several keys may share. Such keys take turns to retry. Undefined if the cause is specific
    * to this key.
    */
-  readonly cause: string | undefined;
+  readonly retryGroup: string | undefined;
   /** The number of consecutive failures. A single failure is normal after a slot has moved. */
   readonly count: number;
   readonly pauseMs: number;
@@ -27,7 +28,7 @@ export interface Failure {
  * It is used to delay repeated resending.
  */
 export interface Erasures {
-  readonly reason: string;
+  readonly cause: Cause;
   /** Large entries of at least this size are held back until `resendMs`. Smaller entries need not wait. */
   readonly entryBytes: number;
   /** The number of consecutive times that the centre has lost the data. */

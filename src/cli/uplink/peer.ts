@@ -7,6 +7,7 @@ import { messageOf } from "../../base/attempt.ts";
 import { toByteText } from "../../base/bytes/bytes.ts";
 import { shortReplyLimits } from "../../base/limits.ts";
 import { type Address, addressText } from "../../base/net/address.ts";
+import { type Cause, causeWithAdvice } from "../../health/cause.ts";
 import { Backoff } from "../../remote/backoff.ts";
 import { RespClient } from "../../remote/resp-client.ts";
 import type { TlsOptions } from "../../remote/tls-options.ts";
@@ -42,6 +43,8 @@ export interface PeerOptions {
  */
 export type PeerEvent = "opened" | "recovered" | "lost" | "failed";
 
+export type PeerStep = "connection" | "login";
+
 /**
  * The callbacks from a peer to its owner, the `Servers` of the site or the centre. Each check returns the reason why
  * the server must not be used, or undefined if it may be used.
@@ -49,23 +52,19 @@ export type PeerEvent = "opened" | "recovered" | "lost" | "failed";
 export interface PeerOwner {
   onEvent(peer: Peer, event: PeerEvent): void;
   /** Checks the peer's address before a connection is opened. */
-  checkAddress?(peer: Peer): Promise<string | undefined>;
+  checkAddress?(peer: Peer): Promise<Cause | undefined>;
   /**
    * Checks the server after the login. It also runs if the login was refused, because it may be able to explain why.
    */
-  checkServer?(
-    peer: Peer,
-    connection: Connection,
-    isLoggedIn: boolean,
-  ): Promise<string | undefined>;
-  /** Returns advice to append to the error message of a peer that has never connected successfully. */
-  adviceFor?(peer: Peer, reason: string): string | undefined;
+  checkServer?(peer: Peer, connection: Connection, isLoggedIn: boolean): Promise<Cause | undefined>;
+  /** Returns the cause for an error of the connection, or for one with which the server has refused the login. */
+  causeOf(peer: Peer, error: string, step: PeerStep): Cause;
   /** Returns the factor by which to multiply the peer's maximum pause between connection attempts. */
   pauseFactorOf?(peer: Peer): number;
 }
 
 interface Failure {
-  readonly reason: string;
+  readonly cause: Cause;
   readonly isCostly: boolean;
 }
 
@@ -78,11 +77,9 @@ const restTimeoutsMin = 2;
 const restTimeoutsMax = 30;
 
 export class Peer {
-  /**
-   * The reason why the last connection or connection attempt failed, as a byte string. It is cleared when an attempt
-   * succeeds.
-   */
-  trouble: string | undefined;
+  /** Why the last connection or connection attempt failed. It is cleared when an attempt succeeds. */
+  trouble: Cause | undefined;
+  hasOpened = false;
   /** The current connection. Undefined unless it is open and logged in. */
   connection: Connection | undefined;
   /**
@@ -93,7 +90,6 @@ export class Peer {
   isResting = false;
   private opening: Promise<void> | undefined;
   private reopening: ReturnType<typeof setTimeout> | undefined;
-  private hasOpened = false;
   private hasFailed = false;
   private idleLosses = 0;
   private readonly pause = new Backoff();
@@ -107,9 +103,13 @@ export class Peer {
     this.rest = new Backoff(restTimeoutsMin * options.timeoutMs);
   }
 
-  /** Why there is no connection. */
+  get name(): string {
+    return addressText(this.address);
+  }
+
+  /** Why there is no connection, for a message that quotes it. */
   get problem(): string {
-    return this.trouble ?? "not connected yet";
+    return this.trouble ? causeWithAdvice(this.trouble) : "not connected yet";
   }
 
   get isReached(): boolean {
@@ -127,7 +127,10 @@ export class Peer {
   open(): Promise<void> | undefined {
     if (this.connection === undefined && this.pause.leftMs <= 0 && this.rest.leftMs <= 0) {
       this.opening ??= this.connect()
-        .catch((error: unknown) => ({ reason: toByteText(messageOf(error)), isCostly: false }))
+        .catch((error: unknown) => ({
+          cause: this.causeOf(toByteText(messageOf(error))),
+          isCostly: false,
+        }))
         .then((outcome) => this.afterAttempt(outcome));
     }
     return this.opening;
@@ -156,17 +159,17 @@ export class Peer {
   }
 
   /** Closes the connection to a server that has turned out to be unusable. */
-  drop(reason: string): void {
+  drop(error: string): void {
     if (this.connection === undefined) return;
     if (this.connection.workedMs > longPauseFactor * this.options.pauseMsMax) this.pause.reset();
     this.close();
-    this.fail({ reason, isCostly: true });
+    this.fail({ cause: this.causeOf(error), isCostly: true });
     this.owner.onEvent(this, "failed");
   }
 
   private async connect(): Promise<Connection | Failure> {
     const objection = await this.owner.checkAddress?.(this);
-    if (objection !== undefined) return { reason: objection, isCostly: false };
+    if (objection !== undefined) return { cause: objection, isCostly: false };
     const { timeoutMs, isMetered } = this.options;
     const access = this.options.accessTo(this.address);
     let isAccepted = false;
@@ -182,11 +185,11 @@ export class Peer {
     const loginRefusal = await logIn(connection, access);
     const refusal =
       (await this.owner.checkServer?.(this, connection, loginRefusal === undefined)) ??
-      loginRefusal;
-    const reason = refusal ?? connection.loss?.text;
-    if (reason === undefined) return connection;
+      (loginRefusal === undefined ? undefined : this.causeOf(loginRefusal, "login"));
+    const cause = refusal ?? (connection.loss && this.causeOf(connection.loss.text));
+    if (cause === undefined) return connection;
     connection.close();
-    return { reason, isCostly: refusal !== undefined || (isMetered && isAccepted) };
+    return { cause, isCostly: refusal !== undefined || (isMetered && isAccepted) };
   }
 
   private afterAttempt(outcome: Connection | Failure): void {
@@ -214,7 +217,7 @@ export class Peer {
     this.connection = undefined;
     if (isMetered) this.countIdleLoss(connection);
     if (this.wasSound(connection)) this.pause.reset();
-    this.fail({ reason: connection.loss.text, isCostly: isMetered });
+    this.fail({ cause: this.causeOf(connection.loss.text), isCostly: isMetered });
     if (this.idleLosses >= idleLossesBeforeRest) {
       this.isResting = true;
       this.trouble = undefined;
@@ -253,10 +256,12 @@ export class Peer {
     else this.reopening = setTimeout(() => this.openAfterPause(), leftMs);
   }
 
-  private fail({ reason, isCostly }: Failure): void {
-    const advice = this.hasOpened ? undefined : this.owner.adviceFor?.(this, reason);
-    this.trouble = `${addressText(this.address)}: ${reason.replace(/\.$/, "")}`;
-    if (advice !== undefined) this.trouble += `. ${advice}`;
+  private causeOf(error: string, step: PeerStep = "connection"): Cause {
+    return this.owner.causeOf(this, error.replace(/\.$/, ""), step);
+  }
+
+  private fail({ cause, isCostly }: Failure): void {
+    this.trouble = cause;
     const factor = (isCostly ? longPauseFactor : 1) * (this.owner.pauseFactorOf?.(this) ?? 1);
     this.pause.begin(factor * this.options.pauseMsMax);
   }

@@ -2,25 +2,23 @@
  * Computes the status of an uplink, and reports it to the log, to the centre, and to either the site's nodes or the box
  * that runs the uplink.
  */
+
 import { toByteText } from "../../base/bytes/bytes.ts";
 import { printableUnicode } from "../../base/text/printable.ts";
-import {
-  type UplinkStanding,
-  uplinkReportMs,
-  uplinkText,
-  wordsOfUplink,
-} from "../../resp/uplink-info.ts";
+import { type Cause, cause } from "../../health/cause.ts";
+import { type UplinkStanding, uplinkReportMs, uplinkText } from "../../health/uplink.ts";
+import { explainedBy, explanationText, shownKey, withTexts } from "../../health/uplink-text.ts";
+import { wordsOfUplink } from "../../resp/uplink-info.ts";
 import { writeText } from "../../terminal/visible.ts";
-import { aboutKeys, type Findings, findingsOf, shownKey } from "./findings.ts";
+import { type Findings, findingsOf } from "./findings.ts";
 import type { Forwarder } from "./forwarder.ts";
 import type { Key } from "./key.ts";
-import { withoutScriptPlace } from "./messages.ts";
 import type { UplinkOptions } from "./options.ts";
 import { StatusWriter } from "./status-writer.ts";
 
 /** Data may wait this long for the centre's confirmation before the uplink counts as behind. */
 const graceMs = 10_000;
-const reasonLengthMax = 400;
+const noticeLengthMax = 400;
 /** The maximum number of distinct notices that can be waiting to be logged. */
 const noticesMax = 16;
 /**
@@ -29,7 +27,7 @@ const noticesMax = 16;
  */
 const logPauseMs = 60_000;
 
-type Verdict = Pick<UplinkStanding, "state" | "reason">;
+type Verdict = Pick<UplinkStanding, "state" | "reason" | "causes">;
 
 export class Reporter {
   private state: UplinkStanding["state"] | undefined;
@@ -38,7 +36,7 @@ export class Reporter {
   private sinceMs = performance.now();
   private told: UplinkStanding | undefined;
   private toldMs = performance.now();
-  private logged = { trouble: "", atMs: -Infinity, lost: 0, lostAtMs: -Infinity };
+  private logged = { state: "", reason: "", atMs: -Infinity, lost: 0, lostAtMs: -Infinity };
   /**
    * The notices waiting to be logged. Maps each message to the first key that it concerned and the number of
    * occurrences.
@@ -87,7 +85,8 @@ export class Reporter {
     const standing = this.standing(verdict, findings, nowMs);
     void this.status.update(standing, nowMs);
     this.log(standing, before, nowMs);
-    this.logNotices(findings.warnings.map(shortened), standing.reason, nowMs);
+    const warnings = findings.warnings.map((each) => explanationText(explainedBy([decoded(each)])));
+    this.logNotices(warnings, explanationText(standing), nowMs);
     if (verdict.state === before && !isDue && !this.isNews(standing)) return;
     this.toldMs = nowMs;
     void this.tell(standing);
@@ -95,7 +94,7 @@ export class Reporter {
 
   tellEnd(): Promise<unknown> {
     this.sinceMs = performance.now();
-    const verdict: Verdict = { state: "stopped", reason: "it was stopped" };
+    const verdict = verdictOf("stopped", cause("uplink-stopped", {}));
     const standing = this.standing(verdict, this.findingsAt(this.sinceMs), this.sinceMs);
     this.hasEnded = true;
     return Promise.all([this.tell(standing), this.status.end(standing, this.sinceMs)]);
@@ -133,15 +132,11 @@ export class Reporter {
 
   private verdict({ troubles, warnings }: Findings, nowMs: number): Verdict {
     const { centre, site, discovery, keys, verifier } = this.forwarder;
-    const siteProblem = site.problem ?? discovery.problem;
-    const ofSite = siteProblem && `the site cannot be read: ${siteProblem}`;
+    const ofSite = site.problem ?? discovery.problem;
     if (centre.problem !== undefined || !centre.isReached)
-      return troubled(
-        "offline",
-        [centre.problem ?? "no reply yet", ofSite].filter(Boolean).join("; "),
-      );
-    if (ofSite) return troubled("failing", ofSite);
-    if (troubles[0] !== undefined) return troubled("failing", troubles[0]);
+      return verdictOf("offline", centre.problem ?? cause("centre-silent", {}), ofSite);
+    if (ofSite) return verdictOf("failing", ofSite);
+    if (troubles[0] !== undefined) return verdictOf("failing", troubles[0]);
     const lateMs = nowMs - graceMs;
     const isBehind = ({ track, behindMs = nowMs }: Key): boolean =>
       behindMs < lateMs ||
@@ -150,7 +145,7 @@ export class Reporter {
       !discovery.hasPassed || keys.values().some((key) => isBehind(key) || verifier.isInDoubt(key))
         ? "behind"
         : "current";
-    return troubled(state, warnings[0] ?? "");
+    return verdictOf(state, warnings[0]);
   }
 
   private standing(verdict: Verdict, findings: Findings, nowMs: number): UplinkStanding {
@@ -183,7 +178,9 @@ export class Reporter {
     if (nowMs < this.noticedMs + logPauseMs) return;
     const lines = warnings.filter((each) => each !== reason && !this.loggedWarnings.includes(each));
     for (const [text, { key, count }] of this.notices)
-      lines.push(shortened(aboutKeys(key, count, text)));
+      lines.push(
+        printableUnicode(`${shownKey(key, count - 1)}: ${text}`.slice(0, noticeLengthMax)),
+      );
     for (const line of lines) writeText(2, `Warning: ${line}.\n`);
     if (lines.length > 0) this.noticedMs = nowMs;
     this.loggedWarnings = warnings;
@@ -195,13 +192,13 @@ export class Reporter {
     const { logged } = this;
     // Every burst of data briefly puts the uplink in the state `behind`, so a change from `current` to `behind` is not
     // logged.
-    const isBurst = state === "behind" && logged.trouble.startsWith("current");
-    const trouble = (isBurst ? "current" : state) + reason;
-    const isNew =
-      trouble !== logged.trouble && (state !== before || nowMs > logged.atMs + logPauseMs);
+    const isBurst = state === "behind" && logged.state === "current";
+    const lasting = isBurst ? "current" : state;
+    const hasChanged = lasting !== logged.state || reason !== logged.reason;
+    const isNew = hasChanged && (state !== before || nowMs > logged.atMs + logPauseMs);
     if (isNew) {
-      Object.assign(logged, { trouble, atMs: nowMs });
-      writeText(2, `The uplink is ${uplinkText(standing).replace(/^(\w+) for 0 s/, "$1")}.\n`);
+      Object.assign(logged, { state: lasting, reason, atMs: nowMs });
+      writeText(2, `The uplink is ${uplinkText(standing, standing.state_seconds > 0)}.\n`);
     }
     if (lost > logged.lost && nowMs > logged.lostAtMs + logPauseMs) {
       Object.assign(logged, { lost, lostAtMs: nowMs });
@@ -214,10 +211,11 @@ export class Reporter {
   }
 }
 
-function troubled(state: Verdict["state"], reason: string): Verdict {
-  return { state, reason: shortened(reason) };
+/** Inside the uplink, names and errors have one character per byte. The commands of remedies are ASCII. */
+function decoded(found: Cause): Cause {
+  return withTexts(found, printableUnicode);
 }
 
-function shortened(reason: string): string {
-  return printableUnicode(withoutScriptPlace(reason).slice(0, reasonLengthMax));
+function verdictOf(state: Verdict["state"], ...causes: (Cause | undefined)[]): Verdict {
+  return { state, ...explainedBy(causes.filter((each) => each !== undefined).map(decoded)) };
 }

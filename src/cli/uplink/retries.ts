@@ -2,8 +2,10 @@
  * Decides when the forwarder retries a key that has failed, so that a persistent failure causes little traffic on a
  * metered link.
  */
+
 import { backOff } from "../../base/backoff.ts";
 import { dayMs } from "../../base/text/duration.ts";
+import type { Cause } from "../../health/cause.ts";
 import type { Erasures, Failure, Key } from "./key.ts";
 
 /**
@@ -31,7 +33,7 @@ export class Retries {
 
   constructor(private readonly roundMs: number) {}
 
-  fail(key: Key, why: Pick<Failure, "end" | "reason" | "cause">, wastedBytes: number): void {
+  fail(key: Key, why: Pick<Failure, "end" | "cause" | "retryGroup">, wastedBytes: number): void {
     const count = (key.failure?.count ?? 0) + 1;
     const pauseMsMax = Math.max(pauseRoundsMax * this.roundMs, wastedBytes * pauseMsPerByte);
     const pauseMs = backOff(this.roundMs, pauseMsMax, count - 1);
@@ -42,9 +44,9 @@ export class Retries {
    * Called when the centre has lost both the key and its state hash. The key is resent at once the first time, and
    * after a growing pause on later occasions.
    */
-  onErased(key: Key, reason: string): void {
-    const { count, resendMs } = this.noteErasure(key, reason);
-    const why = { end: "centre", reason, cause: undefined } as const;
+  onErased(key: Key, cause: Cause): void {
+    const { count, resendMs } = this.noteErasure(key, cause);
+    const why = { end: "centre", cause, retryGroup: undefined } as const;
     if (count > 1) this.pause(key, why, count, resendMs - performance.now());
   }
 
@@ -52,13 +54,13 @@ export class Retries {
    * Records that the centre has lost the key's data, and sets the earliest time at which its large entries may be sent
    * again.
    */
-  noteErasure(key: Key, reason: string): Erasures {
+  noteErasure(key: Key, cause: Cause): Erasures {
     const nowMs = performance.now();
     const count = key.erasures && nowMs < key.erasures.untilMs ? key.erasures.count + 1 : 1;
     const pauseMs = Math.min(pauseRoundsMax * this.roundMs * resendFactor ** (count - 2), dayMs);
     const resendMs = count > 1 ? nowMs + pauseMs : nowMs;
     key.erasures = {
-      reason,
+      cause,
       entryBytes: (key.largeBytes ?? 0) / 2,
       count,
       resendMs,
@@ -68,14 +70,14 @@ export class Retries {
   }
 
   succeed(key: Key): void {
-    if (key.failure?.cause !== undefined) this.mended.add(key.failure.cause);
+    if (key.failure?.retryGroup !== undefined) this.mended.add(key.failure.retryGroup);
     key.failure = undefined;
   }
 
   /** Unpauses the keys that may retry now, and returns them. */
   release(keys: Iterable<Key>, nowMs: number): Key[] {
     const { turns, mended } = this;
-    for (const [cause, atMs] of turns) if (atMs <= nowMs) turns.delete(cause);
+    for (const [retryGroup, atMs] of turns) if (atMs <= nowMs) turns.delete(retryGroup);
     const paused = [...keys].filter(({ failure }) => failure?.isPaused);
     const released = paused
       .sort((one, other) => one.failure!.untilMs - other.failure!.untilMs)
@@ -85,18 +87,18 @@ export class Retries {
     return released;
   }
 
-  private takeTurn({ cause, count, untilMs, pauseMs }: Failure, nowMs: number): boolean {
-    if (cause !== undefined && this.mended.has(cause)) return true;
+  private takeTurn({ retryGroup, count, untilMs, pauseMs }: Failure, nowMs: number): boolean {
+    if (retryGroup !== undefined && this.mended.has(retryGroup)) return true;
     if (nowMs < untilMs) return false;
-    if (cause === undefined || count < ownRetries) return true;
-    if (this.turns.has(cause)) return false;
-    this.turns.set(cause, nowMs + Math.max(pauseMs, pauseRoundsMax * this.roundMs));
+    if (retryGroup === undefined || count < ownRetries) return true;
+    if (this.turns.has(retryGroup)) return false;
+    this.turns.set(retryGroup, nowMs + Math.max(pauseMs, pauseRoundsMax * this.roundMs));
     return true;
   }
 
   private pause(
     key: Key,
-    why: Pick<Failure, "end" | "reason" | "cause">,
+    why: Pick<Failure, "end" | "cause" | "retryGroup">,
     count: number,
     pauseMs: number,
   ): void {

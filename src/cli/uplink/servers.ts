@@ -6,6 +6,7 @@
 
 import { type Address, addressText } from "../../base/net/address.ts";
 import { keyHashSlot } from "../../base/redis/hash-slot.ts";
+import { type Cause, causeWithAdvice } from "../../health/cause.ts";
 import { poll } from "../../remote/poll.ts";
 import {
   completeAddress,
@@ -16,7 +17,7 @@ import {
 import type { Reply } from "../../resp/reply.ts";
 import type { Command } from "../../uplink/source.ts";
 import type { End } from "./options.ts";
-import { Peer, type PeerEvent, type PeerOwner } from "./peer.ts";
+import { Peer, type PeerEvent, type PeerOwner, type PeerStep } from "./peer.ts";
 
 const peersMax = 2000;
 /** While no node answers, the next known node is tried after this delay. */
@@ -56,7 +57,7 @@ export abstract class Servers implements PeerOwner {
    * The reason why no primary is usable. Undefined if one is usable, or if the first connection attempts are still in
    * progress.
    */
-  get problem(): string | undefined {
+  get problem(): Cause | undefined {
     const { usable } = this;
     if (usable.some((peer) => peer.isReached || (peer.isOpening && !peer.trouble)))
       return undefined;
@@ -119,7 +120,7 @@ export abstract class Servers implements PeerOwner {
       hasSlots = true;
     });
     await poll(async () => this.problem !== undefined || hasSlots, Infinity, pollEveryMs);
-    return this.problem;
+    return this.problem && causeWithAdvice(this.problem);
   }
 
   /** Sends a request to the node of a key, and follows one redirection. `reach` must have succeeded. */
@@ -145,6 +146,8 @@ export abstract class Servers implements PeerOwner {
     this.isClosed = true;
     for (const peer of this.peers) this.forget(peer);
   }
+
+  abstract causeOf(peer: Peer, error: string, step: PeerStep): Cause;
 
   onEvent(peer: Peer, event: PeerEvent): void {
     // The node may have left the cluster while we were connecting.

@@ -2,11 +2,14 @@
  * Manages the uplink's connections to the site. If the site is a primary with replicas, as under Sentinel, the uplink
  * follows the primary across failovers.
  */
-import { type Address, addressText } from "../../base/net/address.ts";
+
+import type { Address } from "../../base/net/address.ts";
+import { type Cause, cause } from "../../health/cause.ts";
+import { remedy } from "../../health/remedy.ts";
 import { poll } from "../../remote/poll.ts";
 import type { Connection } from "./connection.ts";
 import type { End } from "./options.ts";
-import type { Peer, PeerEvent } from "./peer.ts";
+import type { Peer, PeerEvent, PeerStep } from "./peer.ts";
 import { askHello, askRole, type Role } from "./role.ts";
 import { asSeenFromHere } from "./same-server.ts";
 import { isForbidden, isTemporary, Servers, searchMs } from "./servers.ts";
@@ -27,17 +30,14 @@ export class SiteServers extends Servers {
    * each refusal as a security event.
    */
   private readonly refusing = new WeakSet<Connection>();
-  /**
-   * An error message that is set while the server is a replica and our user lacks the permission to ask for its
-   * primary.
-   */
-  private missingRight: string | undefined;
+  /** Set while the server is a replica and our user lacks the permission to ask for its primary. */
+  private missingRight: Cause | undefined;
 
   constructor(options: End) {
     super(options, () => undefined);
   }
 
-  override get problem(): string | undefined {
+  override get problem(): Cause | undefined {
     return this.missingRight ?? super.problem;
   }
 
@@ -49,9 +49,16 @@ export class SiteServers extends Servers {
     return this.peers.map(({ address }) => address);
   }
 
-  async checkServer(_peer: Peer, connection: Connection): Promise<string | undefined> {
+  async checkServer(peer: Peer, connection: Connection): Promise<Cause | undefined> {
     if ((await askHello(connection, "mode")) !== "sentinel") return undefined;
-    return "this is a sentinel; give the address of the primary or of one of its replicas instead";
+    return cause("source-is-sentinel", { subject: peer.name }, remedy("name-data-node"));
+  }
+
+  causeOf(peer: Peer, error: string, step: PeerStep): Cause {
+    return cause(step === "login" ? "site-login" : "site-unreadable", {
+      subject: peer.name,
+      error,
+    });
   }
 
   override onEvent(peer: Peer, event: PeerEvent): void {
@@ -62,7 +69,7 @@ export class SiteServers extends Servers {
 
   protected override leaveReplica(peer: Peer, error: string): void {
     if (peer.connection !== undefined && this.refusing.has(peer.connection))
-      this.missingRight = `${addressText(peer.address)} is a replica; to find its primary, the site's user needs the right +role`;
+      this.missingRight = cause("source-is-replica", { subject: peer.name }, remedy("grant-role"));
     super.leaveReplica(peer, error);
   }
 

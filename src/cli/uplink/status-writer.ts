@@ -2,20 +2,20 @@
  * Keeps the uplink's status record at the centre up to date. Forwarding never waits for this record, and a failure to
  * write it only causes a warning.
  */
+
 import { keyHashSlot } from "../../base/redis/hash-slot.ts";
-import { uplinkReasonCode } from "../../deployment/sites/reasons.ts";
 import type { SiteReport } from "../../deployment/sites/record.ts";
 import { isBehind } from "../../deployment/sites/row.ts";
+import { type Cause, cause } from "../../health/cause.ts";
+import { isSending, recordedCode, type UplinkStanding } from "../../health/uplink.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { isSending, type UplinkStanding } from "../../resp/uplink-info.ts";
+import { withoutScriptPlace } from "../../uplink/refusals.ts";
 import { type StatusWrite, statusKeyOf, statusScript, statusWords } from "../../uplink/status.ts";
 import type { Forwarder } from "./forwarder.ts";
 import { HealthWatch, judgeOwnSite } from "./health-watch.ts";
 import type { UplinkOptions } from "./options.ts";
 import type { Peer } from "./peer.ts";
 import { StatusSchedule } from "./status-schedule.ts";
-
-const warningStart = "the centre refuses the status record, so its list of sites is out of date";
 
 export class StatusWriter {
   private readonly name = crypto.randomUUID().slice(0, 8);
@@ -41,8 +41,8 @@ export class StatusWriter {
       new HealthWatch(() => judgeOwnSite(forwarder.site, healthAccess), centre.timeoutMs);
   }
 
-  get warnings(): string[] {
-    return this.schedule.isRefused ? [`${warningStart}: ${this.refusal}`] : [];
+  get warnings(): Cause[] {
+    return this.schedule.isRefused ? [cause("record-refused", { error: this.refusal })] : [];
   }
 
   /** Writes the status record if it is due. Must be called regularly. */
@@ -65,7 +65,7 @@ export class StatusWriter {
     if (reply === undefined) return;
     if (reply.type !== "error") return schedule.noteWritten(summary, report.periodMs, nowMs);
     this.forwarder.centre.note(peer, reply);
-    this.refusal = reply.text;
+    this.refusal = withoutScriptPlace(reply.text);
     schedule.noteRefusal(nowMs);
   }
 
@@ -87,8 +87,7 @@ export class StatusWriter {
     return {
       periodMs: this.schedule.periodAt(nowMs),
       state: standing.state,
-      // Omit the warning that the centre refuses status records: if this record arrives, the warning is no longer true.
-      reason: standing.reason.startsWith(warningStart) ? "" : uplinkReasonCode(standing),
+      reason: recordedCode(standing),
       waiting: standing.waiting,
       lagSeconds: standing.lag_seconds,
       health: this.health?.at(nowMs),

@@ -3,8 +3,8 @@
  * is in `src/uplink/`.
  */
 import { messageOf } from "../../base/attempt.ts";
+import { unstartedUplink, uplinkReportMs } from "../../health/uplink.ts";
 import { compileHostCode } from "../../io/process/compiler-policy.ts";
-import { unstartedUplink, uplinkReportMs } from "../../resp/uplink-info.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { withAskedPassword } from "../shared/login-options.ts";
 import { helpText } from "../shared/option-help.ts";

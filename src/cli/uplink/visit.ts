@@ -3,6 +3,7 @@
  * poll of a key) run on the same connection.
  */
 
+import { cause } from "../../health/cause.ts";
 import type { SiteSteps } from "../../uplink/source.ts";
 import type { Outcome, Visit } from "../../uplink/track.ts";
 import type { Connection } from "./connection.ts";
@@ -13,7 +14,13 @@ import type { Servers } from "./servers.ts";
 export async function performVisit(key: Key, site: Servers, visit: Visit): Promise<Outcome> {
   const peer = site.peerFor(key.siteSlot);
   const connection = peer?.connection;
-  const broken = (): Outcome => ({ kind: "refused", reason: peer?.problem ?? "no node answers" });
+  const broken = (): Outcome => {
+    const error = peer?.problem ?? "no node answers";
+    return {
+      kind: "refused",
+      cause: cause("key-unreadable", { subject: key.track.source.key, error }),
+    };
+  };
   if (peer === undefined || connection === undefined) return broken();
   if (connection !== key.siteConnection) key.track.onNewSiteConnection();
   key.siteConnection = connection;

@@ -7,7 +7,7 @@
 import { attempt } from "../../base/attempt.ts";
 import { dayMs } from "../../base/text/duration.ts";
 import { type Health, healthLevels } from "../../health/site.ts";
-import { type UplinkStanding, uplinkStates } from "../../resp/uplink-info.ts";
+import { type UplinkStanding, uplinkStates } from "../../health/uplink.ts";
 
 /** The fields of the hash that a reader needs. `src/uplink/status.ts` explains them. */
 export const recordFields = [

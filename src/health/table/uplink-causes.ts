@@ -1,8 +1,157 @@
-/** The causes that an uplink finds. */
+/**
+ * The causes that an uplink finds. Centres of release 0.4.0 know only the codes of the rows without a group, so a new row
+ * needs one.
+ */
 import type { ReportedRow } from "./row.ts";
+import { uplinkKeyCauses } from "./uplink-key-causes.ts";
 import type { uplinkRemedies } from "./uplink-remedies.ts";
 
-export const uplinkCauses = {} as const satisfies Record<
-  string,
-  ReportedRow<keyof typeof uplinkRemedies>
->;
+export const uplinkCauses = {
+  ...uplinkKeyCauses,
+  "centre-unreachable": {
+    summary: "a node of the centre cannot be reached",
+    text: "{subject}: {error}",
+    remedies: ["announce-centre-ip", "announce-centre-name"],
+    group: "other",
+  },
+  "centre-silent": {
+    summary: "the centre has not replied yet",
+    text: "no reply yet",
+    remedies: [],
+    group: "other",
+  },
+  "centre-login": {
+    summary: "a node of the centre refuses the site's login",
+    text: "{subject}: {error}",
+    remedies: ["create-centre-user", "announce-centre-ip", "announce-centre-name"],
+    group: "other",
+  },
+  "centre-announces-site": {
+    summary: "the centre announces an address that leads to the site",
+    text: "{subject}: this is a node of the site itself",
+    remedies: ["announce-centre-ip", "announce-centre-name"],
+    group: "other",
+  },
+  "centre-announces-stranger": {
+    summary: "the centre announces an address that leads to another server",
+    text: "{subject}: this server does not belong to the centre's cluster",
+    remedies: ["announce-centre-ip", "announce-centre-name"],
+    group: "other",
+  },
+  "site-unreadable": {
+    summary: "the uplink cannot read the site",
+    text: "{subject}: {error}",
+    remedies: [],
+  },
+  "site-login": {
+    summary: "the site refuses the uplink's login",
+    text: "{subject}: {error}",
+    remedies: [],
+    group: "site-unreadable",
+  },
+  "site-unsearchable": {
+    summary: "the uplink cannot list the site's keys",
+    text: "{error}",
+    remedies: [],
+    group: "site-unreadable",
+  },
+  "source-is-sentinel": {
+    summary: "the uplink was given the address of a Sentinel",
+    text: "{subject}: this is a sentinel",
+    remedies: ["name-data-node"],
+    group: "site-unreadable",
+  },
+  "source-is-replica": {
+    summary: "the uplink reads a replica, and may not ask for its primary",
+    text: "{subject} is a replica",
+    remedies: ["grant-role"],
+    group: "site-unreadable",
+  },
+  "uplink-stopped": {
+    summary: "the uplink was stopped",
+    text: "it was stopped",
+    remedies: [],
+    group: "other",
+  },
+  "uplink-silent": {
+    summary: "the uplink has stopped reporting",
+    text: "the uplink has stopped reporting",
+    remedies: [],
+    group: "other",
+  },
+  "uplink-hung": {
+    summary: "a box has ended its uplink, which had stopped reporting",
+    text: "its process has stopped reporting",
+    remedies: [],
+    group: "other",
+  },
+  "uplink-unstarted": {
+    summary: "a box cannot start the uplink's process",
+    text: "its process cannot start: {error}",
+    remedies: [],
+    group: "other",
+  },
+  "uplink-misconfigured": {
+    summary: "the uplink cannot work with its settings or files",
+    text: "{error}",
+    remedies: [],
+    group: "other",
+  },
+  "uplink-killed": {
+    summary: "the uplink's process was killed",
+    text: "its process was killed; the machine may be out of memory",
+    remedies: [],
+    group: "other",
+  },
+  "uplink-exited": {
+    summary: "the uplink's process has exited",
+    text: "its process exited with code {code}",
+    remedies: [],
+    group: "other",
+  },
+  "uplink-outdated": {
+    summary: "a box with release 0.3 runs the uplink",
+    text: "{subject} runs the uplink with release 0.3, which sends no status record, and ignores the outbox and the limits at the centre",
+    remedies: ["upgrade-uplink-box", "repair-centre-test"],
+    group: "other",
+  },
+  "centre-evicts": {
+    summary: "the centre evicts or loses keys",
+    text: "the centre has maxmemory-policy {policy}, and evicts the site's data when it is full",
+    remedies: ["stop-centre-evictions"],
+  },
+  "keys-unchecked": {
+    summary: "idle keys may be missing at a centre that keeps losing keys",
+    text: "the centre keeps losing keys, and idle keys that have not been checked recently may be missing too",
+    remedies: ["recheck-keys"],
+    group: "centre-evicts",
+  },
+  "centre-is-site": {
+    summary: "the centre has the address of the site",
+    text: "the centre's URL points to the site itself, so the copies do not leave the site",
+    remedies: [],
+    group: "other",
+  },
+  "record-refused": {
+    summary: "the centre refuses the status record",
+    text: "the centre refuses the status record, so its list of sites is out of date: {error}",
+    remedies: [],
+    group: "other",
+  },
+  "too-many-keys": {
+    summary: "too many keys match the uplink's patterns",
+    text: "more than {count} keys match the patterns, and further keys are not sent",
+    remedies: [],
+    group: "other",
+  },
+  "no-match": {
+    summary: "a pattern matches no key",
+    text: "no stream or time series matches '{subject}'",
+    remedies: ["split-patterns"],
+  },
+  other: {
+    summary: "see the uplink's log at the site",
+    text: "the uplink runs another release, and has given no known cause",
+    remedies: [],
+  },
+} as const satisfies Record<string, ReportedRow<keyof typeof uplinkRemedies>>;

@@ -1,3 +1,54 @@
 /** The templates of the remedies for the causes in `uplink-causes.ts`. Each is a clause without a full stop. */
 
-export const uplinkRemedies = {} as const;
+export const uplinkRemedies = {
+  "create-centre-user": "create the site's user on every node of the centre",
+  "announce-centre-ip":
+    "if the centre announces this address by mistake, set `cluster-announce-ip` there",
+  "announce-centre-name":
+    "set `cluster-announce-hostname` and `cluster-preferred-endpoint-type hostname` there",
+  "name-data-node": "give the address of the primary or of one of its replicas instead",
+
+  "grant-role": "to find its primary, the site's user needs the right `+role`",
+  "grant-xtrim": "the site's user needs the right `+xtrim`",
+  "grant-checkpoints":
+    "to let the uplink store its progress in a hash instead, give the site's user `~atoll-uplink:* +hgetall +hset +hdel +touch` and restart the uplink",
+  "grant-centre-info": "give the user there `+info` so that the uplink can tell which",
+  "grant-retention": "give the user there `+ts.info +ts.alter +ts.range`",
+
+  "skip-entry":
+    "skip the entry with `atoll uplink skip --only={key} --id={id}` (outside a box, add the uplink's arguments)",
+  "delete-entry": "delete it for good with `XDEL {key} {id}` at the site",
+  "enlarge-centre":
+    "raise `maxmemory` at the centre if its machine has room, and restart the uplink",
+
+  "stop-centre-evictions": "set `maxmemory-policy noeviction` at the centre",
+  "resend-evicted":
+    "set `maxmemory-policy noeviction` at the centre, and run `MULTI`, `RENAMENX {key} {spare}`, `DEL {hash}` and `EXEC` there to get what the site still has",
+  "resend-renumbered":
+    "if a clock was wrong, run `MULTI`, `RENAMENX {key} {spare}`, `DEL {hash}` and `EXEC` there to get what the site still has",
+  "accept-centre-loss": "accept the loss with `HSET {hash} accepted 1` there",
+  "examine-centre":
+    "check whether the centre evicts keys, is flushed, or restarts without its data",
+  "recheck-keys": "restart the uplink to check them now",
+
+  "own-prefix": "give each site its own `--prefix` (`uplink-prefix` on a box)",
+  "narrow-patterns": "leave the keys of other sites out of `--keys` (`uplink-keys` on a box)",
+  "split-patterns": "for several patterns, give `--keys` once for each",
+  "correct-maxlen": "if the limit is wrong, correct `--centre-maxlen` (`uplink-maxlen` on a box)",
+  "correct-retention":
+    "if the limit is wrong, correct `--centre-retention` (`uplink-retention` on a box)",
+
+  "start-workers": "start the workers",
+  "give-up-pending":
+    "give up the abandoned entries that `XPENDING {key} GROUP - + 100` lists with `XACK {key} GROUP ID` there",
+  "delete-centre-group": "delete an unused group with `XGROUP DESTROY {key} GROUP` there",
+  "keep-entries": "ignore this warning if the stream's entries are meant to stay at the site",
+  "remove-former-uplink":
+    "if that prefix is no longer used, run `atoll uplink remove --prefix={prefix}` with that uplink's other arguments",
+  "delete-former-outbox":
+    "give up its unsent entries of this stream with `XGROUP DESTROY {key} {group}` at the site",
+
+  "upgrade-uplink-box": "upgrade that box",
+  "repair-centre-test":
+    "before you upgrade that box, repair this box's test of the centre: {error}",
+} as const;

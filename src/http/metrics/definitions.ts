@@ -3,9 +3,9 @@
  * descriptions from here. The metrics of a centre are defined in `sites-metrics.ts`, which is loaded only on demand.
  */
 import { backupStates, healthLevels, keeperStates } from "../../health/site.ts";
+import { uplinkStates } from "../../health/uplink.ts";
 import { diskUses } from "../../node/stats/disk-writes.ts";
 import { durableStates } from "../../resp/durable-info.ts";
-import { uplinkStates } from "../../resp/uplink-info.ts";
 import { type AddDefinedSample, counter, type Exposition, gauge } from "./exposition.ts";
 
 export const reasonLengthMax = 200;
@@ -59,6 +59,10 @@ export const ownMetrics = {
   atoll_uplink_failure: gauge(
     `1 while the uplink is offline, failing or stopped. The reason is cut to ${reasonLengthMax} bytes, and has N in place of long numbers.`,
     "reason",
+  ),
+  atoll_uplink_cause: gauge(
+    "1 for the cause of the uplink's failure or, without a failure, of its first warning.",
+    "cause",
   ),
   atoll_uplink_lag_seconds: gauge("How long the centre has been missing data that the site has."),
   atoll_uplink_waiting: gauge("Stream entries and samples that have not reached the centre yet."),

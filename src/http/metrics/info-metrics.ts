@@ -3,6 +3,8 @@
 import { toByteText } from "../../base/bytes/bytes.ts";
 import { printable } from "../../base/text/printable.ts";
 import { backupStates, healthLevels, keeperStates } from "../../health/site.ts";
+import { isSending, uplinkFigures, uplinkStates } from "../../health/uplink.ts";
+import { codesOf, steadyReason } from "../../health/uplink-text.ts";
 import { decodeCauses } from "../../health/wire.ts";
 import { linesOf } from "../../node/info/fields.ts";
 import { sections } from "../../node/info/sections.ts";
@@ -10,7 +12,7 @@ import type { Node } from "../../node/node.ts";
 import { durableStates } from "../../resp/durable-info.ts";
 import { infoPairs, infoParts } from "../../resp/info-fields.ts";
 import { readBackup, unescaped } from "../../resp/keeper-info.ts";
-import { isSending, readUplink, uplinkFigures, uplinkStates } from "../../resp/uplink-info.ts";
+import { readUplinkFields } from "../../resp/uplink-info.ts";
 import { isOwnMetric, type OwnMetricName, ownMetric, reasonLengthMax } from "./definitions.ts";
 import { counterNames, gaugeNames } from "./exporter-names.ts";
 import { type Exposition, labelsOf } from "./exposition.ts";
@@ -156,14 +158,12 @@ function addBackup(output: Exposition, fields: Fields): void {
 }
 
 function addUplink(output: Exposition, fields: Fields): void {
-  const uplink = readUplink((name) => unescaped(fields.get(`uplink_${name}`)));
+  const uplink = readUplinkFields((name) => fields.get(name));
   if (uplink === undefined) return;
   addState(output, "atoll_uplink_state", uplinkStates, uplink.state);
   for (const figure of uplinkFigures) addFigure(output, `uplink_${figure}`, uplink[figure]);
-  // Times and IDs of entries are removed, because each one would create a new series.
-  const reason = printable(
-    uplink.reason.replace(/\d{6,}(?:-\d+)?/g, "N").slice(0, reasonLengthMax),
-  );
+  for (const code of codesOf(uplink)) ownMetric(output, "atoll_uplink_cause")(1, code);
+  const reason = printable(steadyReason(uplink).slice(0, reasonLengthMax));
   if (reason !== "" && !isSending(uplink)) ownMetric(output, "atoll_uplink_failure")(1, reason);
 }
 

@@ -4,7 +4,8 @@
  */
 import { keeperTextBytesMax } from "../../base/limits.ts";
 import { error, ok } from "../../base/redis/reply.ts";
-import { readUplink, uplinkStates } from "../../resp/uplink-info.ts";
+import { uplinkStates } from "../../health/uplink.ts";
+import { readUplink } from "../../resp/uplink-info.ts";
 import { container, type Handler, syntaxError } from "./host-call.ts";
 
 const uplinksMax = 8;
@@ -13,8 +14,10 @@ export const uplinkHandler: Handler = container({
   report: (call) => {
     if (call.count % 2 !== 0) return syntaxError;
     const textOf = (name: string): string | undefined => {
+      // Causes that are cut short could not be decoded. Their decoder has a limit of its own.
+      const bytesMax = name === "causes" ? Infinity : keeperTextBytesMax;
       for (let at = 2; at < call.count; at += 2)
-        if (call.word(at) === name) return call.text(at + 1).slice(0, keeperTextBytesMax);
+        if (call.word(at) === name) return call.text(at + 1).slice(0, bytesMax);
       return undefined;
     };
     const standing = readUplink(textOf);

@@ -1,5 +1,5 @@
 /** Sets up the recording of a node's metrics and events, which the HISTORY command returns to the dashboard. */
-import type { UplinkStanding } from "../../resp/uplink-info.ts";
+import type { UplinkStanding } from "../../health/uplink.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import type { DataNode } from "../data-node.ts";
 import { ClusterEvents } from "./cluster-events.ts";

@@ -1,12 +1,14 @@
 /** The Uplink section of INFO. If there are several uplinks, it shows the one in the worst state. */
-import { escapeSeparators } from "../../resp/keeper-info.ts";
+
 import {
   agedUplink,
   isSending,
   uplinkFigures,
   uplinkSilenceMs,
   uplinkStates,
-} from "../../resp/uplink-info.ts";
+} from "../../health/uplink.ts";
+import { encodeCauses } from "../../health/wire.ts";
+import { escapeSeparators } from "../../resp/keeper-info.ts";
 import type { Node } from "../node.ts";
 import { textOf } from "./fields.ts";
 
@@ -30,5 +32,6 @@ export function uplink({ history, clock, replication }: Node): string {
     `uplink_state:${worst.state}`,
     `uplink_reason:${escapeSeparators(explained?.reason ?? "")}`,
     ...uplinkFigures.map((name) => `uplink_${name}:${figures[name]}`),
+    ...(explained?.causes.length ? [`uplink_causes:${encodeCauses(explained.causes)}`] : []),
   ]);
 }

@@ -1,9 +1,10 @@
 import { afterEach, expect, jest, test } from "bun:test";
 import { toByteText } from "../../../src/base/bytes/bytes.ts";
 import { BoxUplink } from "../../../src/box/uplink.ts";
+import { cause } from "../../../src/health/cause.ts";
+import { unstartedUplink, uplinkSilenceMs } from "../../../src/health/uplink.ts";
 import { UplinkDuty } from "../../../src/keeper/uplink.ts";
 import { CallFailure } from "../../../src/remote/call-failure.ts";
-import { unstartedUplink, uplinkSilenceMs } from "../../../src/resp/uplink-info.ts";
 import { until } from "../../support/servers/server.ts";
 import { standingOf } from "../../support/tools/uplink-standing.ts";
 
@@ -83,6 +84,21 @@ test("its reports reach the status and the nodes, and its log lines the log, as 
   expect([await box.tell(), await box.tell()]).toEqual([["FORGET"], []]);
 });
 
+test("the box keeps the causes of its uplink, and accepts a report without any", () => {
+  using box = pretendedBox();
+  box.uplink.follow(text);
+  const tool = box.act("run");
+  const full = cause("centre-full", { subject: "r:é", error: "OOM" });
+  for (const [causes, kept] of [
+    [[full], [full]],
+    [undefined, []],
+    [[{ ...full, code: "later" }], []],
+  ]) {
+    tool.say(standingOf("failing", { reason: `${causes?.[0].code}`, causes }));
+    expect(box.duty.report.standing).toMatchObject({ reason: `${causes?.[0].code}`, causes: kept });
+  }
+});
+
 test("a tool that cannot start says why, and the log has that once", async () => {
   using box = pretendedBox();
   box.uplink.follow(text);
@@ -105,7 +121,11 @@ test("the keeper learns why a test of the centre has failed", async () => {
   tool.onErrorOutput("atoll uplink: cannot read /word.\nSee its help.\n");
   tool.exit(1);
   await until(() => tool.signals.length > 0);
-  expect(onEnded).toHaveBeenCalledWith(false, "cannot read /word", expect.any(Number));
+  expect(onEnded).toHaveBeenCalledWith(
+    false,
+    cause("uplink-misconfigured", { error: "cannot read /word" }),
+    expect.any(Number),
+  );
 });
 
 test("the log has the last words of a tool that crashes, but not the warnings of a check", async () => {

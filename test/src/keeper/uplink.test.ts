@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { cause } from "../../../src/health/cause.ts";
 import { UplinkDuty } from "../../../src/keeper/uplink.ts";
 import { standingOf } from "../../support/tools/uplink-standing.ts";
 import { type Boxes, surveyOf, usual } from "./sites.ts";
@@ -31,6 +32,8 @@ function siteWith(state, changes: Boxes = {}) {
 }
 
 const gone = { a: "X z silent" };
+
+const refusal = (error) => cause("uplink-misconfigured", { error });
 
 test("the lowest ID takes the uplink after a wait, another when it is gone, and that one keeps it", () => {
   const { round, a } = threeBoxes();
@@ -70,9 +73,9 @@ test("a witness and a box of an earlier release do not run it; the witness knows
 test("while the centre is down, the others try it every five minutes", () => {
   const { round, a, b, c } = siteWith("offline");
   expect([round(69), round(70)]).toEqual(["a run", "a run,b check,c check"]);
-  for (const box of [b, c]) box.onEnded(false, "refused", 71_000);
+  for (const box of [b, c]) box.onEnded(false, refusal("refused"), 71_000);
   expect([round(370), round(371)]).toEqual(["a run", "a run,b check,c check"]);
-  b.onEnded(true, "", 372_000);
+  b.onEnded(true, refusal(""), 372_000);
   a.onStanding(standingOf("behind"), 400_000);
   expect([round(400), round(500)]).toEqual(["a run", "a run"]);
   a.onStanding(standingOf("offline"), 501_000);
@@ -82,8 +85,8 @@ test("while the centre is down, the others try it every five minutes", () => {
 test("a box with a better line takes over, and gets the whole time to connect", () => {
   const { round, b, c } = siteWith("offline");
   round(70);
-  b.onEnded(false, "refused", 70_000);
-  c.onEnded(true, "", 70_000);
+  b.onEnded(false, refusal("refused"), 70_000);
+  c.onEnded(true, refusal(""), 70_000);
   expect([round(114), round(115), round(116)]).toEqual(["a run", "a run,c run", "c run"]);
   c.onStanding(standingOf("offline", { reason: "again" }), 117_000);
   expect([round(117), round(176), round(177)]).toEqual(["c run", "c run", "a check,b check,c run"]);
@@ -105,7 +108,7 @@ function besideOldBox(firstTerm, boxes = usual) {
 test("a box takes the uplink from release 0.3.0 once it reaches the centre, and warns until then", () => {
   const { a, round } = besideOldBox(0);
   expect(round(0)).toBe("check");
-  a.onEnded(false, "refused", 1000);
+  a.onEnded(false, refusal("refused"), 1000);
   expect([round(300), round(301)]).toEqual([undefined, "check"]);
   expect(a.standingAt(301_000)).toMatchObject({
     warnings: 1,
@@ -113,7 +116,7 @@ test("a box takes the uplink from release 0.3.0 once it reaches the centre, and 
       /^b runs the uplink with release 0.3.*before you upgrade.*: refused$/,
     ),
   });
-  a.onEnded(true, "", 302_000);
+  a.onEnded(true, refusal(""), 302_000);
   expect([round(302), a.report.term, a.standingAt(302_000).warnings]).toEqual(["run", 1, 0]);
 });
 
@@ -130,7 +133,7 @@ test("a box that keeps losing the uplink to release 0.3.0 waits longer each time
   const waits = [0, 2, 4, 6].map((term) => {
     const from = minute;
     while (round(60 * minute, "current", term) !== "check") minute++;
-    a.onEnded(true, "", 60_000 * minute);
+    a.onEnded(true, refusal(""), 60_000 * minute);
     round(60 * minute, "current", term);
     return minute - from;
   });
@@ -146,9 +149,11 @@ test("keys that fail are no reason to move, but a box without nodes is", () => {
 
 test("a tool that dies starts again after growing pauses, and the others try at once", () => {
   const { round, a, b } = siteWith("current");
-  a.onEnded(false, "no such file", 10_000);
+  a.onEnded(false, refusal("no such file"), 10_000);
   expect(round(10)).toBe("b check,c check");
-  expect(b.standingAt(10_000)).toEqual(standingOf("stopped", { reason: "no such file" }));
+  expect(b.standingAt(10_000)).toEqual(
+    standingOf("stopped", { reason: "no such file", causes: [refusal("no such file")] }),
+  );
   let second = 10;
   const pause = (): number => {
     const from = second;
@@ -157,14 +162,14 @@ test("a tool that dies starts again after growing pauses, and the others try at 
   };
   const pauses = Array.from({ length: 8 }, () => {
     const seconds = pause();
-    a.onEnded(false, "no such file", second * 1000);
+    a.onEnded(false, refusal("no such file"), second * 1000);
     return seconds;
   });
   expect(pauses).toEqual([1, 2, 4, 8, 16, 32, 60, 60]);
   expect(a.standingAt(second * 1000)).toMatchObject({ state_seconds: second - 10 });
   pause();
   second += 3600;
-  a.onEnded(false, "killed", second * 1000);
+  a.onEnded(false, refusal("killed"), second * 1000);
   expect(pause()).toBe(1);
 });
 
@@ -197,7 +202,7 @@ test("a new tool continues the ages of an outage, until it sends", () => {
   for (const second of [11, 12, 17]) round(second, second > 11 ? gone : {});
   b.onStanding(told("offline", {}), 21_000);
   expect(b.standingAt(21_000)).toMatchObject({ state_seconds: 4010, lag_seconds: 3910 });
-  b.onEnded(false, "killed", 21_500);
+  b.onEnded(false, refusal("killed"), 21_500);
   for (let ms = 22_000; ms <= 31_000; ms += 500) b.onStanding(told("offline", { waiting: ms }), ms);
   expect(b.standingAt(31_000)).toMatchObject({ state_seconds: 4020, lag_seconds: 3920 });
   b.onStanding(told("behind", { sent: 1, lag_seconds: 2 }), 32_000);

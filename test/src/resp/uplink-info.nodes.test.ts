@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
-import { readUplinkInfo, uplinkAmong } from "../../../src/resp/uplink-info.ts";
+import { uplinkAmong } from "../../../src/health/uplink.ts";
+import { readUplinkInfo } from "../../../src/resp/uplink-info.ts";
 import { standingOf } from "../../support/tools/uplink-standing.ts";
 
 test("INFO without a known state has no uplink", () => {

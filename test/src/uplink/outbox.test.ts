@@ -135,7 +135,7 @@ function outboxTests(siteOptions) {
     await siteLink.send(["AUTH", "limited", ""]);
     await site("CONFIG", "SET", "maxmemory", 1);
     const sender = await outboxOf("full", 0).settle();
-    expect(sender.track.outbox.problem).toContain("+xtrim");
+    expect(sender.track.outbox.problem.code).toBe("outbox-denied");
     await siteLink.send(["AUTH", "default", ""]);
     await sender.settle();
     await site("CONFIG", "SET", "maxmemory", 0);
@@ -152,7 +152,7 @@ describeWithLater(["valkey9"], "an outbox on Valkey", () => {
   test("is reported as impossible, while the entries are still sent", async () => {
     await add("k", 1, 3);
     const { track, sent } = await outboxOf("k", 0).settle();
-    expect(track.outbox.problem).toStartWith("it needs Atoll, or Redis 8.2 or later");
+    expect(track.outbox.problem.code).toBe("outbox-unsupported");
     expect([sent, await site("XINFO", "GROUPS", "k")]).toEqual([3, []]);
   });
 });

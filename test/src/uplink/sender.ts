@@ -2,7 +2,9 @@
  * Runs the uplink protocol between two real servers. The test acts as the network, and drops, delays and duplicates
  * what a `Track` sends.
  */
+
 import { afterAll, beforeAll } from "bun:test";
+import { causeText } from "../../../src/health/cause.ts";
 import { RespClient } from "../../../src/remote/resp-client.ts";
 import type { Reply } from "../../../src/resp/reply.ts";
 import { scripts } from "../../../src/uplink/centre.ts";
@@ -98,7 +100,7 @@ export class Sender {
     for (let step = visit.next(); ; ) {
       if (step.done) {
         if ("batch" in step.value) this.flying.push(step.value.batch);
-        if (step.value.kind === "refused") this.refusal = step.value.reason;
+        if (step.value.kind === "refused") this.refusal = causeText(step.value.cause);
         return step.value.kind;
       }
       await between?.();
@@ -122,7 +124,7 @@ export class Sender {
   async deliver(count = Infinity) {
     for (const batch of this.flying.splice(0, count)) {
       const verdict = this.track.onReply(batch, await this.arrive(batch));
-      if (verdict.kind === "refused") this.refusal = verdict.reason;
+      if (verdict.kind === "refused") this.refusal = causeText(verdict.cause);
     }
   }
 

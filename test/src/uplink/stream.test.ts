@@ -78,7 +78,7 @@ for (const real of firstOf(1, laterServers)) {
       while (sender.refusal === "") await sender.visit();
       await sender.deliver();
       expect(await entriesOf(centre, `${PREFIX}slices`)).toEqual(entries);
-      expect(sender.refusal).toStartWith("the entry 2-0 is larger than 32 MB");
+      expect(sender.refusal).toEndWith("the entry 2-0 is larger than 32 MB");
     });
 
     test("does not join the slices of two entries with one ID", async () => {

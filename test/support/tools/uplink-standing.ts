@@ -1,4 +1,4 @@
-import type { UplinkStanding } from "../../../src/resp/uplink-info.ts";
+import type { UplinkStanding } from "../../../src/health/uplink.ts";
 
 /** A report of `atoll uplink`. */
 export function standingOf(
@@ -8,6 +8,7 @@ export function standingOf(
   return {
     state,
     reason: "",
+    causes: [],
     state_seconds: 0,
     lag_seconds: 0,
     keys: 2,

@@ -3,7 +3,7 @@
  * at both ends.
  */
 import { connect, createServer, type Socket } from "node:net";
-import type { UplinkStanding } from "../../../src/resp/uplink-info.ts";
+import type { UplinkStanding } from "../../../src/health/uplink.ts";
 import type { Argument, Reply } from "../clients/resp-client.ts";
 import { freePort } from "../run/ports.ts";
 import { elapse } from "../run/time.ts";

@@ -2,23 +2,21 @@
  * Implements `atoll uplink start-now` and `atoll uplink skip`. Both are safe to use while the uplink is running;
  * `src/uplink/jump.ts` explains why.
  */
+
 import { counted } from "../../../base/text/format.ts";
+import type { Cause } from "../../../health/cause.ts";
+import { shownKey } from "../../../health/uplink-text.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { scripts } from "../../../uplink/centre.ts";
 import { CentreCopy, type Request } from "../../../uplink/copy.ts";
-import {
-  changedMeanwhile,
-  type Jump,
-  planSkip,
-  planStartNow,
-  stampJump,
-} from "../../../uplink/jump.ts";
+import { type Jump, planSkip, planStartNow, stampJump } from "../../../uplink/jump.ts";
 import { type Cursors, parsePosition } from "../../../uplink/marks.ts";
 import type { Source } from "../../../uplink/source.ts";
-import { shownKey } from "../findings.ts";
 import { randomName } from "../forwarder.ts";
 import { Line } from "../line.ts";
-import { itemsText, type JobSession, type Plan, type SiteKey } from "./session.ts";
+import { itemsText, type JobSession, KeyRefusal, type Plan, type SiteKey } from "./session.ts";
+
+const changedMeanwhile = "the key has changed in the meantime; run the command again";
 
 interface KeyJump extends SiteKey {
   readonly copy: CentreCopy;
@@ -61,7 +59,7 @@ export class Jumps {
   async skip(id: string | undefined): Promise<Plan> {
     const waiting = await this.plan(async ({ source, look, run }, cursors) => {
       const plan = await run(planSkip(source, look, cursors));
-      if (plan.kind === "refused") throw new Error(plan.reason);
+      if (plan.kind === "refused") throw errorOf(plan.cause);
       return plan.kind === "jump" ? plan.jump : undefined;
     });
     const keys = waiting.filter(({ jump: { skipped } }) =>
@@ -135,7 +133,7 @@ export class Jumps {
       ({ source }) => source.key,
       async ({ source, run, copy, jump }) => {
         const stamp = await run(stampJump(source, jump, randomName()));
-        if (stamp.kind === "refused") throw new Error(stamp.reason);
+        if (stamp.kind === "refused") throw errorOf(stamp.cause);
         const request = copy.jump(stamp.branch, stamp.cursor, jump.skipped === undefined);
         if ((await this.send(source, request)).text !== "0") throw new Error(changedMeanwhile);
         return source;
@@ -149,6 +147,10 @@ export class Jumps {
       this.line.run(peer, scripts[type], words),
     );
   }
+}
+
+function errorOf(cause: Cause | undefined): Error {
+  return cause === undefined ? new Error(changedMeanwhile) : new KeyRefusal(cause);
 }
 
 function nextItemLine({ source, jump: { skipped } }: KeyJump): string {

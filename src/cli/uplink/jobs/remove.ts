@@ -7,12 +7,12 @@ import { messageOf } from "../../../base/attempt.ts";
 import { counted } from "../../../base/text/format.ts";
 import { parseRecord, type RecordFields } from "../../../deployment/sites/record.ts";
 import { periodsUntilSilent } from "../../../deployment/sites/row.ts";
+import { shownKey } from "../../../health/uplink-text.ts";
 import { deleteHashScript } from "../../../uplink/centre.ts";
 import { namePart, stateKeyOf, streamOfStampsKey } from "../../../uplink/names.ts";
 import { clockKeysOf, statusKeyOf } from "../../../uplink/status.ts";
-import { shownKey } from "../findings.ts";
 import { clientName } from "../options.ts";
-import { itemsText, type JobSession, type Plan, type SiteKey } from "./session.ts";
+import { hasCause, itemsText, type JobSession, type Plan, type SiteKey } from "./session.ts";
 
 const stillRunning = "the uplink is running, and would write its checkpoints again. Stop it first";
 
@@ -107,10 +107,7 @@ export class Removal {
       ({ key }) => key,
       (source) =>
         session.read(source).catch((error) => {
-          if (
-            session.matches(source.key) ||
-            !/NOPERM|only be sent from Atoll/.test(messageOf(error))
-          )
+          if (session.matches(source.key) || !hasCause(error, "key-denied", "foreign-series"))
             throw error;
           return undefined;
         }),
@@ -213,7 +210,7 @@ export class Removal {
     const denied: string[] = [];
     const clocks = await session.each(centre.clocks, String, (name) =>
       session.call("centre", name, ["DEL", name]).catch((error) => {
-        if (!messageOf(error).includes("NOPERM")) throw error;
+        if (!hasCause(error, "centre-denies")) throw error;
         denied.push(name);
         return undefined;
       }),

@@ -2,20 +2,22 @@
  * Gives the jobs `start-now`, `skip` and `remove` access to the site and the centre. Unlike the running uplink, it does
  * not retry: each failure is thrown as an error for the user.
  */
+
 import { messageOf } from "../../../base/attempt.ts";
 import { keyHashSlot } from "../../../base/redis/hash-slot.ts";
 import { counted } from "../../../base/text/format.ts";
 import { globMatch } from "../../../base/text/glob.ts";
+import type { Cause, CauseCode } from "../../../health/cause.ts";
+import { sentenceOf, shownKey } from "../../../health/uplink-text.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { readKey } from "../../../uplink/jump.ts";
+import { centreRefusal, siteRefusal } from "../../../uplink/refusals.ts";
 import { SeriesSource } from "../../../uplink/series.ts";
 import type { Look, SiteSteps, Source } from "../../../uplink/source.ts";
 import { isClockKey } from "../../../uplink/status.ts";
 import { StreamSource } from "../../../uplink/stream.ts";
 import { scanPrimaries, typeNames } from "../discovery.ts";
 import { openEnds } from "../ends.ts";
-import { shownKey } from "../findings.ts";
-import { withoutScriptPlace } from "../messages.ts";
 import type { UplinkOptions } from "../options.ts";
 import type { KeyRequest, Servers } from "../servers.ts";
 import { performSteps } from "../visit.ts";
@@ -41,6 +43,17 @@ export interface SiteKey {
   readonly look: Look;
   /** Runs further commands on the same site connection from which `look` was read. */
   run<Result>(steps: SiteSteps<Result>): Promise<Result>;
+}
+
+/** The error for a request about one key that the site or the centre has refused. */
+export class KeyRefusal extends Error {
+  constructor(override readonly cause: Cause) {
+    super(sentenceOf([cause]));
+  }
+}
+
+export function hasCause(error: unknown, ...codes: CauseCode[]): boolean {
+  return error instanceof KeyRefusal && codes.includes(error.cause.code);
 }
 
 export class JobSession {
@@ -99,14 +112,15 @@ export class JobSession {
       return result;
     };
     const reading = await run(readKey(source));
-    if (reading.kind === "refused") throw new Error(`at the site: ${reading.reason}`);
+    if (reading.kind === "refused") throw new KeyRefusal(reading.cause);
     return reading.kind === "look" ? { source, look: reading.look, run } : undefined;
   }
 
   async call(end: "site" | "centre", key: string, command: KeyRequest): Promise<Reply> {
     const { peer, reply } = await this[end].callFor(key, command);
-    if (reply !== undefined && reply.type !== "error") return reply;
-    throw new Error(`at the ${end}: ${reply?.text ?? peer.problem}`);
+    if (reply === undefined) throw new Error(`at the ${end}: ${peer.problem}`);
+    if (reply.type !== "error") return reply;
+    throw new KeyRefusal((end === "site" ? siteRefusal : centreRefusal)(key, reply.text));
   }
 
   /**
@@ -122,7 +136,12 @@ export class JobSession {
     for (let from = 0; from < items.length; from += parallelMax) {
       const attempts = items.slice(from, from + parallelMax).map((item) =>
         handle(item).catch((error) => {
-          this.problems.push(`${shownKey(nameOf(item))}: ${withoutScriptPlace(messageOf(error))}`);
+          const subject = nameOf(item);
+          this.problems.push(
+            error instanceof KeyRefusal
+              ? sentenceOf([{ ...error.cause, subject }])
+              : `${shownKey(subject)}: ${messageOf(error)}`,
+          );
           return undefined;
         }),
       );

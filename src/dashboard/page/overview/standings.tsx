@@ -4,8 +4,8 @@ import type { JSX } from "preact";
 import { percentText } from "../../../base/text/format.ts";
 import { memoryPartHigh } from "../../../deployment/findings/conditions.ts";
 import { type BackupStanding, backupText } from "../../../health/site.ts";
+import { isSending, type UplinkStanding, uplinkDetails } from "../../../health/uplink.ts";
 import type { Fullness } from "../../../resp/site-memory.ts";
-import { isSending, type UplinkStanding, uplinkText } from "../../../resp/uplink-info.ts";
 import { Badge, type Tone } from "../parts/parts.tsx";
 
 type Look = readonly [Tone, string];
@@ -37,7 +37,7 @@ export function Backups({ standing }: { standing: BackupStanding }): JSX.Element
 
 export function Uplink({ standing }: { standing: UplinkStanding }): JSX.Element {
   // The badge has the state.
-  const text = uplinkText(standing).replace(/^\w+[;:]? /, "");
+  const text = uplinkDetails(standing);
   const [tone, label] = uplinkLooks[standing.state];
   const warns = isSending(standing) && standing.warnings > 0;
   return <Line title="Uplink" look={[warns ? "warning" : tone, label]} text={text} />;

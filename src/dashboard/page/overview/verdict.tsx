@@ -7,7 +7,7 @@ import { headlineOf, reassuranceOf } from "../../../deployment/judge.ts";
 import { keepingOf } from "../../../deployment/keeper.ts";
 import { causeWithAdvice } from "../../../health/cause.ts";
 import { adviceLines } from "../../../health/site.ts";
-import { uplinkAmong } from "../../../resp/uplink-info.ts";
+import { uplinkAmong } from "../../../health/uplink.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { Badge } from "../parts/parts.tsx";
 import { Keeper } from "./keeper.tsx";

@@ -1,4 +1,6 @@
 import { expect, test } from "bun:test";
+import { causeWithAdvice } from "../../../../src/health/cause.ts";
+import { advised } from "../../../support/health/remedies.ts";
 import { freePort } from "../../../support/run/ports.ts";
 import { runProgram } from "../../../support/run/programs.ts";
 import { atollCommand, until } from "../../../support/servers/server.ts";
@@ -32,6 +34,25 @@ test("--check refuses a centre that announces the site's address, and sends noth
   expect([code, site.sockets.length]).toEqual([1, 0]);
 });
 
+test("both remedies make a centre reachable that announces a wrong address", async () => {
+  await using rig = new Rig();
+  const node = await rig.server(["--cluster-enabled", "yes", "--bind", "127.0.0.1"], {
+    cluster: true,
+  });
+  await node.must("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
+  for (const settingsOf of [
+    (text) => [...advised("announce-centre-ip", text), "127.0.0.1"],
+    (text) => advised("announce-centre-name", text).join(" localhost ").split(" "),
+  ]) {
+    await node.must("CONFIG", "SET", "cluster-announce-ip", "127.0.0.2");
+    const { centre } = rig.ends(freePort(), node.port);
+    await centre.refresh();
+    await until(() => centre.problem?.code === "centre-unreachable");
+    await node.must("CONFIG", "SET", ...settingsOf(causeWithAdvice(centre.problem)));
+    await until(() => centre.peerFor(0).isReached && centre.problem === undefined);
+  }
+});
+
 test("the other nodes of the site do not get the centre's login either", async () => {
   await using rig = new Rig();
   const other = rig.mock();
@@ -39,7 +60,7 @@ test("the other nodes of the site do not get the centre's login either", async (
   const seed = rig.mock(clusterOf("centre", [other.port]));
   const { site, centre } = rig.ends(first.port, seed.port, "--centre-user=plant7");
   await Promise.all([centre.refresh(), site.refresh()]);
-  await until(() => centre.problem?.includes("of the site itself"));
+  await until(() => centre.problem?.code === "centre-announces-site");
   expect(other.commands).not.toContain("AUTH");
 });
 
@@ -50,7 +71,9 @@ test("a node that refuses the login gets advice about the user first", async () 
   const { centre } = rig.ends(freePort(), seed.port, "--centre-user=plant7");
   await centre.refresh();
   await until(() => !centre.peerFor(0).connection && centre.problem !== undefined);
-  expect(centre.problem).toMatch(/WRONGPASS.*Create the site's user.*cluster-announce-ip/);
+  expect(causeWithAdvice(centre.problem)).toMatch(
+    /WRONGPASS.*create the site's user.*cluster-announce-ip/,
+  );
 });
 
 test("a server of another cluster is not used, and a rebuilt centre is", async () => {
@@ -61,7 +84,9 @@ test("a server of another cluster is not used, and a rebuilt centre is", async (
   const { centre } = rig.ends(freePort(), seed.port);
   await centre.refresh();
   await until(() => !centre.peerFor(0).connection && node.sockets.length >= 3);
-  expect(centre.problem).toMatch(/does not belong to the centre's cluster.*cluster-announce-ip/);
+  expect(causeWithAdvice(centre.problem)).toMatch(
+    /does not belong to the centre's cluster.*cluster-announce-ip/,
+  );
   expect([centre.isReached, seed.sockets.length]).toEqual([false, 1]);
   for (const name of ["centre", "rebuilt"]) {
     const before = centre.peerFor(0).connection;
@@ -88,7 +113,7 @@ test.each([true, false])(
       await peer.open();
       return peer;
     };
-    expect((await redirected(stranger)).trouble).toContain("does not belong");
+    expect((await redirected(stranger)).trouble.code).toBe("centre-announces-stranger");
     const peer = await redirected(member);
     expect([peer.isReached, centre.peerFor(100) === peer]).toEqual([true, true]);
   },

@@ -112,7 +112,7 @@ test("a pattern that matches nothing is a warning, and a list of patterns in one
   await uplink.untilReported({ state: "current", reason: "", warnings: 0 });
   await untilSays(
     startUplink(site, centre.url, "--keys", "r:* alarms"),
-    /^failing: .*'r:\* alarms'. For several patterns, give --keys once for each/,
+    /^failing: .*'r:\* alarms'; for several patterns, give --keys once for each/,
   );
 });
 

@@ -20,7 +20,7 @@ function attemptsInADay(keyCount: number, fail) {
   return attempts;
 }
 
-const full = { end: "centre", reason: "OOM", cause: "OOM" };
+const full = { end: "centre", retryGroup: "OOM" };
 
 test.each([
   [20, 700],
@@ -37,7 +37,8 @@ test("a key that the centre always evicts is sent six times on the first day", (
 test("one key that gets in releases the others with its cause", () => {
   const retries = new Retries(5000);
   const keys = [{}, {}, {}];
-  for (const [at, key] of keys.entries()) retries.fail(key, { ...full, cause: `${at < 2}` }, 0);
+  for (const [at, key] of keys.entries())
+    retries.fail(key, { ...full, retryGroup: `${at < 2}` }, 0);
   retries.succeed(keys[0]);
   expect(retries.release(keys, 0)).toEqual([keys[1]]);
 });

@@ -13,7 +13,7 @@ test(
       for (const login of [[], ["-a", PASSWORD]]) {
         const { site } = rig.ends(group.sentinels[0].port, centre.port, ...login);
         await site.primaries[0].open();
-        expect(site.problem).toContain("this is a sentinel");
+        expect(site.problem.code).toBe("source-is-sentinel");
         site.close();
       }
       const old = await group.untilSettled();

@@ -1,4 +1,6 @@
 import { expect, test } from "bun:test";
+import { causeWithAdvice } from "../../../../src/health/cause.ts";
+import { advised } from "../../../support/health/remedies.ts";
 import { firstOf } from "../../../support/run/effort.ts";
 import { freePort } from "../../../support/run/ports.ts";
 import { until } from "../../../support/servers/server.ts";
@@ -38,7 +40,10 @@ test.each(rightsToRemove)("a user with %s finds the successor of a dead primary"
   await until(async () => (await first.must("ROLE"))[2].length === 1);
   await untilUsed(first);
   await first.kill();
-  await until(() => site.problem?.includes(`${first.port}: Connection refused`));
+  await until(
+    () =>
+      site.problem && causeWithAdvice(site.problem).includes(`${first.port}: Connection refused`),
+  );
   await second.must("REPLICAOF", "NO", "ONE");
   await untilUsed(second);
 });
@@ -53,7 +58,6 @@ test("a user who may not ask is told of the right, once the server is a replica"
   const peer = site.peerFor(0);
   site.note(peer, await peer.connection.call(["SET", "a", "b"]));
   await site.refresh();
-  expect(site.problem).toEndWith("needs the right +role");
-  await first.must("ACL", "SETUSER", "up", "+role");
+  await first.must("ACL", "SETUSER", "up", ...advised("grant-role", causeWithAdvice(site.problem)));
   await untilUsed(second);
 });

@@ -1,11 +1,11 @@
 import { expect, test } from "bun:test";
 import { sourceOf } from "../../../../build/reference/source.ts";
 import { usualCause } from "../../../../src/health/cause.ts";
+import { uplinkFigures } from "../../../../src/health/uplink.ts";
 import { encodeCauses } from "../../../../src/health/wire.ts";
 import { ownMetrics } from "../../../../src/http/metrics/definitions.ts";
 import { Exposition } from "../../../../src/http/metrics/exposition.ts";
 import { addInfoMetrics } from "../../../../src/http/metrics/info-metrics.ts";
-import { uplinkFigures } from "../../../../src/resp/uplink-info.ts";
 
 const plainFields = sourceOf("src/node/info/sections.ts").match(/cluster_plain_\w+/g);
 const otherFields =

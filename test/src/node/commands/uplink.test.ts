@@ -1,11 +1,8 @@
 import { expect, test } from "bun:test";
 import { Gate } from "../../../../assembly/settings.ts";
-import {
-  readUplinkInfo,
-  uplinkSilenceMs,
-  uplinkText,
-  wordsOfUplink,
-} from "../../../../src/resp/uplink-info.ts";
+import { cause } from "../../../../src/health/cause.ts";
+import { uplinkSilenceMs, uplinkText } from "../../../../src/health/uplink.ts";
+import { readUplinkInfo, wordsOfUplink } from "../../../../src/resp/uplink-info.ts";
 import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 import { startServer } from "../../../support/servers/server.ts";
 import { standingOf } from "../../../support/tools/uplink-standing.ts";
@@ -45,6 +42,17 @@ test("the warnings of all uplinks are counted, and the first is shown unless one
   expect(uplinkText(read())).toBe("behind for 0 s; 0 keys; 3 warnings, the first: evicted");
   say("UPLINK REPORT name two state offline reason cut");
   expect(uplinkText(read())).toBe("offline for 0 s: cut; 0 keys; 3 warnings");
+});
+
+test("causes reach the readers of INFO, even if they are longer than a reason", () => {
+  const { say, read, time } = start();
+  const causes = [cause("centre-refuses", { subject: "é=%3A\r\n", error: ":".repeat(300) })];
+  const words = wordsOfUplink(standingOf("failing", { reason: "refused", causes }));
+  say(`UPLINK REPORT '${words.join("' '")}'`);
+  expect(read().causes).toEqual(causes);
+  expect(uplinkText(read())).toStartWith("failing for 0 s: é=%3A__: at the centre");
+  time.nowMs += uplinkSilenceMs;
+  expect(read().causes).toMatchObject([{ code: "uplink-silent" }]);
 });
 
 test("a wrong report changes nothing", () => {
