@@ -1,5 +1,7 @@
 /** Words the causes of an uplink, and fits them into its reports. */
-import { type Cause, type CauseCode, causeWithAdvice, groupOf } from "./cause.ts";
+
+import { type Cause, causeWithAdvice, groupOf } from "./cause.ts";
+import type { Remedy } from "./remedy.ts";
 import type { Values } from "./template.ts";
 
 /** Boxes and nodes cut a longer reason. */
@@ -17,7 +19,10 @@ export interface Explanation {
 }
 
 export function explainedBy(found: readonly Cause[]): Explanation {
-  const shortened = found.map((each) => withTexts(each, (text) => cut(text, valueBytesMax)));
+  const shortened = found.map((each) => ({
+    ...withTexts(each, (text) => cut(text, valueBytesMax)),
+    remedies: each.remedies.filter(hasShortValues),
+  }));
   const causes = fitted(shortened, JSON.stringify, causesBytesMax);
   return {
     causes,
@@ -27,13 +32,7 @@ export function explainedBy(found: readonly Cause[]): Explanation {
 
 /** Unlike `reason`, this text also has the remedies for which that field is too short. */
 export function explanationText({ causes, reason }: Explanation): string {
-  return causes.length === 0 ? reason : withoutControls(sentenceOf(causes));
-}
-
-/** The reason of another release is not interpreted, and counts as `other`. */
-export function codesOf({ causes, reason }: Explanation): CauseCode[] {
-  if (causes.length === 0 && reason !== "") return ["other"];
-  return [...new Set(causes.map(({ code }) => code))];
+  return causes.length === 0 ? reason : sentenceOf(causes);
 }
 
 /** Returns the reason without times and IDs of entries, each of which would create a new series in a metric. */
@@ -73,14 +72,13 @@ function fitted(
   return fitted(fewer, textOf, bytesMax);
 }
 
-function cut(text: string, bytesMax: number): string {
-  const { read } = new TextEncoder().encodeInto(text, new Uint8Array(bytesMax));
-  return withoutControls(text.slice(0, read));
+function hasShortValues({ values }: Remedy): boolean {
+  return Object.values(values).every((value) => String(value).length <= valueBytesMax);
 }
 
-/** Does the job of `printable` for Unicode text, and also works in the dashboard's page. */
-function withoutControls(text: string): string {
-  return text.replace(/[\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]/gu, "_");
+function cut(text: string, bytesMax: number): string {
+  const { read } = new TextEncoder().encodeInto(text, new Uint8Array(bytesMax));
+  return text.slice(0, read).replace(/[\p{Cc}\p{Bidi_Control}\p{Zl}\p{Zp}]/gu, "_");
 }
 
 /** Converts the subject and the values of a cause, but not its remedies. */

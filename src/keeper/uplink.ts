@@ -17,7 +17,7 @@
  */
 
 import { backOff } from "../base/backoff.ts";
-import { type Cause, cause, causeText } from "../health/cause.ts";
+import { type Cause, cause } from "../health/cause.ts";
 import { remedy } from "../health/remedy.ts";
 import { agedUplink, figuresOf, type UplinkStanding, withWarning } from "../health/uplink.ts";
 import { explainedBy } from "../health/uplink-text.ts";
@@ -150,7 +150,7 @@ export class UplinkDuty {
     this.task = undefined;
     if (task === "check" && outage !== undefined) {
       outage.checkMs = nowMs + uplinkCheckEveryMs;
-      outage.checkFailure = isSuccess ? undefined : causeText(cause);
+      outage.checkFailure = isSuccess ? undefined : explainedBy([cause]).reason;
       if (isSuccess) outage.takeoverMs = nowMs + outage.graceMs;
     }
     if (task !== "run") return;

@@ -18,6 +18,7 @@ import {
   numberOf,
   openingNote,
   type Position,
+  parsePosition,
   type Stamp,
   startOf,
   surplusOf,
@@ -107,7 +108,7 @@ export class Track {
   evicted = 0;
   /** True if the key has disappeared from a centre that does not reveal whether it evicts keys. */
   hasVanished = false;
-  /** The ID of the last entry that this process has begun to send in parts. */
+  /** The ID of the entry that this process has begun to send in parts, until it has arrived or was given up. */
   largeId: string | undefined;
   private readonly terms: StreamTerms | undefined;
   private own: Entry | undefined;
@@ -301,6 +302,11 @@ export class Track {
     // not increase `added`.
     this.account.unsent = Math.max(look.added - count, hasMore ? 1 : 0);
     const confirmed = this.copy.confirmed && startOf(this.copy.confirmed, look.stamps).mark;
+    if (confirmed !== undefined && this.largeId !== undefined) {
+      const isPast =
+        confirmed.through >= parsePosition(this.largeId) || !hasUnsent(confirmed, look);
+      if (isPast) this.largeId = undefined;
+    }
     this.isOvertaken =
       confirmed !== undefined &&
       look.stamps.some(

@@ -1,6 +1,6 @@
 /** Derives the causes that concern one key, with their remedies, from what the forwarder knows about that key. */
 import { type Cause, cause } from "../../health/cause.ts";
-import { remedy } from "../../health/remedy.ts";
+import { type Remedy, remedy } from "../../health/remedy.ts";
 import { promptWord, shellWord } from "../../uplink/command-words.ts";
 import type { CentreCopy } from "../../uplink/copy.ts";
 import { entryRemedies } from "../../uplink/large-entry.ts";
@@ -19,13 +19,7 @@ export const failing: KeyRule = ({ track, failure, rival }, nowMs) => {
   if (rival?.isLive && nowMs < rival.untilMs)
     return cause("prefix-contested", { subject: source.key }, remedy("own-prefix"));
   if (track.evicted === 0) return track.outbox?.problem;
-  const names = namesForResending(copy, `${copy.lostAt("evicted")?.through}`);
-  return cause(
-    "key-evicted",
-    { subject: source.key },
-    remedy("resend-evicted", names),
-    remedy("accept-centre-loss", { hash: names.hash }),
-  );
+  return cause("key-evicted", { subject: source.key }, ...lossRemedies(copy, "evicted"));
 };
 
 export function outranked({ track }: Key): Cause {
@@ -66,8 +60,7 @@ const retentionDenied: KeyRule = ({ track: { copy, source } }) => {
 
 const vanished: KeyRule = ({ track: { hasVanished, copy, source } }) => {
   if (!hasVanished) return undefined;
-  const acceptance = remedy("accept-centre-loss", { hash: promptWord(copy.stateKey) });
-  return cause("key-vanished", { subject: source.key }, remedy("grant-centre-info"), acceptance);
+  return cause("key-vanished", { subject: source.key }, ...lossRemedies(copy, "vanished"));
 };
 
 const formerRival: KeyRule = ({ track, rival }, nowMs) => {
@@ -90,8 +83,11 @@ const renumbered: KeyRule = ({ track: { copy, source } }) => {
   return cause("renumbered", { subject: source.key, time }, resending);
 };
 
-const erased: KeyRule = ({ erasures }, nowMs) =>
-  erasures && erasures.count > 1 && nowMs < erasures.untilMs ? erasures.cause : undefined;
+const erased: KeyRule = ({ track, erasures }, nowMs) => {
+  if (erasures === undefined || erasures.count < 2 || nowMs >= erasures.untilMs) return undefined;
+  const isPast = erasures.cause.code === "entry-without-room" && track.largeId === undefined;
+  return isPast ? undefined : erasures.cause;
+};
 
 /** The warnings about a key's data, most important first. */
 export const dataWarnings = [
@@ -131,6 +127,14 @@ export const visibleGroup: KeyRule = ({ track: { source } }) => {
   if (source.place !== "denied") return undefined;
   return cause("visible-group", { subject: source.key }, remedy("grant-checkpoints"));
 };
+
+function lossRemedies(
+  copy: CentreCopy,
+  field: "evicted" | "vanished",
+): Remedy<"resend-evicted" | "accept-centre-loss">[] {
+  const names = namesForResending(copy, `${copy.lostAt(field)?.through}`);
+  return [remedy("resend-evicted", names), remedy("accept-centre-loss", { hash: names.hash })];
+}
 
 function namesForResending(
   { key, stateKey }: CentreCopy,

@@ -3,11 +3,13 @@
  * full messages contain addresses, box names and key names.
  */
 import { siteGroups } from "../../health/table/site-causes.ts";
+import { uplinkGroups } from "../../health/table/uplink-causes.ts";
 import { causeRows, findingRows } from "../../health/table.ts";
 
 const texts = new Map<string, string>([
   ...Object.entries(findingRows).map(([code, { summary }]) => [code, summary] as const),
   ...Object.entries(siteGroups),
+  ...Object.entries(uplinkGroups),
   ...Object.entries(causeRows).map(([code, { summary }]) => [code, summary] as const),
 ]);
 

@@ -6,6 +6,9 @@ import type { ReportedRow } from "./row.ts";
 import { uplinkKeyCauses } from "./uplink-key-causes.ts";
 import type { uplinkRemedies } from "./uplink-remedies.ts";
 
+/** The summary of the one group that is not itself a cause. */
+export const uplinkGroups = { other: "see the uplink's log at the site" };
+
 export const uplinkCauses = {
   ...uplinkKeyCauses,
   "centre-unreachable": {
@@ -148,10 +151,5 @@ export const uplinkCauses = {
     summary: "a pattern matches no key",
     text: "no stream or time series matches '{subject}'",
     remedies: ["split-patterns"],
-  },
-  other: {
-    summary: "see the uplink's log at the site",
-    text: "the uplink runs another release, and has given no known cause",
-    remedies: [],
   },
 } as const satisfies Record<string, ReportedRow<keyof typeof uplinkRemedies>>;

@@ -60,8 +60,8 @@ export const uplinkKeyCauses = {
   },
   "key-vanished": {
     summary: "a key is missing at a centre that does not tell whether it evicts keys",
-    text: "{subject}: the key was evicted or deleted at the centre",
-    remedies: ["grant-centre-info", "accept-centre-loss"],
+    text: "{subject}: the key was evicted or deleted at the centre, and the uplink needs the permission +info there to tell which",
+    remedies: ["resend-evicted", "accept-centre-loss"],
     group: "centre-evicts",
   },
   "key-keeps-vanishing": {

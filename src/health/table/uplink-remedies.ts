@@ -12,7 +12,6 @@ export const uplinkRemedies = {
   "grant-xtrim": "the site's user needs the right `+xtrim`",
   "grant-checkpoints":
     "to let the uplink store its progress in a hash instead, give the site's user `~atoll-uplink:* +hgetall +hset +hdel +touch` and restart the uplink",
-  "grant-centre-info": "give the user there `+info` so that the uplink can tell which",
   "grant-retention": "give the user there `+ts.info +ts.alter +ts.range`",
 
   "skip-entry":

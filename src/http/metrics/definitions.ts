@@ -61,8 +61,9 @@ export const ownMetrics = {
     "reason",
   ),
   atoll_uplink_cause: gauge(
-    "1 for the cause of the uplink's failure or, without a failure, of its first warning.",
-    "cause",
+    "1 for the cause of the uplink's failure or, without a failure, of its first warning, with the key or address that it concerns.",
+    "code",
+    "subject",
   ),
   atoll_uplink_lag_seconds: gauge("How long the centre has been missing data that the site has."),
   atoll_uplink_waiting: gauge("Stream entries and samples that have not reached the centre yet."),

@@ -2,9 +2,10 @@
 
 import { toByteText } from "../../base/bytes/bytes.ts";
 import { printable } from "../../base/text/printable.ts";
+import type { Cause } from "../../health/cause.ts";
 import { backupStates, healthLevels, keeperStates } from "../../health/site.ts";
 import { isSending, uplinkFigures, uplinkStates } from "../../health/uplink.ts";
-import { codesOf, steadyReason } from "../../health/uplink-text.ts";
+import { steadyReason } from "../../health/uplink-text.ts";
 import { decodeCauses } from "../../health/wire.ts";
 import { linesOf } from "../../node/info/fields.ts";
 import { sections } from "../../node/info/sections.ts";
@@ -116,9 +117,16 @@ function addKeeper(output: Exposition, fields: Fields): void {
 
 function addSite(output: Exposition, fields: Fields): void {
   addState(output, "atoll_site_health", healthLevels, fields.get("cluster_site_health"));
-  const causes = decodeCauses(fields.get("cluster_site_causes")) ?? [];
+  addCauses(output, "atoll_site_cause", decodeCauses(fields.get("cluster_site_causes")) ?? []);
+}
+
+function addCauses(
+  output: Exposition,
+  name: "atoll_site_cause" | "atoll_uplink_cause",
+  causes: readonly Cause[],
+): void {
   if (causes.length === 0) return;
-  const add = ownMetric(output, "atoll_site_cause");
+  const add = ownMetric(output, name);
   // A node may differ from the others in several settings, but a series may appear only once.
   const distinct = new Map(causes.map((each) => [`${each.code} ${each.subject}`, each]));
   for (const { code, subject } of distinct.values()) add(1, code, printable(toByteText(subject)));
@@ -162,7 +170,7 @@ function addUplink(output: Exposition, fields: Fields): void {
   if (uplink === undefined) return;
   addState(output, "atoll_uplink_state", uplinkStates, uplink.state);
   for (const figure of uplinkFigures) addFigure(output, `uplink_${figure}`, uplink[figure]);
-  for (const code of codesOf(uplink)) ownMetric(output, "atoll_uplink_cause")(1, code);
+  addCauses(output, "atoll_uplink_cause", uplink.causes);
   const reason = printable(steadyReason(uplink).slice(0, reasonLengthMax));
   if (reason !== "" && !isSending(uplink)) ownMetric(output, "atoll_uplink_failure")(1, reason);
 }

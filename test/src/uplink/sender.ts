@@ -4,7 +4,7 @@
  */
 
 import { afterAll, beforeAll } from "bun:test";
-import { causeText } from "../../../src/health/cause.ts";
+import { type Cause, causeText } from "../../../src/health/cause.ts";
 import { RespClient } from "../../../src/remote/resp-client.ts";
 import type { Reply } from "../../../src/resp/reply.ts";
 import { scripts } from "../../../src/uplink/centre.ts";
@@ -52,25 +52,30 @@ export class Sender {
   /** Batches that have not reached the centre yet. */
   flying: Batch[] = [];
   sent = 0;
-  refusal = "";
+  cause: Cause | undefined;
 
   constructor(
     key: string,
     type: "stream" | "series",
     isNew = false,
     readonly ledger = new Ledger(),
-    settings: Pick<TrackOptions, "limits" | "outbox"> = {},
+    settings: Partial<TrackOptions> = {},
   ) {
+    const { prefix = PREFIX } = settings;
     const source =
-      type === "stream" ? new StreamSource(key, PREFIX) : new SeriesSource(key, PREFIX);
+      type === "stream" ? new StreamSource(key, prefix) : new SeriesSource(key, prefix);
     const options = {
-      prefix: PREFIX,
+      prefix,
       batchBytes: 200,
       randomName: () => `n${++names}`,
       ledger,
       ...settings,
     };
     this.track = new Track(source, options, isNew);
+  }
+
+  get refusal() {
+    return this.cause ? causeText(this.cause) : "";
   }
 
   get waiting() {
@@ -100,7 +105,7 @@ export class Sender {
     for (let step = visit.next(); ; ) {
       if (step.done) {
         if ("batch" in step.value) this.flying.push(step.value.batch);
-        if (step.value.kind === "refused") this.refusal = causeText(step.value.cause);
+        if (step.value.kind === "refused") this.cause = step.value.cause;
         return step.value.kind;
       }
       await between?.();
@@ -124,7 +129,7 @@ export class Sender {
   async deliver(count = Infinity) {
     for (const batch of this.flying.splice(0, count)) {
       const verdict = this.track.onReply(batch, await this.arrive(batch));
-      if (verdict.kind === "refused") this.refusal = causeText(verdict.cause);
+      if (verdict.kind === "refused") this.cause = verdict.cause;
     }
   }
 

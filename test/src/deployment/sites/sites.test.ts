@@ -1,15 +1,12 @@
 import { expect, test } from "bun:test";
-import { reasons } from "../../../../src/cli/uplink/messages.ts";
 import { cells } from "../../../../src/deployment/sites/cells.ts";
 import { fairShare } from "../../../../src/deployment/sites/fair-share.ts";
-import { uplinkReasonCode } from "../../../../src/deployment/sites/reasons.ts";
 import { parseRecord } from "../../../../src/deployment/sites/record.ts";
 import { judgeSite, worstFirst } from "../../../../src/deployment/sites/row.ts";
 import { silences } from "../../../../src/health/box-phrases.ts";
 import { groupOf } from "../../../../src/health/cause.ts";
 import { causesIn } from "../../../../src/health/earlier-site.ts";
 import { quietReport } from "../../../support/tools/site-records.ts";
-import { standingOf } from "../../../support/tools/uplink-standing.ts";
 
 const nowMs = 1_800_000_000_000;
 const ago = (seconds: number) => `${nowMs - 1000 * seconds}`;
@@ -78,14 +75,6 @@ test("malformed records are rejected", () => {
 });
 
 test("local reasons become codes", () => {
-  const codeOf = (reason: string) => uplinkReasonCode(standingOf("failing", { reason }));
-  expect(codeOf("the site cannot be read: box1:7000: refused")).toBe("site-unreadable");
-  expect(codeOf(`door: at the centre: ${reasons.outranked}`)).toBe("shared-prefix");
-  expect(codeOf(`door: at the centre: ${reasons.noRoom}`)).toBe("centre-full");
-  expect(codeOf(reasons.policy("allkeys-lru"))).toBe("centre-evicts");
-  expect(codeOf(reasons.unsaved("MISCONF"))).toBe("site-read-only");
-  expect(codeOf(reasons.unmatched("r:*"))).toBe("no-match");
-  expect(codeOf("10.0.0.1:6379: refused")).toBe("other");
   for (const silence of [
     silences.mute,
     silences.refused,

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { sourceOf } from "../../../../build/reference/source.ts";
-import { usualCause } from "../../../../src/health/cause.ts";
+import { cause, usualCause } from "../../../../src/health/cause.ts";
 import { uplinkFigures } from "../../../../src/health/uplink.ts";
 import { encodeCauses } from "../../../../src/health/wire.ts";
 import { ownMetrics } from "../../../../src/http/metrics/definitions.ts";
@@ -23,6 +23,7 @@ addInfoMetrics(output, [
   "cluster_site_backup_note:a has failed%3A full",
   "uplink_state:offline",
   "uplink_reason:refused",
+  `uplink_causes:${encodeCauses([cause("centre-silent", {})])}`,
 ]);
 const fromInfo = output.text().match(/(?<=^# TYPE )atoll_\w+/gm);
 

@@ -1,4 +1,6 @@
 import { expect, test } from "bun:test";
+import { cause } from "../../../../src/health/cause.ts";
+import { encodeCauses } from "../../../../src/health/wire.ts";
 import { Exposition } from "../../../../src/http/metrics/exposition.ts";
 import { addInfoMetrics } from "../../../../src/http/metrics/info-metrics.ts";
 
@@ -83,6 +85,10 @@ test("an uplink has its state and figures, and a short reason without IDs", () =
   expect(metricsOf("state:current", "reason:")!.join()).not.toContain("failure");
   for (const state of ["state:current", "state:behind"])
     expect(metricsOf(state, "reason:evicted", "warnings:2")!.at(-1)).toBe("warnings 2");
+  const causes = `causes:${encodeCauses([cause("key-evicted", { subject: "r:ORACLE" })])}`;
+  expect(metricsOf("state:failing", causes)).toContain(
+    'cause{code="key-evicted",subject="r:ORACLE"} 1',
+  );
   const figures = ["lag_seconds:70", "keys:3", "failing_keys:1", "waiting:9", "lost:2", "sent:5"];
   const reason = `reason:"a"%3A 1767225600000-12 is refused${"!".repeat(300)}`;
   expect(metricsOf("state:failing", reason, ...figures)).toEqual([

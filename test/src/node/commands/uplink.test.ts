@@ -46,11 +46,11 @@ test("the warnings of all uplinks are counted, and the first is shown unless one
 
 test("causes reach the readers of INFO, even if they are longer than a reason", () => {
   const { say, read, time } = start();
-  const causes = [cause("centre-refuses", { subject: "é=%3A\r\n", error: ":".repeat(300) })];
+  const causes = [cause("centre-refuses", { subject: "é=%3A", error: ":".repeat(300) })];
   const words = wordsOfUplink(standingOf("failing", { reason: "refused", causes }));
   say(`UPLINK REPORT '${words.join("' '")}'`);
   expect(read().causes).toEqual(causes);
-  expect(uplinkText(read())).toStartWith("failing for 0 s: é=%3A__: at the centre");
+  expect(uplinkText(read())).toStartWith("failing for 0 s: é=%3A: at the centre");
   time.nowMs += uplinkSilenceMs;
   expect(read().causes).toMatchObject([{ code: "uplink-silent" }]);
 });

@@ -1,0 +1,53 @@
+import { expect, test } from "bun:test";
+import { reasonText } from "../../../src/deployment/sites/reasons.ts";
+import { cause } from "../../../src/health/cause.ts";
+import { uplinkCauses } from "../../../src/health/table/uplink-causes.ts";
+import { recordedCode, uplinkDetails } from "../../../src/health/uplink.ts";
+import { explainedBy, explanationText } from "../../../src/health/uplink-text.ts";
+import { checkedCauses } from "../../../src/health/wire.ts";
+import { entryRemedies } from "../../../src/uplink/large-entry.ts";
+import { standingOf } from "../../support/tools/uplink-standing.ts";
+
+const codeOf = (code, state = "failing") => recordedCode(standingOf(state, { causes: [{ code }] }));
+
+test("a centre gets exactly the codes that release 0.4.0 knows, and can explain them", () => {
+  const released =
+    `site-unreadable key-unreadable site-read-only centre-full centre-denies centre-evicts centre-refuses
+    wrong-type shared-prefix renumbered outbox shrinking unread retention-denied no-match other`.split(
+      /\s+/,
+    );
+  expect(new Set(Object.keys(uplinkCauses).map((code) => codeOf(code)))).toEqual(
+    new Set([...released, ""]),
+  );
+  expect(released.filter((code) => reasonText(code) === code)).toEqual([]);
+});
+
+test.each([
+  ["prefix-outranked", "failing", "shared-prefix"],
+  ["entry-without-room", "failing", "centre-full"],
+  ["centre-unreachable", "failing", "other"],
+  ["outbox-held", "current", "outbox"],
+  ["outbox-lacks-groups", "behind", "outbox"],
+  ["record-refused", "current", ""],
+  ["uplink-stopped", "stopped", ""],
+])("%s in the state %s is recorded as %p", (code, state, recorded) => {
+  expect(codeOf(code, state)).toBe(recorded);
+});
+
+test("a report fits the limits of boxes and nodes, and never has a part of a command", () => {
+  for (let length = 1; length < 3000; length += 7) {
+    const subject = "k".repeat(length);
+    const found = cause("entry-without-room", { subject }, ...entryRemedies(subject, "1-0"));
+    const standing = standingOf("failing", explainedBy([found]));
+    expect(standing.reason.length).toBeLessThanOrEqual(500);
+    expect(JSON.stringify(standing).length).toBeLessThan(4096);
+    expect(checkedCauses(standing.causes)).toEqual(standing.causes);
+    expect(standing.reason).toMatch(/(?:intervals|arguments\)|1-0 at the site)$/);
+    expect(explanationText(standing).includes(`XDEL ${subject} 1-0`)).toBe(length <= 400);
+  }
+});
+
+test("the dashboard's text leaves out the state", () => {
+  expect(uplinkDetails(standingOf("current"))).toBe("2 keys");
+  expect(uplinkDetails(standingOf("offline", { reason: "cut" }))).toBe("for 0 s: cut; 2 keys");
+});
