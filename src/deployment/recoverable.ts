@@ -1,17 +1,8 @@
 /** Decides whether `atoll recover` is the right tool for an outage. The flag in JSON and the advice both follow from it. */
 import { advisesRecovery, type Health } from "../health/site.ts";
-import { confirmingOf, isDurable, isolatedPrimary } from "./findings/durable.ts";
+import { confirmingOf, isDurable, isolatedPrimary, mayServeElsewhere } from "./findings/durable.ts";
 import { type Finding, isDown, ownersOf } from "./findings/finding.ts";
-import { nodesReaching, servingNodes } from "./findings/views.ts";
 import type { Fleet } from "./fleet.ts";
-
-/** Returns true if a primary that seems lost may be running, or the other side of a partition serves. Nothing may be given up then. */
-export function mayServeElsewhere(fleet: Fleet): boolean {
-  const lost = ownersOf(fleet).filter(isDown);
-  if (lost.some((node) => nodesReaching(fleet, node).length > 0)) return true;
-  if (isolatedPrimary(fleet) !== undefined) return false;
-  return fleet.cluster?.isDown === true && servingNodes(fleet).length > 0;
-}
 
 /** `atoll recover` replaces lost nodes of a cluster or a site. It cannot help a full node. */
 export function isRecoverable(

@@ -118,7 +118,7 @@ export function forRemainder(situation: Situation): string {
   if (site !== undefined) {
     if (awaitedBoxes(site).length > 0) return forLostBoxes(site);
     if (site.outlook.state === "paused")
-      return `Set cluster-keeper-paused to no, because the keeper is ${site.outlook.text}.`;
+      return `The keeper is ${site.outlook.text}. ${instruction("unpause-keeper", { nodes: "all nodes" })}`;
     if (health.level === "down" && repairs(site).length > 0) return forLastCopy(situation);
     if (site.outlook.state === "forming") return instruction("start-listed-boxes");
     if (site.outlook.state === "working") return TRY_LATER;

@@ -70,7 +70,9 @@ export async function judgeOwnSite(
   const { verdict, findings } = isProblem(fleet) ? judgeUnasked("", fleet) : judge(fleet);
   const causes = findings
     .filter(({ severity }) => verdict !== "healthy" && severity !== "remark")
-    .flatMap(({ code, causes }) => causes?.map(groupOf) ?? code);
+    .flatMap(({ code, reason, causes = [] }) =>
+      reason === undefined ? code : causes.map(groupOf),
+    );
   return {
     verdict,
     causes: [...new Set(causes)].slice(0, causesMax),

@@ -2,11 +2,15 @@
  * Health rules that check whether a shard in durable mode can confirm writes, and whether it still could after one more
  * failure.
  */
+
 import { majorityOf } from "../../base/redis/votes.ts";
+import { clausesOf } from "../../health/cause.ts";
 import { remedy } from "../../health/remedy.ts";
+import { withoutRecovery } from "../../health/site.ts";
 import type { DurableFacts } from "../../resp/durable-info.ts";
 import { type Fleet, type FleetNode, viewOf } from "../fleet.ts";
-import { about, type Finding, isDown, isGivenUp, withEvidence } from "./finding.ts";
+import { about, type Finding, isDown, isGivenUp, ownersOf } from "./finding.ts";
+import { nodesReaching, servingNodes } from "./views.ts";
 
 export function isDurable({ nodes }: Fleet): boolean {
   return nodes.some(({ facts }) => facts?.durable !== undefined);
@@ -37,7 +41,15 @@ export function isolatedPrimary({ nodes, isThorough }: Fleet): FleetNode | undef
   return nodes.find(({ facts }) => facts?.durable && lacksMajority(facts.durable, answers));
 }
 
-export function isolationText({ label }: FleetNode): string {
+/** Returns true if a primary that seems lost may be running, or the other side of a partition serves. Nothing may be given up then. */
+export function mayServeElsewhere(fleet: Fleet): boolean {
+  const lost = ownersOf(fleet).filter(isDown);
+  if (lost.some((node) => nodesReaching(fleet, node).length > 0)) return true;
+  if (isolatedPrimary(fleet) !== undefined) return false;
+  return fleet.cluster?.isDown === true && servingNodes(fleet).length > 0;
+}
+
+function isolationText({ label }: FleetNode): string {
   return `${label} cannot confirm writes, because too few of its replicas answer`;
 }
 
@@ -57,9 +69,8 @@ export function durability(fleet: Fleet): Finding[] {
       `${isolationText(first)}.`,
       remedy("start-nodes", { nodes: "the replicas" }),
     ]),
-    ...withEvidence(
-      `${troubled[0]?.label} reports: ${troubled[0]?.facts?.durable?.trouble}.`,
-      about(troubled, "bad", "durable-stalled", () => ["No writes can be confirmed."]),
+    ...about(troubled, "bad", "durable-stalled", () => ["No writes can be confirmed."]).map(
+      (finding) => withReport(fleet, finding, troubled[0]),
     ),
     ...about(tight, "warning", "durable-tight", () => [
       `Only ${currentIds.length} of ${memberIds.length} durable copies are current: one more failure stops all writes.`,
@@ -75,4 +86,12 @@ export function durability(fleet: Fleet): Finding[] {
       remedy("keep-setting"),
     ]),
   ];
+}
+
+/** Adds what the node says about its trouble. A node of a later release may name no cause that is known here. */
+function withReport(fleet: Fleet, finding: Finding, node: FleetNode | undefined): Finding {
+  const { causes: told = [], trouble } = node?.facts?.durable ?? {};
+  const causes = mayServeElsewhere(fleet) ? told.map(withoutRecovery) : told;
+  const evidence = `${node?.label} reports: ${clausesOf(causes) || trouble}.`;
+  return { ...finding, evidence, ...(causes.length > 0 && { causes }) };
 }

@@ -64,8 +64,8 @@ const keeperRemedies: { readonly [Code in FindingCode]?: RemedyFor<Code> } = {
   silent: remedy("return-or-leave"),
   "no-replica": remedy("start-or-add-box"),
   "replica-beside": remedy("give-boxes-machines"),
-  "crowded-votes": remedy("add-voting-box"),
-  "no-election": remedy("add-voting-box"),
+  "crowded-votes": remedy("await-all-boxes"),
+  "no-election": remedy("await-all-boxes"),
 };
 
 export function withKeeperAdvice(fleet: Fleet, findings: Finding[]): Finding[] {

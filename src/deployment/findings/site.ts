@@ -5,8 +5,7 @@ import { remedy } from "../../health/remedy.ts";
 import { advisesRecovery, type Health, healthFrom, withoutRecovery } from "../../health/site.ts";
 import type { Fleet } from "../fleet.ts";
 import { keepingOf } from "../keeper.ts";
-import { mayServeElsewhere } from "../recoverable.ts";
-import { isolatedPrimary } from "./durable.ts";
+import { isolatedPrimary, mayServeElsewhere } from "./durable.ts";
 import { about, type Finding, isDown, isGivenUp, ownersOf } from "./finding.ts";
 
 const headlines = {

@@ -208,11 +208,11 @@ export const clusterFindings = {
   },
   "no-election": {
     summary: "the cluster has too few voters ever to fail over by itself",
-    remedies: ["let-replicas-vote", "add-third-voter", "add-voting-box"],
+    remedies: ["let-replicas-vote", "add-third-voter", "await-all-boxes"],
   },
   "crowded-votes": {
     summary: "the loss of one machine would leave too few voters or sentinels",
-    remedies: ["spread-voters", "spread-sentinels", "add-voting-box"],
+    remedies: ["spread-voters", "spread-sentinels", "await-all-boxes"],
   },
   "open-slots": {
     summary: "slots are being moved, or a move was interrupted",

@@ -111,7 +111,7 @@ const forSites = {
   "recover-on-box":
     "If this lasts, run `atoll recover` on a box. It shows the recovery options, and asks before it gives up data.",
   "return-or-leave":
-    "Start the box again, or check the network. If it is gone for good, run `atoll leave --box NAME` on another box.",
+    "Start the box again, or check the network. If it is gone for good, start an empty box under its name. Or let a box with another name join, and then run `atoll leave --box NAME` with the name of the lost one.",
   "start-box-process":
     "Read the box's log. `atoll status` on that box shows the command that starts it again.",
   "unpause-keeper": "To resume, run `CONFIG SET cluster-keeper-paused no` on {nodes}.",
@@ -119,8 +119,7 @@ const forSites = {
     "Start the boxes that are down, or add a box. The keeper places the replicas.",
   "give-boxes-machines":
     "The keeper keeps a primary and its replicas on different boxes. Give each box a machine of its own.",
-  "add-voting-box":
-    "The keeper spreads the votes when all boxes answer. With only two boxes, add a third, either with data or with `--witness`.",
+  "await-all-boxes": "The keeper spreads the votes when all boxes answer.",
   "enlarge-boxes": "To hold more data, give {boxes} more memory.",
   "raise-own-site-limit":
     "If you have set a limit, `atoll config set maxmemory SIZE` checks whether a higher one fits, and applies it.",

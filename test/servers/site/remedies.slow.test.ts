@@ -3,8 +3,11 @@
 import { expect, test } from "bun:test";
 import { appendFileSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { adviceOf } from "../../../src/deployment/findings/finding.ts";
+import { judge } from "../../../src/deployment/judge.ts";
 import { UNFINISHED_KEY } from "../../../src/resp/site-orders.ts";
 import { createIdentity } from "../../../src/tls/certificates.ts";
+import { send, statusOf, untilReported } from "../../support/health/operator.ts";
 import { advised } from "../../support/health/remedies.ts";
 import { elapse } from "../../support/run/time.ts";
 import { follow, untilCause } from "../../support/site/advice.ts";
@@ -13,8 +16,12 @@ import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts"
 import { connect } from "../../support/workloads/confirmed-writes.ts";
 import { untilStatus } from "./scenarios.ts";
 
-const shared = sharedSite(() => TestSite.create({ args: ["--shards", "1"] }));
+const shared = sharedSite(() => TestSite.create({ boxes: 4, args: ["--shards", "1"] }));
 const primaryOf = async (site) => ownersOf(await site.untilHealthy())[0].node;
+
+/** Asks by the address of a node, as from another machine. */
+const untilFound = (node, outline) =>
+  untilReported(node, outline, { password: node.clientsPassword });
 
 function testRemedy(name, body) {
   const run = shared(async (site) => {
@@ -53,6 +60,46 @@ testRemedy(
 testRemedy("maxmemory does not fit", async ({ primary, box }) => {
   await box.must("config", "set", "maxmemory", "9000gb", "--yes");
   await follow(box, advised("remove-site-limit", await untilCause(primary, "limit-too-high"))[0]);
+});
+
+testRemedy("the memory is almost used up", async ({ primary, box }) => {
+  for (let key = 0; key < 16; key++) await primary.must("SETRANGE", key, 500_000, "x");
+  const usedBytes = Number(/used_memory:(\d+)/.exec(await primary.must("INFO", "memory"))[1]);
+  const tighten = async () => {
+    await box.must("config", "set", "maxmemory", `${Math.round(usedBytes / 0.93)}`, "--yes");
+    return untilFound(primary, /memory-high/);
+  };
+  await follow(box, advised("raise-own-site-limit", await tighten())[0].replace("SIZE", "64mb"));
+  await untilFound(primary, /^healthy$/);
+  await follow(box, advised("let-site-evict", await tighten())[0], "--yes");
+  await untilFound(primary, /^healthy$/);
+  await box.must("config", "unset", "maxmemory", "maxmemory-policy");
+});
+
+testRemedy("the keeper is paused", async ({ primary }) => {
+  await primary.must("CONFIG", "SET", "cluster-keeper-paused", "yes");
+  await send(primary, advised("unpause-keeper", await untilFound(primary, /keeper-paused/)));
+});
+
+testRemedy("the process of a box has died", async ({ site, primary, box }) => {
+  const dead = site.running.find((each) => each !== box);
+  await dead.killAlone();
+  const run = async (where, [command], ...more) =>
+    (await where.run(...command.split(" ").slice(1), ...more)).text;
+  const status = advised("start-box-process", await untilFound(primary, /keeper-absent/));
+  expect(await run(box, advised("ask-another-box", await run(dead, status, "--json")))).toContain(
+    `\nat risk: ${dead.name}`,
+  );
+
+  // The nodes of the first release report the keeper's state, but no verdict.
+  const { fleet } = await statusOf(primary, { password: primary.clientsPassword });
+  for (const { facts } of fleet.nodes) facts.keeper.health = undefined;
+  const advice = judge(fleet).findings.map(adviceOf).join("\n");
+  expect(await run(box, advised("ask-keeper", advice))).toContain("waiting: 2 of 3 boxes");
+
+  const [, options] = /To start it, run: \S+ up (.*)\nat risk: .*\n$/.exec(await run(dead, status));
+  dead.args = options.split(" ");
+  dead.start();
 });
 
 testRemedy("a setting was changed on one node", async ({ primary, box }) => {
@@ -137,11 +184,21 @@ testRemedy("an incomplete replica has the newest writes", async ({ site, primary
   await box.losePower();
   complete.box.start();
   await untilCause(newest, "newer-data-missing");
-  const { text } = await newest.box.run("recover", "--yes");
+  const [command] = advised("recover-on-box", await untilFound(newest, /^down/));
+  const { text } = await newest.box.run(...command.split(" ").slice(1), "--yes");
   expect(text).toContain(`${newest.box.name}:${newest.port} has newer writes`);
   await newest.must(...advised("choose-takeover", text)[0].split(" "));
   box.start();
   expect(await (await primaryOf(site)).must("GET", "newer")).toBe("value");
+});
+
+testRemedy("a box is gone for good", async ({ site, primary, box }) => {
+  const lost = site.running.find((each) => each !== box);
+  await lost.kill();
+  const [command] = advised("return-or-leave", await untilFound(primary, /lost-nodes/));
+  site.box(3).start();
+  await untilStatus(box, /3 of 4 boxes/);
+  await follow(box, command.replace("NAME", lost.name));
 });
 
 test(

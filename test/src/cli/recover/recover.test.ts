@@ -1,9 +1,11 @@
 /** The planner and the session of `atoll recover`, with invented situations. */
+
 import { describe, expect, test } from "bun:test";
 import { hasMoved, judgedState } from "../../../../src/cli/recover/observer.ts";
 import { planOf } from "../../../../src/cli/recover/plan.ts";
 import { RecoverySession } from "../../../../src/cli/recover/session.ts";
 import { refusalOf } from "../../../../src/deployment/collect/source.ts";
+import { causesIn } from "../../../../src/health/earlier-site.ts";
 import { changed, failedNode, sampleFleet } from "../../../support/dashboard/sample-fleets.ts";
 
 function running(
@@ -90,7 +92,11 @@ describe("the plan", () => {
     inSite("c d e a?", { absent: [{ port: 7001, reason: "down", ...node }] });
   const durable = (trouble) => {
     const copy = (id, offset) =>
-      running(id, { of: "a", offset, facts: { durable: { memberIds: ["c", "d"], trouble } } });
+      running(id, {
+        of: "a",
+        offset,
+        facts: { durable: { memberIds: ["c", "d"], trouble, causes: causesIn(trouble) } },
+      });
     return outage({ c: copy("c", 10), d: copy("d", 20) });
   };
   const servers = (kind) =>
@@ -172,7 +178,7 @@ describe("the plan", () => {
     ],
     [
       "trusts durable nodes about the best copy",
-      durable("LOSE-DATA on c:7000 goes on"),
+      durable("2 of 5 nodes are up; LOSE-DATA on c:7000 goes on"),
       "loseData c",
     ],
     ["never forces a durable election", durable("the nodes are electing"), "instruct"],

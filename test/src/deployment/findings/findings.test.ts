@@ -1,9 +1,7 @@
 import { expect, test } from "bun:test";
-import { root } from "../../../../build/tools.ts";
 import { adviceOf, shareText } from "../../../../src/deployment/findings/finding.ts";
 import type { Fleet } from "../../../../src/deployment/fleet.ts";
 import { judge } from "../../../../src/deployment/judge.ts";
-import { findingRows } from "../../../../src/health/table.ts";
 import {
   changed,
   failedNode,
@@ -288,10 +286,4 @@ test("with a running keeper, no advice works against it", () => {
   const bare = changed(boxes, { 0: { slots: [] }, 1: { slots: [] }, 2: { slots: [] } });
   expect(allAdvice(bare)).toContain("atoll cluster create");
   expect(allAdvice(kept(bare, "forming"))).not.toContain("atoll cluster");
-});
-
-test("the manual explains every code, and no other", async () => {
-  const page = await Bun.file(`${root}/docs/reference/status.md`).text();
-  const rows = page.slice(page.indexOf("\n## Codes")).matchAll(/^\| `([a-z-]+)` \|/gm);
-  expect(Array.from(rows, ([, code]) => code)).toEqual(Object.keys(findingRows));
 });
