@@ -2,6 +2,7 @@
  * The fault soak test for a durable site. It uses all faults and checks of `BadDays`, adds more faults, and requires
  * that no write is lost and that the history is linearizable.
  */
+
 import { execFileSync } from "node:child_process";
 import { copyFileSync, readdirSync, readlinkSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -11,8 +12,10 @@ import { BadDays, calmDown, type Outcome, type SoakOptions } from "../servers/si
 import { type FaultName, faultNames } from "../servers/site/faults.ts";
 import { elapse, randomMoment } from "../support/run/time.ts";
 import { until } from "../support/servers/server.ts";
+import { type Expectation, lasting, passing } from "../support/site/expected-causes.ts";
 import { ownersOf, type TestSite, type TestSiteOptions } from "../support/site/site.ts";
 import type { BoxNode, TestBox } from "../support/site/site-box.ts";
+import { Verdicts } from "../support/site/verdicts.ts";
 import type { Machine } from "../support/site/weather.ts";
 import { LEDGER_ARGS, Ledger } from "../support/workloads/ledger.ts";
 import { VerifiedLoad } from "../support/workloads/verified-load.ts";
@@ -38,17 +41,28 @@ function emptyDisk({ box: { directory } }: Machine): void {
   execFileSync("sync", ["--file-system", directory]);
 }
 
-/** Afterwards the boxes start in any order. */
-const moreFaults: Record<string, (days: BadDays, victim: Machine) => Promise<void>> = {
-  "power-all": ({ machines }) => cutPower(machines),
+/** Each returns what `atoll status` must say, or "down" if no box runs. Afterwards the boxes start in any order. */
+const moreFaults: Record<
+  string,
+  (days: BadDays, victim: Machine, random: Prng) => Promise<Expectation | "down">
+> = {
+  "power-all": async ({ machines }) => {
+    await cutPower(machines);
+    return "down";
+  },
   "power-all-two-back": async (days, victim) => {
     await cutPower(days.machines);
     for (const { box } of days.machines) if (box !== victim.box) box.start();
     await days.untilServed([victim]);
+    return lasting(victim, "box-silent");
   },
-  "empty-disk": async (_, victim) => {
+  "empty-disk": async (_, victim, random) => {
     await cutPower([victim]);
     emptyDisk(victim);
+    // The box may be back before a replica has taken over.
+    await randomMoment(random, BOOT_MS_MAX);
+    victim.box.start();
+    return passing(victim, "box-emptied");
   },
   // The old primary does not learn of it. Until it is cut off, all clients only read, because a write would hold the reads behind it.
   "forced-failover": async (days) => {
@@ -63,10 +77,12 @@ const moreFaults: Record<string, (days: BadDays, victim: Machine) => Promise<voi
     await replica.must("CLUSTER", "FAILOVER", "FORCE");
     await days.untilServed([machine]);
     days.clients.isSpared = () => false;
+    return lasting(machine, "box-silent");
   },
   "power-all-one-empty": async ({ machines }, victim) => {
     await cutPower(machines);
     emptyDisk(victim);
+    return "down";
   },
 };
 
@@ -105,6 +121,16 @@ async function auditAll(site: TestSite, ledger: Ledger, hasMode: boolean, lost: 
   if (problems.length > 0) throw new Error([...problems, site.history].join("\n"));
 }
 
+async function checkStatus(days: BadDays, shows: Expectation | "down"): Promise<string> {
+  const { site, machines, status } = days;
+  if (shows === "down") return status.expectOutline(machines[0], /^1 down \S/);
+  using said = new Verdicts(site);
+  const spared = machines.find((each) => !shows.machines.includes(each))!;
+  const verdict = await status.expectCause(spared, shows);
+  status.checkNodes(said, shows);
+  return verdict;
+}
+
 async function strike(days: BadDays, name: string, random: Prng): Promise<Outcome> {
   const { site, machines } = days;
   if (!(name in moreFaults)) {
@@ -117,13 +143,22 @@ async function strike(days: BadDays, name: string, random: Prng): Promise<Outcom
   for (const box of site.boxes)
     box.output += `>> ${new Date().toISOString()} ${name}, victim ${victim.box.name}\n`;
   const struckMs = performance.now();
-  await moreFaults[name](days, victim);
+  const shows = await moreFaults[name](days, victim, random);
+  const askedMs = performance.now();
+  const status = days.checksStatus ? await checkStatus(days, shows) : undefined;
+  // The time for which the check has kept all boxes off is not the site's outage.
+  const heldMs = shows === "down" ? performance.now() - askedMs : 0;
   const boots = site.boxes.map(async (box) => {
     await randomMoment(random, BOOT_MS_MAX);
     if (!box.isRunning) box.start();
   });
   await Promise.all(boots);
-  return { ...(await days.recover()), outageMs: days.clients.outageMs(struckMs), cut: undefined };
+  return {
+    ...(await days.recover()),
+    outageMs: days.clients.outageMs(struckMs) - heldMs,
+    cut: undefined,
+    status,
+  };
 }
 
 export interface DurableOptions extends Omit<SoakOptions, "names"> {
@@ -163,7 +198,7 @@ export async function soakDurableSite(options: DurableOptions): Promise<number> 
     days.checksStatus = options.verifies === true;
     await using load = options.verifies ? new VerifiedLoad(days.site, seed) : undefined;
     let name = "";
-    const check = async ({ lost, outageMs, cut }: Outcome): Promise<void> => {
+    const check = async ({ lost, outageMs, cut, status }: Outcome): Promise<void> => {
       await auditAll(site, ledger, hasMode, lost);
       await load?.verify();
       days.checkMemory();
@@ -171,7 +206,9 @@ export async function soakDurableSite(options: DurableOptions): Promise<number> 
       if (cut) verdicts++;
       const head = `${String(number).padStart(4)} ${age().padStart(8)}  ${name.padEnd(21)}`;
       const verdict = cut ? `; said healthy, so ${cut} lost power` : "";
-      print(`${head}served after ${seconds(outageMs)}${days.takeMemoryFigures()}${verdict}`);
+      print(
+        `${head}served after ${seconds(outageMs)}${status ? `, status ${status}` : ""}${days.takeMemoryFigures()}${verdict}`,
+      );
     };
     try {
       while (!isOver()) {

@@ -2,22 +2,25 @@
  * Three real boxes under a light load, and one fault at a time (`faults.ts`). The site must serve while the fault lasts,
  * lose at most 2 s of writes, let no key expire early, and be healthy again afterwards. Its verdict is tested, too: a
  * site that has called itself healthy for three seconds must survive a power cut of any box. With `checksStatus`,
- * `atoll status HOST:PORT` must agree with what the test knows, during each fault and after it. Boxes with memory
- * limits are kept nearly full. None may run out of memory, or refuse a write that the healthy site had room for.
+ * `atoll status HOST:PORT` must give the verdict and the cause that each fault declares, and say "healthy" afterwards.
+ * Boxes with memory limits are kept nearly full. None may run out of memory, or refuse a write that the healthy site
+ * had room for.
  */
+
 import { Prng } from "../../../src/base/prng.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { elapse, pace } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
+import { type Expectation, lasting } from "../../support/site/expected-causes.ts";
 import { describe, ownersOf, TestSite, type TestSiteOptions } from "../../support/site/site.ts";
 import type { NodeState } from "../../support/site/site-box.ts";
 import { Verdicts } from "../../support/site/verdicts.ts";
 import { Machine } from "../../support/site/weather.ts";
-import { untilStatus } from "../../support/tools/status.ts";
 import { AppendingClients, type Audit } from "../../support/workloads/appending-clients.ts";
 import { Ballast } from "../../support/workloads/ballast.ts";
 import { VerifiedLoad } from "../../support/workloads/verified-load.ts";
 import { type FaultName, faultNames, faults, type Lasting, type Scene } from "./faults.ts";
+import { StatusChecks } from "./status-checks.ts";
 
 const LOST_MS_MAX = 2000;
 /** The clients write ten times a second, and see their replies late on a busy machine. */
@@ -30,8 +33,6 @@ const SHORT_FAULT_MS_MAX = 1000;
 const LONG_FAULT_MS = TRUSTED_AFTER_MS + 1000;
 const LONG_FAULT_CHANCE = 0.2;
 const CUT_WHEN_HEALTHY_CHANCE = 0.1;
-/** `atoll status` may contradict the truth for so long. That includes its own waits for silent nodes. */
-const STATUS_LATE_MS_MAX = 8000;
 const POLL_MS = 50;
 
 export interface Outcome extends Audit {
@@ -39,7 +40,7 @@ export interface Outcome extends Audit {
   readonly outageMs: number;
   /** The box that lost power because the site called itself healthy. */
   readonly cut: string | undefined;
-  /** The verdict of `atoll status` while the fault lasted. */
+  /** The verdict and the cause in `atoll status` while the fault lasted. */
   readonly status?: string | undefined;
 }
 
@@ -53,6 +54,7 @@ export class BadDays {
   readonly machines: readonly Machine[];
   readonly clients: AppendingClients;
   checksStatus = false;
+  readonly status: StatusChecks;
   private ballast: Ballast | undefined;
   /** Those of the last moment at which the site was healthy. */
   private states: readonly NodeState[] = [];
@@ -63,6 +65,7 @@ export class BadDays {
   ) {
     this.machines = site.boxes.map((box) => new Machine(site, box));
     this.clients = new AppendingClients(site);
+    this.status = new StatusChecks(site, (text) => this.explain(text));
   }
 
   /** Starts no box. */
@@ -107,13 +110,17 @@ export class BadDays {
     );
     this.clients.errors.clear();
     const struckMs = performance.now();
-    const { out, isSlow, end }: Lasting = await faults[name](scene);
+    using said = this.checksStatus ? new Verdicts(this.site) : undefined;
+    const { shows, out, isSlow, end }: Lasting = await faults[name](scene);
+    if (shows === undefined) throw new Error(`the fault ${name} declares no cause`);
     let cut: Machine | undefined;
     if (await this.watchFault(isSlow ? LONG_FAULT_MS : lastsMs, out ? [out] : [])) {
       cut = await this.cutPower();
       await this.untilServed([cut]);
     }
-    const status = this.checksStatus ? await this.checkStatus(name, scene, cut ?? out) : undefined;
+    const expectation = cut ? lasting(cut, "box-silent") : shows;
+    const status = said && (await this.checkStatus(expectation, scene, cut ?? out));
+    if (said) this.status.checkNodes(said, shows);
     await meanwhile?.(scene);
     this.note("the fault ends");
     await end?.();
@@ -159,7 +166,7 @@ export class BadDays {
     if (lostMs > LOST_MS_MAX + LOST_ALLOWANCE_MS)
       breaches.unshift(`${lost} confirmed writes of ${seconds(lostMs)} are lost`);
     if (breaches.length > 0) throw new Error(this.explain(breaches.join("; ")));
-    if (this.checksStatus) await this.expectStatus(this.machines[0], /^0 healthy/);
+    if (this.checksStatus) await this.status.expectOutline(this.machines[0], /^0 healthy/);
     return audit!;
   }
 
@@ -198,37 +205,17 @@ export class BadDays {
     return { ...audit, outageMs: this.clients.outageMs(struckMs), cut: cut?.box.name };
   }
 
-  /** The clients are served now, so the site is not down. It may be healthy only after a fault that passes or does no harm. */
+  /** The clients are served now, so the site is not down. */
   private async checkStatus(
-    name: FaultName,
+    expectation: Expectation,
     scene: Scene,
     out: Machine | undefined,
   ): Promise<string> {
     const others = this.machines.filter((each) => each !== out && each !== scene.victim);
     const asked = others.find((each) => each !== scene.partner) ?? others[0];
-    const isWeakened = out !== undefined || /^(?:link|frozen-box)/.test(name);
-    const verdict = await this.expectStatus(
-      asked,
-      isWeakened ? /^\d at-risk/ : /^\d (?:at-risk|healthy)/,
-    );
-    if (out !== undefined) await this.expectStatus(out, /^\d (?:at-risk|down)/);
+    const verdict = await this.status.expectCause(asked, expectation);
+    if (out !== undefined) await this.status.expectOutline(out, /^\d (?:at-risk|down)/);
     return verdict;
-  }
-
-  private async expectStatus({ box }: Machine, outline: RegExp): Promise<string> {
-    const words = [
-      `${box.host}:${this.site.port}`,
-      "-a",
-      box.password,
-      "--timeout",
-      `${scaled(1000)}ms`,
-    ];
-    const report = await untilStatus(outline, words, scaled(STATUS_LATE_MS_MAX)).catch(
-      ({ message }) => {
-        throw new Error(this.explain(message));
-      },
-    );
-    return report.verdict;
   }
 
   private async cutPower(): Promise<Machine> {

@@ -1,4 +1,5 @@
 /** The faults of `bad-days.ts`. Each strikes one box, so two good boxes remain. */
+
 import {
   closeSync,
   existsSync,
@@ -13,6 +14,7 @@ import { join } from "node:path";
 import type { Prng } from "../../../src/base/prng.ts";
 import { randomMoment } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
+import { type Expectation, lasting, passing } from "../../support/site/expected-causes.ts";
 import { ownersOf, type TestSite } from "../../support/site/site.ts";
 import type { BoxNode } from "../../support/site/site-box.ts";
 import type { Machine } from "../../support/site/weather.ts";
@@ -31,6 +33,8 @@ export interface Scene {
 }
 
 export interface Lasting {
+  /** What a box that the fault has spared must say about it. */
+  readonly shows: Expectation;
   /** The site must serve without this machine. */
   readonly out?: Machine;
   /** It does harm only after some seconds. */
@@ -59,7 +63,25 @@ async function reboot({ victim, random }: Scene, meanwhile = (): void => {}): Pr
   meanwhile();
   await randomMoment(random, REBOOT_MS_MAX);
   victim.box.start();
-  return {};
+  return { shows: passing(victim) };
+}
+
+async function bootDamaged(scene: Scene, damage: () => void): Promise<Lasting> {
+  await reboot(scene, damage);
+  return { shows: passing(scene.victim, "node-damaged", "box-emptied") };
+}
+
+function brokenLink(...machines: Machine[]): Expectation {
+  return { codes: ["link-broken"], machines };
+}
+
+/** Either end of a poor link may be named first, and the replicas at either end may fall behind. */
+function poorLink(machines: readonly Machine[]): Expectation {
+  return {
+    codes: ["box-silent", "link-broken", "bus-broken", "replica-behind"],
+    machines,
+    mayPass: true,
+  };
 }
 
 async function bootWithClock(scene: Scene, errorMs: number): Promise<Lasting> {
@@ -69,7 +91,11 @@ async function bootWithClock(scene: Scene, errorMs: number): Promise<Lasting> {
     30_000,
     () => "the boot",
   );
-  return { isSlow: true, end: () => scene.victim.setClockError(0) };
+  return {
+    shows: lasting(scene.victim, "clock-wrong"),
+    isSlow: true,
+    end: () => scene.victim.setClockError(0),
+  };
 }
 
 export function folderOf({ box, port }: BoxNode): string {
@@ -115,7 +141,7 @@ export function halveLastFile(node: BoxNode): void {
 export const faults = {
   power: async ({ victim }) => {
     await victim.losePower();
-    return { out: victim };
+    return { shows: lasting(victim, "box-silent"), out: victim };
   },
   reboot: (scene) => reboot(scene),
   /** The victim returns. As soon as it has the data, the box that took its primary fails. */
@@ -128,102 +154,116 @@ export const faults = {
       owners.filter(({ node }) => node.box === box).length;
     const next = machines.toSorted((left, right) => count(right) - count(left))[0]!;
     await next.losePower();
-    return { out: next };
+    return { shows: lasting(next, "box-silent"), out: next };
   },
 
   "link-out": ({ victim, partner }) => {
     victim.cutTo(partner);
-    return { isSlow: true };
+    return { shows: brokenLink(victim, partner), isSlow: true };
   },
   "link-in": ({ victim, partner }) => {
     partner.cutTo(victim);
-    return { isSlow: true };
+    return { shows: brokenLink(victim, partner), isSlow: true };
   },
   link: ({ victim, partner }) => {
     victim.cutTo(partner);
     partner.cutTo(victim);
-    return { isSlow: true };
+    return { shows: brokenLink(victim, partner), isSlow: true };
   },
   "cut-off": ({ victim }) => {
     victim.cutOff();
-    return { out: victim };
+    return { shows: lasting(victim, "box-silent"), out: victim };
   },
-  delay: ({ victim, random }) => {
+  delay: ({ machines, victim, random }) => {
     victim.hinder({ kilobitsPerSecond: random.pick([250, 500, 1000]) });
-    return { isSlow: true };
+    return { shows: poorLink(machines), isSlow: true };
   },
-  loss: ({ victim, random }) => {
+  loss: ({ machines, victim, random }) => {
     victim.hinder({ losesOneIn: random.pick([4, 8, 16]) });
-    return { isSlow: true };
+    return { shows: poorLink(machines), isSlow: true };
   },
 
   "disk-full": ({ victim }) => {
     victim.disk.fill();
-    return { out: victim, end: () => victim.disk.makeRoom() };
+    return { shows: lasting(victim, "disk-full"), out: victim, end: () => victim.disk.makeRoom() };
   },
   "disk-failing": ({ victim }) => {
     victim.failSyncs();
-    return { out: victim, end: () => victim.repairSyncs() };
+    return { shows: lasting(victim, "disk-failing"), out: victim, end: () => victim.repairSyncs() };
   },
   "disk-hanging": ({ victim }) => {
     victim.disk.hang();
-    return { out: victim, end: () => victim.disk.resume() };
+    return { shows: lasting(victim, "disk-failing"), out: victim, end: () => victim.disk.resume() };
   },
   "disk-read-only": ({ victim }) => {
     victim.disk.turnReadOnly();
-    return { out: victim, end: () => victim.losePower() };
+    return { shows: lasting(victim, "disk-failing"), out: victim, end: () => victim.losePower() };
   },
   "boot-read-only": async ({ victim }) => {
     await victim.losePower("ro");
     victim.box.start();
-    return { out: victim, end: () => victim.disk.allowWrites() };
+    return {
+      shows: lasting(victim, "disk-failing"),
+      out: victim,
+      end: () => victim.disk.allowWrites(),
+    };
   },
 
   "damaged-aof": (scene) =>
-    reboot(scene, () => writeZeros(largeAppendOnlyFile(scene), scene.random)),
+    bootDamaged(scene, () => writeZeros(largeAppendOnlyFile(scene), scene.random)),
   "short-aof-after-stop": async ({ victim, node }) => {
     await victim.box.must("down");
     await victim.losePower();
     halveLastFile(node);
     victim.box.start();
-    return {};
+    return { shows: passing(victim, "node-damaged") };
   },
   "damaged-nodes-conf": (scene) =>
-    reboot(scene, () => writeZeros(join(folderOf(scene.node), "nodes.conf"), scene.random)),
+    bootDamaged(scene, () => writeZeros(join(folderOf(scene.node), "nodes.conf"), scene.random)),
   "spoiled-small-file": (scene) =>
-    reboot(scene, () => {
+    bootDamaged(scene, () => {
       const paths = SMALL_FILES.map((name) => join(folderOf(scene.node), name));
       spoil(scene.random.pick(paths.filter(existsSync)), scene.random);
     }),
   "empty-box-file": (scene) =>
-    reboot(scene, () => writeFileSync(join(scene.victim.box.directory, "atoll-box.json"), "")),
+    bootDamaged(scene, () => writeFileSync(join(scene.victim.box.directory, "atoll-box.json"), "")),
   "empty-redis-conf": (scene) =>
-    reboot(scene, () => writeFileSync(join(folderOf(scene.node), "redis.conf"), "")),
+    bootDamaged(scene, () => writeFileSync(join(folderOf(scene.node), "redis.conf"), "")),
 
   "boot-next-year": (scene) => bootWithClock(scene, YEAR_MS),
   "boot-in-1970": (scene) => bootWithClock(scene, 10_000 - Date.now()),
   "clock-jump": ({ victim, random }) => {
     victim.setClockError(random.pick(CLOCK_JUMPS_MS));
-    return { end: () => victim.setClockError(0) };
+    return { shows: lasting(victim, "clock-wrong"), end: () => victim.setClockError(0) };
   },
 
-  "frozen-box": ({ victim }) => ({ end: victim.freeze([victim.box.pid]) }),
-  "frozen-node": async ({ victim, node }) => ({ end: victim.freeze([await node.pid()]) }),
+  "frozen-box": ({ victim }) => ({
+    shows: lasting(victim, "box-silent"),
+    end: victim.freeze([victim.box.pid]),
+  }),
+  "frozen-node": async ({ victim, node }) => ({
+    shows: lasting(victim, "node-down"),
+    end: victim.freeze([await node.pid()]),
+  }),
   "frozen-all": async ({ victim }) => {
     const pids = await Promise.all(victim.box.nodes.map((node) => node.pid()));
-    return { out: victim, end: victim.freeze([victim.box.pid, ...pids]) };
+    return {
+      shows: lasting(victim, "box-silent"),
+      out: victim,
+      end: victim.freeze([victim.box.pid, ...pids]),
+    };
   },
   "killed-box": async ({ victim }) => {
     await victim.box.killAlone();
-    return {};
+    return { shows: lasting(victim, "box-silent") };
   },
-  "killed-node": async ({ node }) => {
+  "killed-node": async ({ victim, node }) => {
     process.kill(await node.pid(), "SIGKILL");
-    return {};
+    return { shows: passing(victim) };
   },
   "killed-all": async ({ victim }) => {
     await victim.box.kill();
-    return { out: victim };
+    return { shows: lasting(victim, "box-silent"), out: victim };
   },
 } satisfies Record<string, Fault>;
 
