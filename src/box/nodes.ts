@@ -250,11 +250,13 @@ export class BoxNodes {
   async look(): Promise<Pick<Look, "nodes" | "absent" | "diskTrouble" | "changeCount">> {
     const nodes: OwnNode[] = [];
     const absent: AbsentNode[] = [];
+    let hasNewSilence = false;
     const looks = [...this.kept].map(async ([port, node]) => {
       // Poll only nodes whose process is running, because another program may be listening on the port of a stopped
       // node.
       const process = this.running.find(({ place }) => place.port === port);
       const seen = process === undefined ? "silent" : await node.link.look(process.pid);
+      hasNewSilence ||= node.answers && seen === "silent" && process !== undefined;
       node.answers = seen !== "silent";
       if (seen === "silent") {
         if (process !== undefined) this.explainSilence(node, process);
@@ -279,7 +281,12 @@ export class BoxNodes {
     });
     await Promise.all(looks);
     absent.sort((left, right) => left.port - right.port);
-    return { nodes, absent, diskTrouble: this.lookAtDisk(nodes), changeCount: this.changeCount };
+    return {
+      nodes,
+      absent,
+      diskTrouble: this.lookAtDisk(nodes, hasNewSilence),
+      changeCount: this.changeCount,
+    };
   }
 
   /**
@@ -323,10 +330,12 @@ export class BoxNodes {
     return true;
   }
 
-  private lookAtDisk(nodes: readonly OwnNode[]): string | undefined {
+  /** A node that has just stopped answering may be blocked by the disk, and cannot report a slow sync then. */
+  private lookAtDisk(nodes: readonly OwnNode[], hasNewSilence: boolean): string | undefined {
     const kept = [...this.kept.values()];
     const failing = nodes.find(({ site }) => site?.refusal === "disk");
-    const isSuspect = failing !== undefined || kept.some(({ link }) => link.isSyncSlow);
+    const isSuspect =
+      hasNewSilence || failing !== undefined || kept.some(({ link }) => link.isSyncSlow);
     const trouble = this.disk.trouble(performance.now(), isSuspect);
     const hasRecovered = trouble === undefined && this.diskTrouble !== undefined;
     if (hasRecovered) for (const { restarter } of kept) restarter.hurry();

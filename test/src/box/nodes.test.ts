@@ -1,4 +1,5 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
+import { DiskWatch } from "../../../src/box/disk.ts";
 import { BoxNodes } from "../../../src/box/nodes.ts";
 import { Secret } from "../../../src/secret/secret.ts";
 import { freePorts } from "../../support/run/ports.ts";
@@ -61,4 +62,23 @@ test("a member is not told to choose another --port, but may choose another plai
   expect((await runUntil(inUse, port + 1, ["--plain-port", String(port)])).printed).toContain(
     `${inUse}, or choose another --plain-port`,
   );
+});
+
+test("the disk is suspected once when a running node stops answering", async () => {
+  const options = boxOptions("--port", String(freePorts(1)), "--bind", "127.0.0.1");
+  const nodes = new BoxNodes(options, newFolder(), {
+    serverCommand: () => ["sh", "-c", "exec sleep 600"],
+    secrets: () => [new Secret("a secret")],
+    print() {},
+    onNews() {},
+  });
+  await using _ = { [Symbol.asyncDispose]: () => nodes.stop() };
+  nodes.follow({ ...boxRecord(), nodeCount: 1 });
+  await until(() => nodes.running.length === 1);
+  using trouble = spyOn(DiskWatch.prototype, "trouble").mockReturnValue(undefined);
+  for (const seen of ["silent", "loading", "silent", "silent"]) {
+    nodes.linkOf(options.port).look = async () => seen;
+    await nodes.look();
+  }
+  expect(trouble.mock.calls.map(([, isSuspect]) => isSuspect)).toEqual([false, false, true, false]);
 });
