@@ -96,7 +96,10 @@ export function agedUplink(standing: UplinkStanding, elapsedMs: number): UplinkS
   };
 }
 
-/** Chooses among the standings of several nodes. One that the reports do not reach says "stopped", so the others come first. */
+/**
+ * Chooses among the standings of several nodes. One that the reports do not reach says "stopped", so the others come
+ * first.
+ */
 export function uplinkAmong(
   standings: readonly (UplinkStanding | undefined)[],
 ): UplinkStanding | undefined {

@@ -1,6 +1,6 @@
 /**
- * The causes that an uplink finds. Centres of release 0.4.0 know only the codes of the rows without a group, so a new row
- * needs one.
+ * The causes that an uplink finds. Centres of release 0.4.0 know only the codes of the rows without a group, so a new
+ * row needs one.
  */
 import type { ReportedRow } from "./row.ts";
 import { uplinkKeyCauses } from "./uplink-key-causes.ts";

@@ -1,4 +1,7 @@
-/** Compares `atoll status`, and the verdicts in the nodes, with what a run of `bad-days.ts` knows. Each check throws if they differ. */
+/**
+ * Compares `atoll status`, and the verdicts in the nodes, with what a run of `bad-days.ts` knows. Each check throws
+ * if they differ.
+ */
 import { scaled } from "../../support/run/machine-speed.ts";
 import {
   type Expectation,

@@ -1,4 +1,7 @@
-/** One site and one centre for all tests of a file that follow an uplink's advice. Each test must leave other data alone. */
+/**
+ * One site and one centre for all tests of a file that follow an uplink's advice. Each test must leave other data
+ * alone.
+ */
 import { afterAll, afterEach, beforeAll, beforeEach, expect } from "bun:test";
 import { uplinkWords } from "../../../../src/box/share/box-settings.ts";
 import { splitArguments } from "../../../../src/config/quoting.ts";

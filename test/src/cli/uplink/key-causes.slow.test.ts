@@ -1,4 +1,7 @@
-/** Follows each of the uplink's remedies that names a command or a setting. Those for connections are tested with the servers. */
+/**
+ * Follows each of the uplink's remedies that names a command or a setting. Those for connections are tested with the
+ * servers.
+ */
 import { expect, test } from "bun:test";
 import { keyHashSlot } from "../../../../src/base/redis/hash-slot.ts";
 import { splitArguments } from "../../../../src/config/quoting.ts";
