@@ -30,10 +30,7 @@ export function outlookText({ state, text }: Outlook): string {
   return `${state}: ${text}`;
 }
 
-/**
- * Returns a line that says why the site is at risk or down. A healthy site gets no line, because the summary already
- * says that it is healthy.
- */
+/** Returns a line that says why the site is at risk or down, and none for a healthy site. */
 export function healthLines(health: Health | undefined): string[] {
   if (health === undefined || health.level === "healthy") return [];
   return [`${health.level.replace("-", " ")}: ${health.reason}`];
@@ -50,7 +47,7 @@ export function summaryOf(
   const primaries = nodes.filter(({ slots }) => slots.length > 0).length;
   const replicas = nodes.filter(({ primaryId }) => primaryId !== undefined).length;
   const ofNodes = isServed(boxes) ? "ok" : nodes.some(({ isOk }) => isOk) ? "partly ok" : "down";
-  const cluster = health?.level === "down" ? "down" : ofNodes;
+  const cluster = health?.level === "down" && ofNodes === "ok" ? "down" : ofNodes;
   return `cluster ${cluster} | ${describeRoles(primaries, replicas)} | ${outlookText(outlook)}`;
 }
 

@@ -26,6 +26,7 @@ import {
   recentMessageFraction,
   settledTickFraction,
   settledTickMsMax,
+  siteOwnPingTimeouts,
   tickMs,
   tickSlackFraction,
 } from "./limits.ts";
@@ -199,11 +200,14 @@ function replaceSilentLink(context: ClusterContext, node: ClusterNode): void {
   const { link, pingSentMs, dataReceivedMs } = node;
   if (link === null || pingSentMs === 0) return;
   const timeoutMs = options.nodeTimeoutMs * (nowMs < overloadedUntilMs ? overloadPatience : 1);
-  // A site's leases and its health need pongs on our outbound link, so messages that still arrive on the peer's link to
-  // us do not count there.
+  // A lease needs pongs on our outbound link, so messages that still arrive on the peer's link to us do not count then.
   const silentMs =
-    nowMs - (context.site !== null ? pingSentMs : Math.max(pingSentMs, dataReceivedMs));
-  if (nowMs - link.createdMs > timeoutMs && silentMs > timeoutMs / 2) closeLink(context, link);
+    nowMs - (needsLease(context) ? pingSentMs : Math.max(pingSentMs, dataReceivedMs));
+  // A site is at risk until the pong arrives, so the other nodes of a site replace such a link too. They wait longer,
+  // because the ping may only be queued behind published messages, which would be lost with the link.
+  const isBlocked = context.site !== null && nowMs - pingSentMs > siteOwnPingTimeouts * timeoutMs;
+  if (nowMs - link.createdMs > timeoutMs && (silentMs > timeoutMs / 2 || isBlocked))
+    closeLink(context, link);
 }
 
 /**

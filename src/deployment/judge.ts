@@ -165,6 +165,13 @@ export function judgeBoxAlone(state: string, hasServingNode: boolean): Judgement
 export function judgeUnasked(address: string, problem: Problem): Judgement {
   const text = `Cannot ask ${address}: ${(problem.shortText ?? problem.text).replace(/\.$/, "")}.`;
   const nodes = [address];
+  if (problem.code === "remote") {
+    const remedies = [remedy("ask-from-inside")];
+    return {
+      verdict: "at-risk",
+      findings: [{ severity: "warning", code: "out-of-reach", text, remedies, nodes }],
+    };
+  }
   const check =
     problem.obstacle === "script" ? remedy("stop-busy-script") : remedy("check-address");
   const finding: Finding =

@@ -3,10 +3,14 @@
  * may read a site's sentences. Each pattern matches from the start of a clause, and the names of boxes contain no
  * spaces, so no name can change the result.
  */
+
 import { absenceCause, mismatches, silences } from "./box-phrases.ts";
-import { type Cause, type CauseCode, cause } from "./cause.ts";
+import { type Cause, type CauseCode, cause, rowOf } from "./cause.ts";
 import { type Remedy, remedy } from "./remedy.ts";
 import type { Health } from "./site.ts";
+import { causeRows, remedyTemplates } from "./table.ts";
+import { namesIn } from "./template.ts";
+import { checkedCauses } from "./wire.ts";
 
 const SLOTS = String.raw`(?:the slots [\d\[\], -]+|\d+ slots|some slots)`;
 
@@ -100,12 +104,14 @@ const recoveries: readonly (readonly [RegExp, (node: string) => Remedy])[] = [
 export function withCauses(
   health: Omit<Health, "causes"> & { readonly causes?: readonly Cause[] | undefined },
 ): Health {
-  return { ...health, causes: health.causes?.length ? health.causes : causesIn(health.reason) };
+  const known = checkedCauses(health.causes) ?? [];
+  const causes = known.length > 0 ? known : causesIn(health.reason);
+  return { ...health, causes, notes: checkedCauses(health.notes) };
 }
 
 /** Each cause quotes its clause, and the clauses after it that begin no other cause, because those are its advice. */
 export function causesIn(sentence: string): Cause[] {
-  const clauses = sentence === "" ? [] : sentence.split("; ");
+  const clauses = sentence === "" ? [] : sentence.split(/; |(?<= confirms no writes): /);
   const found: { cause: Cause; quote: string }[] = [];
   for (const [at, quote] of clauses.entries()) {
     const begun = absenceIn(quote) ?? causeAtStart(clauses.slice(at, at + 2).join("; "));
@@ -127,9 +133,22 @@ function causeAtStart(text: string): Cause | undefined {
   for (const [code, beginning] of Object.entries(beginnings)) {
     const match = new RegExp(`^${beginning.replace("@", "([^ ;)]+)")}`).exec(text);
     if (match)
-      return { code: code as CauseCode, subject: match[1] ?? "", values: {}, remedies: [] };
+      return {
+        code: code as CauseCode,
+        subject: match[1] ?? "",
+        values: {},
+        remedies: missingAdvice(code as CauseCode),
+      };
   }
   return undefined;
+}
+
+/** Returns the remedies that the sentence leaves out, as far as they need no values. */
+function missingAdvice(code: CauseCode): Remedy[] {
+  if (!rowOf({ code }).isAdviceApart) return [];
+  return causeRows[code].remedies
+    .filter((each) => namesIn(remedyTemplates[each]).length === 0)
+    .map((each) => ({ code: each, values: {} }));
 }
 
 function quoting(found: Cause, quote: string): Cause {

@@ -2,7 +2,9 @@
 
 import { type Cause, causeWithAdvice, groupOf } from "./cause.ts";
 import type { Remedy } from "./remedy.ts";
+import { remedy } from "./remedy.ts";
 import type { Values } from "./template.ts";
+import { valueLengthMax } from "./wire.ts";
 
 /** Boxes and nodes cut a longer reason. */
 const reasonBytesMax = 500;
@@ -23,7 +25,11 @@ export function explainedBy(found: readonly Cause[]): Explanation {
     ...withTexts(each, (text) => cut(text, valueBytesMax)),
     remedies: each.remedies.filter(hasShortValues),
   }));
-  const causes = fitted(shortened, JSON.stringify, causesBytesMax);
+  const causes = fitted(shortened, JSON.stringify, causesBytesMax).map((each, at) =>
+    each.remedies.length === found[at]?.remedies.length
+      ? each
+      : { ...each, remedies: [...each.remedies, remedy("read-manual", { code: each.code })] },
+  );
   return {
     causes,
     reason: cut(sentenceOf(fitted(causes, sentenceOf, reasonBytesMax)), reasonBytesMax),
@@ -73,7 +79,7 @@ function fitted(
 }
 
 function hasShortValues({ values }: Remedy): boolean {
-  return Object.values(values).every((value) => String(value).length <= valueBytesMax);
+  return Object.values(values).every((value) => String(value).length <= valueLengthMax);
 }
 
 function cut(text: string, bytesMax: number): string {

@@ -10,16 +10,16 @@ import type { Values } from "./template.ts";
 
 export const causesMax = 16;
 const remediesMax = 8;
-const valueLengthMax = 1024;
+export const valueLengthMax = 1024;
 const encodedBytesMax = 16 * 1024;
 
 /**
  * Returns JSON in which all but harmless ASCII is percent-encoded, because client libraries split a line of INFO at
- * colons and equals signs. Causes that exceed the limits are dropped from the end.
+ * colons, commas and equals signs. Causes that exceed the limits are dropped from the end.
  */
 export function encodeCauses(causes: readonly Cause[]): string {
   const kept = causes.slice(0, causesMax);
-  const word = JSON.stringify(kept).replace(/[^!-~]|[%:=]/gu, encodeURIComponent);
+  const word = JSON.stringify(kept).replace(/[^!-~]|[%:=,]/gu, encodeURIComponent);
   return word.length <= encodedBytesMax ? word : encodeCauses(kept.slice(0, -1));
 }
 

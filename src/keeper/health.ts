@@ -156,7 +156,11 @@ function shardWeakness(survey: Survey, owner: BoxNode, wanted: number): Cause | 
   // A replica that follows the memory plan has the limit of its primary.
   const isPlanned = full.site?.configuredBytes !== undefined && full.limitBytes >= owner.limitBytes;
   if (isPlanned) return cause("almost-full", { subject }, ...roomRemedies(survey, owner));
-  return usualCause("replica-too-small", { subject: full.shown, primary: subject });
+  return usualCause("replica-too-small", {
+    subject: full.shown,
+    primary: subject,
+    name: "maxmemory",
+  });
 }
 
 /** Returns problems on the cluster bus. The box processes may reach each other even though their nodes do not. */

@@ -22,22 +22,30 @@ export function memoryRisks(survey: Survey): Cause[] {
   ];
 }
 
-type RoomRemedy = Remedy<"delete-keys" | "add-box" | "give-memory" | "raise-site-limit">;
+type RoomRemedy = Remedy<
+  "delete-keys" | "add-box" | "give-memory" | "raise-site-limit" | "raise-box-limit"
+>;
 
 /** Returns the ways to make room in the shard of this primary. It names `maxmemory` only if a higher one would fit. */
 export function roomRemedies(survey: Survey, owner: BoxNode): RoomRemedy[] {
   const { configuredBytes = 0, limitingBoxes = [] } = owner.site ?? {};
   const fittingBytes = smallestBox(planMemory(survey))?.shareBytes ?? 0;
+  // A box's own value overrides the shared one.
+  const isSetByBox = owner.box.report.ownSettings?.some(({ name }) => name === "maxmemory");
   const ways: RoomRemedy[] = [remedy("delete-keys")];
   if (survey.site.shape.shards === undefined) ways.push(remedy("add-box"));
   if (limitingBoxes.length > 0) ways.push(remedy("give-memory", { boxes: listed(limitingBoxes) }));
   else if (configuredBytes === owner.limitBytes && configuredBytes + 2 ** 20 <= fittingBytes)
-    ways.push(remedy("raise-site-limit", { size: maxmemoryText(fittingBytes) }));
+    ways.push(
+      remedy(isSetByBox ? "raise-box-limit" : "raise-site-limit", {
+        size: maxmemoryText(fittingBytes),
+      }),
+    );
   return ways;
 }
 
 /** Returns the box that allows the lowest `maxmemory`, among those whose size is known. */
-export function smallestBox({ boxes }: MemoryPlan): BoxMemory | undefined {
+function smallestBox({ boxes }: MemoryPlan): BoxMemory | undefined {
   return boxes
     .filter(({ totalBytes }) => totalBytes !== Infinity)
     .sort((left, right) => left.shareBytes - right.shareBytes)[0];

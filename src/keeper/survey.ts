@@ -405,7 +405,8 @@ function sentinelText({ sentinelName }: BoxReport): string {
 /** Damaged files get no remedy here, because the keeper replaces them by itself unless they may be the last copy. */
 function missingNodeCause({ shown: subject, reason, damage, isStarved }: MissingNode): Cause {
   if (damage !== undefined) return cause("node-damaged", { subject });
-  return usualCause(isStarved ? "node-starved" : (`node-${reason}` as const), { subject });
+  if (isStarved) return usualCause("node-starved", { subject, boxes: "that box" });
+  return usualCause(`node-${reason}`, { subject });
 }
 
 export function repairOf({ box, damage }: MissingNode): Remedy<"examine-files">[] {

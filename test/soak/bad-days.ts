@@ -13,6 +13,7 @@ import { TestSite, type TestSiteOptions } from "../support/site/site.ts";
 import { Machine, missingWeather } from "../support/site/weather.ts";
 import { durableFaultNames, soakDurableSite, upgradeDurableSite } from "./durable-days.ts";
 import { whileForwarding } from "./upgrade-uplink.ts";
+import { checkMixedVerdicts } from "./upgrade-verdicts.ts";
 
 const usage = `npm run bad-days -- [options]
   --faults N           so many faults (default 200)
@@ -31,6 +32,7 @@ const usage = `npm run bad-days -- [options]
                        with --durable: upgrade it box by box, with power cuts while the releases are mixed
   --in-1970            with that: one box has this year
   --uplink             with --upgrade-from, but not --durable: the site sends to a centre, which must get everything once
+  --verdicts           with --upgrade-from alone: after each box, both releases must report the same troubles
 ATOLL_BINARY names the executable to test. Without it, one is built.`;
 
 function fail(text: string): never {
@@ -47,7 +49,8 @@ async function upgrade(options: TestSiteOptions): Promise<void> {
   const count = await underLoad(site, 0, async (writes) => {
     const replace = (afterEachBox?: () => Promise<void>) =>
       replaceAndRestart(site, next, writes, isEarly, afterEachBox);
-    await (values.uplink ? whileForwarding(site, replace) : replace());
+    const check = values.verdicts ? () => checkMixedVerdicts(site, options.executable!) : undefined;
+    await (values.uplink ? whileForwarding(site, replace) : replace(check));
     const isEncrypted = async () => /Encryption +on/.test((await site.box(0).run("status")).text);
     await until(isEncrypted, site.waitMs, () => `encryption\n${site.history}`);
     await changeSecret(site, writes);
@@ -80,6 +83,7 @@ const { values } = parseArgs({
     "upgrade-from": { type: "string" },
     "in-1970": { type: "boolean", default: false },
     uplink: { type: "boolean", default: false },
+    verdicts: { type: "boolean", default: false },
     help: { type: "boolean" },
   },
 });
@@ -92,6 +96,9 @@ if (values.help || ![1, 3].includes(shards) || names.some((name) => !known.inclu
   fail(usage);
 if (values["without-mode"] && !values.durable) fail(usage);
 if (values.uplink && (values.durable || values["upgrade-from"] === undefined)) fail(usage);
+const isPlainUpgrade =
+  values["upgrade-from"] && !values.durable && !values.uplink && !values["in-1970"];
+if (values.verdicts && !isPlainUpgrade) fail(usage);
 const sizes = values.memory ?? "320,320,512";
 const memory = sizes === "none" ? undefined : sizes.split(",").map(number);
 if (memory !== undefined && (memory.length !== 3 || memory.includes(0))) fail(usage);

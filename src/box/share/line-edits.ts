@@ -129,12 +129,24 @@ export function lockOuts({ users }: SiteText, words: readonly string[], verb = "
   ];
 }
 
-/** Returns the same warning for the first user that works `before`, and that its line in an applied file locks out. */
-export function lockOutsOfFile(before: SiteText, after: SiteText, file: string): string[] {
+/**
+ * Returns the same warning for the first user that works `before`, and that its line in an applied file locks out.
+ * `ownUsers` are defined in the files of the boxes. Like the user `default`, they are assumed to work.
+ */
+export function lockOutsOfFile(
+  before: SiteText,
+  after: SiteText,
+  file: string,
+  ownUsers: readonly (string | undefined)[],
+): string[] {
+  const works = (name: string): boolean =>
+    before.users.has(name)
+      ? inabilityOf(before.users.get(name) ?? []) === undefined
+      : name === "default" || ownUsers.includes(name);
   return cleanText(file)
     .split("\n")
     .map((line) => splitArguments(trimLine(line)) ?? [])
-    .filter(([, name = ""]) => inabilityOf(before.users.get(name) ?? []) === undefined)
+    .filter(([, name = ""]) => works(name))
     .flatMap((words) => lockOuts(after, words, "apply"))
     .slice(0, 1);
 }

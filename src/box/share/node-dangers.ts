@@ -103,7 +103,9 @@ function memoryDanger(
   const bytes = limit.after === limit.before ? oldBytes : Number(limit.after) || plannedBytes;
   const outcome = outcomeOf(policy.after);
   const fact = `a primary uses ${megabytes(usedBytes)}`;
-  if (bytes < oldBytes && usedBytes > bytes) {
+  // The site's own limit never evicts the data that a shard already holds. It only stops the shard from growing.
+  const keepsData = limit.after === "0" && policy.after.startsWith("allkeys-");
+  if (bytes < oldBytes && usedBytes > bytes && !keepsData) {
     const source = limit.after === "0" ? "the site's own limit" : "a maxmemory";
     return `${fact}, so with ${source} of ${sizeText(bytes)} it ${outcome}`;
   }

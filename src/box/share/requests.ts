@@ -160,7 +160,7 @@ async function applying(
     return text;
   };
   const backupCount = isConfirmed ? undefined : await endangeredBackups(checked, host);
-  const dangers = lockOutsOfFile(parseText(host.text), checked, file);
+  const dangers = lockOutsOfFile(parseText(host.text), checked, file, host.usersOfBoxes().flat());
   return { next, warnings: checked.warnings, dangers, backupCount, isTrial, isConfirmed };
 }
 

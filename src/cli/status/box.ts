@@ -55,7 +55,10 @@ export async function boxStatus(
   const fleet = needsNodes ? await askNodes(directory, boxes) : undefined;
   const health = fleet && told ? correctedHealth(fleet, told) : told;
   const isRunning = phase === "running";
-  const summary = isRunning ? summaryOf(outlook, boxes, health) : `this box is ${phase}`;
+  // A keeper that waits for a lost primary repeats the advice of its verdict, which the nodes may have corrected.
+  const step =
+    health !== told && outlook.state === "waiting" ? { ...outlook, text: "see below" } : outlook;
+  const summary = isRunning ? summaryOf(step, boxes, health) : `this box is ${phase}`;
   const release = boxes.find(({ isOwn }) => isOwn)?.release ?? version;
   const isFormed = isRunning && outlook.state !== "forming";
   const judged = isFormed ? health : undefined;

@@ -65,6 +65,7 @@ export async function localStatus(
   const { health, load, isOk } = summarize(
     found.layout,
     nodes.map(({ reading }) => reading),
+    report.verdict === "down",
   );
   const problem = nodes.map(({ failure }) => passwordProblem(failure)).find(Boolean);
   lines.push(problem ? `state unknown: a node ${problem}` : `${health} | ${load}`);

@@ -27,15 +27,15 @@ export class StatusWatch {
 
   async read(): Promise<Summary & { readonly report: Report }> {
     const readings = await this.poll(this.probes);
-    const summary = summarize(this.layout, readings);
-    const { health } = summary;
+    const { health } = summarize(this.layout, readings);
     if (this.last?.health !== health || performance.now() - this.last.atMs >= VERDICT_MS) {
       const report = await localReport(this.isClosed ? [] : this.places, this.password);
       this.last = { health, report, atMs: performance.now() };
       // The next rate is measured from this reading, so it does not count the commands that the verdict has needed.
       await this.poll(this.probes.filter((_, index) => readings[index] !== undefined));
     }
-    return { ...summary, report: this.last.report };
+    const { report } = this.last;
+    return { ...summarize(this.layout, readings, report.verdict === "down"), report };
   }
 
   close(): void {

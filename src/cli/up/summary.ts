@@ -20,8 +20,8 @@ export interface Summary {
 
 type Readings = readonly (NodeReading | undefined)[];
 
-/** `readings` are in the order of the ports. */
-export function summarize(layout: Layout, readings: Readings): Summary {
+/** `readings` are in the order of the ports. `isDown` says that the verdict is down, although the nodes may all be ok. */
+export function summarize(layout: Layout, readings: Readings, isDown = false): Summary {
   const up = readings.filter((each) => each !== undefined);
   const {
     primary: primaries = [],
@@ -32,6 +32,8 @@ export function summarize(layout: Layout, readings: Readings): Summary {
   const down = readings.length - up.length;
   const copies = `${replicas.length} replicas${unlinked > 0 ? ` (${unlinked} not in sync)` : ""}`;
   const loss = down > 0 ? `, ${down} down` : "";
+  const shown = (state: string): string =>
+    isDown && down === 0 && state === "ok" ? "down" : state;
   const summary = (text: string, isOk: boolean): Summary => ({
     health: hasDamage(readings) ? `${text} | at risk: run atoll verify` : text,
     load: loadText(up, primaries),
@@ -42,11 +44,11 @@ export function summarize(layout: Layout, readings: Readings): Summary {
     const roster = { ...SENTINEL_SETUP, replicas: layout.replicas, addresses };
     const { state, primary = "unknown", isOk } = judgeSentinelRoster(roster, readings);
     const members = `primary ${primary}, ${copies}, ${sentinels.length} sentinels${loss}`;
-    return summary(`${SENTINEL_SETUP.name} ${state} | ${members}`, isOk);
+    return summary(`${SENTINEL_SETUP.name} ${shown(state)} | ${members}`, isOk);
   }
   const { state, slots, isOk } = judgeClusterRoster(readings);
   return summary(
-    `cluster ${state} | ${primaries.length} primaries, ${copies}${loss} | ${slots} slots`,
+    `cluster ${shown(state)} | ${primaries.length} primaries, ${copies}${loss} | ${slots} slots`,
     isOk,
   );
 }

@@ -16,7 +16,10 @@ export function withContacts(fleet: Fleet): Fleet {
   return { ...fleet, nodes };
 }
 
-/** A node that has accepted the connection is within reach, and fails its other clients in the same way. */
+/**
+ * A node that keeps the connection open without replying is within reach, and fails its other clients in the same way.
+ * A connection that is closed at once proves nothing, because tunnels and Docker's proxy do that for a missing target.
+ */
 export function isOutOfReach(problem: Problem | null): boolean {
   return problem?.code === "silent" && problem.obstacle === undefined && !problem.isStalled;
 }

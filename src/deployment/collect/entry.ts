@@ -100,7 +100,7 @@ async function behindSentinelPort(
   const state = remoteProblem(place) ?? (await behindPlainPort(source, addressText(place)));
   if (!isProblem(state) || !isOutOfReach(state)) return state;
   const text = `it is the Sentinel port of a box, and the working primary that it names, ${named}, cannot be reached from here; use the usual port of a node`;
-  return { code: "denied", text };
+  return { code: "remote", text };
 }
 
 /** A plain port hides the cluster. The run ID shows whether the usual port on the same host leads to the same cluster. */

@@ -141,7 +141,7 @@ export function links(fleet: Fleet): Finding[] {
       `${names} ${pick("has no link to its primary: its copy is", "have no link to their primaries: their copies are")} out of date.`,
       remedy("read-replica-log"),
       // A box manages the login of its nodes.
-      ...(first.facts?.keeper ? [] : [remedy("set-replica-login")]),
+      ...(first.facts?.keeper ? [] : [remedy("set-replica-login"), remedy("keep-setting")]),
     ]),
     ...about(copying, "warning", "synchronizing", ({ names, pick }) => [
       `${names} ${pick("is copying all data from its primary", "are copying all data from their primaries")}, and cannot take over yet.`,

@@ -29,6 +29,7 @@ export function refusals(fleet: Fleet): Finding[] {
       `${names} ${pick("has", "have")} fewer current replicas than min-replicas-to-write, so writes are refused.`,
       remedy("start-or-add-replica"),
       remedy("require-fewer-replicas", { count }),
+      remedy("keep-setting"),
     ]),
     ...pauses(fleet),
     ...about(loading, hurts ? "bad" : "warning", "loading", ({ names, pick }) => [

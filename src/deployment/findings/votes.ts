@@ -73,7 +73,9 @@ export function weakVotes(fleet: Fleet): Finding[] {
         " not fail over by itself.",
         " not fail over by themselves: one primary is not a majority.",
       ),
-    owners.length === 1 ? remedy("let-replicas-vote") : remedy("add-third-voter"),
+    ...(owners.length === 1
+      ? [remedy("let-replicas-vote"), remedy("keep-setting")]
+      : [remedy("add-third-voter")]),
   ]);
 }
 

@@ -31,7 +31,7 @@ export const boxCauses = {
   },
   "secret-missing": {
     summary: "a box lacks the new secret that other boxes have",
-    text: "{subject} has not changed to the new secret yet",
+    text: "{subject} lacks a secret that {other} has added",
     remedies: ["copy-newest-secret"],
     group: "box-settings",
   },
@@ -91,7 +91,7 @@ export const boxCauses = {
   "box-unbound": {
     summary: "a box cannot open its port",
     text: "this box {obstacle}",
-    remedies: ["correct-box"],
+    remedies: ["free-port"],
     isAdviceApart: true,
   },
   "own-box-silent": {

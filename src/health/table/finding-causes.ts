@@ -123,7 +123,7 @@ export const serverFindings = {
   },
   "too-few-replicas": {
     summary: "min-replicas-to-write stops writes now, or would after a failover by sentinels",
-    remedies: ["start-or-add-replica", "require-fewer-replicas"],
+    remedies: ["start-or-add-replica", "require-fewer-replicas", "keep-setting"],
   },
   "writes-held": {
     summary: "CLIENT PAUSE or FAILOVER holds back writes",
@@ -143,7 +143,7 @@ export const serverFindings = {
   },
   "link-down": {
     summary: "a replica has no link to its primary",
-    remedies: ["read-replica-log", "set-replica-login"],
+    remedies: ["read-replica-log", "set-replica-login", "keep-setting"],
   },
   synchronizing: {
     summary: "a replica is copying all data",
@@ -208,7 +208,7 @@ export const clusterFindings = {
   },
   "no-election": {
     summary: "the cluster has too few voters ever to fail over by itself",
-    remedies: ["let-replicas-vote", "add-third-voter", "await-all-boxes"],
+    remedies: ["let-replicas-vote", "keep-setting", "add-third-voter", "await-all-boxes"],
   },
   "crowded-votes": {
     summary: "the loss of one machine would leave too few voters or sentinels",
@@ -294,7 +294,7 @@ export const sentinelFindings = {
   },
   "no-quorum": {
     summary: "no sentinel could be elected to lead a failover",
-    remedies: ["lower-quorum", "restore-sentinels"],
+    remedies: ["connect-sentinels", "lower-quorum", "restore-sentinels"],
   },
   "failing-over": {
     summary: "a failover is in progress",
@@ -334,7 +334,7 @@ export const sentinelFindings = {
   },
   "unfit-replica": {
     summary: "a replica cannot be promoted",
-    remedies: ["reset-sentinels", "raise-priority", "read-replica-log"],
+    remedies: ["reset-sentinels", "raise-priority", "keep-setting", "read-replica-log"],
   },
   "wrong-data": {
     summary: "a replica that may be promoted has old data, or that of another server",

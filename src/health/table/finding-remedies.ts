@@ -20,7 +20,7 @@ const forAsking = {
 const forServers = {
   "await-end": "Check again when that has finished.",
   "keep-setting":
-    "If the server has a configuration file, `CONFIG REWRITE` keeps the change after a restart.",
+    "If the server has a configuration file, `CONFIG REWRITE` keeps the change after a restart. Otherwise add the setting to the command that starts the server, or the next restart undoes it.",
   "check-processes": "Check the processes, their machines, and the network.",
   "stop-busy-script":
     "`SCRIPT KILL` ends a script that has not written yet, and `FUNCTION KILL` ends such a function.",
@@ -45,7 +45,7 @@ const forServers = {
 const forReplication = {
   "start-nodes": "Start {nodes} again, or repair the network.",
   "protect-replicas":
-    "But do not start a primary that has crashed without an append-only file: it may overwrite its replicas with old data, or empty them. Promote a replica first.",
+    "But do not start a primary that has crashed without an append-only file: it may overwrite its replicas with old data, or empty them. A replica must take over first.",
   "restore-data": "If the files are lost, restore the data from a backup.",
   "promote-replica":
     "Only if you have made sure that no primary is running, run `REPLICAOF NO ONE` on {replica}. That loses any writes that it has not received.",

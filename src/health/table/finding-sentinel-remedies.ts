@@ -10,8 +10,9 @@ export const sentinelRemedies = {
     "If the servers have a password, it must be the same on all, and each sentinel needs it: `SENTINEL SET {group} auth-user NAME auth-pass PASSWORD`. Unless you have created a user for sentinels, the name is default.",
   "set-sentinel-pass":
     "Give all sentinels the same login, and run `SENTINEL CONFIG SET sentinel-user NAME` and `SENTINEL CONFIG SET sentinel-pass PASSWORD` on each. A sentinel without a password may be in protected mode.",
-  "lower-quorum":
-    "Start more sentinels, or run `SENTINEL SET {group} quorum {count}` on each. Sentinels find each other through the primary, if they use the same name and may use its channel __sentinel__:hello.",
+  "lower-quorum": "If there are no others, run `SENTINEL SET {group} quorum {count}` on each.",
+  "connect-sentinels":
+    "Start the missing sentinels. They find each other through the primary, if they use the same name and may use its channel __sentinel__:hello.",
   "restore-sentinels":
     "A leader needs the quorum, and the majority of all sentinels that it has ever seen.",
   "align-sentinels": "Give each the same value with `SENTINEL SET {group} {setting} VALUE`.",

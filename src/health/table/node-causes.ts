@@ -24,7 +24,7 @@ export const nodeCauses = {
   "node-starved": {
     summary: "a node stays down until its box has memory for it",
     text: "node {subject} is down until its box has memory for it",
-    remedies: ["stop-programs", "delete-keys"],
+    remedies: ["stop-programs", "give-memory", "delete-keys"],
     isAdviceApart: true,
     group: "box-memory",
   },
@@ -148,13 +148,13 @@ export const nodeCauses = {
   "almost-full": {
     summary: "a shard is almost full",
     text: "{subject} is almost full",
-    remedies: ["delete-keys", "add-box", "give-memory", "raise-site-limit"],
+    remedies: ["delete-keys", "add-box", "give-memory", "raise-site-limit", "raise-box-limit"],
     group: "box-memory",
   },
   "replica-too-small": {
     summary: "a replica has too little memory to take over",
-    text: "{subject} has too little memory to take over from {primary}",
-    remedies: ["delete-keys"],
+    text: "{subject} has too little memory to take over from {primary}, because its maxmemory is lower",
+    remedies: ["change-setting", "delete-keys"],
     isAdviceApart: true,
     group: "box-memory",
   },

@@ -35,7 +35,7 @@ export const outageCauses = {
   "slots-unattended": {
     summary: "a primary seems to serve, but its box process does not answer",
     text: "{slots} still seem to be served, by nodes whose box process is not responding",
-    remedies: ["start-box"],
+    remedies: ["start-other-boxes"],
     isAdviceApart: true,
     group: "box-missing",
   },
@@ -78,7 +78,7 @@ export const outageCauses = {
   "refuses-memory": {
     summary: "a shard is full",
     text: "{subject} is full, and refuses writes",
-    remedies: ["delete-keys", "add-box", "give-memory", "raise-site-limit"],
+    remedies: ["delete-keys", "add-box", "give-memory", "raise-site-limit", "raise-box-limit"],
     group: "box-memory",
   },
   "refuses-replicas": {

@@ -6,12 +6,15 @@ export const siteRemedies = {
   "start-founders": "start all boxes that the site is being created from",
   "start-other-boxes": "start the other boxes, or repair the network",
   "copy-secret": "give all boxes the same secret file",
-  "copy-newest-secret": "copy the secret file of {other} to that box",
+  "copy-newest-secret":
+    "if the last line in the secret file of {other} is the secret that you want to keep, copy that file to the other boxes. Otherwise correct that file",
   "drop-old-secret":
     "once all boxes and clients have the new one, remove the first secret from the file on each box",
   "separate-boxes": "unless this is a trial, give each box its own machine",
   "upgrade-box": "give all boxes the same release",
-  "correct-box": "check which program and which folder are in use at that address",
+  "correct-box":
+    "check which program runs at that address, and start the box there with its own folder, or with an empty one if that is lost",
+  "free-port": "stop the program that uses the port",
   "empty-twin": "stop the box with the copied folder, and start it with an empty one",
   "check-load": "check the load and the network of that box",
   "check-network": "check its network",
@@ -67,6 +70,8 @@ export const siteRemedies = {
   "give-memory": "give {boxes} more memory",
   "stop-programs": "stop other programs there",
   "raise-site-limit": "raise the limit as far as it fits with `atoll config set maxmemory {size}`",
+  "raise-box-limit":
+    "write `maxmemory {size}` in place of the present limit in the site.conf of each box, and run `atoll restart` there. If the limit is an option, start the boxes with the new value",
   "remove-site-limit":
     "remove that setting, which `atoll config unset maxmemory` does unless a box or node has its own",
   "lower-site-limit": "lower it with `atoll config set maxmemory {size}`",

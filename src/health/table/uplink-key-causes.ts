@@ -55,13 +55,13 @@ export const uplinkKeyCauses = {
   "key-evicted": {
     summary: "a key is missing at a centre that evicts keys",
     text: "{subject}: at the centre: the key was evicted or deleted",
-    remedies: ["resend-evicted", "accept-centre-loss"],
+    remedies: ["resend-evicted", "accept-centre-loss", "read-manual"],
     group: "centre-evicts",
   },
   "key-vanished": {
     summary: "a key is missing at a centre that does not tell whether it evicts keys",
     text: "{subject}: the key was evicted or deleted at the centre, and the uplink needs the permission +info there to tell which",
-    remedies: ["resend-evicted", "accept-centre-loss"],
+    remedies: ["resend-evicted", "accept-centre-loss", "read-manual"],
     group: "centre-evicts",
   },
   "key-keeps-vanishing": {

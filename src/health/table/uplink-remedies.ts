@@ -22,10 +22,12 @@ export const uplinkRemedies = {
 
   "stop-centre-evictions": "set `maxmemory-policy noeviction` at the centre",
   "resend-evicted":
-    "set `maxmemory-policy noeviction` at the centre, and run `MULTI`, `RENAMENX {key} {spare}`, `DEL {hash}` and `EXEC` there to get what the site still has",
+    "set `maxmemory-policy noeviction` at the centre, and run `MULTI`, `RENAMENX {key} {spare}`, `DEL {hash}` and `EXEC` there to get what the site still has (consumer groups must be created again)",
   "resend-renumbered":
-    "if a clock was wrong, run `MULTI`, `RENAMENX {key} {spare}`, `DEL {hash}` and `EXEC` there to get what the site still has",
+    "if a clock was wrong, run `MULTI`, `RENAMENX {key} {spare}`, `DEL {hash}` and `EXEC` there to get what the site still has (consumer groups must be created again)",
   "accept-centre-loss": "accept the loss with `HSET {hash} accepted 1` there",
+  "read-manual":
+    "see {code} in the manual's list of causes for commands that are too long for this report",
   "examine-centre":
     "check whether the centre evicts keys, is flushed, or restarts without its data",
   "recheck-keys": "restart the uplink to check them now",

@@ -83,9 +83,7 @@ test(
             await until(async () => (await info()).includes(wanted), 60_000);
           }
           if (box !== site.box(1)) continue;
-          const trouble = secrets.includes(old)
-            ? "has not changed to the new"
-            : "still accepts the old";
+          const trouble = secrets.includes(old) ? "lacks a" : "still accepts the old";
           await untilStatus(site, new RegExp(`at risk.* ${site.box(2).name} ${trouble} secret`));
         }
         await site.untilHealthy();

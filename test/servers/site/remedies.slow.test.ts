@@ -192,6 +192,24 @@ testRemedy("an incomplete replica has the newest writes", async ({ site, primary
   expect(await (await primaryOf(site)).must("GET", "newer")).toBe("value");
 });
 
+testRemedy(
+  "the limit of a full site comes from the files of its boxes",
+  async ({ site, primary }) => {
+    const settings = ({ directory }) => join(directory, "site.conf");
+    for (const box of site.running) appendFileSync(settings(box), "maxmemory 1kb\n");
+    await Promise.all(site.running.map((box) => box.kill()));
+    for (const box of site.boxes.slice(0, 3)) box.start();
+    const [line, restart] = advised("raise-box-limit", await untilCause(primary, "refuses-memory"));
+    for (const box of site.running) {
+      writeFileSync(
+        settings(box),
+        readFileSync(settings(box), "utf8").replace("maxmemory 1kb", line),
+      );
+      await follow(box, restart);
+    }
+  },
+);
+
 testRemedy("a box is gone for good", async ({ site, primary, box }) => {
   const lost = site.running.find((each) => each !== box);
   await lost.kill();

@@ -17,7 +17,7 @@ test("a node is told each change at once, and one of the first release only what
   expect(calls).toEqual([
     "waiting one",
     "waiting two",
-    "idle three level at-risk reason x isUnfit false",
+    "idle three level at-risk reason x causes [] isUnfit false",
   ]);
 });
 

@@ -1,10 +1,11 @@
 /** Follows causes from the keeper to their readers, also from and to processes of other releases. */
+
 import { expect, test } from "bun:test";
 import fc from "fast-check";
 import { reportSchema } from "../../../src/box/peers/schema.ts";
 import { silences } from "../../../src/health/box-phrases.ts";
 import { causeText, groupOf, usualCause } from "../../../src/health/cause.ts";
-import { causesIn, failureIn } from "../../../src/health/earlier-site.ts";
+import { causesIn, failureIn, withCauses } from "../../../src/health/earlier-site.ts";
 import {
   adviceLines,
   advisesRecovery,
@@ -134,6 +135,10 @@ test.each([
     "b has a failing disk (EIO); the backup is overdue; and 2 more",
     "disk-failing b, backup-overdue ",
   ],
+  [
+    "a:7000 confirms no writes: the primary cannot write its files",
+    "writes-stalled a:7000, durable-disk ",
+  ],
   ["b is haunted", "unknown-cause "],
 ])("release 0.4.0 says: %s", (reason, expected) => {
   const { health } = ordersOfWords(["level", "down", "reason", reason]);
@@ -163,7 +168,7 @@ test("the encoding is safe in INFO, is bounded, and skips what a later release h
     { ...full, code: "constructor" },
     { ...full, remedies: [{ code: "pray", values: {} }] },
   ];
-  expect(encodeCauses(later)).toMatch(/^[!-9;<>-~]+$/);
+  expect(encodeCauses(later)).toMatch(/^[!-+\--9;<>-~]+$/);
   expect(decodeCauses(encodeCauses(later))).toEqual([
     { ...full, subject: "küche:7000=??", remedies: [] },
   ]);
@@ -172,4 +177,15 @@ test("the encoding is safe in INFO, is bounded, and skips what a later release h
     1,
   );
   for (const word of ["", "%", "{}", "null"]) expect(decodeCauses(word)).toBeUndefined();
+});
+
+test("a verdict with only unknown causes is read from its sentence, and gets the advice that this leaves out", () => {
+  const later = [{ code: "later", subject: "", values: {}, remedies: [] }];
+  const { causes, notes } = withCauses({
+    level: "at-risk",
+    reason: "b has a full disk",
+    causes: later,
+    notes: later,
+  });
+  expect([adviceLines(causes), notes]).toEqual([["b has a full disk: free some space there"], []]);
 });

@@ -42,8 +42,11 @@ test("a report fits the limits of boxes and nodes, and never has a part of a com
     expect(standing.reason.length).toBeLessThanOrEqual(500);
     expect(JSON.stringify(standing).length).toBeLessThan(4096);
     expect(checkedCauses(standing.causes)).toEqual(standing.causes);
-    expect(standing.reason).toMatch(/(?:intervals|arguments\)|1-0 at the site)$/);
-    expect(explanationText(standing).includes(`XDEL ${subject} 1-0`)).toBe(length <= 400);
+    expect(standing.reason).toMatch(/(?:intervals|arguments\)|1-0 at the site|this report)$/);
+    const text = explanationText(standing);
+    const hasCommand = text.includes(`XDEL ${subject} 1-0`);
+    expect(hasCommand || length > 900).toBe(true);
+    expect(text.includes("see entry-without-room in the manual")).toBe(!hasCommand);
   }
 });
 

@@ -43,7 +43,8 @@ function flawOf(watched: Watched, sentinel: SentinelView, replica: Seen): Findin
     return finding("two-primaries", [replica], "possible", text, remedy("await-demotion"));
   }
   if (facts?.isLoading) return unfit("it is loading its data");
-  if (replica.priority === 0) return unfit("its replica-priority is 0", remedy("raise-priority"));
+  if (replica.priority === 0)
+    return unfit("its replica-priority is 0", remedy("raise-priority"), remedy("keep-setting"));
   const limitMs = LINK_DOWN_FACTOR * sentinel.downAfterMs + sentinel.primary.downMs;
   if (replica.linkDownMs <= limitMs) return undefined;
   return unfit(

@@ -46,7 +46,13 @@ function obstacleOf(
     return {
       text: `the quorum is ${quorum}, but the number of known sentinels is ${known}`,
       remedies: [
-        remedy("lower-quorum", { group: watched.name, count: sentinelVotesNeeded(known, 1) }),
+        remedy("connect-sentinels"),
+        // Sentinels that do not know each other would each elect themselves with a lower quorum.
+        ...(known < 3
+          ? []
+          : [
+              remedy("lower-quorum", { group: watched.name, count: sentinelVotesNeeded(known, 1) }),
+            ]),
       ],
     };
   }

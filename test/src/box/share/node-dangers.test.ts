@@ -80,6 +80,7 @@ test.each([
   ["", "set hz 20", { node: { evicts: true, site: { configuredBytes: 100 * MB } } }],
   ["", "set maxmemory 1mb", everywhere(`maxmemory ${100 * MB}`)],
   ["", "set ts-retention-follows-clock yes", everywhere("ts-retention-follows-clock no")],
+  [`maxmemory ${280 * MB}\n${cache}`, "unset maxmemory", stretched],
   [unguarded, "set min-replicas-to-write 2", {}],
 ])("with %j, %s is harmless in the site %j", async (text, command, site) => {
   expect(await refusalOf(text, command, site)).toBeUndefined();

@@ -369,6 +369,7 @@ test.each(["-flushall", "on +@all", "on >new -flushall"])(
 
 test("apply asks before it locks a working user out, unless the line says off", async () => {
   await apply("user app on >pw +get");
+  expect((await apply("user default >new")).refusal).toContain("could not log in");
   expect((await apply("user app -flushall")).refusal).toMatch(/could not log in.*add --yes/);
   expect((await apply("user app on >pw")).refusal).toContain("could not run any command");
   for (const file of ["user app off", "user app on"])

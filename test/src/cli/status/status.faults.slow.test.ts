@@ -124,7 +124,7 @@ test("a site, by each of its ports and by its directory", async () => {
     expect((await untilStatus(/^0 healthy$/, words)).deployment).toBe("site");
   const tunnel = { password: box.password, isTunnel: true };
   await untilReported({ address: `${box.host}:${site.port}` }, /^at-risk out-of-reach$/, tunnel);
-  await untilReported({ address: `${box.host}:${sentinelPort}` }, /^at-risk denied$/, tunnel);
+  await untilReported({ address: `${box.host}:${sentinelPort}` }, /^at-risk out-of-reach$/, tunnel);
   await second.kill();
   await untilStatus(/^1 at-risk site-at-risk lost-nodes$/, at(site.port));
   await third.kill();

@@ -306,7 +306,8 @@ describe("atoll up", () => {
             ),
           });
         }
-        await killed.prints(/^down: .* min-replicas-to-write.*\n.* \| down$/m);
+        await killed.prints(/^down: .* min-replicas-to-write.*\ncluster down .* \| down$/m);
+        expect(run("status", "--dir", home).text).not.toContain("cluster ok");
         await ask(first, "CONFIG", "SET", "min-replicas-to-write", "0");
         expect(await killed.stop("SIGKILL")).not.toBe(0);
         const pids = [0, 1, 2].map((index) => pidOf(first + index));

@@ -93,6 +93,10 @@ test.each([
     replicaOf("b", "down master_sync_in_progress:1 master_sync_last_io_seconds_ago:0"),
   ],
   ["at-risk out-of-reach", "role:master slave0:ip=b,port=1,state=online,offset=1,lag=1"],
+  [
+    "at-risk silent no-replica",
+    "role:master slave0:ip=b,port=1,state=online,offset=1,lag=1 slave1:ip=c,port=1,state=online,offset=1,lag=55",
+  ],
   ["at-risk silent no-replica", "role:master slave0:ip=b,port=1,state=online,offset=1,lag=16"],
   ["use the usual port of a node", "role:master plain_client:1"],
   ["usual port to see why", "sentinel_masters:0"],
@@ -141,4 +145,10 @@ test("a replica without the cluster bus is not told to replace a primary that st
   expect((await run({ "a:1": replica })).outline).toBe(
     "down no-majority lost-alone silent-primary",
   );
+});
+
+test("two replicas of each other are down at once, although they have just heard each other", async () => {
+  const heard = "up master_last_io_seconds_ago:1";
+  const ring = { "a:1": { INFO: replicaOf("b", heard) }, "b:1": { INFO: replicaOf("a", heard) } };
+  expect((await run(ring)).outline).toStartWith("down no-primary");
 });
