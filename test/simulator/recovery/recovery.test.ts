@@ -1,6 +1,8 @@
 /** The schedules of `--recovery` reach every case of `judgeFiles`, and notice wrong rules. */
+
 import { expect, spyOn, test } from "bun:test";
 import * as settled from "../../../src/cluster/membership/settled.ts";
+import * as unanswered from "../../../src/cluster/membership/unanswered.ts";
 import { caseNames, isRestore } from "../../../src/persistence/recovery.ts";
 import { effort, orSoak } from "../../support/run/effort.ts";
 import { knownSeedsFirst } from "../scenario.ts";
@@ -73,12 +75,17 @@ test("a power failure right after a rewrite leaves files that know their offset"
   }
 });
 
-/** Some seeds below reach their rare cases only with ten ticks a second, so their nodes must not settle. */
-const keepUnsettled = () => spyOn(settled, "updateSettled").mockImplementation(() => undefined);
+/** Some seeds below reach their rare cases only with ten ticks a second, and without the pings that test idle links. */
+function keepUnsettled() {
+  const mocks = new DisposableStack();
+  mocks.use(spyOn(settled, "updateSettled").mockImplementation(() => undefined));
+  mocks.use(spyOn(unanswered, "isLinkUntested").mockReturnValue(false));
+  return mocks;
+}
 
 test("a primary whose log is cut back to the state of a restore yields", () => {
   const faults = ["an RDB file is restored", "the incremental files are emptied"];
-  const { error, simulation } = runPrimaryFaults(1, faults);
+  const { error, simulation } = runPrimaryFaults(15, faults);
   expect(error).toBeUndefined();
   expect(simulation.transcript()).toMatch(
     /are emptied.*unchanged since a restore.*Waiting for a replica to take over/s,

@@ -78,7 +78,8 @@ test("an old output of show brings no deleted user back", async () => {
 });
 
 test("a user of another box's own files stays deleted until it is made again", async () => {
-  await apply("user local on +get");
+  expect((await apply("user local on +get")).refusal).toContain("could not log in");
+  await apply("user local on >pw +get");
   for (const lines of [["user local: deleted"], []])
     expect([(await apply("# none")).lines, text]).toEqual([lines, "deleted-user local"]);
   await setUser("local", "on");

@@ -278,3 +278,9 @@ test("a server's text neither steers the terminal nor adds a line", () => {
   ).text;
   expect(shown).toContain("\\x1b[2J\\nA failover would succeed now.\\xe2\\x80\\xae");
 });
+
+test("sentinels that do not know each other are not told to lower their quorum", () => {
+  const { text } = report((facts) => set(facts.sentinels, { peers: [] }));
+  expect(text).toContain("They find each other through the primary");
+  expect(text).not.toContain("quorum 1");
+});
