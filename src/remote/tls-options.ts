@@ -91,7 +91,7 @@ export class TlsOptions {
     if (!this.isOn) return undefined;
     const secretFile = this.settings.loginSecret ?? this.settings.trustedSecret;
     if (secretFile !== undefined) {
-      this.ofSecret ??= trusting(secretsIn(secretFile));
+      this.ofSecret ??= trusting(secretFile);
       return this.ofSecret;
     }
     const { caFile, caDirectory, certFile, keyFile, serverName } = this.settings;
@@ -131,9 +131,15 @@ function secretsIn(path: string): Secrets {
   return read.secrets;
 }
 
-function trusting(secrets: Secrets): OpenSession {
+/** Each session reads the file again, because an uplink outlives a change of the secret. A bad file changes nothing then. */
+function trusting(path: string): OpenSession {
   const {
     SecretTls,
   }: typeof import("../secret/secret-tls.ts") = require("../secret/secret-tls.ts");
-  return new SecretTls(() => ({ secrets })).toPeer("client");
+  let secrets = secretsIn(path);
+  const tls = new SecretTls(() => {
+    secrets = attempt(() => secretsIn(path)) ?? secrets;
+    return { secrets };
+  });
+  return tls.toPeer("client");
 }

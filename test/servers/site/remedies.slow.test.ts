@@ -10,6 +10,7 @@ import { createIdentity } from "../../../src/tls/certificates.ts";
 import { send, statusOf, untilReported } from "../../support/health/operator.ts";
 import { advised } from "../../support/health/remedies.ts";
 import { elapse } from "../../support/run/time.ts";
+import { startServer, until } from "../../support/servers/server.ts";
 import { follow, untilCause } from "../../support/site/advice.ts";
 import { sharedSite } from "../../support/site/shared-site.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
@@ -151,6 +152,46 @@ testRemedy(
     await box.must("config", "unset", "cluster-replica-no-failover", "--yes");
   },
 );
+
+testRemedy("the secret is changed while the uplink runs", async ({ site, primary, box }) => {
+  const host = site.network?.address(-1) ?? "127.0.0.1";
+  const centre = await startServer({
+    args: ["--bind", ...new Set(["127.0.0.1", host]), "--protected-mode", "no"],
+  });
+  await using _centre = { [Symbol.asyncDispose]: () => centre.stop() };
+  const atCentre = await centre.connect();
+  const lines = [
+    `uplink-target redis://${host}:${centre.port}`,
+    "uplink-keys events",
+    "uplink-prefix p:",
+    "uplink-interval 200ms",
+  ];
+  writeFileSync(join(box.setup.home, "uplink.conf"), lines.join("\n"));
+  await box.must("config", "apply", "uplink.conf");
+  const sendEntry = async (number) => {
+    await primary.must("XADD", "events", "*", "number", number);
+    await until(
+      async () => (await atCentre.must("XLEN", "p:events")) === number,
+      30_000,
+      () => site.history,
+    );
+  };
+  await sendEntry(1);
+  const next = site.newSecret();
+  for (const secrets of [[site.secret, next], [next]]) {
+    for (const each of site.boxes) each.writeSecrets(...secrets);
+    for (const node of site.members)
+      await until(async () =>
+        String(await node.must("CLUSTER", "INFO").catch(String)).includes(
+          `bus_secrets:${secrets.length}`,
+        ),
+      );
+    await site.untilHealthy();
+  }
+  await primary.must("CLIENT", "KILL", "TYPE", "normal");
+  await sendEntry(2);
+  await box.must("config", "unset", ...lines.map((line) => line.split(" ")[0]));
+});
 
 testRemedy("a certificate has expired", async ({ site, primary }) => {
   const { box } = site.members.find((node) => node !== primary);
