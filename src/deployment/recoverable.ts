@@ -11,7 +11,9 @@ export function isRecoverable(
   findings: readonly Finding[] = [],
 ): boolean {
   if (verdict !== "down") return false;
-  if (findings.some(({ causes = [] }) => advisesRecovery(causes))) return true;
+  const causes = findings.flatMap((finding) => finding.causes ?? []);
+  if (advisesRecovery(causes)) return true;
+  if (causes.some(({ code }) => code === "wrong-secret")) return false;
   if (fleet?.kind !== "cluster" || ownersOf(fleet).length === 0 || mayServeElsewhere(fleet))
     return false;
   if (isolatedPrimary(fleet) !== undefined || fleet.cluster?.isDown) return true;

@@ -111,7 +111,8 @@ export function withCauses(
 
 /** Each cause quotes its clause, and the clauses after it that begin no other cause, because those are its advice. */
 export function causesIn(sentence: string): Cause[] {
-  const clauses = sentence === "" ? [] : sentence.split(/; |(?<= confirms no writes): /);
+  const clauses =
+    sentence === "" ? [] : sentence.split(/; (?:\S+ reports: )?|(?<= confirms no writes): /);
   const found: { cause: Cause; quote: string }[] = [];
   for (const [at, quote] of clauses.entries()) {
     const begun = absenceIn(quote) ?? causeAtStart(clauses.slice(at, at + 2).join("; "));

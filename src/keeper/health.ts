@@ -6,7 +6,7 @@
 
 import { splitAddress } from "../base/net/address.ts";
 import { majorityOf, votesByRole } from "../base/redis/votes.ts";
-import { diskCause } from "../health/box-phrases.ts";
+import { diskCause, silences } from "../health/box-phrases.ts";
 import { type Cause, cause, usualCause } from "../health/cause.ts";
 import { remedy } from "../health/remedy.ts";
 import { type Health, healthFrom } from "../health/site.ts";
@@ -59,7 +59,9 @@ function outageOf(survey: Survey): Cause[] {
   if (isLost && !survey.site.wasWhole) return [usualCause("founding", {})];
   const stopped = owners.find(({ isOk }) => !isOk);
   if (!survey.isMajority() && (isLost || stopped !== undefined)) {
-    return [usualCause("box-minority", {})];
+    // A box with another secret is running, so it needs neither a start nor a recovery.
+    const isShutOut = survey.awaited.some(({ silence }) => silence === silences.otherSecret);
+    return [isShutOut ? cause("box-minority", {}) : usualCause("box-minority", {})];
   }
   if (isLost) return lossCauses(survey);
   const stalled = stalledOwner(survey);

@@ -32,7 +32,14 @@ export function secretRisks(survey: Survey): Cause[] {
   // No box may drop the old secret while another has only that one, because they would lose contact.
   if (lacking.length > 0) return blame("secret-missing", lacking, withBoth[0] ?? current[0]);
   const finished = current.find(({ older }) => older === undefined);
-  return blame("secret-outdated", withBoth, finished);
+  if (finished !== undefined) return blame("secret-outdated", withBoth, finished);
+  // The second pass would cut off a box of an earlier release that has missed the first.
+  const unknown = survey.boxes.filter(
+    ({ report: { nodes } }) => nodes[0]?.digests && !nodes[0].digests[SECRETS_DIGEST],
+  );
+  return withBoth.length === 0
+    ? []
+    : unknown.map(({ shown }) => usualCause("secret-unknown", { subject: shown }));
 }
 
 export function secretNotes(survey: Survey): Cause[] {

@@ -13,6 +13,7 @@ import { sharedTextBytesMax } from "../../keeper/limits.ts";
 import type { TextChange } from "../../keeper/shared-text.ts";
 import type { ShareReply, ShareRequest } from "../../resp/site-orders.ts";
 import { SITE_CONFIG } from "../paths.ts";
+import { protectsDefault } from "../settings.ts";
 import { checkText } from "./check.ts";
 import { changesRotation, dangersOf } from "./dangers.ts";
 import { lockOuts, lockOutsOfFile, setLine, unsetLines } from "./line-edits.ts";
@@ -89,10 +90,14 @@ export async function answerShare(request: ShareRequest, host: ShareHost): Promi
   }
 }
 
+const PASSWORD_ENDS =
+  "clients can no longer log in with the password that is derived from the secret, unless you have given that one, too";
+
 async function carryOut(edit: Edit | string, host: ShareHost): Promise<ShareReply> {
   if (typeof edit === "string") return { refusal: edit, lines: [], warnings: [] };
   let lines: string[] = [];
   let dangers: string[] = [];
+  let endsPassword = false;
   const change: TextChange = (stored) => {
     const before = parseText(stored);
     const after = edit.next(parseText(stored), before, stored);
@@ -102,6 +107,7 @@ async function carryOut(edit: Edit | string, host: ShareHost): Promise<ShareRepl
     if (dangers.length > 0 && !edit.isTrial && !edit.isConfirmed)
       return { refusal: `${dangers.join("; ")}. If you mean that, add --yes` };
     const text = formatText(after);
+    endsPassword = protectsDefault(text) && !protectsDefault(stored);
     for (const name of edit.unlisted?.(before) ?? []) after.users.delete(name);
     lines = [...settingChanges(before, after, host), ...userChanges(before, after, host)];
     return text.length <= sharedTextBytesMax
@@ -114,7 +120,10 @@ async function carryOut(edit: Edit | string, host: ShareHost): Promise<ShareRepl
   return {
     refusal,
     lines: refusal === undefined ? lines : [],
-    warnings: edit.warnings ?? [],
+    warnings: [
+      ...(edit.warnings ?? []),
+      ...(endsPassword && refusal === undefined ? [PASSWORD_ENDS] : []),
+    ],
     dangers,
   };
 }

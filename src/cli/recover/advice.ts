@@ -3,8 +3,9 @@
 import { splitAddress } from "../../base/net/address.ts";
 import { isDown, ownersOf, restartCaution } from "../../deployment/findings/finding.ts";
 import type { FleetNode } from "../../deployment/fleet.ts";
+import type { CauseCode } from "../../health/cause.ts";
 import { instruction } from "../../health/remedy.ts";
-import { adviceLines } from "../../health/site.ts";
+import { adviceLines, type Health } from "../../health/site.ts";
 import {
   absentNodes,
   announcedAddress,
@@ -32,6 +33,13 @@ export const MERGE_VERSIONS = instruction("merge-versions");
 export const KEEP_VERSION = instruction("keep-version");
 const COPY_FIRST = instruction("copy-folder-first");
 const RESTORE = instruction("restore-keys");
+
+const repairableCodes: readonly CauseCode[] = [
+  "wrong-secret",
+  "box-release",
+  "disk-full",
+  "disk-failing",
+];
 
 export function notesFor({ kind }: Step): string[] {
   if (kind === "claim") return [COPY_FIRST, RESTORE];
@@ -68,11 +76,17 @@ function repairs(site: SiteState | undefined): string[] {
   );
 }
 
-export function forLostBoxes(site: SiteState): string {
+/** The repair of a box that is running comes first, because it may end the outage without any loss. */
+export function forLostBoxes(site: SiteState, { causes }: Health): string {
+  const running = causes.filter(({ code }) => repairableCodes.includes(code));
+  const first = adviceLines(running)
+    .map((line) => `${line}. `)
+    .join("");
+  if (running.some(({ code }) => code === "wrong-secret")) return first + AGAIN;
   const awaited = awaitedBoxes(site);
   const witnesses = awaited.filter(({ isWitness }) => isWitness);
   const note = witnesses.length > 0 ? ` For ${boxNames(witnesses)}, that includes --witness.` : "";
-  return `${instruction("replace-lost-boxes", { boxes: boxNames(awaited) })}${note} ${AGAIN}`;
+  return `${first}${instruction("replace-lost-boxes", { boxes: boxNames(awaited) })}${note} ${AGAIN}`;
 }
 
 export function forLastCopy({ site }: Situation): string {
@@ -116,7 +130,7 @@ export function forRemainder(situation: Situation): string {
   const { site, fleet, health, advice } = situation;
   const address = fleet.nodes.find(isPresent)?.address ?? "ADDRESS";
   if (site !== undefined) {
-    if (awaitedBoxes(site).length > 0) return forLostBoxes(site);
+    if (awaitedBoxes(site).length > 0) return forLostBoxes(site, health);
     if (site.outlook.state === "paused")
       return `The keeper is ${site.outlook.text}. ${instruction("unpause-keeper", { nodes: "all nodes" })}`;
     if (health.level === "down" && repairs(site).length > 0) return forLastCopy(situation);

@@ -93,7 +93,7 @@ function planOutage(situation: Situation, { consent }: Choices): Plan | undefine
     const reportedIds = site.boxes.flatMap(({ nodes }) => nodes.map(({ id }) => id));
     if (missingNodes(situation.fleet).some(({ id }) => reportedIds.includes(id)))
       return instruct(advice.losslessWays(situation).join(" "));
-    return instruct(advice.forLostBoxes(site), steps);
+    return instruct(advice.forLostBoxes(site, situation.health), steps);
   }
   if (steps.length === 0) return undefined;
   for (const check of [runningNode, disagreement]) {

@@ -8,6 +8,7 @@ export const siteRemedies = {
   "copy-secret": "give all boxes the same secret file",
   "copy-newest-secret":
     "if the last line in the secret file of {other} is the secret that you want to keep, copy that file to the other boxes. Otherwise correct that file",
+  "check-secret-file": "check its secret file before you remove the old secret from all boxes",
   "drop-old-secret":
     "once all boxes and clients have the new one, remove the first secret from the file on each box",
   "separate-boxes": "unless this is a trial, give each box its own machine",

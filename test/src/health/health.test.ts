@@ -139,6 +139,10 @@ test.each([
     "a:7000 confirms no writes: the primary cannot write its files",
     "writes-stalled a:7000, durable-disk ",
   ],
+  [
+    "12 slots have no primary; a:7000 reports: the nodes are electing a leader",
+    "durable-headless , durable-electing ",
+  ],
   ["b is haunted", "unknown-cause "],
 ])("release 0.4.0 says: %s", (reason, expected) => {
   const { health } = ordersOfWords(["level", "down", "reason", reason]);
@@ -188,4 +192,16 @@ test("a verdict with only unknown causes is read from its sentence, and gets the
     notes: later,
   });
   expect([adviceLines(causes), notes]).toEqual([["b has a full disk: free some space there"], []]);
+});
+
+test("a box that is shut out by its secret advises no recovery", () => {
+  const { causes } = verdictWith(
+    "c",
+    { a: "X z", b: "silent Y x", c: "silent Z y" },
+    { silence: silences.otherSecret },
+  );
+  expect([codesOf(causes), advisesRecovery(causes)]).toEqual([
+    ["box-minority", "wrong-secret", "wrong-secret"],
+    false,
+  ]);
 });

@@ -19,7 +19,6 @@ test.each([
   ["o o o", []],
   ["n n ?", []],
   ["on on on", ["secret-changing"]],
-  ["on ? ?", ["secret-changing"]],
 ])("the files %s are healthy, with the notes %j", (files, codes) => {
   const { level, notes } = healthWith(files.split(" "));
   expect([level, notes.map(({ code }) => code)]).toEqual(["healthy", codes]);
@@ -52,4 +51,11 @@ test("a digest has 16 bits for each secret, and differs between sites", () => {
   );
   expect(one).toMatch(/^[0-9a-f]{4},[0-9a-f]{4}$/);
   expect(one).not.toBe(other);
+});
+
+test("during a change, a box that does not report its secrets is a risk", () => {
+  expect(healthWith(["on", "on", "?"])).toMatchObject({
+    level: "at-risk",
+    causes: [{ code: "secret-unknown", subject: "c" }],
+  });
 });

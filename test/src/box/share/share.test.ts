@@ -413,3 +413,8 @@ test("a refusal does not point to a site.conf that would refuse the line, too", 
   expect(checkText("appendonly no", true)).toEndWith("durable writes need appendonly yes");
   expect(checkText("tls-auth-clients yes")).toEndWith("site.conf with http-tls yes");
 });
+
+test("the first password of the user default comes with a warning", async () => {
+  expect((await apply("requirepass one")).warnings.join()).toContain("can no longer log in");
+  expect((await apply("requirepass two")).warnings).toEqual([]);
+});
