@@ -68,7 +68,10 @@ function groupTable(): string {
 }
 
 function remediesOf({ remedies }: Row<RemedyCode>): string {
-  return remedies.map((each) => capitalized(withPlaceholders(remedyTemplates[each]))).join("<br>");
+  return remedies
+    .filter((each) => each !== "read-manual")
+    .map((each) => capitalized(withPlaceholders(remedyTemplates[each])))
+    .join("<br>");
 }
 
 function withPlaceholders(template: string): string {

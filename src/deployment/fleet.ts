@@ -109,8 +109,12 @@ export interface ReplicationFacts {
   readonly replicaCount: number;
   /** The replicas that count for `min-replicas-to-write`. Null if that setting is off. */
   readonly goodReplicaCount: number | null;
-  /** The ports of the replicas that have recently acknowledged the stream. */
-  readonly heardPorts?: readonly number[];
+  /** The connected replicas. One is heard if it has recently acknowledged the stream. */
+  readonly replicas?: readonly {
+    readonly host: string;
+    readonly port: number;
+    readonly isHeard: boolean;
+  }[];
   /** True while FAILOVER pauses writes until a replica has caught up. */
   readonly awaitsSuccessor?: boolean;
   /** The rest is about a replica. This is the address that it replicates from. */

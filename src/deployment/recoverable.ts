@@ -1,5 +1,5 @@
 /** Decides whether `atoll recover` is the right tool for an outage. The flag in JSON and the advice both follow from it. */
-import { advisesRecovery, type Health } from "../health/site.ts";
+import { advisesRecovery, type Health, isShutOut } from "../health/site.ts";
 import { confirmingOf, isDurable, isolatedPrimary, mayServeElsewhere } from "./findings/durable.ts";
 import { type Finding, isDown, ownersOf } from "./findings/finding.ts";
 import type { Fleet } from "./fleet.ts";
@@ -13,7 +13,7 @@ export function isRecoverable(
   if (verdict !== "down") return false;
   const causes = findings.flatMap((finding) => finding.causes ?? []);
   if (advisesRecovery(causes)) return true;
-  if (causes.some(({ code }) => code === "wrong-secret")) return false;
+  if (isShutOut(causes)) return false;
   if (fleet?.kind !== "cluster" || ownersOf(fleet).length === 0 || mayServeElsewhere(fleet))
     return false;
   if (isolatedPrimary(fleet) !== undefined || fleet.cluster?.isDown) return true;

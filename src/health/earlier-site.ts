@@ -144,12 +144,12 @@ function causeAtStart(text: string): Cause | undefined {
   return undefined;
 }
 
-/** Returns the remedies that the sentence leaves out, as far as they need no values. */
+/** Returns the remedies that the sentence leaves out. If one needs a value, there are none, because it may be the safest. */
 function missingAdvice(code: CauseCode): Remedy[] {
-  if (!rowOf({ code }).isAdviceApart) return [];
-  return causeRows[code].remedies
-    .filter((each) => namesIn(remedyTemplates[each]).length === 0)
-    .map((each) => ({ code: each, values: {} }));
+  const codes: readonly Remedy["code"][] = causeRows[code].remedies;
+  const needsValue = codes.some((each) => namesIn(remedyTemplates[each]).length > 0);
+  if (needsValue || !rowOf({ code }).isAdviceApart) return [];
+  return codes.map((each) => ({ code: each, values: {} }));
 }
 
 function quoting(found: Cause, quote: string): Cause {

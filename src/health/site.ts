@@ -67,6 +67,14 @@ export function advisesRecovery(causes: readonly Cause[]): boolean {
   return causes.some(({ remedies }) => remedies.some(isRecovery));
 }
 
+/** Returns true if the right secret alone would end the outage. The keeper then gives `box-minority` no remedy. */
+export function isShutOut(causes: readonly Cause[]): boolean {
+  const needsNoBox = causes.some(
+    ({ code, remedies }) => code === "box-minority" && remedies.length === 0,
+  );
+  return needsNoBox && causes.some(({ code }) => code === "wrong-secret");
+}
+
 export function withoutRecovery(cause: Cause): Cause {
   return { ...cause, remedies: cause.remedies.filter((remedy) => !isRecovery(remedy)) };
 }

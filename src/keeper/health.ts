@@ -59,8 +59,9 @@ function outageOf(survey: Survey): Cause[] {
   if (isLost && !survey.site.wasWhole) return [usualCause("founding", {})];
   const stopped = owners.find(({ isOk }) => !isOk);
   if (!survey.isMajority() && (isLost || stopped !== undefined)) {
-    // A box with another secret is running, so it needs neither a start nor a recovery.
-    const isShutOut = survey.awaited.some(({ silence }) => silence === silences.otherSecret);
+    // Boxes with another secret are running. If they would restore the majority, nothing needs a start or a recovery.
+    const running = survey.awaited.filter(({ silence }) => silence === silences.otherSecret);
+    const isShutOut = survey.isMajority(survey.boxes.length + running.length);
     return [isShutOut ? cause("box-minority", {}) : usualCause("box-minority", {})];
   }
   if (isLost) return lossCauses(survey);

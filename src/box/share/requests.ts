@@ -91,7 +91,7 @@ export async function answerShare(request: ShareRequest, host: ShareHost): Promi
 }
 
 const PASSWORD_ENDS =
-  "clients can no longer log in with the password that is derived from the secret, unless you have given that one, too";
+  "with this change, clients can no longer log in as the user default with a password that you have not given it, such as the one derived from the secret";
 
 async function carryOut(edit: Edit | string, host: ShareHost): Promise<ShareReply> {
   if (typeof edit === "string") return { refusal: edit, lines: [], warnings: [] };

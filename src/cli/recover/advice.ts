@@ -5,7 +5,7 @@ import { isDown, ownersOf, restartCaution } from "../../deployment/findings/find
 import type { FleetNode } from "../../deployment/fleet.ts";
 import type { CauseCode } from "../../health/cause.ts";
 import { instruction } from "../../health/remedy.ts";
-import { adviceLines, type Health } from "../../health/site.ts";
+import { adviceLines, type Health, isShutOut } from "../../health/site.ts";
 import {
   absentNodes,
   announcedAddress,
@@ -82,7 +82,7 @@ export function forLostBoxes(site: SiteState, { causes }: Health): string {
   const first = adviceLines(running)
     .map((line) => `${line}. `)
     .join("");
-  if (running.some(({ code }) => code === "wrong-secret")) return first + AGAIN;
+  if (isShutOut(causes)) return first + AGAIN;
   const awaited = awaitedBoxes(site);
   const witnesses = awaited.filter(({ isWitness }) => isWitness);
   const note = witnesses.length > 0 ? ` For ${boxNames(witnesses)}, that includes --witness.` : "";

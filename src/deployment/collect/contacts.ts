@@ -30,8 +30,7 @@ function contactsOf({ kind, nodes, groups }: Fleet, node: FleetNode): string[] {
     nodes.filter(hears).map((other) => other.address);
   const follows = (other: FleetNode): boolean => other.primary === address && hearsPrimary(other);
   const feeds = (other: FleetNode): boolean | undefined =>
-    other.address === node.primary &&
-    other.facts?.replication.heardPorts?.includes(splitAddress(address).port);
+    other.address === node.primary && hearsReplica(other, address);
   switch (kind) {
     case "servers":
       return addresses((other) => follows(other) || feeds(other));
@@ -46,4 +45,12 @@ function contactsOf({ kind, nodes, groups }: Fleet, node: FleetNode): string[] {
         })
         .map((view) => addressText(view.place));
   }
+}
+
+/** The primary may know the replica by another host, such as a loopback address. Then all replicas with its port must be heard. */
+function hearsReplica({ facts }: FleetNode, address: string): boolean {
+  const { host, port } = splitAddress(address);
+  const candidates = facts?.replication.replicas?.filter((each) => each.port === port) ?? [];
+  const named = candidates.find((each) => each.host === host);
+  return named?.isHeard ?? (candidates.length > 0 && candidates.every(({ isHeard }) => isHeard));
 }

@@ -117,11 +117,7 @@ function replicationOf(answer: Answer): ReplicationFacts {
   const host = infoText(info, "master_host");
   const shortfall = infoText(info, "replica_lacks_data");
   const isRecent = (seconds = -1): boolean => seconds >= 0 && seconds <= HEARD_WITHIN_SECONDS;
-  const acknowledgements = [...info.matchAll(/^slave\d+:.*,port=(\d+),.*,lag=(\d+)/gm)];
-  // Replicas on different machines often have the same port, so a port counts only if all of them are heard.
-  const silentPorts = acknowledgements.flatMap(([, port, lag]) =>
-    isRecent(Number(lag)) ? [] : Number(port),
-  );
+  const acknowledgements = [...info.matchAll(/^slave\d+:ip=([^,]*),port=(\d+),.*,lag=(\d+)/gm)];
   return {
     id: infoText(info, "master_replid") ?? "",
     formerId: infoText(info, "master_replid2") ?? "",
@@ -129,9 +125,11 @@ function replicationOf(answer: Answer): ReplicationFacts {
     fileOffset: infoNumber(info, "replica_file_offset"),
     replicaCount: numberIn(info, "connected_slaves"),
     goodReplicaCount: infoNumber(info, "min_slaves_good_slaves") ?? null,
-    heardPorts: acknowledgements
-      .map(([, port]) => Number(port))
-      .filter((port) => !silentPorts.includes(port)),
+    replicas: acknowledgements.map(([, host = "", port, lag]) => ({
+      host,
+      port: Number(port),
+      isHeard: isRecent(Number(lag)),
+    })),
     awaitsSuccessor: infoText(info, "master_failover_state") === "waiting-for-sync",
     hearsPrimary:
       isRecent(infoNumber(info, "master_last_io_seconds_ago")) ||

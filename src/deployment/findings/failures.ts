@@ -146,8 +146,9 @@ export function lostOthers(fleet: Fleet): Finding[] {
 /** Servers that replicate from each other in a ring have no primary. */
 export function headless(fleet: Fleet): Finding[] {
   if (fleet.kind !== "servers" || ownersOf(fleet).length > 0) return [];
+  const followsItself = ({ address, primary }: FleetNode): boolean => primary === address;
   // The local end of a tunnel to a replica may have the address of its primary.
-  if (fleet.nodes.length === 1 && fleet.nodes.every(hearsPrimary)) {
+  if (fleet.nodes.some((node) => followsItself(node) && hearsPrimary(node))) {
     return about(fleet.nodes, "warning", "out-of-reach", () => [
       "The primary is running, but from here its address leads to a replica.",
       remedy("ask-from-inside"),

@@ -153,7 +153,7 @@ export const nodeCauses = {
   },
   "replica-too-small": {
     summary: "a replica has too little memory to take over",
-    text: "{subject} has too little memory to take over from {primary}, because its maxmemory is lower",
+    text: "{subject} has too little memory to take over from {primary}, given its maxmemory",
     remedies: ["change-setting", "delete-keys"],
     isAdviceApart: true,
     group: "box-memory",

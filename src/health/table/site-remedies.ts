@@ -5,9 +5,10 @@ export const siteRemedies = {
   "start-box": "start that box, or check its power and its network",
   "start-founders": "start all boxes that the site is being created from",
   "start-other-boxes": "start the other boxes, or repair the network",
-  "copy-secret": "give all boxes the same secret file",
+  "copy-secret":
+    "give all boxes the same secret file, or stop that box if it belongs to another site",
   "copy-newest-secret":
-    "if the last line in the secret file of {other} is the secret that you want to keep, copy that file to the other boxes. Otherwise correct that file",
+    "if the last secret in the file of {other} is the one that you want to keep, copy that file to the other boxes. Otherwise correct that file",
   "check-secret-file": "check its secret file before you remove the old secret from all boxes",
   "drop-old-secret":
     "once all boxes and clients have the new one, remove the first secret from the file on each box",
@@ -72,7 +73,7 @@ export const siteRemedies = {
   "stop-programs": "stop other programs there",
   "raise-site-limit": "raise the limit as far as it fits with `atoll config set maxmemory {size}`",
   "raise-box-limit":
-    "write `maxmemory {size}` in place of the present limit in the site.conf of each box, and run `atoll restart` there. If the limit is an option, start the boxes with the new value",
+    "write `maxmemory {size}` in place of the present limit in the site.conf of each box, and run `atoll restart` on one box at a time. If the limit is an option, start the boxes with the new value",
   "remove-site-limit":
     "remove that setting, which `atoll config unset maxmemory` does unless a box or node has its own",
   "lower-site-limit": "lower it with `atoll config set maxmemory {size}`",

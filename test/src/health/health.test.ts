@@ -162,7 +162,7 @@ test("advice that the reason leaves out gets a line of its own", () => {
   const { causes, reason } = verdictWith("c", without, { silence: silences.otherSecret });
   expect(reason).toBe("c has another secret");
   expect(adviceLines(causes)).toEqual([
-    "c has another secret: give all boxes the same secret file",
+    "c has another secret: give all boxes the same secret file, or stop that box if it belongs to another site",
   ]);
 });
 

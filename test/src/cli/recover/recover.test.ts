@@ -5,7 +5,7 @@ import { hasMoved, judgedState } from "../../../../src/cli/recover/observer.ts";
 import { planOf } from "../../../../src/cli/recover/plan.ts";
 import { RecoverySession } from "../../../../src/cli/recover/session.ts";
 import { refusalOf } from "../../../../src/deployment/collect/source.ts";
-import { usualCause } from "../../../../src/health/cause.ts";
+import { cause, usualCause } from "../../../../src/health/cause.ts";
 import { causesIn } from "../../../../src/health/earlier-site.ts";
 import { healthFrom } from "../../../../src/health/site.ts";
 import { changed, failedNode, sampleFleet } from "../../../support/dashboard/sample-fleets.ts";
@@ -399,8 +399,10 @@ test("a running box is repaired before another is replaced, and one with another
   const planFor = (code) =>
     summary({
       ...inSite("a b? c?"),
-      health: healthFrom("down", [usualCause(code, { subject: "b" })]),
+      health: healthFrom("down", [cause("box-minority", {}), usualCause(code, { subject: "b" })]),
     });
   expect(planFor("disk-full")).toMatch(/free some space.*start an empty box/);
-  expect(planFor("wrong-secret")).toEndWith("the same secret file. Then run atoll recover again.");
+  expect(planFor("wrong-secret")).toMatch(
+    /the same secret file[^.]*\. Then run atoll recover again\.$/,
+  );
 });

@@ -94,7 +94,7 @@ test.each([
   ],
   ["at-risk out-of-reach", "role:master slave0:ip=b,port=1,state=online,offset=1,lag=1"],
   [
-    "at-risk silent no-replica",
+    "at-risk silent out-of-reach",
     "role:master slave0:ip=b,port=1,state=online,offset=1,lag=1 slave1:ip=c,port=1,state=online,offset=1,lag=55",
   ],
   ["at-risk silent no-replica", "role:master slave0:ip=b,port=1,state=online,offset=1,lag=16"],

@@ -79,7 +79,7 @@ withEachProduct("a server that refuses or holds writes", async (kind) => {
   await send(server, ["CONFIG SET min-replicas-to-write 1"]);
   const { text, findings } = await statusOf(server);
   const commands = advised("require-fewer-replicas", text);
-  expect(findings[0].remedies.at(-1)).toMatchObject({ code: "require-fewer-replicas", commands });
+  expect(findings[0].remedies.at(-2)).toMatchObject({ code: "require-fewer-replicas", commands });
   await send(server, commands);
   await expectWell(server);
 

@@ -2,6 +2,7 @@ import { afterAll, afterEach, beforeAll, expect, test } from "bun:test";
 import { encode } from "@msgpack/msgpack";
 import { apiPath } from "../../../../../src/base/net/http-messages.ts";
 import { apiType } from "../../../../../src/dashboard/protocol.ts";
+import { usualCause } from "../../../../../src/health/cause.ts";
 import { wordsOfUplink } from "../../../../../src/resp/uplink-info.ts";
 import {
   describeWithBrowser,
@@ -232,6 +233,13 @@ describeWithBrowser("the overview", () => {
     expect(await health.innerText()).toContain(reason);
     expect(await health.innerText()).toMatch(/Idle\s+nothing to do/);
     await tab.expectSound("site-at-risk");
+
+    fleet = judged(boxes, "at-risk", "<b>box</b> has a full disk");
+    for (const { facts } of fleet.nodes)
+      facts.keeper.health.notes = [usualCause("machine-shared", { subject: "a and b" })];
+    await tab.untilText("<b>box</b> has a full disk: free some space there");
+    expect(await health.innerText()).toMatch(/Note\s+a and b run on one machine/);
+    await tab.expectSound("site-advice");
 
     const limit = { configuredBytes: 0, limitingBoxes: ["<b>small</b>"] };
     const full = { memoryBytes: 93 << 20, ceilingBytes: 100 << 20, limit };
