@@ -37,6 +37,8 @@ interface Call {
 
 export class DiskWatch {
   private isFull = false;
+  /** A suspicion lasts until a probe has begun, because the node that raised it may die before one is due. */
+  private isSuspect = false;
   private probedMs = Number.NEGATIVE_INFINITY;
   /** The disk problem that the last probe found, if any. */
   private finding: string | undefined;
@@ -61,9 +63,11 @@ export class DiskWatch {
     }
     // A full disk is judged by its free space alone, so it needs no probe.
     if (this.isFull) return FULL_DISK;
-    const everyMs = isSuspect || this.finding ? SUSPECT_PROBE_EVERY_MS : PROBE_EVERY_MS;
+    this.isSuspect ||= isSuspect;
+    const everyMs = this.isSuspect || this.finding ? SUSPECT_PROBE_EVERY_MS : PROBE_EVERY_MS;
     if (call === undefined && nowMs - this.probedMs >= everyMs) {
       this.probedMs = nowMs;
+      this.isSuspect = false;
       void this.probe();
     }
     return this.finding;

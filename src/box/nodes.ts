@@ -256,7 +256,7 @@ export class BoxNodes {
       // node.
       const process = this.running.find(({ place }) => place.port === port);
       const seen = process === undefined ? "silent" : await node.link.look(process.pid);
-      hasNewSilence ||= node.answers && seen === "silent" && process !== undefined;
+      hasNewSilence ||= node.answers && seen === "silent";
       node.answers = seen !== "silent";
       if (seen === "silent") {
         if (process !== undefined) this.explainSilence(node, process);
@@ -330,7 +330,7 @@ export class BoxNodes {
     return true;
   }
 
-  /** A node that has just stopped answering may be blocked by the disk, and cannot report a slow sync then. */
+  /** A node that has just stopped answering may have been blocked or ended by the disk, and cannot report that. */
   private lookAtDisk(nodes: readonly OwnNode[], hasNewSilence: boolean): string | undefined {
     const kept = [...this.kept.values()];
     const failing = nodes.find(({ site }) => site?.refusal === "disk");

@@ -50,7 +50,7 @@ const beginnings: Partial<Record<CauseCode, string>> = {
   "box-twins": String.raw`\S+ and \S+ run copies`,
   "box-slow": "@ is slow",
   "disk-full": "@ has a full disk",
-  "disk-failing": "@ has a (?:read-only |failing )?disk",
+  "disk-failing": "@ (?:has a (?:read-only |failing )?disk|cannot write the files)",
   "clock-wrong": "@ has a clock",
   "link-broken": "the link between @",
   "bus-broken": "the nodes of @ do not",

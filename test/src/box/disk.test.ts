@@ -30,7 +30,8 @@ test("a disk is probed once a minute, and every 2 s while it is suspect or fails
   expect(await settled(watch, 62_000)).toBeUndefined();
   mkdirSync(probe);
   expect(await settled(watch, 63_000, true)).toBeUndefined();
-  expect(await settled(watch, 64_000, true)).toBe(fails);
+  // The suspicion still counts, although the node that raised it has died.
+  expect(await settled(watch, 64_000)).toBe(fails);
 });
 
 test("a call that has not returned after 2 s is trouble, and blocks no round", async () => {

@@ -143,6 +143,7 @@ test.each([
     "12 slots have no primary; a:7000 reports: the nodes are electing a leader",
     "durable-headless , durable-electing ",
   ],
+  ["b cannot write the files of node 7000", "disk-failing b"],
   ["b is haunted", "unknown-cause "],
 ])("release 0.4.0 says: %s", (reason, expected) => {
   const { health } = ordersOfWords(["level", "down", "reason", reason]);
