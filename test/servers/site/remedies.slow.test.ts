@@ -225,6 +225,11 @@ testRemedy("an incomplete replica has the newest writes", async ({ site, primary
   await box.losePower();
   complete.box.start();
   await untilCause(newest, "newer-data-missing");
+  // No recovery is advised until the restarted replica has also given up the primary.
+  await until(
+    async () => (await statusOf(newest, { password: newest.clientsPassword })).recoverable,
+    60_000,
+  );
   const [command] = advised("recover-on-box", await untilFound(newest, /^down/));
   const { text } = await newest.box.run(...command.split(" ").slice(1), "--yes");
   expect(text).toContain(`${newest.box.name}:${newest.port} has newer writes`);

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
+import { clauseOf } from "../../../src/health/cause.ts";
 import { effort, orSoak } from "../../support/run/effort.ts";
 import { must } from "../layout.ts";
 import { addReplica } from "../one-shard.ts";
@@ -103,7 +104,7 @@ scenario("a replica that may not take over elects none with less data", options,
   simulation.network.heal();
   must(c, { kind: "failover", mode: "force" });
   expectNoneConfirmed(simulation);
-  expect(c.core.queries.durableTrouble).toContain(`${b.port} has the last writes`);
+  expect(clauseOf(c.core.queries.durableTrouble)).toContain(`${b.port} has the last writes`);
   must(b, { kind: "failover", mode: "force" });
   expect(awaitConfirmed(simulation, 10_000)).toBe(b);
 });
@@ -162,7 +163,9 @@ for (const survivor of [0, 1]) {
       expect(left.admin({ kind: "acceptLoss" }).text).toContain("LOSE-DATA is not needed");
       for (const node of nodes) if (node !== left) node.crash();
       expectNoneConfirmed(simulation);
-      expect(left.core.queries.durableTrouble).toMatch(/^1 of 3 nodes .* LOSE-DATA on 127/);
+      expect(clauseOf(left.core.queries.durableTrouble)).toMatch(
+        /^1 of 3 nodes .* LOSE-DATA on 127/,
+      );
       must(left, { kind: "acceptLoss" });
       addReplica(simulation, left);
       expectNoneConfirmed(simulation);
