@@ -156,10 +156,15 @@ export class BoxMemory {
     return this.isOverbooked ? this.limitAmong(copy.bytes, this.regular) : this.copyBytesMax;
   }
 
-  /** Returns the size to which a copy can grow for as long as the box keeps its extra replicas. */
+  /**
+   * Returns the size to which a copy can grow for as long as the box keeps its extra replicas. Each round gives out only
+   * half of the room, because the sizes that other boxes report are a round old, and may hide as much growth again.
+   */
   limitBesideExtras(copy: Copy): number {
     const { copies } = this;
-    return copies.some(({ isExtra }) => isExtra) ? copy.bytes + this.roomEach(copies) : Infinity;
+    return copies.some(({ isExtra }) => isExtra)
+      ? copy.bytes + this.roomEach(copies) / 2
+      : Infinity;
   }
 
   /** Returns true if the plan has room for one more copy of this size, beside those that the box has now. */

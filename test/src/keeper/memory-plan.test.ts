@@ -220,7 +220,7 @@ describe("an extra replica", () => {
     const survey = sized(withExtras, { used: 80 });
     expect(limits(survey)).toEqual(["X 153 a,b", "Y 153 b,c", "Z 153 a,c"]);
     const { shards, followsData } = planMemory(survey);
-    expect([shards.get("X").holdBytes >> 20, followsData]).toEqual([87, true]);
+    expect([shards.get("X").holdBytes >> 20, followsData]).toEqual([83, true]);
     expect(decide(survey).kind).toBe("idle");
   });
 
