@@ -32,6 +32,11 @@ async function startShard(stack: AsyncDisposableStack) {
     String(await primary.client.must("CLUSTER", "MYID")),
   );
   await untilLazy(replica);
+  // A shard's channels are refused until the node knows the owner of their slot.
+  for (const { client } of [primary, replica])
+    await until(async () =>
+      String(await client.must("CLUSTER", "INFO")).includes("cluster_state:ok"),
+    );
   await until(async () => {
     const before = await countOnBus(primary);
     await primary.client.must("PUBLISH", "probe", "");
