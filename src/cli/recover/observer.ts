@@ -3,38 +3,20 @@
  * box's control socket.
  */
 
-import { type Address, addressText, isIpAddress, splitAddress } from "../../base/net/address.ts";
-import { isLoopback, normalIp } from "../../base/net/ip.ts";
-import { askBox } from "../../box/control-socket.ts";
-import { endedText, readBoxFile, startCommand } from "../../box/folder.ts";
-import { isOwnAddress } from "../../box/peers/addresses.ts";
 import { quote } from "../../config/quoting.ts";
-import { collectFromAny } from "../../deployment/collect/entry.ts";
+import { collectFromAny, type ListeningSource } from "../../deployment/collect/entry.ts";
 import { askServer, askSetting, type Source } from "../../deployment/collect/source.ts";
 import { adviceOf } from "../../deployment/findings/finding.ts";
 import type { Fleet, FleetNode } from "../../deployment/fleet.ts";
 import { judge, judgeUnasked } from "../../deployment/judge.ts";
 import { isProblem } from "../../deployment/problem.ts";
-import { withCauses } from "../../health/earlier-site.ts";
 import type { Health } from "../../health/site.ts";
-import { RemoteSource } from "../../remote/deployment.ts";
-import type { Access } from "../../remote/login.ts";
 import { readComparison } from "../../resp/comparison-info.ts";
 import { recordsIn } from "../../resp/reply.ts";
-import { type SiteAccess, siteEntries } from "../status/site-nodes.ts";
-import {
-  type Difference,
-  isPresent,
-  lostPrimaries,
-  type SiteState,
-  type Situation,
-} from "./situation.ts";
+import { siteEntries } from "../status/site-nodes.ts";
+import { type Difference, isPresent, lostPrimaries, type Situation } from "./situation.ts";
+import type { BoxTarget, Target } from "./target.ts";
 
-export type Target =
-  | { readonly kind: "address"; readonly address: Address; readonly login: Access }
-  | ({ readonly kind: "box"; readonly directory: string } & SiteAccess);
-
-const TIMEOUT_MS = 2_000;
 /** The default of `cluster-node-timeout`, for a user who may not read that setting. */
 const NODE_TIMEOUT_MS = 15_000;
 
@@ -54,11 +36,11 @@ export class Observer {
   /** Rejects with an instruction if the box or the node cannot be asked. */
   async look(): Promise<Situation> {
     const { target } = this;
-    await using source = new RemoteSource({ ...target.login, timeoutMs: TIMEOUT_MS });
+    await using source = target.openSource();
     const { troubles, ...state } =
       target.kind === "box"
-        ? await siteState(source, target.directory, target.host)
-        : judgedState(await firstFleet(source, [addressText(target.address)]));
+        ? await siteState(source, target)
+        : judgedState(await firstFleet(source, [target.address]));
     const present = state.fleet.nodes.filter(isPresent);
     const timeout =
       present[0] && (await askSetting(source, present[0].address, "cluster-node-timeout"));
@@ -78,8 +60,8 @@ export class Observer {
   private verdictMs({ level }: Health, troubles: readonly string[]): number {
     const text = [level, ...troubles].join();
     this.verdict ??= { text, sinceMs: -Infinity };
-    if (text !== this.verdict.text) this.verdict = { text, sinceMs: performance.now() };
-    return performance.now() - this.verdict.sinceMs;
+    if (text !== this.verdict.text) this.verdict = { text, sinceMs: this.target.nowMs() };
+    return this.target.nowMs() - this.verdict.sinceMs;
   }
 
   private steadyMs({ nodes }: Fleet): number {
@@ -90,8 +72,9 @@ export class Observer {
       )
       .sort()
       .join();
-    if (presence !== this.steady?.presence) this.steady = { presence, sinceMs: performance.now() };
-    return performance.now() - this.steady.sinceMs;
+    if (presence !== this.steady?.presence)
+      this.steady = { presence, sinceMs: this.target.nowMs() };
+    return this.target.nowMs() - this.steady.sinceMs;
   }
 }
 
@@ -112,61 +95,18 @@ export function judgedState(fleet: Fleet, boxHealth?: Health): State {
   };
 }
 
-async function firstFleet(source: RemoteSource, entries: readonly string[]): Promise<Fleet> {
+async function firstFleet(source: ListeningSource, entries: readonly string[]): Promise<Fleet> {
   const state = await collectFromAny(source, entries);
   if (!isProblem(state)) return state;
   const finding = judgeUnasked(entries[0]!, state).findings[0]!;
   throw new Error(state.code === "silent" ? `${finding.text} ${adviceOf(finding)}` : finding.text);
 }
 
-async function siteState(source: RemoteSource, directory: string, ownHost: string): Promise<State> {
-  const { site, health } = await readBox(directory, ownHost);
-  const entries = siteEntries(site.boxes, ownHost);
+async function siteState(source: ListeningSource, box: BoxTarget): Promise<State> {
+  const { site, health } = await box.read();
+  const entries = siteEntries(site.boxes, box.host);
   const fleet = entries.length === 0 ? noNodes : await firstFleet(source, entries);
   return { ...judgedState(fleet, health), site };
-}
-
-async function readBox(
-  directory: string,
-  ownHost: string,
-): Promise<{ site: SiteState; health: Health }> {
-  const reply = await askBox(directory);
-  const file = readBoxFile(directory);
-  if (typeof file !== "object") throw new Error(file ?? `there is no box in ${directory}`);
-  if (file.record.hasEnded) throw new Error(endedText(directory));
-  if (!("state" in reply)) {
-    if (!reply.isDown)
-      throw new Error(`${reply.problem}; restart it, or run atoll recover on another box`);
-    throw new Error(
-      `${reply.problem}. Start it, with the new addresses if they have changed, and run atoll recover again:\n${startCommand(directory, file)}`,
-    );
-  }
-  const { boxes, outlook, health, settlesInMs = 0 } = reply.state;
-  if (health === undefined)
-    throw new Error(
-      "the running box is too old for this command; stop it, and start it with this release",
-    );
-  const { shape } = file.record.site;
-  return {
-    health: withCauses(health),
-    site: {
-      boxes,
-      outlook,
-      shape,
-      isSettling: settlesInMs > 0,
-      hasMoved: boxes.some(
-        ({ isOwn, name }) => isOwn && hasMoved(splitAddress(name).host, ownHost),
-      ),
-    },
-  };
-}
-
-/** `ownHost` is the address of --bind, or 127.0.0.1 without that option. */
-export function hasMoved(listedHost: string, ownHost: string): boolean {
-  if (!isIpAddress(listedHost)) return false;
-  const isBound = isIpAddress(ownHost) && !["127.0.0.1", "0.0.0.0", "::1", "::"].includes(ownHost);
-  if (isBound && normalIp(ownHost) !== normalIp(listedHost)) return true;
-  return !isLoopback(listedHost) && !isOwnAddress(listedHost);
 }
 
 /** Each message on the cluster bus carries its sender's offset, and CLUSTER SHARDS shows the last one. */

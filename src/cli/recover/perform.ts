@@ -4,18 +4,16 @@
  */
 import { assert, unreachable } from "../../base/assert.ts";
 import { splitAddress } from "../../base/net/address.ts";
-import { askBox } from "../../box/control-socket.ts";
 import type { FleetNode } from "../../deployment/fleet.ts";
 import { common } from "../../keeper/ranges.ts";
-import { connectLikeCollector } from "../../remote/deployment.ts";
 import { numbersOf } from "../../remote/managed-node.ts";
 import { type NodeLine, parseClusterNodes, type SlotRange } from "../../resp/node-lines.ts";
 import { compareShard } from "../verify/compare.ts";
 import { keepVersion } from "../verify/keep.ts";
-import { Nodes, nameOf } from "../verify/nodes.ts";
-import type { Target } from "./observer.ts";
+import { type Nodes, nameOf } from "../verify/nodes.ts";
 import { isPresent, type Situation } from "./situation.ts";
 import type { Step } from "./steps.ts";
+import type { Target } from "./target.ts";
 
 /** Rejects if a node or the box refuses. */
 export async function perform(
@@ -24,11 +22,7 @@ export async function perform(
   { fleet, site }: Situation,
 ): Promise<void> {
   const present = fleet.nodes.filter(isPresent);
-  const nodes = new Nodes(
-    present.map(({ address }) => splitAddress(address)),
-    target.login,
-    connectLikeCollector,
-  );
+  const nodes = target.openNodes(present.map(({ address }) => splitAddress(address)));
   switch (step.kind) {
     case "takeOver":
       await send(nodes, step.heir, ["FAILOVER", "TAKEOVER"]);
@@ -46,7 +40,8 @@ export async function perform(
       // One box is removed at a time. If only a node's folder is lost, the wish names a box that answers.
       const name = step.boxes[0] ?? site?.boxes[0]?.name;
       assert(target.kind === "box" && name !== undefined, "only a site abandons slots");
-      await dismiss(target.directory, name);
+      const refusal = await target.wish({ kind: "dismiss", name, losesData: true });
+      if (refusal !== undefined) throw new Error(refusal);
       break;
     }
     case "keep":
@@ -100,12 +95,6 @@ async function forget(nodes: Nodes, node: FleetNode, lost: readonly FleetNode[])
   for (const { id } of await viewFrom(nodes, node)) {
     if (lost.some((each) => each.id === id)) await send(nodes, node, ["FORGET", id]);
   }
-}
-
-async function dismiss(directory: string, name: string): Promise<void> {
-  const reply = await askBox(directory, { kind: "dismiss", name, losesData: true });
-  const problem = "state" in reply ? reply.refusal : reply.problem;
-  if (problem !== undefined) throw new Error(problem);
 }
 
 /** The shard stays at risk until a new comparison has found its copies equal. */

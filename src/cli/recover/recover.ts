@@ -1,4 +1,5 @@
 /** `atoll recover`: reads the arguments, finds the site or the cluster, and runs a session with the real terminal. */
+
 import { isatty } from "node:tty";
 import { messageOf } from "../../base/attempt.ts";
 import { holdsBox } from "../../box/paths.ts";
@@ -10,13 +11,13 @@ import { type LoginValues, loginOptions, readLogin } from "../shared/login-optio
 import { type CommandTable, flag, text } from "../shared/option-rows.ts";
 import { readArguments } from "../shared/option-table.ts";
 import { reportError } from "../shared/report-error.ts";
-import { siteAccess } from "../status/site-nodes.ts";
 import { directoryOption, readDirectoryCommand } from "../up/command.ts";
 import { findLayout } from "../up/layout.ts";
 import { newProgress } from "../up/wishes.ts";
-import { Observer, type Target } from "./observer.ts";
+import { Observer } from "./observer.ts";
 import { perform } from "./perform.ts";
 import { RecoverySession, type SessionOptions } from "./session.ts";
+import { type Target, targetAt, targetIn } from "./target.ts";
 
 export const recoverTable = {
   name: "recover",
@@ -64,7 +65,7 @@ export async function recover(argv: readonly string[]): Promise<number> {
 async function nodeTarget(word: string, values: LoginValues): Promise<Target> {
   const address = parseAddress(word);
   if (address === undefined) throw new Error(`"${word}" is not the HOST:PORT of a node`);
-  return { kind: "address", address, login: await readLogin(values) };
+  return targetAt(address, await readLogin(values));
 }
 
 function boxTarget(directory: string): Target {
@@ -74,7 +75,7 @@ function boxTarget(directory: string): Target {
     );
   if (!holdsBox(directory))
     throw new Error(`there is no box in ${directory}; give --dir or HOST:PORT`);
-  return { kind: "box", directory, ...siteAccess(directory) };
+  return targetIn(directory);
 }
 
 function run(target: Target, options: SessionOptions): Promise<number> {

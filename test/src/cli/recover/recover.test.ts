@@ -1,9 +1,10 @@
 /** The planner and the session of `atoll recover`, with invented situations. */
 
 import { describe, expect, test } from "bun:test";
-import { hasMoved, judgedState } from "../../../../src/cli/recover/observer.ts";
+import { judgedState } from "../../../../src/cli/recover/observer.ts";
 import { planOf } from "../../../../src/cli/recover/plan.ts";
 import { RecoverySession } from "../../../../src/cli/recover/session.ts";
+import { hasMoved } from "../../../../src/cli/recover/target.ts";
 import { refusalOf } from "../../../../src/deployment/collect/source.ts";
 import { cause, usualCause } from "../../../../src/health/cause.ts";
 import { causesIn } from "../../../../src/health/earlier-site.ts";
