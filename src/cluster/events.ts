@@ -100,6 +100,8 @@ export type AdminCommand =
   | { readonly kind: "dropSlots"; readonly slots: readonly number[] }
   | { readonly kind: "setConfigEpoch"; readonly epoch: string }
   | { readonly kind: "bumpEpoch" }
+  /** BUMPEPOCH OUTRANK: take a config epoch far above any that unreachable nodes can have. Each call raises it. */
+  | { readonly kind: "outrank" }
   | { readonly kind: "saveConfig" };
 
 export type ClusterEvent =

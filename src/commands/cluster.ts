@@ -63,12 +63,13 @@ export const clusterCommands = family({ group: "cluster", categories: "", host: 
       },
       {
         name: "bumpepoch",
-        arity: 2,
+        arity: -2,
         flags: "admin stale no_async_loading",
         tips: "nondeterministic_output",
         since: "3.0.0",
         complexity: "O(1)",
         summary: "Raises the configuration epoch of this node",
+        syntax: "[OUTRANK]",
       },
       {
         name: "count-failure-reports",
@@ -389,6 +390,8 @@ ADDSLOTSRANGE <start slot> <end slot> [<start slot> <end slot> ...]
     Assign slots which are between <start-slot> and <end-slot> to current node.
 BUMPEPOCH
     Advance the cluster config epoch.
+BUMPEPOCH OUTRANK
+    Advance it so far that no lost node can take this master's slots when it returns.
 COUNT-FAILURE-REPORTS <node-id>
     Return number of failure reports for <node-id>.
 COUNTKEYSINSLOT <slot>

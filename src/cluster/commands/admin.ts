@@ -13,6 +13,7 @@ import type { AdminCommand } from "../events.ts";
 import { replacePrimary } from "../failover/election.ts";
 import { dropList } from "../failover/listing.ts";
 import { resetManualFailover } from "../failover/manual-failover.ts";
+import { reachableVoters } from "../failover/voters.ts";
 import {
   blacklistMs,
   busPortIncrement,
@@ -23,7 +24,12 @@ import { broadcastPong } from "../membership/gossip.ts";
 import { startHandshake } from "../membership/handshake.ts";
 import { deleteNode, forgetNode } from "../membership/members.ts";
 import { becomePrimary, setPrimary } from "../membership/roles.ts";
-import { bumpEpochWithoutConsensus, outbidUnheardClaim } from "../slots/epochs.ts";
+import {
+  bumpEpochWithoutConsensus,
+  outbidUnheardClaim,
+  outrankLostNodes,
+} from "../slots/epochs.ts";
+import { leapTerm } from "../slots/leap.ts";
 import {
   changeSlotRanges,
   changeSlots,
@@ -87,6 +93,10 @@ function run(context: ClusterContext, command: AdminCommand): AdminReply {
       const word = bumpEpochWithoutConsensus(context) ? "BUMPED" : "STILL";
       return { kind: "ok", text: `${word} ${context.myself.configEpoch}` };
     }
+    case "outrank":
+      if (!context.myself.isPrimary) return refuse("BUMPEPOCH OUTRANK must be sent to a master");
+      outrankLostNodes(context);
+      return { kind: "ok", text: `BUMPED ${context.myself.configEpoch}` };
     case "saveConfig":
       context.due.save = true;
       context.due.durable = true;
@@ -193,7 +203,8 @@ function failover(context: ClusterContext, mode: "normal" | "force" | "takeover"
   if (mode === "takeover") {
     // TAKEOVER asks for no votes. It is meant for operators who know that the majority of the primaries is lost.
     context.log("warning", "Taking over the master (user request).");
-    bumpEpochWithoutConsensus(context);
+    if (isRecovery(context)) outrankLostNodes(context);
+    else bumpEpochWithoutConsensus(context);
     replacePrimary(context, []);
   } else if (mode === "force") {
     context.log("warning", "Forced failover user request accepted.");
@@ -204,6 +215,15 @@ function failover(context: ClusterContext, mode: "normal" | "force" | "takeover"
     if (primary.link !== null) context.send(primary.link, context.message({ type: "mfStart" }));
   }
   return okReply;
+}
+
+/**
+ * Returns true if a takeover overrules a majority that may have held elections without us. In a cluster by hand,
+ * TAKEOVER takes the next epoch as in Redis, because programs send it without asking an operator.
+ */
+function isRecovery(context: ClusterContext): boolean {
+  if (context.state.durable?.core.acceptsLoss) return true;
+  return context.site !== null && reachableVoters(context).length < context.electorate.quorum;
 }
 
 const reloadText =
@@ -232,7 +252,10 @@ function acceptLoss(context: ClusterContext): AdminReply {
     "Continuing with this node's data, which may lack confirmed writes (user request).",
   );
   durable.core.acceptsLoss = true;
-  return myself.isPrimary ? okReply : failover(context, "takeover");
+  if (myself.isPrimary) outrankLostNodes(context);
+  const reply = myself.isPrimary ? okReply : failover(context, "takeover");
+  durable.core.lossTermMin = leapTerm(durable.core.hardState.term, myself.configEpoch);
+  return reply;
 }
 
 function reset(context: ClusterContext, hard: boolean, dbEmpty: boolean): AdminReply {

@@ -83,6 +83,11 @@ export class DurableCore {
    * node wins, or when a majority of the members is back with its data.
    */
   acceptsLoss = false;
+  /**
+   * The lowest term for an election under `acceptsLoss`. It is far above the terms that the lost members can have
+   * reached, so neither their data nor their member lists count as newer when they return.
+   */
+  lossTermMin = 0;
   /** The term and offset that our data has reached; null until the files are loaded. */
   position: Position | null = null;
   /** False if the data up to `position` is only in this node's files, and not in its memory. */
@@ -234,6 +239,10 @@ export class DurableCore {
     assert(!this.isLeader || members.term === term, "a leader counts by a list of its own");
   }
 
+  private get termMin(): number {
+    return this.acceptsLoss ? this.lossTermMin : 0;
+  }
+
   private save(change: Partial<HardState>): void {
     this.hardState = { ...this.hardState, ...change };
   }
@@ -289,7 +298,7 @@ export class DurableCore {
       case "candidate": {
         // Start over if another node has won this term, or if one of our followers has voted for another node in it.
         const isSplit = followers.some(([, it]) => it.term === term && it.votedFor !== this.id);
-        return seenTerm > term || members.term === term || isSplit;
+        return seenTerm > term || members.term === term || isSplit || term < this.termMin;
       }
       case "leader":
         // After LOSE-DATA, even a leader needs a new term with a new member list, to drop members without the consent
@@ -303,7 +312,8 @@ export class DurableCore {
     const willing = followers.filter(([id]) => !view.isDown(id));
     if (this.tally(new Map(willing), view) === null) return;
     this.role = "candidate";
-    this.save({ term: Math.max(seenTerm, this.hardState.term) + 1, votedFor: this.id });
+    const term = Math.max(seenTerm + 1, this.hardState.term + 1, this.termMin);
+    this.save({ term, votedFor: this.id });
     this.stream = null;
   }
 

@@ -7,6 +7,7 @@ import type { ClusterContext } from "../context.ts";
 import { mayBeOutdated } from "../failover/health.ts";
 import { broadcastPong } from "../membership/gossip.ts";
 import type { ClusterNode } from "../state.ts";
+import { leapEpoch } from "./leap.ts";
 
 /**
  * Returns the next epoch, capped at the largest safe integer. No cluster counts that far, but a broken or hostile
@@ -30,6 +31,17 @@ export function bumpEpochWithoutConsensus(context: ClusterContext): boolean {
   context.log("warning", `New configEpoch set to ${epoch}`);
   adoptEpoch(context, epoch);
   return true;
+}
+
+/** Takes an epoch that no lost node can have reached, so that none of them takes our slots when it returns. */
+export function outrankLostNodes(context: ClusterContext): void {
+  const { state, myself, nowMs } = context;
+  const epoch = leapEpoch((myself.primary ?? myself).configEpoch, state.maxEpoch, nowMs);
+  context.log(
+    "warning",
+    `New configEpoch set to ${epoch}, so that this node keeps its slots if lost nodes return`,
+  );
+  adoptEpoch(context, epoch);
 }
 
 /**

@@ -151,7 +151,7 @@ const handlers: Readonly<Record<string, ClusterHandler>> = {
     admin(cluster, { kind: "setConfigEpoch", epoch: call.text(2) }),
   ...slotMigrationHandlers,
   migration: slotImportTasks,
-  bumpepoch: (cluster) => admin(cluster, { kind: "bumpEpoch" }),
+  bumpepoch: bumpEpoch,
   saveconfig: (cluster) => admin(cluster, { kind: "saveConfig" }),
   keeper,
 };
@@ -197,6 +197,12 @@ function ranges(
     return error(`ERR wrong number of arguments for '${call.row.fullName}' command`);
   }
   return admin(cluster, { kind, bounds: call.textsFrom(2) });
+}
+
+function bumpEpoch(cluster: ClusterRuntime, call: HostCall): ReplyValue {
+  if (call.count === 2) return admin(cluster, { kind: "bumpEpoch" });
+  if (call.count === 3 && call.word(2) === "outrank") return admin(cluster, { kind: "outrank" });
+  return error(`ERR wrong number of arguments for '${call.row.fullName}' command`);
 }
 
 function replicate(cluster: ClusterRuntime, call: HostCall): ReplyValue {

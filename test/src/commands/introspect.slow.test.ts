@@ -34,6 +34,8 @@ const later = ["client|setinfo", "client|no-touch", "zrank", "zrevrank"];
 later.push("xadd", "xinfo|consumers", "xinfo|stream", "xread", "xreadgroup", "xtrim");
 const known = (rows: readonly CommandRow[]): CommandRow[] =>
   rows.filter(({ fullName, source }) => {
+    // Its option OUTRANK changes its arity.
+    if (fullName === "cluster|bumpepoch") return false;
     if (extendedLater.includes(fullName)) return false;
     return !later.includes(fullName) && Bun.semver.satisfies(source.since, "<7.1.0");
   });

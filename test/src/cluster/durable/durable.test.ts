@@ -123,6 +123,23 @@ test("LOSE-DATA waits for a member that loads, also if that follows another", ()
   expect([true, false].map(termWith)).toEqual([7, 8]);
 });
 
+test("LOSE-DATA leaps over the terms and member lists of the lost nodes, also during a campaign", () => {
+  const core = new DurableCore(a, hardState);
+  const voter = new DurableCore(b, hardState);
+  voter.onEmptied();
+  core.onLoaded({ term: 7, offset: 100 });
+  core.acceptsLoss = true;
+  for (const lossTermMin of [0, 1_000_000, 1_000_000]) {
+    core.lossTermMin = lossTermMin;
+    voter.peers.set(a, core.status);
+    voter.step({ ...view, isPrimary: false, primaryId: a });
+    core.peers.set(b, voter.status);
+    core.step(view);
+  }
+  expect(core.isLeader).toBe(true);
+  expect(core.hardState).toMatchObject({ term: 1_000_000, members: { term: 1_000_000 } });
+});
+
 test("only a forced candidate passes a replica with more data", () => {
   const core = new DurableCore(a, hardState);
   core.onLoaded({ term: 7, offset: 50 });
