@@ -114,7 +114,12 @@ const requestSchema = z.object({
     z.union([
       z.object({ kind: z.enum(["leave", "stay", "restart"]) }),
       z.object({ kind: z.literal("durable"), isTrial: z.boolean() }),
-      z.object({ kind: z.literal("dismiss"), name: z.string(), losesData: z.boolean() }),
+      z.object({
+        kind: z.literal("dismiss"),
+        name: z.string(),
+        others: z.optional(words),
+        losesData: z.boolean(),
+      }),
     ]),
   ),
 });

@@ -192,7 +192,12 @@ export class BoxNodes {
       record.site.isEncrypted !== this.record?.site.isEncrypted;
     this.record = record;
     if (isChanged) this.renewShare();
+    const isGone = record.site.members.some(
+      ({ id, state }) => id === record.id && state === "gone",
+    );
     for (const place of placesOf(this.directory, this.options, record.nodeCount).slice(before)) {
+      // The files of a removed box must stay as they are. A node that still runs is adopted, so that it gets stopped.
+      if (isGone && !NodeProcess.search(place)) continue;
       const link = new NodeLink(
         place,
         () => this.login,

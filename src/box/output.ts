@@ -61,7 +61,7 @@ export function adviceOf(
   // The ranges leave room for the extra nodes that a box runs while another box is missing.
   const count = isWitness
     ? 1
-    : PORTS_PER_BOX * Math.ceil((2 * (record?.nodeCount ?? 1)) / PORTS_PER_BOX);
+    : PORTS_PER_BOX * Math.ceil((2 * (record?.nodeCount || 1)) / PORTS_PER_BOX);
   const password =
     hasOwnPassword(options) || protectsDefault(record?.shared?.text ?? "")
       ? "the one set in your configuration"

@@ -102,7 +102,7 @@ function portsProblem(
     isWitness: false,
   }));
   const known = record ?? options.former;
-  const count = known?.nodeCount ?? (isWitness ? 1 : sizeOf(shape, boxes).nodesPerHost);
+  const count = known?.nodeCount || (isWitness ? 1 : sizeOf(shape, boxes).nodesPerHost);
   const ports = portsOf(options, count);
   const boxPort = port + BOX_PORT_DISTANCE;
   for (const use of ["plain", "dashboard"] as const) {

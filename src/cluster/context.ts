@@ -176,6 +176,8 @@ export class ClusterContext {
    * reach.
    */
   primaryIdleMs = 0;
+  /** Counts the accepted commands TAKEOVER and LOSE-DATA, from which a box learns of a recovery by hand. */
+  forcedCount = 0;
   /** The primary whose slots we took over, until it reports itself as a replica. */
   replacedPrimary: ClusterNode | null = null;
   /**

@@ -8,7 +8,7 @@
  * (`rest.ts`). `onCall` and `wish` may be called at any time.
  *
  * A box without a stored record only searches for its site (`founding.ts`). Once it has a record it is a member, and
- * never founds a site again (`membership.ts`).
+ * never founds a site again (`membership.ts`). Between the two, it may have to wait for its admission (`admission.ts`).
  */
 
 import { assert } from "../base/assert.ts";
@@ -16,15 +16,17 @@ import { usualCause } from "../health/cause.ts";
 import { type Health, healthFrom } from "../health/site.ts";
 import { comparisonText } from "../resp/comparison-info.ts";
 import type { SiteOrders } from "../resp/site-orders.ts";
+import { mayJoin, withRecovery } from "./admission.ts";
 import { BackupSchedule } from "./backups.ts";
 import { farewells, firstSlots, isFailing, isReached, meetings } from "./chores.ts";
 import { SiteClock } from "./clock.ts";
 import { Contacts } from "./contacts.ts";
 import { commonDatabases } from "./databases.ts";
 import { isWhole } from "./decide.ts";
+import { dismissal } from "./dismissal.ts";
 import { mayTellMode, switchProblem } from "./durable.ts";
 import type { BoxLine, KeeperEffect, Outlook, Wish } from "./effects.ts";
-import { Founding, isSameList } from "./founding.ts";
+import { Founding, firstRecord, isSameList } from "./founding.ts";
 import { healthOf } from "./health.ts";
 import { Judge } from "./judge.ts";
 import {
@@ -37,15 +39,17 @@ import {
   turnTimeouts,
   urgentPauseMs,
 } from "./limits.ts";
-import { canEncrypt, dismissal, Membership, removalProblem } from "./membership.ts";
+import { canEncrypt, Membership, removalProblem } from "./membership.ts";
 import { type MemoryPlan, planMemory } from "./memory-plan.ts";
 import { Readiness } from "./readiness.ts";
+import { ForcedFailovers, outranking } from "./recovery.ts";
 import {
   type AbsentNode,
   type Answer,
   type BoxReport,
   type BoxSettings,
   calmed,
+  joinsUnasked,
   type Look,
   type NodeReport,
   reportOf,
@@ -59,7 +63,7 @@ import {
   type SharedText,
 } from "./shared-state.ts";
 import { type TextChange, TextEditor } from "./shared-text.ts";
-import type { BoxRecord, Site } from "./site.ts";
+import type { BoxRecord } from "./site.ts";
 import { Survey } from "./survey.ts";
 import { Backing } from "./turn.ts";
 import { UplinkDuty } from "./uplink.ts";
@@ -74,6 +78,8 @@ interface Failure {
   readonly count: number;
   readonly retryMs: number;
 }
+
+const NOT_JOINED = "this box has not joined a site yet";
 
 export class Keeper {
   outlook: Outlook;
@@ -100,6 +106,7 @@ export class Keeper {
   private readonly book: Contacts;
   private readonly backing: Backing;
   private readonly judge: Judge;
+  private readonly forced = new ForcedFailovers();
   private seen: Look = { nodes: [], absent: [], freeBytes: 0 };
   private nodes: readonly NodeReport[] = [];
   /**
@@ -166,22 +173,20 @@ export class Keeper {
 
   /**
    * Updates the record from the other boxes' answers before this box starts its nodes. The nodes then begin with the
-   * latest shared configuration, and with encryption and durable mode if the site has enabled them.
+   * latest shared configuration, and with encryption and durable mode if the site has enabled them. A box that has been
+   * removed starts no nodes.
    */
   catchUp(answers: readonly Answer[]): KeeperEffect[] {
     const { stage, record: before } = this;
     if (stage instanceof Founding) return [];
+    stage.learnSite(answers);
     stage.learnText(answers);
-    const sites = answers.flatMap((answer) => ("report" in answer && answer.report.site) || []);
-    if (sites.some(({ id, isEncrypted }) => isEncrypted && id === stage.site.id))
-      stage.merge({ ...stage.site, isEncrypted: true });
-    if (sites.some(({ id, isDurable }) => isDurable && id === stage.site.id))
-      stage.merge({ ...stage.site, isDurable: true });
     return this.saving(before);
   }
 
   /** Begins a change of the shared configuration. A later "edited" effect reports the outcome. */
   edit(change: TextChange, nowMs: number): { id: string } | { refusal: string } {
+    if (this.record?.isApplicant) return { refusal: NOT_JOINED };
     if (!this.record?.site.isEncrypted)
       return {
         refusal:
@@ -245,7 +250,9 @@ export class Keeper {
       wantsDurable: this.settings.wantsDurable === true,
       lacksLog: this.settings.lacksLog,
       proposal: stage instanceof Founding ? stage.proposal : undefined,
-      site: record?.site,
+      site: record?.isApplicant ? undefined : record?.site,
+      appliesTo: record?.isApplicant ? record.site.id : undefined,
+      applicants: this.survey?.heardApplicants ?? [],
       shared: this.sharedReport,
       nodes,
       absent,
@@ -285,17 +292,28 @@ export class Keeper {
     const { version, text, editIds } = this.shared;
     const isBehind = caller.shared && compareVersions(version, caller.shared.version) > 0;
     const shared = { ...this.sharedReport, ...(isBehind && { content: { text, editIds } }) };
-    // Hide a durable site from a new box whose release has no durable mode. That box would join any site that it sees,
-    // and run nodes that are not durable.
-    const isShutOut =
-      this.record?.site.isDurable && caller.wantsDurable === undefined && caller.site === undefined;
     return {
       ...this.report(),
-      ...(isShutOut && { site: undefined }),
+      ...(this.hidesSiteFrom(caller) && { site: undefined }),
       shared,
       clock: this.clock.reading(nowMs),
       ...(isStale && { isStale }),
     };
+  }
+
+  /** An empty box of an earlier release joins any site that it sees, so it sees ours only if it may join. */
+  private hidesSiteFrom(caller: BoxReport): boolean {
+    const { record, survey } = this;
+    if (record === undefined || caller.site !== undefined) return false;
+    if (record.site.isDurable && caller.wantsDurable === undefined) return true;
+    return (
+      this.isAwaitedBy(caller) && !(survey ? mayJoin(survey, caller.id) : !record.site.wasWhole)
+    );
+  }
+
+  /** Returns true for an empty box of an earlier release that lists this box, and so cannot found a site without it. */
+  private isAwaitedBy(caller: BoxReport): boolean {
+    return joinsUnasked(caller) && caller.list.includes(this.name ?? "");
   }
 
   /**
@@ -354,7 +372,10 @@ export class Keeper {
 
   private hear(caller: BoxReport, ip: string, nowMs: number, ownIp: string | undefined): void {
     const { record, runId, settings } = this;
-    if (caller.runId === runId || caller.site === undefined) return;
+    if (caller.runId === runId) return;
+    const isApplicant = record && (caller.appliesTo === record.site.id || this.isAwaitedBy(caller));
+    if (isApplicant && !this.survey?.isMajority()) this.book.onCall(caller, ip, nowMs);
+    if (caller.site === undefined) return;
     const isMember = caller.site.id === record?.site.id;
     // A box without a record also calls back any member that has the same `--join` list. All boxes in that list may
     // have lost their disks, so that only a box which joined later still knows the site.
@@ -371,7 +392,9 @@ export class Keeper {
     const effects =
       stage instanceof Founding
         ? this.search(stage, answers, nowMs)
-        : this.keep(stage, answers, nowMs);
+        : stage.record.isApplicant
+          ? this.apply(stage, answers)
+          : this.keep(stage, answers, nowMs);
     this.backing.hear(this.report(), nowMs);
     const all = [...this.saving(before), ...effects];
     this.rest.onRound(all.length === 0 ? this.quietRound(answers) : undefined, nowMs);
@@ -403,12 +426,13 @@ export class Keeper {
 
   wish(wish: Wish): { refusal: string } | { effects: KeeperEffect[] } {
     const { survey, stage, record: before } = this;
-    if (survey === undefined || stage instanceof Founding)
-      return { refusal: "this box has not joined a site yet" };
+    if (survey === undefined || stage instanceof Founding) return { refusal: NOT_JOINED };
+    if (stage.record.isApplicant && wish.kind !== "dismiss") return { refusal: NOT_JOINED };
     const { id, state } = stage.own;
+    const { site } = stage;
     if (state === "gone") return { refusal: "this box has left its site" };
     if (wish.kind === "dismiss") {
-      const result = dismissal(survey, wish.name, wish.losesData);
+      const result = dismissal(survey, wish.name, wish.losesData, wish.others);
       if (result.kind === "refused") return { refusal: result.reason };
       stage.merge(result.site);
     } else if (wish.kind === "durable") {
@@ -430,7 +454,7 @@ export class Keeper {
     }
     this.rest.end();
     this.outlook = { state: "working", text: "checking the site again" };
-    return { effects: this.saving(before) };
+    return { effects: [...this.saving(before), ...outranking(site, stage.site, survey)] };
   }
 
   /**
@@ -459,6 +483,10 @@ export class Keeper {
     );
   }
 
+  memberLines(): BoxLine[] {
+    return this.lines().filter(({ isApplicant }) => !isApplicant);
+  }
+
   lines(): BoxLine[] {
     return this.survey?.lines() ?? [];
   }
@@ -479,6 +507,32 @@ export class Keeper {
     this.outlook = { state: "forming", text: found ? "the nodes are starting" : founding.text };
     if (found === undefined) return [];
     const { record, isNew } = found;
+    if (!record.isApplicant) return this.join(record, answers, isNew);
+    this.stage = new Membership(record);
+    return this.apply(this.stage, answers);
+  }
+
+  private apply(membership: Membership, answers: readonly Answer[]): KeeperEffect[] {
+    membership.learnSite(answers);
+    this.name = this.book.ownName(this.report(), answers) ?? membership.own.name;
+    const survey = new Survey(membership.publicSite, this.report(), answers);
+    // An admitted box also needs an answer, which brings the shared configuration before its nodes start.
+    if (survey.boxes.length > 0 && mayJoin(survey, membership.record.id))
+      return this.join(firstRecord(survey.own, this.name, survey.site), answers, false);
+    this.survey = survey;
+    this.health = healthOf(survey);
+    this.outlook = {
+      state: "waiting",
+      text: [
+        ...survey.absences(),
+        "this box joins once the site has a majority, or has been recovered",
+      ].join("; "),
+    };
+    this.pauseMs = this.rest.periodMs;
+    return [];
+  }
+
+  private join(record: BoxRecord, answers: readonly Answer[], isNew: boolean): KeeperEffect[] {
     const membership = new Membership(record);
     membership.setVoter(firstVoterId(record.site, membership.own));
     membership.setMemory(this.report());
@@ -488,13 +542,9 @@ export class Keeper {
   }
 
   private keep(membership: Membership, answers: readonly Answer[], nowMs: number): KeeperEffect[] {
-    const { id, site } = membership.record;
-    const copies = answers.flatMap((answer) => {
-      const report = "report" in answer && answer.report.id !== id ? answer.report : undefined;
-      return report?.site?.id === site.id ? report.site : [];
-    });
-    for (const copy of copies) membership.merge(copy);
-    if (membership.own.state === "gone") return this.end(membership, copies);
+    const { site } = membership;
+    membership.learnSite(answers);
+    if (membership.own.state === "gone") return this.end(membership, answers);
     this.name = this.book.ownName(this.report(), answers);
     assert(this.name !== undefined, "a member never loses its name");
     membership.takeName(this.name, this.runId, this.settings.list);
@@ -503,6 +553,8 @@ export class Keeper {
     membership.learnText(answers);
     this.calledIp = this.book.calledIp(answers, this.runId);
     const survey = this.takeSurvey(membership, answers, nowMs);
+    if (this.forced.admit(survey)) membership.merge(withRecovery(membership.site, survey));
+    effects.push(...outranking(site, membership.site, survey));
     const { level: before } = this.health;
     if (this.backups.round(survey, nowMs, this.clock.offsetMs)) effects.push({ kind: "backup" });
     else if (!this.settings.isWitness && this.backups.beginsCheck(nowMs))
@@ -515,7 +567,7 @@ export class Keeper {
       membership.setVoter(ownVoterId(survey, this.seen.nodes));
       membership.setMemory(survey.own);
     }
-    if (!site.wasWhole && isWhole(survey)) membership.merge({ ...site, wasWhole: true });
+    if (!site.wasWhole && isWhole(survey)) membership.merge({ ...membership.site, wasWhole: true });
     effects.push(...this.share(membership, survey, nowMs));
     const { outlook, due } = this.judge.judge(survey, this.health, nowMs);
     this.outlook = outlook;
@@ -567,8 +619,11 @@ export class Keeper {
    * Shuts down a box that has left the site. It keeps answering until another box has recorded its departure, because
    * the others would otherwise wait for it for ever.
    */
-  private end(membership: Membership, copies: readonly Site[]): KeeperEffect[] {
+  private end(membership: Membership, answers: readonly Answer[]): KeeperEffect[] {
     const { id, hasEnded } = membership.record;
+    const copies = answers.flatMap(
+      (answer) => ("report" in answer && answer.report.id !== id && answer.report.site) || [],
+    );
     const isKnown = copies.some(({ members }) =>
       members.some((each) => each.id === id && each.state === "gone"),
     );

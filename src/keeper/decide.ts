@@ -5,6 +5,7 @@
  */
 
 import { assert } from "../base/assert.ts";
+import { isAdmitted } from "./admission.ts";
 import { release } from "./arrange.ts";
 import { coverSlots } from "./cover.ts";
 import { isNeeded, stalledOwner } from "./durable.ts";
@@ -13,8 +14,9 @@ import { staying } from "./membership.ts";
 import { nextMove } from "./moves.ts";
 import { shardOf } from "./placement.ts";
 import { isEmptyBox, type Plan, planOf } from "./plan.ts";
+import { knowsAdmission } from "./report.ts";
 import { sizeOf } from "./shape.ts";
-import type { Survey } from "./survey.ts";
+import type { Box, Survey } from "./survey.ts";
 import {
   type Action,
   type Decision,
@@ -49,6 +51,12 @@ const siteRules: readonly Rule<Survey>[] = [
       survey.isMajority()
         ? undefined
         : wait("the keeper cannot act without the majority of the boxes"),
+  },
+  // A recovery removes the lost boxes a moment before the new ones join. The site must not shrink to fit the survivors.
+  {
+    name: "await the new boxes",
+    apply: ({ lacksBoxes }) =>
+      lacksBoxes ? wait("the keeper waits for the new boxes") : undefined,
   },
   // Wait for any running slot migration. One can be running although no box holds the site-wide lock: the box that
   // started it may have crashed, or an operator may have started it.
@@ -303,9 +311,27 @@ function awaitMove({ nodes }: Survey): Wait | undefined {
  */
 function replaceBox(survey: Survey): Task | undefined {
   const old = survey.silent.find(({ successor }) => successor !== undefined);
-  if (old?.successor === undefined || !(survey.isServed || survey.isUnused)) return undefined;
+  if (old?.successor === undefined || !isDispensable(survey, old.successor)) return undefined;
   const text = `let ${old.shown} replace the lost box of the same name`;
   return task(old.successor, { kind: "dismiss", memberId: old.member.id }, text);
+}
+
+/**
+ * Returns true if the box that `successor` replaces cannot have the only copy of a write, unless an operator has given
+ * that up. Owning all slots does not prove that: a primary that lacks the majority of the votes may be outdated.
+ */
+function isDispensable(survey: Survey, successor: Box): boolean {
+  const { site, owners, boxes } = survey;
+  if (survey.isUnused) return true;
+  if (!survey.isServed || stalledOwner(survey)?.durable?.memberIds.length) return false;
+  // The recovery of earlier releases relies on the removal.
+  const isMixed = boxes.some(({ report }) => !knowsAdmission(report));
+  return (
+    owners.every(({ isOk }) => isOk) ||
+    isAdmitted(site, successor.member.id) ||
+    !site.wasWhole ||
+    isMixed
+  );
 }
 
 function idleWhile({ survey, hosts }: Plan, reason: "starting" | "loading"): Verdict | undefined {

@@ -80,16 +80,23 @@ export type Wish =
   | { readonly kind: "durable"; readonly isTrial: boolean }
   /**
    * Removes an unreachable box from the site. With `losesData`, it also gives up the data in slots of which no
-   * reachable node has a copy.
+   * reachable node has a copy. `others` are removed in the same change; releases before 0.5.0 ignore them.
    */
-  | { readonly kind: "dismiss"; readonly name: string; readonly losesData: boolean };
+  | {
+      readonly kind: "dismiss";
+      readonly name: string;
+      readonly others?: readonly string[] | undefined;
+      readonly losesData: boolean;
+    };
 
-/** The status of one member box, as `atoll status` lists it. */
+/** The status of one box, as `atoll status` lists it. */
 export interface BoxLine {
   readonly name: string;
   readonly isOwn: boolean;
   readonly isWitness: boolean;
   readonly isLeaving: boolean;
+  /** True for an empty box that waits to join. */
+  readonly isApplicant?: boolean | undefined;
   readonly release?: string | undefined;
   /** Problems with the box's disk and clock. */
   readonly troubles?: readonly string[] | undefined;

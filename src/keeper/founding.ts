@@ -8,12 +8,22 @@
  */
 
 import { assert } from "../base/assert.ts";
+import { mayJoin } from "./admission.ts";
 import { durableJoinProblem } from "./durable.ts";
 import { boxesMax, membersMax } from "./limits.ts";
 import { nextGeneration } from "./membership.ts";
 import type { Answer, BoxReport, FormerBox } from "./report.ts";
 import { shapeProblem, shapeText, sizeOf } from "./shape.ts";
-import { type BoxRecord, mergeSites, type Seat, type Site, shortName, withMember } from "./site.ts";
+import {
+  type BoxRecord,
+  mergeSites,
+  recoveryCountOf,
+  type Seat,
+  type Site,
+  shortName,
+  withMember,
+} from "./site.ts";
+import { Survey } from "./survey.ts";
 
 export type Search =
   | { readonly kind: "found"; readonly site: Site; readonly isNew: boolean }
@@ -66,6 +76,9 @@ export class Founding {
       nowMs - this.firstRoundMs >= this.nodeTimeoutMs;
     if (!isNameSure) return undefined;
     const record = firstRecord(own, name, search.site);
+    // A box with a damaged record still has its nodes with their data and votes, so it needs no admission.
+    if (former === undefined && !mayJoin(new Survey(search.site, own, answers), own.id))
+      return { record: { ...record, nodeCount: 0, isApplicant: true }, isNew: false };
     const nodeCount = former?.nodeCount ?? record.nodeCount;
     return { record: { ...record, nodeCount }, isNew: search.isNew };
   }
@@ -86,7 +99,11 @@ export function searchSite(own: BoxReport, answers: readonly Answer[]): Search {
   if (other !== undefined) {
     return { kind: "wait", text: `${first.shown} and ${other.shown} belong to different sites` };
   }
-  const site = settled.map((each) => each.site).reduce(mergeSites);
+  const count = Math.max(...settled.map(({ site }) => recoveryCountOf(site)));
+  const site = settled
+    .map((each) => each.site)
+    .filter((each) => recoveryCountOf(each) === count)
+    .reduce(mergeSites);
   const text = durableJoinProblem(own, site) ?? joinProblem(own, site);
   return text === undefined ? { kind: "found", site, isNew: false } : { kind: "wait", text };
 }
@@ -121,6 +138,11 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
   // All listed boxes must answer. A majority is not enough, because an unreachable box may still hold an existing site
   // and its data.
   if (found.length < own.list.length) return { kind: "wait", text: [count, ...silent].join("; ") };
+  const applicant = found.find(({ appliesTo }) => appliesTo !== undefined);
+  if (applicant !== undefined) {
+    const text = `${applicant.shown} waits to join an earlier site; if that site is lost, start that box with an empty folder`;
+    return { kind: "wait", text };
+  }
   // A box that is not in the `--join` list cannot be a founder. The others do not call it, so they would never propose
   // a site that includes it.
   if (!found.some(({ id }) => id === own.id)) {

@@ -11,8 +11,9 @@ import { type Cause, cause, usualCause } from "../health/cause.ts";
 import { remedy } from "../health/remedy.ts";
 import { type Health, healthFrom } from "../health/site.ts";
 import type { Refusal } from "../resp/site-orders.ts";
+import { hasEnoughApplicants } from "./admission.ts";
 import type { BackupSchedule } from "./backups.ts";
-import { isNeeded, stalledOwner, stallOf } from "./durable.ts";
+import { isNeeded, stallCauses, stalledOwner, stallOf } from "./durable.ts";
 import { lossCauses } from "./loss.ts";
 import { machineNotes } from "./machines.ts";
 import { staying } from "./membership.ts";
@@ -33,7 +34,12 @@ export function healthOf(survey: Survey, backups?: Backups): Health {
 
 function verdictOf(survey: Survey, backups: Backups | undefined): Health {
   const absences = survey.absenceCauses();
-  const troubles = [...absences, ...unfitness(survey), ...memoryRisks(survey)];
+  const troubles = [
+    ...absences,
+    ...admissionCauses(survey),
+    ...unfitness(survey),
+    ...memoryRisks(survey),
+  ];
   const outage = outageOf(survey);
   if (outage.length > 0) return healthFrom("down", [...outage, ...troubles]);
   // While a box or node is missing, leave out the missing replicas and votes (`weaknesses`), which are only its
@@ -49,6 +55,18 @@ function verdictOf(survey: Survey, backups: Backups | undefined): Health {
   return healthFrom(risks.length === 0 ? "healthy" : "at-risk", risks);
 }
 
+/** Once enough empty boxes wait, a durable shard also names the command that recovers it by hand. */
+function admissionCauses(survey: Survey): Cause[] {
+  const { applicants, boxes, nodes, own } = survey;
+  if (applicants.length === 0 || boxes.length === 0) return [];
+  const subject = applicants
+    .map(({ name }) => shortName(name, own.port))
+    .sort()
+    .join(", ");
+  const copy = hasEnoughApplicants(survey) && nodes.find(({ durable }) => durable?.trouble);
+  return [usualCause("box-unadmitted", { subject }), ...(copy ? stallCauses(survey, copy) : [])];
+}
+
 /** Returns why some slots do not accept writes. The list is empty if all do. */
 function outageOf(survey: Survey): Cause[] {
   const { owners, nodes, unserved, lostOwnerIds, unattendedIds } = survey;
@@ -57,6 +75,7 @@ function outageOf(survey: Survey): Cause[] {
   // them, and during a failover the reports come from different moments.
   const isLost = unserved.length > 0 && !(areAllOk && lostOwnerIds.length === unattendedIds.length);
   if (isLost && !survey.site.wasWhole) return [usualCause("founding", {})];
+  if (survey.boxes.length === 0) return [usualCause("site-unreached", {})];
   const stopped = owners.find(({ isOk }) => !isOk);
   if (!survey.isMajority() && (isLost || stopped !== undefined)) {
     // Boxes with another secret are running. If they would restore the majority, nothing needs a start or a recovery.

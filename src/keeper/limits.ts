@@ -96,6 +96,8 @@ export const calledMs = 10_000;
 
 export const boxesMin = 3;
 export const boxesMax = 32;
+/** How many of the boxes that recoveries have admitted stay in the record of the site. */
+export const admittedMax = 2 * boxesMax;
 /**
  * The maximum number of member entries in a site's record. That includes removed boxes, which are remembered so that
  * they cannot come back.

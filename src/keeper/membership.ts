@@ -1,17 +1,24 @@
 /**
- * The keeper's state for a box that belongs to a site: its stored record, and the rules for renaming members, letting
- * them leave, and removing unreachable ones.
+ * The keeper's state for a box that belongs to a site: its stored record, and the rules for renaming members and letting
+ * them leave.
  */
 
 import { assert } from "../base/assert.ts";
 import { BACKS_UP_CONFIGURATION } from "./backup-plan.ts";
-import { stalledOwner } from "./durable.ts";
 import { recordedMemoryTolerance } from "./limits.ts";
+import { afterRecovery, isOutranked } from "./recovery.ts";
 import type { Answer, BoxReport } from "./report.ts";
 import { shapeFlaw } from "./shape.ts";
 import { isNewerText, learned, noText, type SharedText } from "./shared-state.ts";
-import { type BoxRecord, type Member, mergeSites, type Site, withMember } from "./site.ts";
-import type { SilentBox, Survey } from "./survey.ts";
+import {
+  type BoxRecord,
+  type Member,
+  mergeSites,
+  recoveryCountOf,
+  type Site,
+  withMember,
+} from "./site.ts";
+import type { Survey } from "./survey.ts";
 
 /**
  * Holds the box's record. Every change creates a new record object, which is how the keeper detects that it must be
@@ -42,6 +49,31 @@ export class Membership {
     if (site !== this.site) this.record = { ...this.record, site };
   }
 
+  /** The site as the other boxes know it. */
+  get publicSite(): Site {
+    const { site, id, isApplicant } = this.record;
+    return isApplicant ? { ...site, members: site.members.filter((each) => each.id !== id) } : site;
+  }
+
+  /** Takes over what the other boxes' copies of the site record have to add. */
+  learnSite(answers: readonly Answer[]): void {
+    // Recoveries come first, because they decide which of the other copies count.
+    for (const { site: other } of this.trusted(answers)) {
+      if (other === undefined || recoveryCountOf(other) <= recoveryCountOf(this.site)) continue;
+      const site = afterRecovery(this.site, other, this.own, this.record.isApplicant === true);
+      this.record = { ...this.record, site };
+    }
+    for (const { site, id } of this.trusted(answers)) {
+      if (site !== undefined && id !== this.record.id) this.merge(site);
+    }
+  }
+
+  private trusted(answers: readonly Answer[]): BoxReport[] {
+    return answers
+      .flatMap((answer) => ("report" in answer ? answer.report : []))
+      .filter((report) => report.site?.id === this.site.id && !isOutranked(this.site, report));
+  }
+
   get shared(): SharedText {
     return this.record.shared ?? noText;
   }
@@ -57,11 +89,7 @@ export class Membership {
   }
 
   learnText(answers: readonly Answer[]): void {
-    const reports = answers.flatMap(
-      (answer) =>
-        ("report" in answer && answer.report.site?.id === this.site.id && answer.report.shared) ||
-        [],
-    );
+    const reports = this.trusted(answers).flatMap(({ shared }) => shared ?? []);
     this.setShared(reports.reduce(learned, this.shared));
   }
 
@@ -113,7 +141,7 @@ function memberOf({ members }: Site, id: string): Member {
   return member;
 }
 
-function changeMember(site: Site, id: string, change: Partial<Member>): Site {
+export function changeMember(site: Site, id: string, change: Partial<Member>): Site {
   const member = memberOf(site, id);
   return withMember(site, { ...member, ...change, version: member.version + 1 });
 }
@@ -156,77 +184,19 @@ export function staying({ site, boxes, awaited }: Survey): Member[] {
   return members;
 }
 
-/** Returns why the site cannot do without this member, or undefined. */
-export function removalProblem(survey: Survey, id: string): string | undefined {
+/** Returns why the site cannot do without these members, or undefined. Applicants count as members. */
+export function removalProblem(survey: Survey, ...ids: readonly string[]): string | undefined {
   const { shape } = survey.site;
-  const rest = staying(survey).filter((member) => member.id !== id);
+  const { applicants } = survey;
+  const isReplaced = ({ name }: Member): boolean => applicants.some((each) => each.name === name);
+  const rest = [
+    ...staying(survey).filter((member) => !ids.includes(member.id) && !isReplaced(member)),
+    ...applicants,
+  ];
   const flaw = shapeFlaw(shape, rest);
   if (flaw === undefined) return undefined;
   // With a fixed number of shards and replicas, a further box with data adds no vote.
   const helps = (isWitness: boolean): boolean =>
     shapeFlaw(shape, [...rest, { isWitness }]) === undefined;
   return `let ${helps(true) && !helps(false) ? "a witness" : "another box"} join first: ${flaw}`;
-}
-
-export type Dismissal =
-  | { readonly kind: "granted"; readonly site: Site }
-  | { readonly kind: "refused"; readonly reason: string };
-
-/**
- * Handles `atoll leave --box`. Returns the site record with the named unreachable box marked as gone, or the reason for
- * refusing.
- */
-export function dismissal(survey: Survey, name: string, losesData: boolean): Dismissal {
-  const refuse = (reason: string): Dismissal => ({ kind: "refused", reason });
-  const isMeant = ({ member, shown }: Pick<SilentBox, "member" | "shown">): boolean =>
-    [member.name, shown].includes(name);
-  const { site, heir, lostOwnerIds } = survey;
-  const box = survey.silent.find(isMeant);
-  const running = box === undefined ? survey.boxes.find(isMeant) : undefined;
-  if (box === undefined && running === undefined) {
-    return refuse(`the site has no box ${name}`);
-  }
-  // Refuse to remove a box that answers, because it can hand over its data first. But allow `--lose-data` for a lost
-  // primary, because the box may have lost one node's directory.
-  if (running !== undefined && !(losesData && survey.isComplete && lostOwnerIds.length > 0)) {
-    const advice = `${name} is still running; run atoll leave on that box`;
-    const obstacle = removalProblem(survey, running.member.id);
-    return refuse(obstacle === undefined ? advice : `${advice}, but ${obstacle}`);
-  }
-  // Require a majority. Otherwise each side of a network partition could remove the other side, and become a majority
-  // itself.
-  if (!survey.isMajority()) {
-    return refuse(
-      "this box does not reach the majority of the boxes; start the others, or repair the network. If they are lost, let more boxes join first",
-    );
-  }
-  // The remaining boxes must still be able to survive the loss of one. That needs no check if a new box has replaced
-  // this one, because the number of boxes stays the same.
-  const isRemoval = box !== undefined && box.successor === undefined;
-  const problem = isRemoval ? removalProblem(survey, box.member.id) : undefined;
-  if (problem !== undefined) return refuse(problem);
-  const rest = box === undefined ? site : changeMember(site, box.member.id, { state: "gone" });
-  if (stalledOwner(survey) && !losesData) {
-    return refuse(
-      `the site confirms no writes, and ${name} may hold confirmed writes that the other boxes lack; start it again, or give those writes up with --lose-data`,
-    );
-  }
-  if (survey.unserved.length === 0) return { kind: "granted", site: rest };
-  // Refuse while the nodes of an unreachable box are still running as primaries, because their slots would get a second
-  // primary.
-  if (survey.unattendedIds.length > 0) {
-    return refuse(
-      "the nodes of a box that does not answer still serve slots; start that box again, or stop them there with atoll down",
-    );
-  }
-  // Data that still exists is never given up, even with --lose-data.
-  if (heir !== undefined) {
-    return refuse(
-      `${heir.shown} has the data of a lost primary; wait for its election, or run atoll recover`,
-    );
-  }
-  if (losesData) return { kind: "granted", site: { ...rest, abandoned: lostOwnerIds } };
-  return refuse(
-    "some slots have no copy on an answering box; add --lose-data to bring those slots back empty",
-  );
 }

@@ -15,7 +15,7 @@ import type { SiteFacts } from "../resp/site-orders.ts";
 import { usedBytesTolerance } from "./limits.ts";
 import { without } from "./ranges.ts";
 import type { SharedReport } from "./shared-state.ts";
-import type { Shape, Site } from "./site.ts";
+import type { Member, Shape, Site } from "./site.ts";
 
 /** The options of `atoll up --join`. */
 export interface BoxSettings {
@@ -238,6 +238,9 @@ export interface UplinkReport {
   readonly standing?: UplinkStanding | undefined;
 }
 
+/** An empty box that waits to join a site (`admission.ts`). */
+export type Applicant = Pick<Member, "id" | "name" | "isWitness">;
+
 export interface BoxReport {
   readonly id: string;
   /** A random ID that changes each time the box process starts. */
@@ -259,6 +262,10 @@ export interface BoxReport {
   /** The ID of the site that this box is ready to found. Set only while it has no site. */
   readonly proposal?: string | undefined;
   readonly site?: Site | undefined;
+  /** The ID of the site that this box waits to join. It reports no `site` meanwhile. */
+  readonly appliesTo?: string | undefined;
+  /** The boxes that wait to join, and have answered this box. Releases before 0.5.0 do not send this field. */
+  readonly applicants?: readonly Applicant[] | undefined;
   /** The state of the box's copy of the shared configuration. Every release that sends this field also supports TLS. */
   readonly shared?: SharedReport | undefined;
   readonly nodes: readonly NodeReport[];
@@ -322,6 +329,15 @@ export interface BoxReport {
   readonly doing?: string | undefined;
   /** Why this box's last keeper step failed, while that step is waiting to be retried. */
   readonly problem?: string | undefined;
+}
+
+export function knowsAdmission({ applicants }: BoxReport): boolean {
+  return applicants !== undefined;
+}
+
+/** Returns true for an empty box of an earlier release, which joins any site that is shown to it. */
+export function joinsUnasked(report: BoxReport): boolean {
+  return report.site === undefined && !knowsAdmission(report);
 }
 
 /** The result of calling one of the contacts in this round. */

@@ -86,6 +86,22 @@ export interface Site {
    * slots.
    */
   readonly abandoned: readonly string[];
+  /** Undefined until an operator has recovered the site without a majority. Releases before 0.5.0 drop this field. */
+  readonly recovery?: Recovery | undefined;
+}
+
+/** The latest recovery without a majority (`recovery.ts`). */
+export interface Recovery {
+  /** The number of such recoveries so far. */
+  readonly count: number;
+  /** The members that answered at that time. */
+  readonly survivorIds: readonly string[];
+  /** The empty boxes that may join without a majority. */
+  readonly admittedIds: readonly string[];
+}
+
+export function recoveryCountOf(site: Site | undefined): number {
+  return site?.recovery?.count ?? 0;
 }
 
 /** The state that a box stores on disk. A box has no record until it has founded or joined a site. */
@@ -98,6 +114,8 @@ export interface BoxRecord {
   readonly nodeCount: number;
   /** True once this box has left the site and another box knows that. The box then refuses to start again. */
   readonly hasEnded: boolean;
+  /** True while the box waits to be admitted (`admission.ts`). No other box has its member entry yet. */
+  readonly isApplicant?: boolean | undefined;
 }
 
 /**
@@ -112,6 +130,7 @@ export function mergeSites(own: Site, other: Site): Site {
   const { backsUpConfiguration = own.backsUpConfiguration } = other;
   if (own.backsUpConfiguration !== false && backsUpConfiguration !== own.backsUpConfiguration)
     base = { ...base, backsUpConfiguration };
+  if (recoveryCountOf(other) > recoveryCountOf(own)) base = { ...base, recovery: other.recovery };
   const site = other.members.reduce(withMember, base);
   const wasWhole = own.wasWhole || other.wasWhole;
   const added = other.abandoned.filter((id) => !own.abandoned.includes(id));

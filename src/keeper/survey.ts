@@ -12,8 +12,16 @@ import { type Remedy, remedy } from "../health/remedy.ts";
 import type { SlotRange } from "../resp/node-lines.ts";
 import type { SiteOrders } from "../resp/site-orders.ts";
 import type { BoxLine } from "./effects.ts";
+import { boxesMax, boxesMin } from "./limits.ts";
 import { common, countOf, without } from "./ranges.ts";
-import type { AbsentNode, Answer, BoxReport, NodeReport } from "./report.ts";
+import {
+  type AbsentNode,
+  type Answer,
+  type Applicant,
+  type BoxReport,
+  joinsUnasked,
+  type NodeReport,
+} from "./report.ts";
 import { type Member, type Site, shortName, succeeds } from "./site.ts";
 
 /** A member box that answered in this round, or this box itself. */
@@ -68,6 +76,8 @@ export class Survey {
   /** The boxes that answer, including this one. They are sorted by ID, so that all boxes make the same decisions. */
   readonly boxes: Box[] = [];
   readonly silent: SilentBox[];
+  /** The applicants that have answered this box, which may be one itself. */
+  readonly heardApplicants: Applicant[];
   readonly nodes: BoxNode[];
   /** The primaries with slots. */
   readonly owners: BoxNode[];
@@ -115,6 +125,10 @@ export class Survey {
       ),
       successor: this.boxes.find((box) => succeeds(box.member, member)),
     }));
+    const reports = answers.flatMap((answer) => ("report" in answer ? answer.report : []));
+    this.heardApplicants = distinct(
+      [own, ...reports].flatMap((report) => applicantOf(report, site)),
+    );
     this.cuts = this.findCuts();
     this.nodes = this.boxes.flatMap((box) =>
       this.nodesOf(box).map((node) => ({ ...node, box, shown: nodeName(box, node.port) })),
@@ -192,6 +206,22 @@ export class Survey {
   /** The boxes that do not answer and have not been replaced by a new box. */
   get awaited(): SilentBox[] {
     return this.silent.filter(({ successor }) => successor === undefined);
+  }
+
+  /** The empty boxes that wait for a majority or an operator (`admission.ts`). */
+  get applicants(): Applicant[] {
+    if (!this.site.wasWhole || this.isMajority()) return [];
+    const reported = this.boxes.flatMap(({ report }) =>
+      report === this.own ? [] : (report.applicants ?? []),
+    );
+    return distinct([...reported, ...this.heardApplicants]).filter(
+      ({ id }) => !this.site.members.some((member) => member.id === id),
+    );
+  }
+
+  /** True if a recovery has removed boxes, and those that it has admitted in their place have not joined. */
+  get lacksBoxes(): boolean {
+    return this.site.recovery !== undefined && this.boxes.length + this.silent.length < boxesMin;
   }
 
   /** The names of the founding boxes that have not yet recorded themselves as members of the new site. */
@@ -343,8 +373,20 @@ export class Survey {
         ownUsers: box?.report.shared?.ownUsers,
       };
     };
+    const waiting = this.applicants.map(
+      ({ id, name, isWitness }): BoxLine => ({
+        name,
+        isOwn: id === this.own.id,
+        isWitness,
+        isLeaving: false,
+        isApplicant: true,
+        nodes: [],
+        absent: [],
+      }),
+    );
     return [...this.boxes, ...this.silent]
       .map(({ member }) => lineOf(member))
+      .concat(waiting)
       .sort((left, right) => left.name.localeCompare(right.name, "en", { numeric: true }));
   }
 
@@ -386,6 +428,7 @@ export class Survey {
     return [
       ...this.awaited.map(({ shown, silence }) => absenceCause(shown, silence)),
       ...seats.map((subject) => usualCause("box-awaited", { subject })),
+      ...(this.lacksBoxes ? [usualCause("boxes-too-few", {})] : []),
       ...this.absentNodes.map(missingNodeCause),
     ];
   }
@@ -396,6 +439,17 @@ export class Survey {
     const count = `${this.boxes.length} of ${this.boxes.length + missingCount} boxes`;
     return [...(missingCount > 0 ? [count] : []), ...this.absenceCauses().map(causeText)];
   }
+}
+
+function applicantOf(report: BoxReport, site: Site): Applicant[] {
+  const { id, name, isWitness, appliesTo, wantsDurable } = report;
+  const isFit = !site.isDurable || wantsDurable !== undefined;
+  const applies = appliesTo === site.id || (joinsUnasked(report) && isFit);
+  return applies && name !== undefined ? [{ id, name, isWitness }] : [];
+}
+
+function distinct(applicants: readonly Applicant[]): Applicant[] {
+  return [...new Map(applicants.map((each) => [each.id, each])).values()].slice(0, boxesMax);
 }
 
 function sentinelText({ sentinelName }: BoxReport): string {

@@ -142,6 +142,8 @@ export interface SiteFacts extends LimitFacts {
   readonly currentIds: readonly string[];
   /** The nodes that have not answered this node's ping in time. Releases before 0.5.0 do not report them. */
   readonly unansweredIds?: readonly string[] | undefined;
+  /** How often the node has accepted CLUSTER FAILOVER TAKEOVER or LOSE-DATA since its start, if ever. */
+  readonly forcedCount?: number | undefined;
   /** `min-replicas-to-write`, if that is in force. */
   readonly replicasMin?: number | undefined;
   /** Releases without TLS have none of these three. */
@@ -168,6 +170,7 @@ export function readSiteFacts(info: string): SiteFacts | undefined {
     voterCount,
     currentIds: infoText(info, "cluster_site_current_replicas")?.match(/\w+/g) ?? [],
     unansweredIds: infoText(info, "cluster_site_unanswered_nodes")?.match(/\w+/g) ?? undefined,
+    forcedCount: infoNumber(info, "cluster_site_forced_failovers") || undefined,
     hasTls: (infoText(info, "cluster_site_tls") ?? "no") !== "no" || undefined,
     configVersion: infoText(info, "cluster_site_config_version"),
     oddSettings: infoText(info, "cluster_site_config_differs")?.match(/\S+/g) ?? undefined,

@@ -14,6 +14,7 @@ import { checkedCauses } from "../../health/wire.ts";
 import { sharedTextBytesMax } from "../../keeper/limits.ts";
 import type {
   AbsentNode,
+  Applicant,
   BackupReport,
   BoxReport,
   DurableReport,
@@ -25,7 +26,7 @@ import type {
   UplinkReport,
 } from "../../keeper/report.ts";
 import type { SharedReport, SharedText, TextVersion } from "../../keeper/shared-state.ts";
-import type { Member, Seat, Shape, Site } from "../../keeper/site.ts";
+import type { Member, Recovery, Seat, Shape, Site } from "../../keeper/site.ts";
 import type { ComparisonReport } from "../../resp/comparison-info.ts";
 import { durableStates } from "../../resp/durable-info.ts";
 import { refusals, type SiteFacts } from "../../resp/site-orders.ts";
@@ -93,6 +94,9 @@ export const siteSchema: z.ZodMiniType<Site> = fields<Site>({
   members: listOf(member),
   wasWhole: flag,
   abandoned: listOf(word),
+  recovery: z.optional(
+    fields<Recovery>({ count, survivorIds: listOf(word), admittedIds: listOf(word) }),
+  ),
 });
 
 const version = fields<TextVersion>({ number: count, runId: word });
@@ -118,6 +122,7 @@ const siteFacts = fields<SiteFacts>({
   voterCount: count,
   currentIds: listOf(word),
   unansweredIds: z.optional(listOf(word)),
+  forcedCount: z.optional(count),
   hasTls: z.optional(flag),
   configVersion: z.optional(word),
   oddSettings: z.optional(listOf(word)),
@@ -256,6 +261,8 @@ export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
   lacksLog: z.optional(flag),
   proposal: z.optional(word),
   site: z.optional(siteSchema),
+  appliesTo: z.optional(word),
+  applicants: z.optional(listOf(fields<Applicant>({ id: word, name: word, isWitness: flag }))),
   shared: z.optional(sharedReport),
   nodes: listOf(node),
   absent: listOf(absentNode),

@@ -49,7 +49,10 @@ export class ShareDesk {
     });
     if (reply.refusal !== undefined) return reply;
     if (isEdit) for (const line of reply.lines) modules.log(`Configuration: ${line}`);
-    const ignored = ignoredUplinkSettings(parseText(keeper.shared.text).settings, keeper.lines());
+    const ignored = ignoredUplinkSettings(
+      parseText(keeper.shared.text).settings,
+      keeper.memberLines(),
+    );
     return { ...reply, warnings: [...reply.warnings, ...this.gaps(isEdit), ...ignored] };
   }
 
@@ -59,7 +62,7 @@ export class ShareDesk {
    */
   overview(options: BoxOptions): SiteOverview | undefined {
     const { record, shared } = this.keeper;
-    const boxes = this.keeper.lines();
+    const boxes = this.keeper.memberLines();
     if (record === undefined || boxes.length === 0) return undefined;
     const { site } = record;
     return {
@@ -80,7 +83,7 @@ export class ShareDesk {
   }
 
   private runningBoxes(): RunningBox[] {
-    const lines = this.keeper.lines();
+    const lines = this.keeper.memberLines();
     return this.keeper.memory.boxes.map(({ member, shown, totalBytes, shareBytes }) => ({
       nodes: [],
       ...lines.find(({ name }) => name === member.name),
@@ -102,7 +105,7 @@ export class ShareDesk {
    */
   private gaps(isEdit: boolean): string[] {
     const version = versionName(this.keeper.shared.version);
-    return this.keeper.lines().flatMap(({ name, silence, nodes }) => {
+    return this.keeper.memberLines().flatMap(({ name, silence, nodes }) => {
       if (silence !== undefined)
         return `${name} ${silence}, and ${isEdit ? "gets the change when it returns" : "may have a newer configuration"}`;
       if (!isEdit) return [];

@@ -6,6 +6,7 @@ import type { FleetNode } from "../../deployment/fleet.ts";
 import type { CauseCode } from "../../health/cause.ts";
 import { instruction } from "../../health/remedy.ts";
 import { adviceLines, type Health, isShutOut } from "../../health/site.ts";
+import { canDoWithoutSilent } from "./boxes.ts";
 import {
   absentNodes,
   announcedAddress,
@@ -18,6 +19,7 @@ import {
   nodeNames,
   type SiteState,
   type Situation,
+  silentBoxes,
 } from "./situation.ts";
 import type { Step } from "./steps.ts";
 
@@ -26,6 +28,7 @@ const AGAIN = instruction("recover-again");
 export const TRY_LATER = `${instruction("wait-minutes")} ${AGAIN}`;
 export const RUN_AGAIN = `Check the cause of that failure. ${AGAIN} It continues from the present state.`;
 export const USE_A_BOX = instruction("use-a-box");
+export const NO_MEMBER = `No box with data answers; ${instruction("start-members")}.`;
 export const CHECK_NETWORK = `${instruction("check-both-ports")} ${AGAIN}`;
 export const NEW_ADDRESSES = `This box does not listen at the address by which the site knows it. ${instruction("use-new-addresses")} ${AGAIN}`;
 export const SAVE_BACKUPS = instruction("save-backups");
@@ -41,9 +44,10 @@ const repairableCodes: readonly CauseCode[] = [
   "disk-failing",
 ];
 
-export function notesFor({ kind }: Step): string[] {
+export function notesFor(step: Step): string[] {
+  const { kind } = step;
   if (kind === "claim") return [COPY_FIRST, RESTORE];
-  if (kind === "abandon") return [RESTORE];
+  if (kind === "abandon") return step.lost.length > 0 ? [RESTORE] : [];
   return kind === "takeOver" || kind === "loseData" ? [COPY_FIRST] : [];
 }
 
@@ -130,6 +134,12 @@ export function forRemainder(situation: Situation): string {
   const { site, fleet, health, advice } = situation;
   const address = fleet.nodes.find(isPresent)?.address ?? "ADDRESS";
   if (site !== undefined) {
+    const [silent] = silentBoxes(site);
+    if (silent !== undefined && health.level !== "down" && canDoWithoutSilent(site))
+      return instruction("remove-lost-box", {
+        boxes: boxNames(silentBoxes(site)),
+        box: silent.name,
+      });
     if (awaitedBoxes(site).length > 0) return forLostBoxes(site, health);
     if (site.outlook.state === "paused")
       return `The keeper is ${site.outlook.text}. ${instruction("unpause-keeper", { nodes: "all nodes" })}`;

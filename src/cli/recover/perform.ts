@@ -37,10 +37,15 @@ export async function perform(
       for (const node of present) await forget(nodes, node, step.lost);
       break;
     case "abandon": {
-      // One box is removed at a time. If only a node's folder is lost, the wish names a box that answers.
+      // If only a node's folder is lost, the wish names a box that answers.
       const name = step.boxes[0] ?? site?.boxes[0]?.name;
       assert(target.kind === "box" && name !== undefined, "only a site abandons slots");
-      const refusal = await target.wish({ kind: "dismiss", name, losesData: true });
+      const refusal = await target.wish({
+        kind: "dismiss",
+        name,
+        others: step.boxes,
+        losesData: true,
+      });
       if (refusal !== undefined) throw new Error(refusal);
       break;
     }

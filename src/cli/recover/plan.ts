@@ -2,6 +2,7 @@
  * The planner of `atoll recover`: a pure function that decides the next action from the observed state. It proposes
  * giving up data only if that data is out of reach and the nodes will not recover by themselves.
  */
+
 import { isGivenUp } from "../../deployment/findings/finding.ts";
 import { nodesReaching } from "../../deployment/findings/views.ts";
 import { canReplace } from "../../deployment/findings/votes.ts";
@@ -15,8 +16,8 @@ import {
 } from "../../deployment/fleet.ts";
 import { durableReplicasMin, steadyTimeouts, takeoverTimeouts } from "../../keeper/limits.ts";
 import { countOf } from "../../keeper/ranges.ts";
-import { shapeProblem } from "../../keeper/shape.ts";
 import * as advice from "./advice.ts";
+import { answersInMajority, boxesToRemove, canDoWithoutSilent, membersOf } from "./boxes.ts";
 import {
   absentNodes,
   announcedAddress,
@@ -68,9 +69,11 @@ export function planOf(situation: Situation, choices: Choices = {}): Plan {
   if (fleet.kind !== "cluster") return instruct(advice.forServers(situation));
   if (site === undefined && fleet.nodes.some(({ facts }) => facts?.keeper))
     return instruct(advice.USE_A_BOX);
+  if (health.causes.some(({ code }) => code === "site-unreached"))
+    return instruct(advice.NO_MEMBER);
   const plan =
     health.level === "down" ? planOutage(situation, choices) : planDifference(situation, choices);
-  return plan ?? planRemainder(situation);
+  return plan ?? planRemoval(situation, choices) ?? planRemainder(situation);
 }
 
 function instruct(instruction: string, later: readonly Step[] = []): Plan {
@@ -121,12 +124,23 @@ function needsMoreBoxes(site: SiteState, steps: readonly Step[]): boolean {
   const answering = answeringBoxes(site);
   const awaited = awaitedBoxes(site);
   if (awaited.length === 0) return false;
-  if (answering.length <= awaited.length) return true;
-  return steps.some(({ kind }) =>
-    kind === "loseData"
-      ? answering.length <= durableReplicasMin
-      : kind === "abandon" && shapeProblem(site.shape, answering) !== undefined,
+  if (!answersInMajority(site)) return true;
+  const isRemoved = (step: Step): boolean =>
+    step.kind === "abandon" && awaited.some(({ name }) => step.boxes.includes(name));
+  if (steps.some(isRemoved)) return !canDoWithoutSilent(site);
+  return steps.some(({ kind }) => kind === "loseData") && answering.length <= durableReplicasMin;
+}
+
+/** A promotion may end the outage before the lost boxes have been removed, and the new ones admitted. */
+function planRemoval({ site, health }: Situation, { consent }: Choices): Plan | undefined {
+  if (site === undefined || health.level === "down" || !answersInMajority(site)) return undefined;
+  const confirmed = consent?.steps.flatMap((step) => (step.kind === "abandon" ? step.boxes : []));
+  const boxes = boxesToRemove(site, true).filter(
+    (name) => confirmed?.includes(name) || !answersInMajority(membersOf(site)),
   );
+  return boxes.length > 0
+    ? { kind: "act", steps: [{ kind: "abandon", lost: [], boxes }] }
+    : undefined;
 }
 
 /** A node that still runs may be the old primary, or a better copy than those that answer. */

@@ -161,6 +161,7 @@ export function stepText(situation: Situation, step: Step): string {
     case "abandon": {
       const removal =
         step.boxes.length > 0 ? `Remove the old ${step.boxes.join(", ")} from the site. ` : "";
+      if (step.lost.length === 0) return removal.trimEnd();
       return `${removal}Let the keeper reassign the lost slots, without keys.`;
     }
     case "forget":

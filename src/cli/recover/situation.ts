@@ -78,6 +78,10 @@ export function answeringBoxes({ boxes }: SiteState): BoxLine[] {
   return boxes.filter(({ silence }) => silence === undefined);
 }
 
+export function silentBoxes({ boxes }: SiteState): BoxLine[] {
+  return boxes.filter(({ silence }) => silence !== undefined);
+}
+
 /** Returns the silent boxes whose name no new box has taken. */
 export function awaitedBoxes(site: SiteState): BoxLine[] {
   const taken = answeringBoxes(site).map(({ name }) => name);

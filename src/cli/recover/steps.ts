@@ -2,6 +2,7 @@
  * Defines the steps of `atoll recover` that give up data, and works out which of them a cluster needs if its missing
  * nodes never return.
  */
+
 import { unreachable } from "../../base/assert.ts";
 import { majorityOf } from "../../base/redis/votes.ts";
 import { votersOf } from "../../deployment/findings/votes.ts";
@@ -12,11 +13,13 @@ import {
   replicasOf,
   slotCountOf,
 } from "../../deployment/fleet.ts";
+import { answersInMajority, boxesToRemove, canDoWithoutSilent, membersOf } from "./boxes.ts";
 import {
   announcedAddress,
   isPresent,
   lostPrimaries,
   missingNodes,
+  type SiteState,
   type Situation,
 } from "./situation.ts";
 
@@ -27,7 +30,7 @@ export type Step =
   | { readonly kind: "loseData"; readonly lost: FleetNode | undefined; readonly heir: FleetNode }
   /** In a cluster by hand, another primary takes slots of which no copy is left. */
   | { readonly kind: "claim"; readonly lost: FleetNode; readonly heir: FleetNode }
-  /** In a site, the keeper removes the silent boxes, and gives out the slots of which no copy is left. */
+  /** In a site, the keeper removes the silent boxes, admits new ones, and gives out the slots of which no copy is left. */
   | {
       readonly kind: "abandon";
       readonly lost: readonly FleetNode[];
@@ -44,7 +47,10 @@ export function stepsOf(situation: Situation): Step[] {
   const members = fleet.nodes.filter(
     (node) => isPresent(node) && node.facts?.durable?.memberIds.includes(node.id),
   );
-  if (members.length > 0) return durableSteps(fleet, members);
+  if (members.length > 0) {
+    const steps = durableSteps(fleet, members);
+    return site && steps.length > 0 ? withRemoval(site, fleet, steps, []) : steps;
+  }
   const takeovers = lostPrimaries(fleet).flatMap((lost) => {
     const heir = bestCopy(replicasOf(fleet, lost).filter(isPresent));
     return heir === undefined ? [] : [{ kind: "takeOver", lost, heir } as const];
@@ -59,9 +65,16 @@ export function stepsOf(situation: Situation): Step[] {
     );
     return [...takeovers, ...claims, ...voterSteps(fleet)];
   }
-  if (uncopied.length === 0) return takeovers;
-  const boxes = site.boxes.filter(({ silence }) => silence !== undefined).map(({ name }) => name);
-  return [...takeovers, { kind: "abandon", lost: uncopied, boxes }];
+  return withRemoval(site, fleet, takeovers, uncopied);
+}
+
+/** Adds the removal of the silent boxes if the site needs it: for their slots, their votes, or to admit new boxes. */
+function withRemoval(site: SiteState, fleet: Fleet, steps: Step[], lost: FleetNode[]): Step[] {
+  const needsOnlyPromotions = steps[0]?.kind === "takeOver" && lost.length === 0;
+  const boxes = boxesToRemove(site, needsOnlyPromotions);
+  const lacksVotes = steps.length === 0 && fleet.cluster?.isDown && canDoWithoutSilent(site);
+  const isNeeded = boxes.length > 0 && (lacksVotes || !answersInMajority(membersOf(site)));
+  return lost.length > 0 || isNeeded ? [...steps, { kind: "abandon", lost, boxes }] : steps;
 }
 
 export function offsetOf({ facts }: FleetNode): number {
@@ -170,7 +183,7 @@ export function stakesOf(step: Step): string[] {
 
 export function leavesNoKeys(step: Step): boolean {
   return (
-    step.kind === "abandon" ||
+    (step.kind === "abandon" && step.lost.length > 0) ||
     step.kind === "claim" ||
     ("heir" in step && keyCountOf(step.heir) === 0)
   );

@@ -193,6 +193,7 @@ export function boxLines(boxes: readonly BoxLine[], ownText: string): string[] {
       box.isOwn ? `this box (${ownText})` : box.release ? `(Atoll ${box.release})` : [],
       box.troubles ?? [],
       box.isLeaving ? "is leaving" : [],
+      box.isApplicant ? "is empty, and waits to join" : [],
       box.silence ?? [],
     ].flat();
     const nodes = [

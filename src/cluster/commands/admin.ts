@@ -206,6 +206,7 @@ function failover(context: ClusterContext, mode: "normal" | "force" | "takeover"
     if (isRecovery(context)) outrankLostNodes(context);
     else bumpEpochWithoutConsensus(context);
     replacePrimary(context, []);
+    context.forcedCount++;
   } else if (mode === "force") {
     context.log("warning", "Forced failover user request accepted.");
     manual.canStart = true;
@@ -252,7 +253,10 @@ function acceptLoss(context: ClusterContext): AdminReply {
     "Continuing with this node's data, which may lack confirmed writes (user request).",
   );
   durable.core.acceptsLoss = true;
-  if (myself.isPrimary) outrankLostNodes(context);
+  if (myself.isPrimary) {
+    outrankLostNodes(context);
+    context.forcedCount++;
+  }
   const reply = myself.isPrimary ? okReply : failover(context, "takeover");
   durable.core.lossTermMin = leapTerm(durable.core.hardState.term, myself.configEpoch);
   return reply;

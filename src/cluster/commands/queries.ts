@@ -136,6 +136,7 @@ export class ClusterQueries {
       voterCount: electorate.voterCount,
       currentIds,
       unansweredIds: unansweredIds(this.context),
+      forcedCount: this.context.forcedCount || undefined,
     };
   }
 

@@ -23,6 +23,19 @@ export const boxCauses = {
     remedies: [],
     group: "box-missing",
   },
+  "box-unadmitted": {
+    summary: "an empty box waits to join a site that has no majority",
+    text: "{subject} cannot join without the majority",
+    remedies: ["use-old-folders", "recover-majority"],
+    isAdviceApart: true,
+    group: "box-missing",
+  },
+  "boxes-too-few": {
+    summary: "the new boxes have not joined after a recovery",
+    text: "the site has fewer than three boxes",
+    remedies: ["start-new-boxes"],
+    group: "box-missing",
+  },
   "wrong-secret": {
     summary: "two boxes have different secrets",
     text: "{subject} has another secret",

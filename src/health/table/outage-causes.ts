@@ -14,6 +14,12 @@ export const outageCauses = {
     text: "this box is looking for the other boxes",
     remedies: [],
   },
+  "site-unreached": {
+    summary: "an empty box no longer reaches the site that it waits to join",
+    text: "no member of the site answers",
+    remedies: ["start-members"],
+    group: "box-missing",
+  },
   "box-minority": {
     summary: "a box does not reach the majority of the boxes",
     text: "this box takes no writes without the majority",

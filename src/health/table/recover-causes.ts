@@ -17,7 +17,9 @@ export const recoverRemedies = {
   "use-old-folder":
     "If the old folder of a lost box still exists, start that box with it instead of the empty one.",
   "replace-lost-boxes":
-    "Bring back {boxes}. If a box is lost for good, make sure that it stays off, and start an empty box under its name or address with the `atoll up` command that the lost box had.",
+    "Bring back {boxes}. If a box is lost for good, make sure that it stays off, and start an empty box with the `atoll up` command that the lost box had, preferably under its name or address.",
+  "remove-lost-box":
+    "Bring back {boxes}. If {box} is lost for good, remove it with `atoll leave --box {box}`.",
   "start-listed-boxes": "Start all boxes that the site is being created from.",
   "examine-copy":
     "Copy the folder of {node}, and examine its damaged files on {host} with: `{command}`",
@@ -55,6 +57,7 @@ export const recoverSituations = [
   },
   { summary: "addresses have changed", remedies: ["use-new-addresses", "meet-moved-node"] },
   { summary: "too few boxes answer", remedies: ["replace-lost-boxes", "recover-again"] },
+  { summary: "a box is missing, but enough others answer", remedies: ["remove-lost-box"] },
   { summary: "the site has not been created", remedies: ["start-listed-boxes"] },
   { summary: "a site was named by an address", remedies: ["use-a-box"] },
   {

@@ -42,6 +42,10 @@ export const siteRemedies = {
 
   // Lost primaries
   "bring-primary-back": "bring it back",
+  "use-old-folders": "start the missing boxes with their old folders",
+  "start-new-boxes": "start the boxes that replace the lost ones",
+  "start-members":
+    "start the boxes that have the data; if all are lost, empty the folder of this box to create a new site",
   "recover-majority": "run `atoll recover` if that is not possible",
   "recover-promote": "`atoll recover` promotes it with the data that it has",
   "recover-give-up": "give that data up with `atoll recover`",

@@ -273,6 +273,7 @@ function site(node: Node): string {
     cluster_site_has_vote:${Number(facts.hasVote)}
     cluster_site_current_replicas:${facts.currentIds.join(" ")}
     cluster_site_unanswered_nodes:${facts.unansweredIds?.join(" ") ?? ""}
+    cluster_site_forced_failovers:${facts.forcedCount ?? 0}
     cluster_site_replicas_min:${facts.replicasMin ?? 0}
     cluster_site_sentinel_port:${node.configuration.get("cluster-sentinel-port")}
     cluster_site_refusal:${facts.refusal ?? ""}

@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
+import { dismissal } from "../../../src/keeper/dismissal.ts";
 import { mayTellMode, switchProblem } from "../../../src/keeper/durable.ts";
 import { searchSite } from "../../../src/keeper/founding.ts";
 import { healthOf } from "../../../src/keeper/health.ts";
-import { dismissal } from "../../../src/keeper/membership.ts";
 import { mergeSites } from "../../../src/keeper/site.ts";
 import { Watch } from "../../../src/keeper/watch.ts";
 import { answer, answersOf, emptyReport, next, siteOf, surveyOf } from "./sites.ts";

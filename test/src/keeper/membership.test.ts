@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
+import { dismissal } from "../../../src/keeper/dismissal.ts";
 import { firstRecord } from "../../../src/keeper/founding.ts";
-import { dismissal, Membership, removalProblem, renamed } from "../../../src/keeper/membership.ts";
+import { Membership, removalProblem, renamed } from "../../../src/keeper/membership.ts";
 import { type Site, succeeds } from "../../../src/keeper/site.ts";
 import { type Boxes, type Details, emptyReport, member, siteOf, surveyOf, usual } from "./sites.ts";
 

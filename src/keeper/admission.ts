@@ -1,0 +1,44 @@
+/**
+ * Decides when an empty box may become a member. Without a majority of the members, only an operator's command changes
+ * the membership, because the silent boxes may have newer data and may still return.
+ *
+ * Until then the empty box is an applicant. It stores the site's record, so that the tools work on it. But it runs no
+ * nodes and shows that record to nobody, so it has no vote, and leaves no trace if it is switched off again.
+ */
+import { admittedMax } from "./limits.ts";
+import { knowsAdmission } from "./report.ts";
+import type { Site } from "./site.ts";
+import type { Survey } from "./survey.ts";
+
+export function isAdmitted({ recovery }: Site, id: string): boolean {
+  return recovery?.admittedIds.includes(id) === true;
+}
+
+/** Returns true if the box with this ID may join now. */
+export function mayJoin(survey: Survey, id: string): boolean {
+  const { site, boxes } = survey;
+  if (!site.wasWhole || survey.isMajority() || isAdmitted(site, id)) return true;
+  // Boxes of earlier releases cannot admit anybody, and their recovery needs the new boxes as members.
+  return boxes.length > 0 && !boxes.some(({ report }) => knowsAdmission(report));
+}
+
+/** Returns true if the boxes that answer would be a majority once the applicants have joined. */
+export function hasEnoughApplicants({ boxes, awaited, applicants }: Survey): boolean {
+  const missing = awaited.filter(
+    ({ member }) => !applicants.some(({ name }) => name === member.name),
+  );
+  return boxes.length > 0 && boxes.length + applicants.length > missing.length;
+}
+
+/** Returns the site's record after an operator's recovery, which admits the present applicants. */
+export function withRecovery(site: Site, { boxes, applicants }: Survey): Site {
+  const { count = 0, admittedIds = [] } = site.recovery ?? {};
+  const recovery = {
+    count: count + 1,
+    survivorIds: boxes.map(({ member }) => member.id),
+    admittedIds: [...new Set([...admittedIds, ...applicants.map(({ id }) => id)])].slice(
+      -admittedMax,
+    ),
+  };
+  return { ...site, recovery };
+}

@@ -1,0 +1,84 @@
+/** The rules for an operator's request to remove unreachable boxes, by `atoll leave --box` or `atoll recover`. */
+import { hasEnoughApplicants, withRecovery } from "./admission.ts";
+import { stalledOwner } from "./durable.ts";
+import { changeMember, removalProblem } from "./membership.ts";
+import type { Site } from "./site.ts";
+import type { SilentBox, Survey } from "./survey.ts";
+
+export type Dismissal =
+  | { readonly kind: "granted"; readonly site: Site }
+  | { readonly kind: "refused"; readonly reason: string };
+
+/** Returns the site record with the named unreachable boxes marked as gone, or the reason for refusing. */
+export function dismissal(
+  survey: Survey,
+  name: string,
+  losesData: boolean,
+  others: readonly string[] = [],
+): Dismissal {
+  const refuse = (reason: string): Dismissal => ({ kind: "refused", reason });
+  const isMeant = ({ member, shown }: Pick<SilentBox, "member" | "shown">): boolean =>
+    [member.name, shown].includes(name);
+  const { site, heir, lostOwnerIds, silent } = survey;
+  const box = silent.find(isMeant);
+  const running = box === undefined ? survey.boxes.find(isMeant) : undefined;
+  const returned = others.find((other) => !silent.some(({ member }) => member.name === other));
+  if (returned !== undefined) return refuse(`${returned} is no longer missing`);
+  if (box === undefined && running === undefined) {
+    return refuse(`the site has no box ${name}`);
+  }
+  // Refuse to remove a box that answers, because it can hand over its data first. But allow `--lose-data` for a lost
+  // primary, because the box may have lost one node's directory.
+  if (running !== undefined && !(losesData && survey.isComplete && lostOwnerIds.length > 0)) {
+    const advice = `${name} is still running; run atoll leave on that box`;
+    const obstacle = removalProblem(survey, running.member.id);
+    return refuse(obstacle === undefined ? advice : `${advice}, but ${obstacle}`);
+  }
+  // Require a majority, or new boxes that make one. Otherwise each side of a network partition could remove the other
+  // side, and become a majority itself.
+  const isRecovery = !survey.isMajority();
+  if (isRecovery && !hasEnoughApplicants(survey)) {
+    return refuse(
+      "this box does not reach the majority of the boxes; start the others, or repair the network. If they are lost, let more boxes join first",
+    );
+  }
+  if (isRecovery && !losesData) {
+    return refuse(
+      "most boxes do not answer, and they may have newer data; run atoll recover to see what would be lost, or accept any loss with --lose-data",
+    );
+  }
+  // The remaining boxes must still be able to survive the loss of one. That needs no check if new boxes have replaced
+  // these, because the number of boxes stays the same.
+  const removed = silent.filter((each) => each === box || others.includes(each.member.name));
+  const ids = removed.map(({ member }) => member.id);
+  const isSmaller = removed.some(({ successor }) => successor === undefined);
+  const problem = isSmaller ? removalProblem(survey, ...ids) : undefined;
+  if (problem !== undefined) return refuse(problem);
+  const rest = ids.reduce(
+    (record, id) => changeMember(record, id, { state: "gone" }),
+    isRecovery ? withRecovery(site, survey) : site,
+  );
+  if (stalledOwner(survey) && !losesData) {
+    return refuse(
+      `the site confirms no writes, and ${name} may hold confirmed writes that the other boxes lack; start it again, or give those writes up with --lose-data`,
+    );
+  }
+  if (survey.unserved.length === 0) return { kind: "granted", site: rest };
+  // Refuse while the nodes of an unreachable box are still running as primaries, because their slots would get a second
+  // primary.
+  if (survey.unattendedIds.length > 0) {
+    return refuse(
+      "the nodes of a box that does not answer still serve slots; start that box again, or stop them there with atoll down",
+    );
+  }
+  // Data that still exists is never given up, even with --lose-data.
+  if (heir !== undefined) {
+    return refuse(
+      `${heir.shown} has the data of a lost primary; wait for its election, or run atoll recover`,
+    );
+  }
+  if (losesData) return { kind: "granted", site: { ...rest, abandoned: lostOwnerIds } };
+  return refuse(
+    "some slots have no copy on an answering box; add --lose-data to bring those slots back empty",
+  );
+}
