@@ -12,6 +12,7 @@
  *   --recovery   a shard whose files are damaged and restored (`recovery/schedules.ts`)
  *   --sentinel   sentinels and their servers instead of a cluster (`sentinel/schedules.ts`)
  *   --site       boxes that found and keep a cluster by themselves (`site/schedules.ts`)
+ *   --operator   an outage of a site, and an operator who runs `atoll recover` (`operator/schedules.ts`)
  *   --story S    with --site: only schedules of this kind (`site/stories.ts`)
  *
  *   --scale N    instead: the costs of a cluster of N nodes (`scale.ts`)
@@ -21,6 +22,7 @@
 import { parseArgs } from "node:util";
 import { runDurableSeed } from "./durable/schedules.ts";
 import { runTermsSeed } from "./durable/terms.ts";
+import { runOperatorSeed } from "./operator/schedules.ts";
 import { runSeed, runShardSeed, type SeedResult } from "./random.ts";
 import { CaseCounts } from "./recovery/case-counts.ts";
 import { runRecoverySeed } from "./recovery/schedules.ts";
@@ -30,7 +32,12 @@ import { runSiteSeed } from "./site/schedules.ts";
 
 const progressEveryMs = 10_000;
 const hourMs = 3_600_000;
-const modeRuns = { durable: runDurableSeed, terms: runTermsSeed, recovery: runRecoverySeed };
+const modeRuns = {
+  durable: runDurableSeed,
+  terms: runTermsSeed,
+  recovery: runRecoverySeed,
+  operator: runOperatorSeed,
+};
 const seedMax = 2 ** 32 - 1;
 
 type Options = Partial<Record<(typeof names)[number], number>> & {
@@ -62,6 +69,7 @@ function readOptions(args: readonly string[]): Options {
       durable: { type: "boolean" },
       terms: { type: "boolean" },
       recovery: { type: "boolean" },
+      operator: { type: "boolean" },
       site: { type: "boolean" },
       story: text,
     },
@@ -69,7 +77,7 @@ function readOptions(args: readonly string[]): Options {
   const options: Options = {
     sentinel: values.sentinel === true,
     oneShard: values["one-shard"] === true,
-    mode: (["durable", "terms", "recovery"] as const).find((mode) => values[mode]),
+    mode: (["durable", "terms", "recovery", "operator"] as const).find((mode) => values[mode]),
     site: values.site === true,
     story: values.story,
   };
@@ -91,7 +99,7 @@ function say(text: string): void {
 }
 
 /** Runs one schedule after the other. Returns true if no rule was broken. */
-function runSeeds(options: Options): boolean {
+async function runSeeds(options: Options): Promise<boolean> {
   const { seeds = 1000, from = 1, hours } = options;
   const startedMs = Date.now();
   let shownMs = startedMs;
@@ -108,7 +116,7 @@ function runSeeds(options: Options): boolean {
     hours === undefined ? count === seeds : simulatedMs >= hours * hourMs;
   while (!isDone()) {
     const seed = from + count;
-    const result = run(seed, options);
+    const result = await run(seed, options);
     simulatedMs += result.simulatedMs;
     count++;
     if (result.cases !== undefined) cases.addSeed(result.cases);
@@ -126,7 +134,10 @@ function runSeeds(options: Options): boolean {
   return passed === count && !cases.failsRun;
 }
 
-function run(seed: number, { sentinel, oneShard, site, story, nodes, mode }: Options): SeedResult {
+async function run(
+  seed: number,
+  { sentinel, oneShard, site, story, nodes, mode }: Options,
+): Promise<SeedResult> {
   if (mode) return modeRuns[mode](seed);
   if (site) return runSiteSeed(seed, { story });
   if (oneShard) return runShardSeed(seed, nodes);
@@ -142,9 +153,9 @@ function replay(seed: number, { sentinel, oneShard, site, story, nodes, mode }: 
 }
 
 /** Runs one schedule, and prints everything that happened if it fails. */
-function runOne(seed: number, options: Options): boolean {
-  const { simulation, error } = run(seed, options);
-  if (error !== undefined || options.sentinel) say(simulation.transcript());
+async function runOne(seed: number, options: Options): Promise<boolean> {
+  const { simulation, error } = await run(seed, options);
+  if (error !== undefined || options.sentinel || options.mode === "operator") say(simulation.transcript());
   if (error !== undefined) say(String(error));
   say(`seed ${seed} ${error === undefined ? "passed" : "failed"}`);
   return error === undefined;
@@ -174,13 +185,13 @@ function measureScale(size: number, timeoutSeconds: number): void {
   }
 }
 
-function main(): void {
+async function main(): Promise<void> {
   const options = readOptions(process.argv.slice(2));
   const { seed, scale } = options;
   if (scale !== undefined) measureScale(scale, options.timeout ?? 15);
-  else if (!(seed === undefined ? runSeeds(options) : runOne(seed, options))) {
+  else if (!(await (seed === undefined ? runSeeds(options) : runOne(seed, options)))) {
     process.exitCode = 1;
   }
 }
 
-main();
+await main();

@@ -5,6 +5,7 @@ import type { AdminCommand } from "../../../src/cluster/events.ts";
 import { nodeFlagsText } from "../../../src/cluster/file/node-line.ts";
 import { slotRanges } from "../../../src/cluster/slots/slot-bitmap.ts";
 import type { ClusterNode, ClusterState } from "../../../src/cluster/state.ts";
+import { clausesOf } from "../../../src/health/cause.ts";
 import type { Keeper } from "../../../src/keeper/core.ts";
 import type { Step } from "../../../src/keeper/effects.ts";
 import type { Answer, BoxSettings, OwnNode } from "../../../src/keeper/report.ts";
@@ -83,6 +84,7 @@ export class BoxNode extends SimNode {
       isWitness,
       asksForVotes: box.record?.site.shape.shards === 1,
       allowReplicaMigration: false,
+      isDurable: box.record?.site.isDurable,
     };
     super(name, port - firstPort, cluster, options, box);
   }
@@ -198,7 +200,24 @@ export class BoxNode extends SimNode {
         configuredBytes: Number.isFinite(this.box.nodeLimitBytes) ? this.box.nodeLimitBytes : 0,
         refusal: this.box.diskTrouble ? "disk" : this.lacksLease ? "majority" : undefined,
       },
+      durable: this.durableFacts,
       view,
+    };
+  }
+
+  get durableFacts() {
+    const { durable, queries } = this.core;
+    if (durable === null) return undefined;
+    const { core, service } = durable;
+    const causes = [queries.durableTrouble ?? []].flat();
+    return {
+      state: service,
+      term: core.hardState.term,
+      memberIds: core.acceptsLoss ? [] : core.memberIds,
+      currentIds: core.holders(0),
+      causes,
+      trouble: clausesOf(causes),
+      waitUs: 0,
     };
   }
 

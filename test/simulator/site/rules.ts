@@ -67,7 +67,7 @@ export class Rules {
     const { boxes } = this.world;
     const { id, members } = record.site;
     demand((box.siteId ?? id) === id, () => `${box.name} changes its site`);
-    if (box.record === undefined) {
+    if (box.record === undefined || box.record.isApplicant) {
       const { name } = members.find((member) => member.id === record.id) as Member;
       for (const member of boxes.flatMap((other) => other.record?.site.members ?? [])) {
         if (member.name === name) this.replaced.add(member.id);

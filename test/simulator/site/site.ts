@@ -18,6 +18,7 @@ export interface Layout {
   readonly hosts: number;
   readonly witnesses: number;
   readonly shape: Shape;
+  readonly isDurable?: boolean;
 }
 
 export class Site {
@@ -63,7 +64,14 @@ export class Site {
   add(isWitness = false): SimBox {
     const name = this.prefix + String.fromCharCode(97 + this.boxes.length);
     const { world, list, layout } = this;
-    const settings = { list, shape: layout.shape, isWitness, port: firstPort, nodeTimeoutMs };
+    const settings = {
+      list,
+      shape: layout.shape,
+      isWitness,
+      port: firstPort,
+      nodeTimeoutMs,
+      wantsDurable: layout.isDurable,
+    };
     const box = new SimBox(name, world.newAddress(), settings, world);
     box.memoryBytes /= 1 + (this.boxes.length % 4);
     world.boxes.push(box);

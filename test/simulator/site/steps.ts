@@ -66,5 +66,8 @@ export function commandOf(words: readonly string[]): AdminCommand {
   if (name === "MEET") return { kind: "meet", ip: first, port: second, busPort: third };
   if (name === "ADDSLOTSRANGE") return { kind: "addSlotsRange", bounds: words.slice(2) };
   if (name === "FORGET") return { kind: "forget", nodeId: first };
+  if (first === "OUTRANK") return { kind: "outrank" };
+  if (first === "TAKEOVER") return { kind: "failover", mode: "takeover" };
+  if (first === "LOSE-DATA") return { kind: "acceptLoss" };
   throw new Error(`the simulator does not know ${words.join(" ")}`);
 }

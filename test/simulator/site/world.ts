@@ -3,7 +3,7 @@ import { Prng } from "../../../src/base/prng.ts";
 import type { Keeper } from "../../../src/keeper/core.ts";
 import { Invariants } from "../checks.ts";
 import { Network } from "../network.ts";
-import { firstPort, type SimNode, type World } from "../sim-node.ts";
+import { firstPort, type Sabotage, type SimNode, type World } from "../sim-node.ts";
 import { keptLines, Timeline } from "../timeline.ts";
 import { Writes } from "../writes.ts";
 import { type Box, BoxNode } from "./node.ts";
@@ -15,6 +15,10 @@ export interface SiteOptions {
   readonly isQuick?: boolean;
   /** Breaks each keeper from outside, for tests that must detect a broken one. */
   readonly sabotage?: (keeper: Keeper) => void;
+  readonly nodeSabotage?: Sabotage;
+  /** Replaces the usual checks of confirmed writes. */
+  readonly writes?: Writes;
+  readonly losesUnsynced?: boolean;
 }
 
 export const nodeTimeoutMs = 1000;
@@ -98,9 +102,9 @@ export class SiteWorld extends Timeline {
 
   newNode(box: Box, port: number): BoxNode {
     const cluster = this.clusterOf(box.siteId);
-    const earlier = this.nodes.filter((node) => node.box === box);
+    const earlier = this.nodes.filter((node) => node.box.name === box.name);
     const node = new BoxNode(`${box.name}${earlier.length}`, box, cluster, port);
-    const old = earlier.findLast((each) => each.port === port);
+    const old = earlier.findLast((each) => each.box === box && each.port === port);
     for (const host of old ? [old, old.data] : []) this.network.remove(host);
     this.nodes.push(node);
     cluster.nodes.push(node);
@@ -137,12 +141,12 @@ export class SiteWorld extends Timeline {
       prng: this.prng,
       network: this.network,
       invariants: new Invariants(),
-      writes: new Writes(bounds, lastFailureMs),
+      writes: this.options.writes ?? new Writes(bounds, lastFailureMs),
       nodes,
-      sabotage: {},
+      sabotage: this.options.nodeSabotage ?? {},
       catchUps: this.catchUps,
       appendOnly: true,
-      losesUnsynced: false,
+      losesUnsynced: this.options.losesUnsynced ?? false,
       clocksJump: false,
       isQuick: this.isQuick,
       crashBetweenEffects: 0,
