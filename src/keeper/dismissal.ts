@@ -42,9 +42,10 @@ export function dismissal(
       "this box does not reach the majority of the boxes; start the others, or repair the network. If they are lost, let more boxes join first",
     );
   }
-  if (isRecovery && !losesData) {
+  const isServing = survey.isServed && survey.owners.every(({ isOk }) => isOk);
+  if (isRecovery && !isServing && !losesData) {
     return refuse(
-      "most boxes do not answer, and they may have newer data; run atoll recover to see what would be lost, or accept any loss with --lose-data",
+      "most boxes do not answer, and they may have newer data; run atoll recover to see what would be lost, or add --lose-data to accept any loss",
     );
   }
   // The remaining boxes must still be able to survive the loss of one. That needs no check if new boxes have replaced

@@ -51,6 +51,17 @@ function replace(box) {
   box.start();
 }
 
+function bringBack(box) {
+  box.emptyDisk();
+  renameSync(`${box.directory}.old`, box.directory);
+  box.start();
+}
+
+/** Without pauses, a recovery begins as soon as the new boxes appear. */
+function untilWaiting(box) {
+  return untilStatus(box, /(?:is empty, and waits to join.*){2}/s, 60_000, until);
+}
+
 describe("a site", () => {
   test(
     "two boxes are gone for good, and one of them returns after it was given up",
@@ -76,11 +87,11 @@ describe("a site", () => {
 
       expect(advised("replace-lost-boxes", preview)).toEqual(["atoll up"]);
       for (const box of lost) replace(box);
-      const [later] = await untilStatus(lost[0], /^down: .*was not elected; atoll recover.*/m);
+      await untilWaiting(lost[0]);
       expect(advised("recover-again", preview)).toEqual(command);
       const outcome = await runAdvice(
         lost[0],
-        advised("recover-promote", later),
+        command,
         ["--yes"],
         0,
         announced,
@@ -102,9 +113,7 @@ describe("a site", () => {
       const [returned] = lost;
       await returned.must("down");
       await until(() => !returned.isRunning, 30_000);
-      returned.emptyDisk();
-      renameSync(`${returned.directory}.old`, returned.directory);
-      returned.start();
+      bringBack(returned);
       await until(
         () => !returned.isRunning,
         60_000,
@@ -214,13 +223,18 @@ describe("a site", () => {
         /What to do: .*start an empty box/,
       );
       for (const box of lost) replace(box);
-      // Without pauses, the recovery begins as soon as the new boxes appear.
-      await untilStatus(
-        survivor,
-        /(?:is now the address of a different box.*){2}|(?:replica of.*){2}/s,
-        60_000,
-        until,
-      );
+      await untilWaiting(survivor);
+      if (role === "primary") {
+        // The operator sees the loss, and puts the old cards back instead.
+        await recover(survivor, [], 1, "even confirmed ones", "changed nothing");
+        await Promise.all(lost.map((box) => box.losePower()));
+        for (const box of lost) bringBack(box);
+        await site.untilHealthy();
+        expect(await keptKeys(site)).toEqual(allKeys);
+        await Promise.all(lost.map((box) => box.losePower()));
+        for (const box of lost) replace(box);
+        await untilWaiting(survivor);
+      }
       await recover(survivor, ["--yes"], 0, /even confirmed ones.*with 3 keys/);
       expect(await keptKeys(site)).toEqual(allKeys);
     },

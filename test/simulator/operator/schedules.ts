@@ -15,7 +15,7 @@ import { type Bay, Shelf } from "./shelf.ts";
 const oneShard = { hosts: 3, witnesses: 0, shape: { shards: 1 } };
 /** The seed chooses one of these. Small sites cost less, and are the usual ones. */
 const layouts = [
-  ...Array(15).fill(oneShard),
+  ...Array(13).fill(oneShard),
   ...Array(8).fill({ ...oneShard, isDurable: true }),
   ...Array(8).fill({ ...oneShard, hosts: 2, witnesses: 1 }),
   ...Array(5).fill({ ...oneShard, shape: {} }),
@@ -23,6 +23,8 @@ const layouts = [
   { ...oneShard, shape: { replicas: 2 } },
   { ...oneShard, hosts: 4 },
   { ...oneShard, hosts: 5 },
+  { ...oneShard, witnesses: 1 },
+  { hosts: 4, witnesses: 0, shape: { shards: 1, replicas: 3 } },
 ];
 const encodedSeedPeriod = 97;
 
@@ -92,7 +94,7 @@ class Outage {
     const primary = site.nodes.find((node) => node.owns(100));
     const box = prng.chance(kind === "cut off" ? 0.7 : 0.2) ? primary.box : prng.pick(site.boxes);
     world.note(`--- ${box.name}: ${kind}`);
-    if (kind === "slow link") network.slowReplication?.(box, 200 + prng.below(800));
+    if (kind === "slow link") network.slowReplication(box, 200 + prng.below(800));
     if (kind === "off") switchOff(box);
     if (kind === "cut off") {
       for (const other of site.boxes) if (other !== box) network.block(box, other);
@@ -106,7 +108,7 @@ class Outage {
   private losePower(odd: SimBox): void {
     const { world, shelf } = this;
     const { prng } = world;
-    const majority = Math.floor(shelf.bays.length / 2) + 1;
+    const half = Math.ceil(shelf.bays.length / 2);
     // The worst cases are the likely ones: the primaries are lost, and the odd box survives.
     const risks = new Map(
       shelf.bays.map((bay) => {
@@ -115,7 +117,7 @@ class Outage {
       }),
     );
     const bays = shelf.bays.toSorted((left, right) => risks.get(right) - risks.get(left));
-    this.lost = bays.slice(0, prng.pick([0, 1, 1, majority, majority, majority]));
+    this.lost = bays.slice(0, prng.pick([0, 1, 1, half, half, half]));
     for (const { box } of prng.chance(0.6) ? bays : this.lost)
       world.after(prng.below(prng.pick([1, 1, 1500])), () => switchOff(box));
     world.run(1500);

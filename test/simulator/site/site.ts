@@ -122,14 +122,19 @@ export class Site {
   }
 
   private get isServed(): boolean {
-    return this.nodes.reduce((sum, node) => sum + (node.up ? node.slotCount : 0), 0) === 16_384;
+    const serving = this.nodes.filter(({ up, state }) => up && state.state === "ok");
+    const isWaiting = this.members.some(({ record }) => record?.isApplicant);
+    return !isWaiting && serving.reduce((sum, { slotCount }) => sum + slotCount, 0) === 16_384;
   }
 
   /** Gives up a dead box, after adding another one if the site asks for that. */
   private giveUpDead(losesData = false): string | undefined {
     const box = this.world.prng.pick(running(this.members));
     const lines = box.keeper?.lines() ?? [];
-    const names = [...this.dead.values(), ...this.vacatedNames(box)];
+    const replaced = losesData
+      ? lines.filter(({ silence }) => !silence).map(({ name }) => name)
+      : [];
+    const names = [...this.dead.values(), ...this.vacatedNames(box), ...replaced];
     const line = lines.find(({ name, silence }) => silence && names.includes(name));
     const refusal = line && box.wish({ kind: "dismiss", name: line.name, losesData });
     const isTooSmall = /join first|cannot leave before/.test(
