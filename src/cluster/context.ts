@@ -227,6 +227,7 @@ export class ClusterContext {
   private savedEpochs = "";
   private savedSlotCount = 0;
   private savedFileFollows = false;
+  private savedLag = "";
   private promisedData = "";
   private nextLinkId: LinkId = 1;
   private savesLast = false;
@@ -353,7 +354,7 @@ export class ClusterContext {
    * - "vital" if epochs, votes, voters or the replication ID given to our replicas have changed. These must never be
    *   forgotten once other nodes rely on them.
    * - "durable" if we have gained slots: no node would tell us about them again, and clients would be redirected in a
-   *   loop. Recording that this replica lacks data is also only "durable", because the cause may be a full disk.
+   *   loop. Recording that a replica lags or lacks data is also only "durable", because the cause may be a full disk.
    * - "written" for everything else, which can be learned again from the other nodes.
    */
   private saveEffect(): ClusterEffect {
@@ -368,10 +369,12 @@ export class ClusterContext {
     const { slotCount } = this.myself;
     const isFileBehind = this.savedFileFollows && !this.state.fileFollows;
     const isDurable = slotCount > this.savedSlotCount || heldData !== promisedData || isFileBehind;
-    let need: SaveNeed = isDurable ? "durable" : "written";
+    const lag = config.lagging?.join() ?? "";
+    let need: SaveNeed = isDurable || lag !== this.savedLag ? "durable" : "written";
     if (this.due.durable || promises !== this.savedEpochs) need = "vital";
     this.savedSlotCount = slotCount;
     this.savedFileFollows = this.state.fileFollows;
+    this.savedLag = lag;
     this.savedEpochs = promises;
     return { kind: "saveConfig", config, need };
   }

@@ -215,6 +215,14 @@ export const leaseSilenceMsMax = settledTickMsMax;
  */
 export const lagMsMax = 2000;
 export const offsetSamplePeriodMs = 250;
+/**
+ * A voter pings a replica that has not reported the offset which its primary had this long ago. That offset may be due
+ * at the primary's next ping.
+ */
+export const lagProbeAgeMs = 750;
+/** A node removes its saved record of a replica's lag up to `lagRemovalBurst` times in a row, then once per period. */
+export const lagRemovalBurst = 5;
+export const lagRemovalPeriodMs = 60_000;
 
 /** Extra election delay for a replica whose box has disk or clock trouble, so that other replicas go first. */
 export const unfitElectionDelayMs = 2500;

@@ -37,7 +37,7 @@ import { senderOf } from "./membership/links.ts";
 import { onForgotten } from "./membership/members.ts";
 import { setNodeAsPrimary, setNodeAsReplica } from "./membership/roles.ts";
 import { notePong } from "./membership/settled.ts";
-import { noteAgreement } from "./membership/short-pings.ts";
+import { noteAgreement, watchLag } from "./membership/short-pings.ts";
 import { adoptClaim, correctStaleClaim, onUpdate } from "./slots/claims.ts";
 import { resolveEpochCollision } from "./slots/epochs.ts";
 import type { ClusterNode, Link } from "./state.ts";
@@ -167,6 +167,7 @@ function onPing(
   noteSlots(context, link, sender, message);
   noteList(context, sender, body.extensions.voters ?? null, message);
   reviseList(context);
+  watchLag(context, sender);
   learnFromGossip(context, body.gossip, sender);
   noteNames(context, sender, body.extensions);
   // A peer that has just started reports no node as down, so its earlier gossip may have made us add a forgotten node

@@ -48,6 +48,18 @@ export interface Link {
   remoteIp: string;
 }
 
+/** What we remember about the lag of a replica in a site (`failover/saved-lag.ts`). */
+interface LagRecord {
+  /** The offset that the replica needs in order to be elected, or 0 if it is current. Only this field is saved. */
+  neededOffset: number;
+  /** True if a second offset has been saved in this period of lag. */
+  wasRaised: boolean;
+  /** When the past removals of the record stop counting against the limit. */
+  rationedUntilMs: number;
+  /** The node that last took over this node's shard. */
+  nextPrimary: ClusterNode | null;
+}
+
 /** One empty slot bitmap, shared by all nodes that have never had a slot. */
 const noSlots = emptySlots();
 
@@ -107,6 +119,12 @@ export class ClusterNode {
    * (`lag.ts`).
    */
   readonly offsetSamples: { readonly atMs: number; offset: number }[] = [];
+  readonly lag: LagRecord = {
+    neededOffset: 0,
+    wasRaised: false,
+    rationedUntilMs: 0,
+    nextPrimary: null,
+  };
   /**
    * The `gossipCount` of the last message for whose gossip this node was picked. It prevents duplicate entries in one
    * message.

@@ -72,6 +72,8 @@ export class Network {
   private readonly cut = new Set<string>();
   /** By machine: when its last partition ended. */
   private readonly healedMs = new Map<string, number>();
+  /** By machine: the time that each packet occupies one of its replication links. */
+  private readonly slowMs = new Map<string, number>();
   private walls: (readonly [caller: Host, callee: Host])[] = [];
   private readonly hosts: Host[] = [];
   readonly ends = new Set<End>();
@@ -110,6 +112,20 @@ export class Network {
     return this.walls.some(([source, target]) => source === caller && target === callee);
   }
 
+  /**
+   * Limits each replication link of this machine to one packet per `packetMs`, until `heal`. The cluster bus stays fast.
+   * A primary writes every 100 ms, so with a longer time its replica keeps receiving data, but falls ever further behind.
+   */
+  slowReplication(place: Place, packetMs: number): void {
+    this.slowMs.set(placeOf(place), packetMs);
+  }
+
+  /** Returns the least time between two packets on a link. Only the hosts of the bus lose messages. */
+  slownessMs(source: Host, target: Host): number {
+    if (this.slowMs.size === 0 || source.losesMessages) return 0;
+    return Math.max(this.slowMs.get(placeOf(source)) ?? 0, this.slowMs.get(placeOf(target)) ?? 0);
+  }
+
   /** Lets these hosts reach only each other. */
   isolate(group: readonly Host[]): void {
     const names = group.map(({ name }) => name);
@@ -129,6 +145,7 @@ export class Network {
     for (const name of this.cut) this.healedMs.set(name, this.scheduler.nowMs);
     this.cut.clear();
     this.blocked.clear();
+    this.slowMs.clear();
     this.walls = [];
     this.loss = 0;
   }
@@ -197,6 +214,7 @@ export class End implements Socket {
   /** Bytes on their way to the peer. Null is the end of the stream. */
   private readonly flight: Item[] = [];
   private lastAt = 0;
+  private deliveredMs = 0;
   /** The peer cannot be reached now, and will be tried again. */
   private isWaiting = false;
 
@@ -276,7 +294,9 @@ export class End implements Socket {
     const { scheduler } = this.network;
     const isAsleep = peer.host.asleepUntilMs >= scheduler.nowMs;
     const isWalled = this.isCaller && this.network.isWalled(this.host, peer.host);
-    if (isAsleep || isWalled || this.network.isBlocked(this.host, peer.host)) {
+    const isBusy =
+      scheduler.nowMs - this.deliveredMs < this.network.slownessMs(this.host, peer.host);
+    if (isAsleep || isWalled || isBusy || this.network.isBlocked(this.host, peer.host)) {
       this.isWaiting = true;
       scheduler.after(retryMs, () => {
         this.isWaiting = false;
@@ -285,6 +305,7 @@ export class End implements Socket {
       return;
     }
     flight.shift();
+    this.deliveredMs = scheduler.nowMs;
     if (!peer.closed) {
       if (head.packet === null) peer.closeFromPeer("connection closed");
       else peer.host.onPacket(peer, head.packet);

@@ -11,6 +11,7 @@ import { type BusMessage, NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
 import { lacksData } from "../failover/held-data.ts";
 import { isCatchingUp, isTooFarBehind } from "../failover/lag.ts";
+import { isRecordedAsBehind } from "../failover/saved-lag.ts";
 import type { ClusterNode } from "../state.ts";
 import type { Electorate, Obstacle, Pace } from "./electorate.ts";
 import { paceByList, paceByRole } from "./pace.ts";
@@ -60,13 +61,17 @@ export class RoleElectorate implements Electorate {
     const { context } = this;
     if (lacksData(context)) return "noData";
     // A replica that is a voter must not give itself the vote that it would refuse to another.
-    if (this.isTooFarBehind(context.myself.primary, context.comparableOffset)) return "lag";
+    if (this.isTooFarBehind(context.myself, context.comparableOffset)) return "lag";
     if (isCatchingUp(context)) return "lag";
     return isDataTooOld(context) ? "dataAge" : null;
   }
 
-  isTooFarBehind(primary: ClusterNode | null, offset: number): boolean {
-    return isTooFarBehind(this.context, primary, offset);
+  isTooFarBehind(replica: ClusterNode, offset: number): boolean {
+    const { context } = this;
+    return (
+      isTooFarBehind(context, replica.primary, offset) ||
+      isRecordedAsBehind(context, replica, offset)
+    );
   }
 
   refusal(_candidate: ClusterNode, _request: BusMessage): string | null {

@@ -47,7 +47,7 @@ export interface Electorate {
   /** Returns the reason why this replica may not stand for election, or null if it may. */
   obstacle(): Obstacle | null;
   /** Returns true if a replica at this offset is missing too many writes to replace its primary. */
-  isTooFarBehind(primary: ClusterNode | null, offset: number): boolean;
+  isTooFarBehind(replica: ClusterNode, offset: number): boolean;
 
   /** Returns a mode-specific reason why this node refuses to vote for the candidate, or null if there is none. */
   refusal(candidate: ClusterNode, request: BusMessage): string | null;

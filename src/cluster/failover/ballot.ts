@@ -86,7 +86,7 @@ function refusalForPrimary(
   const forced = isForced(request);
   const hasFailed = primary.isFailed || (primary === myself && isHandingOver(context));
   if (!hasFailed && !forced) return "its master is up";
-  if (!forced && context.electorate.isTooFarBehind(primary, request.replicationOffset)) {
+  if (!forced && context.electorate.isTooFarBehind(sender, request.replicationOffset)) {
     return "it lags too far behind its master";
   }
   // The pause spreads the attempts of several replicas. It does not apply to a manual failover, which an operator may

@@ -15,6 +15,7 @@ import type { ClusterNode } from "../state.ts";
 import { hasSuccessor } from "./hand-over.ts";
 import { distrustRole } from "./health.ts";
 import { mayOnlyStartLate, onLeftBehind } from "./own-file.ts";
+import { forgetLag } from "./saved-lag.ts";
 
 /** Adds or renews a report. Returns true when this reporter had none. */
 export function addFailReport(
@@ -93,7 +94,10 @@ export function onFail(
   if (node === sender && node === context.myself.primary) context.dataCurrentMs = context.nowMs;
   // A primary that reports itself as failed has no newer data to wait for, so forget the offsets that its replicas had
   // to reach (`lag.ts`).
-  if (node === sender) sender.offsetSamples.length = 0;
+  if (node === sender) {
+    sender.offsetSamples.length = 0;
+    forgetLag(context, sender);
+  }
   if (node === null || node.is(NodeFlag.fail | NodeFlag.myself)) return;
   context.log("notice", `FAIL message received from ${senderId} about ${failedId}`);
   setFailed(context, node);

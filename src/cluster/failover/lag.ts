@@ -5,7 +5,7 @@
  * that offset, and the voters refuse to elect any other.
  *
  * The lease (`lease.ts`) keeps this true when links break: as long as a primary confirms writes, at least one voter of
- * any majority hears from it.
+ * any majority hears from it. `saved-lag.ts` keeps it true when the voters restart.
  */
 
 import type { ClusterContext } from "../context.ts";
@@ -52,7 +52,7 @@ export function noteOffset(
  * Returns the offset that a replica must have reached to count as current: the primary's offset about `lagMsMax` before
  * its last sample, or 0 if that is unknown.
  */
-function offsetDue({ offsetSamples }: ClusterNode): number {
+export function offsetDue({ offsetSamples }: ClusterNode): number {
   const first = offsetSamples[0];
   const last = offsetSamples.at(-1);
   if (first === undefined || last === undefined) return 0;

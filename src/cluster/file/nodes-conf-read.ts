@@ -59,6 +59,7 @@ class ConfigParser {
   private lastVoteEpoch = 0;
   private heldData: HeldData | undefined;
   private fileFollows = false;
+  private lagging: ClusterConfig["lagging"];
   private wasSetBack = false;
   private shardId = "";
   private sharedOffset = 0;
@@ -103,6 +104,7 @@ class ConfigParser {
     if (heldData !== undefined) config.heldData = heldData;
     if (this.wasSetBack) config.wasSetBack = true;
     if (this.fileFollows) config.fileFollows = true;
+    if (this.lagging?.length) config.lagging = this.lagging;
     if (shardId !== "") config.shardId = shardId;
     if (sharedHistory !== "") config.sharedHistory = sharedHistory;
     if (this.sharedOffset !== 0) config.sharedOffset = this.sharedOffset;
@@ -196,6 +198,7 @@ class ConfigParser {
       const text = fields[i + 1] ?? "";
       if (name === "helddata" && isHeldData(text)) this.heldData = text;
       if (name === "filefollows") this.fileFollows = text === "1";
+      if (name === "lagging") this.lagging = laggingOf(text);
       if (name === "wassetback") this.wasSetBack = text === "1";
       if (name === "shardid" && isNodeId(text)) this.shardId = text;
       if (name === "sharedhistory" && isNodeId(text)) this.sharedHistory = text;
@@ -225,6 +228,15 @@ class ConfigParser {
     }
     return "";
   }
+}
+
+/** Parses `id:offset,id:offset`. A replica whose offset is unreadable still counts as lagging. */
+function laggingOf(text: string): ClusterConfig["lagging"] {
+  return text.split(",").flatMap((entry) => {
+    const [id = "", digits] = entry.split(":");
+    const offset = Number(digits) > 0 ? Number(digits) : Number.POSITIVE_INFINITY;
+    return isNodeId(id) ? [[id, offset] as const] : [];
+  });
 }
 
 function newRecord(id: string): NodeRecord {

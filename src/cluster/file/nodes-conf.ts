@@ -30,6 +30,8 @@ export interface ClusterConfig {
   heldData?: HeldData;
   /** Set on a replica whose append-only file has kept up with its primary's writes (`own-file.ts`). */
   fileFollows?: true;
+  /** The replicas that are not current, with the offsets that they need in order to be elected (`saved-lag.ts`). */
+  lagging?: readonly (readonly [id: string, offset: number])[];
   /** The ID of this node's shard. If it is "" or undefined, the node's own ID is used. */
   shardId?: string;
   /** The replication ID that our replicas were told last (`hand-over.ts`). "" or undefined: none. */
@@ -74,6 +76,7 @@ export function serializeClusterConfig(config: ClusterConfig): Uint8Array {
   // The next variables are Atoll's own and are written only if they are needed. Redis ignores them.
   if ((config.heldData ?? "current") !== "current") text += ` heldData ${config.heldData}`;
   if (config.fileFollows) text += " fileFollows 1";
+  if (config.lagging) text += ` lagging ${config.lagging.map((each) => each.join(":")).join(",")}`;
   if (config.shardId) text += ` shardId ${config.shardId}`;
   if (config.sharedHistory) text += ` sharedHistory ${config.sharedHistory}`;
   if (config.sharedOffset) text += ` sharedOffset ${config.sharedOffset}`;

@@ -32,6 +32,8 @@ export function toConfig(source: Source): ClusterConfig {
   if (state.sharedOffset > 0) config.sharedOffset = state.sharedOffset;
   if (state.wasSetBack) config.wasSetBack = true;
   if (state.fileFollows) config.fileFollows = true;
+  const lagging = state.nodeList.filter(({ lag }) => lag.neededOffset > 0);
+  if (lagging.length > 0) config.lagging = lagging.map(({ id, lag }) => [id, lag.neededOffset]);
   if (state.voterList !== null) config.voterList = state.voterList;
   if (state.durable !== null) config.hardState = state.durable.core.hardState;
   return config;
@@ -78,6 +80,10 @@ export function fromConfig(config: ClusterConfig, nowMs: number): ClusterState {
   state.currentEpoch = state.maxEpoch;
   state.heldData = config.heldData ?? "current";
   state.fileFollows = config.fileFollows === true;
+  for (const [id, offset] of config.lagging ?? []) {
+    const node = state.find(id);
+    if (node !== null) node.lag.neededOffset = offset;
+  }
   state.wasSetBack = config.wasSetBack === true;
   state.wonEpoch = config.wonEpoch ?? 0;
   state.shardId = config.shardId ?? "";

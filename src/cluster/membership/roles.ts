@@ -6,11 +6,13 @@ import { type ClusterContext, noElection } from "../context.ts";
 import { noteNextPrimary, setHeldData } from "../failover/held-data.ts";
 import { resetManualFailover } from "../failover/manual-failover.ts";
 import { setFileFollows } from "../failover/own-file.ts";
+import { noteSuccessor } from "../failover/saved-lag.ts";
 import type { ClusterNode } from "../state.ts";
 import { broadcastPong } from "./gossip.ts";
 
 export function setNodeAsPrimary(context: ClusterContext, node: ClusterNode): void {
   if (node.isPrimary) return;
+  noteSuccessor(context, node);
   if (node.primary !== null) {
     context.promotion = { node, replaced: node.primary };
     node.primary.votedFor = "";

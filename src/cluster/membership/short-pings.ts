@@ -16,6 +16,7 @@ import type { ShortPing } from "../bus/short-ping.ts";
 import type { ClusterContext } from "../context.ts";
 import type { LinkId } from "../effects.ts";
 import { noteOffset } from "../failover/lag.ts";
+import { reviewLag } from "../failover/saved-lag.ts";
 import { fullPingPeriodMs } from "../limits.ts";
 import type { ClusterNode, Link } from "../state.ts";
 import { sendPing } from "./gossip.ts";
@@ -41,6 +42,13 @@ export function probe(context: ClusterContext, node: ClusterNode, link: Link): v
   } else sendPing(context, link, "ping");
 }
 
+/** Updates the saved records of lag after a ping or pong, and asks replicas for their offsets where necessary. */
+export function watchLag(context: ClusterContext, sender: ClusterNode): void {
+  for (const replica of reviewLag(context, sender)) {
+    if (replica.link?.open === true) probe(context, replica, replica.link);
+  }
+}
+
 export function onShortPing(
   context: ClusterContext,
   linkId: LinkId,
@@ -60,6 +68,7 @@ export function onShortPing(
   node.replicationOffset = offset;
   if (node.isReplica) node.offsetAsReplica = offset;
   noteOffset(context, node, offset, true);
+  watchLag(context, node);
   if (type === "pong") {
     notePong(context, node);
     return;
