@@ -84,7 +84,7 @@ export const backupStates = ["ok", "failing", "overdue"] as const;
 
 export interface BackupStanding {
   readonly state: (typeof backupStates)[number];
-  /** Of the last good backup. Undefined if no backup is known. */
+  /** The age of the last good backup. Undefined if no backup is known. */
   readonly ageSeconds: number | undefined;
   readonly number: number | undefined;
   /** What runs, and why the last try has failed. */

@@ -15,7 +15,7 @@ import { type Explanation, explainedBy, explanationText } from "./uplink-text.ts
  */
 export const uplinkStates = ["current", "behind", "offline", "failing", "stopped"] as const;
 
-/** The tool reports at each change of its state, and at least so often. */
+/** The tool reports at each change of its state, and at least once in this period. */
 export const uplinkReportMs = 15_000;
 /** An uplink that has not reported for this long counts as stopped. */
 export const uplinkSilenceMs = 4 * uplinkReportMs;
@@ -24,7 +24,7 @@ export const uplinkSilenceMs = 4 * uplinkReportMs;
  *   state_seconds   how long it has had this state
  *   lag_seconds     how long the centre has lacked something that the site has; 0 if it lacks nothing
  *   keys            the streams and series that match
- *   failing_keys    those of them that the centre or the site refuses
+ *   failing_keys    keys that the centre or the site refuses
  *   waiting         entries and samples that the centre lacks
  *   lost            entries and samples that were trimmed, were deleted or have expired unsent
  *   sent, sent_bytes   since the tool has started

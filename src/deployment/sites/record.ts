@@ -8,6 +8,7 @@ import { attempt } from "../../base/attempt.ts";
 import { dayMs } from "../../base/text/duration.ts";
 import { type Health, healthLevels } from "../../health/site.ts";
 import { type UplinkStanding, uplinkStates } from "../../health/uplink.ts";
+import { propertiesOf } from "../../health/wire.ts";
 
 /** The fields of the hash that a reader needs. `src/uplink/status.ts` explains them. */
 export const recordFields = [
@@ -95,10 +96,6 @@ function isHealth(value: unknown): value is SiteHealth {
     /^\d[\w.+-]{0,23}$/.test(release) &&
     (backupAgeSeconds === undefined || isCount(backupAgeSeconds))
   );
-}
-
-function propertiesOf(value: unknown): Record<string, unknown> {
-  return typeof value === "object" ? { ...value } : {};
 }
 
 function isCount(value: unknown): value is number {
