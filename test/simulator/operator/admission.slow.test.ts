@@ -134,6 +134,7 @@ test("a recovery by hand outranks an election, a new member and a removal that t
   expectWhole();
 
   const written = lastWrites(shelf.running);
+  world.rules.released.add(stranger.record.id);
   stranger.start();
   for (const { original, ip } of others) shelf.plugIn(original, ip);
   world.until("the lost boxes end", 5000, () => site.members.length === 1);
