@@ -1,6 +1,7 @@
 /** The schedules of `--recovery` reach every case of `judgeFiles`, and notice wrong rules. */
 
 import { expect, spyOn, test } from "bun:test";
+import * as savedLag from "../../../src/cluster/failover/saved-lag.ts";
 import * as settled from "../../../src/cluster/membership/settled.ts";
 import * as unanswered from "../../../src/cluster/membership/unanswered.ts";
 import { caseNames, isRestore } from "../../../src/persistence/recovery.ts";
@@ -75,11 +76,12 @@ test("a power failure right after a rewrite leaves files that know their offset"
   }
 });
 
-/** Some seeds below reach their rare cases only with ten ticks a second, and without the pings that test idle links. */
+/** Some seeds below reach their rare cases only with ten ticks a second, and without the checks of idle links and lag. */
 function keepUnsettled() {
   const mocks = new DisposableStack();
   mocks.use(spyOn(settled, "updateSettled").mockImplementation(() => undefined));
   mocks.use(spyOn(unanswered, "isLinkUntested").mockReturnValue(false));
+  mocks.use(spyOn(savedLag, "reviewLag").mockReturnValue([]));
   return mocks;
 }
 

@@ -111,10 +111,17 @@ scenario(
   { ...options, sabotage: { skipsLeaseCheck: true } },
   (simulation) => {
     const [[a]] = formBoxes(simulation);
-    settle(simulation);
-    simulation.network.isolate([a]);
     // Without changed facts, nothing but its ticks reaches the core.
     a.onReplicationChanged = () => {};
-    expect(() => simulation.run(3000)).toThrow("after the end of its lease");
+    // A tick may happen to come just when the lease ends, so one cut is not always enough.
+    const cutRepeatedly = () => {
+      for (let cut = 0; cut < 5; cut++) {
+        settle(simulation);
+        simulation.network.isolate([a]);
+        simulation.run(3000);
+        simulation.network.heal();
+      }
+    };
+    expect(cutRepeatedly).toThrow("after the end of its lease");
   },
 );
