@@ -47,6 +47,8 @@ async function startUnequal() {
   const primary = await untilWhole(shard.cluster);
   await primary.must("SET", "x", "zero");
   await primary.must("WAITAOF", 1, 2, 0);
+  // The replica with one database would accept a full copy, and then be elected with the unconfirmed write.
+  await primary.must("CONFIG", "SET", "repl-diskless-sync-delay", 600);
   return primary;
 }
 
