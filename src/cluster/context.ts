@@ -267,7 +267,9 @@ export class ClusterContext {
   get comparableOffset(): number {
     const { facts, myself, state } = this;
     const isLoading = myself.isReplica && facts.loading;
-    if (myself.primary?.isFailed === true && this.standsWithFile) return facts.loadedOffset ?? 0;
+    // The file of a node that has not followed its present primary may end in an abandoned history, however long it is.
+    if (myself.primary?.isFailed === true && this.standsWithFile && state.heldData === "current")
+      return facts.loadedOffset ?? 0;
     if (isLoading || state.heldData === "foreign") return 0;
     if (state.heldData === "current") return facts.offset;
     return myself.primary?.isFailed === true ? Math.min(this.commonOffset, facts.offset) : 0;

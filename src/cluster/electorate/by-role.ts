@@ -9,6 +9,7 @@
 import { majorityOf, votesByRole } from "../../base/redis/votes.ts";
 import { type BusMessage, NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
+import { isAheadOf } from "../failover/hand-over.ts";
 import { lacksData } from "../failover/held-data.ts";
 import { isCatchingUp, isTooFarBehind } from "../failover/lag.ts";
 import { isRecordedAsBehind } from "../failover/saved-lag.ts";
@@ -70,7 +71,8 @@ export class RoleElectorate implements Electorate {
     const { context } = this;
     return (
       isTooFarBehind(context, replica.primary, offset) ||
-      isRecordedAsBehind(context, replica, offset)
+      isRecordedAsBehind(context, replica, offset) ||
+      isAheadOf(context, replica, offset)
     );
   }
 

@@ -15,7 +15,7 @@ import type { ClusterNode } from "../state.ts";
 import { hasSuccessor } from "./hand-over.ts";
 import { distrustRole } from "./health.ts";
 import { mayOnlyStartLate, onLeftBehind } from "./own-file.ts";
-import { forgetLag } from "./saved-lag.ts";
+import { lowerLag } from "./saved-lag.ts";
 
 /** Adds or renews a report. Returns true when this reporter had none. */
 export function addFailReport(
@@ -96,7 +96,7 @@ export function onFail(
   // to reach (`lag.ts`).
   if (node === sender) {
     sender.offsetSamples.length = 0;
-    forgetLag(context, sender);
+    lowerLag(context, sender);
   }
   if (node === null || node.is(NodeFlag.fail | NodeFlag.myself)) return;
   context.log("notice", `FAIL message received from ${senderId} about ${failedId}`);

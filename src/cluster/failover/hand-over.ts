@@ -23,6 +23,7 @@ import {
   replicaWaitAfterLossMsMax,
   replicaWaitMsMax,
 } from "../limits.ts";
+import type { ClusterNode } from "../state.ts";
 
 /** Called when a replica asks to continue from a point that our data has not reached. */
 export function onReplicaAhead(context: ClusterContext): void {
@@ -95,6 +96,16 @@ export function isHandingOver(context: ClusterContext): boolean {
   if (myself.isPrimary && context.state.durable?.stepsAside) return true;
   if (myself.isReplica || handOver.startMs === 0 || !hasSuccessor(context)) return false;
   return nowMs - handOver.startMs < options.nodeTimeoutMs * handOverNodeTimeouts;
+}
+
+/**
+ * Returns true if this primary of a site has intact files that reach further than a replica with this offset. It hands
+ * over only because another replica is ahead, and the first must not win in its place.
+ */
+export function isAheadOf(context: ClusterContext, replica: ClusterNode, offset: number): boolean {
+  const { site, myself, handOver, state, facts } = context;
+  if (site === null || replica.primary !== myself || myself.replicas.length < 2) return false;
+  return !handOver.hasLostData && !state.wasSetBack && offset < facts.offset;
 }
 
 /**

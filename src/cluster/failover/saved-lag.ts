@@ -77,7 +77,7 @@ function reviewReport(context: ClusterContext, replica: ClusterNode, offset: num
     record(context, replica, 0);
     return;
   }
-  // A primary votes for its own replica only when it asks to be replaced, and then the lag does not matter.
+  // A primary votes for its own replica only when it asks to be replaced, and then it compares the offsets.
   if (!keepsRecords(context) || primary === myself) return;
   if (replica !== myself && !context.electorate.hasVote(myself)) return;
   if (offset < offsetDue(primary) && nowMs - primary.dataReceivedMs < lagMsMax)
@@ -110,9 +110,13 @@ function record(context: ClusterContext, { lag }: ClusterNode, offset: number): 
   context.due.save = true;
 }
 
-/** Removes the records of a primary's replicas, because it has lost writes and asks to be replaced. */
-export function forgetLag(context: ClusterContext, primary: ClusterNode): void {
-  for (const replica of primary.replicas) record(context, replica, 0);
+/**
+ * Lowers the records of a primary's replicas, because it has lost writes and asks to be replaced. A replica that has
+ * lagged must still have as much as that primary has left.
+ */
+export function lowerLag(context: ClusterContext, primary: ClusterNode): void {
+  for (const replica of primary.replicas)
+    record(context, replica, Math.min(replica.lag.neededOffset, primary.replicationOffset));
 }
 
 /**

@@ -87,7 +87,10 @@ export class Operator {
         nowMs: () => world.nowMs,
       },
     );
-    await Promise.race([session.run(), ended.promise]);
+    await Promise.race([session.run(), ended.promise]).catch((error) => {
+      // A node that has only just stopped ends the command, which is then repeated.
+      if (!error.message.startsWith("Cannot ask")) throw error;
+    });
     return output;
   }
 

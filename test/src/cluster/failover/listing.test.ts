@@ -97,16 +97,40 @@ test("an outvoted replica votes for one with less data, and stands only after it
 });
 
 test.each([
-  [100, "up", "Failover auth granted"],
-  [99, "up", "its offset (99) < my offset (100)"],
-  [99, "failed", "Failover auth granted"],
+  ["current", 5000],
+  ["older", 0],
 ])(
-  "a site's primary that hands over is asked with offset %d while the other replica is %s",
-  (replicationOffset, other, answer) => {
+  "asked to take over, a restarted replica with %s data stands with offset %d",
+  (heldData, offset) => {
+    const teller = shard(a, [a, me, rival], list);
+    teller.core["context"].state.heldData = heldData;
+    teller.handle({ kind: "site", voterIds: null, isUnfit: false });
+    const facts = {
+      offset: 0,
+      loadedOffset: 5000,
+      lastContactMs: 0,
+      linkUp: false,
+      loading: false,
+    };
+    teller.handle({ kind: "replication", facts });
+    teller.hear(a, { type: "fail", nodeId: a }, agrees);
+    expect(teller.core["context"].comparableOffset).toBe(offset);
+  },
+);
+
+test.each([
+  [100, "up", "intact", "Failover auth granted"],
+  [99, "up", "damaged", "its offset (99) < my offset (100)"],
+  [99, "failed", "damaged", "Failover auth granted"],
+  [99, "failed", "intact", "it lags too far behind"],
+])(
+  "a site's primary that hands over is asked with offset %d while the other replica is %s and its own files are %s",
+  (replicationOffset, other, files, answer) => {
     const teller = shard(me, [me, a, rival], { ...list, primaryId: me });
     const facts = { offset: 100, lastContactMs: 0, linkUp: false, loading: false };
     teller.handle({ kind: "site", voterIds: null, isUnfit: false });
     teller.handle({ kind: "replication", facts });
+    teller.handle({ kind: "dataLoaded", slotsWithKeys: [], hasLostData: files === "damaged" });
     teller.handle({ kind: "replicaAhead" });
     teller.hear(rival, showing(teller.core.queries.config().voterList), agrees);
     if (other === "failed") teller.hear(rival, { type: "fail", nodeId: a }, agrees);

@@ -186,3 +186,17 @@ scenario("a flapping replica causes few writes, and can still take over", option
   primary.crash();
   simulation.until("the replica takes over", 10_000, () => replica.serves(100));
 });
+
+scenario(
+  "a primary that hands over does not clear the way for a replica with less data",
+  options,
+  (simulation) => {
+    const { primary, replicas } = threeShards(simulation);
+    simulation.network.slowReplication(replicas[0], 500);
+    simulation.run(6000);
+    primary.core["context"].handOver.isPossible = true;
+    expect(primary.onReplicaAhead()).toBe(true);
+    simulation.run(3000);
+    expect(replicas[0].owns(100)).toBe(false);
+  },
+);
