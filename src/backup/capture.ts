@@ -19,6 +19,7 @@ import { fileSource, PieceWriter } from "./pieces.ts";
 import { bytesStep, slotsIn } from "./plain-files.ts";
 import { BackupReader } from "./reader.ts";
 import { holdsMark, markFinder } from "./restore-mark.ts";
+import { readSavedFile } from "./saved-file.ts";
 import { ask, findShards, openForSync, type Shard, timeOf, unreadable } from "./shards.ts";
 import type { Spool } from "./spool.ts";
 import { BackupFault } from "./store.ts";
@@ -59,20 +60,23 @@ function unfinished(): BackupFault {
   );
 }
 
+/** A refusal because nodes are missing. `--salvage` would save what is left. */
+export class Outage extends BackupFault {}
+
 /** Returns the shards if each key is in exactly one of them. */
 export async function settledShards(tool: BackupTool, address: Address): Promise<Shard[]> {
   const shards = await findShards(tool, address);
   const slots = shards.flatMap(({ node }) => [...node.slots]);
   const missing = SLOT_COUNT - new Set(slots).size;
-  if (missing > 0) throw new BackupFault(`${missing} slots have no primary that answers`);
+  if (missing > 0) throw new Outage(`${missing} slots have no primary that answers`);
   if (await hasMark(tool, shards)) throw unfinished();
   for (const { node, info, isCluster } of shards) {
     if (infoText(info, "master_link_status") === "down")
-      throw new BackupFault(`${node.address} has lost its primary, so its data may be outdated`);
+      throw new Outage(`${node.address} has lost its primary, so its data may be outdated`);
     if (!isCluster) continue;
     const { text } = await ask(node, "CLUSTER", "INFO");
     if (infoText(text, "cluster_state") !== "ok")
-      throw new BackupFault(`The cluster is down for ${node.address}, whose data may be outdated`);
+      throw new Outage(`The cluster is down for ${node.address}, whose data may be outdated`);
     const isMoving =
       slots.length > SLOT_COUNT ||
       node.migrating.size + node.importing.size > 0 ||
@@ -95,12 +99,14 @@ export interface Capture {
   readonly secret: Secret | undefined;
   readonly origin: string | undefined;
   readonly configuration: SavedConfiguration | undefined;
+  /** True if the shards are the survivors of an outage, which need not be current or cover all slots. */
+  readonly isSalvaged?: true;
 }
 
 /** Fills the empty spool. After a failure it is empty again. */
 export async function capture(
   tool: BackupTool,
-  { address, shards, spool, number, keep, secret, origin, configuration }: Capture,
+  { address, shards, spool, number, keep, secret, origin, configuration, isSalvaged }: Capture,
 ): Promise<Manifest> {
   const id = hex(randomBytes(16));
   const packer = new Packer(id, secret);
@@ -109,7 +115,7 @@ export async function capture(
   const keyCount = shards.reduce((sum, { info }) => sum + infoKeyCount(info), 0);
   const count = tool.begin("Reading", keyCount, "keys");
   try {
-    const mustSearch = (await hasMark(tool, shards)) === undefined;
+    const mustSearch = !isSalvaged && (await hasMark(tool, shards)) === undefined;
     if (mustSearch && shards.length > 1 && infoVersion(shards[0]!.info, "atoll") === undefined)
       tool.say(
         "warning",
@@ -122,7 +128,7 @@ export async function capture(
       const findsMark = mustSearch && holdsMark(shard) ? markFinder() : undefined;
       const writer = new PieceWriter(packer, file, (name, parts) => spool.save(name, parts));
       const progress = keyProgress(shard, count);
-      await fetchData(tool, shard, (bytes) => {
+      await (isSalvaged ? fetchSurvivor : fetchData)(tool, shard, (bytes) => {
         if (findsMark?.(bytes)) throw unfinished();
         progress(bytes.length);
         writer.push(bytes);
@@ -135,7 +141,7 @@ export async function capture(
       ]);
       files[file] = { slots, keys: 0, ...writer.end() };
     }
-    if (layoutOf(await settledShards(tool, address)) !== layoutOf(shards))
+    if (!isSalvaged && layoutOf(await settledShards(tool, address)) !== layoutOf(shards))
       throw new BackupFault("Some slots moved to another primary during the backup");
     const parts = files.map(({ slots, bytes, pieces }, file) => ({
       name: `The data of ${shards[file]!.node.address}`,
@@ -153,8 +159,10 @@ export async function capture(
         );
       files[file] = { ...files[file]!, keys: keys + unknownKeys };
     }
+    const slotCount = shards.reduce((sum, { node }) => sum + node.slots.size, 0);
     const manifest = packer.signed({
-      format: 1,
+      format: slotCount < SLOT_COUNT ? 2 : 1,
+      isSalvaged,
       id,
       number,
       keep,
@@ -185,16 +193,35 @@ function keyProgress({ info }: Shard, count: (keys: number) => void): (bytes: nu
   };
 }
 
-async function fetchData(
+/** The server has answered SYNC with NOMASTERLINK. */
+class NoPrimaryLink extends BackupFault {}
+
+async function fetchSurvivor(
   tool: BackupTool,
   shard: Shard,
   consume: (bytes: Uint8Array) => void,
 ): Promise<void> {
+  try {
+    await fetchData(tool, shard, consume, ["capa", "salvage"]);
+  } catch (error) {
+    if (!(error instanceof NoPrimaryLink)) throw error;
+    await openForSync(tool, shard);
+    await readSavedFile(tool, shard, consume);
+  }
+}
+
+async function fetchData(
+  tool: BackupTool,
+  shard: Shard,
+  consume: (bytes: Uint8Array) => void,
+  options: readonly string[] = [],
+): Promise<void> {
   const fail = (reason?: string): never => {
-    throw unreadable(shard.node, reason);
+    const fault = unreadable(shard.node, reason);
+    throw reason?.includes("-NOMASTERLINK") ? new NoPrimaryLink(fault.message) : fault;
   };
   const connection = await openForSync(tool, shard);
-  await ask(shard.node, "REPLCONF", "capa", "eof");
+  await ask(shard.node, "REPLCONF", "capa", "eof", ...options);
   const end = await startSync(connection, (reason) =>
     fail(reason.includes("failed") ? reason : undefined),
   );

@@ -2,7 +2,7 @@
 import { isFinished, listEntries, readNewest } from "./catalog.ts";
 import { unpackConfiguration } from "./configuration.ts";
 import { Packer } from "./format.ts";
-import { type Place, timeText } from "./open.ts";
+import { type Place, salvageWarning, timeText } from "./open.ts";
 import { BackupFault } from "./store.ts";
 import type { BackupTool } from "./tool.ts";
 
@@ -38,6 +38,7 @@ export async function checkBackup(
     throw new BackupFault(flaw ? `Backup ${number} ${flaw}` : `${store.address} has no backup`);
   const packer = Packer.of(manifest, secrets);
   if (manifest.configuration !== undefined) unpackConfiguration(packer, manifest);
+  if (manifest.isSalvaged) tool.say("warning", salvageWarning(manifest));
   Object.assign(result, { number: manifest.number, madeMs: manifest.createdMs });
   tool.say(
     "success",

@@ -34,7 +34,9 @@ const fileSchema = z.object({
   sha256: digits,
 });
 const manifestSchema = z.object({
-  format: z.literal(1),
+  // Format 2 lacks slots. Releases that would empty those slots in a restore refuse to read it.
+  format: z.literal([1, 2]),
+  isSalvaged: z.optional(z.boolean()),
   id: digits,
   number: count,
   createdMs: count.check(z.lt(8e15)),

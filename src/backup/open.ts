@@ -1,5 +1,6 @@
 /** Finds a backup in a folder or an S3 bucket, and presents it as RDB files to the code that restores or unpacks it. */
 
+import { slotsText } from "../remote/managed-node.ts";
 import type { Secrets } from "../secret/secret.ts";
 import { choose, dwarfs, isWhole, readCatalog } from "./catalog.ts";
 import { type SavedConfiguration, unpackConfiguration } from "./configuration.ts";
@@ -13,6 +14,17 @@ import { download } from "./transfer.ts";
 
 export function timeText({ createdMs }: Manifest): string {
   return new Date(createdMs).toISOString().replace(/T(.*)\..*/, " $1 UTC");
+}
+
+export function missingSlots({ files }: Manifest): Set<number> {
+  return slotsIn().difference(slotsIn(files.flatMap(({ slots }) => slots)));
+}
+
+/** Returns the sentences that accompany a salvaged backup wherever it is shown. */
+export function salvageWarning(manifest: Manifest): string {
+  const missing = missingSlots(manifest);
+  const gap = missing.size > 0 ? ` It lacks all keys of the slots ${slotsText(missing)}.` : "";
+  return `Backup ${manifest.number} was salvaged from an outage, so its data may be older than its date.${gap}`;
 }
 
 /** Where backups are, and how they open. */
@@ -43,6 +55,7 @@ export async function withBackup(
     "info",
     `Backup ${backup.number} of ${source || store.address}, from ${timeText(manifest)}`,
   );
+  if (manifest.isSalvaged) tool.say("warning", salvageWarning(manifest));
   const larger = entries
     .filter(isWhole)
     .findLast((each) => each.source === source && dwarfs(each, backup));

@@ -44,6 +44,8 @@ interface RestoreOptions extends RestoreRules {
   /** What a second attempt needs to find the same backup. */
   readonly sameOptions?: string | undefined;
   readonly isConfirmed: boolean;
+  /** True if a backup that lacks slots may replace only an empty data set, even with `isConfirmed`. */
+  readonly guardsMissingSlots?: boolean;
   readonly preparation?: Preparation | undefined;
 }
 
@@ -77,6 +79,11 @@ export async function restoreParts(
   );
   const total = sum(loads.map(({ keys }) => keys));
   const missing = SLOT_COUNT - new Set(parts.flatMap(({ slots }) => [...slots])).size;
+  const deletesKeys = pattern === undefined && shards.some(({ info }) => infoKeyCount(info) > 0);
+  if (missing > 0 && deletesKeys && options.guardsMissingSlots)
+    throw new BackupFault(
+      `The backup lacks ${missing} slots, whose present keys would be deleted. Add --keys '*' to restore its keys and keep all others, or delete all keys first`,
+    );
   if (missing > 0)
     tool.say(
       "warning",

@@ -96,7 +96,8 @@ export class Series {
     const made = this.entries.find(({ folder }) => folder === folderOf(source, manifest));
     if (!made?.manifest) throw new BackupFault(`The new backup ${made?.flaw ?? "is not listed"}`);
     const size = `${totalOf(manifest, "keys")} keys, ${megabytes(totalOf(manifest, "storedBytes"))}`;
-    tool.say("success", `Backup ${made.number} of ${source} is in ${store.address}: ${size}.`);
+    const level = manifest.isSalvaged ? "warning" : "success";
+    tool.say(level, `Backup ${made.number} of ${source} is in ${store.address}: ${size}.`);
   }
 
   /** Sends what an earlier run has left in the spool, or drops it. Returns its manifest. */

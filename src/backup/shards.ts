@@ -22,8 +22,8 @@ export interface Shard {
   readonly isCluster: boolean;
 }
 
-/** Connects anew. Returns those that answer, in the order of their slots. */
-export async function findShards(tool: BackupTool, address: Address): Promise<Shard[]> {
+/** Connects anew to the server at `address`, and checks that it is one that holds data. */
+export async function openFirst(tool: BackupTool, address: Address): Promise<Shard> {
   const first = new ManagedNode(address.host, address.port);
   const failure = await tool.openFirst(first);
   if (failure !== undefined)
@@ -39,9 +39,15 @@ export async function findShards(tool: BackupTool, address: Address): Promise<Sh
   const isCluster = infoNumber(text, "cluster_enabled") === 1;
   first.slots = slotsIn();
   first.replicaCount = infoNumber(text, "connected_slaves") ?? 0;
-  const primaries = isCluster ? await tool.loadPrimaries(address) : [first];
+  return { node: first, info: text, isCluster };
+}
+
+/** Connects anew. Returns the primaries that answer, in the order of their slots. */
+export async function findShards(tool: BackupTool, address: Address): Promise<Shard[]> {
+  const { node: first, isCluster } = await openFirst(tool, address);
+  const nodes = isCluster ? await tool.loadNodes(address) : [first];
   const shards: Shard[] = [];
-  for (const node of primaries.filter(({ slots }) => slots.size > 0))
+  for (const node of nodes.filter(({ slots, isReplica }) => !isReplica && slots.size > 0))
     shards.push(await shardOf(tool, node, (await ask(node, "INFO")).text, isCluster));
   const firstSlot = ({ node }: Shard): number => node.slots.values().next().value ?? 0;
   return shards.sort((one, other) => firstSlot(one) - firstSlot(other));

@@ -39,6 +39,10 @@ export function secondName({ name, origin }: SourceName): string {
   return validName(`${name}-${origin?.slice(0, 6)}`);
 }
 
+export function salvagedName(name: string): string {
+  return validName(`${name}-salvaged`);
+}
+
 function validName(text: string): string {
   return text.slice(-100).replace(/^\W|[^\w.-]/g, "_");
 }

@@ -17,8 +17,8 @@ export interface BackupTool {
   openFirst(node: ManagedNode): Promise<string | undefined>;
   /** Connects and logs in. Returns the reason of a failure. */
   open(node: ManagedNode): Promise<string | undefined>;
-  /** Connects anew to all nodes of a cluster. Returns the primaries that answer. */
-  loadPrimaries(address: Address): Promise<readonly ManagedNode[]>;
+  /** Connects anew to all nodes of a cluster. Returns those that answer, beginning with the one at `address`. */
+  loadNodes(address: Address): Promise<readonly ManagedNode[]>;
   /** Reports the problems of that cluster, and returns true if it has none. */
   checkCluster(): Promise<boolean>;
   /** Returns the reply, also if it is an error, or undefined if the connection fails. */

@@ -325,7 +325,7 @@ export class Box {
     const housekeep = (nowMs: number): boolean => {
       collect(nowMs);
       this.trimLogs(nowMs);
-      return this.checkSecrets();
+      return this.checkSecrets() || nodes.aside.hasChanged(nowMs);
     };
     const stop = startHeartbeats({ keeper, nodes, peers, housekeep, wake: news.resolve });
     await Promise.all([news.promise, Bun.sleep(PAUSE_MS_MIN)]);

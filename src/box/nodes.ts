@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { attempt } from "../base/attempt.ts";
 import { splitAddress } from "../base/net/address.ts";
+import { ASIDE_VARIABLE } from "../io/files/aside-folder.ts";
 import type { Outlook } from "../keeper/effects.ts";
 import { type MemoryPlan, shardIdOf } from "../keeper/memory-plan.ts";
 import type { AbsentNode, Look, NodeReport, OwnNode } from "../keeper/report.ts";
@@ -33,6 +34,7 @@ import { suspension } from "../supervisor/processes.ts";
 import { NodeRestarter } from "../supervisor/restarter.ts";
 import { NodeStop } from "../supervisor/stop.ts";
 import { accessDirectives, outdatedDirectives } from "./access-directives.ts";
+import { AsideWatch } from "./aside-watch.ts";
 import { damageOf, markTooLarge, setAside } from "./damage.ts";
 import { lostDatabaseProblem } from "./databases.ts";
 import { digestsOf, secretsDigest } from "./digests.ts";
@@ -138,6 +140,7 @@ export class BoxNodes {
   /** The most recent process of each node, by port. It may have exited. */
   readonly processes = new Map<number, NodeProcess>();
   readonly memory: MemoryGauge;
+  readonly aside: AsideWatch;
   private readonly kept = new Map<number, KeptNode>();
   /**
    * Node processes adopted from an earlier box process, which may have started them with different options. An entry is
@@ -158,6 +161,7 @@ export class BoxNodes {
     private readonly directory: string,
     private readonly modules: NodesModules,
   ) {
+    this.aside = new AsideWatch(directory, modules.print);
     this.disk = new DiskWatch(directory);
     this.memory = new MemoryGauge(options.nodeTimeoutMs);
   }
@@ -252,7 +256,9 @@ export class BoxNodes {
     this.share = shared && nodeShareOf(shared, defaultLines(this.site), values);
   }
 
-  async look(): Promise<Pick<Look, "nodes" | "absent" | "diskTrouble" | "changeCount">> {
+  async look(): Promise<
+    Pick<Look, "nodes" | "absent" | "diskTrouble" | "asideFolder" | "changeCount">
+  > {
     const nodes: OwnNode[] = [];
     const absent: AbsentNode[] = [];
     let hasNewSilence = false;
@@ -286,9 +292,13 @@ export class BoxNodes {
     });
     await Promise.all(looks);
     absent.sort((left, right) => left.port - right.port);
+    // This may free disk space, so it comes before the disk is judged.
+    const memoryBytes = nodes.reduce((sum, { usedBytes }) => sum + usedBytes, 0);
+    const asideFolder = this.aside.look(performance.now(), memoryBytes);
     return {
       nodes,
       absent,
+      asideFolder,
       diskTrouble: this.lookAtDisk(nodes, hasNewSilence),
       changeCount: this.changeCount,
     };
@@ -488,6 +498,7 @@ export class BoxNodes {
     const variables = {
       ...this.dashboard.environmentOf(place),
       [BOX_VARIABLE]: "1",
+      [ASIDE_VARIABLE]: this.aside.folder,
       [BOX_DATABASES_VARIABLE]: `${usableDatabases(place, site) ?? ""}`,
       [BOX_HOSTS_VARIABLE]: hosts,
     };

@@ -262,6 +262,7 @@ export class Keeper {
       silentIds: this.survey?.silent.map(({ member }) => member.id),
       doubtedIds: this.watch.doubtedIds,
       diskTrouble: seen.diskTrouble,
+      asideFolder: seen.asideFolder,
       clockTrouble: this.clock.trouble(this.roundMs),
       level: this.health.level,
       release,

@@ -28,8 +28,14 @@ import type { BoxNode, Survey } from "./survey.ts";
 type Backups = Pick<BackupSchedule, "standing" | "risks">;
 
 export function healthOf(survey: Survey, backups?: Backups): Health {
-  const notes = [...secretNotes(survey), ...machineNotes(survey)];
+  const notes = [...secretNotes(survey), ...machineNotes(survey), ...asideNotes(survey)];
   return { ...verdictOf(survey, backups), notes };
+}
+
+function asideNotes({ boxes }: Survey): Cause[] {
+  return boxes.flatMap(({ shown: subject, report: { asideFolder: folder } }) =>
+    folder === undefined ? [] : usualCause("writes-set-aside", { subject, folder }),
+  );
 }
 
 function verdictOf(survey: Survey, backups: Backups | undefined): Health {

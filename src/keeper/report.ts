@@ -183,6 +183,8 @@ export interface Look {
   readonly memory?: MemoryReport | undefined;
   /** The disk's problem, as a phrase to print after the box's name, such as "has a full disk". */
   readonly diskTrouble?: string | undefined;
+  /** The folder with the writes that the box's nodes have set aside, or undefined if there are none. */
+  readonly asideFolder?: string | undefined;
   /** The machine's wall-clock time minus the keeper's monotonic time (`nowMs`). */
   readonly wallOffsetMs?: number | undefined;
   /**
@@ -294,6 +296,8 @@ export interface BoxReport {
   /** Problems with the box's disk and clock, as phrases to print after its name. */
   readonly diskTrouble?: string | undefined;
   readonly clockTrouble?: string | undefined;
+  /** See `Look.asideFolder`. Releases before 0.5.0 do not send it. */
+  readonly asideFolder?: string | undefined;
   /**
    * `clock` holds the machine's wall-clock time and the site's time. `isStale` is true if the rest of the report is out
    * of date. The keeper's rounds take both only from answers, not from incoming calls.

@@ -107,7 +107,7 @@ function parseCheck({ text, start }: Annotation): Item {
 }
 
 /**
- * Yields the commands and marks of a file from `start`, which must be the beginning of the file or a check mark. The
+ * Yields the commands and marks of a file from `start`, which must be the beginning of a command or a mark. The
  * commands are parsed, so a client's value can never be mistaken for a mark.
  */
 export function* itemsOf(file: ReadableFile, start: number): Generator<Item, void> {

@@ -24,7 +24,7 @@ import { CRON_EARLY_MS_MAX, CRON_PERIOD_MS } from "./limits.ts";
 import { PrimarySide } from "./primary.ts";
 import { mayLackLaterCommands, mayLackModule } from "./readers.ts";
 import { ReplicaSide } from "./replica.ts";
-import { linkLag, linkName, type ReplicaLag } from "./replica-link.ts";
+import { isSalvaging, linkLag, linkName, type ReplicaLag } from "./replica-link.ts";
 import { clientWritesText } from "./shortfall.ts";
 import { noLog, type StreamLog } from "./stream-log.ts";
 
@@ -316,8 +316,8 @@ export class ReplicationCore {
   /**
    * The replication ID and offset of the data set being received. Null if they are unknown or no transfer is running.
    */
-  get incomingHistory(): ReplicationHistory | null {
-    return this.replicaSide.transfer?.history ?? null;
+  get incomingHistory(): Lineage | null {
+    return this.replicaSide.incomingHistory;
   }
 
   /**
@@ -380,6 +380,12 @@ export class ReplicationCore {
   /** The number of attached replicas in any state. */
   get replicaCount(): number {
     return this.primarySide.links.size;
+  }
+
+  /** Returns true if this client only salvages our data, and does not learn our replication history. */
+  isSalvaging(clientId: number): boolean {
+    const link = this.primarySide.links.get(clientId);
+    return link !== undefined && isSalvaging(link);
   }
 
   /** Returns a replica's address, or null if the client has not announced a listening port, as with a backup tool. */

@@ -338,9 +338,10 @@ export type ReplicationEffect =
   | { readonly kind: "closePrimary"; readonly linkId: number }
   /**
    * Our writes after this offset differ from the primary's. Truncate them from the append-only file, and reload it with
-   * a new core. This core will not connect again.
+   * a new core. This core will not connect again. `lostFrom` is the offset after which the primary lacks our stream, or
+   * undefined if it will send all of it again.
    */
-  | { readonly kind: "rewind"; readonly offset: number }
+  | { readonly kind: "rewind"; readonly offset: number; readonly lostFrom: number | undefined }
   /** Stop or resume reading from the primary. Bytes that have already arrived may still be reported. */
   | { readonly kind: "readPrimary"; readonly linkId: number; readonly on: boolean }
 

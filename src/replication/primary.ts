@@ -14,6 +14,7 @@ import { expiringFieldsText, lacksExpiringFields, lacksHiddenSamples } from "./r
 import { applyReplconf } from "./replconf.ts";
 import {
   isFiltered,
+  isSalvaging,
   linkLagSeconds,
   linkName,
   newTraits,
@@ -112,7 +113,8 @@ export class PrimarySide implements SnapshotReplicas {
   onSync(event: SyncEvent): void {
     const { clientId, request } = event;
     const refuse = (text: string): void => this.context.send(clientId, `-${text}\r\n`);
-    if (this.upstream.isReplica() && !this.upstream.linkUp()) {
+    const link = this.newLink(event);
+    if (this.upstream.isReplica() && !this.upstream.linkUp() && !isSalvaging(link)) {
       refuse("NOMASTERLINK Can't SYNC while not connected with my master");
       return;
     }
@@ -120,7 +122,6 @@ export class PrimarySide implements SnapshotReplicas {
       refuse("ERR SYNC and PSYNC are invalid with pending output");
       return;
     }
-    const link = this.newLink(event);
     if (!this.isOfOurTerm(link)) {
       refuse(
         "NOMASTERLINK This node is not the durable mode's leader for the replica's election term",
@@ -153,7 +154,7 @@ export class PrimarySide implements SnapshotReplicas {
     }
     this.counters.full += 1;
     this.attach(link);
-    this.ensureBacklog();
+    if (!isSalvaging(link)) this.ensureBacklog();
     this.snapshots.onArrival(link);
   }
 
@@ -394,7 +395,7 @@ export class PrimarySide implements SnapshotReplicas {
   private attach(link: ReplicaLink): void {
     this.traits.delete(link.clientId);
     this.links.set(link.clientId, link);
-    this.context.history.publish();
+    if (!isSalvaging(link)) this.context.history.publish();
     this.context.emit({ kind: "replicaAttached", clientId: link.clientId });
   }
 

@@ -111,6 +111,7 @@ function applyCapability(traits: ReplicaTraits, name: string): void {
   else if (name === "psync2") traits.capaPsync2 = true;
   else if (name === "hidden-samples") traits.keepsHiddenSamples = true;
   else if (name === "lineage") traits.capaLineage = true;
+  else if (name === "salvage") traits.capaSalvage = true;
   else if (name === COMPARISON_CAPABILITY) traits.capaComparison = true;
   else if (name === "atoll" || name === "rdb-channel-repl") traits.isLaterRedis = true;
 }

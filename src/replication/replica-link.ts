@@ -24,6 +24,8 @@ export interface ReplicaTraits {
   keepsHiddenSamples: boolean;
   /** True if the replica wants our earlier replication IDs included in the PSYNC reply. */
   capaLineage: boolean;
+  /** True if the client accepts data that may be outdated. See `isSalvaging`. */
+  capaSalvage: boolean;
   /** True if the replica supports comparing its data with the primary's. */
   capaComparison?: boolean;
   /**
@@ -86,6 +88,7 @@ export function newTraits(): ReplicaTraits {
     modules: new Set(),
     keepsHiddenSamples: false,
     capaLineage: false,
+    capaSalvage: false,
     isLaterRedis: false,
     version: "",
     rdbOnly: false,
@@ -143,4 +146,12 @@ export function sameFilter(left: SnapshotFilter, right: SnapshotFilter): boolean
 
 export function isFiltered(filter: SnapshotFilter): boolean {
   return !filter.withData || !filter.withFunctions;
+}
+
+/**
+ * Returns true for `atoll backup --salvage`. It gets a snapshot even from a replica without a primary. It follows no
+ * stream, so it leaves the node's history untouched, on which elections and later synchronizations depend.
+ */
+export function isSalvaging({ traits, beforePsync }: ReplicaLink): boolean {
+  return traits.capaSalvage && traits.rdbOnly && beforePsync;
 }

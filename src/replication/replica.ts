@@ -127,6 +127,12 @@ export class ReplicaSide {
     return ancestors && { replid, offset, ancestors, quietFrom: offset };
   }
 
+  /** The history of the data set that is being received, or null if there is none or the primary has not named it. */
+  get incomingHistory(): Lineage | null {
+    const history = this.transfer?.history ?? null;
+    return history && { ...history, ancestors: this.incomingDescent?.ancestors ?? [] };
+  }
+
   /** Returns the maximum age of our data: the time since the last byte if the link is up, else since it was lost. */
   dataAgeMs(): number {
     if (this.linkUp) return this.context.nowMs - this.lastIoMs;
@@ -544,8 +550,8 @@ export class ReplicaSide {
       this.context.streamLog.acceptUnverified();
     const { unverifiedFrom } = this.context.streamLog;
     if (keepsData && unverifiedFrom !== undefined) {
-      const sharedUntil = outcome.kind === "rewind" ? outcome.offset : unverifiedFrom;
-      this.dropUnverified(Math.min(sharedUntil, unverifiedFrom));
+      const lostFrom = outcome.kind === "rewind" ? outcome.offset : undefined;
+      this.dropUnverified(Math.min(lostFrom ?? unverifiedFrom, unverifiedFrom), lostFrom);
       return nothing;
     }
     switch (outcome.kind) {
@@ -580,7 +586,7 @@ export class ReplicaSide {
    * handshake: the primary has seen how far our data reaches, and has confirmed that it has every write of ours that
    * still matters.
    */
-  private dropUnverified(offset: number): void {
+  private dropUnverified(offset: number, lostFrom: number | undefined): void {
     const { context } = this;
     const cutFrom = context.streamLog.reach()?.cutFrom;
     const cause = `The writes that this replica loaded after offset ${offset} were not all verified by a checksum`;
@@ -596,7 +602,7 @@ export class ReplicaSide {
     }
     context.log("notice", `${cause}: rolling them back to fetch them from the master again.`);
     this.end();
-    context.emit({ kind: "rewind", offset });
+    context.emit({ kind: "rewind", offset, lostFrom });
   }
 
   /**
@@ -613,7 +619,7 @@ export class ReplicaSide {
         `The master does not have this replica's writes after offset ${offset}: rolling them back.`,
       );
       this.end();
-      context.emit({ kind: "rewind", offset });
+      context.emit({ kind: "rewind", offset, lostFrom: offset });
       return;
     }
     if (this.fsyncedOffset !== null) this.fsyncedOffset = Math.min(this.fsyncedOffset, offset);

@@ -4,7 +4,7 @@ import type { ReplicationContext } from "./context.ts";
 import type { SnapshotFamily, SnapshotFilter } from "./events.ts";
 import { REPLID_LENGTH } from "./limits.ts";
 import { familyOf, isUnknownReader, lacksHiddenSamples } from "./readers.ts";
-import { linkName, type ReplicaLink, sameFilter } from "./replica-link.ts";
+import { isSalvaging, linkName, type ReplicaLink, sameFilter } from "./replica-link.ts";
 
 /** The methods that `SnapshotSync` needs of the object that manages the replicas. */
 export interface SnapshotReplicas {
@@ -225,6 +225,8 @@ export class SnapshotSync {
     // A durable replica must not join a running snapshot. It may have acknowledged writes since that snapshot began,
     // and would lose them by loading it.
     if (isMember(link)) return false;
+    // Nor may anyone join the snapshot of a salvage, because there may have been no backlog when it began.
+    if (this.replicasOf(running.id).some(isSalvaging)) return false;
     if (lacksHiddenSamples(link) && running.offset <= this.context.history.repairOffset)
       return false;
     if (running.form === "streamed") {

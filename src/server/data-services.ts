@@ -3,9 +3,10 @@ import { Prng } from "../base/prng.ts";
 import { dialIn } from "../io/epoll/dial.ts";
 import type { PolledLoop } from "../io/epoll/loop.ts";
 import { diskAppendFiles } from "../io/files/append-files.ts";
+import { ASIDE_VARIABLE } from "../io/files/aside-folder.ts";
 import { DiskDataFiles } from "../io/files/data-files.ts";
-import { freeRoom } from "../io/files/disk.ts";
-import { absolutePath, pathBytes } from "../io/files/path.ts";
+import { absolutePath } from "../io/files/path.ts";
+import { SetAside } from "../io/files/set-aside.ts";
 import { DiskSnapshotFiles } from "../io/files/snapshot-files.ts";
 import { ServerConnection } from "../io/net/server-connection.ts";
 import type { ServerTls } from "../io/net/server-tls.ts";
@@ -59,8 +60,12 @@ export function openDataServices(node: BareNode, tls?: ServerTls, loop?: PolledL
   }
   const pace = new Pace(configuration, system);
   const onSaved = (): void => node.pauses.release();
-  const spareBytes = (): number =>
-    freeRoom(pathBytes(absolutePath("."))) - engine.usedMemory - rewriteSpareBytes;
+  const aside = openSetAside(node);
+  const room = (directory: string): number => {
+    aside?.makeRoom();
+    return diskAppendFiles.room(directory);
+  };
+  const spareBytes = (): number => room(absolutePath(".")) - engine.usedMemory - rewriteSpareBytes;
   const snapshots = new Snapshots({
     engine,
     clock,
@@ -97,11 +102,12 @@ export function openDataServices(node: BareNode, tls?: ServerTls, loop?: PolledL
   const visit = configuration.get("cluster-enabled")
     ? forward
     : connectWith("tls-replication", "forwarding");
-  const dataFiles = new DiskDataFiles(configuration, log);
+  const dataFiles = new DiskDataFiles(configuration, log, aside);
   // Replication uses persistence, which calls it only through the functions that it gets here.
   const appendOnly: AppendOnly = new AppendOnly(node, {
     openReplay: (source, start, events) => AofReplay.open(node, source, start, events),
-    appendFiles: diskAppendFiles,
+    appendFiles: { ...diskAppendFiles, room },
+    aside,
     files,
     snapshots,
     loader,
@@ -138,6 +144,17 @@ export function openDataServices(node: BareNode, tls?: ServerTls, loop?: PolledL
     forward,
     visit,
   };
+}
+
+/** Returns undefined unless a box has started this node. */
+function openSetAside({ configuration, log, engine, clock }: BareNode): SetAside | undefined {
+  const folder = process.env[ASIDE_VARIABLE];
+  if (folder === undefined) return undefined;
+  return new SetAside(folder, configuration.get("port") || configuration.get("tls-port"), {
+    log,
+    memoryBytes: () => engine.usedMemory,
+    nowMs: () => clock.nowMs(),
+  });
 }
 
 type IsMember = (ip: string, port: number) => boolean;

@@ -275,6 +275,7 @@ export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
   doubtedIds: z.optional(listOf(word)),
   diskTrouble: z.optional(sentence),
   clockTrouble: z.optional(sentence),
+  asideFolder: z.optional(sentence),
   clock: z.optional(z.object({ wallMs: z.number(), siteMs: z.optional(z.number()) })),
   isStale: z.optional(flag),
   level: z.catch(z.optional(z.enum(healthLevels)), undefined),

@@ -1,16 +1,20 @@
 /** `atoll backup`: makes, lists, checks and unpacks backups. */
 
+import { Outage } from "../../backup/capture.ts";
 import { isFinished, isWhole, readCatalog } from "../../backup/catalog.ts";
 import { checkBackup } from "../../backup/check.ts";
 import type { SavedConfiguration } from "../../backup/configuration.ts";
 import { totalOf } from "../../backup/format.ts";
 import { makeBackup } from "../../backup/make.ts";
-import { timeText } from "../../backup/open.ts";
+import { salvageWarning, timeText } from "../../backup/open.ts";
+import { salvage } from "../../backup/salvage.ts";
 import { BackupFault } from "../../backup/store.ts";
+import { findSurvivors } from "../../backup/survivors.ts";
 import { unpackBackup } from "../../backup/unpack.ts";
 import { alignColumns } from "../../base/text/columns.ts";
 import { megabytes } from "../../base/text/megabytes.ts";
 import { configurationToSave, savedAsFile } from "../../box/share/saved.ts";
+import { commandLine } from "../../supervisor/texts.ts";
 import { type CommandTable, duration, flag } from "../shared/option-rows.ts";
 import { commonOptions, type Job, runJob, wholeNumber } from "./job.ts";
 import { findLocalSite, UnreadConfiguration } from "./site-configuration.ts";
@@ -19,6 +23,7 @@ export const backupTable = {
   name: "backup",
   usage: [
     "HOST:PORT TARGET [--keep N] [--if-older TIME]",
+    "HOST:PORT TARGET --salvage",
     "--list TARGET",
     "--check TARGET",
     "--unpack TARGET FOLDER [--number N]",
@@ -32,6 +37,9 @@ s3://bucket/name. After an interruption, the same command continues the upload.`
     "if-older": duration(
       "for timers: save only if the data has changed, and the newest backup is at least this old",
       { bareUnit: "s" },
+    ),
+    salvage: flag(
+      "in an outage: save what the remaining nodes have, even if it is old or lacks slots",
     ),
     list: flag("show the backups"),
     check: flag(
@@ -52,8 +60,9 @@ type BackupJob = Job<typeof backupTable.options>;
 export function backup(argv: readonly string[]): Promise<number> {
   return runJob(backupTable, argv, (job) => {
     job.onlyWith("with-configuration", "dir");
+    if (job.values.salvage) return saveWhatIsLeft(job);
     if (job.values.check) return check(job);
-    return job.values.list ? list(job) : job.values.unpack ? unpack(job) : make(job);
+    return job.values.list ? list(job) : job.values.unpack ? unpack(job) : make(job, argv);
   });
 }
 
@@ -94,6 +103,9 @@ async function list(job: BackupJob): Promise<void> {
   if (backups.some(({ manifest }) => manifest.configuration)) titles.push("configuration");
   const lines = alignColumns([titles, ...rows.map((row) => row.slice(0, titles.length))]);
   job.manager.print(`${rows.length > 0 ? lines.join("\n") : "There is no backup."}\n`);
+  for (const { source, manifest } of backups)
+    if (manifest.isSalvaged)
+      job.tool.say("warning", `${source || "."}: ${salvageWarning(manifest)}`);
   job.result["backups"] = backups.map(({ source, manifest }) => ({
     name: source,
     ...manifest,
@@ -115,7 +127,61 @@ function unpack(job: BackupJob): Promise<void> {
   return unpackBackup(job.tool, job.place(target), job.values.number, folder, format);
 }
 
-async function make(job: BackupJob): Promise<void> {
+async function saveWhatIsLeft(job: BackupJob): Promise<void> {
+  const { tool, values } = job;
+  const [server = "", target = ""] = job.expect(
+    "HOST:PORT TARGET --salvage",
+    "keep",
+    "if-older",
+    "number",
+    "list",
+    "check",
+    "unpack",
+  );
+  const address = job.address(server);
+  const place = job.place(target);
+  const shards = await findSurvivors(tool, address);
+  const configuration = values["with-configuration"]
+    ? configurationToSave((await findLocalSite(tool, address, values.dir, shards)).overview)
+    : undefined;
+  warnOfOmitted(job, configuration);
+  job.result["salvaged"] = await salvage(tool, place, shards, { address, configuration });
+}
+
+function warnOfOmitted({ tool }: BackupJob, configuration: SavedConfiguration | undefined): void {
+  for (const name of configuration?.omitted ?? []) {
+    tool.say("warning", `The backup leaves out the line ${name}, which contains a credential.`);
+  }
+}
+
+/** Returns the typed command with `--salvage`, without the options that it refuses, and without the password. */
+function salvageCommand(argv: readonly string[], password: string | undefined): string {
+  const isRefused = (word: string, at: number): boolean =>
+    /^--(?:keep|if-older)(?:=|$)/.test(word) || /^--(?:keep|if-older)$/.test(argv[at - 1] ?? "");
+  const masked = (word: string): string =>
+    password && (word === password || (word.startsWith("-") && word.endsWith(password)))
+      ? `${word.slice(0, -password.length)}PASSWORD`
+      : word;
+  const words = argv.filter((word, at) => !isRefused(word, at)).map(masked);
+  return commandLine("backup", "--salvage", ...words);
+}
+
+async function make(job: BackupJob, argv: readonly string[]): Promise<void> {
+  try {
+    await makeRegular(job);
+  } catch (error) {
+    // With --progress, the command line is that of a program, such as a box, and no operator would type it.
+    if (!(error instanceof Outage) || job.values.progress) throw error;
+    const command = salvageCommand(argv, job.values.password);
+    job.tool.say(
+      "warning",
+      `To save what is left, which may be old or lack slots, run: ${command}`,
+    );
+    throw error;
+  }
+}
+
+async function makeRegular(job: BackupJob): Promise<void> {
   const { tool, values } = job;
   const [server = "", target = ""] = job.expect("HOST:PORT TARGET", "number");
   const address = job.address(server);
@@ -132,8 +198,7 @@ async function make(job: BackupJob): Promise<void> {
     if (!(error instanceof UnreadConfiguration) || values["if-older"] === undefined) throw error;
     gap = error.message;
   }
-  for (const name of configuration?.omitted ?? [])
-    tool.say("warning", `The backup leaves out the line ${name}, which contains a credential.`);
+  warnOfOmitted(job, configuration);
   const order = { address, keep: values.keep, ageMsMin: values["if-older"], configuration };
   await makeBackup(tool, place, order, job.result);
   if (gap !== undefined) throw new BackupFault(`Only the data is backed up. ${gap}`);

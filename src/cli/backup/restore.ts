@@ -62,6 +62,7 @@ async function run(job: Job<typeof restoreTable.options>): Promise<void> {
     await checkLogin(site);
     preparation = await prepareConfiguration(tool, site, saved, values["with-targets"]);
   };
+  const isPlain = isPlainBackup(toByteText(source));
   const use = async (parts: BackupPart[], sameOptions?: string): Promise<void> => {
     job.result["stoppedRules"] = await restoreParts(tool, address, parts, {
       source,
@@ -69,13 +70,14 @@ async function run(job: Job<typeof restoreTable.options>): Promise<void> {
       pattern,
       preparation,
       isWary: true,
+      guardsMissingSlots: !isPlain,
       isConfirmed: values.yes,
       isForced: values.force,
     });
     job.result["leftOut"] = await preparation?.finish();
   };
   try {
-    if (isPlainBackup(toByteText(source))) {
+    if (isPlain) {
       job.expect("HOST:PORT FILES", "number", "name", "key-file", "with-configuration");
       return await use(openBackup(toByteText(source)));
     }

@@ -1,5 +1,7 @@
 /** `--with-configuration`: reads and replaces a site's shared configuration through the box on this machine. */
+
 import { resolve } from "node:path";
+import { Outage } from "../../backup/capture.ts";
 import type { SavedConfiguration } from "../../backup/configuration.ts";
 import { type Preparation, Unfinished } from "../../backup/restore.ts";
 import { ask, findShards, type Shard, settingOf } from "../../backup/shards.ts";
@@ -43,6 +45,7 @@ export async function findLocalSite(
   tool: BackupTool,
   address: Address,
   path = defaultDirectory(),
+  knownShards?: readonly Shard[],
 ): Promise<LocalSite> {
   const directory = resolve(path);
   if (!holdsBox(directory))
@@ -51,8 +54,8 @@ export async function findLocalSite(
         `--with-configuration works only on a box of the site, and there is none in ${directory}. Set its directory with --dir`,
     );
   const overview = await overviewOf(directory);
-  const [first, ...others] = await findShards(tool, address);
-  if (first === undefined) throw new BackupFault("No primary answers");
+  const [first, ...others] = knownShards ?? (await findShards(tool, address));
+  if (first === undefined) throw new Outage("No primary answers");
   if ((await settingOf(tool, first.node, "cluster-bus-site")) !== overview.siteId)
     throw new BackupFault(`${first.node.address} is not in the site of the box in ${directory}`);
   return { directory, overview, shards: [first, ...others] };

@@ -7,6 +7,7 @@ import type { CauseCode } from "../../health/cause.ts";
 import { instruction } from "../../health/remedy.ts";
 import { adviceLines, type Health, isShutOut } from "../../health/site.ts";
 import { canDoWithoutSilent } from "./boxes.ts";
+import { salvageAdvice } from "./salvage-advice.ts";
 import {
   absentNodes,
   announcedAddress,
@@ -90,7 +91,7 @@ export function forLostBoxes(site: SiteState, { causes }: Health): string {
   const awaited = awaitedBoxes(site);
   const witnesses = awaited.filter(({ isWitness }) => isWitness);
   const note = witnesses.length > 0 ? ` For ${boxNames(witnesses)}, that includes --witness.` : "";
-  return `${first}${instruction("replace-lost-boxes", { boxes: boxNames(awaited) })}${note} ${AGAIN}`;
+  return `${first}${instruction("replace-lost-boxes", { boxes: boxNames(awaited) })}${note} ${AGAIN}${salvageAdvice(site, causes)}`;
 }
 
 export function forLastCopy({ site }: Situation): string {

@@ -70,6 +70,11 @@ export const boxCauses = {
     text: "{subject} run on one machine, and would fail together",
     remedies: ["separate-boxes"],
   },
+  "writes-set-aside": {
+    summary: "a node has set aside writes that it had to give up; this is only a note",
+    text: "{subject} keeps writes that the site may no longer have in {folder}",
+    remedies: ["copy-set-aside"],
+  },
   "box-release": {
     summary: "a box runs a release that does not work with the site",
     text: "{subject} {silence}",

@@ -21,6 +21,8 @@ export const recoverRemedies = {
   "remove-lost-box":
     "Bring back {boxes}. If {box} is lost for good, remove it with `atoll leave --box {box}`.",
   "start-listed-boxes": "Start all boxes that the site is being created from.",
+  "salvage-data":
+    "To save the data that is left at any time, run `atoll backup {address} FOLDER --salvage --secret-file FILE` with the site's secret file.",
   "examine-copy":
     "Copy the folder of {node}, and examine its damaged files on {host} with: `{command}`",
   "move-files-away":
@@ -59,6 +61,7 @@ export const recoverSituations = [
   { summary: "too few boxes answer", remedies: ["replace-lost-boxes", "recover-again"] },
   { summary: "a box is missing, but enough others answer", remedies: ["remove-lost-box"] },
   { summary: "the site has not been created", remedies: ["start-listed-boxes"] },
+  { summary: "the remaining boxes have the last copies", remedies: ["salvage-data"] },
   { summary: "a site was named by an address", remedies: ["use-a-box"] },
   {
     summary: "the nodes may still recover by themselves",

@@ -13,6 +13,8 @@ export const siteRemedies = {
   "drop-old-secret":
     "once all boxes and clients have the new one, remove the first secret from the file on each box",
   "separate-boxes": "unless this is a trial, give each box its own machine",
+  "copy-set-aside":
+    "if you miss data, copy that folder before its files expire after a week, and see 'Writes that were set aside' in the manual",
   "upgrade-box": "give all boxes the same release",
   "correct-box":
     "check which program runs at that address, and start the box there with its own folder, or with an empty one if that is lost",

@@ -89,7 +89,7 @@ export const diskAppendFiles: AppendFiles = {
     }),
 
   replaceEnd(path, length, line, kept) {
-    attempt(() => copyEnd(path, length, kept));
+    if (kept !== undefined) attempt(() => copyEnd(path, length, kept));
     return failureOf(() => cutFile(path, length, line));
   },
 

@@ -1,14 +1,11 @@
 /** Fingerprints a node's RDB and append-only files, and keeps copies of them before they are replaced. */
+
 import {
-  copyFileSync,
   existsSync,
   fstatSync,
-  fsyncSync,
-  linkSync,
   mkdirSync,
   readFileSync,
   readSync,
-  realpathSync,
   rmSync,
   statSync,
 } from "node:fs";
@@ -20,9 +17,10 @@ import type { DataFiles, DataKind } from "../../node/persistence/data-files.ts";
 import type { FolderStamps } from "../../persistence/file-record.ts";
 import { manifestName, parseManifest } from "../../persistence/manifest.ts";
 import type { DataPrint } from "../../persistence/recovery.ts";
-import { failureOf, freeRoom, syncDirectory } from "./disk.ts";
+import { duplicate, failureOf, freeRoom, syncDirectory } from "./disk.ts";
 import { withFile } from "./disk-steps.ts";
 import { pathBytes } from "./path.ts";
+import type { SetAside } from "./set-aside.ts";
 
 /**
  * The fingerprint of the data files covers each file's length and this many bytes at each end, which include the
@@ -40,7 +38,12 @@ export class DiskDataFiles implements DataFiles {
   constructor(
     private readonly configuration: Configuration,
     private readonly log: Logger,
+    private readonly aside?: SetAside,
   ) {}
+
+  get setsAside(): boolean {
+    return this.aside !== undefined;
+  }
 
   describe(kind: DataKind): DataPrint | undefined {
     try {
@@ -75,8 +78,15 @@ export class DiskDataFiles implements DataFiles {
     });
   }
 
-  keep(why: string): void {
-    const { configuration, log } = this;
+  keep(why: string, isLogGrowing = false): void {
+    const { configuration, log, aside } = this;
+    if (aside !== undefined) {
+      const pathsOf = (kind: DataKind): readonly string[] =>
+        attempt(() => this.pathsOf(kind)) ?? [];
+      const logs = configuration.get("appendonly") ? pathsOf("aof") : [];
+      aside.keepFiles(why, [...logs, ...pathsOf("rdb")], isLogGrowing ? logs.at(-1) : undefined);
+      return;
+    }
     for (const kind of configuration.get("appendonly")
       ? (["aof", "rdb"] as const)
       : (["rdb"] as const)) {
@@ -168,14 +178,4 @@ function addEnds(path: string, hasher: Bun.CryptoHasher): void {
 function checkRoom(paths: readonly string[]): void {
   if (freeRoom(".") < bytesOf(paths) * roomFactor)
     throw new Error("the disk would not have enough space left for saving");
-}
-
-/** Gives a file a second name, or copies it where the file system cannot do that. */
-function duplicate(from: string, to: string): void {
-  const source = realpathSync(pathBytes(from), { encoding: "buffer" });
-  const target = pathBytes(to);
-  rmSync(target, { force: true });
-  if (failureOf(() => linkSync(source, target)) === undefined) return;
-  copyFileSync(source, target);
-  withFile(to, "r", fsyncSync);
 }

@@ -3,10 +3,12 @@
  * generator that yields each descriptor to sync, and can then run either synchronously or in the background. The
  * functions here throw system errors.
  */
+
 import { close, closeSync, fsync, fsyncSync, openSync, unlinkSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
 import { attempt } from "../../base/attempt.ts";
 import { codeOf } from "../system-error.ts";
+import { dropAllAside } from "./aside-folder.ts";
 import { pathBytes } from "./path.ts";
 
 /** `yield descriptor` returns when the file is on disk, and throws if the sync fails. */
@@ -79,7 +81,12 @@ export function* syncNames(path: string): DiskSteps {
 
 export function writeAll(descriptor: number, bytes: Uint8Array, position: number): void {
   for (let at = 0; at < bytes.length; ) {
-    at += writeSync(descriptor, bytes, at, bytes.length - at, position + at);
+    try {
+      at += writeSync(descriptor, bytes, at, bytes.length - at, position + at);
+    } catch (reason) {
+      // No write may fail for the sake of data that was only set aside.
+      if (!["ENOSPC", "EDQUOT"].includes(codeOf(reason)) || !dropAllAside()) throw reason;
+    }
   }
 }
 

@@ -1,12 +1,22 @@
 /** General file helpers: reading and replacing files, syncing directories, and checking free disk space. */
-import { closeSync, openSync, readFileSync, statfsSync } from "node:fs";
+import {
+  closeSync,
+  copyFileSync,
+  fsyncSync,
+  linkSync,
+  openSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  statfsSync,
+} from "node:fs";
 import { parseUserLine } from "../../acl/files.ts";
 import { attempt } from "../../base/attempt.ts";
 import { latin1Text } from "../../base/bytes/bytes.ts";
 import type { ConfigEnvironment } from "../../config/directive.ts";
 import { failure, type Outcome, success } from "../../config/directive.ts";
 import { systemErrorText } from "../system-error.ts";
-import { type DiskSteps, runLater, runNow, syncNames } from "./disk-steps.ts";
+import { type DiskSteps, runLater, runNow, syncNames, withFile } from "./disk-steps.ts";
 import { enterDirectory, pathBytes, workingDirectory } from "./path.ts";
 import { expandPattern } from "./path-pattern.ts";
 import { finishReplacement, replaceContent } from "./replace-file.ts";
@@ -73,4 +83,14 @@ export function configEnvironment(isCommand: (name: string) => boolean): ConfigE
       return user.ok ? undefined : { argument: user.error.rule, reason: user.error.reason };
     },
   };
+}
+
+/** Gives a file a second name, or copies it where the file system cannot do that. */
+export function duplicate(from: string, to: string): void {
+  const source = realpathSync(pathBytes(from), { encoding: "buffer" });
+  const target = pathBytes(to);
+  rmSync(target, { force: true });
+  if (failureOf(() => linkSync(source, target)) === undefined) return;
+  copyFileSync(source, target);
+  withFile(to, "r", fsyncSync);
 }

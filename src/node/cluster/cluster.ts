@@ -1,4 +1,5 @@
 /** The shell around the cluster core, which connects it to the bus, nodes.conf, the engine and replication. */
+
 import { assert, unreachable } from "../../base/assert.ts";
 import { Prng } from "../../base/prng.ts";
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
@@ -17,6 +18,7 @@ import type { ShareReply, ShareRequest } from "../../resp/site-orders.ts";
 import type { DataNode } from "../data-node.ts";
 import { DurableWrites } from "../durable/durable.ts";
 import { SlotDeletions } from "../migration/slot-deletions.ts";
+import { busySlots } from "../migration/slot-job.ts";
 import { SlotMigrations } from "../migration/slot-migrations.ts";
 import { Observers } from "../observers.ts";
 import type { DataFiles } from "../persistence/data-files.ts";
@@ -463,6 +465,7 @@ export class ClusterRuntime implements BusEvents {
         // Redirect blocked clients before deleting the keys, so that readers of a stream learn that it has moved, not
         // that it was deleted.
         this.router.redirectBlocked(new Set(effect.slots));
+        if (this.handledKind !== "admin") this.keepLostKeys(effect.slots);
         this.slotDeletions.add(effect.slots);
         return;
       case "flushData":
@@ -488,6 +491,15 @@ export class ClusterRuntime implements BusEvents {
       default:
         unreachable(effect);
     }
+  }
+
+  /** In a site, sets the data aside if another node has taken slots without a migration of their keys. */
+  private keepLostKeys(slots: readonly number[]): void {
+    const { persistence } = this.node;
+    if (!persistence.setsAside) return;
+    const migrated = busySlots(this.migrations.jobs);
+    if (slots.some((slot) => !migrated.has(slot) && this.slotDeletions.countKeys(slot) > 0))
+      persistence.keepPresentFiles("Another node has taken slots in which this node has keys");
   }
 
   saveCopiedSlots(ranges: SavedConfig["copiedSlots"]): void {

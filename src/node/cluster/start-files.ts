@@ -182,6 +182,8 @@ export class StartFiles {
   private keep(why: string): void {
     if (!this.isLoaded || this.isSettled) return;
     this.isSettled = true;
+    // In a site, the synchronization decides by the histories. Restored files are kept whatever history they name.
+    if (this.modules.files.setsAside && !isRestore(this.worth.kind)) return;
     if (this.worth.point !== undefined && "ancestors" in this.worth.point) this.keptFor = why;
     else this.modules.files.keep(why);
   }

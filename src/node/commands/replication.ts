@@ -100,7 +100,7 @@ function sync(
   const event = { kind: "sync", clientId: id, peerIp, pendingOutput, request } as const;
   const reply = replication.downstream.onCall(call, event);
   // The reply is sent at the end of this turn, when the ID is saved.
-  if (!replication.isReplica && call.client.kind === "replica")
+  if (!replication.isReplica && call.client.kind === "replica" && !replication.core.isSalvaging(id))
     cluster?.onHistoryShared(
       replication.replicationId,
       replication.core.replicaAddress(id) ?? undefined,

@@ -1,9 +1,11 @@
 /** Manages the manifest and the files in the append-only directory, for `AppendOnly` and its helpers. */
+
 import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import { withChecksum } from "../../base/hashes/checksums.ts";
 import type { Logger } from "../../base/log.ts";
 import { slipWarnings } from "../../base/text/typing-slips.ts";
 import type { Configuration } from "../../config/configuration.ts";
+import { itemsOf } from "../../persistence/check-marks.ts";
 import type { StartFault } from "../../persistence/fault.ts";
 import { FileSum, type StoredFile } from "../../persistence/file-sum.ts";
 import type { LogFolder } from "../../persistence/log-facts.ts";
@@ -29,6 +31,11 @@ export function hasCheckedLog(configuration: Configuration): boolean {
   return configuration.get("cluster-enabled") && (isInSite || configuration.get("cluster-durable"));
 }
 
+/** Takes the writes that a node of a site rolls back. It is implemented in `src/io/files/set-aside.ts`. */
+export interface WriteKeeper {
+  keepWrites(why: string, bytes: number, commands: Iterable<Uint8Array>): void;
+}
+
 /** The directory of the append-only file (`appenddirname`), and its manifest. */
 export class AofDirectory {
   /** The manifest as it is on disk. */
@@ -52,6 +59,7 @@ export class AofDirectory {
       readonly appendFiles: AppendFiles;
       readonly files: SnapshotFiles;
       readonly log: Logger;
+      readonly aside?: WriteKeeper | undefined;
     },
   ) {}
 
@@ -261,13 +269,30 @@ export class AofDirectory {
     else action();
   }
 
+  /** In a site, sets aside the commands of an incremental file from position `start` onward. */
+  keepEnd(name: string, start: number): void {
+    const { aside } = this.modules;
+    const source = aside && this.open(name);
+    if (aside === undefined || source === undefined) return;
+    const commands = itemsOf(source, start).flatMap((item) =>
+      item.kind === "commands" ? [item.bytes] : [],
+    );
+    aside.keepWrites(
+      "The primary lacks the last writes of this node",
+      source.length - start,
+      commands,
+    );
+    source.close();
+  }
+
   /** Truncates an incremental file to `length` and appends `line`. On failure, logs the reason and returns false. */
   replaceEnd(name: string, length: number, line: Uint8Array): boolean {
-    const { appendFiles, log } = this.modules;
-    const kept = `${this.path}/${this.fileName}.cut-off`;
+    const { appendFiles, log, aside } = this.modules;
+    const kept = aside ? undefined : `${this.path}/${this.fileName}.cut-off`;
     const failure = appendFiles.replaceEnd(this.pathOf({ name }), length, line, kept);
     if (failure !== undefined)
       log.warning(`Cannot truncate the append-only file ${name}: ${failure}`);
+    else if (kept === undefined) log.notice(`Truncated ${name} at byte ${length}.`);
     else
       log.notice(
         `Truncated ${name} at byte ${length}. The removed part was saved as ${kept}, if there was enough disk space.`,

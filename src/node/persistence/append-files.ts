@@ -29,9 +29,9 @@ export interface AppendFiles {
   cut(path: string, length: number, kept: string): string | undefined;
   /**
    * Durably replaces everything from position `length` onward with `line`. If this is interrupted, the file is either
-   * unchanged or invalid. The old tail is saved in the file `kept` if there is enough disk space.
+   * unchanged or invalid. The old tail is saved in the file `kept`, if one is named and the disk has room.
    */
-  replaceEnd(path: string, length: number, line: Uint8Array, kept: string): string | undefined;
+  replaceEnd(path: string, length: number, line: Uint8Array, kept?: string): string | undefined;
   /** Unlinks a file immediately and frees its contents in the background. Does nothing if the file does not exist. */
   remove(path: string): void;
 }

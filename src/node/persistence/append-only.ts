@@ -5,7 +5,7 @@ import { aofSyncPeriodMs, cronSlackMs } from "../../base/limits.ts";
 import type { StoredFile } from "../../persistence/file-sum.ts";
 import type { BareNode } from "../bare-node.ts";
 import { timestampLine } from "./aof-base.ts";
-import { AofDirectory } from "./aof-directory.ts";
+import { AofDirectory, type WriteKeeper } from "./aof-directory.ts";
 import { AofRewriter } from "./aof-rewriter.ts";
 import { AofStart, type AofStartModules, type StartedLog } from "./aof-start.ts";
 import { AofWriter } from "./aof-writer.ts";
@@ -29,6 +29,7 @@ export type CutPoint = number | "lastPosition";
 
 export interface AppendOnlyModules extends AofStartModules {
   readonly snapshots: Snapshots;
+  readonly aside?: WriteKeeper | undefined;
   /** Tells replication whether snapshots for replicas are blocked now. */
   readonly blockSnapshots: (blocked: boolean) => void;
   /** Called when `fsyncedOffset` has changed: clients in WAITAOF may wait for it, here or on the primary. */
@@ -465,14 +466,17 @@ export class AppendOnly implements StartedLog {
 
   /**
    * Rolls back the latest writes by closing the writer and truncating the file at `after`. `done` is called once the
-   * files can be reloaded, and receives false if the file could not be truncated.
+   * files can be reloaded, and receives false if the file could not be truncated. The writes after the offset
+   * `lostFrom` will not come back from the primary, so a node of a site sets them aside first.
    */
-  takeBack(after: CutPoint, done: (isCut: boolean) => void): void {
+  takeBack(after: CutPoint, done: (isCut: boolean) => void, lostFrom?: number): void {
     const { directory, positions, marks, writer } = this;
     const length = after === "lastPosition" ? positions?.markedBytes : this.stream.lengthAt(after);
     const hasLine = after !== "lastPosition" && length !== undefined;
     const line = (hasLine && positions?.lineAt(length)) || new Uint8Array();
+    const lostStart = lostFrom === undefined ? undefined : this.stream.lengthAt(lostFrom);
     this.closeWriter();
+    if (length !== undefined && lostStart !== undefined) directory.keepEnd(marks.name, lostStart);
     const isCut =
       writer !== undefined &&
       length !== undefined &&

@@ -7,6 +7,8 @@ export type DataKind = "rdb" | "aof";
 
 /** Operations on the RDB file or the append-only files as a whole, implemented in `src/io/files/data-files.ts`. */
 export interface DataFiles {
+  /** True on a node of a site, whose box has a folder for the writes that its nodes give up. */
+  readonly setsAside?: boolean;
   /** Returns the digest and modification time of the files, or undefined if they are missing or unreadable. */
   describe(kind: DataKind): DataPrint | undefined;
   /** Returns the same modification time as `describe`, without reading the data. */
@@ -16,10 +18,11 @@ export interface DataFiles {
    */
   describeFolder(): FolderStamps | undefined;
   /**
-   * Preserves the data files as `<name>.replaced`, overwriting any earlier such copy, and logs their location together
-   * with `why`. Does nothing if these files have already been preserved.
+   * Preserves the data files in the box's folder or, outside a site, as `<name>.replaced`. Logs their location together
+   * with `why`. Does nothing if these files have already been preserved. `isLogGrowing` means that the node will append
+   * further commands, which the copy must not get.
    */
-  keep(why: string): void;
+  keep(why: string, isLogGrowing?: boolean): void;
   /** Moves the append-only file to `<name>.before-restore`. Returns the reason if that fails. */
   retireAppendOnly(): string | undefined;
 }

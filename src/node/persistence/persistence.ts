@@ -346,6 +346,18 @@ export class Persistence {
     this.file?.discard();
   }
 
+  /** See `DataFiles.setsAside`. */
+  get setsAside(): boolean {
+    return this.modules.dataFiles.setsAside === true;
+  }
+
+  /** Keeps the data files as they are now, although the node goes on writing to them. */
+  keepPresentFiles(why: string): void {
+    this.node.journal.take();
+    this.modules.appendOnly.writer?.syncNow();
+    this.modules.dataFiles.keep(why, true);
+  }
+
   /** Keeps a copy of the data files, which are about to be replaced. `why` is a sentence for the log. */
   keepFiles(why: string): void {
     this.modules.dataFiles.keep(why);

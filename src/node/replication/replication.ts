@@ -575,7 +575,7 @@ export class NodeReplication implements ReplicationStream {
         this.modules.persistence.giveWay();
         return;
       case "rewind":
-        this.restart.takeBack(effect.offset);
+        this.restart.takeBack(effect.offset, effect.lostFrom);
         return;
       case "resetJournalDb":
         node.engine.journal.forgetDatabase();

@@ -30,7 +30,8 @@ export class Restart {
     },
   ) {}
 
-  takeBack(after: CutPoint): void {
+  /** See `AppendOnly.takeBack`. */
+  takeBack(after: CutPoint, lostFrom?: number): void {
     const { node, modules } = this;
     if (this.isRunning) return;
     this.isRunning = true;
@@ -45,7 +46,7 @@ export class Restart {
       node.libraries.replace([]);
       this.loading.notify();
     };
-    modules.appendOnly.takeBack(after, (isCut) => node.system.soon(() => load(isCut)));
+    modules.appendOnly.takeBack(after, (isCut) => node.system.soon(() => load(isCut)), lostFrom);
   }
 
   /**

@@ -1,8 +1,11 @@
 /** Performs the replication core's effects on the link to our primary. Used by `NodeReplication`. */
+
 import { Frame } from "../../../assembly/abi.ts";
 import { unreachable } from "../../base/assert.ts";
+import type { Lineage } from "../../base/redis/lineage.ts";
 import type { ReplicationCore } from "../../replication/core.ts";
 import type { ReplicationEffect, ReplicationEvent } from "../../replication/events.ts";
+import { givesUpWrites } from "../../replication/given-up.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import type { Connect } from "../../resp/link.ts";
 import type { BareNode } from "../bare-node.ts";
@@ -71,6 +74,8 @@ export class Upstream {
   private readonly sync: ReplicaSync;
   private readonly unsaved: UnsavedWrites;
   private link: Link | undefined;
+  /** The history of the data files up to their last write, as it was when the latest full synchronization began. */
+  private written: Lineage | undefined;
 
   constructor(
     private readonly node: BareNode,
@@ -207,6 +212,7 @@ export class Upstream {
         else this.link?.socket.pauseReading();
         return;
       case "rdbBegin":
+        this.noteWritten();
         sync.begin(effect.linkId, effect.length);
         return;
       case "rdbChunk":
@@ -310,9 +316,18 @@ export class Upstream {
     return hasOwnWrites && isDataError(errorText);
   }
 
+  private noteWritten(): void {
+    const { core, loader, appendOnly } = this.modules;
+    // After a failed load the core has no history, but the files are still those from before that attempt.
+    if (loader.hasLostData) return;
+    const { lineage } = core();
+    const offset = appendOnly.stream.reach()?.quietFrom;
+    this.written = lineage && { ...lineage, offset: offset ?? lineage.quietFrom };
+  }
+
   /**
-   * Preserves a copy of our data files if the incoming data seems to be older than ours, or is empty. A replica cannot
-   * tell whether its primary was deliberately restored from a backup or has lost its data.
+   * Preserves our data files if the incoming data may lack some of their writes. In a site, the histories tell. Other
+   * replicas keep their files if the incoming data seems to be older, or is empty.
    */
   private onReplacing(hadKeys: boolean, keys: number): void {
     const core = this.modules.core();
@@ -321,10 +336,14 @@ export class Upstream {
     const isOther = incoming !== null && incoming.replid !== core.replid;
     const goesBack = isOther && incoming.offset < Math.max(core.offset, this.offsetAtStart);
     this.offsetAtStart = 0;
-    if (!hadKeys || (!goesBack && keys > 0)) return;
-    this.modules.persistence.keepFiles(
-      "The new data may be older than that of this node, or empty",
-    );
+    if (!hadKeys) return;
+    const { persistence } = this.modules;
+    if (persistence.setsAside) {
+      if (core.hasClientWrites || givesUpWrites(this.written, incoming ?? undefined))
+        persistence.keepFiles("The new data may lack writes that this node has");
+    } else if (goesBack || keys === 0) {
+      persistence.keepFiles("The new data may be older than that of this node, or empty");
+    }
   }
 
   /** Ends the stream, which cannot continue. `resumable` means that everything received so far was applied. */

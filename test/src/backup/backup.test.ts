@@ -97,7 +97,7 @@ test("each changed byte of a manifest is found, and with a key also a forged one
   expect(decodeManifest(bytes)).toEqual(manifest);
   for (const [at, byte] of bytes.entries())
     expect(decodeManifest(bytes.with(at, byte ^ 1))).toBeString();
-  expect(decodeManifest(encodeManifest({ ...manifest, format: 2 }))).toContain("later release");
+  expect(decodeManifest(encodeManifest({ ...manifest, format: 3 }))).toContain("later release");
   const files = [{ ...manifest.files[0], slots: [] }];
   expect(() => Packer.of({ ...manifest, files }, [secret])).toThrow("manifest that was modified");
   expect(() => Packer.of(manifestOf(1), [secret])).toThrow("is not encrypted");

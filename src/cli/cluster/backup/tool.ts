@@ -28,10 +28,10 @@ export function backupToolOf(manager: ClusterManager): BackupTool {
       return failure;
     },
     open: (node) => manager.open(node),
-    async loadPrimaries(address) {
+    async loadNodes(address) {
       disconnect();
       await manager.load(address);
-      return manager.primaries;
+      return manager.nodes;
     },
     async checkCluster() {
       if (manager.primaries.length > 1)

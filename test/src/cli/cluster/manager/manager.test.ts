@@ -25,7 +25,7 @@ test.each([
       printError: () => undefined,
     });
     manager.loadNode = async () => parseClusterNodes(nodes.join(""));
-    await backupToolOf(manager).loadPrimaries({ host: "127.0.0.1", port: 1 });
+    await backupToolOf(manager).loadNodes({ host: "127.0.0.1", port: 1 });
     expect(open.mock.calls.map(([target]) => target.timeoutMs)).toEqual(limitsMs);
     expect(manager.unreachable).toHaveLength(2);
   },

@@ -1,0 +1,50 @@
+/**
+ * Makes the backup of `atoll backup --salvage` from whatever copies are left in an outage. It is stored under a name of
+ * its own, so that neither the retention nor the schedule of any release takes it for a regular backup.
+ */
+import { capture } from "./capture.ts";
+import { nextNumber } from "./catalog.ts";
+import { FolderStore } from "./folder-store.ts";
+import type { Order } from "./make.ts";
+import { missingSlots, type Place, salvageWarning } from "./open.ts";
+import { Series } from "./series.ts";
+import type { Shard } from "./shards.ts";
+import { nameOf, salvagedName } from "./source-name.ts";
+import type { BackupTool } from "./tool.ts";
+
+export interface Salvaged {
+  readonly name: string;
+  readonly number: number;
+  readonly missingSlots: number;
+}
+
+/** `shards` is the result of `findSurvivors`. */
+export async function salvage(
+  tool: BackupTool,
+  place: Place,
+  shards: readonly Shard[],
+  { address, configuration }: Pick<Order, "address" | "configuration">,
+): Promise<Salvaged> {
+  const name = salvagedName(place.name ?? (await nameOf(tool, address, shards)).name);
+  if (place.store instanceof FolderStore) await place.store.prepare(true);
+  const series = new Series(tool, place, name, {}, () => false);
+  await series.read();
+  await series.finishCut(configuration !== undefined);
+  const manifest = await capture(tool, {
+    address,
+    shards,
+    spool: series.spool,
+    secret: place.secrets?.at(-1),
+    number: nextNumber(series.entries),
+    keep: undefined,
+    origin: undefined,
+    configuration,
+    isSalvaged: true,
+  });
+  await series.send(manifest);
+  tool.say(
+    "warning",
+    `${salvageWarning(manifest)} To restore it, give atoll restore --name ${name}.`,
+  );
+  return { name, number: manifest.number, missingSlots: missingSlots(manifest).size };
+}

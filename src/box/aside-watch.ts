@@ -1,0 +1,79 @@
+/**
+ * Watches the writes that the nodes of a box have set aside. It deletes them after a week or when disk space is short,
+ * and tells the box whether the status must mention them.
+ */
+import { writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { attempt } from "../base/attempt.ts";
+import {
+  type AsideEntry,
+  asideEntries,
+  HOURS_FILE,
+  hoursOf,
+  makeRoom,
+  removeAside,
+} from "../io/files/aside-folder.ts";
+import { freeRoom } from "../io/files/disk.ts";
+
+const HOUR_MS = 3_600_000;
+const KEPT_HOURS = 7 * 24;
+/** A resting box that has no entries looks for new ones this often. */
+const EMPTY_CHECK_EVERY_MS = 10_000;
+
+export class AsideWatch {
+  /** It lies outside the nodes' folders, which the keeper may delete. */
+  readonly folder: string;
+  private hasEntries = false;
+  private memoryBytes = 0;
+  private lookedMs = Number.NEGATIVE_INFINITY;
+  /** When the current hour of each entry began, by its path. */
+  private hourStartsMs = new Map<string, number>();
+
+  constructor(
+    directory: string,
+    private readonly print: (text: string) => void,
+  ) {
+    this.folder = resolve(directory, "set-aside");
+  }
+
+  /** Returns the folder if it has a complete entry. `nowMs` is monotonic, and `memoryBytes` covers all nodes. */
+  look(nowMs: number, memoryBytes: number): string | undefined {
+    const { folder } = this;
+    this.lookedMs = nowMs;
+    this.memoryBytes = memoryBytes;
+    for (const line of makeRoom(folder, memoryBytes, () => freeRoom(folder))) this.print(line);
+    const before = this.hourStartsMs;
+    this.hourStartsMs = new Map();
+    this.hasEntries = false;
+    for (const entry of asideEntries(folder)) {
+      const startMs = before.get(entry.path) ?? nowMs;
+      const isHourOver = nowMs - startMs >= HOUR_MS;
+      if (isHourOver && !this.addHour(entry)) continue;
+      this.hourStartsMs.set(entry.path, isHourOver ? nowMs : startMs);
+      this.hasEntries ||= entry.isComplete;
+    }
+    return this.hasEntries ? folder : undefined;
+  }
+
+  /** Does the work of `look` between two rounds, and returns true if its result has changed. */
+  hasChanged(nowMs: number): boolean {
+    const { hasEntries } = this;
+    if (!hasEntries && nowMs - this.lookedMs < EMPTY_CHECK_EVERY_MS) return false;
+    this.look(nowMs, this.memoryBytes);
+    return hasEntries !== this.hasEntries;
+  }
+
+  /** Counts running time, so that no wrong clock can shorten the week. Returns false if the entry was deleted. */
+  private addHour(entry: AsideEntry): boolean {
+    const hours = hoursOf(entry) + 1;
+    if (entry.isComplete && hours < KEPT_HOURS) {
+      attempt(() => writeFileSync(join(entry.path, HOURS_FILE), `${hours}\n`));
+      return true;
+    }
+    if (!removeAside(entry)) return true;
+    this.print(
+      `Deleted ${entry.path}, because it is ${entry.isComplete ? "a week old" : "incomplete"}.`,
+    );
+    return false;
+  }
+}

@@ -1,0 +1,83 @@
+/**
+ * Lists and deletes the entries of the folder in which the nodes of a box set aside the writes that they give up. The
+ * nodes add entries (`set-aside.ts`), and the box expires them. Both delete them when disk space is short.
+ */
+import { existsSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { attempt } from "../../base/attempt.ts";
+
+/** The environment variable in which a box tells its nodes the path of the folder. */
+export const ASIDE_VARIABLE = "ATOLL_BOX_SET_ASIDE";
+/** This file is written last and deleted first, so an entry that has it is complete. */
+export const REASON_FILE = "reason.txt";
+/** This file holds the number of hours that the box has run since the entry appeared. */
+export const HOURS_FILE = "hours";
+
+/** This is well above the free space at which a box calls its disk full. */
+const spareBytesMin = 16 * 1024 * 1024;
+/** Deleting an entry of up to this size would not help a rewrite, so it stays until the disk is nearly full. */
+const smallBytesMax = 1024 * 1024;
+
+export interface AsideEntry {
+  readonly path: string;
+  /** The node's port and the kind of entry, such as `7000-data` or `7000-writes`. */
+  readonly series: string;
+  readonly number: number;
+  readonly isComplete: boolean;
+}
+
+/** Returns the entries of each series from the oldest to the newest. Other names in the folder are left out. */
+export function asideEntries(folder: string): AsideEntry[] {
+  const names = existsSync(folder) ? attempt(() => readdirSync(folder)) : undefined;
+  const entries = (names ?? []).flatMap((name) => {
+    const [, series, number] = /^(\d+-(?:data|writes))-(\d{1,15})$/.exec(name) ?? [];
+    if (series === undefined) return [];
+    const path = join(folder, name);
+    const isComplete = existsSync(join(path, REASON_FILE));
+    return { path, series, number: Number(number), isComplete };
+  });
+  return entries.sort((one, other) => one.number - other.number);
+}
+
+export function hoursOf({ path }: Pick<AsideEntry, "path">): number {
+  return Number(attempt(() => readFileSync(join(path, HOURS_FILE), "latin1"))) || 0;
+}
+
+/** Returns false if the entry could not be deleted. */
+export function removeAside({ path }: Pick<AsideEntry, "path">): boolean {
+  attempt(() => rmSync(join(path, REASON_FILE)));
+  attempt(() => rmSync(path, { recursive: true, force: true }));
+  return !existsSync(path);
+}
+
+/**
+ * Returns the space that must stay free beside an entry. `memoryBytes` is the size of the live data, which a full
+ * synchronization writes twice: once as it arrives, and once as the new append-only file.
+ */
+export function spareBytesBeside(entryBytes: number, memoryBytes: number): number {
+  return spareBytesMin + (entryBytes > smallBytesMax ? 2 * memoryBytes : 0);
+}
+
+/** Deletes entries, the largest first, until enough space is free. Returns a line for the log about each. */
+export function makeRoom(folder: string, memoryBytes: number, freeBytes: () => number): string[] {
+  const entries = asideEntries(folder);
+  if (entries.length === 0 || freeBytes() >= spareBytesBeside(Infinity, memoryBytes)) return [];
+  const sized = entries.map(({ path }) => ({ path, bytes: attempt(() => bytesIn(path)) ?? 0 }));
+  const lines: string[] = [];
+  for (const entry of sized.sort((one, other) => other.bytes - one.bytes)) {
+    if (freeBytes() < spareBytesBeside(entry.bytes, memoryBytes) && removeAside(entry))
+      lines.push(`Deleted ${entry.path}, because the disk is short of space.`);
+  }
+  return lines;
+}
+
+/** On a node of a site, deletes all entries after a write has found the disk full. Returns true if there were any. */
+export function dropAllAside(): boolean {
+  const folder = process.env[ASIDE_VARIABLE];
+  return folder !== undefined && makeRoom(folder, 0, () => 0).length > 0;
+}
+
+function bytesIn(path: string): number {
+  const names = readdirSync(path, { recursive: true, encoding: "utf8" });
+  return names.reduce((sum, name) => sum + statSync(join(path, name)).size, 0);
+}

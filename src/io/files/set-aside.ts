@@ -1,0 +1,176 @@
+/**
+ * Adds entries to the folder of `aside-folder.ts` for a node of a site: either all its data files, or the commands that
+ * a rollback cuts off. A failure is only logged, because it must not stop the node from following its primary.
+ */
+import { closeSync, fsyncSync, mkdirSync, openSync, readSync, renameSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { attempt } from "../../base/attempt.ts";
+import { latin1, toByteText } from "../../base/bytes/bytes.ts";
+import type { Logger } from "../../base/log.ts";
+import {
+  type AsideEntry,
+  asideEntries,
+  hoursOf,
+  makeRoom,
+  REASON_FILE,
+  removeAside,
+  spareBytesBeside,
+} from "./aside-folder.ts";
+import { duplicate, failureOf, freeRoom, inBackground, syncDirectory } from "./disk.ts";
+import {
+  closeLater,
+  type DiskSteps,
+  removeFile,
+  syncName,
+  withFile,
+  writeAll,
+} from "./disk-steps.ts";
+import { pathBytes } from "./path.ts";
+
+/** One incident often causes several synchronizations, so the entries of this many hours count as one generation. */
+const generationHours = 24;
+const generationEntriesMax = 3;
+/** A copy in the background writes this much between two turns of the event loop. */
+const copyStepBytes = 1024 * 1024;
+
+export interface SetAsideModules {
+  readonly log: Pick<Logger, "warning">;
+  readonly memoryBytes: () => number;
+  readonly nowMs: () => number;
+}
+
+export class SetAside {
+  /** `folder` is Unicode text. All other paths are byte strings, relative to the node's working directory. */
+  constructor(
+    private readonly folder: string,
+    private readonly port: number,
+    private readonly modules: SetAsideModules,
+  ) {}
+
+  /** Must be called before the node makes a decision that depends on the free disk space. */
+  makeRoom(): void {
+    const { folder, modules } = this;
+    for (const line of makeRoom(folder, modules.memoryBytes(), () => freeRoom(folder)))
+      modules.log.warning(toByteText(line));
+  }
+
+  /** Keeps these files as hard links. `growing` is the one to which the node will append further commands, if any. */
+  keepFiles(why: string, paths: readonly string[], growing?: string): void {
+    const hasThem = ({ path, isComplete }: AsideEntry): boolean =>
+      isComplete && paths.every((each) => isSameFile(each, join(toByteText(path), each)));
+    if (paths.length === 0 || this.entriesOf("data").some(hasThem)) return;
+    const bytes = paths.reduce((sum, path) => sum + sizeOf(path), 0);
+    const length = growing === undefined ? 0 : sizeOf(growing);
+    const reason =
+      growing === undefined ? why : `${why}. The data ends at byte ${length} of ${growing}`;
+    const entry = this.add("data", reason, { bytes, copiedBytes: length }, (directory) => {
+      const folders = new Set(paths.map((path) => dirname(join(directory, path))));
+      for (const folder of folders) mkdirSync(pathBytes(folder), { recursive: true });
+      for (const path of paths) {
+        withFile(path, "r", fsyncSync);
+        duplicate(path, join(directory, path));
+      }
+      for (const folder of folders) syncDirectory(folder);
+    });
+    if (entry === undefined || growing === undefined) return;
+    const link = join(entry, growing);
+    inBackground(detach(link, length), (failure) => {
+      if (failure === undefined) return;
+      this.modules.log.warning(
+        `Cannot cut ${link} at byte ${length}: ${failure}. Cut a copy of it before you load it.`,
+      );
+    });
+  }
+
+  /** Keeps these commands, which are at most `bytes` long in all. */
+  keepWrites(why: string, bytes: number, commands: Iterable<Uint8Array>): void {
+    this.add("writes", why, { bytes, copiedBytes: bytes }, (directory) =>
+      writeDurably(join(directory, "commands.resp"), commands),
+    );
+  }
+
+  private entriesOf(kind: "data" | "writes"): AsideEntry[] {
+    return asideEntries(this.folder).filter(({ series }) => series === `${this.port}-${kind}`);
+  }
+
+  /** Returns the path of the new entry, or undefined on failure. Earlier entries stay until the new one is on disk. */
+  private add(
+    kind: "data" | "writes",
+    why: string,
+    { bytes, copiedBytes }: { readonly bytes: number; readonly copiedBytes: number },
+    fill: (directory: string) => void,
+  ): string | undefined {
+    const { folder, modules } = this;
+    const earlier = this.entriesOf(kind);
+    const path = join(folder, `${this.port}-${kind}-${(earlier.at(-1)?.number ?? 0) + 1}`);
+    const directory = toByteText(path);
+    const failure = failureOf(() => {
+      if (freeRoom(dirname(folder)) - copiedBytes < spareBytesBeside(bytes, modules.memoryBytes()))
+        throw new Error("the disk is short of space");
+      mkdirSync(path, { recursive: true, mode: 0o700 });
+      fill(directory);
+      syncDirectory(directory);
+      const time = new Date(modules.nowMs()).toISOString();
+      writeDurably(join(directory, REASON_FILE), [latin1(`${time} ${why}.\n`)]);
+      for (const each of [path, folder, dirname(folder)]) syncDirectory(toByteText(each));
+    });
+    if (failure !== undefined) {
+      removeAside({ path });
+      modules.log.warning(`${why}. Cannot set the ${kind} aside: ${failure}.`);
+      return undefined;
+    }
+    // The first entries of a generation stay, because they hold the data from before the incident.
+    const staying = earlier
+      .filter((entry) => entry.isComplete && hoursOf(entry) < generationHours)
+      .slice(0, generationEntriesMax - 1);
+    for (const entry of earlier) if (!staying.includes(entry)) removeAside(entry);
+    modules.log.warning(`${why}. This node has set the ${kind} aside in ${directory}.`);
+    return directory;
+  }
+}
+
+function sizeOf(path: string): number {
+  return attempt(() => statSync(pathBytes(path)).size) ?? 0;
+}
+
+function isSameFile(one: string, other: string): boolean {
+  return attempt(() => statSync(pathBytes(one)).ino === statSync(pathBytes(other)).ino) === true;
+}
+
+function writeDurably(path: string, chunks: Iterable<Uint8Array>): void {
+  withFile(path, "w", (file) => {
+    let position = 0;
+    for (const chunk of chunks) {
+      writeAll(file, chunk, position);
+      position += chunk.length;
+    }
+    fsyncSync(file);
+  });
+}
+
+/** Replaces a hard link to a growing file with a copy of its first `length` bytes. */
+function* detach(link: string, length: number): DiskSteps {
+  const temporary = `${link}.tmp`;
+  const buffer = new Uint8Array(copyStepBytes);
+  closeSync(openSync(pathBytes(temporary), "w"));
+  try {
+    for (let at = 0; at < length; ) {
+      const wanted = Math.min(buffer.length, length - at);
+      const count = withFile(link, "r", (file) => readSync(file, buffer, 0, wanted, at));
+      if (count === 0) throw new Error("the file has become shorter");
+      // Each step opens the files anew, so that deleting the entry ends the copy and frees its space.
+      const copy = openSync(pathBytes(temporary), "r+");
+      try {
+        writeAll(copy, buffer.subarray(0, count), at);
+        yield copy;
+      } finally {
+        closeLater(copy);
+      }
+      at += count;
+    }
+    renameSync(pathBytes(temporary), pathBytes(link));
+    yield* syncName(link);
+  } finally {
+    removeFile(temporary);
+  }
+}

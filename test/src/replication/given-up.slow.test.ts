@@ -1,0 +1,123 @@
+/** What the nodes of a site set aside. They run without boxes, so only the test changes their roles. */
+import { afterEach, beforeEach, expect, test } from "bun:test";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { basename } from "node:path";
+import { ASIDE_VARIABLE } from "../../../src/io/files/aside-folder.ts";
+import { BOX_VARIABLE } from "../../../src/resp/site-orders.ts";
+import { TestCluster } from "../../support/cluster/cluster.ts";
+import { withFile } from "../../support/cluster/durable.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { rewrite } from "../../support/servers/append-only.ts";
+import { here } from "../../support/servers/member.ts";
+import { atollCommand, until } from "../../support/servers/server.ts";
+import { BackupRig } from "../../support/tools/backups.ts";
+
+const manual = readFileSync(new URL("../../../docs/reference/site.md", import.meta.url), "utf8");
+let rig: BackupRig;
+let cluster: TestCluster;
+
+beforeEach(async () => {
+  rig = new BackupRig();
+  writeFileSync(rig.path("secret"), Bun.SHA256.hash("aside", "hex"), { mode: 0o600 });
+  const wrapper = ["env", `${BOX_VARIABLE}=1`, `${ASIDE_VARIABLE}=${rig.path("set-aside")}`];
+  const place = { ...here, wrapper };
+  const args = [
+    ...withFile,
+    ...["--cluster-bus-site", "site", "--cluster-bus-secret-file", rig.path("secret")],
+    ...["--repl-backlog-size", "16kb", "--repl-diskless-sync-delay", "0"],
+  ];
+  const nodeTimeoutMs = scaled(3000);
+  cluster = await TestCluster.start({
+    kinds: ["atoll", "atoll"],
+    args,
+    places: [place, place],
+    nodeTimeoutMs,
+  });
+  rig.defer(() => cluster.stop());
+});
+afterEach(() => rig.disposeAsync());
+
+const entries = () =>
+  rig.files("set-aside/*/reason.txt").map((path) => basename(path.replace("/reason.txt", "")));
+const set = (node, key, value = "1") =>
+  until(async () => (await node.call("SET", key, value)) === "OK", 30_000);
+
+async function untilCopied(primary) {
+  await set(primary, "shared");
+  await until(async () => String(await primary.call("WAITAOF", 1, 1, 1000)) === "1,1", 30_000);
+}
+
+const manualLine = (start) => manual.split("\n").find((line) => line.startsWith(start));
+
+function followManual(start, node, port = 0) {
+  const line = manualLine(start)
+    .replace(/7000|6390/g, (found) => (found === "7000" ? node.port : port))
+    .replace(/^atoll/, atollCommand().join(" "));
+  return String(Bun.spawnSync(["sh", "-c", line], { cwd: rig.home }).stdout);
+}
+
+function serveData(node) {
+  followManual("cp -r set-aside", node);
+  const [name, ...args] = manualLine("atoll server --port 6390").split("--dir ")[1].split(" ");
+  return rig.server({ directory: rig.path(name), args });
+}
+
+/** Lets the replica take over without the write of the key "lost". */
+async function loseWrite(primary, replica, beforeDeath = async () => undefined) {
+  await untilCopied(primary);
+  await replica.kill();
+  await set(primary, "lost", "precious");
+  await beforeDeath();
+  await primary.kill();
+  await replica.start();
+  await replica.must("CLUSTER", "FAILOVER", "TAKEOVER");
+  await set(replica, "later");
+  await primary.start();
+  await untilCopied(replica);
+}
+
+test("a replaced primary keeps its last writes, or all data if it cannot undo them", async () => {
+  await cluster.form(1);
+  const [first, second] = cluster.members;
+  await loseWrite(first, second);
+  expect(entries()).toEqual([`${first.port}-writes-1`]);
+  expect(first.log).not.toContain("Full resync");
+  expect(followManual("grep -av", first)).toEndWith("SET\r\nlost\r\nprecious\r\n");
+  const scratch = await rig.server();
+  expect(followManual("atoll cli -p 6390", first, scratch.server.port)).toContain("errors: 0");
+  expect(await scratch.ask("KEYS *")).toEqual(["lost"]);
+
+  rmSync(rig.path("set-aside"), { recursive: true });
+  await loseWrite(second, first, async () => rewrite(await second.running.connect()));
+  expect(entries()).toEqual([`${second.port}-data-1`]);
+  expect(await (await serveData(second)).ask("MGET lost shared")).toEqual(["precious", "1"]);
+}, 120_000);
+
+test("a replica keeps nothing if it is only behind, or is released", async () => {
+  await cluster.form(1);
+  const [primary, replica] = cluster.members;
+  await untilCopied(primary);
+  await replica.kill();
+  for (let count = 0; count < 10; count++) await set(primary, "large", "x".repeat(100_000));
+  await rewrite(await primary.running.connect());
+  await replica.start();
+  await untilCopied(primary);
+  expect(replica.log).toContain("Full resync");
+  await replica.must("CLUSTER", "REPLICATE", "NO", "ONE");
+  expect(entries()).toEqual([]);
+});
+
+test("a primary keeps the keys of a slot that is taken from it, but not of one that it migrates", async () => {
+  await cluster.form(2);
+  const [loser, taker] = cluster.members;
+  await set(loser, "b");
+  await set(loser, "c", "precious");
+  await loser.must("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 3300, 3300, "NODE", taker.id);
+  await until(async () => (await loser.must("DBSIZE")) === 1);
+  expect(entries()).toEqual([]);
+  await taker.must("CLUSTER", "SETSLOT", 7365, "IMPORTING", loser.id);
+  await taker.must("CLUSTER", "SETSLOT", 7365, "NODE", taker.id);
+  await until(async () => (await loser.must("DBSIZE")) === 0);
+  await until(() => rig.files("set-aside/**/*.tmp").length === 0);
+  expect(await (await serveData(loser)).ask("GET c")).toBe("precious");
+});
