@@ -391,7 +391,7 @@ ADDSLOTSRANGE <start slot> <end slot> [<start slot> <end slot> ...]
 BUMPEPOCH
     Advance the cluster config epoch.
 BUMPEPOCH OUTRANK
-    Advance it so far that no lost node can take this master's slots when it returns.
+    Advance it so far that no lost node can take this node's slots when it returns.
 COUNT-FAILURE-REPORTS <node-id>
     Return number of failure reports for <node-id>.
 COUNTKEYSINSLOT <slot>

@@ -94,7 +94,6 @@ function run(context: ClusterContext, command: AdminCommand): AdminReply {
       return { kind: "ok", text: `${word} ${context.myself.configEpoch}` };
     }
     case "outrank":
-      if (!context.myself.isPrimary) return refuse("BUMPEPOCH OUTRANK must be sent to a master");
       outrankLostNodes(context);
       return { kind: "ok", text: `BUMPED ${context.myself.configEpoch}` };
     case "saveConfig":

@@ -33,7 +33,10 @@ export function bumpEpochWithoutConsensus(context: ClusterContext): boolean {
   return true;
 }
 
-/** Takes an epoch that no lost node can have reached, so that none of them takes our slots when it returns. */
+/**
+ * Takes an epoch that no lost node can have reached, so that none of them takes our slots when it returns. A replica
+ * announces its primary's config epoch, so its own has an effect only when it is promoted.
+ */
 export function outrankLostNodes(context: ClusterContext): void {
   const { state, myself, nowMs } = context;
   const epoch = leapEpoch((myself.primary ?? myself).configEpoch, state.maxEpoch, nowMs);

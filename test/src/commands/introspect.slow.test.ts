@@ -200,6 +200,7 @@ describeWithTools(["redis-server"], "COMMAND equals redis-server's", () => {
       // SCRIPT SHOW is from Valkey 8.0.
       if (row.name === "script") ours.splice(ours.indexOf("+SHOW <sha1>"), 2);
       if (row.name === "cluster") ours.splice(ours.indexOf("+FAILOVER LOSE-DATA"), 2);
+      if (row.name === "cluster") ours.splice(ours.indexOf("+BUMPEPOCH OUTRANK"), 2);
       if (row.name === "acl") ours.splice(ours.indexOf("+RESTTOKEN <username> <password>"), 2);
       const theirs = (await clients.get(2)!.rawCall(row.name, "HELP")).split("\r\n").slice(1);
       if (whole.includes(row.name)) expect(ours).toEqual(theirs);

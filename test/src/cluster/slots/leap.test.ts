@@ -35,7 +35,6 @@ scenario("a stale survivor keeps its slots when the lost boxes return", options,
   for (const node of [a, f]) node.start();
   for (const node of [a, f]) tell(node, simulation);
   simulation.run(5000);
-  expect(f.admin({ kind: "outrank" }).kind).toBe("error");
   f.admin({ kind: "failover", mode: "takeover" });
   a.admin({ kind: "outrank" });
   simulation.run(500);
