@@ -39,7 +39,8 @@ export function bumpEpochWithoutConsensus(context: ClusterContext): boolean {
  */
 export function outrankLostNodes(context: ClusterContext): void {
   const { state, myself, nowMs } = context;
-  const epoch = leapEpoch((myself.primary ?? myself).configEpoch, state.maxEpoch, nowMs);
+  const { configEpoch } = myself.primary ?? myself;
+  const epoch = leapEpoch(configEpoch, state.maxEpoch, context.wallMs(nowMs));
   context.log(
     "warning",
     `New configEpoch set to ${epoch}, so that this node keeps its slots if lost nodes return`,

@@ -23,11 +23,11 @@ const CLOCK_EPOCH_MAX = 2 ** 30;
  * The result is also at least the number of seconds since 2026. That orders two recoveries that know nothing of each
  * other, as far as the clocks allow. A single recovery does not depend on the clock.
  */
-export function leapEpoch(shardEpoch: number, maxEpoch: number, nowMs: number): number {
+export function leapEpoch(shardEpoch: number, maxEpoch: number, wallMs: number): number {
   const wanted = maxEpoch - shardEpoch >= LEAP ? SHORT_LEAP : LEAP;
   const room = CLIENT_EPOCH_MAX - maxEpoch;
   const leap = room > 0 ? Math.min(wanted, Math.ceil(room * ROOM_SHARE)) : wanted;
-  const seconds = Math.floor((nowMs - CLOCK_ORIGIN_MS) / 1000);
+  const seconds = Math.floor((wallMs - CLOCK_ORIGIN_MS) / 1000);
   const epoch = Math.max(maxEpoch + leap, seconds <= CLOCK_EPOCH_MAX ? seconds : 0);
   return Math.min(epoch, Number.MAX_SAFE_INTEGER);
 }
