@@ -3,6 +3,7 @@
  * cluster or a site. `collect/` builds it, `judge.ts` assesses its health, and the dashboard and the tools display it.
  */
 
+import type { Descent } from "../base/redis/lineage.ts";
 import type { UplinkStanding } from "../health/uplink.ts";
 import type { ClusterFacts } from "../resp/cluster-info.ts";
 import type { DurableFacts } from "../resp/durable-info.ts";
@@ -87,6 +88,10 @@ export interface ClusterView extends ClusterFacts {
   readonly epoch: number;
   readonly primaryId: string | undefined;
   readonly slots: SlotRanges;
+  /** For a replica, the slots of its primary. */
+  readonly primarySlots?: SlotRanges;
+  /** The slots that the node is moving away, with the ID of the target. */
+  readonly migrating?: readonly (readonly [slot: number, targetId: string])[];
   /** The slots that the node is importing or migrating. */
   readonly openSlots: readonly number[];
   /** The other nodes that this node neither suspects nor counts as failed. */
@@ -106,6 +111,8 @@ export interface ReplicationFacts {
   readonly offset: number;
   /** For a restarted replica of Atoll that has no offset yet: the offset of the data in its file. */
   readonly fileOffset?: number | undefined;
+  /** For a replica: the history of its data. `offset` is at or after the end of its last write. */
+  readonly descent?: (Descent & { readonly replid: string }) | undefined;
   readonly replicaCount: number;
   /** The replicas that count for `min-replicas-to-write`. Null if that setting is off. */
   readonly goodReplicaCount: number | null;
@@ -169,6 +176,8 @@ export interface NodeFacts {
     readonly hasFailedRewrite?: boolean;
     readonly isAppendOnly: boolean;
   };
+  /** For a cluster node of Atoll that is cut off: the time since its data was last known to be current. */
+  readonly dataAgeSeconds?: number | undefined;
   readonly durable?: DurableFacts;
   readonly uplink?: UplinkStanding;
   /** What the checks of copies and files have found, as a clause that follows the node's name. */
@@ -193,8 +202,12 @@ export function roleOf(node: FleetNode): FleetNode["role"] | "witness" {
   return node.isWitness ? "witness" : node.role;
 }
 
-export function slotCountOf({ slots }: FleetNode): number {
+export function slotCountOf({ slots }: Pick<FleetNode, "slots">): number {
   return slots.reduce((sum, [first, last]) => sum + last - first + 1, 0);
+}
+
+export function doOverlap(left: SlotRanges, right: SlotRanges): boolean {
+  return left.some(([first, last]) => right.some(([from, to]) => first <= to && from <= last));
 }
 
 export function keyCountOf({ facts }: Pick<FleetNode, "facts">): number {
@@ -210,7 +223,7 @@ export function nodeAt({ nodes }: Fleet, address: string | null): FleetNode | un
 }
 
 /** `0–5460, 6000`, or the first ranges and the number of the others. */
-export function rangesText({ slots }: FleetNode, countMax = 2): string {
+export function rangesText({ slots }: Pick<FleetNode, "slots">, countMax = 2): string {
   const texts = slots
     .slice(0, countMax)
     .map(([first, last]) => (first === last ? first : `${first}–${last}`));

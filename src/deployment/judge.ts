@@ -29,6 +29,7 @@ import { refusals } from "./findings/refusals.ts";
 import { monitoring } from "./findings/sentinel/outlook.ts";
 import { correctedHealth, lostNodes, siteHealthOf, siteVerdict } from "./findings/site.ts";
 import { uncovered, unsettled } from "./findings/slots.ts";
+import { lostTargets } from "./findings/stranded.ts";
 import { disagreements, forbiddenTakeovers, partitions, singleShard } from "./findings/views.ts";
 import { crowdedVoters, lostMajority, weakVotes } from "./findings/votes.ts";
 import type { Fleet, FleetNode } from "./fleet.ts";
@@ -53,6 +54,7 @@ const clusterRules: readonly Rule[] = [
   lostMajority,
   uncovered,
   lostPrimaries,
+  lostTargets,
   disagreements,
   weakVotes,
   lostOthers,

@@ -1,4 +1,5 @@
 /** The replication section of INFO, and the reply of ROLE. */
+import { descentText } from "../base/redis/lineage.ts";
 import { printable } from "../base/text/printable.ts";
 import { type ReplicationContext, secondsSince } from "./context.ts";
 import type { FailoverState } from "./failover.ts";
@@ -73,6 +74,7 @@ function upstreamLines(context: ReplicationContext, replica: ReplicaSide): strin
   // `atoll recover` uses this field to compare replicas that have restarted and have not reached their primary since.
   if (!known && replica.filePoint !== undefined)
     lines.push(`replica_file_offset:${replica.filePoint.offset}`);
+  if (!linkUp) lines.push(...lineageLines(context, replica));
   if (replica.transfer !== null) {
     const { totalBytes, readBytes } = replica.transfer.bulk;
     // Before the header arrives, Redis computes 0 / -1 * 100, which C prints as "-0.00".
@@ -107,6 +109,20 @@ function upstreamLines(context: ReplicationContext, replica: ReplicaSide): strin
     `replica_announced:${options.replicaAnnounced ? 1 : 0}`,
   );
   return lines;
+}
+
+/**
+ * Names the history of a replica's data where the fields of Redis do not: its ID, the offset of its last write, and its
+ * ancestors. `atoll recover` ranks copies by it.
+ */
+function lineageLines({ history, streamLog }: ReplicationContext, replica: ReplicaSide): string[] {
+  if (replica.resumable && !streamLog.isKept) return [];
+  const point = replica.resumable ? history.lineage : replica.filePoint;
+  if (!point?.replid) return [];
+  const quietFrom = replica.lineage && streamLog.reach()?.quietFrom;
+  const offset = Math.min(point.offset, quietFrom ?? point.offset);
+  const descent = descentText({ offset, ancestors: point.ancestors ?? [] });
+  return [`replica_lineage:${point.replid},${descent}`];
 }
 
 function linkLines(context: ReplicationContext, primary: PrimarySide): string[] {

@@ -35,6 +35,8 @@ export const NEW_ADDRESSES = `This box does not listen at the address by which t
 export const SAVE_BACKUPS = instruction("save-backups");
 export const MERGE_VERSIONS = instruction("merge-versions");
 export const KEEP_VERSION = instruction("keep-version");
+export const CHOOSE_COPY = instruction("choose-takeover");
+const RETURN_EMPTY = instruction("return-empty");
 const COPY_FIRST = instruction("copy-folder-first");
 const RESTORE = instruction("restore-keys");
 
@@ -47,6 +49,7 @@ const repairableCodes: readonly CauseCode[] = [
 
 export function notesFor(step: Step): string[] {
   const { kind } = step;
+  if (kind === "outrank") return [step.expelled.length > 0 ? RETURN_EMPTY : COPY_FIRST];
   if (kind === "claim") return [COPY_FIRST, RESTORE];
   if (kind === "abandon") return step.lost.length > 0 ? [RESTORE] : [];
   return kind === "takeOver" || kind === "loseData" ? [COPY_FIRST] : [];
@@ -100,10 +103,6 @@ export function forLastCopy({ site }: Situation): string {
     ...repairs(site),
     `${instruction("move-files-away")} ${AGAIN}`,
   ].join("\n");
-}
-
-export function forNewerCopy(name: string): string {
-  return `${name} has newer writes than the complete replica, but is incomplete. ${instruction("choose-takeover")} ${AGAIN}`;
 }
 
 export function forScript(name: string): string {
@@ -171,5 +170,9 @@ export function forRemainder(situation: Situation): string {
   const [lost] = missing;
   if (health.level === "down" || lost === undefined) return advice || TRY_LATER;
   const names = { nodes: nodeNames(situation, missing), node: nodeName(situation, lost) };
-  return instruction("replace-node", { ...names, address, id: lost.id });
+  const replacement = instruction("replace-node", { ...names, address, id: lost.id });
+  // An earlier run may have been interrupted before the cluster had forgotten the lost nodes.
+  return situation.cannotOutrank && missing.length > 1
+    ? `${RETURN_EMPTY} ${replacement}`
+    : replacement;
 }

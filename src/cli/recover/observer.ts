@@ -14,7 +14,14 @@ import type { Health } from "../../health/site.ts";
 import { readComparison } from "../../resp/comparison-info.ts";
 import { recordsIn } from "../../resp/reply.ts";
 import { siteEntries } from "../status/site-nodes.ts";
-import { type Difference, isPresent, lostPrimaries, type Situation } from "./situation.ts";
+import {
+  type Difference,
+  isPresent,
+  lostPrimaries,
+  missingNodes,
+  type Situation,
+} from "./situation.ts";
+import { strandedMoves, withForgottenPrimaries } from "./stranded.ts";
 import type { BoxTarget, Target } from "./target.ts";
 
 /** The default of `cluster-node-timeout`, for a user who may not read that setting. */
@@ -41,7 +48,9 @@ export class Observer {
       target.kind === "box"
         ? await siteState(source, target)
         : judgedState(await firstFleet(source, [target.address]));
-    const present = state.fleet.nodes.filter(isPresent);
+    const fleet = withForgottenPrimaries(state.fleet);
+    const isShortByHand = target.kind === "address" && missingNodes(fleet).length > 0;
+    const present = fleet.nodes.filter(isPresent);
     const timeout =
       present[0] && (await askSetting(source, present[0].address, "cluster-node-timeout"));
     const differences = await Promise.all(
@@ -49,10 +58,13 @@ export class Observer {
     );
     return {
       ...state,
+      fleet,
+      moves: isShortByHand ? await strandedMoves(source, fleet) : [],
+      cannotOutrank: isShortByHand && !(await canOutrank(source, present)),
       nodeTimeoutMs: Number(timeout) || NODE_TIMEOUT_MS,
-      steadyMs: this.steadyMs(state.fleet),
+      steadyMs: this.steadyMs(fleet),
       verdictMs: this.verdictMs(state.health, troubles),
-      lastOffsets: await lastOffsets(source, lostPrimaries(state.fleet).length > 0 ? present : []),
+      lastOffsets: await lastOffsets(source, lostPrimaries(fleet).length > 0 ? present : []),
       differences: differences.filter((difference) => difference !== undefined),
     };
   }
@@ -107,6 +119,15 @@ async function siteState(source: ListeningSource, box: BoxTarget): Promise<State
   const entries = siteEntries(site.boxes, box.host);
   const fleet = entries.length === 0 ? noNodes : await firstFleet(source, entries);
   return { ...judgedState(fleet, health), site };
+}
+
+async function canOutrank(source: Source, nodes: readonly FleetNode[]): Promise<boolean> {
+  const replies = await Promise.all(
+    nodes.map(({ address }) => askServer(source, address, "CLUSTER", "HELP")),
+  );
+  return replies.every(
+    (reply) => !isProblem(reply) && reply.items.some(({ text }) => text.includes("OUTRANK")),
+  );
 }
 
 /** Each message on the cluster bus carries its sender's offset, and CLUSTER SHARDS shows the last one. */

@@ -3,8 +3,9 @@
  * also send by hand.
  */
 import { assert, unreachable } from "../../base/assert.ts";
+import { messageOf } from "../../base/attempt.ts";
 import { splitAddress } from "../../base/net/address.ts";
-import type { FleetNode } from "../../deployment/fleet.ts";
+import { type FleetNode, viewOf } from "../../deployment/fleet.ts";
 import { common } from "../../keeper/ranges.ts";
 import { numbersOf } from "../../remote/managed-node.ts";
 import { type NodeLine, parseClusterNodes, type SlotRange } from "../../resp/node-lines.ts";
@@ -24,7 +25,16 @@ export async function perform(
   const present = fleet.nodes.filter(isPresent);
   const nodes = target.openNodes(present.map(({ address }) => splitAddress(address)));
   switch (step.kind) {
+    case "outrank":
+      for (const node of step.nodes) await outrank(nodes, node);
+      break;
+    case "endMove":
+      await endMove(nodes, step);
+      break;
     case "takeOver":
+      // A copy that follows an earlier primary of the shard would take over no slots.
+      if (viewOf(step.heir)?.primarySlots?.length === 0)
+        await send(nodes, step.heir, ["REPLICATE", step.lost.id]);
       await send(nodes, step.heir, ["FAILOVER", "TAKEOVER"]);
       break;
     case "loseData":
@@ -32,6 +42,9 @@ export async function perform(
       break;
     case "claim":
       await claim(nodes, step.heir, step.lost);
+      break;
+    case "expel":
+      await expel(nodes, present, step.lost);
       break;
     case "forget":
       for (const node of present) await forget(nodes, node, step.lost);
@@ -63,6 +76,39 @@ async function send(
   words: readonly string[],
 ): Promise<string> {
   return (await nodes.call(splitAddress(address), "CLUSTER", ...words)).text;
+}
+
+/** Redis, Valkey and earlier releases take only the next epoch. A later step then shuts the lost nodes out. */
+async function outrank(nodes: Nodes, node: FleetNode): Promise<void> {
+  try {
+    await send(nodes, node, ["BUMPEPOCH", "OUTRANK"]);
+  } catch (error) {
+    if (!/wrong number of arguments/i.test(messageOf(error))) throw error;
+    if (node.role === "primary") await send(nodes, node, ["BUMPEPOCH"]);
+  }
+}
+
+/** A replica that still follows a lost node refuses, so the primaries go first. */
+async function expel(
+  nodes: Nodes,
+  present: readonly FleetNode[],
+  lost: readonly FleetNode[],
+): Promise<void> {
+  for (const role of ["primary", "replica"]) {
+    for (const node of present) if (node.role === role) await forget(nodes, node, lost);
+  }
+}
+
+/** The source changes last, so the next run still finds the move after an interruption. */
+async function endMove(
+  nodes: Nodes,
+  { source, slots, heir }: Extract<Step, { kind: "endMove" }>,
+): Promise<void> {
+  if (heir?.role === "replica") await send(nodes, heir, ["FAILOVER", "TAKEOVER"]);
+  for (const slot of slots.map(String)) {
+    if (heir !== undefined) await send(nodes, heir, ["SETSLOT", slot, "IMPORTING", source.id]);
+    await send(nodes, source, ["SETSLOT", slot, ...(heir ? ["MIGRATING", heir.id] : ["STABLE"])]);
+  }
 }
 
 async function viewFrom(nodes: Nodes, node: FleetNode): Promise<NodeLine[]> {

@@ -7,6 +7,7 @@ import { isGivenUp } from "../../deployment/findings/finding.ts";
 import { nodesReaching } from "../../deployment/findings/views.ts";
 import { canReplace } from "../../deployment/findings/votes.ts";
 import {
+  doOverlap,
   type Fleet,
   type FleetNode,
   nodeAt,
@@ -18,6 +19,7 @@ import { durableReplicasMin, steadyTimeouts, takeoverTimeouts } from "../../keep
 import { countOf } from "../../keeper/ranges.ts";
 import * as advice from "./advice.ts";
 import { answersInMajority, boxesToRemove, canDoWithoutSilent, membersOf } from "./boxes.ts";
+import { expulsionAfter, withOutranking } from "./outrank.ts";
 import {
   absentNodes,
   announcedAddress,
@@ -32,7 +34,7 @@ import {
   type SiteState,
   type Situation,
 } from "./situation.ts";
-import { leavesNoKeys, newerCopy, type Step, stakesOf, stepsOf } from "./steps.ts";
+import { leavesNoKeys, rivalsOf, type Step, stakesOf, stepsOf } from "./steps.ts";
 
 export type Plan =
   | { readonly kind: "healthy" }
@@ -41,6 +43,8 @@ export type Plan =
   /** Only the operator can continue. `later` are the steps that would follow if nothing returns. */
   | { readonly kind: "instruct"; readonly instruction: string; readonly later: readonly Step[] }
   | { readonly kind: "choose"; readonly difference: Difference }
+  /** The copies of a lost primary cannot be ranked. `steps` follow once the operator has chosen. */
+  | { readonly kind: "chooseCopy"; readonly steps: readonly Step[] }
   | { readonly kind: "act"; readonly steps: readonly Step[] };
 
 /** What the operator has agreed to, and in which situation. */
@@ -52,6 +56,10 @@ export interface Consent {
 export interface Choices {
   /** The name of the node whose version stays if copies differ. */
   readonly keep?: string | undefined;
+  /** The names of the copies that the operator has chosen to replace lost primaries. */
+  readonly keptNames?: readonly string[];
+  /** The steps that this run has completed. */
+  readonly performed?: readonly Step[];
   readonly consent?: Consent | undefined;
 }
 
@@ -65,6 +73,9 @@ const RECONNECT_TIMEOUTS = 5;
 
 export function planOf(situation: Situation, choices: Choices = {}): Plan {
   const { fleet, health, site } = situation;
+  const expulsion = expulsionAfter(choices.performed ?? []);
+  if (expulsion.length > 0 && stepsOf(situation).length === 0)
+    return { kind: "act", steps: expulsion };
   if (health.level === "healthy" && missingNodes(fleet).length === 0) return { kind: "healthy" };
   if (fleet.kind !== "cluster") return instruct(advice.forServers(situation));
   if (site === undefined && fleet.nodes.some(({ facts }) => facts?.keeper))
@@ -84,9 +95,13 @@ function wait(reason: string, instruction = advice.TRY_LATER): Plan {
   return { kind: "wait", reason, instruction };
 }
 
-function planOutage(situation: Situation, { consent }: Choices): Plan | undefined {
+function planOutage(
+  situation: Situation,
+  { consent, keptNames, performed = [] }: Choices,
+): Plan | undefined {
   const { site } = situation;
-  const steps = stepsOf(situation);
+  const repairs = stepsOf(situation, keptNames);
+  const steps = withOutranking(situation, repairs, performed);
   const starting = startingNode(situation);
   if (starting !== undefined) return wait(`${starting} is starting or loading its data`);
   if (site !== undefined && needsMoreBoxes(site, steps)) {
@@ -98,7 +113,7 @@ function planOutage(situation: Situation, { consent }: Choices): Plan | undefine
       return instruct(advice.losslessWays(situation).join(" "));
     return instruct(advice.forLostBoxes(site, situation.health), steps);
   }
-  if (steps.length === 0) return undefined;
+  if (repairs.length === 0) return undefined;
   for (const check of [runningNode, disagreement]) {
     const obstacle = check(situation);
     if (obstacle !== undefined) return obstacle;
@@ -107,9 +122,7 @@ function planOutage(situation: Situation, { consent }: Choices): Plan | undefine
     return wait("the nodes may still recover by themselves");
   const damaged = absentNodes(site).some(({ damage }) => damage !== undefined);
   if (damaged && steps.some(leavesNoKeys)) return instruct(advice.forLastCopy(situation));
-  const [newer] = steps.flatMap((step) => newerCopy(situation.fleet, step) ?? []);
-  if (newer !== undefined) return instruct(advice.forNewerCopy(nodeName(situation, newer)), steps);
-  return { kind: "act", steps };
+  return { kind: steps.flatMap(rivalsOf).length > 0 ? "chooseCopy" : "act", steps };
 }
 
 function startingNode(situation: Situation): string | undefined {
@@ -181,8 +194,15 @@ function runningNode(situation: Situation): Plan | undefined {
 function disagreement(situation: Situation): Plan | undefined {
   const { fleet, site } = situation;
   const present = fleet.nodes.filter(isPresent);
+  // A running primary may not have heard yet that it was replaced, while a replica of its successor has newer data.
+  const followsRival = (node: FleetNode): boolean =>
+    present.some(
+      ({ address, slots }) =>
+        address !== node.primary && doOverlap(slots, viewOf(node)?.primarySlots ?? []),
+    );
   const isMisjudged = (node: FleetNode): boolean =>
     isGivenUp(node) ||
+    followsRival(node) ||
     String(viewOf(node)?.slots) !== String(node.slots) ||
     viewOf(node)?.primaryId !== nodeAt(fleet, node.primary)?.id;
   const odd = present.filter(isMisjudged);

@@ -30,7 +30,10 @@ For a site, run it on a box, without an address. For another cluster, name any n
   options: {
     "dry-run": flag("show the loss and the steps, but change nothing"),
     yes: flag("accept the loss without asking; required when not run in a terminal"),
-    keep: text("HOST:PORT", "if copies differ: the node that has the right version"),
+    keep: text(
+      "HOST:PORT",
+      "the node whose version stays; in an outage, one for each shard, with commas",
+    ),
     ...directoryOption,
     ...loginOptions,
   },

@@ -1,18 +1,24 @@
 /** The text in which `atoll recover` announces what is wrong, what would be given up, and what it will do. */
 import { unreachable } from "../../base/assert.ts";
-import { bytesText, counted } from "../../base/text/format.ts";
-import {
-  type FleetNode,
-  keyCountOf,
-  rangesText,
-  replicasOf,
-  slotCountOf,
-} from "../../deployment/fleet.ts";
+import { counted } from "../../base/text/format.ts";
+import { type FleetNode, keyCountOf, rangesText, slotCountOf } from "../../deployment/fleet.ts";
+import { slotRanges } from "../../remote/managed-node.ts";
 import { losslessWays, MERGE_VERSIONS, SAVE_BACKUPS } from "./advice.ts";
-import { type Difference, missingNodes, nodeName, nodeNames, type Situation } from "./situation.ts";
-import { hasOffset, leavesNoKeys, offsetOf, type Step, shortfallOf } from "./steps.ts";
+import { contains, copiesOf, type Succession, strayCopies } from "./copies.ts";
+import { ageText, comparisonText, heirText } from "./copy-texts.ts";
+import {
+  type Difference,
+  lostPrimaries,
+  missingNodes,
+  nodeName,
+  nodeNames,
+  type Situation,
+} from "./situation.ts";
+import { leavesNoKeys, rivalsOf, type Step } from "./steps.ts";
 
 const RANGES_SHOWN_MAX = 8;
+const SHARED_CHANGES =
+  "Any changes of users and of the shared configuration that the lost boxes accepted while the others were off or cut off. A deleted user or an old password may work again.";
 
 export function verdictLine({ health }: Situation): string {
   return health.level === "healthy"
@@ -33,6 +39,7 @@ export function lossLines(situation: Situation, steps: readonly Step[]): string[
     ...section("Otherwise, the following will be lost:", losses),
     ...(steps.some(leavesNoKeys) ? ["", SAVE_BACKUPS] : []),
     ...warningLines(situation, steps),
+    ...steps.flatMap((step) => rivalLines(situation, rivalsOf(step))),
   ];
 }
 
@@ -62,27 +69,43 @@ function warningLines(situation: Situation, steps: readonly Step[]): string[] {
   ]);
 }
 
-function slotsText(node: FleetNode): string {
+function slotsText(node: Pick<FleetNode, "slots">): string {
   return `${counted(slotCountOf(node), "slot")} (${rangesText(node, RANGES_SHOWN_MAX)})`;
 }
 
 function lossesOf(situation: Situation, step: Step): string[] {
   const allKeys = (lost: FleetNode): string =>
-    `All keys in ${slotsText(lost)}. No reachable node has a copy of them.`;
+    `All keys in ${slotsText(lost)}. ${noCopyText(situation)}`;
   switch (step.kind) {
-    case "takeOver": {
-      const filled = replicasOf(situation.fleet, step.lost).filter((node) => keyCountOf(node) > 0);
-      if (filled.length === 0) return [allKeys(step.lost)];
+    case "outrank":
       return [
-        `The writes to ${slotsText(step.lost)} that did not reach ${copyText(situation, step.heir, step.lost)}`,
-        ...filled
-          .filter((node) => node !== step.heir)
-          .map((node) => rejectionText(situation, node, step.heir)),
+        ...step.owners.map(
+          (node) =>
+            `Any writes to ${slotsText(node)} that the lost nodes accepted while ${nodeName(situation, node)} was off or cut off. That node keeps these slots, with ${counted(keyCountOf(node), "key")}. ${ageText(node)}`,
+        ),
+        ...(situation.site ? [SHARED_CHANGES] : []),
+      ];
+    case "expel":
+      return [
+        `The membership of ${nodeNames(situation, step.lost)}. They may join again only with empty folders.`,
+      ];
+    case "endMove": {
+      const { lost, heir } = step;
+      const slots = movedSlotsText(step.slots);
+      if (heir !== undefined) return successionLosses(situation, slots, lost, { ...step, heir });
+      return [
+        `The keys in ${slots} that were moved to ${nodeName(situation, lost)} or created there. No reachable node has a copy of them.`,
       ];
     }
+    case "takeOver":
+      return copiesOf(situation.fleet, step.lost).some((node) => keyCountOf(node) > 0)
+        ? successionLosses(situation, slotsText(step.lost), step.lost, step)
+        : [allKeys(step.lost)];
     case "loseData":
+      if (step.rivals)
+        return [`All writes, even confirmed ones, that ${choiceText(situation, step.rivals)}`];
       return [
-        `All writes, even confirmed ones, that did not reach ${copyText(situation, step.heir, step.lost)}`,
+        `All writes, even confirmed ones, that did not reach ${heirText(situation, step.heir, step.lost)}`,
       ];
     case "claim":
       return [allKeys(step.lost)];
@@ -106,52 +129,63 @@ function lossesOf(situation: Situation, step: Step): string[] {
   }
 }
 
-/** Names the surviving copy, with all that is known about how far it is behind. */
-function copyText(situation: Situation, heir: FleetNode, lost: FleetNode | undefined): string {
-  const sentences = [
-    `${nodeName(situation, heir)}.`,
-    `That is ${rankText(situation, heir, lost)}, with ${counted(keyCountOf(heir), "key")}.`,
-  ];
-  const shortfall = shortfallOf(heir);
-  if (shortfall !== undefined) sentences.push(`It may also lack older data, because ${shortfall}.`);
-  const downMs = heir.facts?.replication.linkDownMs ?? 0;
-  if (downMs > 0)
-    sentences.push(
-      `Its link to the primary has been down for ${counted(downMs / 1000, "second")}.`,
-    );
-  const gap = (situation.lastOffsets.get(lost?.id ?? "") ?? 0) - offsetOf(heir);
-  sentences.push(
-    gap > 0 && hasOffset(heir)
-      ? `It lacks at least ${bytesText(gap)} of the replication stream.`
-      : "The reachable nodes cannot tell how many writes it lacks, if any.",
+/** Returns the lines for slots that continue with the data of one of their copies. */
+function successionLosses(
+  situation: Situation,
+  slots: string,
+  lost: FleetNode,
+  { heir, rivals }: Succession,
+): string[] {
+  if (rivals !== undefined) return [`The writes to ${slots} that ${choiceText(situation, rivals)}`];
+  const others = copiesOf(situation.fleet, lost).filter(
+    (node) => node !== heir && keyCountOf(node) > 0,
   );
-  return sentences.join(" ");
+  return [
+    `The writes to ${slots} that did not reach ${heirText(situation, heir, lost)}`,
+    ...others.map(
+      (node) =>
+        `Anything in ${slots} that only ${nodeName(situation, node)} has. ${comparisonText(situation, node, heir)}`,
+    ),
+  ];
 }
 
-/** A replica that is passed over takes the data of the new primary. */
-function rejectionText(situation: Situation, node: FleetNode, heir: FleetNode): string {
-  const lead = offsetOf(node) - offsetOf(heir);
-  const distance =
-    lead === 0
-      ? "has the same offset"
-      : `is ${bytesText(Math.abs(lead))} ${lead > 0 ? "ahead" : "behind"}`;
-  const position =
-    hasOffset(node) && hasOffset(heir) ? distance : "cannot be compared by its offset";
-  const shortfall = shortfallOf(node);
-  const flaw = shortfall === undefined ? "" : ` It is incomplete, because ${shortfall}.`;
-  return `Anything that only ${nodeName(situation, node)} has. That replica has ${counted(keyCountOf(node), "key")}, and ${position}.${flaw}`;
+function choiceText(situation: Situation, rivals: readonly FleetNode[]): string {
+  return `did not reach the copy that you choose from ${nodeNames(situation, rivals)}.`;
 }
 
-function rankText({ fleet }: Situation, heir: FleetNode, lost: FleetNode | undefined): string {
-  const copies = lost ? replicasOf(fleet, lost).filter((node) => keyCountOf(node) > 0) : [];
-  const isKnown = heir.facts?.durable !== undefined || copies.length < 2 || copies.every(hasOffset);
-  return isKnown
-    ? "the best reachable copy"
-    : "perhaps not the newest copy (a replica does not know its offset)";
+function rivalLines(situation: Situation, rivals: readonly FleetNode[]): string[] {
+  const lines = rivals.map((node) => {
+    const others = rivals.filter((other) => other !== node);
+    const other = others.find((each) => !contains(node, each)) ?? others[0] ?? node;
+    return comparisonText(situation, node, other);
+  });
+  return lines.length > 0
+    ? section("These copies cannot be ranked, and only one can stay. Each line is one copy:", lines)
+    : [];
+}
+
+/** A replica that has missed a failover may have the keys without anything to show which shard they belong to. */
+function noCopyText(situation: Situation): string {
+  const { fleet } = situation;
+  const placed = lostPrimaries(fleet).flatMap((lost) => copiesOf(fleet, lost));
+  const strays = strayCopies(fleet).filter((node) => !placed.includes(node));
+  return strays.length === 0
+    ? "No reachable node has a copy of them."
+    : `No reachable node is known to have a copy, but the keys on ${nodeNames(situation, strays)} belong to an unknown shard. Save those first.`;
+}
+
+function movedSlotsText(slots: readonly number[]): string {
+  return slotsText({ slots: slotRanges(slots).map(({ first, last }) => [first, last]) });
 }
 
 export function stepText(situation: Situation, step: Step): string {
   switch (step.kind) {
+    case "outrank":
+      return `Raise the epoch of ${nodeNames(situation, step.nodes)}${situation.cannotOutrank ? "" : ", so that no lost node can take slots back"}.`;
+    case "endMove":
+      return step.heir
+        ? `Make ${nodeName(situation, step.heir)} the target of the move of ${movedSlotsText(step.slots)}.`
+        : `Cancel the move of ${movedSlotsText(step.slots)} on ${nodeName(situation, step.source)}.`;
     case "takeOver":
       return `Make ${nodeName(situation, step.heir)} the primary in place of ${nodeName(situation, step.lost)}.`;
     case "loseData":
@@ -164,6 +198,7 @@ export function stepText(situation: Situation, step: Step): string {
       if (step.lost.length === 0) return removal.trimEnd();
       return `${removal}Let the keeper reassign the lost slots, without keys.`;
     }
+    case "expel":
     case "forget":
       return `Remove ${nodeNames(situation, step.lost)} from the cluster.`;
     case "keep":

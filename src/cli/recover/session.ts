@@ -6,11 +6,19 @@
 import { unreachable } from "../../base/assert.ts";
 import { messageOf } from "../../base/attempt.ts";
 import { absenceTimeouts } from "../../keeper/limits.ts";
-import { forRemainder, KEEP_VERSION, notesFor, RUN_AGAIN, TRY_LATER } from "./advice.ts";
+import {
+  CHOOSE_COPY,
+  forRemainder,
+  KEEP_VERSION,
+  notesFor,
+  RUN_AGAIN,
+  TRY_LATER,
+} from "./advice.ts";
+import { isNamed, keptNamesProblem } from "./copies.ts";
 import { breachOf, type Consent, keepStep, type Plan, planOf } from "./plan.ts";
 import { differenceLines, lossLines, stepLines, stepText, verdictLine } from "./report.ts";
-import type { Difference, Situation } from "./situation.ts";
-import { type Step, stakesOf } from "./steps.ts";
+import { type Difference, nodeNames, type Situation } from "./situation.ts";
+import { rivalsOf, type Step, stakesOf } from "./steps.ts";
 
 export interface SessionOptions {
   readonly isDryRun: boolean;
@@ -49,8 +57,9 @@ function waitLimitMs({ nodeTimeoutMs }: Situation): number {
 
 export class RecoverySession {
   private keep: string | undefined;
+  private keptNames: readonly string[] = [];
   private consent: Consent | undefined;
-  private readonly performed = new Set<string>();
+  private readonly performed = new Map<string, Step>();
   private readonly shownNotes = new Set<string>();
   private failureCount = 0;
   private shownVerdict = "";
@@ -69,7 +78,12 @@ export class RecoverySession {
     this.showVerdict(situation);
     this.checkChoice(situation);
     for (;;) {
-      const plan = planOf(situation, { keep: this.keep, consent: this.consent });
+      const plan = planOf(situation, {
+        keep: this.keep,
+        keptNames: this.keptNames,
+        consent: this.consent,
+        performed: [...this.performed.values()],
+      });
       const outcome = await this.follow(plan, situation);
       if (outcome !== undefined) return outcome;
       situation = await this.lookAgain(situation);
@@ -101,6 +115,8 @@ export class RecoverySession {
         return this.end(situation, plan.instruction);
       case "choose":
         return this.choose(situation, plan.difference);
+      case "chooseCopy":
+        return this.chooseCopy(situation, plan.steps);
       case "act":
         return this.consent
           ? this.act(situation, plan.steps, this.consent)
@@ -112,24 +128,41 @@ export class RecoverySession {
 
   private checkChoice(situation: Situation): void {
     if (this.keep === undefined) return;
-    if (situation.health.level === "down")
-      throw new Error(
-        "--keep cannot be used while the cluster is down; run atoll recover without --keep first",
-      );
+    if (situation.health.level === "down") {
+      this.keptNames = this.keep.split(",");
+      this.keep = undefined;
+      const problem = keptNamesProblem(situation, this.keptNames);
+      if (problem !== undefined) throw new Error(problem);
+      return;
+    }
     if (keepStep(situation, this.keep) === undefined)
       throw new Error(
         `${this.keep} is not one of the copies that differ; atoll recover without --keep lists them`,
       );
   }
 
-  private async choose(situation: Situation, difference: Difference): Promise<Outcome> {
+  /** Returns "" if the operator does not choose, or cannot be asked. */
+  private async askForNode(): Promise<string> {
     const { ask } = this.modules;
-    const { isDryRun, isConfirmed } = this.options;
+    if (ask === undefined || this.options.isDryRun || this.options.isConfirmed) return "";
+    return ask("Which node has the right version? (type its HOST:PORT, or nothing to stop): ");
+  }
+
+  private async chooseCopy(situation: Situation, steps: readonly Step[]): Promise<Outcome> {
+    this.announce(situation, lossLines(situation, steps));
+    const answer = await this.askForNode();
+    if (answer === "") return this.end(situation, CHOOSE_COPY);
+    const rivals = steps.flatMap(rivalsOf);
+    if (!rivals.some((node) => isNamed(situation, node, [answer])))
+      throw new Error(`${answer} is not one of the copies ${nodeNames(situation, rivals)}`);
+    this.keptNames = [...this.keptNames, answer];
+    this.consent = undefined;
+    return undefined;
+  }
+
+  private async choose(situation: Situation, difference: Difference): Promise<Outcome> {
     this.announce(situation, differenceLines(situation, difference));
-    const mayAsk = ask !== undefined && !isDryRun && !isConfirmed;
-    const answer = mayAsk
-      ? await ask("Which node has the right version? (type its HOST:PORT, or nothing to stop): ")
-      : "";
+    const answer = await this.askForNode();
     if (answer === "") return this.end(situation, KEEP_VERSION);
     this.keep = answer;
     this.consent = undefined;
@@ -139,6 +172,9 @@ export class RecoverySession {
 
   private async confirm(situation: Situation, steps: readonly Step[]): Promise<Outcome> {
     const { ask } = this.modules;
+    const durable = steps.find((step) => step.kind === "loseData");
+    if (durable && this.keptNames.length > 0 && !isNamed(situation, durable.heir, this.keptNames))
+      throw new Error("a durable shard continues only with its newest copy; leave out --keep");
     this.announce(situation, [...lossLines(situation, steps), ...stepLines(situation, steps)]);
     if (this.options.isDryRun)
       return this.end(situation, "To accept this loss, run this command again without --dry-run.");
@@ -195,7 +231,7 @@ export class RecoverySession {
       await this.modules.sleep(POLL_MS);
       return undefined;
     }
-    this.performed.add(key);
+    this.performed.set(key, step);
     this.waiting = undefined;
     this.shownVerdict = "";
     return undefined;

@@ -4,6 +4,7 @@
  */
 
 import { addressText, splitAddress } from "../../base/net/address.ts";
+import type { BrokenMove } from "../../deployment/findings/stranded.ts";
 import { type Fleet, type FleetNode, viewOf } from "../../deployment/fleet.ts";
 import type { Health } from "../../health/site.ts";
 import type { BoxLine, Outlook } from "../../keeper/effects.ts";
@@ -24,6 +25,15 @@ export interface Situation {
   /** The highest replication offset that any node has heard from each silent primary, by its ID. */
   readonly lastOffsets: ReadonlyMap<string, number>;
   readonly differences: readonly Difference[];
+  /** In a cluster by hand: the slot migrations whose target is lost. */
+  readonly moves?: readonly StrandedMove[];
+  /** True in a cluster by hand that misses nodes, if a running node lacks CLUSTER BUMPEPOCH OUTRANK. */
+  readonly cannotOutrank?: boolean;
+}
+
+export interface StrandedMove extends BrokenMove {
+  /** The nodes with keys that had already moved: replicas of the lost target, or its successor. */
+  readonly holders: readonly FleetNode[];
 }
 
 export interface SiteState {

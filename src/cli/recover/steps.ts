@@ -5,6 +5,7 @@
 
 import { unreachable } from "../../base/assert.ts";
 import { majorityOf } from "../../base/redis/votes.ts";
+import type { BrokenMove } from "../../deployment/findings/stranded.ts";
 import { votersOf } from "../../deployment/findings/votes.ts";
 import {
   type Fleet,
@@ -14,6 +15,7 @@ import {
   slotCountOf,
 } from "../../deployment/fleet.ts";
 import { answersInMajority, boxesToRemove, canDoWithoutSilent, membersOf } from "./boxes.ts";
+import { copiesOf, type Succession, shortfallOf, successionOf } from "./copies.ts";
 import {
   announcedAddress,
   isPresent,
@@ -24,10 +26,21 @@ import {
 } from "./situation.ts";
 
 export type Step =
+  /** The survivors take epochs that no lost node can have. The slots of `owners` stay as they are, even if they are old. */
+  | {
+      readonly kind: "outrank";
+      readonly nodes: readonly FleetNode[];
+      readonly owners: readonly FleetNode[];
+      /** The lost nodes that must be forgotten at the end, because the survivors cannot leap. */
+      readonly expelled: readonly FleetNode[];
+    }
+  | { readonly kind: "expel"; readonly lost: readonly FleetNode[] }
+  /** In a cluster by hand, the source of a migration stops sending clients to the lost target. */
+  | ({ readonly kind: "endMove" } & BrokenMove & Partial<Succession>)
   /** A replica replaces its primary without an election. */
-  | { readonly kind: "takeOver"; readonly lost: FleetNode; readonly heir: FleetNode }
+  | ({ readonly kind: "takeOver"; readonly lost: FleetNode } & Succession)
   /** A durable shard continues with the data of one copy. */
-  | { readonly kind: "loseData"; readonly lost: FleetNode | undefined; readonly heir: FleetNode }
+  | ({ readonly kind: "loseData"; readonly lost: FleetNode | undefined } & Succession)
   /** In a cluster by hand, another primary takes slots of which no copy is left. */
   | { readonly kind: "claim"; readonly lost: FleetNode; readonly heir: FleetNode }
   /** In a site, the keeper removes the silent boxes, admits new ones, and gives out the slots of which no copy is left. */
@@ -42,18 +55,18 @@ export type Step =
   | { readonly kind: "keep"; readonly heir: FleetNode; readonly overwritten: readonly FleetNode[] };
 
 /** Takeovers come first, because the keeper abandons no slots while a lost primary still has a replica. */
-export function stepsOf(situation: Situation): Step[] {
+export function stepsOf(situation: Situation, keptNames: readonly string[] = []): Step[] {
   const { fleet, site } = situation;
   const members = fleet.nodes.filter(
     (node) => isPresent(node) && node.facts?.durable?.memberIds.includes(node.id),
   );
   if (members.length > 0) {
-    const steps = durableSteps(fleet, members);
+    const steps = durableSteps(situation, members, keptNames);
     return site && steps.length > 0 ? withRemoval(site, fleet, steps, []) : steps;
   }
   const takeovers = lostPrimaries(fleet).flatMap((lost) => {
-    const heir = bestCopy(replicasOf(fleet, lost).filter(isPresent));
-    return heir === undefined ? [] : [{ kind: "takeOver", lost, heir } as const];
+    const succession = successionOf(situation, copiesOf(fleet, lost), keptNames);
+    return succession ? [{ kind: "takeOver", lost, ...succession } as const] : [];
   });
   const uncopied = lostPrimaries(fleet).filter(
     (node) => !takeovers.some(({ lost }) => lost === node),
@@ -63,7 +76,8 @@ export function stepsOf(situation: Situation): Step[] {
     const claims = uncopied.flatMap((lost): Step[] =>
       heir ? [{ kind: "claim", lost, heir }] : [],
     );
-    return [...takeovers, ...claims, ...voterSteps(fleet)];
+    const moves = moveSteps(situation, takeovers, keptNames);
+    return [...takeovers, ...claims, ...moves, ...voterSteps(fleet)];
   }
   return withRemoval(site, fleet, takeovers, uncopied);
 }
@@ -77,52 +91,26 @@ function withRemoval(site: SiteState, fleet: Fleet, steps: Step[], lost: FleetNo
   return lost.length > 0 || isNeeded ? [...steps, { kind: "abandon", lost, boxes }] : steps;
 }
 
-export function offsetOf({ facts }: FleetNode): number {
-  return facts?.replication.fileOffset ?? facts?.replication.offset ?? 0;
-}
-
-/** A replica that has restarted may have its keys but no offset, which it reports as 0 or 1. */
-export function hasOffset(node: FleetNode): boolean {
-  return offsetOf(node) > 1;
-}
-
-export function shortfallOf({ facts }: FleetNode): string | undefined {
-  return facts?.replication.shortfall;
-}
-
-/**
- * Prefers a copy without a shortfall, and then the highest offset. An empty copy competes only if the offsets prove that its keys
- * were deleted, because it may also have lost them, or never have received them.
- */
-function bestCopy(copies: readonly FleetNode[]): FleetNode | undefined {
-  const filled = copies.filter((node) => keyCountOf(node) > 0);
-  const isWhole = (node: FleetNode): boolean => shortfallOf(node) === undefined;
-  const isAhead = (node: FleetNode): boolean =>
-    filled.every((other) => hasOffset(other) && offsetOf(other) < offsetOf(node));
-  const credible = copies.filter(
-    (node) => filled.includes(node) || (isWhole(node) && isAhead(node)),
-  );
-  return (credible.length > 0 ? credible : copies).toSorted(
-    (left, right) =>
-      Number(isWhole(right)) - Number(isWhole(left)) ||
-      offsetOf(right) - offsetOf(left) ||
-      keyCountOf(right) - keyCountOf(left),
-  )[0];
-}
-
-/**
- * Returns a replica that is ahead of the step's heir, but was passed over because it is incomplete. The heir may be hours
- * behind, so only the operator can tell which loss is smaller.
- */
-export function newerCopy(fleet: Fleet, step: Step): FleetNode | undefined {
-  if (step.kind !== "takeOver") return undefined;
-  return replicasOf(fleet, step.lost).find(
-    (node) => isPresent(node) && keyCountOf(node) > 0 && offsetOf(node) > offsetOf(step.heir),
-  );
+/** A move continues on a node that has the keys of the lost target. Without one, its source serves the slots alone. */
+function moveSteps(
+  situation: Situation,
+  takeovers: readonly Step[],
+  keptNames: readonly string[],
+): Step[] {
+  return (situation.moves ?? []).map(({ holders, ...move }) => {
+    const takeover = takeovers.find((step) => step.kind === "takeOver" && step.lost === move.lost);
+    const candidates =
+      takeover?.kind === "takeOver" ? holders.filter((node) => node === takeover.heir) : holders;
+    return { kind: "endMove", ...move, ...successionOf(situation, candidates, keptNames) };
+  });
 }
 
 /** Only the members know whether a loss is needed, and whose files are the best. */
-function durableSteps(fleet: Fleet, members: readonly FleetNode[]): Step[] {
+function durableSteps(
+  situation: Situation,
+  members: readonly FleetNode[],
+  keptNames: readonly string[],
+): Step[] {
   const primary = members.find(({ slots }) => slots.length > 0);
   const named = (primary ? [primary] : members).map(
     ({ facts }) => facts?.durable?.causes.find(({ code }) => code === "durable-minority")?.subject,
@@ -133,8 +121,10 @@ function durableSteps(fleet: Fleet, members: readonly FleetNode[]): Step[] {
   if (primary !== undefined && isAlone)
     return [{ kind: "loseData", lost: undefined, heir: primary }];
   if (named.includes(undefined)) return [];
-  const heir = members.find((node) => announcedAddress(node) === named[0]) ?? bestCopy(members);
-  return heir ? [{ kind: "loseData", lost: lostPrimaries(fleet)[0], heir }] : [];
+  const heir = members.find((node) => announcedAddress(node) === named[0]);
+  const succession = heir ? { heir } : successionOf(situation, members, keptNames);
+  const [lost] = lostPrimaries(situation.fleet);
+  return succession ? [{ kind: "loseData", lost, ...succession }] : [];
 }
 
 /** Prefers the primary with the fewest slots, such as an empty node that was added for this purpose. */
@@ -160,6 +150,15 @@ function voterSteps(fleet: Fleet): Step[] {
 export function stakesOf(step: Step): string[] {
   const emptied = ({ id, slots }: FleetNode): string => `empty ${id} ${slots}`;
   switch (step.kind) {
+    case "outrank":
+      return [
+        "outrank",
+        ...step.owners.map(({ id, slots, facts }) => `old ${id} ${slots} ${facts?.runId}`),
+      ];
+    case "expel":
+      return step.lost.map(({ id }) => `expel ${id}`);
+    case "endMove":
+      return [`move ${step.lost.id} ${step.slots} ${step.heir?.facts?.runId}`];
     case "takeOver":
     case "loseData": {
       // A copy that has restarted may hold less than was announced.
@@ -181,7 +180,13 @@ export function stakesOf(step: Step): string[] {
   }
 }
 
+/** Returns the copies among which the operator must choose before this step, if any. */
+export function rivalsOf(step: Step): readonly FleetNode[] {
+  return ("rivals" in step && step.rivals) || [];
+}
+
 export function leavesNoKeys(step: Step): boolean {
+  if (step.kind === "endMove") return step.heir === undefined;
   return (
     (step.kind === "abandon" && step.lost.length > 0) ||
     step.kind === "claim" ||

@@ -56,6 +56,7 @@ class ConfigParser {
   private readonly migrating = new Map<number, string>();
   private readonly importing = new Map<number, string>();
   private currentEpoch = 0;
+  private currentMs = 0;
   private lastVoteEpoch = 0;
   private heldData: HeldData | undefined;
   private fileFollows = false;
@@ -101,6 +102,7 @@ class ConfigParser {
     }
     const { lastVoteEpoch, heldData, shardId, sharedHistory } = this;
     const config: ClusterConfig = { nodes: [...this.nodes.values()], currentEpoch, lastVoteEpoch };
+    if (this.currentMs > 0) config.currentMs = this.currentMs;
     if (heldData !== undefined) config.heldData = heldData;
     if (this.wasSetBack) config.wasSetBack = true;
     if (this.fileFollows) config.fileFollows = true;
@@ -205,6 +207,7 @@ class ConfigParser {
       if (name === "sharedoffset") this.sharedOffset = Number(text) || 0;
       if (name === "datadisputed") this.isDisputed = text === "1";
       if (name === "repairedat") this.repairedMs = Number(text) || 0;
+      if (name === "currentat") this.currentMs = Number(text) || 0;
       if (name === "wonepoch" && isEpoch(Number(text))) this.wonEpoch = Number(text);
       if (name === "copiedslots") this.copiedSlots = rangesOf(text);
       if (fileVariablePattern.test(written))

@@ -25,6 +25,8 @@ export interface ClusterConfig {
   /** Exactly one has `NodeFlag.myself`. Nodes in handshake are not written. */
   nodes: NodeRecord[];
   currentEpoch: number;
+  /** For a node that has long been cut off: the Unix time at which its data was last known to be current. */
+  currentMs?: number | undefined;
   lastVoteEpoch: number;
   /** Whose data this node holds, if it is a replica. Undefined means `current`. */
   heldData?: HeldData;
@@ -83,6 +85,7 @@ export function serializeClusterConfig(config: ClusterConfig): Uint8Array {
   if (config.isDisputed) text += " dataDisputed 1";
   if (config.wasSetBack) text += " wasSetBack 1";
   if (config.repairedMs) text += ` repairedAt ${config.repairedMs}`;
+  if (config.currentMs) text += ` currentAt ${config.currentMs}`;
   if (config.wonEpoch) text += ` wonEpoch ${config.wonEpoch}`;
   if (config.voterList) text += ` voters ${voterListText(config.voterList)}`;
   if (config.hardState) text += ` durable ${hardStateText(config.hardState)}`;

@@ -53,10 +53,9 @@ export async function collectCluster(round: Round): Promise<Members | Problem> {
       primary: endpoints.get(line.primaryId ?? "")?.address ?? null,
       slots: rangesOf(line),
       epoch: line.epoch,
-      migrating: line.openSlots.flatMap((text) => {
-        const [, slot, id = ""] = /^\[(\d+)->-(\w+)\]$/.exec(text) ?? [];
+      migrating: migrationsOf(line).flatMap(([slot, id]) => {
         const target = endpoints.get(id)?.address;
-        return target === undefined ? [] : [[Number(slot), target] as const];
+        return target === undefined ? [] : [[slot, target] as const];
       }),
       standing,
       isUnverified: standing === "joining" || endpoint.host === "",
@@ -92,6 +91,8 @@ async function askView(source: Source, address: string): Promise<ClusterView | P
     epoch: own.epoch,
     primaryId: own.primaryId,
     slots: rangesOf(own),
+    primarySlots: lines.filter(({ id }) => id === own.primaryId).flatMap(rangesOf),
+    migrating: migrationsOf(own),
     openSlots: own.openSlots.map((text) => Number.parseInt(text.slice(1), 10)),
     reachedIds: reached.map(({ id }) => id),
     connectedIds: reached.filter(({ isConnected }) => isConnected).map(({ id }) => id),
@@ -103,6 +104,13 @@ async function askView(source: Source, address: string): Promise<ClusterView | P
 /** A node without an address is never pinged, so it may never be suspected. */
 function isReached(line: NodeLine): boolean {
   return standingOf(line) === "up" && !line.flags.includes("noaddr");
+}
+
+function migrationsOf({ openSlots }: NodeLine): (readonly [slot: number, targetId: string])[] {
+  return openSlots.flatMap((text) => {
+    const [, slot, id] = /^\[(\d+)->-(\w+)\]$/.exec(text) ?? [];
+    return id === undefined ? [] : [[Number(slot), id] as const];
+  });
 }
 
 function rangesOf({ slots }: NodeLine): SlotRanges {

@@ -2,6 +2,7 @@
 
 import { keeperTextBytesMax } from "../../base/limits.ts";
 import { addressText } from "../../base/net/address.ts";
+import { parseDescent } from "../../base/redis/lineage.ts";
 import { printableUnicode } from "../../base/text/printable.ts";
 import { diskCause } from "../../health/box-phrases.ts";
 import { clauseAfterName } from "../../health/cause.ts";
@@ -71,6 +72,7 @@ export function factsOf(answer: Answer, primary: Answer | undefined, nowMs: numb
     commandsPerSecond: number("instantaneous_ops_per_sec"),
     link: isReplica(answer) ? linkOf(answer, primary) : null,
     replication: replicationOf(answer),
+    dataAgeSeconds: infoNumber(info, "cluster_data_age_seconds"),
     save: saveOf(info, nowMs),
     ...(damage && { damage: shown(damage) }),
     ...(durable && { durable: { ...durable, trouble: shown(durable.trouble) } }),
@@ -123,6 +125,7 @@ function replicationOf(answer: Answer): ReplicationFacts {
     formerId: infoText(info, "master_replid2") ?? "",
     offset: numberIn(info, isReplica(answer) ? "slave_repl_offset" : "master_repl_offset"),
     fileOffset: infoNumber(info, "replica_file_offset"),
+    descent: descentOf(info),
     replicaCount: numberIn(info, "connected_slaves"),
     goodReplicaCount: infoNumber(info, "min_slaves_good_slaves") ?? null,
     replicas: acknowledgements.map(([, host = "", port, lag]) => ({
@@ -139,6 +142,21 @@ function replicationOf(answer: Answer): ReplicationFacts {
     priority: infoNumber(info, "slave_priority") ?? 100,
     linkDownMs: 1000 * numberIn(info, "master_link_down_since_seconds"),
   };
+}
+
+function descentOf(info: string): ReplicationFacts["descent"] {
+  const [ownId = "", text] = infoText(info, "replica_lineage")?.split(",") ?? [];
+  const descent = parseDescent(text);
+  if (descent !== undefined) return { replid: ownId, ...descent };
+  // A replica that has restarted without its history reports a random ID, and the offset 0 or 1.
+  const replid = infoText(info, "master_replid");
+  const offset = numberIn(info, "slave_repl_offset");
+  if (replid === undefined || offset <= 1) return undefined;
+  const former = {
+    replid: infoText(info, "master_replid2") ?? "",
+    offset: numberIn(info, "second_repl_offset") - 1,
+  };
+  return { replid, offset, ancestors: former.offset < 0 ? [] : [former] };
 }
 
 function linkOf(replica: Answer, primary: Answer | undefined): NodeFacts["link"] {

@@ -24,6 +24,7 @@ import {
   stakeOf,
   withEvidence,
 } from "./finding.ts";
+import { brokenMoves } from "./stranded.ts";
 import { isTakeoverForbidden, nodesReaching } from "./views.ts";
 import { canReplace } from "./votes.ts";
 
@@ -124,9 +125,13 @@ export function lostPrimaries(fleet: Fleet): Finding[] {
 /** Replicas, witnesses, and primaries that were replaced. */
 export function lostOthers(fleet: Fleet): Finding[] {
   const owners = ownersOf(fleet);
-  const down = fleet.nodes.filter((node) => isDown(node) && !owners.includes(node));
+  const targets = brokenMoves(fleet).map(({ lost }) => lost);
+  const down = fleet.nodes.filter(
+    (node) => isDown(node) && !owners.includes(node) && !targets.includes(node),
+  );
   const isCovered = fleet.kind !== "cluster" || slotSumOf(owners) === allSlotCount;
-  const isServing = isCovered && !owners.some(isDown) && !fleet.cluster?.isDown;
+  const isServing =
+    isCovered && targets.length === 0 && !owners.some(isDown) && !fleet.cluster?.isDown;
   const forGood =
     fleet.kind === "cluster" ? remedy("remove-lost-node") : remedy("await-forgetting");
   const failed = down.filter(({ standing }) => standing === "failed");

@@ -11,10 +11,13 @@ import {
   type Finding,
   isDown,
   isGivenUp,
+  namesOf,
   ownersOf,
+  recovery,
   shareText,
   slotSumOf,
 } from "./finding.ts";
+import { brokenMoves, strandedReplicas } from "./stranded.ts";
 import { lostMajority } from "./votes.ts";
 
 /** How many times the slots of the smallest primary the largest may have. */
@@ -35,6 +38,11 @@ export function uncovered(fleet: Fleet): Finding[] {
   if (fleet.kind !== "cluster" || isLoading) return [];
   const outage = { severity: "bad", nodes: [] } as const;
   const count = allSlotCount - slotSumOf(fleet.nodes);
+  const holders = strandedReplicas(fleet);
+  if (holders.length > 0) {
+    const text = `${counted(count, "slot has", "slots have")} no owner, but the keys of a forgotten primary are still on ${namesOf(holders)}.`;
+    return [{ ...outage, code: "uncovered", text, remedies: [recovery(fleet)] }];
+  }
   if (count === allSlotCount) {
     const text = "The cluster is not set up: no node has slots.";
     return [{ ...outage, code: "no-slots", text, remedies: [remedy("create-cluster")] }];
@@ -53,6 +61,8 @@ export function uncovered(fleet: Fleet): Finding[] {
 
 export function unsettled(fleet: Fleet): Finding[] {
   if (fleet.kind !== "cluster") return [];
+  // No tool can complete or begin a move until the lost target has been dealt with.
+  if (brokenMoves(fleet).length > 0 && keepingOf(fleet) === undefined) return [];
   const owners = ownersOf(fleet).sort((left, right) => slotCountOf(right) - slotCountOf(left));
   const sources = owners.filter(({ migrating }) => migrating.length > 0);
   const moving = sources.reduce((sum, { migrating }) => sum + migrating.length, 0);

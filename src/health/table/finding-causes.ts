@@ -40,6 +40,10 @@ export const serverFindings = {
     summary: "a primary is lost, and has no working replica",
     remedies: ["start-nodes", "restore-data"],
   },
+  "lost-target": {
+    summary: "the target of a slot migration is lost, with the keys that had already moved",
+    remedies: ["start-nodes", "recover-cluster", "recover-on-box"],
+  },
   "lost-stuck": {
     summary: "a primary is lost, and its replica will not take over by itself",
     remedies: [
@@ -180,7 +184,7 @@ export const clusterFindings = {
   },
   uncovered: {
     summary: "some slots have no owner",
-    remedies: ["cover-slots", "ask-keeper"],
+    remedies: ["cover-slots", "recover-cluster", "recover-on-box", "ask-keeper"],
   },
   "cluster-down": {
     summary: "the node that was asked says that the cluster is down",

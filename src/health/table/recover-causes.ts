@@ -28,7 +28,9 @@ export const recoverRemedies = {
   "move-files-away":
     "If they cannot be repaired, stop that box, move the node's folder away, and start the box.",
   "choose-takeover":
-    "To keep its data, send it `CLUSTER FAILOVER TAKEOVER`. To accept the loss above instead, send that command to the complete replica.",
+    "Choose the copy that stays, and run this command again with `--keep HOST:PORT`. For several shards, separate the nodes with commas.",
+  "return-empty":
+    "After a recovery without a majority, start the lost nodes only with empty folders. With their old files they may take slots back, and erase the writes since the recovery.",
   "fix-stopped-node":
     "Read the log of {node} on its box, and fix whatever prevents the node from running. If that is impossible, stop that box.",
   "correct-or-stop": "Correct that, or stop the node.",
@@ -72,7 +74,8 @@ export const recoverSituations = [
     summary: "damaged files may hold the last copy",
     remedies: ["examine-copy", "move-files-away"],
   },
-  { summary: "an incomplete replica has the newest writes", remedies: ["choose-takeover"] },
+  { summary: "the copies of a lost primary cannot be ranked", remedies: ["choose-takeover"] },
+  { summary: "the servers cannot outrank the lost nodes", remedies: ["return-empty"] },
   { summary: "a box cannot start its node", remedies: ["fix-stopped-node"] },
   { summary: "a running node refuses the questions", remedies: ["correct-or-stop"] },
   { summary: "a running node cannot be reached", remedies: ["reach-node"] },

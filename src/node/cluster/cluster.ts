@@ -24,6 +24,7 @@ import { Observers } from "../observers.ts";
 import type { DataFiles } from "../persistence/data-files.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
 import { Comparison } from "./comparison.ts";
+import { DataAge } from "./data-age.ts";
 import { DuringScript } from "./during-script.ts";
 import { FileCheck, type FileCheckModules } from "./file-check.ts";
 import { clusterDirectives, clusterOptions, durableObstacle } from "./options.ts";
@@ -79,6 +80,7 @@ export class ClusterRuntime implements BusEvents {
   readonly setup: SiteSetup | undefined;
   readonly comparison: Comparison;
   readonly fileCheck: FileCheck;
+  readonly dataAge: DataAge;
   durable: DurableWrites | undefined;
   /**
    * Notified when slot ownership or the cluster state has changed in the core, or slots are about to be moved, before
@@ -150,6 +152,13 @@ export class ClusterRuntime implements BusEvents {
       { ...modules, log: node.log, startFiles: this.startFiles },
       config,
     );
+    const filesMs = modules.dataFiles.modifiedMs(
+      node.configuration.get("appendonly") ? "aof" : "rdb",
+    );
+    this.dataAge = new DataAge(config?.currentMs, filesMs, (currentMs) => {
+      this.saved.currentMs = currentMs;
+      this.saved.saveLater(queries.config());
+    });
     this.fileCheck = new FileCheck(node, modules);
     this.comparison = new Comparison(node, {
       queries,
@@ -197,6 +206,15 @@ export class ClusterRuntime implements BusEvents {
     this.site.configure();
     this.openDurable().begin();
     return undefined;
+  }
+
+  private tickDataAge(): void {
+    const { clock, replication } = this.node;
+    const { state, isPrimary } = this.core.queries;
+    const nowMs = clock.nowMs();
+    const contactMs = isPrimary ? nowMs : clock.wallMs(replication.lastContactMs);
+    const isCurrent = state === "ok" && (isPrimary || replication.linkUp);
+    this.dataAge.tick(nowMs, isCurrent ? contactMs : undefined);
   }
 
   private openSetup(): SiteSetup {
@@ -558,6 +576,7 @@ export class ClusterRuntime implements BusEvents {
     }
     const { wasTickFull } = this.core;
     if (wasTickFull || this.comparison.core.isRunning) this.comparison.handle({ kind: "tick" });
+    this.tickDataAge();
     this.saved.tick();
     if (wasTickFull || this.fileCheck.core.isRunning) this.fileCheck.handle({ kind: "tick" });
     this.router.redirectBlocked();

@@ -11,6 +11,8 @@ export class SavedConfig {
   /** The slot ranges in which our keys are only copies left by a migration (`src/node/migration/copies.ts`). */
   copiedSlots: NonNullable<ClusterConfig["copiedSlots"]>;
   comparison: Pick<ClusterConfig, "repairedMs" | "isDisputed">;
+  /** See `DataAge`. */
+  currentMs: number | undefined;
   /** The configuration to write at the next tick. */
   private unsaved: ClusterConfig | undefined;
   private lastSaveFailed = false;
@@ -25,6 +27,7 @@ export class SavedConfig {
     loaded: ClusterConfig | null,
   ) {
     this.copiedSlots = loaded?.copiedSlots ?? [];
+    this.currentMs = loaded?.currentMs;
     this.comparison = { repairedMs: loaded?.repairedMs, isDisputed: loaded?.isDisputed };
   }
 
@@ -38,6 +41,7 @@ export class SavedConfig {
       ...config,
       copiedSlots: this.copiedSlots,
       ...this.comparison,
+      currentMs: this.currentMs,
       fileVariables: recordVariables(startFiles.record),
     };
     const failure = store.save(whole, need !== "written");

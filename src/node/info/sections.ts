@@ -208,10 +208,16 @@ function cpu(node: AnyNode): string {
   `;
 }
 
+function dataAge(node: Node): string {
+  const seconds = node.cluster?.dataAge.seconds(node.clock.nowMs());
+  return seconds === undefined ? "" : fields`cluster_data_age_seconds:${seconds}\n`;
+}
+
 function cluster(node: Node): string {
   const { configuration, plain } = node;
   const text =
     fields`cluster_enabled:${configuration.get("cluster-enabled") ? 1 : 0}\n` +
+    dataAge(node) +
     heartbeat(node) +
     keeper(node) +
     site(node) +

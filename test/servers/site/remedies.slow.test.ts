@@ -233,7 +233,9 @@ testRemedy("an incomplete replica has the newest writes", async ({ site, primary
   const [command] = advised("recover-on-box", await untilFound(newest, /^down/));
   const { text } = await newest.box.run(...command.split(" ").slice(1), "--yes");
   expect(text).toContain(`${newest.box.name}:${newest.port} has newer writes`);
-  await newest.must(...advised("choose-takeover", text)[0].split(" "));
+  const [option] = advised("choose-takeover", text);
+  const keep = option.replace("HOST:PORT", `${newest.box.name}:${newest.port}`).split(" ");
+  expect((await newest.box.run("recover", "--yes", ...keep)).text).toContain("Now: Make");
   box.start();
   expect(await (await primaryOf(site)).must("GET", "newer")).toBe("value");
 });

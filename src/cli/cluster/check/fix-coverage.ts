@@ -8,6 +8,7 @@ import { canHoldSlots } from "../move/module-values.ts";
 import { moveStrayKeys } from "../move/move-slot.ts";
 import { soleOwnerForPlainClients, warnOfSecondShard } from "../move/second-shard.ts";
 import { holdingsOf, nodeWithMostKeys, takeSlot } from "../move/slots.ts";
+import { protectStrandedKeys } from "./stranded-keys.ts";
 
 /** The nodes that have keys of a slot. */
 interface Uncovered {
@@ -34,9 +35,13 @@ export async function fixCoverage(
   manager: ClusterManager,
   covered: ReadonlySet<number>,
 ): Promise<boolean> {
+  const slots = Array.from({ length: SLOT_COUNT }, (_, slot) => slot).filter(
+    (slot) => !covered.has(slot),
+  );
+  await protectStrandedKeys(manager, slots);
   refuseWithoutPrimaries(manager, "slots coverage");
   manager.log("info", ">>> Fixing slots coverage...\n");
-  const uncovered = await findUncovered(manager, covered);
+  const uncovered = await findUncovered(manager, slots);
   let fixed = 0;
   for (const { text, question, matches, fix } of cases) {
     const found = uncovered.filter(({ holders }) => matches(holders.length));
@@ -57,11 +62,8 @@ export async function fixCoverage(
 
 async function findUncovered(
   manager: ClusterManager,
-  covered: ReadonlySet<number>,
+  slots: readonly number[],
 ): Promise<Uncovered[]> {
-  const slots = Array.from({ length: SLOT_COUNT }, (_, slot) => slot).filter(
-    (slot) => !covered.has(slot),
-  );
   const holdings = await holdingsOf(manager, slots);
   return slots.map((slot) => ({
     slot,

@@ -12,6 +12,7 @@ import {
   takeSlotFromAll,
 } from "../move/slots.ts";
 import { refuseWithoutPrimaries } from "./fix-coverage.ts";
+import { protectStrandedKeys } from "./stranded-keys.ts";
 
 interface OpenSlot {
   readonly slot: number;
@@ -22,6 +23,7 @@ interface OpenSlot {
 }
 
 export async function fixOpenSlot(manager: ClusterManager, slot: number): Promise<boolean> {
+  await protectStrandedKeys(manager, [slot]);
   refuseWithoutPrimaries(manager, "open slots");
   manager.log("info", `>>> Fixing open slot ${slot}\n`);
   const open = await examine(manager, slot);

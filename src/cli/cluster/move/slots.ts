@@ -99,9 +99,10 @@ export async function countKeysInSlot(
 export async function holdingsOf(
   manager: ClusterManager,
   slots: readonly number[],
+  nodes: readonly ManagedNode[] = manager.primaries,
 ): Promise<Map<ManagedNode, ReadonlySet<number>>> {
   const holdings = new Map<ManagedNode, ReadonlySet<number>>();
-  for (const node of manager.primaries) {
+  for (const node of nodes) {
     const counts = await forEachDatabase(manager, node, () =>
       manager.callForEach(node, ["CLUSTER", "COUNTKEYSINSLOT"], slots.map(String)),
     );

@@ -74,11 +74,96 @@ async function losesTwoPrimaries(kind) {
   await Promise.all([copied.start(), uncopied.start()]);
   for (const old of [copied, uncopied])
     await until(async () => (await old.viewOf(old)).slots.length === 0, 30_000);
-  await cluster.untilOk();
+  // Other servers have forgotten the lost nodes, and do not take them back by themselves.
+  if (kind !== "atoll") {
+    for (const member of [survivor, replica]) expect(await member.clusterNodes()).toHaveLength(2);
+  } else await cluster.untilOk();
   expect(await survivor.must("GET", "c")).toBe("new");
 }
 
+/** The survivor is off while its replica takes over, and while the others go through more epochs. */
+async function recoversFromStaleSurvivor(kind) {
+  const cluster = await form(4, 3, { args: ["--appendonly", "yes"] }, kind);
+  const [survivor, ...lost] = cluster.members;
+  const successor = lost[2];
+  await survivor.kill();
+  await successor.must("CLUSTER", "FAILOVER", "TAKEOVER");
+  await until(async () => {
+    await lost[0].must("CLUSTER", "BUMPEPOCH");
+    return Number((await successor.must("CLUSTER", "BUMPEPOCH")).split(" ")[1]) > 10;
+  }, 30_000);
+  await successor.must("CLUSTER", "SAVECONFIG");
+  await Promise.all(lost.map((member) => member.kill()));
+  await survivor.start();
+  const detail = kind === "atoll" ? /current about \d+ \w+ ago/ : "only with empty folders";
+  // Other servers forget the lost nodes, so they miss none afterwards.
+  const code = kind === "atoll" ? 2 : 0;
+  await recover([survivor.address, "--yes"], code, /Any writes to 5,46\d slots \(0–/, detail);
+  await survivor.must("SET", "b", "new");
+
+  const startedMs = Date.now();
+  await successor.start();
+  await until(async () => {
+    const lines = (await successor.must("CLUSTER", "NODES")).split("\n");
+    const pongMs = Number(lines.find((line) => line.startsWith(survivor.id)).split(" ")[5]);
+    return pongMs > startedMs + 1500;
+  }, 30_000);
+  expect(await survivor.must("GET", "b")).toBe("new");
+}
+
 describe("a cluster by hand", () => {
+  test("lost nodes with higher epochs do not undo a recovery", () =>
+    recoversFromStaleSurvivor("atoll"));
+  for (const kind of laterServers)
+    testWithLater([kind], `nor do those of ${kind}`, () => recoversFromStaleSurvivor(kind));
+
+  test("the replica of a forgotten primary keeps its keys", async () => {
+    const [primary, other, replica] = (await form(3, 2)).members;
+    await primary.kill();
+    await other.must("CLUSTER", "FORGET", primary.id);
+    for (const words of [["status"], ["cluster", "fix"]]) {
+      const { output, code } = await runProgram([...atollCommand(), ...words, other.address]);
+      expect(output).toContain("atoll recover");
+      expect(output).not.toMatch(/cluster fix|no keys across/);
+      expect(code).toBe(1);
+    }
+    await recover([other.address, "--yes"], 2, `Make ${replica.address} the primary`);
+    expect(await replica.must("GET", "b")).toBe("kept");
+  });
+
+  test.each([
+    ["with", 3],
+    ["without", 2],
+  ])("the target of a move dies %s a replica", async (_, count) => {
+    const cluster = await start({
+      kinds: Array(count).fill("atoll"),
+      args: ["--cluster-allow-replica-migration", "no"],
+    });
+    await cluster.form(1, (index) => (index === 2 ? 1 : null));
+    const [source, target, replica] = cluster.members;
+    await source.must("MSET", "b", "moved", "{b}2", "stayed");
+    await target.must("CLUSTER", "SETSLOT", 3300, "IMPORTING", source.id);
+    await source.must("CLUSTER", "SETSLOT", 3300, "MIGRATING", target.id);
+    await source.must("MIGRATE", "127.0.0.1", target.port, "b", 0, 30_000);
+    await until(async () => (await (replica ?? target).must("DBSIZE")) === 1, 30_000);
+    await target.kill();
+    const { address } = replica ?? source;
+    await until(
+      async () => (await (replica ?? source).viewOf(target)).flags.includes("fail"),
+      30_000,
+    );
+    const { output } = await runProgram([...atollCommand(), "status", address]);
+    expect(output).toMatch(/already moved are not served.*atoll recover/s);
+    expect(output).not.toMatch(/still served|cluster fix/);
+    const text = await recover([address, "--yes"], 2, "1 slot (3300)");
+    await follow(advised("replace-node", text)[0]);
+    if (replica) await follow(`atoll cluster fix ${address}`);
+    expect(await (replica ?? source).must("MGET", "b", "{b}2")).toEqual([
+      replica ? "moved" : null,
+      "stayed",
+    ]);
+  });
+
   test("two of three primaries are lost, and yield when they return", () =>
     losesTwoPrimaries("atoll"));
   for (const kind of laterServers)

@@ -11,9 +11,25 @@ import { causesIn } from "../../../../src/health/earlier-site.ts";
 import { healthFrom } from "../../../../src/health/site.ts";
 import { changed, failedNode, sampleFleet } from "../../../support/dashboard/sample-fleets.ts";
 
+/** The history `replid`, which has branched from "first" at the offset `forkedAt`, if that is given. */
+function descentOf(offset, replid = "first", forkedAt = undefined) {
+  const ancestors = forkedAt ? [{ replid: "first", offset: forkedAt }] : [];
+  return offset > 1 ? { replid, offset, ancestors } : undefined;
+}
+
 function running(
   id,
-  { of, slots = [], offset = 10, keys = 1, shortfall, reachedIds = [], facts, ...rest } = {},
+  {
+    of,
+    slots = [],
+    offset = 10,
+    descent = descentOf(offset),
+    keys = 1,
+    shortfall,
+    reachedIds = [],
+    facts,
+    ...rest
+  } = {},
 ) {
   return {
     id,
@@ -28,7 +44,7 @@ function running(
     facts: {
       runId: id,
       keys: [[0, keys]],
-      replication: { offset, shortfall, linkDownMs: 9000 },
+      replication: { offset, descent, shortfall, linkDownMs: 9000 },
       ...facts,
     },
     ...rest,
@@ -82,6 +98,7 @@ function inSite(names, first = {}, more = {}) {
 
 function summary(situation) {
   const { kind, steps, reason, instruction } = planOf(situation);
+  if (kind === "chooseCopy") return kind;
   return (
     steps?.map((step) => `${step.kind} ${step.heir?.id ?? step.boxes}`).join("; ") ??
     `${kind}: ${reason ?? instruction}`
@@ -117,7 +134,7 @@ describe("the plan", () => {
     ["takes the replica that is ahead", outage(), "takeOver d; claim d"],
     [
       "counts the file of a restarted replica",
-      withD({ facts: { replication: { offset: 1, fileOffset: 20 } } }),
+      withD({ facts: { replication: { offset: 1, fileOffset: 20, descent: descentOf(20) } } }),
       "takeOver d",
     ],
     ["passes over an emptied replica", withD({ keys: 0, shortfall: "cut" }), "takeOver c"],
@@ -129,7 +146,56 @@ describe("the plan", () => {
     [
       "leaves the choice to the operator if that replica is ahead",
       withD({ shortfall: "cut" }),
-      "d:7000 has newer writes",
+      "chooseCopy",
+    ],
+    [
+      "does not compare the offsets of two branches",
+      withD({ descent: descentOf(20, "second", 5) }),
+      "chooseCopy",
+    ],
+    ["nor those of unrelated histories", withD({ descent: descentOf(20, "other") }), "chooseCopy"],
+    [
+      "takes a history that continues the other",
+      withD({ descent: descentOf(20, "second", 10) }),
+      "takeOver d",
+    ],
+    [
+      "ignores pings on an abandoned branch",
+      outage({
+        c: running("c", { of: "a", offset: 90, descent: descentOf(5) }),
+        d: running("d", { of: "a", offset: 20, descent: descentOf(20, "second", 5) }),
+      }),
+      "takeOver d",
+    ],
+    [
+      "does not count the keys of restarted replicas",
+      outage({
+        c: running("c", { of: "a", offset: 1 }),
+        d: running("d", { of: "a", offset: 1, keys: 9 }),
+      }),
+      "chooseCopy",
+    ],
+    [
+      "does not pass over an incomplete replica without an offset",
+      withD({ offset: 1, shortfall: "cut" }),
+      "chooseCopy",
+    ],
+    [
+      "finds a copy that follows another lost node",
+      outage({ d: running("d", { of: "e", offset: 20 }), e: lost("e") }),
+      "takeOver d",
+    ],
+    [
+      "waits for a primary that has not heard of its successor",
+      outage({
+        e: lost("e"),
+        a: running("a", { slots: low }),
+        d: running("d", {
+          of: "e",
+          view: { id: "d", slots: [], primaryId: "e", primarySlots: low, reachedIds: [] },
+        }),
+      }),
+      "do not agree about d",
     ],
     ["does not bring deleted keys back", withD({ keys: 0 }), "takeOver d"],
     [
@@ -245,7 +311,10 @@ describe("the plan", () => {
         },
         { steadyMs: 2000 },
       );
-      return planOf(situation, { consent: { situation, steps: [] } }).kind;
+      return planOf(situation, {
+        consent: { situation, steps: [] },
+        performed: [{ kind: "outrank", expelled: [] }],
+      }).kind;
     };
     const slots = [[101, 16_383]];
     expect(kindWith({ b: lost("b", { slots, standing: "suspected" }) })).toBe("act");
@@ -270,9 +339,9 @@ describe("a session", () => {
         if (next instanceof Error) throw next;
         return next;
       },
-      perform: async ({ kind, heir }) => {
+      perform: async ({ kind, heir, nodes, lost }) => {
         if (refusal) throw new Error(refusal);
-        steps.push(`${kind} ${heir.id}`);
+        steps.push(`${kind} ${heir?.id ?? (nodes ?? lost).map(({ id }) => id)}`);
       },
       ask: answers && (async () => answers.shift()),
       print: (line) => lines.push(line),
@@ -286,8 +355,10 @@ describe("a session", () => {
   }
 
   test("offers the lossless way, announces the loss, and collects before each step", async () => {
-    const result = await run([outage(), outage(), outage(promoted), healthy], { answers: ["yes"] });
-    expect(result).toMatchObject({ code: 0, steps: ["takeOver d", "claim d"] });
+    const result = await run([outage(), outage(), outage(), outage(promoted), healthy], {
+      answers: ["yes"],
+    });
+    expect(result).toMatchObject({ code: 0, steps: ["outrank d", "takeOver d", "claim d"] });
     expect(result.text).toMatch(
       /without losing data.*Start a:7000.*9 seconds.*at least 100 B.*All keys in 16,284 slots.*cannot reach the old primary a:7000.*copy its folder first.*healthy$/s,
     );
@@ -323,12 +394,49 @@ describe("a session", () => {
 
   test("stops between two steps if the loss has grown", async () => {
     const worse = outage({ ...promoted, d: lost("d", { slots: low }) });
-    expect((await run([outage(), outage(), worse])).steps).toEqual(["takeOver d"]);
+    expect((await run([outage(), outage(), outage(), worse])).steps).toEqual([
+      "outrank d",
+      "takeOver d",
+    ]);
   });
 
-  test("admits that a replica without an offset may be newer", async () => {
-    const { text } = await run([outage({ c: running("c", { of: "a", offset: 1 }) })], {});
-    expect(text).toContain("perhaps not the newest copy");
+  test("shows copies that cannot be ranked, and lets only the operator choose", async () => {
+    const forked = outage({ c: running("c", { of: "a", descent: descentOf(10, "second", 5) }) });
+    const { steps, text } = await run([forked]);
+    expect(steps).toEqual([]);
+    expect(text).toMatch(/c:7000 has 5 B .* later primary.*d:7000 has 15 B .* replaced.*--keep/s);
+    for (const choice of [{ answers: ["c:7000", "yes"] }, { keep: "c:7000", isConfirmed: true }]) {
+      const chosen = await run([forked], choice);
+      expect(chosen.steps).toEqual(["outrank c", "takeOver c"]);
+      expect(chosen.text).toContain("Anything in 100 slots (0–99) that only d:7000 has");
+      expect(chosen.text).not.toContain("lacks at least");
+    }
+    await expect(run([forked], { answers: ["a:7000"] })).rejects.toThrow("not one of the copies");
+    await expect(run([forked], { keep: "a:7000" })).rejects.toThrow("not a running copy");
+    await expect(run([forked], { keep: "c:7000,d:7000" })).rejects.toThrow("keep only one");
+  });
+
+  test("announces the range of a surviving primary with its age, and needs consent for it", async () => {
+    const withB = (facts) => outage({ b: running("b", { slots: high, facts }) });
+    const { text, steps } = await run([withB({ dataAgeSeconds: 7200 })]);
+    expect(text).toMatch(/writes to 16,284 slots \(100–16383\).*about 2 h ago/);
+    expect(steps[0]).toBe("outrank b,d");
+    const restarted = await run([withB({ replication: {} }), withB({ runId: "new" })]);
+    expect(restarted.steps).toEqual([]);
+    expect(restarted.text).toMatch(/age of its data is unknown.*would now differ/s);
+    expect((await run([inSite("c a? b?")])).text).toContain("changes of users");
+  });
+
+  test("removes the lost nodes at the end if the servers cannot outrank them", async () => {
+    const down = outage({ b: lost("b") }, { cannotOutrank: true });
+    const serving = {
+      ...down,
+      ...outage({ ...promoted, b: lost("b") }),
+      health: { level: "at-risk", causes: [] },
+    };
+    const { steps } = await run([down, down, down, serving, healthy]);
+    expect(steps).toEqual(["outrank d", "takeOver d", "expel a,b"]);
+    expect((await run([serving])).text).toContain("only with empty folders");
   });
 
   test("announces a shortfall, and the copies that it passes over", async () => {
@@ -371,11 +479,14 @@ describe("a session", () => {
   });
 
   test("continues an interrupted run", async () => {
-    expect((await run([outage(promoted), outage(promoted), healthy])).steps).toEqual(["claim d"]);
+    expect((await run([...Array(3).fill(outage(promoted)), healthy])).steps).toEqual([
+      "outrank d",
+      "claim d",
+    ]);
   });
 
   test("ends if a step has no effect, or keeps failing", async () => {
-    expect(await run([outage()])).toMatchObject({ code: 1, steps: ["takeOver d"] });
+    expect(await run([outage()])).toMatchObject({ code: 1, steps: ["outrank d", "takeOver d"] });
     await expect(run([outage()], { isConfirmed: true, refusal: "NOPERM" })).rejects.toThrow(
       "NOPERM",
     );
