@@ -47,9 +47,18 @@ const repairableCodes: readonly CauseCode[] = [
   "disk-failing",
 ];
 
-export function notesFor(step: Step): string[] {
+/** Returns the notes for the first of the remaining steps. Nodes that will be forgotten must not return with their data. */
+export function notesFor(steps: readonly Step[]): string[] {
+  const expels = steps.some(({ kind }) => kind === "expel");
+  return steps
+    .slice(0, 1)
+    .flatMap(notesOf)
+    .map((note) => (expels && note === COPY_FIRST ? RETURN_EMPTY : note));
+}
+
+function notesOf(step: Step): string[] {
   const { kind } = step;
-  if (kind === "outrank") return [step.expelled.length > 0 ? RETURN_EMPTY : COPY_FIRST];
+  if (kind === "outrank") return [COPY_FIRST];
   if (kind === "claim") return [COPY_FIRST, RESTORE];
   if (kind === "abandon") return step.lost.length > 0 ? [RESTORE] : [];
   return kind === "takeOver" || kind === "loseData" ? [COPY_FIRST] : [];

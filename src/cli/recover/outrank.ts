@@ -50,8 +50,8 @@ export function withOutranking(
 }
 
 /**
- * Nodes that cannot leap forget the lost nodes instead, and then ignore their claims. That comes last, because a replica
- * cannot forget its primary.
+ * Nodes that cannot leap forget the lost nodes instead. That comes last, because a replica cannot forget its primary. A
+ * forgotten node of Valkey rejoins by itself, so the operator is also told to bring lost nodes back only empty.
  */
 export function expulsionAfter(performed: readonly Step[]): Step[] {
   if (performed.some(({ kind }) => kind === "expel")) return [];

@@ -215,7 +215,7 @@ export class RecoverySession {
     }
     this.modules.print(`Now: ${stepText(situation, step)}`);
     // A repeated run would not know of this step, so the notes cannot wait for the end.
-    for (const note of notesFor(step)) {
+    for (const note of notesFor(steps)) {
       if (!this.shownNotes.has(note)) this.modules.print(note);
       this.shownNotes.add(note);
     }

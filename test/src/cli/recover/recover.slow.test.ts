@@ -101,6 +101,13 @@ async function recoversFromStaleSurvivor(kind) {
   await recover([survivor.address, "--yes"], code, /Any writes to 5,46\d slots \(0–/, detail);
   await survivor.must("SET", "b", "new");
 
+  // A forgotten node of Valkey introduces itself again, so it needs the manual's way to raise an epoch.
+  if (kind.startsWith("valkey")) {
+    const [spare] = (await start({ kinds: [kind] })).members;
+    await spare.must("CLUSTER", "SET-CONFIG-EPOCH", 1_000_000);
+    await spare.must("CLUSTER", "MEET", "127.0.0.1", survivor.port);
+    await until(async () => / \d{7}$/.test(await survivor.must("CLUSTER", "BUMPEPOCH")), 30_000);
+  }
   const startedMs = Date.now();
   await successor.start();
   await until(async () => {
