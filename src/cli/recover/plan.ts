@@ -70,6 +70,8 @@ const ELECTION_MS_MIN = 5_000;
 const STEADY_MS_MIN = 3_000;
 /** Allows for a connection attempt to an old address, a handshake, and a failure flag, which lasts two node timeouts. */
 const RECONNECT_TIMEOUTS = 5;
+/** A restarted primary waits up to 30 seconds for its replicas, after it has loaded its data. */
+const REPLICA_WAIT_SECONDS = 40;
 
 export function planOf(situation: Situation, choices: Choices = {}): Plan {
   const { fleet, health, site } = situation;
@@ -276,6 +278,17 @@ function planDifference(situation: Situation, { keep }: Choices): Plan | undefin
   return difference && { kind: "choose", difference };
 }
 
+function mayAwaitReplicas(fleet: Fleet): boolean {
+  if (!fleet.cluster?.isDown || lostPrimaries(fleet).length > 0) return false;
+  return fleet.nodes.some(
+    (node) =>
+      node.facts?.product === "Atoll" &&
+      node.facts.durable === undefined &&
+      node.facts.uptimeSeconds <= REPLICA_WAIT_SECONDS &&
+      !replicasOf(fleet, node).every(isPresent),
+  );
+}
+
 /** No loss would help. What remains is the work of the keeper, of the nodes, or of the operator. */
 function planRemainder(situation: Situation): Plan {
   const { site, health } = situation;
@@ -289,6 +302,8 @@ function planRemainder(situation: Situation): Plan {
     if (state === "working" || state === "forming" || isWaitingForNodes)
       return wait(`the keeper reports: ${text}`, instruction);
   }
+  if (mayAwaitReplicas(situation.fleet))
+    return wait("a restarted primary may still be waiting for its replicas", instruction);
   // The cluster may go down when it notices a node that has just died.
   const isUnnoticed = missingNodes(situation.fleet).some((node) => !isGivenUp(node));
   const mayChange = site !== undefined || health.level === "down" || isUnnoticed;
