@@ -26,7 +26,7 @@ function founded(layout = {}) {
     shelf,
     primary,
     others,
-    operator: new Operator(world, shelf, ledger, {}),
+    operator: new Operator(world, shelf, ledger),
     replace(bays, hasNewAddress = false) {
       for (const bay of bays) shelf.startEmpty(bay, hasNewAddress);
       world.run(4000);

@@ -3,8 +3,8 @@ import { watchedSlots } from "../dataset.ts";
 import { demand } from "../site/rules.ts";
 import { type Write, Writes } from "../writes.ts";
 
-/** A primary confirms ten writes a second. The manual allows two seconds of lag, and two more for a box that is cut off. */
-const lostWritesMax = 40;
+/** A primary confirms ten writes a second. The manual allows two seconds of lag before a ping that comes once a second. */
+const lostWritesMax = 30;
 
 export function historyOf(last: Write | null | undefined): Set<Write> {
   const history = new Set<Write>();

@@ -12,12 +12,6 @@ import { historyOf, type Ledger } from "./ledger.ts";
 import type { Shelf } from "./shelf.ts";
 import { afterRound, targetOn } from "./target.ts";
 
-/** Changes what the command reads and prints, for tests that must detect a broken one. */
-export interface Distortions {
-  readonly info?: (text: string) => string;
-  readonly output?: (text: string) => string;
-}
-
 interface Mood {
   readonly confirms: boolean;
   /** The command is interrupted after this many steps, or after this time. */
@@ -34,14 +28,13 @@ export class Operator {
     private readonly world: SiteWorld,
     private readonly shelf: Shelf,
     private readonly ledger: Ledger,
-    private readonly distortions: Distortions,
   ) {}
 
   /** Returns the output of one run on any box. Its last line is "healthy", unless more must be done. */
   async recover({ confirms, stepsMax = Infinity, patienceMs = Infinity }: Mood): Promise<string> {
     const { world } = this;
     const box = this.anyBox();
-    const target = targetOn(box, this.distortions.info);
+    const target = targetOn(box);
     const observer = new Observer(target);
     const endMs = world.nowMs + patienceMs;
     const ended = Promise.withResolvers();
@@ -79,7 +72,7 @@ export class Operator {
           return "yes";
         },
         print: (text) => {
-          output += `${this.distortions.output?.(text) ?? text}\n`;
+          output += `${text}\n`;
           world.note(text.replace(/^/gm, "> "));
         },
         showProgress: () => {},

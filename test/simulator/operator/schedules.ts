@@ -7,9 +7,9 @@ import type { SimBox } from "../site/box.ts";
 import { switchOff } from "../site/faults.ts";
 import { demand } from "../site/rules.ts";
 import { Site } from "../site/site.ts";
-import { type SiteOptions, SiteWorld } from "../site/world.ts";
+import { SiteWorld } from "../site/world.ts";
 import { historyOf, Ledger } from "./ledger.ts";
-import { type Distortions, Operator } from "./operator.ts";
+import { Operator } from "./operator.ts";
 import { type Bay, Shelf } from "./shelf.ts";
 
 const oneShard = { hosts: 3, witnesses: 0, shape: { shards: 1 } };
@@ -28,17 +28,13 @@ const layouts = [
 ];
 const encodedSeedPeriod = 97;
 
-export type OldRules = Pick<SiteOptions, "sabotage" | "nodeSabotage"> & Distortions;
-
-export async function runOperatorSeed(seed: number, oldRules: OldRules = {}): Promise<SeedResult> {
+export async function runOperatorSeed(seed: number): Promise<SeedResult> {
   const layout = layouts[(seed * 7) % layouts.length];
   const ledger = new Ledger(layout.isDurable === true);
   const isQuick = seed % encodedSeedPeriod !== 0;
-  const world = new SiteWorld({ ...oldRules, seed, isQuick, writes: ledger, losesUnsynced: true });
+  const world = new SiteWorld({ seed, isQuick, writes: ledger, losesUnsynced: true });
   const startMs = world.nowMs;
-  const error = await new Outage(new Site(world, layout), ledger, oldRules)
-    .run()
-    .catch((thrown) => thrown);
+  const error = await new Outage(new Site(world, layout), ledger).run().catch((thrown) => thrown);
   world.note(`--- this was: ${JSON.stringify(layout)}`);
   return { simulation: world, simulatedMs: world.nowMs - startMs, error };
 }
@@ -54,11 +50,10 @@ class Outage {
   constructor(
     private readonly site: Site,
     private readonly ledger: Ledger,
-    distortions: Distortions,
   ) {
     this.world = site.world;
     this.shelf = new Shelf(site);
-    this.operator = new Operator(site.world, this.shelf, ledger, distortions);
+    this.operator = new Operator(site.world, this.shelf, ledger);
   }
 
   async run(): Promise<void> {

@@ -8,8 +8,7 @@ import type { SimBox } from "../site/box.ts";
 import type { BoxNode } from "../site/node.ts";
 import { commandOf } from "../site/steps.ts";
 
-/** `distort` changes each reply to INFO, for tests that must detect a broken planner. */
-export function targetOn(box: SimBox, distort = (info: string) => info): BoxTarget {
+export function targetOn(box: SimBox): BoxTarget {
   const { world } = box;
   const nodeAt = (address: string) => {
     const { host, port } = splitAddress(address);
@@ -25,7 +24,7 @@ export function targetOn(box: SimBox, distort = (info: string) => info): BoxTarg
     read: async (address) => {
       const node = nodeAt(address);
       if (node === undefined) return silence("It does not answer.");
-      return { info: distort(infoOf(node)), askedMs: world.nowMs, answeredMs: world.nowMs };
+      return { info: infoOf(node), askedMs: world.nowMs, answeredMs: world.nowMs };
     },
     ask: async (address, commands) => {
       const node = nodeAt(address);
@@ -107,6 +106,7 @@ function infoOf(node: BoxNode): string {
   const health = box.keeper.healthAt(box.clockMs);
   const fields = {
     run_id: `${node.id}-${node["life"]}`,
+    uptime_in_seconds: Math.floor((node.cluster.nowMs - node["returnedMs"]) / 1000),
     loading: Number(!data.up),
     aof_enabled: 1,
     cluster_enabled: 1,

@@ -3,7 +3,7 @@ import { Prng } from "../../../src/base/prng.ts";
 import type { Keeper } from "../../../src/keeper/core.ts";
 import { Invariants } from "../checks.ts";
 import { Network } from "../network.ts";
-import { firstPort, type Sabotage, type SimNode, type World } from "../sim-node.ts";
+import { firstPort, type SimNode, type World } from "../sim-node.ts";
 import { keptLines, Timeline } from "../timeline.ts";
 import { Writes } from "../writes.ts";
 import { type Box, BoxNode } from "./node.ts";
@@ -15,7 +15,6 @@ export interface SiteOptions {
   readonly isQuick?: boolean;
   /** Breaks each keeper from outside, for tests that must detect a broken one. */
   readonly sabotage?: (keeper: Keeper) => void;
-  readonly nodeSabotage?: Sabotage;
   /** Replaces the usual checks of confirmed writes. */
   readonly writes?: Writes;
   readonly losesUnsynced?: boolean;
@@ -143,7 +142,7 @@ export class SiteWorld extends Timeline {
       invariants: new Invariants(),
       writes: this.options.writes ?? new Writes(bounds, lastFailureMs),
       nodes,
-      sabotage: this.options.nodeSabotage ?? {},
+      sabotage: {},
       catchUps: this.catchUps,
       appendOnly: true,
       losesUnsynced: this.options.losesUnsynced ?? false,
