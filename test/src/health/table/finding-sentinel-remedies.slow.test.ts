@@ -35,9 +35,11 @@ function withGroup(kind, sentinelCount, use) {
   });
 }
 
-async function restart(member, edit) {
-  await member.call("SAVE");
+async function restart(member, edit, whileDown = () => {}) {
+  // Redis refuses SAVE until it has noticed the end of the child process that synchronized a replica.
+  await until(async () => !/in progress|LOADING/.test(String(await member.call("SAVE"))));
   await member.kill();
+  await whileDown();
   writeFileSync(member.file, edit(member.config));
   await member.start();
 }
@@ -117,8 +119,11 @@ async function wrongServers({ primary, replica, first, says, expectWell }) {
   await send(replica, advised("follow-primary", await says(/wrong-data/)));
   await expectWell();
 
-  await restart(replica, without("replicaof"));
-  await send(first, [`SENTINEL RESET ${GROUP}`]);
+  // A sentinel that still knew the server would make it a replica again.
+  await restart(replica, without("replicaof"), async () => {
+    await until(async () => (await primary.must("ROLE"))[2].length === 0);
+    await send(first, [`SENTINEL RESET ${GROUP}`]);
+  });
   const [line] = advised("start-first-replica", await says(/^at-risk no-replica few/));
   await restart(replica, (text) => `${text}${line}\nreplica-announce-ip localhost\n`);
   await until(async () => (await replica.follows()) === primary.address);
@@ -139,6 +144,9 @@ async function renamedCommands({ primary, replica, first, says, expectWell }) {
   await expectWell({ renamed: new Map([["SLAVEOF", "FOLLOW"]]) });
   expect((await runAdvised([check], names, "-a", PASSWORD)).output).toContain("would succeed");
 
+  // While the primary is down, Redis asks a replica for INFO once a second, and rejects it if the reply is older than
+  // five ping periods. With the tests' short period, that would happen just before each new reply.
+  await send(first, ["SENTINEL DEBUG ping-period 1000"]);
   await send(first, [`SENTINEL SET ${GROUP} quorum 2 down-after-milliseconds 2000`]);
   await primary.kill();
   await until(async () => Number((await first.primary())["s-down-time"]) > 15_500, 40_000);
