@@ -5,20 +5,20 @@
 
 import type { Address } from "../base/net/address.ts";
 import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
-import { slotsText } from "../remote/managed-node.ts";
 import { infoKeyCount, infoNumber, infoText } from "../resp/info-fields.ts";
 import type { BackupPart } from "./plain-files.ts";
 import { BackupReader } from "./reader.ts";
 import { checkShard } from "./restore-check.ts";
 import { keepingAlive, secure } from "./restore-disk.ts";
 import { isWanted, KeySender, sharesOf } from "./restore-keys.ts";
+import { checkLayout, sameShards, withSteadyShards } from "./restore-layout.ts";
 import { type Load, type RestoreRules, sum } from "./restore-load.ts";
 import { FLUSH, holdsMark, RestoreMark } from "./restore-mark.ts";
 import { rehearse } from "./restore-rehearsal.ts";
 import { Reservation } from "./restore-reservation.ts";
 import { SeriesRuleCheck } from "./restore-series.ts";
 import { listRules, type SeriesRule } from "./series-rules.ts";
-import { ask, findShards, type Shard } from "./shards.ts";
+import { ask, type Shard } from "./shards.ts";
 import { BackupFault } from "./store.ts";
 import type { BackupTool } from "./tool.ts";
 
@@ -59,18 +59,27 @@ export function unchanged(error: unknown): unknown {
 }
 
 /** Returns the number of rules of time series that have stopped. */
-export async function restoreParts(
+export function restoreParts(
   tool: BackupTool,
   address: Address,
   parts: readonly BackupPart[],
   options: RestoreOptions,
 ): Promise<number> {
+  return withSteadyShards(tool, address, (shards) =>
+    planAndRestore(tool, address, shards, parts, options),
+  );
+}
+
+async function planAndRestore(
+  tool: BackupTool,
+  address: Address,
+  shards: readonly Shard[],
+  parts: readonly BackupPart[],
+  options: RestoreOptions,
+): Promise<number> {
   const { source, sameOptions = "", isConfirmed, pattern, preparation } = options;
-  const shards = await findShards(tool, address);
-  if (shards[0]?.isCluster !== false) {
-    if (!(await tool.checkCluster()))
-      throw new BackupFault("The cluster has problems, which 'atoll cluster fix' may repair");
-  } else if (infoText(shards[0].info, "role") !== "master")
+  if (shards[0]?.isCluster !== false) await checkLayout(tool, shards);
+  else if (infoText(shards[0].info, "role") !== "master")
     throw new BackupFault(`${shards[0].node.address} is a replica. Use the address of its primary`);
   const reader = await BackupReader.open(tool, shards, "restore");
   const series = new SeriesRuleCheck(pattern);
@@ -135,19 +144,6 @@ export async function restoreParts(
   if (stopped.length > 0)
     tool.say("warning", listRules("These compaction rules of time series have stopped", stopped));
   return stopped.length;
-}
-
-async function sameShards(
-  tool: BackupTool,
-  address: Address,
-  before: readonly Shard[],
-): Promise<Shard[]> {
-  const shards = await findShards(tool, address);
-  const layoutOf = (some: readonly Shard[]): string =>
-    some.map(({ node }) => slotsText(node.slots)).join(";");
-  if (layoutOf(shards) !== layoutOf(before))
-    throw new BackupFault("Slots have moved since the restore was planned");
-  return shards;
 }
 
 /** Looks again, because the check and the question take their time. */
