@@ -43,6 +43,7 @@ import { adviceOf, BoxOutput, protectionLines } from "./output.ts";
 import { BOX_LOG } from "./paths.ts";
 import { isOwnAddress } from "./peers/addresses.ts";
 import { Peers } from "./peers/peers.ts";
+import { refuseTwin } from "./refusal.ts";
 import { startHeartbeats } from "./resting.ts";
 import { hasOwnPassword, ownSettings, settingsProblem, settingsWarnings } from "./settings.ts";
 import { ShareDesk } from "./share/desk.ts";
@@ -174,12 +175,7 @@ export class Box {
       const twin = await findTwin(this.peers!, this.keeper);
       if (twin !== undefined) {
         this.closePeers();
-        const remedy =
-          "two boxes cannot share an identity, so give the box with the copy an empty --dir";
-        return fail(
-          this.modules,
-          `the box on ${twin} runs with a copy of ${directory}, or with its original; ${remedy}`,
-        );
+        return fail(this.modules, refuseTwin(directory, twin));
       }
       this.output.greet(record);
       if (this.start.secrets.secrets.some(({ isGenerated }) => !isGenerated()))

@@ -22,11 +22,18 @@ export async function findTwin(
   keeper: Pick<Keeper, "contacts" | "report">,
 ): Promise<string | undefined> {
   const own = keeper.report();
-  const names = [...new Set([...keeper.contacts(), own.name ?? []].flat())];
+  const names = new Set([...keeper.contacts(), own.name ?? []].flat());
   let answers: Answer[] = [];
   const isDialled = async (): Promise<boolean> => {
-    answers = await peers.call(names, keeper.report());
-    return !answers.some(isMute);
+    answers = await peers.call([...names], keeper.report());
+    const calledCount = names.size;
+    // A twin that started first may have given the other boxes a new address for our identity.
+    for (const answer of answers) {
+      const members = "report" in answer ? answer.report.site?.members : undefined;
+      const name = members?.find(({ id }) => id === own.id)?.name;
+      if (name !== undefined) names.add(name);
+    }
+    return names.size === calledCount && !answers.some(isMute);
   };
   await poll(isDialled, DIALLED_WITHIN_MS, POLL_MS);
   return answers

@@ -11,6 +11,8 @@ import { BOX_SOCKET } from "../resp/site-orders.ts";
 export const BOX_FILE = "atoll-box.json";
 /** The log file of a box that runs in the background. */
 export const BOX_LOG = "atoll-box.log";
+/** Exists in the directory of a box that was refused as a clone (`refusal.ts`). */
+export const REFUSAL_FILE = "atoll-box.refused";
 export const SITE_CONFIG = "site.conf";
 
 /** The directory of the box that the Debian package runs. */

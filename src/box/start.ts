@@ -24,6 +24,7 @@ import { ensureSiteConfig } from "./node-config.ts";
 import { listenProblem, placesOf, portsOf } from "./nodes.ts";
 import { BOX_PORT_DISTANCE, type BoxOptions } from "./options.ts";
 import { serveProbes } from "./probes.ts";
+import { earlierRefusal } from "./refusal.ts";
 import { settingsProblem } from "./settings.ts";
 
 /** Returns the exit code: 0 after the user has stopped the box or it has left its site, 1 after an error. */
@@ -80,7 +81,7 @@ function prepare(directory: string, options: BoxOptions): BoxRecord | string | u
   const record = matchFolder(directory, options);
   if (typeof record === "string") return record;
   try {
-    const problem = portsProblem(directory, options, record);
+    const problem = earlierRefusal(directory) ?? portsProblem(directory, options, record);
     if (problem !== undefined) return problem;
     // Only a new box creates site.conf here. An existing member's disk may be full, which must not stop the box, so it
     // creates the file when it starts a node.

@@ -14,6 +14,16 @@ test("a box finds a running copy of itself under its stored name, also after a s
   expect(await findTwin({ call }, keeper)).toBe("192.0.2.4");
 });
 
+test.each([
+  ["a twin", "other", "192.0.2.9"],
+  ["itself", own.runId, undefined],
+])("a box finds %s at the address that the others have for it", async (_, runId, expected) => {
+  const peer = { report: { id: "a", site: { members: [{ id: own.id, name: "new:7000" }] } } };
+  const found = { report: { ...own, runId }, ip: "192.0.2.9" };
+  const call = async (names) => names.map((name) => (name === "new:7000" ? found : peer));
+  expect(await findTwin({ call }, keeper)).toBe(expected);
+});
+
 test("its own answer is no copy, and a refusal is not waited for", async () => {
   let calls = 0;
   const call = async () => {
