@@ -21,16 +21,25 @@ const merits: readonly ((copy: Copy) => number)[] = [
   ({ info }) => Number(infoText(info, "replica_lacks_data") === undefined),
   ({ epoch }) => epoch,
   ({ node }) => Number(!node.isReplica),
-  ({ info }) => infoNumber(info, "slave_repl_offset") ?? 0,
 ];
 
-/** Returns the chosen nodes, each with the slots to take from it. Among equal copies, the one at `address` wins. */
+/** Returns a negative number if the first copy is better. Offsets count only within one history. */
+export function compareCopies(one: Copy, other: Copy): number {
+  const historyOf = ({ info }: Copy): string | undefined =>
+    infoText(info, "replica_lineage")?.split(",")[0] ?? infoText(info, "master_replid");
+  const offsetOf = ({ info }: Copy): number =>
+    infoNumber(info, "replica_file_offset") ?? infoNumber(info, "slave_repl_offset") ?? 0;
+  const lead = historyOf(one) === historyOf(other) ? offsetOf(other) - offsetOf(one) : 0;
+  return merits.map((merit) => merit(other) - merit(one)).find(Boolean) ?? lead;
+}
+
+/** Returns the chosen nodes, each with the slots to take from it. Among unranked copies, the one at `address` wins. */
 export async function findSurvivors(tool: BackupTool, address: Address): Promise<Shard[]> {
   const { node: first, isCluster } = await openFirst(tool, address);
   const copies: Copy[] = [];
   for (const node of isCluster ? await tool.loadNodes(address) : [first])
     copies.push(await copyOf(node, isCluster));
-  copies.sort((one, other) => merits.map((merit) => merit(other) - merit(one)).find(Boolean) ?? 0);
+  copies.sort(compareCopies);
   const shards: Shard[] = [];
   let missing = slotsIn();
   for (const { node, info, slots } of copies) {

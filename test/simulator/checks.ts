@@ -13,6 +13,8 @@ export class BrokenInvariant extends Error {
 }
 
 export class Invariants {
+  /** The nodes that all others have forgotten. Their claims conflict with none, because nobody listens to them. */
+  readonly forgotten = new Set<string>();
   /** By epoch: the slots that each node has ever claimed under it. */
   private readonly claims = new Map<number, Map<string, Uint8Array>>();
   /** The last claim of each node, so that only changes are checked. */
@@ -27,6 +29,7 @@ export class Invariants {
 
   /** `isElected`: the node has won an election since its last claim. */
   noteClaim(nodeId: string, epoch: number, slots: Uint8Array, isElected: boolean): void {
+    if (this.forgotten.has(nodeId)) return;
     const last = this.lastClaims.get(nodeId);
     // The core makes a new bitmap for each change.
     if (last?.epoch === epoch && last.slots === slots) return;

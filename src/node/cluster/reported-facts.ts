@@ -27,7 +27,7 @@ export function reportedFacts(cluster: ClusterRuntime, secretState: () => string
   cluster.layoutChanging.add(() => layoutChanges++);
   return () => {
     const nowMs = node.clock.steadyMs();
-    const { hasVote, voterCount, currentIds, unansweredIds } = queries.siteFacts;
+    const { hasVote, voterCount, forcedCount, currentIds, unansweredIds } = queries.siteFacts;
     const isLoading = node.gates.has(Gate.Loading | Gate.AsyncLoading);
     const facts: Fact[] = [
       configuration.changeCount,
@@ -37,6 +37,7 @@ export function reportedFacts(cluster: ClusterRuntime, secretState: () => string
       queries.hasOpenSlots,
       hasVote,
       voterCount,
+      forcedCount,
       currentIds.join(),
       unansweredIds?.join(),
       site.config.version,

@@ -28,6 +28,7 @@ const fieldsByFact = {
   "layoutChanges,": "cluster_state role master_host master_port",
   "hasVote,": "cluster_site_has_vote",
   "voterCount,": "cluster_site_voters",
+  "forcedCount,": "cluster_site_forced_failovers",
   "currentIds.join": "cluster_site_current_replicas",
   "unansweredIds?.join": "cluster_site_unanswered_nodes",
   "config.version": "cluster_site_config_version",
