@@ -38,6 +38,7 @@ const fileSchema = z.object({
     shared: z.optional(sharedSchema),
     nodeCount: z.int().check(z.gte(0), z.lte(NODES_MAX)),
     hasEnded: z.boolean(),
+    raisedRank: z.optional(z.int()),
     isApplicant: z.optional(z.boolean()),
   }),
   port: z.int().check(z.gte(1), z.lte(PORT_MAX)),

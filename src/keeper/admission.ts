@@ -5,7 +5,7 @@
  * Until then the empty box is an applicant. It stores the site's record, so that the tools work on it. But it runs no
  * nodes and shows that record to nobody, so it has no vote, and leaves no trace if it is switched off again.
  */
-import { admittedMax } from "./limits.ts";
+import { admittedMax, earliestTimeMs, recoveryRankStep } from "./limits.ts";
 import { knowsAdmission } from "./report.ts";
 import type { Site } from "./site.ts";
 import type { Survey } from "./survey.ts";
@@ -30,15 +30,17 @@ export function hasEnoughApplicants({ boxes, awaited, applicants }: Survey): boo
   return boxes.length > 0 && boxes.length + applicants.length > missing.length;
 }
 
-/** Returns the site's record after an operator's recovery, which admits the present applicants. */
-export function withRecovery(site: Site, { boxes, applicants }: Survey): Site {
-  const { count = 0, admittedIds = [] } = site.recovery ?? {};
+/**
+ * Returns the site's record after an operator's recovery, which admits the present applicants. The rank is at least the
+ * number of seconds since 2026. That orders two recoveries that know nothing of each other, as far as the clocks allow.
+ */
+export function withRecovery(site: Site, { boxes, applicants }: Survey, wallMs: number): Site {
+  const { rank = 0, admittedIds = [] } = site.recovery ?? {};
+  const newIds = applicants.map(({ id }) => id);
   const recovery = {
-    count: count + 1,
-    survivorIds: boxes.map(({ member }) => member.id),
-    admittedIds: [...new Set([...admittedIds, ...applicants.map(({ id }) => id)])].slice(
-      -admittedMax,
-    ),
+    rank: Math.max(rank + recoveryRankStep, Math.floor((wallMs - earliestTimeMs) / 1000)),
+    presentIds: [...boxes.map(({ member }) => member.id), ...newIds],
+    admittedIds: [...new Set([...admittedIds, ...newIds])].slice(-admittedMax),
   };
   return { ...site, recovery };
 }

@@ -41,8 +41,9 @@ import {
 } from "./limits.ts";
 import { canEncrypt, Membership, removalProblem } from "./membership.ts";
 import { type MemoryPlan, planMemory } from "./memory-plan.ts";
+import { Outranking } from "./outranking.ts";
 import { Readiness } from "./readiness.ts";
-import { ForcedFailovers, outranking } from "./recovery.ts";
+import { ForcedFailovers } from "./recovery.ts";
 import {
   type AbsentNode,
   type Answer,
@@ -106,6 +107,7 @@ export class Keeper {
   private readonly book: Contacts;
   private readonly backing: Backing;
   private readonly judge: Judge;
+  private readonly outranking = new Outranking();
   private readonly forced = new ForcedFailovers();
   private seen: Look = { nodes: [], absent: [], freeBytes: 0 };
   private nodes: readonly NodeReport[] = [];
@@ -148,6 +150,10 @@ export class Keeper {
 
   get shared(): SharedText {
     return this.record?.shared ?? noText;
+  }
+
+  private get wallMs(): number {
+    return this.roundMs + (this.seen.wallOffsetMs ?? 0);
   }
 
   private get sharedReport(): SharedReport {
@@ -308,12 +314,12 @@ export class Keeper {
     if (record === undefined || caller.site !== undefined) return false;
     if (record.site.isDurable && caller.wantsDurable === undefined) return true;
     return (
-      this.isAwaitedBy(caller) && !(survey ? mayJoin(survey, caller.id) : !record.site.wasWhole)
+      this.isListedBy(caller) && !(survey ? mayJoin(survey, caller.id) : !record.site.wasWhole)
     );
   }
 
   /** Returns true for an empty box of an earlier release that lists this box, and so cannot found a site without it. */
-  private isAwaitedBy(caller: BoxReport): boolean {
+  private isListedBy(caller: BoxReport): boolean {
     return joinsUnasked(caller) && caller.list.includes(this.name ?? "");
   }
 
@@ -374,7 +380,7 @@ export class Keeper {
   private hear(caller: BoxReport, ip: string, nowMs: number, ownIp: string | undefined): void {
     const { record, runId, settings } = this;
     if (caller.runId === runId) return;
-    const isApplicant = record && (caller.appliesTo === record.site.id || this.isAwaitedBy(caller));
+    const isApplicant = record && (caller.appliesTo === record.site.id || this.isListedBy(caller));
     if (isApplicant && !this.survey?.isMajority()) this.book.onCall(caller, ip, nowMs);
     if (caller.site === undefined) return;
     const isMember = caller.site.id === record?.site.id;
@@ -430,10 +436,9 @@ export class Keeper {
     if (survey === undefined || stage instanceof Founding) return { refusal: NOT_JOINED };
     if (stage.record.isApplicant && wish.kind !== "dismiss") return { refusal: NOT_JOINED };
     const { id, state } = stage.own;
-    const { site } = stage;
     if (state === "gone") return { refusal: "this box has left its site" };
     if (wish.kind === "dismiss") {
-      const result = dismissal(survey, wish.name, wish.losesData, wish.others);
+      const result = dismissal(survey, wish.name, wish.losesData, wish.others, this.wallMs);
       if (result.kind === "refused") return { refusal: result.reason };
       stage.merge(result.site);
     } else if (wish.kind === "durable") {
@@ -455,7 +460,7 @@ export class Keeper {
     }
     this.rest.end();
     this.outlook = { state: "working", text: "checking the site again" };
-    return { effects: [...this.saving(before), ...outranking(site, stage.site, survey)] };
+    return { effects: this.saving(before) };
   }
 
   /**
@@ -554,8 +559,9 @@ export class Keeper {
     membership.learnText(answers);
     this.calledIp = this.book.calledIp(answers, this.runId);
     const survey = this.takeSurvey(membership, answers, nowMs);
-    if (this.forced.admit(survey)) membership.merge(withRecovery(membership.site, survey));
-    effects.push(...outranking(site, membership.site, survey));
+    if (this.forced.admit(survey))
+      membership.merge(withRecovery(membership.site, survey, this.wallMs));
+    effects.push(...this.outranking.round(membership, survey));
     const { level: before } = this.health;
     if (this.backups.round(survey, nowMs, this.clock.offsetMs)) effects.push({ kind: "backup" });
     else if (!this.settings.isWitness && this.backups.beginsCheck(nowMs))

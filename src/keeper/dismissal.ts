@@ -15,6 +15,7 @@ export function dismissal(
   name: string,
   losesData: boolean,
   others: readonly string[] = [],
+  wallMs = 0,
 ): Dismissal {
   const refuse = (reason: string): Dismissal => ({ kind: "refused", reason });
   const isMeant = ({ member, shown }: Pick<SilentBox, "member" | "shown">): boolean =>
@@ -57,7 +58,7 @@ export function dismissal(
   if (problem !== undefined) return refuse(problem);
   const rest = ids.reduce(
     (record, id) => changeMember(record, id, { state: "gone" }),
-    isRecovery ? withRecovery(site, survey) : site,
+    isRecovery ? withRecovery(site, survey, wallMs) : site,
   );
   if (stalledOwner(survey) && !losesData) {
     return refuse(

@@ -17,7 +17,7 @@ import { shapeProblem, shapeText, sizeOf } from "./shape.ts";
 import {
   type BoxRecord,
   mergeSites,
-  recoveryCountOf,
+  recoveryRankOf,
   type Seat,
   type Site,
   shortName,
@@ -99,10 +99,10 @@ export function searchSite(own: BoxReport, answers: readonly Answer[]): Search {
   if (other !== undefined) {
     return { kind: "wait", text: `${first.shown} and ${other.shown} belong to different sites` };
   }
-  const count = Math.max(...settled.map(({ site }) => recoveryCountOf(site)));
+  const rank = Math.max(...settled.map(({ site }) => recoveryRankOf(site)));
   const site = settled
     .map((each) => each.site)
-    .filter((each) => recoveryCountOf(each) === count)
+    .filter((each) => recoveryRankOf(each) === rank)
     .reduce(mergeSites);
   const text = durableJoinProblem(own, site) ?? joinProblem(own, site);
   return text === undefined ? { kind: "found", site, isNew: false } : { kind: "wait", text };

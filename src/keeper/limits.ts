@@ -98,6 +98,8 @@ export const boxesMin = 3;
 export const boxesMax = 32;
 /** How many of the boxes that recoveries have admitted stay in the record of the site. */
 export const admittedMax = 2 * boxesMax;
+/** A recovery raises the rank by at least this, which exceeds the changes of the configuration that it may have missed. */
+export const recoveryRankStep = 1000;
 /**
  * The maximum number of member entries in a site's record. That includes removed boxes, which are remembered so that
  * they cannot come back.

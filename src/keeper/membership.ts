@@ -14,7 +14,7 @@ import {
   type BoxRecord,
   type Member,
   mergeSites,
-  recoveryCountOf,
+  recoveryRankOf,
   type Site,
   withMember,
 } from "./site.ts";
@@ -59,7 +59,7 @@ export class Membership {
   learnSite(answers: readonly Answer[]): void {
     // Recoveries come first, because they decide which of the other copies count.
     for (const { site: other } of this.trusted(answers)) {
-      if (other === undefined || recoveryCountOf(other) <= recoveryCountOf(this.site)) continue;
+      if (other === undefined || recoveryRankOf(other) <= recoveryRankOf(this.site)) continue;
       const site = afterRecovery(this.site, other, this.own, this.record.isApplicant === true);
       this.record = { ...this.record, site };
     }

@@ -3,25 +3,28 @@
  * survivors, so their members, configuration and epochs may seem newer.
  */
 import { hasEnoughApplicants, isAdmitted } from "./admission.ts";
-import type { KeeperEffect } from "./effects.ts";
-import { common } from "./ranges.ts";
 import { type BoxReport, knowsAdmission } from "./report.ts";
-import { type Member, mergeSites, recoveryCountOf, type Site, withMember } from "./site.ts";
+import { type Member, mergeSites, recoveryRankOf, type Site, withMember } from "./site.ts";
 import type { Survey } from "./survey.ts";
 
 /** Returns true if nothing may be learned from this report, because its box has missed a recovery or was removed. */
 export function isOutranked(site: Site, report: BoxReport): boolean {
-  const count = recoveryCountOf(site);
-  const other = recoveryCountOf(report.site);
-  if (count === 0 || other > count) return false;
-  const isGone = site.members.some(({ id, state }) => id === report.id && state === "gone");
-  // Earlier releases drop the count.
-  return isGone || (knowsAdmission(report) && other < count);
+  const rank = recoveryRankOf(site);
+  const other = report.site?.recovery;
+  if (rank === 0 || recoveryRankOf(report.site) > rank) return false;
+  if (site.members.some(({ id, state }) => id === report.id && state === "gone")) return true;
+  // Earlier releases drop the recovery from their copies of the record.
+  if (tookPart(site, report.id) || !knowsAdmission(report)) return false;
+  return other?.rank !== rank || !other.presentIds.some((id) => tookPart(site, id));
+}
+
+export function tookPart({ recovery }: Site, id: string): boolean {
+  return recovery?.presentIds.includes(id) === true;
 }
 
 /**
- * Returns our record after we have heard of a later recovery. Its members replace ours. A member that the survivors did
- * not know has joined the lost boxes, and is given up with them.
+ * Returns our record after we have heard of a later recovery. Unless we took part, its members replace ours. A member
+ * that the survivors did not know has joined the lost boxes, and is given up with them.
  */
 export function afterRecovery(
   site: Site,
@@ -29,26 +32,12 @@ export function afterRecovery(
   own: Member,
   isApplicant: boolean,
 ): Site {
+  if (tookPart(recovered, own.id)) return mergeSites(site, recovered);
   const { members, abandoned } = recovered;
   const stays =
     isApplicant || isAdmitted(recovered, own.id) || members.some(({ id }) => id === own.id);
   const next = { ...mergeSites(site, recovered), members, abandoned };
   return withMember(next, stays ? own : { ...own, state: "gone" });
-}
-
-/**
- * Returns the commands with which a surviving box keeps its slots, if its record has had a recovery since `before`. The
- * lost boxes may have replaced its primaries under higher epochs.
- */
-export function outranking(before: Site, site: Site, { own, owners }: Survey): KeeperEffect[] {
-  const isNew = recoveryCountOf(site) > recoveryCountOf(before);
-  if (!isNew || !site.recovery?.survivorIds.includes(own.id)) return [];
-  return owners
-    .filter(({ box }) => box.report === own)
-    .filter((node) =>
-      owners.every((other) => other === node || common(other.slots, node.slots).length === 0),
-    )
-    .map(({ port }) => ({ kind: "command", port, words: ["CLUSTER", "BUMPEPOCH", "OUTRANK"] }));
 }
 
 /** Notices CLUSTER FAILOVER TAKEOVER and LOSE-DATA on this box's nodes. Without a majority, they count as a recovery. */

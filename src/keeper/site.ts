@@ -92,16 +92,16 @@ export interface Site {
 
 /** The latest recovery without a majority (`recovery.ts`). */
 export interface Recovery {
-  /** The number of such recoveries so far. */
-  readonly count: number;
-  /** The members that answered at that time. */
-  readonly survivorIds: readonly string[];
+  /** A later recovery has a higher rank. */
+  readonly rank: number;
+  /** The members and applicants that answered at that time. */
+  readonly presentIds: readonly string[];
   /** The empty boxes that may join without a majority. */
   readonly admittedIds: readonly string[];
 }
 
-export function recoveryCountOf(site: Site | undefined): number {
-  return site?.recovery?.count ?? 0;
+export function recoveryRankOf(site: Site | undefined): number {
+  return site?.recovery?.rank ?? 0;
 }
 
 /** The state that a box stores on disk. A box has no record until it has founded or joined a site. */
@@ -116,6 +116,8 @@ export interface BoxRecord {
   readonly hasEnded: boolean;
   /** True while the box waits to be admitted (`admission.ts`). No other box has its member entry yet. */
   readonly isApplicant?: boolean | undefined;
+  /** The rank of the last recovery for which the box has raised its epochs and its configuration's version. */
+  readonly raisedRank?: number | undefined;
 }
 
 /**
@@ -130,7 +132,7 @@ export function mergeSites(own: Site, other: Site): Site {
   const { backsUpConfiguration = own.backsUpConfiguration } = other;
   if (own.backsUpConfiguration !== false && backsUpConfiguration !== own.backsUpConfiguration)
     base = { ...base, backsUpConfiguration };
-  if (recoveryCountOf(other) > recoveryCountOf(own)) base = { ...base, recovery: other.recovery };
+  if (recoveryRankOf(other) > recoveryRankOf(own)) base = { ...base, recovery: other.recovery };
   const site = other.members.reduce(withMember, base);
   const wasWhole = own.wasWhole || other.wasWhole;
   const added = other.abandoned.filter((id) => !own.abandoned.includes(id));

@@ -95,7 +95,7 @@ export const siteSchema: z.ZodMiniType<Site> = fields<Site>({
   wasWhole: flag,
   abandoned: listOf(word),
   recovery: z.optional(
-    fields<Recovery>({ count, survivorIds: listOf(word), admittedIds: listOf(word) }),
+    fields<Recovery>({ rank: count, presentIds: listOf(word), admittedIds: listOf(word) }),
   ),
 });
 

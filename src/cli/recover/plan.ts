@@ -116,6 +116,9 @@ function planOutage(
     return instruct(advice.forLostBoxes(site, situation.health), steps);
   }
   if (repairs.length === 0) return undefined;
+  // That wait ends by itself, and the missing replica may have newer data.
+  if (site !== undefined && answersInMajority(membersOf(site)) && mayAwaitReplicas(situation.fleet))
+    return undefined;
   for (const check of [runningNode, disagreement]) {
     const obstacle = check(situation);
     if (obstacle !== undefined) return obstacle;
@@ -279,9 +282,10 @@ function planDifference(situation: Situation, { keep }: Choices): Plan | undefin
 }
 
 function mayAwaitReplicas(fleet: Fleet): boolean {
-  if (!fleet.cluster?.isDown || lostPrimaries(fleet).length > 0) return false;
+  if (lostPrimaries(fleet).length > 0) return false;
   return fleet.nodes.some(
     (node) =>
+      viewOf(node)?.state === "fail" &&
       node.facts?.product === "Atoll" &&
       node.facts.durable === undefined &&
       node.facts.uptimeSeconds <= REPLICA_WAIT_SECONDS &&

@@ -1,6 +1,8 @@
 /** The text in which `atoll recover` announces what is wrong, what would be given up, and what it will do. */
+
 import { unreachable } from "../../base/assert.ts";
 import { counted } from "../../base/text/format.ts";
+import { LEAP } from "../../cluster/slots/leap.ts";
 import { type FleetNode, keyCountOf, rangesText, slotCountOf } from "../../deployment/fleet.ts";
 import { slotRanges } from "../../remote/managed-node.ts";
 import { losslessWays, MERGE_VERSIONS, SAVE_BACKUPS } from "./advice.ts";
@@ -35,11 +37,22 @@ export function lossLines(situation: Situation, steps: readonly Step[]): string[
   if (steps.every(({ kind }) => kind === "keep"))
     return section("The following will be lost:", losses);
   return [
-    ...section("To recover without losing data:", losslessWays(situation)),
+    ...section("To recover without losing data:", [
+      ...losslessWays(situation),
+      ...earlierRunLines(situation),
+    ]),
     ...section("Otherwise, the following will be lost:", losses),
     ...(steps.some(leavesNoKeys) ? ["", SAVE_BACKUPS] : []),
     ...warningLines(situation, steps),
     ...steps.flatMap((step) => rivalLines(situation, rivalsOf(step))),
+  ];
+}
+
+/** A raised epoch shows that there was a recovery, but not whether it was in this outage. */
+function earlierRunLines({ fleet }: Situation): string[] {
+  if (!fleet.nodes.some(({ epoch = 0 }) => epoch >= LEAP)) return [];
+  return [
+    "This no longer holds if you have confirmed a recovery during this outage, even an interrupted one. Returning nodes then give up their newer writes, so copy their folders first.",
   ];
 }
 

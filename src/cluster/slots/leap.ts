@@ -4,7 +4,7 @@
  */
 
 /** More epochs than the lost nodes can have used up: one election every four seconds for six weeks. */
-const LEAP = 1_000_000;
+export const LEAP = 1_000_000;
 /** The margin for a node that joins the leap of another node. */
 const SHORT_LEAP = 1_000;
 /** Some clients keep an epoch in a signed 32-bit integer. */

@@ -128,10 +128,13 @@ test("a recovery by hand outranks an election, a new member and a removal that t
   primary.box.start();
   replace(others, true);
   for (const name of silentNames(primary.box)) expect(dismiss(primary.box, name)).toBeUndefined();
+  // A crash right after the command must not skip anything.
+  primary.box.stop();
+  primary.box.start();
+  expectWhole();
   expect(primary.box.nodes[0].state.myself.configEpoch).toBeGreaterThan(
     stranger.nodes[0].state.maxEpoch,
   );
-  expectWhole();
 
   const written = lastWrites(shelf.running);
   world.rules.released.add(stranger.record.id);
@@ -164,4 +167,71 @@ test("a replica that is not elected is promoted as advised", async () => {
   expect(advised("recover-promote", reasonOf(box))).toEqual(["atoll recover"]);
   expect(await operator.recover({ confirms: true })).toEndWith("\nhealthy\n");
   expectWhole();
+});
+
+function setText(box, text) {
+  box.keeper.edit(() => text, box.clockMs);
+  box.heartbeats.wake("a request");
+  box.world.run(1500);
+  expect(box.keeper.shared.text).toBe(text);
+}
+
+test("boxes that a new box admits get the configuration before their nodes start", () => {
+  const { world, primary, others, replace } = founded();
+  setText(primary.box, "timeout 7\n");
+  replace(others);
+  const [{ box }] = others;
+  expect(dismiss(box, silentNames(box)[0])).toBeUndefined();
+  world.until("the box joins", 3000, () => !box.record.isApplicant);
+  expect(box.record.shared.text).toBe("timeout 7\n");
+});
+
+test("a lost box that was not removed does not undo later changes of the configuration", () => {
+  const { world, shelf, primary, others, replace } = founded();
+  const [{ box }] = others;
+  switchOff(box);
+  for (const seconds of [1, 2, 3]) setText(primary.box, `timeout ${seconds}\n`);
+  replace([primary, others[1]], true);
+  box.start();
+  world.run(3000);
+  box.nodes[0].order({ kind: "failover", mode: "takeover" });
+  world.run(4000);
+  setText(box, "timeout 9\n");
+  shelf.plugIn(primary.original, primary.ip);
+  world.run(3000);
+  for (const each of [box, primary.original]) expect(each.keeper.shared.text).toBe("timeout 9\n");
+});
+
+test("a spare from an earlier attempt on another survivor does not disturb the recovered site", async () => {
+  const { world, shelf, primary, others, replace, operator, expectWhole } = founded();
+  replace(others, true);
+  await operator.recover({ confirms: true });
+  const [{ box: spare }] = others;
+  for (const bay of shelf.bays) shelf.takeOut(bay);
+  shelf.bringBack(others[0]);
+  replace([primary, others[1]], true);
+  await operator.recover({ confirms: true });
+  world.rules.released.add(spare.record.id);
+  shelf.plugIn(spare, world.newAddress());
+  world.until("the spare ends", 5000, () => spare.hasEnded);
+  expectWhole();
+});
+
+test("after an interrupted recovery, the old cards are not promised to lose nothing", async () => {
+  const { others, replace, operator } = founded();
+  replace(others);
+  expect(await operator.recover({ confirms: true, stepsMax: 1 })).not.toContain("no longer holds");
+  expect(await operator.recover({ confirms: false })).toContain("no longer holds");
+});
+
+test("no box is removed while a restarted primary waits for the replica on it", async () => {
+  const { world, primary, others, operator } = founded({ hosts: 4 });
+  const { box } = others.find((bay) => bay.box.nodes[0].primaryId);
+  for (const each of [box, primary.box]) switchOff(each);
+  primary.box.start();
+  world.run(300);
+  primary.box.nodes[0].core["context"].handOver.hasLostData = true;
+  expect(await operator.recover({ confirms: true }, primary.box)).toMatch(
+    /changed nothing.*at risk/s,
+  );
 });

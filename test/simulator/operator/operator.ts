@@ -30,10 +30,12 @@ export class Operator {
     private readonly ledger: Ledger,
   ) {}
 
-  /** Returns the output of one run on any box. Its last line is "healthy", unless more must be done. */
-  async recover({ confirms, stepsMax = Infinity, patienceMs = Infinity }: Mood): Promise<string> {
+  /** Returns the output of one run. Its last line is "healthy", unless more must be done. */
+  async recover(
+    { confirms, stepsMax = Infinity, patienceMs = Infinity }: Mood,
+    box = this.anyBox(),
+  ): Promise<string> {
     const { world } = this;
-    const box = this.anyBox();
     const target = targetOn(box);
     const observer = new Observer(target);
     const endMs = world.nowMs + patienceMs;

@@ -5,7 +5,6 @@ import * as outrank from "../../../src/cli/recover/outrank.ts";
 import * as savedLag from "../../../src/cluster/failover/saved-lag.ts";
 import * as admission from "../../../src/keeper/admission.ts";
 import { orSoak } from "../../support/run/effort.ts";
-import { knownSeedsFirst } from "../scenario.ts";
 import { runOperatorSeed } from "./schedules.ts";
 
 const timeoutMs = 1_800_000;
@@ -24,36 +23,63 @@ const byOffset = (_, nodes) => {
   return heir && { heir };
 };
 
+const oneShard = { hosts: 3, witnesses: 0, shape: { shards: 1 } };
+const usual = {
+  layout: oneShard,
+  driftMs: 8000,
+  isPrimaryOdd: true,
+  lostCount: 2,
+  attemptCount: 0,
+  findsCards: false,
+};
+
 test.each([
-  ["voters forget the lag", /unannounced loss/, 22, [savedLag, "isRecordedAsBehind", () => false]],
+  [
+    "voters forget the lag",
+    /unannounced loss/,
+    [savedLag, "isRecordedAsBehind", () => false],
+    {
+      layout: { ...oneShard, hosts: 2, witnesses: 1 },
+      drift: "slow link",
+      isPrimaryOdd: false,
+      lostCount: 1,
+    },
+  ],
   [
     "empty boxes join at once",
     /without consent|does not lead/,
-    5,
     [admission, "mayJoin", () => true],
+    {
+      layout: { ...oneShard, shape: {} },
+      drift: "nothing",
+      driftMs: 0,
+      attemptCount: 2,
+      findsCards: true,
+    },
   ],
   [
     "the survivor's own slots are not announced",
     /unannounced loss/,
-    21,
     [outrank, "withOutranking", (_, steps) => steps],
+    { drift: "off" },
   ],
   [
     "copies are ranked by their offsets",
     /older copy is promoted/,
-    874,
     [copies, "successionOf", byOffset],
+    { layout: { ...oneShard, witnesses: 1 }, drift: "cut off", driftMs: 4000 },
   ],
 ])(
   "a schedule fails if %s",
-  async (_, breach, known, [module, name, replacement]) => {
-    using _mock = spyOn(module, name).mockImplementation(replacement);
-    let error = "";
-    for (const seed of knownSeedsFirst([known], 3000)) {
-      error = String((await runOperatorSeed(seed)).error);
-      if (breach.test(error)) break;
-    }
-    expect(error).toMatch(breach);
+  async (_, breach, [module, name, replacement], choices) => {
+    const script = { ...usual, ...choices };
+    const findSeed = async () => {
+      using _mock = spyOn(module, name).mockImplementation(replacement);
+      for (let seed = 1; seed <= 60; seed++)
+        if (breach.test(String((await runOperatorSeed(seed, script)).error))) return seed;
+      throw new Error("no schedule has failed");
+    };
+    expect((await runOperatorSeed(await findSeed(), script)).error).toBeUndefined();
   },
   timeoutMs,
 );

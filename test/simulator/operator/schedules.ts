@@ -6,7 +6,7 @@ import type { SeedResult } from "../random.ts";
 import type { SimBox } from "../site/box.ts";
 import { switchOff } from "../site/faults.ts";
 import { demand } from "../site/rules.ts";
-import { Site } from "../site/site.ts";
+import { type Layout, Site } from "../site/site.ts";
 import { SiteWorld } from "../site/world.ts";
 import { historyOf, Ledger } from "./ledger.ts";
 import { Operator } from "./operator.ts";
@@ -28,13 +28,26 @@ const layouts = [
 ];
 const encodedSeedPeriod = 97;
 
-export async function runOperatorSeed(seed: number): Promise<SeedResult> {
-  const layout = layouts[(seed * 7) % layouts.length];
+/** Fixes some of the choices that the seed would make, so that a test reaches a rare case within a few seeds. */
+interface Script {
+  readonly layout?: Layout;
+  readonly drift?: string;
+  readonly driftMs?: number;
+  readonly isPrimaryOdd?: boolean;
+  readonly lostCount?: number;
+  readonly attemptCount?: number;
+  readonly findsCards?: boolean;
+}
+
+export async function runOperatorSeed(seed: number, script: Script = {}): Promise<SeedResult> {
+  const layout = script.layout ?? layouts[(seed * 7) % layouts.length];
   const ledger = new Ledger(layout.isDurable === true);
   const isQuick = seed % encodedSeedPeriod !== 0;
   const world = new SiteWorld({ seed, isQuick, writes: ledger, losesUnsynced: true });
   const startMs = world.nowMs;
-  const error = await new Outage(new Site(world, layout), ledger).run().catch((thrown) => thrown);
+  const error = await new Outage(new Site(world, layout), ledger, script)
+    .run()
+    .catch((thrown) => thrown);
   world.note(`--- this was: ${JSON.stringify(layout)}`);
   return { simulation: world, simulatedMs: world.nowMs - startMs, error };
 }
@@ -50,6 +63,7 @@ class Outage {
   constructor(
     private readonly site: Site,
     private readonly ledger: Ledger,
+    private readonly script: Script,
   ) {
     this.world = site.world;
     this.shelf = new Shelf(site);
@@ -61,13 +75,17 @@ class Outage {
     const { prng } = world;
     this.site.found();
     this.losePower(this.letCopiesDrift());
-    for (let count = this.lost.length > 0 ? prng.below(4) : 0; count > 0; count--) {
+    for (
+      let count = this.lost.length > 0 ? (this.script.attemptCount ?? prng.below(4)) : 0;
+      count > 0;
+      count--
+    ) {
       await this.trySomething();
       const { length } = shelf.bays.filter(({ box, original }) => box === original);
       this.mayHaveReplaced ||= length * 2 > shelf.bays.length && shelf.running.length > length;
       world.run(prng.below(2500));
     }
-    const findsCards = prng.chance(0.4);
+    const findsCards = this.script.findsCards ?? prng.chance(0.4);
     if (findsCards) for (const bay of this.lost) if (bay.box !== bay.original) shelf.bringBack(bay);
     // With all old cards and no change that anybody has agreed to, the site must return without any loss.
     const needsNoLoss =
@@ -85,9 +103,11 @@ class Outage {
   private letCopiesDrift(): SimBox {
     const { world, site } = this;
     const { prng, network } = world;
-    const kind = prng.pick(["nothing", "slow link", "off", "off", "cut off", "cut off"]);
+    const kind =
+      this.script.drift ?? prng.pick(["nothing", "slow link", "off", "off", "cut off", "cut off"]);
     const primary = site.nodes.find((node) => node.owns(100));
-    const box = prng.chance(kind === "cut off" ? 0.7 : 0.2) ? primary.box : prng.pick(site.boxes);
+    const isPrimaryOdd = this.script.isPrimaryOdd ?? prng.chance(kind === "cut off" ? 0.7 : 0.2);
+    const box = isPrimaryOdd ? primary.box : prng.pick(site.boxes);
     world.note(`--- ${box.name}: ${kind}`);
     if (kind === "slow link") network.slowReplication(box, 200 + prng.below(800));
     if (kind === "off") switchOff(box);
@@ -96,7 +116,7 @@ class Outage {
       // A large write puts the abandoned history ahead by its offset.
       if (primary.box === box) primary.data.fill(prng.below(20_000));
     }
-    world.run(prng.below(kind === "nothing" ? 500 : 9000));
+    world.run(this.script.driftMs ?? prng.below(kind === "nothing" ? 500 : 9000));
     return box;
   }
 
@@ -112,7 +132,7 @@ class Outage {
       }),
     );
     const bays = shelf.bays.toSorted((left, right) => risks.get(right) - risks.get(left));
-    this.lost = bays.slice(0, prng.pick([0, 1, 1, half, half, half]));
+    this.lost = bays.slice(0, this.script.lostCount ?? prng.pick([0, 1, 1, half, half, half]));
     for (const { box } of prng.chance(0.6) ? bays : this.lost)
       world.after(prng.below(prng.pick([1, 1, 1500])), () => switchOff(box));
     world.run(1500);

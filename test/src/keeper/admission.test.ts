@@ -9,7 +9,7 @@ import { answer, emptyReport, member, siteOf, surveyOf, usual } from "./sites.ts
 const current = { applicants: [] };
 const boxes = { a: current, b: current, c: current, c2: current };
 const alone = { a: "X", b: "silent x", c: "silent x" };
-const recovery = { count: 1, survivorIds: ["a"], admittedIds: ["c2"] };
+const recovery = { rank: 1, presentIds: ["a"], admittedIds: ["c2"] };
 
 test("an empty box needs a majority or an admission, unless the survivors cannot give one", () => {
   expect(mayJoin(surveyOf({ ...alone, b: "x" }, { boxes }), "c2")).toBe(true);
