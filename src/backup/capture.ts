@@ -18,7 +18,7 @@ import { noteGarbage } from "./garbage.ts";
 import { fileSource, PieceWriter } from "./pieces.ts";
 import { bytesStep, slotsIn } from "./plain-files.ts";
 import { BackupReader } from "./reader.ts";
-import { holdsMark, markFinder } from "./restore-mark.ts";
+import { hasMark, holdsMark, markFinder } from "./restore-mark.ts";
 import { readSavedFile } from "./saved-file.ts";
 import { ask, findShards, openForSync, type Shard, timeOf, unreadable } from "./shards.ts";
 import type { Spool } from "./spool.ts";
@@ -44,14 +44,6 @@ export function stateOf(shards: readonly Shard[]): string {
 /** The epoch shows a slot that has left and come back. */
 function layoutOf(shards: readonly Shard[]): string {
   return shards.map(({ node }) => [node.id, node.epoch, slotsText(node.slots)]).join();
-}
-
-/** Returns undefined if the server does not say. */
-async function hasMark(tool: BackupTool, shards: readonly Shard[]): Promise<boolean | undefined> {
-  const { node, info } = shards.find(holdsMark)!;
-  if (infoNumber(info, "restore_is_unfinished") === 1) return true;
-  const reply = await tool.tryCall(node, "EXISTS", UNFINISHED_KEY);
-  return reply?.type === "integer" ? reply.text === "1" : undefined;
 }
 
 function unfinished(): BackupFault {

@@ -6,7 +6,7 @@
 import { keyHashSlot } from "../base/redis/hash-slot.ts";
 import type { ManagedNode } from "../remote/managed-node.ts";
 import { encodeCommand } from "../resp/command.ts";
-import { infoDatabases } from "../resp/info-fields.ts";
+import { infoDatabases, infoNumber } from "../resp/info-fields.ts";
 import { UNFINISHED_KEY } from "../resp/site-orders.ts";
 import { ask, nextReply, refusalOf, type Shard } from "./shards.ts";
 import type { BackupTool } from "./tool.ts";
@@ -19,6 +19,17 @@ const script = "redis.call('FLUSHDB', 'SYNC') return redis.pcall('SET', KEYS[1],
 
 export function holdsMark({ node }: Shard): boolean {
   return node.slots.has(keyHashSlot(UNFINISHED_KEY));
+}
+
+/** Returns undefined if the server does not say. */
+export async function hasMark(
+  tool: BackupTool,
+  shards: readonly Shard[],
+): Promise<boolean | undefined> {
+  const { node, info } = shards.find(holdsMark)!;
+  if (infoNumber(info, "restore_is_unfinished") === 1) return true;
+  const reply = await tool.tryCall(node, "EXISTS", UNFINISHED_KEY);
+  return reply?.type === "integer" ? reply.text === "1" : undefined;
 }
 
 export class RestoreMark {

@@ -13,7 +13,7 @@ import { keepingAlive, secure } from "./restore-disk.ts";
 import { isWanted, KeySender, sharesOf } from "./restore-keys.ts";
 import { checkLayout, sameShards, withSteadyShards } from "./restore-layout.ts";
 import { type Load, type RestoreRules, sum } from "./restore-load.ts";
-import { FLUSH, holdsMark, RestoreMark } from "./restore-mark.ts";
+import { FLUSH, hasMark, holdsMark, RestoreMark } from "./restore-mark.ts";
 import { rehearse } from "./restore-rehearsal.ts";
 import { Reservation } from "./restore-reservation.ts";
 import { SeriesRuleCheck } from "./restore-series.ts";
@@ -88,11 +88,6 @@ async function planAndRestore(
   );
   const total = sum(loads.map(({ keys }) => keys));
   const missing = SLOT_COUNT - new Set(parts.flatMap(({ slots }) => [...slots])).size;
-  const deletesKeys = pattern === undefined && shards.some(({ info }) => infoKeyCount(info) > 0);
-  if (missing > 0 && deletesKeys && options.guardsMissingSlots)
-    throw new BackupFault(
-      `The backup lacks ${missing} slots, whose present keys would be deleted. Add --keys '*' to restore its keys and keep all others, or delete all keys first`,
-    );
   if (missing > 0)
     tool.say(
       "warning",
@@ -101,7 +96,13 @@ async function planAndRestore(
   if (pattern !== undefined && total === 0)
     throw new BackupFault("No key of the backup matches the pattern");
 
-  let targets = await checkedTargets(tool, address, shards, loads, preparation?.settings);
+  const guardedTargets = async (): Promise<Target[]> => {
+    const checked = await checkedTargets(tool, address, shards, loads, preparation?.settings);
+    if (missing > 0 && pattern === undefined && options.guardsMissingSlots)
+      await guardMissingSlots(tool, checked, missing);
+    return checked;
+  };
+  let targets = await guardedTargets();
   await series.warn(tool, targets);
   const keys = sum(targets.map(({ info }) => infoKeyCount(info)));
   if (
@@ -115,7 +116,7 @@ async function planAndRestore(
     const notice = preparation ? "The site's users and settings will be replaced. " : "";
     if (!(await tool.confirm(notice + question)))
       throw new BackupFault("The restore was not confirmed");
-    targets = await checkedTargets(tool, address, shards, loads, preparation?.settings);
+    targets = await guardedTargets();
   }
   if (preparation !== undefined) {
     await preparation.apply();
@@ -144,6 +145,18 @@ async function planAndRestore(
   if (stopped.length > 0)
     tool.say("warning", listRules("These compaction rules of time series have stopped", stopped));
   return stopped.length;
+}
+
+/** The keys of an unfinished restore are not protected, so that it can be repeated. */
+async function guardMissingSlots(
+  tool: BackupTool,
+  shards: readonly Shard[],
+  missing: number,
+): Promise<void> {
+  if (shards.every(({ info }) => infoKeyCount(info) === 0) || (await hasMark(tool, shards))) return;
+  throw new BackupFault(
+    `The backup lacks ${missing} slots, whose present keys would be deleted. Add --keys '*' to restore its keys and keep all others, or delete all keys first`,
+  );
 }
 
 /** Looks again, because the check and the question take their time. */

@@ -44,7 +44,7 @@ export async function salvage(
   await series.send(manifest);
   tool.say(
     "warning",
-    `${salvageWarning(manifest)} To restore it, give atoll restore --name ${name}.`,
+    `${salvageWarning(manifest)} To restore it, run atoll restore with --name ${name}.`,
   );
   return { name, number: manifest.number, missingSlots: missingSlots(manifest).size };
 }

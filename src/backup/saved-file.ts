@@ -18,11 +18,11 @@ export async function readSavedFile(
   const directory = await settingOf(tool, node, "dir");
   const path = `${directory}/${await settingOf(tool, node, "dbfilename")}`;
   const elsewhere = new BackupFault(
-    `${node.address} hands out no data without its primary, and its folder cannot be read from here. Run this command on its machine, as a user who may read its files. Or send it SAVE and copy its RDB file, which atoll restore accepts`,
+    `${node.address} refuses SYNC while its primary is down, and its folder cannot be read from here. Run this command on its machine, as a user who may read its files. Or send it SAVE and copy its RDB file, which atoll restore accepts`,
   );
   if (directory === undefined || versionOf(directory) === undefined) throw elsewhere;
   const before = versionOf(path);
-  tool.say("info", `Sending SAVE to ${node.address}, which hands out no data without its primary`);
+  tool.say("info", `Sending SAVE to ${node.address}, which refuses SYNC while its primary is down`);
   await ask(node, "SAVE");
   // A file that SAVE has not replaced belongs to another server with the same path.
   if (versionOf(path) === before) throw elsewhere;

@@ -1,5 +1,6 @@
 /** Chooses the nodes from which `atoll backup --salvage` reads: for each slot, the best copy that still answers. */
 import type { Address } from "../base/net/address.ts";
+import { parseLineageInfo } from "../base/redis/lineage.ts";
 import { type ManagedNode, numbersOf, slotsText } from "../remote/managed-node.ts";
 import { infoKeyCount, infoNumber, infoText } from "../resp/info-fields.ts";
 import { parseClusterNodes } from "../resp/node-lines.ts";
@@ -26,7 +27,7 @@ const merits: readonly ((copy: Copy) => number)[] = [
 /** Returns a negative number if the first copy is better. Offsets count only within one history. */
 export function compareCopies(one: Copy, other: Copy): number {
   const historyOf = ({ info }: Copy): string | undefined =>
-    infoText(info, "replica_lineage")?.split(",")[0] ?? infoText(info, "master_replid");
+    parseLineageInfo(infoText(info, "replica_lineage"))?.replid ?? infoText(info, "master_replid");
   const offsetOf = ({ info }: Copy): number =>
     infoNumber(info, "replica_file_offset") ?? infoNumber(info, "slave_repl_offset") ?? 0;
   const lead = historyOf(one) === historyOf(other) ? offsetOf(other) - offsetOf(one) : 0;

@@ -20,11 +20,16 @@ const KEPT_HOURS = 7 * 24;
 /** A resting box that has no entries looks for new ones this often. */
 const EMPTY_CHECK_EVERY_MS = 10_000;
 
+interface NodeMemory {
+  readonly port: number;
+  readonly usedBytes: number;
+}
+
 export class AsideWatch {
   /** It lies outside the nodes' folders, which the keeper may delete. */
   readonly folder: string;
   private hasEntries = false;
-  private memoryBytes = 0;
+  private nodes: readonly NodeMemory[] = [];
   private lookedMs = Number.NEGATIVE_INFINITY;
   /** When the current hour of each entry began, by its path. */
   private hourStartsMs = new Map<string, number>();
@@ -36,11 +41,14 @@ export class AsideWatch {
     this.folder = resolve(directory, "set-aside");
   }
 
-  /** Returns the folder if it has a complete entry. `nowMs` is monotonic, and `memoryBytes` covers all nodes. */
-  look(nowMs: number, memoryBytes: number): string | undefined {
+  /** Returns the folder if it has a complete entry. `nowMs` is monotonic. */
+  look(nowMs: number, nodes: readonly NodeMemory[]): string | undefined {
     const { folder } = this;
     this.lookedMs = nowMs;
-    this.memoryBytes = memoryBytes;
+    this.nodes = nodes;
+    // Each entry is judged by the memory of its own node, which applies the same threshold.
+    const memoryBytes = (port: number): number =>
+      nodes.find((node) => node.port === port)?.usedBytes ?? 0;
     for (const line of makeRoom(folder, memoryBytes, () => freeRoom(folder))) this.print(line);
     const before = this.hourStartsMs;
     this.hourStartsMs = new Map();
@@ -59,7 +67,7 @@ export class AsideWatch {
   hasChanged(nowMs: number): boolean {
     const { hasEntries } = this;
     if (!hasEntries && nowMs - this.lookedMs < EMPTY_CHECK_EVERY_MS) return false;
-    this.look(nowMs, this.memoryBytes);
+    this.look(nowMs, this.nodes);
     return hasEntries !== this.hasEntries;
   }
 

@@ -33,7 +33,7 @@ import { BoxBackups } from "./backups.ts";
 import { type BoxState, type ControlReply, serveControl } from "./control-socket.ts";
 import { wantedDatabases } from "./databases.ts";
 import { Executable } from "./executable.ts";
-import { findTwin, hearMajority } from "./first-calls.ts";
+import { findTwin, hearMajority, type Twin, twinAmong } from "./first-calls.ts";
 import { RecordStore, rejoinText, wordsOf } from "./folder.ts";
 import { LogTrimmer } from "./logs.ts";
 import { memoryLines } from "./memory.ts";
@@ -173,16 +173,14 @@ export class Box {
       const problem = this.openPeers();
       if (problem !== undefined) return fail(this.modules, problem);
       const twin = await findTwin(this.peers!, this.keeper);
-      if (twin !== undefined) {
-        this.closePeers();
-        return fail(this.modules, refuseTwin(directory, twin));
-      }
+      if (twin !== undefined) return this.refuse(twin);
       this.output.greet(record);
       if (this.start.secrets.secrets.some(({ isGenerated }) => !isGenerated()))
         this.output.log(guessableText);
       for (const line of settingsWarnings(directory, this.start.options, record))
         this.output.log(`[WARNING] In the settings of this box: ${line}`);
-      if (record !== undefined) await this.startNodes();
+      const lateTwin = record && (await this.startNodes());
+      if (lateTwin !== undefined) return this.refuse(lateTwin);
       const garbage = new GrowthGarbage();
       const collect = (nowMs: number): void => garbage.check(nowMs);
       while (this.ending === undefined) {
@@ -204,11 +202,20 @@ export class Box {
     return this.keeper.readiness.problemAt(performance.now());
   }
 
-  private async startNodes(): Promise<void> {
+  private refuse(twin: Twin): number {
+    this.closePeers();
+    return fail(this.modules, refuseTwin(this.start.directory, twin));
+  }
+
+  /** If a twin answers in the meantime, this returns it and starts no node. */
+  private async startNodes(): Promise<Twin | undefined> {
     const { keeper } = this;
     const answers = await hearMajority(this.peers!, keeper, () => this.ending !== undefined);
+    const twin = twinAmong(answers, keeper.report());
+    if (twin !== undefined) return twin;
     this.perform(keeper.catchUp(answers));
     this.follow(keeper.record!);
+    return undefined;
   }
 
   /**

@@ -293,8 +293,7 @@ export class BoxNodes {
     await Promise.all(looks);
     absent.sort((left, right) => left.port - right.port);
     // This may free disk space, so it comes before the disk is judged.
-    const memoryBytes = nodes.reduce((sum, { usedBytes }) => sum + usedBytes, 0);
-    const asideFolder = this.aside.look(performance.now(), memoryBytes);
+    const asideFolder = this.aside.look(performance.now(), nodes);
     return {
       nodes,
       absent,

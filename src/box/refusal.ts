@@ -10,17 +10,19 @@ import { join } from "node:path";
 import { attempt } from "../base/attempt.ts";
 import { failureOf } from "../io/files/disk.ts";
 import { writeIfChanged } from "../supervisor/config-file.ts";
+import type { Twin } from "./first-calls.ts";
 import { rejoinText } from "./folder.ts";
 import { BOX_FILE, REFUSAL_FILE } from "./paths.ts";
 
-/** Saves the refusal, and returns the error text. */
-export function refuseTwin(directory: string, twinIp: string): string {
+/** Returns the error text. The refusal is saved only if the twin is established, so that it never bars both boxes. */
+export function refuseTwin(directory: string, { ip, isEstablished }: Twin): string {
+  if (!isEstablished)
+    return `the box on ${ip} is starting with a copy of ${directory}, or with its original. Two boxes cannot share an identity, so start only the original.\n${rejoinText(directory)}`;
   const path = join(directory, REFUSAL_FILE);
   // A full disk may still have room for an empty file.
   const failure =
-    failureOf(() => writeIfChanged(path, `${twinIp}\n`)) &&
-    failureOf(() => writeFileSync(path, ""));
-  const finding = `the box on ${twinIp} runs with a copy of ${directory}, or with its original`;
+    failureOf(() => writeIfChanged(path, `${ip}\n`)) && failureOf(() => writeFileSync(path, ""));
+  const finding = `the box on ${ip} runs with a copy of ${directory}, or with its original`;
   if (failure === undefined) return refusalText(finding, directory);
   return `${finding}. This refusal cannot be saved (${failure}), so keep this box switched off, or it may take the other one's place. ${rejoinText(directory)}`;
 }
@@ -45,6 +47,6 @@ function refusalText(finding: string, directory: string): string {
     `${finding}. Two boxes cannot share an identity, so this one does not start, even while the other one is off.\n` +
     `${rejoinText(directory)}\n` +
     `To use this box in place of the other one, stop that one for good, delete ${join(directory, REFUSAL_FILE)}, and start this one again. ` +
-    "Its data may be old, so prefer joining as a new box if the site works without it."
+    "This box's data may be old, so if the other boxes still serve all keys, join as a new box instead."
   );
 }

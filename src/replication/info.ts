@@ -1,5 +1,5 @@
 /** The replication section of INFO, and the reply of ROLE. */
-import { descentText } from "../base/redis/lineage.ts";
+import { lineageInfoText } from "../base/redis/lineage.ts";
 import { printable } from "../base/text/printable.ts";
 import { type ReplicationContext, secondsSince } from "./context.ts";
 import type { FailoverState } from "./failover.ts";
@@ -121,8 +121,8 @@ function lineageLines({ history, streamLog }: ReplicationContext, replica: Repli
   if (!point?.replid) return [];
   const quietFrom = replica.lineage && streamLog.reach()?.quietFrom;
   const offset = Math.min(point.offset, quietFrom ?? point.offset);
-  const descent = descentText({ offset, ancestors: point.ancestors ?? [] });
-  return [`replica_lineage:${point.replid},${descent}`];
+  const lineage = { replid: point.replid, offset, ancestors: point.ancestors ?? [] };
+  return [`replica_lineage:${lineageInfoText(lineage)}`];
 }
 
 function linkLines(context: ReplicationContext, primary: PrimarySide): string[] {

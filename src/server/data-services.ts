@@ -61,6 +61,7 @@ export function openDataServices(node: BareNode, tls?: ServerTls, loop?: PolledL
   const pace = new Pace(configuration, system);
   const onSaved = (): void => node.pauses.release();
   const aside = openSetAside(node);
+  aside?.detachLogs();
   const room = (directory: string): number => {
     aside?.makeRoom();
     return diskAppendFiles.room(directory);

@@ -61,3 +61,17 @@ export function parseDescent(text: string | undefined): Descent | undefined {
   }));
   return { offset: Number(offset), ancestors };
 }
+
+/** `<ID>-<offset>/<ID>-<offset>...`, the own point first. Clients split the values of INFO at `,`, `=` and `:`. */
+export function lineageInfoText(lineage: Lineage): string {
+  return [lineage, ...lineage.ancestors]
+    .map(({ replid, offset }) => `${replid}-${offset}`)
+    .join("/");
+}
+
+/** Reads the result of `lineageInfoText`. Returns undefined for any other text. */
+export function parseLineageInfo(text: string | undefined): Lineage | undefined {
+  const [, replid = "", rest] = /^(\w+)-(.+)$/.exec(text ?? "") ?? [];
+  const descent = parseDescent(rest?.replaceAll("-", "="));
+  return descent && { replid, ...descent };
+}

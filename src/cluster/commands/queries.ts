@@ -14,7 +14,7 @@ import { troubleOf } from "../durable/trouble.ts";
 import type { AdminReply, LinkId, SlotState } from "../effects.ts";
 import { failReportCount } from "../failover/failure.ts";
 import { isHandingOver } from "../failover/hand-over.ts";
-import { currentReplicas, missesWrites } from "../failover/lag.ts";
+import { currentReplicas, missesWrites, offsetDue } from "../failover/lag.ts";
 import { canFailOver, isReachable as isHeard, reachableVoters } from "../failover/voters.ts";
 import { nodeLine } from "../file/node-line.ts";
 import type { ClusterConfig } from "../file/nodes-conf.ts";
@@ -116,6 +116,12 @@ export class ClusterQueries {
 
   get missesWrites(): boolean {
     return missesWrites(this.context);
+  }
+
+  /** Unlike `missesWrites`, this stays true when the primary of a lagging replica falls silent. */
+  get isLagging(): boolean {
+    const { myself, facts } = this.context;
+    return myself.primary !== null && facts.offset < offsetDue(myself.primary);
   }
 
   get reachesMajority(): boolean {

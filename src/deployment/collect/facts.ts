@@ -2,7 +2,7 @@
 
 import { keeperTextBytesMax } from "../../base/limits.ts";
 import { addressText } from "../../base/net/address.ts";
-import { parseDescent } from "../../base/redis/lineage.ts";
+import { parseLineageInfo } from "../../base/redis/lineage.ts";
 import { printableUnicode } from "../../base/text/printable.ts";
 import { diskCause } from "../../health/box-phrases.ts";
 import { clauseAfterName } from "../../health/cause.ts";
@@ -145,9 +145,8 @@ function replicationOf(answer: Answer): ReplicationFacts {
 }
 
 function descentOf(info: string): ReplicationFacts["descent"] {
-  const [ownId = "", text] = infoText(info, "replica_lineage")?.split(",") ?? [];
-  const descent = parseDescent(text);
-  if (descent !== undefined) return { replid: ownId, ...descent };
+  const lineage = parseLineageInfo(infoText(info, "replica_lineage"));
+  if (lineage !== undefined) return lineage;
   // A replica that has restarted without its history reports a random ID, and the offset 0 or 1.
   const replid = infoText(info, "master_replid");
   const offset = numberIn(info, "slave_repl_offset");

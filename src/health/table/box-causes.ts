@@ -72,7 +72,7 @@ export const boxCauses = {
   },
   "writes-set-aside": {
     summary: "a node has set aside writes that it had to give up; this is only a note",
-    text: "{subject} keeps writes that the site may no longer have in {folder}",
+    text: "{subject} has saved writes in {folder} that the site may have lost",
     remedies: ["copy-set-aside"],
   },
   "box-release": {

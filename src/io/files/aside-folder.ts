@@ -51,21 +51,30 @@ export function removeAside({ path }: Pick<AsideEntry, "path">): boolean {
 }
 
 /**
- * Returns the space that must stay free beside an entry. `memoryBytes` is the size of the live data, which a full
- * synchronization writes twice: once as it arrives, and once as the new append-only file.
+ * Returns the space that must stay free beside an entry. `memoryBytes` is the size of one node's live data, which its
+ * next rewrite writes once. The file that a full synchronization receives is on disk before the entry is made.
  */
 export function spareBytesBeside(entryBytes: number, memoryBytes: number): number {
-  return spareBytesMin + (entryBytes > smallBytesMax ? 2 * memoryBytes : 0);
+  return spareBytesMin + (entryBytes > smallBytesMax ? memoryBytes : 0);
 }
 
-/** Deletes entries, the largest first, until enough space is free. Returns a line for the log about each. */
-export function makeRoom(folder: string, memoryBytes: number, freeBytes: () => number): string[] {
-  const entries = asideEntries(folder);
-  if (entries.length === 0 || freeBytes() >= spareBytesBeside(Infinity, memoryBytes)) return [];
-  const sized = entries.map(({ path }) => ({ path, bytes: attempt(() => bytesIn(path)) ?? 0 }));
+/**
+ * Deletes entries, the largest first, until enough space is free. Returns a line for the log about each. `memoryBytes`
+ * is called with the port of the node that made an entry.
+ */
+export function makeRoom(
+  folder: string,
+  memoryBytes: (port: number) => number,
+  freeBytes: () => number,
+): string[] {
+  const isShort = ({ series }: AsideEntry, bytes: number): boolean =>
+    freeBytes() < spareBytesBeside(bytes, memoryBytes(Number.parseInt(series, 10)));
+  const sized = asideEntries(folder)
+    .filter((entry) => isShort(entry, Infinity))
+    .map((entry) => ({ ...entry, bytes: attempt(() => bytesIn(entry.path)) ?? 0 }));
   const lines: string[] = [];
   for (const entry of sized.sort((one, other) => other.bytes - one.bytes)) {
-    if (freeBytes() < spareBytesBeside(entry.bytes, memoryBytes) && removeAside(entry))
+    if (isShort(entry, entry.bytes) && removeAside(entry))
       lines.push(`Deleted ${entry.path}, because the disk is short of space.`);
   }
   return lines;
@@ -74,7 +83,8 @@ export function makeRoom(folder: string, memoryBytes: number, freeBytes: () => n
 /** On a node of a site, deletes all entries after a write has found the disk full. Returns true if there were any. */
 export function dropAllAside(): boolean {
   const folder = process.env[ASIDE_VARIABLE];
-  return folder !== undefined && makeRoom(folder, 0, () => 0).length > 0;
+  const none = (): number => 0;
+  return folder !== undefined && makeRoom(folder, none, none).length > 0;
 }
 
 function bytesIn(path: string): number {

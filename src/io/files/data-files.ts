@@ -84,7 +84,7 @@ export class DiskDataFiles implements DataFiles {
       const pathsOf = (kind: DataKind): readonly string[] =>
         attempt(() => this.pathsOf(kind)) ?? [];
       const logs = configuration.get("appendonly") ? pathsOf("aof") : [];
-      aside.keepFiles(why, [...logs, ...pathsOf("rdb")], isLogGrowing ? logs.at(-1) : undefined);
+      aside.keepFiles(why, [...logs, ...pathsOf("rdb")], logs.at(-1), isLogGrowing);
       return;
     }
     for (const kind of configuration.get("appendonly")

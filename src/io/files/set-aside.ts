@@ -2,7 +2,16 @@
  * Adds entries to the folder of `aside-folder.ts` for a node of a site: either all its data files, or the commands that
  * a rollback cuts off. A failure is only logged, because it must not stop the node from following its primary.
  */
-import { closeSync, fsyncSync, mkdirSync, openSync, readSync, renameSync, statSync } from "node:fs";
+import {
+  closeSync,
+  fsyncSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readSync,
+  renameSync,
+  statSync,
+} from "node:fs";
 import { dirname, join } from "node:path";
 import { attempt } from "../../base/attempt.ts";
 import { latin1, toByteText } from "../../base/bytes/bytes.ts";
@@ -21,6 +30,7 @@ import {
   closeLater,
   type DiskSteps,
   removeFile,
+  runNow,
   syncName,
   withFile,
   writeAll,
@@ -50,20 +60,42 @@ export class SetAside {
   /** Must be called before the node makes a decision that depends on the free disk space. */
   makeRoom(): void {
     const { folder, modules } = this;
-    for (const line of makeRoom(folder, modules.memoryBytes(), () => freeRoom(folder)))
+    for (const line of makeRoom(folder, modules.memoryBytes, () => freeRoom(folder)))
       modules.log.warning(toByteText(line));
   }
 
-  /** Keeps these files as hard links. `growing` is the one to which the node will append further commands, if any. */
-  keepFiles(why: string, paths: readonly string[], growing?: string): void {
-    const hasThem = ({ path, isComplete }: AsideEntry): boolean =>
-      isComplete && paths.every((each) => isSameFile(each, join(toByteText(path), each)));
-    if (paths.length === 0 || this.entriesOf("data").some(hasThem)) return;
+  /**
+   * Must be called at the start, before the node opens its log. After a crash, an entry may still share that file, and
+   * the node would append to it or truncate it. Without room for a copy, the entry stays as it is.
+   */
+  detachLogs(): void {
+    for (const entry of this.entriesOf("data")) {
+      const end = endOf(entry);
+      if (end === undefined) continue;
+      const link = join(toByteText(entry.path), end.log);
+      if (!isSameFile(end.log, link)) continue;
+      const failure = failureOf(() => {
+        this.checkRoom(end.length, end.length);
+        runNow(detach(link, end.length));
+      });
+      this.warnIfUncut(link, end.length, failure);
+    }
+  }
+
+  /** Keeps these files as hard links. `log` is the last append-only file, and `isGrowing` says that it stays in use. */
+  keepFiles(why: string, paths: readonly string[], log?: string, isGrowing = false): void {
+    const growing = isGrowing ? log : undefined;
+    const length = log === undefined ? 0 : sizeOf(log);
+    const hasThem = (entry: AsideEntry): boolean =>
+      entry.isComplete &&
+      (endOf(entry)?.length ?? 0) === length &&
+      paths.every((each) => isSameFile(each, join(toByteText(entry.path), each)));
+    if (paths.length === 0) return;
+    if (growing === undefined && this.entriesOf("data").some(hasThem)) return;
     const bytes = paths.reduce((sum, path) => sum + sizeOf(path), 0);
-    const length = growing === undefined ? 0 : sizeOf(growing);
-    const reason =
-      growing === undefined ? why : `${why}. The data ends at byte ${length} of ${growing}`;
-    const entry = this.add("data", reason, { bytes, copiedBytes: length }, (directory) => {
+    const reason = log === undefined ? why : `${why}. The data ends at byte ${length} of ${log}`;
+    const copiedBytes = isGrowing ? length : 0;
+    const entry = this.add("data", reason, { bytes, copiedBytes }, (directory) => {
       const folders = new Set(paths.map((path) => dirname(join(directory, path))));
       for (const folder of folders) mkdirSync(pathBytes(folder), { recursive: true });
       for (const path of paths) {
@@ -74,12 +106,7 @@ export class SetAside {
     });
     if (entry === undefined || growing === undefined) return;
     const link = join(entry, growing);
-    inBackground(detach(link, length), (failure) => {
-      if (failure === undefined) return;
-      this.modules.log.warning(
-        `Cannot cut ${link} at byte ${length}: ${failure}. Cut a copy of it before you load it.`,
-      );
-    });
+    inBackground(detach(link, length), (failure) => this.warnIfUncut(link, length, failure));
   }
 
   /** Keeps these commands, which are at most `bytes` long in all. */
@@ -87,6 +114,19 @@ export class SetAside {
     this.add("writes", why, { bytes, copiedBytes: bytes }, (directory) =>
       writeDurably(join(directory, "commands.resp"), commands),
     );
+  }
+
+  private warnIfUncut(link: string, length: number, failure: string | undefined): void {
+    if (failure === undefined) return;
+    this.modules.log.warning(
+      `Cannot cut ${link} at byte ${length}: ${failure}. Cut a copy of it before you load it.`,
+    );
+  }
+
+  private checkRoom(bytes: number, copiedBytes: number): void {
+    const spareBytes = spareBytesBeside(bytes, this.modules.memoryBytes());
+    if (freeRoom(dirname(this.folder)) - copiedBytes < spareBytes)
+      throw new Error("the disk is short of space");
   }
 
   private entriesOf(kind: "data" | "writes"): AsideEntry[] {
@@ -105,8 +145,7 @@ export class SetAside {
     const path = join(folder, `${this.port}-${kind}-${(earlier.at(-1)?.number ?? 0) + 1}`);
     const directory = toByteText(path);
     const failure = failureOf(() => {
-      if (freeRoom(dirname(folder)) - copiedBytes < spareBytesBeside(bytes, modules.memoryBytes()))
-        throw new Error("the disk is short of space");
+      this.checkRoom(bytes, copiedBytes);
       mkdirSync(path, { recursive: true, mode: 0o700 });
       fill(directory);
       syncDirectory(directory);
@@ -127,6 +166,13 @@ export class SetAside {
     modules.log.warning(`${why}. This node has set the ${kind} aside in ${directory}.`);
     return directory;
   }
+}
+
+/** Returns the last append-only file of an entry, and the length that it had when the entry was made. */
+function endOf({ path }: AsideEntry): { log: string; length: number } | undefined {
+  const reason = attempt(() => readFileSync(join(path, REASON_FILE), "latin1")) ?? "";
+  const [, length, log] = /The data ends at byte (\d+) of (.+)\.$/m.exec(reason) ?? [];
+  return log === undefined ? undefined : { log, length: Number(length) };
 }
 
 function sizeOf(path: string): number {

@@ -210,10 +210,10 @@ export class ClusterRuntime implements BusEvents {
 
   private tickDataAge(): void {
     const { clock, replication } = this.node;
-    const { state, isPrimary } = this.core.queries;
+    const { state, isPrimary, isLagging } = this.core.queries;
     const nowMs = clock.nowMs();
     const contactMs = isPrimary ? nowMs : clock.wallMs(replication.lastContactMs);
-    const isCurrent = state === "ok" && (isPrimary || replication.linkUp);
+    const isCurrent = state === "ok" && (isPrimary || (replication.linkUp && !isLagging));
     this.dataAge.tick(nowMs, isCurrent ? contactMs : undefined);
   }
 

@@ -3,7 +3,10 @@
  * operator for how long other nodes may have accepted writes that this one lacks.
  */
 
-/** A shorter absence, such as a restart or a failover, is not worth a write to the disk. */
+/**
+ * A lower age, as during a failover, is not worth a write to the disk. A start with older data files costs two writes:
+ * one saves their time, and one removes it when the node is current.
+ */
 const UNSAVED_MS_MAX = 60_000;
 
 export class DataAge {

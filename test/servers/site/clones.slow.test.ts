@@ -16,7 +16,7 @@ async function refusalOf(box) {
   box.output = "";
   box.start();
   await until(
-    () => !box.isRunning && box.output.includes("works without it"),
+    () => !box.isRunning && box.output.includes("join as a new box instead"),
     20_000,
     () => box.output,
   );

@@ -45,12 +45,17 @@ for (const [name, fallBehind] of troubles) {
       const states = await site.untilHealthy();
       const owner = ownersOf(states).find(hasKey);
       const primary = owner.node;
-      const replica = replicasOf(states, owner)[0].node;
+      const { node: replica, id: replicaId } = replicasOf(states, owner)[0];
       await primary.must("SET", key, "old");
       await primary.untilStored();
       await until(() => fileOf(replica, "nodes.conf").includes("fileFollows 1"), 30_000);
 
       await fallBehind(site, primary, replica);
+      const voter = ownersOf(states).find(
+        ({ node }) => node.box !== primary.box && node.box !== replica.box,
+      ).node;
+      const savedLag = new RegExp(` lagging \\S*${replicaId}`);
+      await until(() => savedLag.test(fileOf(voter, "nodes.conf")), 30_000);
       await primary.must("WAITAOF", 1, 0, 0);
       await Promise.all(site.running.map((box) => box.losePower()));
       site.network.heal();

@@ -31,7 +31,7 @@ test(
     await box.run("verify");
     await untilStatus(box, /same data/);
     await box.must("verify", "--keep", primary.address, "--yes");
-    await untilStatus(primary.box, /^Note [^\n]*keeps writes [^\n]*set-aside.*^healthy/ms);
+    await untilStatus(primary.box, /^Note [^\n]*has saved writes [^\n]*set-aside.*^healthy/ms);
     expect(existsSync(join(box.directory, `set-aside/${replica.port}-data-1/appendonlydir`))).toBe(
       true,
     );

@@ -40,8 +40,10 @@ async function showsBothHistories() {
     ["WAITAOF", 1, 2, 0],
   ]);
   const others = site.members.filter((node) => node !== old);
-  await Promise.all(others.map(({ box }) => box.losePower()));
+  // The primary accepts writes only until its lease ends, so the write does not wait for the processes to exit.
+  for (const { box } of others) box.suspend();
   await old.must("SET", "abandoned", "x".repeat(100_000));
+  await Promise.all(others.map(({ box }) => box.losePower()));
   // The append-only file is synced once a second.
   await elapse(2500);
   await old.box.losePower();

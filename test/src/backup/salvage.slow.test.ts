@@ -1,6 +1,7 @@
 /** `atoll backup --salvage` on clusters that were set up by hand. */
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
+import { UNFINISHED_KEY } from "../../../src/resp/site-orders.ts";
 import { TestCluster } from "../../support/cluster/cluster.ts";
 import { durable, untilWhole } from "../../support/cluster/durable.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
@@ -47,6 +48,9 @@ async function saveTwoOfThree(kind) {
   expect(await rig.run(restore)).toMatch(/^1 .*Add --keys '\*'.*Nothing was changed/s);
   await rig.must(`${restore} --keys *`);
   expect(await ask("MGET a b c")).toEqual(["newer", "saved", "saved"]);
+  await ask(`SET ${UNFINISHED_KEY} 1`);
+  await rig.must(restore);
+  expect(await ask("DBSIZE")).toBe(2);
 }
 
 test("a primary in a minority and a replica give two of three ranges", () =>

@@ -67,6 +67,7 @@ async function loseWrite(primary, replica, beforeDeath = async () => undefined) 
   await untilCopied(primary);
   await replica.kill();
   await set(primary, "lost", "precious");
+  await primary.must("WAITAOF", 1, 0, 0);
   await beforeDeath();
   await primary.kill();
   await replica.start();

@@ -172,6 +172,11 @@ export class TestBox {
     return this.kill();
   }
 
+  /** Suspends the box and its nodes at once. */
+  suspend(): void {
+    for (const pid of [this.pid, ...childrenOf(this.pid)]) process.kill(pid, "SIGSTOP");
+  }
+
   emptyDisk(): void {
     rmSync(this.directory, { recursive: true });
   }

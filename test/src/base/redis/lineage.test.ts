@@ -4,7 +4,9 @@ import {
   ancestorsMax,
   commonOffset,
   descentText,
+  lineageInfoText,
   parseDescent,
+  parseLineageInfo,
 } from "../../../../src/base/redis/lineage.ts";
 
 /** "a100 b150" is history b at offset 150, which has parted from a at 100. */
@@ -42,4 +44,11 @@ test("the oldest ancestors are forgotten, and the rest survives its text", () =>
   expect(parseDescent(descentText({ offset: 7, ancestors }))).toEqual({ offset: 7, ancestors });
   const tooMany = descentText({ offset: 7, ancestors: [...ancestors, ancestors[0]] });
   for (const text of ["", "-1", "7/", "7/a=1", tooMany]) expect(parseDescent(text)).toBeUndefined();
+});
+
+test.each(["a0", "a3 b7 c12"])("%s has no character in INFO at which clients split", (words) => {
+  const text = lineageInfoText(lineage(words));
+  expect(text).not.toMatch(/[,=:]/);
+  expect(parseLineageInfo(text)).toEqual(lineage(words));
+  expect(parseLineageInfo(`${text}/`)).toBeUndefined();
 });

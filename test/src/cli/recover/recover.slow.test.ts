@@ -108,8 +108,8 @@ async function recoversFromStaleSurvivor(kind) {
     await spare.must("CLUSTER", "MEET", "127.0.0.1", survivor.port);
     await until(async () => / \d{7}$/.test(await survivor.must("CLUSTER", "BUMPEPOCH")), 30_000);
   }
-  const startedMs = Date.now();
   await successor.start();
+  const startedMs = Date.now();
   await until(async () => {
     const lines = (await successor.must("CLUSTER", "NODES")).split("\n");
     const pongMs = Number(lines.find((line) => line.startsWith(survivor.id)).split(" ")[5]);

@@ -1,6 +1,13 @@
 /** The life of the entries that a node sets aside, from their creation to their deletion by the box. */
 import { expect, test } from "bun:test";
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { AsideWatch } from "../../../../src/box/aside-watch.ts";
@@ -27,7 +34,7 @@ function openBox(diskBytes?: number) {
     names: () => readdirSync(folder).sort().join(" "),
     run(hours: number) {
       const watch = startWatch();
-      for (let hour = 0; hour <= hours; hour++) watch.look(hour * 3_600_000, 0);
+      for (let hour = 0; hour <= hours; hour++) watch.look(hour * 3_600_000, []);
     },
     [Symbol.dispose]: () =>
       diskBytes ? unmount(directory) : rmSync(directory, { recursive: true }),
@@ -48,6 +55,27 @@ test("neither retries nor later failovers displace the data of an incident", () 
   expect(box.names()).toBe("7-data-1 7-writes-6");
 });
 
+test("a log that stays in use after a crash does not change its entries", () => {
+  using box = openBox();
+  const log = join(box.directory, "incr.aof");
+  for (const added of ["old", "", "er"]) {
+    appendFileSync(log, added);
+    box.aside.keepFiles("A test", [log], log);
+  }
+  box.aside.detachLogs();
+  writeFileSync(log, "x");
+  const read = (name) => readFileSync(join(box.folder, name, log), "latin1");
+  expect(box.names().split(" ").map(read)).toEqual(["old", "older"]);
+});
+
+test("a growing log gets its own entry, although an earlier one links to it", () => {
+  using box = openBox();
+  const log = join(box.directory, "incr.aof");
+  writeFileSync(log, "");
+  for (const isGrowing of [false, true]) box.aside.keepFiles("A test", [log], log, isGrowing);
+  expect(box.names()).toBe("7-data-1 7-data-2");
+});
+
 test("an entry lasts for a week of running time, across restarts", () => {
   using box = openBox();
   box.keep();
@@ -65,7 +93,7 @@ test("only a change ends the rest of a box, and an entry that a power cut has in
   box.keep();
   expect([10_000, 20_000].map((ms) => watch.hasChanged(ms))).toEqual([true, false]);
   rmSync(join(box.folder, "7-writes-1/reason.txt"));
-  expect(watch.look(30_000, 0)).toBeUndefined();
+  expect(watch.look(30_000, [])).toBeUndefined();
   box.run(1);
   expect(box.names()).toBe("");
 });
@@ -76,7 +104,12 @@ unless(missingMount, test)(
     using box = openBox(24 * MB);
     for (const bytes of [1, 4 * MB, 6 * MB]) box.keep(bytes);
     expect(box.names()).toBe("7-writes-1 7-writes-2");
-    box.startWatch().look(0, 10 * MB);
+    box.startWatch().look(
+      0,
+      [7, 8].map((port) => ({ port, usedBytes: 3 * MB })),
+    );
+    expect(box.names()).toBe("7-writes-1 7-writes-2");
+    box.startWatch().look(0, [{ port: 7, usedBytes: 10 * MB }]);
     expect(box.names()).toBe("7-writes-1");
     box.keep(4 * MB);
     process.env[ASIDE_VARIABLE] = box.folder;

@@ -1,4 +1,6 @@
 import { expect, test } from "bun:test";
+import { ClusterQueries } from "../../../../src/cluster/commands/queries.ts";
+import { ClusterRuntime } from "../../../../src/node/cluster/cluster.ts";
 import { DataAge } from "../../../../src/node/cluster/data-age.ts";
 
 test("only a long absence is saved, once, and it outlasts a restart that touches the files", () => {
@@ -21,4 +23,25 @@ test("only a long absence is saved, once, and it outlasts a restart that touches
 test("the age is unknown without files, and under a clock that was set back", () => {
   for (const filesMs of [undefined, 9000])
     expect(new DataAge(undefined, filesMs, () => {}).seconds(5000)).toBeUndefined();
+});
+
+test.each([
+  [99, 29],
+  [100, undefined],
+])("a linked replica at offset %d of 100 has the age %p", (offset, seconds) => {
+  const offsetSamples = [0, 10_000].map((atMs) => ({ atMs, offset: 100 }));
+  const primary = { offsetSamples, dataReceivedMs: 10_000 };
+  const { isLagging } = new ClusterQueries({
+    myself: { primary },
+    facts: { offset },
+    nowMs: 30_000,
+  });
+  const dataAge = new DataAge(undefined, 1000, () => {});
+  const clock = { nowMs: () => 30_000, wallMs: (ms) => ms };
+  ClusterRuntime.prototype.tickDataAge.call({
+    dataAge,
+    node: { clock, replication: { linkUp: true, lastContactMs: 10_000 } },
+    core: { queries: { state: "ok", isPrimary: false, isLagging } },
+  });
+  expect(dataAge.seconds(30_000)).toBe(seconds);
 });
