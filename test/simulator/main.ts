@@ -155,7 +155,8 @@ function replay(seed: number, { sentinel, oneShard, site, story, nodes, mode }: 
 /** Runs one schedule, and prints everything that happened if it fails. */
 async function runOne(seed: number, options: Options): Promise<boolean> {
   const { simulation, error } = await run(seed, options);
-  if (error !== undefined || options.sentinel || options.mode === "operator") say(simulation.transcript());
+  if (error !== undefined || options.sentinel || options.mode === "operator")
+    say(simulation.transcript());
   if (error !== undefined) say(String(error));
   say(`seed ${seed} ${error === undefined ? "passed" : "failed"}`);
   return error === undefined;

@@ -7,7 +7,7 @@ import { quote } from "../../config/quoting.ts";
 import { collectFromAny, type ListeningSource } from "../../deployment/collect/entry.ts";
 import { askServer, askSetting, type Source } from "../../deployment/collect/source.ts";
 import { adviceOf } from "../../deployment/findings/finding.ts";
-import type { Fleet, FleetNode } from "../../deployment/fleet.ts";
+import { type Fleet, type FleetNode, viewOf } from "../../deployment/fleet.ts";
 import { judge, judgeUnasked } from "../../deployment/judge.ts";
 import { isProblem } from "../../deployment/problem.ts";
 import type { Health } from "../../health/site.ts";
@@ -79,9 +79,18 @@ export class Observer {
   private steadyMs({ nodes }: Fleet): number {
     const presence = nodes
       .filter(({ standing }) => standing !== "joining")
-      .map(({ id, standing, role, slots, facts }) =>
-        [id, standing, role, slots, facts?.runId, facts?.isLoading].join(),
-      )
+      .map((node) => {
+        const { id, standing, role, slots, facts } = node;
+        return [
+          id,
+          standing,
+          role,
+          slots,
+          facts?.runId,
+          facts?.isLoading,
+          viewOf(node)?.state,
+        ].join();
+      })
       .sort()
       .join();
     if (presence !== this.steady?.presence)

@@ -18,7 +18,7 @@ export interface Situation {
   /** Set if the command runs on a box. */
   readonly site?: SiteState | undefined;
   readonly nodeTimeoutMs: number;
-  /** For how long the command has seen no node appear, restart, fail or change its role. */
+  /** For how long the command has seen no node appear, restart, fail, or change its role or cluster state. */
   readonly steadyMs: number;
   /** The time since the verdict or its reason last changed. Infinity if the command has seen no such change. */
   readonly verdictMs: number;

@@ -172,8 +172,8 @@ test("a replica that is not elected is promoted as advised", async () => {
 function setText(box, text) {
   box.keeper.edit(() => text, box.clockMs);
   box.heartbeats.wake("a request");
-  box.world.run(1500);
-  expect(box.keeper.shared.text).toBe(text);
+  box.world.until("the text is stored", 10_000, () => box.keeper.shared.text === text);
+  box.world.run(1000);
 }
 
 test("boxes that a new box admits get the configuration before their nodes start", () => {

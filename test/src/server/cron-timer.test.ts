@@ -307,7 +307,10 @@ test("clients that have left do not delay the check of the others", () => {
 /** The cluster side of a node whose core does nothing, and allows each tick to be 300 ms late. */
 function calmCluster() {
   const node = wholeNode();
-  const cluster = new ClusterRuntime(node, null, { store: { syncLater() {} } });
+  const cluster = new ClusterRuntime(node, null, {
+    store: { syncLater() {} },
+    dataFiles: { modifiedMs() {} },
+  });
   cluster.dispatch = () => undefined;
   Object.defineProperty(cluster.core, "tickSlackMs", { value: 300 });
   return cluster;
