@@ -16,6 +16,7 @@ import { shardOf } from "./placement.ts";
 import { isEmptyBox, type Plan, planOf } from "./plan.ts";
 import { knowsAdmission } from "./report.ts";
 import { sizeOf } from "./shape.ts";
+import { succeeds } from "./site.ts";
 import type { Box, Survey } from "./survey.ts";
 import {
   type Action,
@@ -64,6 +65,8 @@ const siteRules: readonly Rule<Survey>[] = [
   // Remove a member that has been replaced by a box with an empty disk. The old member will never answer again, and
   // most steps require all members to answer.
   { name: "replace a box", apply: replaceBox },
+  // The operator may put the old card back after its replacement has joined. That replacement is then the one to go.
+  { name: "take a replacement back", apply: takeBackReplacement },
 ];
 
 /** Frees memory before anything else is done, because primaries may be holding their writes back for it. */
@@ -314,6 +317,16 @@ function replaceBox(survey: Survey): Task | undefined {
   if (old?.successor === undefined || !isDispensable(survey, old.successor)) return undefined;
   const text = `let ${old.shown} replace the lost box of the same name`;
   return task(old.successor, { kind: "dismiss", memberId: old.member.id }, text);
+}
+
+function takeBackReplacement(survey: Survey): Task | undefined {
+  for (const { member } of survey.silent) {
+    const box = survey.boxes.find((each) => succeeds(member, each.member));
+    if (box === undefined || !isDispensable(survey, box)) continue;
+    const text = `forget the box that had replaced ${box.shown}`;
+    return task(box, { kind: "dismiss", memberId: member.id }, text);
+  }
+  return undefined;
 }
 
 /**

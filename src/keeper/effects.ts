@@ -95,7 +95,7 @@ export interface BoxLine {
   readonly isOwn: boolean;
   readonly isWitness: boolean;
   readonly isLeaving: boolean;
-  /** True for an empty box that waits to join. */
+  /** True for an empty box that waits to join. Undefined for a silent box, or one of a release before 0.5.0. */
   readonly isApplicant?: boolean | undefined;
   readonly release?: string | undefined;
   /** Problems with the box's disk and clock. */

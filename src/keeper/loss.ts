@@ -36,7 +36,8 @@ export function lossCauses(survey: Survey): Cause[] {
   if (!survey.isElectionOverdue) return [usualCause("electing", facts)];
   if (best.durable?.memberIds.length)
     return [usualCause("durable-headless", facts), ...stallCauses(survey, best)];
-  if (!isMissing) return [usualCause("not-elected", facts)];
+  // The old folder of a box that has been replaced may still exist.
+  if (!isMissing && survey.silent.length === 0) return [usualCause("not-elected", facts)];
   const lossless = repair ?? remedy("bring-primary-back");
   return [cause("newer-data-missing", facts, lossless, remedy("recover-give-up"))];
 }

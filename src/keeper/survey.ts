@@ -20,6 +20,7 @@ import {
   type Applicant,
   type BoxReport,
   joinsUnasked,
+  knowsAdmission,
   type NodeReport,
 } from "./report.ts";
 import { type Member, type Site, shortName, succeeds } from "./site.ts";
@@ -363,6 +364,7 @@ export class Survey {
         isOwn,
         isWitness,
         isLeaving,
+        isApplicant: box && knowsAdmission(box.report) ? false : undefined,
         release,
         troubles,
         silence,

@@ -6,11 +6,12 @@ import type { FleetNode } from "../../deployment/fleet.ts";
 import type { CauseCode } from "../../health/cause.ts";
 import { instruction } from "../../health/remedy.ts";
 import { adviceLines, type Health, isShutOut } from "../../health/site.ts";
-import { canDoWithoutSilent } from "./boxes.ts";
+import { answersInMajority, canDoWithoutSilent } from "./boxes.ts";
 import { salvageAdvice } from "./salvage-advice.ts";
 import {
   absentNodes,
   announcedAddress,
+  answeringBoxes,
   awaitedBoxes,
   boxNames,
   isPresent,
@@ -80,7 +81,7 @@ export function losslessWays(situation: Situation): string[] {
   const ways = repairs(site);
   if (awaited.length > 0) {
     ways.push(
-      instruction("start-with-old-files", { names: boxNames(awaited) }),
+      instruction("start-with-old-files", { names: boxNames(silentBoxes(site)) }),
       instruction("use-new-addresses"),
     );
   }
@@ -103,7 +104,17 @@ export function forLostBoxes(site: SiteState, { causes }: Health): string {
   const awaited = awaitedBoxes(site);
   const witnesses = awaited.filter(({ isWitness }) => isWitness);
   const note = witnesses.length > 0 ? ` For ${boxNames(witnesses)}, that includes --witness.` : "";
-  return `${first}${instruction("replace-lost-boxes", { boxes: boxNames(awaited) })}${note} ${AGAIN}${salvageAdvice(site, causes)}`;
+  return `${first}${instruction("replace-lost-boxes", { boxes: boxNames(awaited) })}${note}${spareNote(site)} ${AGAIN}${salvageAdvice(site, causes)}`;
+}
+
+function spareNote(site: SiteState): string {
+  const waiting = site.boxes.filter(({ isApplicant }) => isApplicant);
+  if (waiting.length > 0)
+    return ` The empty boxes so far (${boxNames(waiting)}) are not enough. Replace each lost box, and only a witness with a witness.`;
+  const isEarlier = answeringBoxes(site).every(({ isApplicant }) => isApplicant === undefined);
+  return isEarlier && !answersInMajority(site)
+    ? " Stop this box and start it with this release first. Otherwise empty boxes join at once, and the old ones may not be able to return."
+    : "";
 }
 
 export function forLastCopy({ site }: Situation): string {

@@ -154,16 +154,16 @@ test("a box that was replaced at another address is removed as advised", async (
 });
 
 test("a replica that is not elected is promoted as advised", async () => {
-  const { world, primary, others, replace, operator, expectWhole } = founded({
+  const { world, primary, others, operator, expectWhole } = founded({
     hosts: 2,
     witnesses: 1,
   });
   const [{ box }] = others;
   switchOff(box);
   world.run(4000);
-  replace([primary]);
+  primary.box.emptyNode(primary.box.nodes[0]);
   box.start();
-  world.run(5000);
+  world.run(6000);
   expect(advised("recover-promote", reasonOf(box))).toEqual(["atoll recover"]);
   expect(await operator.recover({ confirms: true })).toEndWith("\nhealthy\n");
   expectWhole();
@@ -234,4 +234,39 @@ test("no box is removed while a restarted primary waits for the replica on it", 
   expect(await operator.recover({ confirms: true }, primary.box)).toMatch(
     /changed nothing.*at risk/s,
   );
+});
+
+test("the old cards can be put back one at a time", async () => {
+  const { world, shelf, primary, others, replace, operator, expectWhole } = founded({
+    hosts: 2,
+    witnesses: 1,
+  });
+  const [{ box: stale }, witness] = others;
+  switchOff(stale);
+  world.run(4000);
+  const written = lastWrites(shelf.running);
+  shelf.takeOut(witness);
+  shelf.takeOut(primary);
+  stale.start();
+  replace([primary], true);
+  expect(await operator.recover({ confirms: true })).toMatch(/changed nothing.*are not enough/s);
+  replace([primary]);
+  expect(await operator.recover({ confirms: false })).toContain(
+    `Start ${silentNames(stale).join(", ")} with`,
+  );
+  shelf.bringBack(witness);
+  world.run(6000);
+  expect(advised("bring-primary-back", reasonOf(stale))).toEqual([]);
+  shelf.bringBack(primary);
+  expectWhole(written);
+});
+
+test("a survivor of an earlier release is to be upgraded before empty boxes start", async () => {
+  const { shelf, primary, others, operator } = founded();
+  for (const bay of others) shelf.takeOut(bay);
+  expect(await operator.recover({ confirms: false })).not.toContain("with this release first");
+  const { keeper } = primary.box;
+  const report = keeper.report.bind(keeper);
+  keeper.report = () => ({ ...report(), applicants: undefined });
+  expect(await operator.recover({ confirms: false })).toContain("with this release first");
 });
