@@ -561,7 +561,7 @@ export class Keeper {
     const survey = this.takeSurvey(membership, answers, nowMs);
     if (this.forced.admit(survey))
       membership.merge(withRecovery(membership.site, survey, this.wallMs));
-    effects.push(...this.outranking.round(membership, survey));
+    effects.push(...this.outranking.round(membership, survey, this.seen.nodes));
     const { level: before } = this.health;
     if (this.backups.round(survey, nowMs, this.clock.offsetMs)) effects.push({ kind: "backup" });
     else if (!this.settings.isWitness && this.backups.beginsCheck(nowMs))

@@ -320,6 +320,7 @@ function replaceBox(survey: Survey): Task | undefined {
 }
 
 function takeBackReplacement(survey: Survey): Task | undefined {
+  if (!survey.owners.every(({ isOk }) => isOk)) return undefined;
   for (const { member } of survey.silent) {
     const box = survey.boxes.find((each) => succeeds(member, each.member));
     if (box === undefined || !isDispensable(survey, box)) continue;

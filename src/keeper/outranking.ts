@@ -2,46 +2,60 @@
  * Raises the epochs of a box's primaries, and the version of its shared configuration, once after each recovery in which
  * the box took part. The lost boxes may have higher ones, with which they would undo all later changes if they returned.
  */
+
 import type { KeeperEffect } from "./effects.ts";
 import type { Membership } from "./membership.ts";
 import { tookPart } from "./recovery.ts";
+import type { OwnNode } from "./report.ts";
 import { learned } from "./shared-state.ts";
 import { recoveryRankOf } from "./site.ts";
 import type { Survey } from "./survey.ts";
 
-export class Outranking {
-  /** The rank for which the commands were sent in the previous round. */
-  private sentRank: number | undefined;
+/** A node of an earlier release refuses the command, so it is not repeated for ever. */
+const attemptsMax = 10;
 
-  /** Must be called in each round. The result is saved one round after the commands, so a crash only repeats them. */
-  round(membership: Membership, survey: Survey): KeeperEffect[] {
-    const { site, own, owners, boxes } = survey;
-    const { sentRank } = this;
+export class Outranking {
+  private rank = 0;
+  /** By node ID: its epoch before the first command for `rank`, and the number of commands so far. */
+  private readonly attempts = new Map<string, { readonly epoch: number; count: number }>();
+
+  /** Must be called in each round. The box notes its success only when it sees the new epochs. */
+  round(membership: Membership, survey: Survey, nodes: readonly OwnNode[]): KeeperEffect[] {
+    const { site, own } = survey;
     const rank = recoveryRankOf(site);
-    this.sentRank = undefined;
-    if (!tookPart(site, own.id) || membership.record.raisedRank === rank) return [];
-    const primaries = owners.filter(({ box }) => box.report === own);
-    // A box that was off for a while must not take back slots that have been failed over since the recovery.
-    const isDisputed = boxes.some(
-      ({ report: { ownerIds = [] } }) =>
-        ownerIds.length > 0 && primaries.some(({ id }) => !ownerIds.includes(id)),
-    );
-    if (!survey.isMajority() || own.absent.length > 0 || isDisputed) return [];
-    if (sentRank !== rank) {
-      this.sentRank = rank;
-      return primaries.map(({ port }) => ({
-        kind: "command",
-        port,
-        words: ["CLUSTER", "BUMPEPOCH", "OUTRANK"],
-      }));
-    }
+    if (!tookPart(site, own.id) || membership.record.raisedRank === rank || !survey.isMajority())
+      return [];
+    if (rank !== this.rank) this.attempts.clear();
+    this.rank = rank;
     const { shared } = membership;
     if (site.isEncrypted && shared.version.number < rank) {
       const version = { number: rank, runId: own.runId };
       const content = { text: shared.text, editIds: shared.editIds };
       membership.setShared(learned(shared, { promised: version, version, content }));
     }
-    membership.record = { ...membership.record, raisedRank: rank };
-    return [];
+    const effects: KeeperEffect[] = [];
+    let isDone = own.absent.length === 0;
+    for (const { port, view } of nodes) {
+      const line = view.find(({ flags }) => flags.includes("myself"));
+      if (line === undefined || line.slots.length === 0) continue;
+      const attempt = this.attempts.get(line.id) ?? { epoch: line.epoch, count: 0 };
+      if (line.epoch > attempt.epoch || attempt.count === attemptsMax) continue;
+      isDone = false;
+      if (!isUndisputed(survey, line.id)) continue;
+      attempt.count++;
+      this.attempts.set(line.id, attempt);
+      effects.push({ kind: "command", port, words: ["CLUSTER", "BUMPEPOCH", "OUTRANK"] });
+    }
+    if (isDone) membership.record = { ...membership.record, raisedRank: rank };
+    return effects;
   }
+}
+
+/** A box that was off for a while must not take back slots that have been failed over since the recovery. */
+function isUndisputed(survey: Survey, id: string): boolean {
+  const informed = survey.boxes.filter(({ report }) => report.ownerIds?.length);
+  return (
+    survey.isMajority(informed.length) &&
+    informed.every(({ report }) => report.ownerIds?.includes(id))
+  );
 }

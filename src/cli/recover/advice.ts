@@ -104,16 +104,16 @@ export function forLostBoxes(site: SiteState, { causes }: Health): string {
   const awaited = awaitedBoxes(site);
   const witnesses = awaited.filter(({ isWitness }) => isWitness);
   const note = witnesses.length > 0 ? ` For ${boxNames(witnesses)}, that includes --witness.` : "";
-  return `${first}${instruction("replace-lost-boxes", { boxes: boxNames(awaited) })}${note}${spareNote(site)} ${AGAIN}${salvageAdvice(site, causes)}`;
+  return `${first}${spareNote(site)}${instruction("replace-lost-boxes", { boxes: boxNames(awaited) })}${note} ${AGAIN}${salvageAdvice(site, causes)}`;
 }
 
 function spareNote(site: SiteState): string {
   const waiting = site.boxes.filter(({ isApplicant }) => isApplicant);
   if (waiting.length > 0)
-    return ` The empty boxes so far (${boxNames(waiting)}) are not enough. Replace each lost box, and only a witness with a witness.`;
+    return `The empty boxes so far (${boxNames(waiting)}) are not enough. Each lost box needs one, with --witness only if it was a witness. `;
   const isEarlier = answeringBoxes(site).every(({ isApplicant }) => isApplicant === undefined);
   return isEarlier && !answersInMajority(site)
-    ? " Stop this box and start it with this release first. Otherwise empty boxes join at once, and the old ones may not be able to return."
+    ? "Stop this box and start it with this release first. Otherwise empty boxes join at once, and the old ones may not be able to return. "
     : "";
 }
 

@@ -116,7 +116,7 @@ function planOutage(
     return instruct(advice.forLostBoxes(site, situation.health), steps);
   }
   if (repairs.length === 0) return undefined;
-  // That wait ends by itself, and the missing replica may have newer data.
+  // A restarted primary stops waiting for a missing replica by itself, and that replica may have newer data.
   if (site !== undefined && answersInMajority(membersOf(site)) && mayAwaitReplicas(situation.fleet))
     return undefined;
   for (const check of [runningNode, disagreement]) {

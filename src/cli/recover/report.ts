@@ -52,7 +52,7 @@ export function lossLines(situation: Situation, steps: readonly Step[]): string[
 function earlierRunLines({ fleet }: Situation): string[] {
   if (!fleet.nodes.some(({ epoch = 0 }) => epoch >= LEAP)) return [];
   return [
-    "This no longer holds if you have confirmed a recovery during this outage, even an interrupted one. Returning nodes then give up their newer writes, so copy their folders first.",
+    "This advice no longer holds if you have confirmed a recovery during this outage, even an interrupted one. Returning nodes then give up their newer writes, so copy their folders first.",
   ];
 }
 

@@ -99,7 +99,7 @@ export function awaitedBoxes(site: SiteState): BoxLine[] {
 }
 
 export function boxNames(boxes: readonly BoxLine[]): string {
-  return boxes.map(({ name }) => name).join(", ");
+  return [...new Set(boxes.map(({ name }) => name))].join(", ");
 }
 
 /** Returns the nodes that an answering box should run, but that do not answer it. */

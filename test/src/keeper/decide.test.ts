@@ -246,7 +246,7 @@ describe("after the loss of a disk", () => {
   test("the old nodes stay until their replicas are elected", () => {
     expect(next(emptied)).toBe(electing);
     expect(next(emptied, { overdue })).toBe(
-      `${slots} have no primary, and a:7001 was not elected; ${takeover} promotes it with the data that it has`,
+      `${slots} have no primary, and a:7001 was not elected; the missing primary may have newer data; bring it back, or give that data up with ${takeover}`,
     );
     expect(next({ ...emptied, a: "X Z", c: "silent -" })).toBe(
       "let c replace the lost box of the same name",
