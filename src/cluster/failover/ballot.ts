@@ -86,6 +86,11 @@ function refusalForPrimary(
   const forced = isForced(request);
   const hasFailed = primary.isFailed || (primary === myself && isHandingOver(context));
   if (!hasFailed && !forced) return "its master is up";
+  // A new voter may know a dead primary only from gossip, without its slots. It lacks the records of lag that its
+  // predecessor had, so its vote must not outweigh a voter that has them.
+  if (!forced && context.site !== null && primary.isPrimary && primary.slotCount === 0) {
+    return "I have never seen its master serve";
+  }
   if (!forced && context.electorate.isTooFarBehind(sender, request.replicationOffset)) {
     return "it lags too far behind its master";
   }

@@ -200,3 +200,24 @@ scenario(
     expect(replicas[0].owns(100)).toBe(false);
   },
 );
+
+scenario(
+  "a new voter does not elect a replica whose primary it never heard",
+  options,
+  (simulation) => {
+    const { primary, replicas } = threeShards(simulation);
+    const [replica] = replicas;
+    simulation.network.isolate([replica]);
+    simulation.run(4500);
+    primary.crash();
+    const newcomer = simulation.add("N");
+    must(newcomer, { kind: "meet", ip: "127.0.0.1", port: String(replica.port), busPort: null });
+    simulation.network.heal();
+    const voterIds = [newcomer.id, replica.id, simulation.node("C").id];
+    for (const node of simulation.nodes) node.handle({ kind: "site", voterIds, isUnfit: false });
+    simulation.until("the replica is refused", 30_000, () =>
+      simulation.transcript().includes("never seen its master serve"),
+    );
+    expect(replica.owns(100)).toBe(false);
+  },
+);
