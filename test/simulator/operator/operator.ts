@@ -97,6 +97,8 @@ export class Operator {
       for (const bay of shelf.bays) if (bay.box?.hasEnded) shelf.startEmpty(bay, false);
       const output = await this.recover({ confirms });
       const [, advice = ""] = output.split("What to do: ");
+      // Spares that joined and were taken away again may have made the site larger than the shelf.
+      if (advice.includes("are not enough") && shelf.vacant.length === 0) shelf.addEmpty();
       const [, lost] = /atoll leave --box (\S+:\d+)/.exec(advice) ?? [];
       if (lost) afterRound(this.anyBox()).wish({ kind: "dismiss", name: lost, losesData: false });
       else if (

@@ -46,6 +46,12 @@ export class Shelf {
     this.plugIn(bay.box, hasNewAddress ? world.newAddress() : bay.ip);
   }
 
+  addEmpty(): void {
+    const bay = { ...this.bays[0], box: undefined };
+    this.bays.push(bay);
+    this.startEmpty(bay, true);
+  }
+
   bringBack(bay: Bay): void {
     this.takeOut(bay);
     this.site.world.note(`--- the old card of ${bay.original.name} is back`);
