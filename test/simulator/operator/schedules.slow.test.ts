@@ -1,10 +1,12 @@
 /** A few of the schedules of `npm run simulate -- --operator`. Without one of the safeguards, they must fail. */
+
 import { expect, spyOn, test } from "bun:test";
 import * as copies from "../../../src/cli/recover/copies.ts";
 import * as outrank from "../../../src/cli/recover/outrank.ts";
 import * as savedLag from "../../../src/cluster/failover/saved-lag.ts";
 import * as admission from "../../../src/keeper/admission.ts";
 import { orSoak } from "../../support/run/effort.ts";
+import { knownSeedsFirst } from "../scenario.ts";
 import { runOperatorSeed } from "./schedules.ts";
 
 const timeoutMs = 1_800_000;
@@ -75,7 +77,7 @@ test.each([
     const script = { ...usual, ...choices };
     const findSeed = async () => {
       using _mock = spyOn(module, name).mockImplementation(replacement);
-      for (let seed = 1; seed <= 60; seed++)
+      for (const seed of knownSeedsFirst([5, 3], 60))
         if (breach.test(String((await runOperatorSeed(seed, script)).error))) return seed;
       throw new Error("no schedule has failed");
     };

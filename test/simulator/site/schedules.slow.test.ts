@@ -209,15 +209,14 @@ const sabotages: readonly (readonly [string, story: string, breach: RegExp, Sabo
 /** Seeds that catch the planted faults which the first seeds miss. */
 const catchingSeeds: Readonly<Record<string, number[]>> = {
   "founds a site although there is one": [4],
-  "empties an heir": [25],
-  "overlooks the pause": [9],
-  "overlooks a bad disk": [4],
-  "lets the primaries vote": [8],
+  "empties an heir": [6],
+  "overlooks the pause": [7],
+  "overlooks a bad disk": [3],
+  "lets the primaries vote": [2],
   "acts during a step": [5],
   "leaves primaries where they are": [12],
-  "overlooks a silent node": [66],
-  "overlooks the changes of a node": [23],
-  "sleeps through calls": [11],
+  "overlooks the changes of a node": [16],
+  "sleeps through calls": [2],
 };
 
 test.each(sabotages.slice(effort(2, 0), effort(3, sabotages.length)))(
@@ -235,7 +234,7 @@ test.each(sabotages.slice(effort(2, 0), effort(3, sabotages.length)))(
 
 test("resting boxes notice each fault in time, and never say healthy with old facts", () => {
   let untried = restingFaults;
-  for (const seed of knownSeedsFirst([2, 6, 7, 8, 9, 11, 22, 23, 26, 66], 300)) {
+  for (const seed of knownSeedsFirst([2, 3, 6, 7, 8, 11, 15, 16, 17, 34], 300)) {
     const { simulation, error } = runSiteSeed(seed, { story: "resting" });
     expect(error, `seed ${seed}`).toBeUndefined();
     untried = untried.filter(
