@@ -181,9 +181,6 @@ class Outage {
     const ghosts = this.lost.filter(({ box, original }) => box !== original && !original.hasEnded);
     if (ghosts.length === 0) return;
     const written = ledger.lastWrites;
-    const members = shelf.running.flatMap(({ nodes }) => nodes);
-    for (const { id, cluster } of ghosts.flatMap(({ original }) => original.nodes))
-      if (!members.some(({ state }) => state.find(id))) cluster.invariants.forgotten.add(id);
     for (const { original, ip } of ghosts)
       shelf.plugIn(original, world.boxAt(ip) ? world.newAddress() : ip);
     world.run(1500);

@@ -60,6 +60,9 @@ export class Shelf {
   }
 
   plugIn(box: SimBox, ip: string): void {
+    const others = this.site.world.boxes.flatMap(({ nodes }) => nodes);
+    for (const { id, cluster } of box.nodes)
+      if (!others.some(({ state }) => state.find(id))) cluster.invariants.forgotten.add(id);
     box.ip = ip;
     this.site.world.boxes.push(box);
     box.start();
