@@ -79,7 +79,7 @@ export async function hearMajority(
   const isEnough = async (): Promise<boolean> => {
     const answers = await peers.call(keeper.contacts(), keeper.report());
     for (const answer of answers) {
-      // This box's own answer must not replace that of a twin.
+      // A twin has the same ID as this box, so storing our own answer would hide the twin's.
       if ("report" in answer && (answer.report.id !== own.id || answer.report.runId !== own.runId))
         heard.set(answer.report.id, answer);
     }

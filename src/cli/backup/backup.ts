@@ -170,7 +170,7 @@ async function make(job: BackupJob, argv: readonly string[]): Promise<void> {
   try {
     await makeRegular(job);
   } catch (error) {
-    // With --progress, the command line is that of a program, such as a box, and no operator would type it.
+    // Only programs such as a box pass --progress, and they have no use for a suggested command.
     if (!(error instanceof Outage) || job.values.progress) throw error;
     const command = salvageCommand(argv, job.values.password);
     job.tool.say(

@@ -3,9 +3,12 @@ import { boxesMin } from "../../keeper/limits.ts";
 import { shapeFlaw } from "../../keeper/shape.ts";
 import { answeringBoxes, awaitedBoxes, type SiteState, silentBoxes } from "./situation.ts";
 
-/** Returns the site without the empty boxes that wait to join it. */
-export function membersOf(site: SiteState): SiteState {
-  return { ...site, boxes: site.boxes.filter(({ isApplicant }) => !isApplicant) };
+/** Returns true if a majority answers even without the empty boxes that wait to join. */
+export function hasMemberMajority(site: SiteState): boolean {
+  return answersInMajority({
+    ...site,
+    boxes: site.boxes.filter(({ isApplicant }) => !isApplicant),
+  });
 }
 
 export function answersInMajority(site: SiteState): boolean {

@@ -4,16 +4,15 @@
  */
 import { majorityOf } from "../../base/redis/votes.ts";
 import { votersOf } from "../../deployment/findings/votes.ts";
-import { answersInMajority, membersOf } from "./boxes.ts";
-import { isPresent, missingNodes, type Situation } from "./situation.ts";
+import { hasMemberMajority } from "./boxes.ts";
+import { isPresent, missingNodes, type Situation, silentBoxes } from "./situation.ts";
 import type { Step } from "./steps.ts";
 
 function lacksMajority({ fleet, site }: Situation): boolean {
   if (site !== undefined) {
     // A box of an earlier release becomes a member as soon as it takes a lost box's name, but knows nothing of the past.
     const names = new Set(site.boxes.map(({ name }) => name));
-    const silent = site.boxes.filter(({ silence }) => silence !== undefined);
-    return !answersInMajority(membersOf(site)) || 2 * silent.length >= names.size;
+    return !hasMemberMajority(site) || 2 * silentBoxes(site).length >= names.size;
   }
   const voters = votersOf(fleet);
   return voters.filter(isPresent).length < majorityOf(voters.length);

@@ -18,7 +18,12 @@ import {
 import { durableReplicasMin, steadyTimeouts, takeoverTimeouts } from "../../keeper/limits.ts";
 import { countOf } from "../../keeper/ranges.ts";
 import * as advice from "./advice.ts";
-import { answersInMajority, boxesToRemove, canDoWithoutSilent, membersOf } from "./boxes.ts";
+import {
+  answersInMajority,
+  boxesToRemove,
+  canDoWithoutSilent,
+  hasMemberMajority,
+} from "./boxes.ts";
 import { expulsionAfter, withOutranking } from "./outrank.ts";
 import {
   absentNodes,
@@ -117,7 +122,7 @@ function planOutage(
   }
   if (repairs.length === 0) return undefined;
   // A restarted primary stops waiting for a missing replica by itself, and that replica may have newer data.
-  if (site !== undefined && answersInMajority(membersOf(site)) && mayAwaitReplicas(situation.fleet))
+  if (site !== undefined && hasMemberMajority(site) && mayAwaitReplicas(situation.fleet))
     return undefined;
   for (const check of [runningNode, disagreement]) {
     const obstacle = check(situation);
@@ -154,7 +159,7 @@ function planRemoval({ site, health }: Situation, { consent }: Choices): Plan | 
   if (site === undefined || health.level === "down" || !answersInMajority(site)) return undefined;
   const confirmed = consent?.steps.flatMap((step) => (step.kind === "abandon" ? step.boxes : []));
   const boxes = boxesToRemove(site, true).filter(
-    (name) => confirmed?.includes(name) || !answersInMajority(membersOf(site)),
+    (name) => confirmed?.includes(name) || !hasMemberMajority(site),
   );
   return boxes.length > 0
     ? { kind: "act", steps: [{ kind: "abandon", lost: [], boxes }] }

@@ -14,7 +14,7 @@ import {
   replicasOf,
   slotCountOf,
 } from "../../deployment/fleet.ts";
-import { answersInMajority, boxesToRemove, canDoWithoutSilent, membersOf } from "./boxes.ts";
+import { boxesToRemove, canDoWithoutSilent, hasMemberMajority } from "./boxes.ts";
 import { copiesOf, type Succession, shortfallOf, successionOf } from "./copies.ts";
 import {
   announcedAddress,
@@ -87,7 +87,7 @@ function withRemoval(site: SiteState, fleet: Fleet, steps: Step[], lost: FleetNo
   const needsOnlyPromotions = steps[0]?.kind === "takeOver" && lost.length === 0;
   const boxes = boxesToRemove(site, needsOnlyPromotions);
   const lacksVotes = steps.length === 0 && fleet.cluster?.isDown && canDoWithoutSilent(site);
-  const isNeeded = boxes.length > 0 && (lacksVotes || !answersInMajority(membersOf(site)));
+  const isNeeded = boxes.length > 0 && (lacksVotes || !hasMemberMajority(site));
   return lost.length > 0 || isNeeded ? [...steps, { kind: "abandon", lost, boxes }] : steps;
 }
 
