@@ -50,6 +50,10 @@ export const keeperTextBytesMax = 512;
  */
 export const siteHealthMsMax = 2500;
 export const keeperAbsentMs = 15_000;
+/** The default of `atoll up --node-timeout`. */
+export const upNodeTimeoutMs = 5000;
+/** With that timeout, a durable site replaces a primary whose whole box has been silent for this long. */
+export const boxSilenceMs = 2500;
 /** A primary of a site that cannot write its files leaves the keeper so many node timeouts to replace it. */
 export const siteHandOverTimeouts = 2;
 /** A replica of a site that misses writes connects again if its link is silent for so long. */

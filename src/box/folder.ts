@@ -180,7 +180,7 @@ export function wordsOf(options: BoxOptions): string[] {
     "sentinel-port": options.sentinelPort,
     "sentinel-name": options.sentinelName,
     bind: options.bind,
-    "node-timeout": nodeTimeoutMs === 5000 ? undefined : nodeTimeoutMs,
+    "node-timeout": options.hasDefaultTimeout ? undefined : nodeTimeoutMs,
   };
   const words = Object.entries(values).flatMap(([name, value]) =>
     value === undefined ? [] : [`--${name}`, String(value)],

@@ -3,9 +3,10 @@
  * commands.
  */
 
+import type { Death } from "../base/redis/deaths.ts";
 import { clauseAfterName } from "../health/cause.ts";
 import { HeartbeatPage } from "../io/process/heartbeat-page.ts";
-import type { OwnNode } from "../keeper/report.ts";
+import { type OwnNode, ownLineOf } from "../keeper/report.ts";
 import type { Site } from "../keeper/site.ts";
 import { CallFailure } from "../remote/call-failure.ts";
 import { ClientPool } from "../remote/client-pool.ts";
@@ -53,7 +54,7 @@ const SECTIONS = [
  */
 export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply): OwnNode {
   const view = parseClusterNodes(nodes);
-  const own = view.find(({ flags }) => flags.includes("myself"));
+  const own = ownLineOf(view);
   const primary = view.find(({ id }) => id === own?.primaryId);
   const durable = readDurableFacts(info);
   const comparison = own?.isPrimary ? readComparison(info) : undefined;
@@ -106,6 +107,8 @@ export class NodeLink {
   private sharedState = "";
   /** Whether the node's release supports durable mode. The box asks once per connection. */
   private mayBeDurable: boolean | undefined;
+  /** The process that has answered last. Unlike `page`, this outlasts the connection. */
+  private lastRun: { pid: number | undefined; nodeId: string; page: HeartbeatPage } | undefined;
   private wasSyncing = false;
   private digested: { readonly digests: OwnNode["digests"]; readonly atMs: number } | undefined;
   private readonly pool = new ClientPool(() => this.connect());
@@ -141,6 +144,9 @@ export class NodeLink {
       if (pid !== undefined && descriptor !== undefined)
         this.page ??= HeartbeatPage.open(pid, descriptor);
       const node = ownNodeOf(this.place.port, `${info}\n${clusterInfo}`, nodes, jobs);
+      const nodeId = ownLineOf(node.view)?.id;
+      if (nodeId !== undefined && this.page !== undefined)
+        this.lastRun = { pid, nodeId, page: this.page };
       const sharedState = `${node.site?.configVersion} ${infoText(info, "cluster_site_key_events")}`;
       if (sharedState !== this.sharedState) this.digested = undefined;
       this.sharedState = sharedState;
@@ -152,6 +158,14 @@ export class NodeLink {
       this.failure = CallFailure.from(error);
       return this.failure.refusal === "loading" ? "loading" : "silent";
     }
+  }
+
+  /** Returns the report about this process, which has ended, if it has been a primary. */
+  deathOf(pid: number): Death | undefined {
+    const { lastRun } = this;
+    if (lastRun?.pid !== pid) return undefined;
+    const { confirmed } = lastRun.page;
+    return confirmed && { nodeId: lastRun.nodeId, ...confirmed };
   }
 
   /**

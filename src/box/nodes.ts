@@ -282,7 +282,9 @@ export class BoxNodes {
                 problem: silenceOf(node.link, process),
                 isBusy: node.link.failure?.detail.startsWith("BUSY ") || undefined,
               };
-        absent.push({ port, reason: node.isNew ? "starting" : "down", ...cause });
+        const latest = this.processes.get(port);
+        const death = latest?.exit && node.link.deathOf(latest.pid);
+        absent.push({ port, reason: node.isNew ? "starting" : "down", ...cause, death });
       } else if (seen === "loading") absent.push({ port, reason: "loading" });
       else {
         node.isNew = node.isReported = false;

@@ -9,6 +9,7 @@
  */
 
 import type { Prng } from "../base/prng.ts";
+import type { Death } from "../base/redis/deaths.ts";
 import type { BusMessage, MessageBody, MessageTypeName } from "./bus/message.ts";
 import { frameCount } from "./bus/message.ts";
 import { voterListText } from "./bus/voter-list.ts";
@@ -37,6 +38,8 @@ export interface Election {
   /** When votes are requested. 0: no election was scheduled. */
   startMs: number;
   requested: boolean;
+  /** True if the election rests on a report of the primary's death, and not on its FAIL flag (`failover/death.ts`). */
+  isEarly: boolean;
   /** IDs of the nodes that have voted for us. */
   readonly votes: Set<string>;
   /** IDs of other shards' replicas that ask for votes in our epoch or a later one. */
@@ -52,6 +55,7 @@ export interface Election {
 export const noElection = (): Election => ({
   startMs: 0,
   requested: false,
+  isEarly: false,
   votes: new Set(),
   rivals: new Set(),
   retries: 0,
@@ -156,6 +160,15 @@ export class ClusterContext {
    * disk or clock trouble, so other replicas should be elected first.
    */
   site: { readonly isUnfit: boolean } | null = null;
+  /** The primaries that the boxes report as dead (`failover/death.ts`). */
+  deaths: readonly Death[] = [];
+  /**
+   * The nodes on silent boxes, when our box named them, and when the past failures of such primaries stop counting
+   * against the limit (`failover/silence.ts`).
+   */
+  readonly silentBoxes = { nodeIds: [] as readonly string[], toldMs: 0, rationedUntilMs: 0 };
+  /** The current epoch in nodes.conf if we started as a primary with slots, until we serve (`unheard-winner.ts`). */
+  epochAtStart: number | undefined;
   /** True while writes are paused because a majority of the voters has not answered our recent pings (`lease.ts`). */
   lacksLease = false;
   /**
@@ -391,11 +404,14 @@ export class ClusterContext {
     // A replica sends the slots and the epoch of its primary.
     const shown = myself.isReplica ? (myself.primary ?? myself) : myself;
     const ports = announcedPorts(options);
+    // A primary that does not serve may have less data than one of its replicas, so its history proves nothing.
+    const showsHistory = this.site !== null && (myself.isReplica || state.state === "ok");
     return {
       sender: myself.id,
       currentEpoch: state.currentEpoch,
       configEpoch: shown.configEpoch,
       replicationOffset: this.comparableOffset,
+      historyTag: showsHistory ? this.facts.historyTag : undefined,
       slots: shown.slots,
       primaryId: myself.primary?.id ?? "",
       myIp: options.announceIp,

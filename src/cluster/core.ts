@@ -218,6 +218,12 @@ export class ClusterCore {
         chooseElectorate(context);
         context.due.updateHealth = true;
         return;
+      case "absences":
+        context.deaths = event.deaths;
+        context.silentBoxes.nodeIds = event.silentNodeIds;
+        context.silentBoxes.toldMs = context.nowMs;
+        context.due.failover = true;
+        return;
       case "configured":
         this.onConfigured(event.options);
         return;
@@ -282,6 +288,7 @@ export class ClusterCore {
     context.due.save = isNew;
     this.turnDurable();
     context.handOver.isPossible = context.myself.slotCount > 0;
+    if (context.handOver.isPossible) context.epochAtStart = context.state.currentEpoch;
     // The quorum must be known before any decision. Its initial value would be too small.
     chooseElectorate(context);
     context.addLocalEffect({ kind: "stateChanged", state: context.state.state });

@@ -6,6 +6,7 @@
  * message header and decide elections. A settled node needs no such report before published messages.
  */
 
+import type { Death } from "../base/redis/deaths.ts";
 import { type BusMessage, isPublish, type PublishBody } from "./bus/message.ts";
 import type { ShortPing } from "./bus/short-ping.ts";
 import type { Position } from "./durable/status.ts";
@@ -16,6 +17,8 @@ import type { ClusterOptions } from "./options.ts";
 export interface ReplicationFacts {
   /** Bytes: a primary's own replication offset, or the offset that a replica has processed. */
   readonly offset: number;
+  /** Names the history to which `offset` belongs. See `historyTagOf`. */
+  readonly historyTag?: number;
   /**
    * While a replica's link to its primary is online: when the primary last sent anything. Otherwise: when the link was
    * lost. Milliseconds of the same clock as `nowMs`. 0: the link was never online, so the age of our data is unknown
@@ -168,6 +171,15 @@ export type ClusterEvent =
       readonly voterIds: readonly string[] | null;
       readonly isUnfit: boolean;
     }
+  /**
+   * What the boxes of a site know about missing nodes: the primaries whose processes have ended (`failover/death.ts`),
+   * and the nodes whose boxes are silent (`failover/silence.ts`). Each event replaces the previous one.
+   */
+  | {
+      readonly kind: "absences";
+      readonly deaths: readonly Death[];
+      readonly silentNodeIds: readonly string[];
+    }
   /** Directives have changed (CONFIG SET). `options` has all of them. */
   | { readonly kind: "configured"; readonly options: ClusterOptions }
   /**
@@ -210,6 +222,7 @@ export type ClusterEvent =
 export function areSameFacts(left: ReplicationFacts, right: ReplicationFacts): boolean {
   return (
     left.offset === right.offset &&
+    left.historyTag === right.historyTag &&
     left.lastContactMs === right.lastContactMs &&
     left.linkUp === right.linkUp &&
     left.loading === right.loading &&

@@ -93,6 +93,19 @@ export const electionDelayPerRankMs = 1000;
 export const splitVoteDelayMs = 200;
 
 /**
+ * The votes of an early election (`death.ts`) count for this long, which is no longer than a restarted primary waits
+ * before it accepts writes.
+ */
+export const earlyElectionTimeoutMs = 2000;
+/**
+ * A silent box shortens the node timeout up to `quickFailureBurst` times in a row (`silence.ts`). Each failure of a
+ * primary's box counts against that for one period, and all together for at most `quickFailureDebtMsMax`.
+ */
+export const quickFailureBurst = 2;
+export const quickFailurePeriodMs = 600_000;
+export const quickFailureDebtMsMax = 3_600_000;
+
+/**
  * The size limits of a voter list. The minimum is a primary and two replicas. Replicas beyond the maximum do not vote,
  * but may be elected.
  */

@@ -119,6 +119,7 @@ function noteHeader(context: ClusterContext, sender: ClusterNode, message: BusMe
     context.due.save = true;
   }
   sender.replicationOffset = message.replicationOffset;
+  sender.historyTag = message.historyTag;
   if (message.primaryId !== "") sender.offsetAsReplica = message.replicationOffset;
   noteOffset(context, sender, message.replicationOffset, message.state === "ok");
   noteStance(context, sender, message);

@@ -112,6 +112,8 @@ export class ClusterNode {
   /** Since when this primary has had no working replica. */
   orphanedMs = 0;
   replicationOffset = 0;
+  /** The history tag in the node's last message (`death.ts`). */
+  historyTag: number | undefined = undefined;
   /** The last replication offset that the node reported while it was a replica. */
   offsetAsReplica = 0;
   /**

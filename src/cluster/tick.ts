@@ -5,7 +5,7 @@
 
 import { NodeFlag } from "./bus/message.ts";
 import type { ClusterContext } from "./context.ts";
-import { advanceElection, watchCandidate } from "./failover/election.ts";
+import { advanceElection } from "./failover/election.ts";
 import { markFailingIfAgreed, suspectIfOverdue } from "./failover/failure.ts";
 import { advanceHandOver } from "./failover/hand-over.ts";
 import { noteOffset } from "./failover/lag.ts";
@@ -14,6 +14,7 @@ import { reviseList } from "./failover/listing.ts";
 import { advanceManualFailover, expireManualFailover } from "./failover/manual-failover.ts";
 import { watchOwnFile } from "./failover/own-file.ts";
 import { countShard, migrateIfSpare, type ShardCounts } from "./failover/spare-replicas.ts";
+import { watchCandidates } from "./failover/unheard-winner.ts";
 import {
   fullTickPeriodMs,
   lateTickFraction,
@@ -92,7 +93,7 @@ function doFullTick(context: ClusterContext): void {
   followGrandPrimary(context);
   watchOwnFile(context);
   advanceHandOver(context);
-  watchCandidate(context);
+  watchCandidates(context);
   reviseList(context);
   if (myself.isReplica && myself.primary !== null) replicate(context, myself.primary);
   expireManualFailover(context);

@@ -50,6 +50,7 @@ import {
   type BoxReport,
   type BoxSettings,
   calmed,
+  deathsIn,
   joinsUnasked,
   type Look,
   type NodeReport,
@@ -64,6 +65,7 @@ import {
   type SharedText,
 } from "./shared-state.ts";
 import { type TextChange, TextEditor } from "./shared-text.ts";
+import { SilentBoxes } from "./silent-boxes.ts";
 import type { BoxRecord } from "./site.ts";
 import { Survey } from "./survey.ts";
 import { Backing } from "./turn.ts";
@@ -109,6 +111,7 @@ export class Keeper {
   private readonly judge: Judge;
   private readonly outranking = new Outranking();
   private readonly forced = new ForcedFailovers();
+  private readonly silentBoxes = new SilentBoxes();
   private seen: Look = { nodes: [], absent: [], freeBytes: 0 };
   private nodes: readonly NodeReport[] = [];
   /**
@@ -339,16 +342,19 @@ export class Keeper {
    */
   onHeartbeat(runId: string, wallMs: number, nowMs: number, ownIp?: string): void {
     this.rest.onHeartbeat(runId, wallMs, nowMs);
+    this.silentBoxes.hear(runId, this.rest.heardMsOf(runId) ?? nowMs);
     if (ownIp !== undefined) this.book.onCalledAt(ownIp, nowMs);
   }
 
   /**
-   * Returns true if the calling box reports a changed health level or a newer shared configuration, in which case the
-   * next round should begin now.
+   * Returns true if the calling box reports a changed health level, a dead primary or a newer shared configuration, in
+   * which case the next round should begin now.
    */
-  isNews({ runId, level, shared }: BoxReport): boolean {
+  isNews(caller: BoxReport): boolean {
+    const { runId, level, shared } = caller;
     const known = this.survey?.boxes.find(({ report }) => report.runId === runId)?.report;
     if (known === undefined || runId === this.runId) return false;
+    if (deathsIn(caller).length > deathsIn(known).length) return true;
     return known.level !== level || (shared !== undefined && isNewerText(shared, this.shared));
   }
 
@@ -365,6 +371,7 @@ export class Keeper {
   /** Returns the keeper's part of the instructions that the box sends to its nodes with CLUSTER KEEPER. */
   orders(nowMs: number): SiteOrders {
     const { survey, seen, calledIp } = this;
+    const deaths = survey?.boxes.flatMap(({ report }) => deathsIn(report));
     return {
       health: this.healthAt(nowMs),
       voterIds: survey && voterIdsOf(survey),
@@ -373,6 +380,8 @@ export class Keeper {
       backup: this.backups.standing,
       isEncrypted: this.record?.site.isEncrypted,
       isDurable: survey?.site.isDurable && mayTellMode(survey),
+      deaths: deaths?.length ? deaths : undefined,
+      silentNodeIds: this.silentBoxes.nodeIdsAt(nowMs),
       ...survey?.sentinelOrders(),
     };
   }
@@ -380,6 +389,7 @@ export class Keeper {
   private hear(caller: BoxReport, ip: string, nowMs: number, ownIp: string | undefined): void {
     const { record, runId, settings } = this;
     if (caller.runId === runId) return;
+    this.silentBoxes.hear(caller.runId, nowMs);
     const isApplicant = record && (caller.appliesTo === record.site.id || this.isListedBy(caller));
     if (isApplicant && !this.survey?.isMajority()) this.book.onCall(caller, ip, nowMs);
     if (caller.site === undefined) return;
@@ -584,7 +594,7 @@ export class Keeper {
       effects.push(...farewells(survey, this.seen.nodes), ...firstSlots(survey));
     }
     effects.push(...this.take(membership, due, survey, nowMs));
-    const idleMs = this.rest.periodMs;
+    const idleMs = Math.min(this.rest.periodMs, this.silentBoxes.pauseMsMax(nowMs));
     const isFounding = survey.isUnused && survey.awaited.length === 0;
     // Decide whether the next round should follow quickly. A change of health is one reason, because the other boxes
     // learn of it with our next call.
@@ -619,6 +629,8 @@ export class Keeper {
     clock.compare(this.survey, nowMs);
     watch.observe(this.survey, this.failedPrimaryIds, nowMs);
     this.readiness.observe(this.survey, nowMs);
+    if (site.isDurable && this.settings.hasDefaultTimeout)
+      this.silentBoxes.observe(this.survey, nowMs);
     return this.survey;
   }
 

@@ -3,6 +3,7 @@
  * exchange reports during an upgrade, so fields may be added but not changed.
  */
 
+import type { Death } from "../base/redis/deaths.ts";
 import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
 import type { Silence } from "../health/box-phrases.ts";
 import type { Cause } from "../health/cause.ts";
@@ -33,6 +34,8 @@ export interface BoxSettings {
   readonly databases?: number | undefined;
   /** The cluster's node timeout. The keeper's delays before its steps are multiples of it. */
   readonly nodeTimeoutMs: number;
+  /** True unless the operator has given `--node-timeout`. */
+  readonly hasDefaultTimeout?: boolean | undefined;
   /**
    * True if the box's local settings define the clients' password, so that it is not derived from the site's secret.
    */
@@ -154,6 +157,8 @@ export interface AbsentNode {
   readonly damage?: { readonly reason: string; readonly command: string } | undefined;
   /** True if the box keeps the node down, because it has run out of memory repeatedly. */
   readonly isStarved?: boolean | undefined;
+  /** Set from the end of a primary's process until its next start. Releases before 0.5.0 do not send it. */
+  readonly death?: Death | undefined;
 }
 
 /** A node that the kernel has recently killed for lack of memory. */
@@ -414,8 +419,16 @@ export function essenceOf(report: BoxReport | UplinkReport | undefined): string 
   );
 }
 
+export function deathsIn({ absent }: BoxReport): Death[] {
+  return absent.flatMap(({ death }) => death ?? []);
+}
+
+export function ownLineOf(view: readonly NodeLine[]): NodeLine | undefined {
+  return view.find(({ flags }) => flags.includes("myself"));
+}
+
 export function reportOf({ view, ...figures }: OwnNode): NodeReport {
-  const own = view.find(({ flags }) => flags.includes("myself"));
+  const own = ownLineOf(view);
   let layout = 0;
   for (const character of slotSignature(view)) {
     layout = (Math.imul(layout, 31) + character.charCodeAt(0)) >>> 0;

@@ -150,6 +150,11 @@ export class Rest {
     }
   }
 
+  /** Returns when that box sent its latest heartbeat, if this box watches its heartbeats. */
+  heardMsOf(runId: string): number | undefined {
+    return this.peers.find((each) => each.runId === runId)?.heardMs;
+  }
+
   /**
    * Returns the reason why the box must resume full rounds. If it returns undefined, the box keeps resting, and must
    * send its heartbeats now.

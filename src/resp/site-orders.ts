@@ -3,6 +3,7 @@
  * shared configuration.
  */
 
+import { type Death, readDeaths, textOfDeaths } from "../base/redis/deaths.ts";
 import { type BackupStanding, type Health, healthLevels } from "../health/site.ts";
 import { encodeCauses } from "../health/wire.ts";
 import { infoNumber, infoText } from "./info-fields.ts";
@@ -60,6 +61,14 @@ export interface SiteOrders extends ShardOrders {
   readonly boxCount?: number | undefined;
   /** A `NodeShare` as JSON, for a node that may lack it. */
   readonly share?: string | undefined;
+  /** The primaries whose processes have ended. */
+  readonly deaths?: readonly Death[] | undefined;
+  /** In a durable site with the default timeout: the nodes whose boxes are silent. */
+  readonly silentNodeIds?: readonly string[] | undefined;
+}
+
+export function hasAbsences(orders: SiteOrders | undefined): boolean {
+  return (orders?.deaths ?? orders?.silentNodeIds) !== undefined;
 }
 
 export function wordsOfOrders({
@@ -68,6 +77,7 @@ export function wordsOfOrders({
   isUnfit,
   backup,
   nodePorts,
+  deaths,
   ...rest
 }: SiteOrders): string[] {
   const values = {
@@ -79,6 +89,7 @@ export function wordsOfOrders({
     isUnfit,
     ...rest,
     nodePorts: nodePorts && textOfNodePorts(nodePorts),
+    deaths: deaths && textOfDeaths(deaths),
     backup_state: backup?.state,
     backup_age_seconds: backup?.ageSeconds,
     backup_number: backup?.number,
@@ -110,6 +121,7 @@ export function ordersOfWords(words: readonly string[]): SiteOrders | undefined 
     numberNames.flatMap((name) => (values.has(name) ? [[name, Number(values.get(name))]] : [])),
   );
   const nodePorts = values.get("nodePorts");
+  const deaths = values.get("deaths");
   const level = healthLevels.find((each) => each === values.get("level"));
   const areNumbers = Object.entries(numbers).every(
     ([name, value]) => Number.isSafeInteger(value) && (value >= 1 || name === "bootMs"),
@@ -126,6 +138,8 @@ export function ordersOfWords(words: readonly string[]): SiteOrders | undefined 
     share: values.get("share"),
     nodePorts: nodePorts === undefined ? undefined : readNodePorts(nodePorts),
     limitingBoxes: values.get("limitingBoxes")?.split(","),
+    deaths: deaths === undefined ? undefined : readDeaths(deaths),
+    silentNodeIds: values.get("silentNodeIds")?.split(","),
     ...numbers,
   };
 }

@@ -10,6 +10,7 @@ import type { ServerTls } from "../io/net/server-tls.ts";
 import { HeartbeatPage } from "../io/process/heartbeat-page.ts";
 import { BoxHeartbeat } from "../node/cluster/box-heartbeat.ts";
 import { ClusterRuntime } from "../node/cluster/cluster.ts";
+import { recordConfirmedWrites } from "../node/cluster/confirmed-writes.ts";
 import { clusterOptions, durableObstacle, tlsProblem } from "../node/cluster/options.ts";
 import { reportedFacts } from "../node/cluster/reported-facts.ts";
 import { BOX_DATABASES_VARIABLE, BOX_VARIABLE, SHARE_FILE } from "../resp/site-orders.ts";
@@ -106,6 +107,7 @@ export function openCluster(
   if (page !== undefined) {
     const readFacts = reportedFacts(cluster, () => secret.state());
     cluster.site.useHeartbeat(new BoxHeartbeat(page, node.clock, readFacts));
+    recordConfirmedWrites(cluster, page);
   }
   cluster.start();
   return { cluster, bus };

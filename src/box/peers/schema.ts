@@ -6,6 +6,7 @@
 import * as z from "zod/mini";
 import { toByteText } from "../../base/bytes/bytes.ts";
 import { PORT_MAX } from "../../base/net/ip.ts";
+import type { Death } from "../../base/redis/deaths.ts";
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { printableUnicode } from "../../base/text/printable.ts";
 import { healthLevels } from "../../health/site.ts";
@@ -189,6 +190,7 @@ const absentNode = fields<AbsentNode>({
   isBusy: z.optional(flag),
   damage: z.optional(z.object({ reason: sentence, command: sentence })),
   isStarved: z.optional(flag),
+  death: z.optional(fields<Death>({ nodeId: word, historyTag: count, offset: count })),
 });
 
 const memory = fields<MemoryReport>({

@@ -52,6 +52,7 @@ export function boxOptionsOf(
     isWitness: values.witness,
     shape: { shards, replicas },
     secretFile,
+    hasDefaultTimeout: !given.has("node-timeout"),
     wantsDurable: values.durable || undefined,
     requiresTls: values["require-tls"] || undefined,
     bind: bind && (normalIp(bind) ?? bind),

@@ -1,6 +1,7 @@
 /** The option table of `atoll up`, and the parsing of those options that work the same with and without `--join`. */
 
 import { isIP } from "node:net";
+import { upNodeTimeoutMs } from "../../base/limits.ts";
 import { PORT_MAX } from "../../base/net/ip.ts";
 import { BOX_PORT_DISTANCE } from "../../box/options.ts";
 import { busPortIncrement } from "../../cluster/limits.ts";
@@ -58,7 +59,7 @@ const commonOptions = {
   ),
   dir: text("PATH", `the directory for the files of the nodes (default ./${DIRECTORY})`),
   "node-timeout": withDefault(
-    "5s",
+    `${upNodeTimeoutMs / 1000}s`,
     duration("treat a node as failed if it does not respond for this long", {
       bareUnit: "ms",
       maxMs: NODE_TIMEOUT_MS_MAX,

@@ -114,6 +114,7 @@ function readHeader(wire: Reader): MessageHeader {
     flags: wire.uint16(0, Header.flags),
     state: wire.bytes[Header.state.offset] === 0 ? "ok" : "fail",
     messageFlags: wire.bytes[Header.messageFlags.offset] ?? 0,
+    historyTag: wire.uint32(0, Header.historyTag) || undefined,
     ...readStance(wire),
   };
 }

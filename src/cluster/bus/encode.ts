@@ -75,6 +75,7 @@ export function encodeMessage(message: BusMessage, space?: Uint8Array): Uint8Arr
   wire.slots(0, Header.slots, message.slots);
   if (message.primaryId !== "") wire.nodeId(0, Header.primaryId, message.primaryId);
   wire.text(0, Header.myIp, message.myIp);
+  wire.uint32(0, Header.historyTag, message.historyTag ?? 0);
   wire.uint16(0, Header.plainPort, message.plainPort);
   wire.uint16(0, Header.busPort, message.busPort);
   wire.uint16(0, Header.flags, message.flags);

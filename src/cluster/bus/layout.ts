@@ -38,7 +38,10 @@ export const Header = layout(HEADER_BYTES, {
   myIp: { offset: 2168, bytes: ADDRESS_BYTES },
   /** Number of extensions after the gossip sections. */
   extensions: { offset: 2214, bytes: 2 },
-  unused: { offset: 2216, bytes: 30 },
+  unused: { offset: 2216, bytes: 12 },
+  /** Only the nodes of a site use this field. Redis, Valkey and releases before 0.5.0 send 0 and ignore it. */
+  historyTag: { offset: 2228, bytes: 4 },
+  unusedRest: { offset: 2232, bytes: 14 },
   plainPort: { offset: 2246, bytes: 2 },
   busPort: { offset: 2248, bytes: 2 },
   flags: { offset: 2250, bytes: 2 },

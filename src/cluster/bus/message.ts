@@ -214,6 +214,8 @@ export interface MessageHeader {
    * carry `stance`.
    */
   isSettled?: true;
+  /** In a site: the history to which `replicationOffset` belongs (`failover/death.ts`). */
+  historyTag?: number | undefined;
 }
 
 export interface BusMessage extends MessageHeader {

@@ -9,6 +9,7 @@
 import { majorityOf, votesByRole } from "../../base/redis/votes.ts";
 import { type BusMessage, NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
+import { maySucceedEarly } from "../failover/death.ts";
 import { isAheadOf } from "../failover/hand-over.ts";
 import { lacksData } from "../failover/held-data.ts";
 import { isCatchingUp, isTooFarBehind } from "../failover/lag.ts";
@@ -101,14 +102,17 @@ export class RoleElectorate implements Electorate {
   }
 }
 
-/** Returns true if this node is a replica whose primary has failed, or is to be replaced by a manual failover. */
+/** Returns true if this node is a replica whose primary has failed or died, or is to be replaced by a manual failover. */
 export function mayReplacePrimary(context: ClusterContext, manualReady: boolean): boolean {
   const { myself, options, facts } = context;
   const { primary } = myself;
   // Data that is still being loaded from disk cannot be served.
   if (facts.loading) return false;
   if (!myself.isReplica || primary === null || primary.slotCount === 0) return false;
-  return manualReady || (primary.isFailed && !options.replicaNoFailover);
+  if (manualReady) return true;
+  // The replication link of a dead primary ends when its last bytes are executed. Our offset is final only then.
+  const isGone = primary.isFailed || (!facts.linkUp && maySucceedEarly(context, primary, facts));
+  return isGone && !options.replicaNoFailover;
 }
 
 /**

@@ -10,6 +10,7 @@ import { isBlacklisted } from "../membership/forgotten.ts";
 import { correctStaleClaim } from "../slots/claims.ts";
 import { hasSlot } from "../slots/slot-bitmap.ts";
 import type { ClusterNode, Link } from "../state.ts";
+import { maySucceedEarly } from "./death.ts";
 import { postponeElection } from "./election.ts";
 import { isHandingOver } from "./hand-over.ts";
 
@@ -85,7 +86,9 @@ function refusalForPrimary(
   }
   const forced = isForced(request);
   const hasFailed = primary.isFailed || (primary === myself && isHandingOver(context));
-  if (!hasFailed && !forced) return "its master is up";
+  const progress = { historyTag: request.historyTag, offset: request.replicationOffset };
+  if (!hasFailed && !forced && !maySucceedEarly(context, primary, progress))
+    return "its master is up";
   // A new voter may know a dead primary only from gossip, without its slots. It lacks the records of lag that its
   // predecessor had, so its vote must not outweigh a voter that has them.
   if (!forced && context.site !== null && primary.isPrimary && primary.slotCount === 0) {

@@ -12,17 +12,19 @@ import { mayReplacePrimary } from "../electorate/by-role.ts";
 import {
   cannotFailoverQuietMs,
   cannotFailoverRelogMs,
+  earlyElectionTimeoutMs,
   electionTimeoutMinMs,
   electionTimeoutNodeTimeouts,
+  leaseMs,
   manualFailoverMarginMs,
   singleCandidateDelayMs,
+  splitVoteDelayMs,
   unfitElectionDelayMs,
 } from "../limits.ts";
 import { broadcastPong, sendPing } from "../membership/gossip.ts";
 import { becomePrimary } from "../membership/roles.ts";
-import { nextEpoch, outbidUnheardClaim } from "../slots/epochs.ts";
+import { nextEpoch } from "../slots/epochs.ts";
 import type { ClusterNode, Link } from "../state.ts";
-import { mayBeOutdated } from "./health.ts";
 import { continueList } from "./listing.ts";
 import { resetManualFailover } from "./manual-failover.ts";
 
@@ -39,6 +41,14 @@ export function advanceElection(context: ClusterContext): void {
     if (election.startMs !== 0 || election.cannotReason !== "none") context.election = noElection();
     return;
   }
+  const isEarly = !manual.canStart && context.myself.primary?.isFailed === false;
+  if (election.isEarly && !isEarly) {
+    // The voters now decide by other rules, so the delays of the unsuccessful attempts no longer apply.
+    context.election = noElection();
+    context.due.failover = true;
+    return;
+  }
+  election.isEarly = isEarly;
   const obstacle = manualReady ? null : context.electorate.obstacle();
   if (obstacle !== null) {
     logCannotFailover(context, obstacle);
@@ -72,7 +82,10 @@ function hasMajority({ election, state, electorate }: ClusterContext): boolean {
 
 /** Returns how long to wait for the missing votes before we ask in a new epoch. */
 function splitVoteRetryMs({ electorate, election }: ClusterContext): number {
-  return electorate.pace.retryDelayMs() * 2 ** election.retries;
+  const delayMs = electorate.pace.retryDelayMs();
+  // Even without rivals, a voter refuses an early election until the report of the death has reached it.
+  const isWaitingForReport = election.isEarly && !Number.isFinite(delayMs);
+  return (isWaitingForReport ? splitVoteDelayMs : delayMs) * 2 ** election.retries;
 }
 
 function retryElection(context: ClusterContext): void {
@@ -100,7 +113,8 @@ export function postponeElection(context: ClusterContext): void {
   election.startMs = nowMs + pace.votePauseMs() + election.rank * pace.delayPerRankMs;
 }
 
-function electionTimeoutMs({ options }: ClusterContext): number {
+export function electionTimeoutMs({ options, election }: ClusterContext): number {
+  if (election.isEarly) return earlyElectionTimeoutMs;
   return Math.max(options.nodeTimeoutMs * electionTimeoutNodeTimeouts, electionTimeoutMinMs);
 }
 
@@ -111,12 +125,14 @@ function scheduleElection(context: ClusterContext): void {
   if (manual.canStart) {
     election.rank = 0;
     election.startMs = nowMs;
-    context.due.failover = true;
   } else {
     election.rank = context.electorate.rank();
     election.startMs =
       nowMs + electionDelay(context) + election.rank * context.electorate.pace.delayPerRankMs;
   }
+  if (election.startMs === nowMs) context.due.failover = true;
+  if (election.isEarly)
+    context.log("notice", "The box of this node's master reports that its process has ended.");
   context.log(
     "warning",
     `Start of election delayed for ${election.startMs - nowMs} milliseconds ` +
@@ -130,12 +146,29 @@ function scheduleElection(context: ClusterContext): void {
 function electionDelay(context: ClusterContext): number {
   const unfit = NodeFlag.noFailover | NodeFlag.fail;
   const candidates = context.myself.primary?.replicas.filter((replica) => !replica.is(unfit)) ?? [];
-  if (candidates.length <= 1) return singleCandidateDelayMs;
+  const isPrompt = areOffsetsFinal(context, candidates);
+  if (candidates.length <= 1) return isPrompt ? 0 : singleCandidateDelayMs;
   // A replica on a box with disk or clock trouble waits longer. A replica whose data differs from the majority's is a
   // worse choice still, so it waits twice as long.
   const handicap = context.facts.isOutvoted ? 2 : context.site?.isUnfit ? 1 : 0;
   const lastMs = handicap * unfitElectionDelayMs;
-  return lastMs + context.electorate.pace.firstDelayMs();
+  if (isPrompt) return lastMs;
+  const { election, electorate } = context;
+  return lastMs + (election.isEarly ? singleCandidateDelayMs : electorate.pace.firstDelayMs());
+}
+
+/**
+ * Returns true in a site if each candidate has reported its offset since the silent primary's lease ran out. The ranks
+ * are then known, and no delay is needed to exchange them. An offset of 0 may still rise (`comparableOffset`).
+ */
+function areOffsetsFinal(context: ClusterContext, candidates: readonly ClusterNode[]): boolean {
+  const { site, myself, nowMs } = context;
+  const heardMs = myself.primary?.dataReceivedMs ?? 0;
+  const leaseEndMs = heardMs + leaseMs;
+  if (site === null || heardMs === 0 || nowMs <= leaseEndMs) return false;
+  return candidates.every(
+    (node) => node === myself || (node.dataReceivedMs > leaseEndMs && node.replicationOffset > 0),
+  );
 }
 
 /**
@@ -250,23 +283,6 @@ export function onVote(context: ClusterContext, sender: ClusterNode, message: Bu
   if (!election.requested || message.currentEpoch !== election.epoch) return;
   election.votes.add(sender.id);
   context.due.failover = true;
-}
-
-/**
- * Raises our config epoch if one of our replicas fails during its election, which it may have won, so that we keep our
- * slots. (In Redis, that replica takes the slots when it returns, and all writes made since are lost.)
- */
-export function watchCandidate(context: ClusterContext): void {
-  const { candidate, myself, state } = context;
-  if (candidate === null) return;
-  const { node, requestedMs } = candidate;
-  const hasLost = node.dataReceivedMs - requestedMs > electionTimeoutMs(context);
-  if (hasLost || node.primary !== myself || !myself.isPrimary) {
-    context.candidate = null;
-  } else if (node.isFailed && state.state === "ok" && !mayBeOutdated(context)) {
-    context.candidate = null;
-    outbidUnheardClaim(context, "A replica that had asked for votes");
-  }
 }
 
 const explanations: Record<Exclude<CannotFailover, "none">, string> = {

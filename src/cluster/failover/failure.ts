@@ -16,6 +16,7 @@ import { hasSuccessor } from "./hand-over.ts";
 import { distrustRole } from "./health.ts";
 import { mayOnlyStartLate, onLeftBehind } from "./own-file.ts";
 import { lowerLag } from "./saved-lag.ts";
+import { countFailure, isOverdue } from "./silence.ts";
 
 /** Adds or renews a report. Returns true when this reporter had none. */
 export function addFailReport(
@@ -123,6 +124,9 @@ function onOwnFailure(context: ClusterContext, senderId: string): void {
 function setFailed(context: ClusterContext, node: ClusterNode): void {
   node.flags = (node.flags & ~NodeFlag.pfail) | NodeFlag.fail;
   node.failedMs = context.nowMs;
+  countFailure(context, node);
+  // In a site, the election does not wait for the next tick.
+  if (context.site !== null && node === context.myself.primary) context.due.failover = true;
   context.due.save = true;
   context.due.updateHealth = true;
 }
@@ -164,14 +168,9 @@ export function clearFailure(context: ClusterContext, node: ClusterNode, reason:
   context.due.updateHealth = true;
 }
 
-/**
- * Sets PFAIL for a peer whose pong is overdue and which has sent nothing for the node timeout. Returns true if it was not
- * suspected before.
- */
+/** Sets PFAIL for a peer that has been silent for too long. Returns true if it was not suspected before. */
 export function suspectIfOverdue(context: ClusterContext, node: ClusterNode): boolean {
-  if (node.pingSentMs === 0 || node.is(NodeFlag.pfail | NodeFlag.fail)) return false;
-  const silentMs = context.nowMs - Math.max(node.pingSentMs, node.dataReceivedMs);
-  if (silentMs <= context.options.nodeTimeoutMs) return false;
+  if (node.is(NodeFlag.pfail | NodeFlag.fail) || !isOverdue(context, node)) return false;
   context.log("debug", `*** NODE ${node.id} possibly failing`);
   node.flags |= NodeFlag.pfail;
   context.due.updateHealth = true;

@@ -34,7 +34,7 @@ export interface ClientHost<Client> {
   /** Without `onInputEnd`: returns true if the host still has replies, and closes the link after them. */
   endsLater?(client: Client): boolean;
   /** Passed before replies leave the process. It may close connections. */
-  readonly replyBarrier?: { pass(): void };
+  readonly replyBarrier?: { pass(): void; passStream(): void };
   /** The total of the pending bytes of those clients that count. */
   readonly pendingMemory?: { counts(client: Client): boolean; add(bytes: number): void };
 }

@@ -71,7 +71,7 @@ export class Connection<Client> implements ClientLink, ClientSocketEvents {
 
   offer(memory: Uint8Array, offset: number, length: number): number {
     if (this.socketClosed || this.ending || this.pendingBytes > 0) return 0;
-    this.host.replyBarrier?.pass();
+    this.host.replyBarrier?.passStream();
     return Math.max(0, this.socket.write(memory, offset, length));
   }
 

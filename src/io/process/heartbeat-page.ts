@@ -5,16 +5,22 @@
  * The node creates the page with memfd_create(2), so it has no file on disk and disappears with the processes. The box
  * opens it through /proc, which only the node's own user may do. Each word has one writer, and is read and written
  * atomically.
+ *
+ * A primary also records there how far it has confirmed writes. The box reads that after the primary's process has ended.
  */
+
 import { FFIType, ptr } from "bun:ffi";
 import { ftruncateSync, readlinkSync } from "node:fs";
 import { attempt } from "../../base/attempt.ts";
+import type { ConfirmedPoint } from "../../base/redis/deaths.ts";
 import { systemFunctionsOnDemand } from "../system-library.ts";
 
-/** A box may take over the nodes of another release, so another layout needs another name. */
+/** A box may take over the nodes of another release, so the layout may only grow under this name. */
 const NAME = "atoll-heartbeat-1";
-const Word = { changeCount: 0, nodeTime: 1, boxTime: 2 } as const;
-const PAGE_BYTES = 12;
+const Word = { changeCount: 0, nodeTime: 1, boxTime: 2, historyTag: 3 } as const;
+/** The index of the confirmed offset among the page's doubles. The page of release 0.4.0 ends before the tag. */
+const OFFSET_INDEX = 2;
+const PAGE_BYTES = 24;
 const MFD_CLOEXEC = 1;
 /** Nobody can set this clock, all processes read the same, and it goes on while the machine is suspended. */
 const CLOCK_BOOTTIME = 7;
@@ -34,6 +40,7 @@ export class HeartbeatPage {
     /** The number of the page's file in the node's process. */
     readonly descriptor: number,
     private readonly words: Int32Array,
+    private readonly doubles: Float64Array,
     private readonly system: NonNullable<ReturnType<typeof library>>,
   ) {}
 
@@ -52,8 +59,10 @@ export class HeartbeatPage {
     return attempt(() => {
       if (system === undefined || readlinkSync(path) !== `/memfd:${NAME} (deleted)`)
         return undefined;
-      const words = new Int32Array(Bun.mmap(path).buffer, 0, PAGE_BYTES / 4);
-      return new HeartbeatPage(descriptor, words, system);
+      const { buffer, length } = Bun.mmap(path);
+      const words = new Int32Array(buffer, 0, Math.floor(length / 4));
+      const doubles = new Float64Array(buffer, 0, Math.floor(length / 8));
+      return new HeartbeatPage(descriptor, words, doubles, system);
     });
   }
 
@@ -82,6 +91,21 @@ export class HeartbeatPage {
     if (time === this.takenBoxTime) return undefined;
     this.takenBoxTime = time;
     return this.ageOf(time);
+  }
+
+  /** The process may be killed between any two stores, so a tag never stands beside the offset of another history. */
+  confirm(historyTag: number, offset: number): void {
+    const isNew = this.words[Word.historyTag] !== (historyTag | 0);
+    if (isNew) Atomics.store(this.words, Word.historyTag, 0);
+    this.doubles[OFFSET_INDEX] = offset;
+    if (isNew) Atomics.store(this.words, Word.historyTag, historyTag);
+  }
+
+  /** Undefined if the node has never been a primary, or runs an earlier release. */
+  get confirmed(): ConfirmedPoint | undefined {
+    const historyTag = (this.words[Word.historyTag] ?? 0) >>> 0;
+    const offset = this.doubles[OFFSET_INDEX];
+    return historyTag === 0 || offset === undefined ? undefined : { historyTag, offset };
   }
 
   /** Times are stored modulo 2^32 milliseconds. One from the future therefore counts as very old. */

@@ -11,6 +11,7 @@ export interface NodePage {
   readonly descriptor: number;
   beatAsNode(changeCount: number): void;
   takeBoxAgeMs(): number | undefined;
+  confirm(historyTag: number, offset: number): void;
 }
 
 export type Fact = string | number | boolean | null | undefined;

@@ -328,7 +328,8 @@ export class ClusterRuntime implements BusEvents {
     if (this.core.isSettled && isPublication(event)) return false;
     // In durable mode, report the replication facts before every event, because any event may start a term, which needs
     // the current offset.
-    return kind === "tick" || kind === "messages" || kind === "admin" || this.durable !== undefined;
+    if (this.durable !== undefined) return true;
+    return kind === "tick" || kind === "messages" || kind === "admin" || kind === "absences";
   }
 
   /** Runs a CLUSTER subcommand that changes state. */

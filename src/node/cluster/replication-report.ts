@@ -1,4 +1,5 @@
 /** Collects the replication facts that `ClusterRuntime` passes to the cluster core for its elections. */
+import { historyTagOf } from "../../base/redis/deaths.ts";
 import { isNodeId } from "../../base/redis/identifiers.ts";
 import type { ClusterCore } from "../../cluster/core.ts";
 import { areSameFacts, type ClusterEvent, type ReplicationFacts } from "../../cluster/events.ts";
@@ -68,6 +69,7 @@ export class ReplicationReport {
     const { lastContactMs, shortfall, core } = replication;
     return {
       offset,
+      historyTag: historyTagOf(replication.replicationId),
       lastContactMs,
       linkUp: core.isCaughtUp,
       loading: persistence.isLoading,

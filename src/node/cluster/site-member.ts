@@ -10,6 +10,7 @@ import {
   siteHealthMsMax,
   siteLinkSilenceMsMax,
   siteTimeWaitMsMax,
+  upNodeTimeoutMs,
 } from "../../base/limits.ts";
 import { printable } from "../../base/text/printable.ts";
 import type { ClusterCore } from "../../cluster/core.ts";
@@ -17,7 +18,12 @@ import type { ClusterEvent } from "../../cluster/events.ts";
 import { usualCause } from "../../health/cause.ts";
 import { type BackupStanding, type Health, healthFrom } from "../../health/site.ts";
 import type { NodePorts } from "../../resp/node-ports.ts";
-import type { Refusal, SiteFacts, SiteOrders } from "../../resp/site-orders.ts";
+import {
+  hasAbsences,
+  type Refusal,
+  type SiteFacts,
+  type SiteOrders,
+} from "../../resp/site-orders.ts";
 import type { DataNode } from "../data-node.ts";
 import type { BoxHeartbeat } from "./box-heartbeat.ts";
 import { clusterOptions } from "./options.ts";
@@ -114,6 +120,7 @@ export class SiteMember {
     if (before?.isUnfit !== isUnfit || String(before.voterIds) !== String(voterIds)) {
       this.modules.dispatch({ kind: "site", voterIds: voterIds ?? null, isUnfit });
     }
+    if (hasAbsences(orders) || hasAbsences(before)) this.reportAbsences(orders);
     if (orders.isEncrypted && node.configuration.get("cluster-secret-tls") !== "yes")
       node.configuration.set(["cluster-secret-tls", "yes"]);
     // Turning durable mode on fails while data is being loaded. It is tried again when the box repeats its orders.
@@ -132,6 +139,16 @@ export class SiteMember {
     if (errorMs !== this.loggedErrorMs) node.log.warning(clockText(errorMs));
     this.loggedErrorMs = errorMs;
     if (this.awaitsTime) this.setAwaitsTime(false);
+  }
+
+  private reportAbsences({ deaths = [], silentNodeIds = [] }: SiteOrders): void {
+    // An operator may also choose a timeout with CONFIG SET, of which the box knows nothing.
+    const isDefault = this.node.configuration.get("cluster-node-timeout") === upNodeTimeoutMs;
+    this.modules.dispatch({
+      kind: "absences",
+      deaths,
+      silentNodeIds: isDefault ? silentNodeIds : [],
+    });
   }
 
   useHeartbeat(heartbeat: BoxHeartbeat): void {

@@ -34,12 +34,23 @@ export class ReplyBarrier {
   /** Clients of the last sync that have not written again, and until when they are expected to. */
   private expected = new Set<Client>();
   private expectedUntilMs = 0;
+  private beforeReplies: (() => void) | undefined;
 
   constructor(
     private readonly clock: Pick<Clock, "monotonicMs">,
     private readonly clients: Pick<ClientRegistry, "drop">,
     private readonly takeJournal: () => void,
   ) {}
+
+  /** Sets an action that ends each `pass`. The barrier then stays active even without an append-only file. */
+  runBeforeReplies(action: () => void): void {
+    this.beforeReplies = action;
+    this.isActive = true;
+  }
+
+  setHasFile(hasFile: boolean): void {
+    this.isActive = hasFile || this.beforeReplies !== undefined;
+  }
 
   noteWriter(client: Client): void {
     if (this.log === undefined) return;
@@ -61,6 +72,13 @@ export class ReplyBarrier {
    * disconnected without a reply, because it would promise what a crash may undo.
    */
   pass(): void {
+    if (!this.isActive) return;
+    this.passStream();
+    this.beforeReplies?.();
+  }
+
+  /** Like `pass`, but for the replication stream, which confirms nothing to a client. */
+  passStream(): void {
     const { clock, writers, log } = this;
     if (!this.isActive) return;
     this.takeJournal();

@@ -305,7 +305,7 @@ export class AppendOnly implements StartedLog {
 
   private applyPolicy(): void {
     const { writer, node } = this;
-    node.journal.barrier.isActive = writer !== undefined;
+    node.journal.barrier.setHasFile(writer !== undefined);
     const waits =
       this.positions === undefined && node.configuration.get("appendfsync") === "always";
     node.journal.barrier.log = waits ? writer : undefined;

@@ -41,6 +41,7 @@ export class ReplicaOutputs {
   private readonly spools = new Map<number, Spool>();
   /** For each replica that is receiving a snapshot, by client ID: its number of unsent bytes at the last check. */
   private readonly unsent = new Map<number, number>();
+  private isFlushing = false;
 
   constructor(
     private readonly node: BareNode,
@@ -93,6 +94,9 @@ export class ReplicaOutputs {
 
   /** Sends each streaming replica as much as its socket accepts. */
   flush(core: ReplicationCore): void {
+    // A socket first sends the replies that were collected earlier, and those may ask for this flush again.
+    if (this.isFlushing) return;
+    this.isFlushing = true;
     const { streaming } = this;
     for (let at = 0; at < streaming.length; at++) {
       const client = streaming[at]!;
@@ -107,6 +111,7 @@ export class ReplicaOutputs {
         if (taken < length) break;
       }
     }
+    this.isFlushing = false;
   }
 
   /** Called when the connection has sent all pending bytes. */

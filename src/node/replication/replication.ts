@@ -428,6 +428,11 @@ export class NodeReplication implements ReplicationStream {
     this.flushSoon();
   }
 
+  /** Sends the replicas as much of the stream as their sockets accept. */
+  sendStream(): void {
+    this.outputs.flush(this.core);
+  }
+
   /** Sends all writes so far. Returns true if every replica's socket has taken them, so that `sendUncounted` may follow. */
   flushWholeStream(): boolean {
     const { core, outputs, node } = this;
