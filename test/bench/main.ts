@@ -46,6 +46,7 @@ import { measureSeries } from "./series.ts";
 import { BenchServer, type Mode } from "./server.ts";
 import { measureCapacity } from "./site/capacity.ts";
 import { measureSiteMemory } from "./site/memory.ts";
+import { measureOutage } from "./site/outage.ts";
 import { measureSite } from "./site/site.ts";
 import { measureWear } from "./site/wear.ts";
 import { measureStops } from "./stops.ts";
@@ -62,11 +63,14 @@ const HELP = `usage: npm run bench -- [options]
                      beside Redis 8.8: start, memory, values, sync, rdb, turns, saving, arguments, failover, stops, json, series,
                      migration, sentinel, rest (with webdis), forwarding (with nutcracker), durable (with etcd);
                      alone: replies, growth, rest-memory, closed-bus, dashboard (needs chromium), site, capacity, wear, backup, uplink;
+                     beside etcd: outage (needs root);
                      beside --release: site-memory (takes two hours)
   --profile FOLDER   for light and cost: leaves a profile of Atoll's processes for each row there (needs perf)
+  --logs FOLDER      for outage: leaves the logs of the boxes and nodes of each round there
   --only PATTERN     for light, cost, items, commands, replies, growth, capacity and wear: the rows whose names match this regular expression;
                      for dashboard such names as "open: overview", "nodes: slots", "keys: node" and "sites";
                      for site: "founding", "founding, kill", "fourth", "return", "restarts", "consumers", "checks" and "idle";
+                     for outage such names as "crash, one shard", "crash, 1.5 million keys" and "power cut, durable";
                      for uplink: "backlog" and "idle" (these need vde-switch and vde-wirefilter), "outage" and "cost";
                      for durable: "writes", "reads", "ratios" and "pauses";
                      for site-memory: "idle" sends no requests
@@ -88,6 +92,7 @@ interface Plan {
   readonly named: readonly Benchmark[];
   readonly nodeTimeoutsMs: readonly number[];
   readonly profile: string | undefined;
+  readonly logs: string | undefined;
   readonly release: string | undefined;
   readonly keys: number;
   readonly boxMegabytes: readonly number[];
@@ -138,6 +143,7 @@ const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ["forwarding", measureForwarding],
   ["closed-bus", measureClosedBus],
   ["site", measureSite],
+  ["outage", measureOutage],
   ["capacity", measureCapacity],
   ["wear", measureWear],
   ["site-memory", measureSiteMemory],
@@ -295,6 +301,7 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
       mode: { type: "string", default: "cluster" },
       tests: { type: "string", default: "light,cost,files,items,start" },
       profile: { type: "string" },
+      logs: { type: "string" },
       only: { type: "string", default: "" },
       keys: { type: "string" },
       nodes: { type: "string" },
@@ -328,6 +335,7 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
     release: values.release,
     minutes: count("--minutes", values.minutes),
     profile: values.profile,
+    logs: values.logs,
     keys: count("--keys", values.keys ?? (values.quick ? "500000" : "5000000")),
     fleet: {
       nodes: count("--nodes", values.nodes ?? (values.quick ? "10" : "100")),

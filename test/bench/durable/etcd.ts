@@ -6,42 +6,74 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { BUS_PORT_OFFSET, freePort } from "../../support/run/ports.ts";
 import { etcdProgram } from "../../support/servers/later-servers.ts";
+import type { Place } from "../../support/servers/member.ts";
 import { until } from "../../support/servers/server.ts";
 import type { Put, Store } from "./stores.ts";
 
-export async function startEtcd(stack: AsyncDisposableStack, clients: number): Promise<Store> {
+interface Member {
+  readonly host: string;
+  readonly port: number;
+  readonly pid: number;
+}
+
+/** Starts one member in each place, and waits until they have a leader. */
+export async function startMembers(
+  stack: AsyncDisposableStack,
+  places: readonly Place[],
+): Promise<{ members: Member[]; leader: Member }> {
   if (!existsSync(etcdProgram)) throw new Error("no etcd here; .ci/later-servers installs it");
   const cwd = mkdtempSync(join(tmpdir(), "atoll-bench-"));
   stack.defer(() => rmSync(cwd, { recursive: true }));
-  const ports = [freePort(), freePort(), freePort()];
-  const url = (port: number): string => `http://127.0.0.1:${port}`;
-  const peer = (port: number): string => url(port + BUS_PORT_OFFSET);
-  const pids = ports.map((port) => {
+  const planned = places.map((place) => {
+    const port = freePort();
+    return { ...place, port, peerUrl: `http://${place.host}:${port + BUS_PORT_OFFSET}` };
+  });
+  const members = planned.map(({ host, port, peerUrl, wrapper = [] }) => {
+    const url = `http://${host}:${port}`;
     const command = [
+      ...wrapper,
       ...[etcdProgram, "--name", `${port}`],
-      ...["--listen-client-urls", url(port), "--advertise-client-urls", url(port)],
-      ...["--listen-peer-urls", peer(port), "--initial-advertise-peer-urls", peer(port)],
-      ...["--initial-cluster", ports.map((each) => `${each}=${peer(each)}`).join()],
+      ...["--listen-client-urls", url, "--advertise-client-urls", url],
+      ...["--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl],
+      ...["--initial-cluster", planned.map((each) => `${each.port}=${each.peerUrl}`).join()],
     ];
     const child = Bun.spawn(command, { cwd, stdout: "ignore", stderr: "ignore" });
     stack.defer(async () => {
       child.kill("SIGKILL");
       await child.exited;
     });
-    return child.pid;
+    return { host, port, pid: child.pid };
   });
-  let leader = 0;
+  let leader: Member | undefined;
   const hasLeader = async (): Promise<boolean> => {
-    for (const port of ports) {
-      const metrics = await fetch(`${url(port)}/metrics`).then((reply) => reply.text(), String);
-      if (/^etcd_server_is_leader 1/m.test(metrics)) leader = port;
+    for (const member of members) {
+      const url = `http://${member.host}:${member.port}/metrics`;
+      const metrics = await fetch(url).then((reply) => reply.text(), String);
+      if (/^etcd_server_is_leader 1/m.test(metrics)) leader = member;
     }
-    return leader > 0;
+    return leader !== undefined;
   };
   await until(hasLeader, 30_000, () => "the leader of etcd");
+  return { members, leader: leader! };
+}
+
+/** Writes one key through a member's JSON gateway. Rejects unless the write is confirmed in time. */
+export async function putOverHttp({ host, port }: Member, patienceMs: number): Promise<void> {
+  const response = await fetch(`http://${host}:${port}/v3/kv/put`, {
+    method: "POST",
+    body: JSON.stringify({ key: btoa("key"), value: btoa("value") }),
+    signal: AbortSignal.timeout(patienceMs),
+  });
+  const text = await response.text();
+  if (!response.ok) throw new Error(`etcd refused a write: ${text}`);
+}
+
+export async function startEtcd(stack: AsyncDisposableStack, clients: number): Promise<Store> {
+  const { members, leader } = await startMembers(stack, Array(3).fill({ host: "127.0.0.1" }));
+  const pids = members.map(({ pid }) => pid);
   // As with etcd's own library, all callers share a connection.
   const callers = async (method: Method) =>
-    Array(clients).fill(await connectGrpc(stack, leader, method));
+    Array(clients).fill(await connectGrpc(stack, leader.port, method));
   return { name: "etcd", pids, puts: await callers("Put"), gets: await callers("Range") };
 }
 

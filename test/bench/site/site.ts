@@ -3,15 +3,14 @@
 import { Prng } from "../../../src/base/prng.ts";
 import { countOf } from "../../../src/keeper/ranges.ts";
 import { underLoad, withReplicasWatched } from "../../servers/site/scenarios.ts";
-import { hashSlot } from "../../support/clients/hash-slot.ts";
 import { elapse } from "../../support/run/time.ts";
 import { ownersOf, TestSite } from "../../support/site/site.ts";
 import type { NodeState } from "../../support/site/site-box.ts";
-import { connect } from "../../support/workloads/confirmed-writes.ts";
 import { progress, say } from "../pair.ts";
 import { table, verdict } from "../report.ts";
 import { cpuMsOf, ownBytesOf } from "../server.ts";
 import { checksTable } from "./checks.ts";
+import { fillKeys } from "./fill.ts";
 import { foundingTable } from "./founding.ts";
 import { restartsTable } from "./restarts.ts";
 
@@ -25,7 +24,6 @@ interface Plan {
 
 /** Files and synchronizations cannot compress it. */
 const VALUE = Buffer.from(new Prng(1).hex(1500), "hex").toString("base64");
-const BATCH = 3000;
 const JOIN_MS_MAX = 60_000;
 const RETURN_MS_MAX = 30_000;
 const IDLE_MS = 60_000;
@@ -40,29 +38,8 @@ async function timed(action: () => Promise<unknown>): Promise<number> {
   return performance.now() - startedMs;
 }
 
-async function fill(site: TestSite, megabytes: number, value = VALUE): Promise<void> {
-  const owners = ownersOf(await site.look());
-  const clients = await Promise.all(owners.map(({ node }) => connect(node)));
-  const keyCount = Math.ceil((megabytes * 2 ** 20) / value.length);
-  for (let first = 0; first < keyCount; first += BATCH) {
-    const keys = Array.from({ length: BATCH }, (_, index) => `data:${first + index}`);
-    const byOwner = Map.groupBy(keys, (key) => {
-      const slot = hashSlot(key);
-      return owners.findIndex(({ slots }) =>
-        slots.some((each) => each.first <= slot && slot <= each.last),
-      );
-    });
-    const send = async ([owner, own]: [number, string[]]): Promise<void> => {
-      const replies = await clients[owner]!.pipeline(own.map((key) => ["SET", key, value]));
-      const refusal = replies.find((reply) => reply !== "OK");
-      if (refusal !== undefined) throw new Error(`the site is not filled: ${refusal}`);
-    };
-    await Promise.all([...byOwner].map(send));
-  }
-  for (const client of clients) {
-    await client.must("WAIT", 1, 0);
-    client.close();
-  }
+function fill(site: TestSite, megabytes: number, value = VALUE): Promise<void> {
+  return fillKeys(site, Math.ceil((megabytes * 2 ** 20) / value.length), value);
 }
 
 async function countKeys(site: TestSite): Promise<number> {
