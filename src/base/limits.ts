@@ -185,6 +185,8 @@ export const forwardedBatchBytes = 16 * 1024;
 export const forwardPatienceMsExtra = 3000;
 /** The longest pause before a refused command is sent again. */
 export const forwardRetryMsMax = 50;
+/** Forwarded commands stop waiting for a replaced primary once it has left a ping unanswered for this long. */
+export const replacedSilenceMs = 1000;
 /** A client is closed when so many links have ended with one of its reads: the read itself may be what ends them. */
 export const forwardLossesMax = 3;
 /** For this long after a client has waited for a node in vain, its next commands do not wait for that node. */
@@ -462,8 +464,10 @@ export const restEventBytesMax = 8 * 1024 * 1024;
 /** A request whose commands are not answered in this time fails. */
 export const restWaitSecondsMax = 60;
 /** How often commands that have not run are sent again, and how long the nodes get to agree on a primary before that. */
-export const restResendsMax = 5;
+export const restResendsMax = 6;
 export const restResendMs = 100;
+/** The first pause is short, because this node usually knows the new primary by then. */
+export const restFirstResendMs = 10;
 /** How long a tunnel to a former primary stays open, so that its requests learn whether they have run. */
 export const restFateWaitMs = 2000;
 /** Clients that are kept for later requests, each for two seconds at most. */

@@ -25,6 +25,7 @@ export interface RemoteWays {
   readonly openSpread?: () => RemoteWay & {
     readonly counts: SpreadCounts;
     cron(nowMs: number): void;
+    onFailover(): void;
   };
 }
 
@@ -125,13 +126,20 @@ export class PlainFront implements Front {
     const before = this.route;
     const route = this.layout?.route() ?? alone;
     this.route = route;
+    if (before === undefined) this.layout?.watchFailovers(() => this.onFailover());
     const { dialer } = this;
     if (dialer !== undefined && (route.way !== "tunnel" || !isSameOwner(route, dialer))) {
       this.dialer = undefined;
-      dialer.close();
+      dialer.close(this.layout?.isGone(dialer.owner));
     }
     if (before?.way === "direct" && route.way !== "direct") dismissDirectClients(this.node);
     return route;
+  }
+
+  private onFailover(): void {
+    this.follow();
+    this.admitWaiting();
+    this.spread?.onFailover();
   }
 
   /**

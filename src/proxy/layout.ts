@@ -3,6 +3,7 @@ import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
 import type { ClusterRuntime } from "../node/cluster/cluster.ts";
 import { hasEnded } from "../node/migration/slot-job.ts";
 import type { Observers } from "../node/observers.ts";
+import { isOwnerGone, watchFailovers } from "./failovers.ts";
 
 /** A primary's ID, and the address at which other nodes reach its client port. */
 export interface Owner {
@@ -22,6 +23,10 @@ export interface Layout {
   /** Notified before a change of this node's slots or state reaches the engine. Other changes of `route` are not reported. */
   readonly changing: Observers;
   route(): Route;
+  /** Calls `onChange` from now on, whenever a primary has failed or has been replaced. */
+  watchFailovers(onChange: () => void): void;
+  /** Returns true if no reply can be expected from this present or former primary. */
+  isGone(owner: Owner): boolean;
 }
 
 const direct: Route = { way: "direct" };
@@ -48,5 +53,10 @@ export function layoutOf(cluster: ClusterRuntime): Layout {
     if (isFailed || isSuspected || host === "") return silent;
     return { way: "tunnel", owner: { id, host, port } };
   };
-  return { changing: cluster.layoutChanging, route };
+  return {
+    changing: cluster.layoutChanging,
+    route,
+    watchFailovers: (onChange) => watchFailovers(cluster, onChange),
+    isGone: ({ id }) => isOwnerGone(queries.node(id), cluster.node.clock.steadyMs()),
+  };
 }

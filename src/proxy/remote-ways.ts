@@ -7,6 +7,7 @@ import type { ClusterRuntime } from "../node/cluster/cluster.ts";
 import type { Question } from "../node/execution/parts.ts";
 import type { PrimarySocket } from "../node/replication/primary-stream.ts";
 import type { Connect } from "../resp/link.ts";
+import { watchFailovers } from "./failovers.ts";
 import type { RemoteWays } from "./front.ts";
 import type { Gather } from "./gather/gather.ts";
 
@@ -33,6 +34,7 @@ export function gathering(cluster: ClusterRuntime, connect: Connect): (question:
     if (gather === undefined) {
       const { Gather }: typeof import("./gather/gather.ts") = require("./gather/gather.ts");
       gather = new Gather(cluster.node, cluster.core.queries, connect);
+      watchFailovers(cluster, () => gather?.onFailover());
     }
     gather.ask(question);
   };

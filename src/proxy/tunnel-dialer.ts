@@ -16,7 +16,7 @@ export interface RemoteWay {
 export type OpenTunnel = (
   owner: Owner,
   events: { onReady(): void; onUnsupported(reason: string): void; onLost(reason: string): void },
-) => RemoteWay & { close(): void };
+) => RemoteWay & { close(isOwnerGone?: boolean): void };
 
 /** Manages the tunnel to one primary. Opens it when a client needs it, and reopens it after a failure. */
 export class TunnelDialer {
@@ -50,11 +50,11 @@ export class TunnelDialer {
   }
 
   /** Closes the tunnel and the clients that it carries. */
-  close(): void {
+  close(isOwnerGone = false): void {
     const { tunnel } = this;
     this.attempt++;
     this.tunnel = undefined;
-    tunnel?.close();
+    tunnel?.close(isOwnerGone);
   }
 
   private connect(): void {

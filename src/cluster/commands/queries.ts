@@ -271,6 +271,8 @@ export class ClusterQueries {
     readonly slotCount: number;
     /** When the last bus message from that node arrived. */
     readonly dataReceivedMs: number;
+    /** When the ping was sent that the node has not answered yet; 0 if there is none. */
+    readonly pingSentMs: number;
   } | null {
     const node = this.context.state.find(nodeId);
     return (
@@ -282,6 +284,7 @@ export class ClusterQueries {
         isSuspected: node.isSuspected,
         slotCount: node.slotCount,
         dataReceivedMs: node.dataReceivedMs,
+        pingSentMs: node.pingSentMs,
       }
     );
   }

@@ -1,5 +1,5 @@
 /** Runs the commands of REST requests, either independently or as a transaction. */
-import { restResendMs, restResendsMax } from "../../base/limits.ts";
+import { restFirstResendMs, restResendMs, restResendsMax } from "../../base/limits.ts";
 import type { HttpPeer } from "../../base/net/http-peer.ts";
 import type { Node } from "../../node/node.ts";
 import { ReplyMark } from "../../resp/reply-ends.ts";
@@ -86,7 +86,8 @@ export class Runner {
     options: RunOptions,
     count: number,
   ): Promise<Answer> {
-    await new Promise<void>((resolve) => this.node.system.after(restResendMs, resolve));
+    const pauseMs = count === 0 ? restFirstResendMs : restResendMs;
+    await new Promise<void>((resolve) => this.node.system.after(pauseMs, resolve));
     let answer: Answer = dismissed;
     if (!options.caller.holds()) answer = revoked;
     else if (count < restResendsMax)

@@ -25,6 +25,12 @@ export class Gather {
     node.lifecycle.closed.add((client) => this.running.get(client)?.end());
   }
 
+  /** Called when a primary has failed or has been replaced. The queries check their requests, or ask again, at once. */
+  onFailover(): void {
+    for (const query of this.running.values()) query.resetPause();
+    this.modules.shards.wake();
+  }
+
   ask(question: Question): void {
     const query = new Query(this.modules, question, () => this.running.delete(question.client));
     this.running.set(question.client, query);

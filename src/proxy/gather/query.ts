@@ -108,6 +108,11 @@ export class Query {
     this.texts.length = 0;
   }
 
+  /** Makes the pauses between rounds short again, because the other shards are about to learn of a new primary too. */
+  resetPause(): void {
+    this.pauseMs = 1;
+  }
+
   private fail(cause: string): void {
     this.end({ kind: "error", text: `ERR TSDB: the answer would be incomplete, because ${cause}` });
   }

@@ -154,6 +154,11 @@ export class Links {
     return greeting;
   }
 
+  closeSilent(): void {
+    for (const link of this.idleSinceMs.keys())
+      if (this.shards.isSilent(link.ownerId)) link.close("the node does not answer");
+  }
+
   cron(nowMs: number): void {
     const { shards, idleSinceMs } = this;
     const timeoutMs = this.node.configuration.get("timeout") * 1000 || Number.POSITIVE_INFINITY;
@@ -164,7 +169,6 @@ export class Links {
       link.recallAbandoned();
       const ageMs = nowMs - link.openedMs;
       if (ageMs > shards.nodeTimeoutMs && !link.isReady) link.close("no reply in time");
-      else if (shards.isSilent(link.ownerId)) link.close("the node does not answer");
       else if (link.orphanBytes() > forwardedOrphanBytesMax)
         link.close("too many commands are waiting for replies");
       else if (sinceMs !== undefined) {

@@ -4,6 +4,7 @@ import { splitAddress } from "../../base/net/address.ts";
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import type { ClusterQueries } from "../../cluster/commands/queries.ts";
 import type { NodeModules } from "../../node/modules.ts";
+import { isDown, isOwnerGone } from "../failovers.ts";
 
 export type ShardQueries = Pick<
   ClusterQueries,
@@ -29,6 +30,8 @@ export class Shards {
   private outages = new Map<string, number>();
   /** Actions that are waiting for a shared timer, keyed by the delay in milliseconds. */
   private readonly sleepers = new Map<number, (() => void)[]>();
+  /** IDs of the primaries that `isSilent` has seen with slots. A new node that imports its first slot is not among them. */
+  private readonly owners = new Set<string>();
 
   constructor(
     private readonly node: Pick<NodeModules, "clock" | "configuration" | "system">,
@@ -55,9 +58,17 @@ export class Shards {
     if (actions.push(action) > 1) return;
     this.sleepers.set(milliseconds, actions);
     this.node.system.after(milliseconds, () => {
+      if (this.sleepers.get(milliseconds) !== actions) return;
       this.sleepers.delete(milliseconds);
       for (const each of actions) each();
     });
+  }
+
+  /** Runs all actions that wait in `after` now. */
+  wake(): void {
+    const actions = [...this.sleepers.values()].flat();
+    this.sleepers.clear();
+    for (const action of actions) action();
   }
 
   /** Returns the ID of the slot's owner; null if it has none. */
@@ -93,14 +104,13 @@ export class Shards {
     return node === null || node.isFailed || node.host === "" ? undefined : node;
   }
 
-  /**
-   * Returns true if a node is unknown, has failed, or is suspected of having failed. Suspicion counts because a
-   * minority partition cannot confirm a failure.
-   */
+  /** Returns true if a node is unknown, has failed, is suspected, or has been replaced and does not answer. */
   isSilent(id: string): boolean {
     if (id === this.queries.myId) return false;
     const node = this.queries.node(id);
-    return node === null || node.isFailed || node.isSuspected;
+    if (node === null || !node.isPrimary) this.owners.delete(id);
+    else if (node.slotCount > 0) this.owners.add(id);
+    return this.owners.has(id) ? isOwnerGone(node, this.node.clock.steadyMs()) : isDown(node);
   }
 
   /**

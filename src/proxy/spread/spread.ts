@@ -51,12 +51,25 @@ export class Spread {
     return SpreadClient.open(this.parts, link, login);
   }
 
-  cron(nowMs: number): void {
-    const { shards, links, clients, listeners } = this.parts;
+  /** Called when a primary has failed or has been replaced. Commands that wait for an owner are tried again at once. */
+  onFailover(): void {
+    const { node, shards } = this.parts;
+    this.followOwners(node.clock.steadyMs());
+    shards.wake();
+  }
+
+  private followOwners(nowMs: number): void {
+    const { shards, links, listeners } = this.parts;
     shards.noteOutages(nowMs);
-    links.cron(nowMs);
+    links.closeSilent();
     const all = listeners.size > 0 ? shards.all() : [];
     for (const client of listeners) client.followFeeds(all);
+  }
+
+  cron(nowMs: number): void {
+    const { links, clients } = this.parts;
+    this.followOwners(nowMs);
+    links.cron(nowMs);
     if (nowMs - this.sweptMs < sweepEveryMs) return;
     this.sweptMs = nowMs;
     for (const client of clients) client.noteWaiting();

@@ -121,11 +121,11 @@ export class Tunnel extends Wire<EntryLane> {
 
   /**
    * Closes the connection and all its clients. Clients that need to learn whether their commands have run
-   * (`awaitsFate`) get up to `restFateWaitMs` to do so.
+   * (`awaitsFate`) get up to `restFateWaitMs` to do so, unless the primary is gone and cannot tell them.
    */
-  close(): void {
+  close(isOwnerGone = false): void {
     const lanes = [...this.lanes.values()];
-    if (this.isClosed || !lanes.some((lane) => lane.awaitsFate)) {
+    if (this.isClosed || isOwnerGone || !lanes.some((lane) => lane.awaitsFate)) {
       this.end();
       return;
     }

@@ -74,7 +74,13 @@ export class FrontRig {
     node.configuration.overwrite("cluster-enabled", true);
     node.engine.setSetting(Setting.ClusterEnabled, 1);
     node.clock.steadyMs = () => this.nowMs;
-    this.front = new PlainFront(node, { changing, route: () => this.route }, ways);
+    const layout = {
+      changing,
+      route: () => this.route,
+      watchFailovers: () => {},
+      isGone: () => false,
+    };
+    this.front = new PlainFront(node, layout, ways);
   }
 
   open(login?: Login): TestLink {
