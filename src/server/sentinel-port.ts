@@ -1,6 +1,10 @@
 /**
  * Serves `cluster-sentinel-port`, on which a node uses the Redis Sentinel protocol to tell a site's clients where to
  * connect. No actual sentinel is involved.
+ *
+ * While the box has no address to give, the port is closed, like that of a sentinel that is down. Only a refused
+ * connection makes every library ask the next box: Predis fails on nil, Ruby's client on an error, and Lettuce if the
+ * connection ends after the greeting.
  */
 import type { Origin } from "../cluster/commands/queries.ts";
 import { reportedVersion } from "../config/reported-version.ts";
@@ -10,11 +14,14 @@ import type { ClusterRuntime } from "../node/cluster/cluster.ts";
 import { originOf } from "../node/cluster/origin.ts";
 import type { Node } from "../node/node.ts";
 import type { SiteView } from "../proxy/discovery/answers.ts";
-import { Directory, type NamedPort } from "../proxy/discovery/directory.ts";
+import { Directory } from "../proxy/discovery/directory.ts";
 import { DiscoverySession } from "../proxy/discovery/session.ts";
-import { SwitchWatch } from "../proxy/discovery/switch-watch.ts";
+import { SwitchWatch, switchDelayMs } from "../proxy/discovery/switch-watch.ts";
 import { nodeClients, type OtherConnections } from "./node-clients.ts";
 import type { ServerProcess } from "./server-process.ts";
+
+/** The pause between attempts to listen, if another program has taken the port while it was closed. */
+const listenRetryMs = 10_000;
 
 interface Visitor {
   readonly session: DiscoverySession;
@@ -27,9 +34,9 @@ export class SentinelPort {
   readonly listener: Listener<Visitor>;
   private readonly visitors = new Set<Visitor>();
   private readonly directory: Directory;
-  /** The last address that clients of each origin were given. It stays while there is no answer. */
-  private readonly named = new Map<Origin, NamedPort>();
-  private hadMajority = false;
+  private state: "listening" | "suspended" | "closed" = "closed";
+  private nextListenMs = 0;
+  private isUpdateDue = false;
 
   constructor(
     private readonly node: Node,
@@ -41,11 +48,41 @@ export class SentinelPort {
     this.listener = new Listener(this.host(others), server.listenerModules, {
       TCP: "cluster-sentinel-port",
     });
-    node.cron.add({ cron: (nowMs) => this.cron(nowMs), slackMs: Number.POSITIVE_INFINITY });
+    node.cron.add(this);
     node.configuration.onChange(["bind"], () =>
-      this.listener.reopenTcp() ? undefined : "Failed to bind to specified addresses.",
+      this.state !== "listening" || this.listener.reopenTcp()
+        ? undefined
+        : "Failed to bind to specified addresses.",
     );
-    cluster.layoutChanging.add(() => node.system.soon(() => this.publishChanges()));
+    cluster.layoutChanging.add(() => this.updateSoon());
+    cluster.configChanged.add(() => this.updateSoon());
+  }
+
+  /** Returns false if the port cannot be bound. Clients are admitted as soon as the box has an address to give. */
+  open(): boolean {
+    if (!this.listener.openPorts()) return false;
+    this.stopListening("suspended");
+    return true;
+  }
+
+  /** Closes the port for good. If this node has just handed over its role, the subscribers are told first. */
+  close(): void {
+    if (this.state === "listening") this.update();
+    this.stopListening("closed");
+  }
+
+  get slackMs(): number {
+    return this.state === "suspended" ? 0 : Number.POSITIVE_INFINITY;
+  }
+
+  cron(nowMs: number): void {
+    this.update();
+    const timeoutMs = this.node.configuration.get("timeout") * 1000;
+    for (const { session, lastInputMs } of this.visitors) {
+      session.link.noteLasting?.();
+      const isIdle = timeoutMs > 0 && nowMs - lastInputMs > timeoutMs;
+      if (isIdle && session.subscriptionCount === 0) session.link.destroy();
+    }
   }
 
   get clientCount(): number {
@@ -66,7 +103,7 @@ export class SentinelPort {
         const session = new DiscoverySession(link, this.listener.acceptedCount, () =>
           this.view(origin),
         );
-        const watch = new SwitchWatch(this.primaryFor(origin) ?? this.named.get(origin));
+        const watch = new SwitchWatch(this.directory.primary(origin));
         const visitor = { session, origin, lastInputMs: node.clock.steadyMs(), watch };
         visitors.add(visitor);
         return visitor;
@@ -81,48 +118,74 @@ export class SentinelPort {
     };
   }
 
-  private view(origin: Origin): SiteView {
-    const { configuration } = this.node;
+  private view(origin: Origin): SiteView | undefined {
+    const { configuration, clock } = this.node;
+    const { queries } = this.cluster.core;
+    this.directory.update(clock.steadyMs());
+    const primary = this.directory.primary(origin);
+    if (primary === undefined) {
+      this.updateSoon();
+      return undefined;
+    }
     return {
       name: configuration.get("cluster-sentinel-name"),
-      ownId: this.cluster.core.queries.myId,
+      ownId: queries.myId,
+      ownPort: configuration.get("cluster-sentinel-port"),
       version: reportedVersion(configuration),
       boxCount: this.cluster.site.boxCount,
-      primary: this.primaryFor(origin),
-      isUninformed: this.directory.isUninformed,
+      epoch: queries.currentEpoch,
+      nodeTimeoutMs: configuration.get("cluster-node-timeout"),
+      primary,
       otherSentinels: this.directory.otherSentinels(origin),
     };
   }
 
-  private primaryFor(origin: Origin): NamedPort | undefined {
-    const primary = this.directory.primary(origin);
-    if (primary !== undefined) this.named.set(origin, primary);
-    return primary;
+  /** Waits until the cluster's change has reached the engine, so that a new primary serves the clients that it calls. */
+  private updateSoon(): void {
+    if (this.isUpdateDue) return;
+    this.isUpdateDue = true;
+    this.node.system.soon(() => {
+      this.isUpdateDue = false;
+      this.update();
+    });
   }
 
-  private publishChanges(): void {
-    const name = this.node.configuration.get("cluster-sentinel-name");
+  private update(): void {
     const nowMs = this.node.clock.steadyMs();
-    for (const [origin, visitors] of Map.groupBy(this.visitors, (each) => each.origin)) {
-      const primary = this.primaryFor(origin);
-      for (const { watch, session } of visitors) {
-        const change = watch.check(primary, nowMs);
-        if (change !== undefined) session.publishSwitch(name, change.from, change.to);
-      }
+    this.directory.update(nowMs);
+    if (this.directory.hasAnswer) {
+      if (this.state === "suspended" && nowMs >= this.nextListenMs) this.listen(nowMs);
+      this.publishChanges(nowMs);
+    } else if (this.state === "listening") {
+      this.node.log.notice("The Sentinel port is closed until this box reaches the majority again");
+      this.stopListening("suspended");
     }
   }
 
-  private cron(nowMs: number): void {
-    const hasMajority = this.cluster.core.queries.reachesMajority;
-    // This box will not learn of a failover now, so its subscribers must look for another one.
-    const isNewlyCutOff = this.hadMajority && !hasMajority;
-    this.hadMajority = hasMajority;
-    this.publishChanges();
-    const timeoutMs = this.node.configuration.get("timeout") * 1000;
-    for (const { session, lastInputMs } of this.visitors) {
-      session.link.noteLasting?.();
-      const isIdle = timeoutMs > 0 && nowMs - lastInputMs > timeoutMs;
-      if (session.subscriptionCount > 0 ? isNewlyCutOff : isIdle) session.link.destroy();
+  private listen(nowMs: number): void {
+    if (this.listener.reopenTcp()) {
+      this.state = "listening";
+      this.node.log.notice("The Sentinel port is open, because this box knows the primary");
+    } else this.nextListenMs = nowMs + listenRetryMs;
+  }
+
+  private stopListening(state: "suspended" | "closed"): void {
+    this.state = state;
+    this.listener.close();
+    for (const { session } of this.visitors) session.end();
+  }
+
+  private publishChanges(nowMs: number): void {
+    const name = this.node.configuration.get("cluster-sentinel-name");
+    for (const [origin, visitors] of Map.groupBy(this.visitors, (each) => each.origin)) {
+      const primary = this.directory.primary(origin);
+      if (primary === undefined) continue;
+      for (const { watch, session } of visitors) {
+        // A client that has asked for the address, and subscribes just after it has changed, must not miss the event.
+        if (session.subscriptionCount === 0) continue;
+        const former = watch.check(primary, nowMs, switchDelayMs(session.library));
+        if (former !== undefined) session.publishSwitch(name, former, primary);
+      }
     }
   }
 }

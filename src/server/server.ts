@@ -51,8 +51,8 @@ function start(server: ServerProcess): number | undefined {
   const ending = {
     reportStopping: () => server.supervision.reportStopping(),
     closeEverything: () => {
+      sentinelPort?.close();
       plainPort?.close();
-      sentinelPort?.listener.close();
       server.close();
     },
     exit: (code: number) => process.exit(code),
@@ -62,7 +62,7 @@ function start(server: ServerProcess): number | undefined {
   if (!plainPort.open()) return 1;
   if (joined !== undefined && configuration.get("cluster-sentinel-port") !== 0) {
     sentinelPort = new SentinelPort(node, joined.cluster, server, others);
-    if (!sentinelPort.listener.openPorts()) return 1;
+    if (!sentinelPort.open()) return 1;
   }
   const routeModules = {
     node,

@@ -21,13 +21,13 @@ import type { NamedPort } from "./directory.ts";
 export interface SiteView {
   readonly name: string;
   readonly ownId: string;
+  readonly ownPort: number;
   /** The version of Redis that the server reports. */
   readonly version: string;
   readonly boxCount: number;
-  /** The address to report as the primary. Undefined while this box is cut off or is not sure of the address. */
-  readonly primary: NamedPort | undefined;
-  /** True if other boxes may know the primary although this box cannot. See `Directory.isUninformed`. */
-  readonly isUninformed: boolean;
+  readonly epoch: number;
+  readonly nodeTimeoutMs: number;
+  readonly primary: NamedPort;
   readonly otherSentinels: readonly NamedPort[];
 }
 
@@ -35,7 +35,6 @@ export const refusal: ReplyValue = error(
   "ERR This is the Sentinel port of a site. It only tells clients where to connect, and has no such command",
 );
 const unknownName = error("ERR No such master with that name");
-const unsureText = "This box is cut off, or does not know a working primary. Ask another box";
 
 export function wrongCount(command: string): ReplyValue {
   return error(`ERR wrong number of arguments for '${command}' command`);
@@ -44,32 +43,27 @@ export function wrongCount(command: string): ReplyValue {
 type Question = (view: SiteView) => ReplyValue;
 
 const withoutName = new Map<string, Question>([
-  ["masters", (view) => array(view.primary ? [describePrimary(view, view.primary)] : [])],
+  ["masters", (view) => array([describePrimary(view)])],
   ["myid", ({ ownId }) => bulk(ownId)],
 ]);
 
 const addressQuestion = "get-master-addr-by-name";
 
 const withName = new Map<string, Question>([
-  [
-    addressQuestion,
-    ({ primary }) => (primary ? bulks([primary.host, `${primary.port}`]) : nullArray),
-  ],
-  [
-    "master",
-    (view) =>
-      view.primary ? describePrimary(view, view.primary) : error(`IDONTKNOW ${unsureText}`),
-  ],
-  ["sentinels", ({ otherSentinels }) => array(otherSentinels.map(describeSentinel))],
-  // List no replicas. Every plain port reports the primary role, so a client that verifies a replica's role would
-  // reject it.
+  [addressQuestion, ({ primary }) => bulks([primary.host, `${primary.port}`])],
+  ["master", describePrimary],
+  ["sentinels", (view) => array(view.otherSentinels.map((other) => describeSentinel(view, other)))],
+  // Every plain port reports the primary role. Predis sends reads to a listed replica by default, and fails them if
+  // that server has another role.
   ["replicas", () => emptyArray],
   [
     "ckquorum",
-    ({ primary }) =>
-      primary
-        ? simple("OK This box reaches the majority of the site")
-        : error(`NOQUORUM ${unsureText}`),
+    ({ otherSentinels }) => {
+      const count = 1 + otherSentinels.filter(({ isDown }) => !isDown).length;
+      return simple(
+        `OK ${count} usable Sentinels. Quorum and failover authorization can be reached`,
+      );
+    },
   ],
 ]);
 
@@ -80,15 +74,8 @@ const aliases = new Map([
   ["slaves", "replicas"],
 ]);
 
-/**
- * Answers a SENTINEL command, whose arguments are `words`. Returns "close" if the client should ask another box for the
- * primary's address.
- *
- * Closing the connection is the only response that makes all client libraries try another box: Predis fails on nil, and
- * Ruby's client fails on an error. However, Predis then never asks this box again, so the connection must not be closed
- * merely because an election is in progress.
- */
-export function answerSentinel(view: SiteView, words: readonly string[]): ReplyValue | "close" {
+/** Answers a SENTINEL command, whose arguments are `words`. */
+export function answerSentinel(view: SiteView, words: readonly string[]): ReplyValue {
   const given = words[0]?.toLowerCase();
   if (given === undefined) return wrongCount("sentinel");
   const subcommand = aliases.get(given) ?? given;
@@ -96,47 +83,82 @@ export function answerSentinel(view: SiteView, words: readonly string[]): ReplyV
   if (question === undefined) return refusal;
   const takesName = withName.has(subcommand);
   if (words.length !== (takesName ? 2 : 1)) return wrongCount(`sentinel|${given}`);
-  if (subcommand === addressQuestion && view.isUninformed) return "close";
   if (!takesName || words[1] === view.name) return question(view);
   return subcommand === addressQuestion ? nullArray : unknownName;
 }
 
-function describePrimary({ name, boxCount }: SiteView, { id, host, port }: NamedPort): ReplyValue {
+function describePrimary(view: SiteView): ReplyValue {
+  const { primary, boxCount } = view;
   return fieldMap({
-    name,
-    ip: host,
-    port,
-    runid: id,
-    flags: "master",
+    name: view.name,
+    ...commonFields(view, primary, "master"),
+    "info-refresh": primary.silentMs,
     "role-reported": "master",
+    "role-reported-time": primary.silentMs,
+    "config-epoch": view.epoch,
     "num-slaves": 0,
     "num-other-sentinels": boxCount - 1,
     quorum: majorityOf(boxCount),
+    "failover-timeout": 2 * view.nodeTimeoutMs,
+    "parallel-syncs": Math.max(1, boxCount - 1),
   });
 }
 
-function describeSentinel({ id, host, port, isReached }: NamedPort): ReplyValue {
-  const flags = isReached ? "sentinel" : "s_down,sentinel,disconnected";
-  return fieldMap({ name: id, ip: host, port, runid: id, flags });
+function describeSentinel(view: SiteView, other: NamedPort): ReplyValue {
+  return fieldMap({
+    name: other.id,
+    ...commonFields(view, other, "sentinel"),
+    "last-hello-message": other.silentMs,
+    "voted-leader": "?",
+    "voted-leader-epoch": 0,
+  });
+}
+
+/** The order is that of Redis, because Predis reads fields by their position. */
+function commonFields(
+  { nodeTimeoutMs }: SiteView,
+  { id, host, port, isDown, silentMs }: NamedPort,
+  role: "master" | "sentinel",
+): Record<string, string | number | undefined> {
+  const downMs = isDown ? Math.max(0, silentMs - nodeTimeoutMs) : undefined;
+  const downFlags = role === "master" ? "s_down,o_down" : "s_down";
+  return {
+    ip: host,
+    port,
+    runid: id,
+    flags: isDown ? `${downFlags},${role},disconnected` : role,
+    "link-pending-commands": 0,
+    "link-refcount": 1,
+    "last-ping-sent": isDown ? silentMs : 0,
+    "last-ok-ping-reply": silentMs,
+    "last-ping-reply": silentMs,
+    "s-down-time": downMs,
+    "o-down-time": role === "master" ? downMs : undefined,
+    "down-after-milliseconds": nodeTimeoutMs,
+  };
 }
 
 export function answerInfo(view: SiteView, wanted: readonly string[]): ReplyValue {
   const { name, primary, boxCount } = view;
-  const address = primary && `${primary.host}:${primary.port}`;
+  const address = `${primary.host}:${primary.port}`;
+  const status = primary.isDown ? "odown" : "ok";
   const sections = {
     server: [
       "# Server",
       `redis_version:${view.version}`,
       "redis_mode:sentinel",
       `run_id:${view.ownId}`,
+      `tcp_port:${view.ownPort}`,
     ],
     sentinel: [
       "# Sentinel",
-      `sentinel_masters:${address ? 1 : 0}`,
+      "sentinel_masters:1",
       "sentinel_tilt:0",
-      ...(address
-        ? [`master0:name=${name},status=ok,address=${address},slaves=0,sentinels=${boxCount}`]
-        : []),
+      "sentinel_tilt_since_seconds:-1",
+      "sentinel_running_scripts:0",
+      "sentinel_scripts_queue_length:0",
+      "sentinel_simulate_failure_flags:0",
+      `master0:name=${name},status=${status},address=${address},slaves=0,sentinels=${boxCount}`,
     ],
   };
   const isWanted = (section: string): boolean =>

@@ -32,6 +32,7 @@ const subscriptionsMax = 64;
 const nameBytesMax = 256;
 
 export class DiscoverySession {
+  library = "";
   private readonly reader = new RequestReader();
   private readonly channels = new Set<string>();
   private readonly patterns = new Set<string>();
@@ -41,7 +42,7 @@ export class DiscoverySession {
   constructor(
     readonly link: ClientLink,
     private readonly id: number,
-    private readonly view: () => SiteView,
+    private readonly view: () => SiteView | undefined,
   ) {}
 
   get subscriptionCount(): number {
@@ -89,29 +90,32 @@ export class DiscoverySession {
       );
       this.reader.consume();
       const command = name.toLowerCase();
-      if (command === "quit") this.end(ok);
-      else for (const reply of [this.answer(command, words)].flat()) this.send(reply);
+      const view = this.view();
+      if (view === undefined) this.end();
+      else if (command === "quit") this.end(ok);
+      else for (const reply of [this.answer(view, command, words)].flat()) this.send(reply);
     }
   }
 
-  private answer(command: string, words: readonly string[]): ReplyValue | ReplyValue[] {
+  private answer(
+    view: SiteView,
+    command: string,
+    words: readonly string[],
+  ): ReplyValue | ReplyValue[] {
     const [first] = words;
     switch (command) {
-      case "sentinel": {
-        const reply = answerSentinel(this.view(), words);
-        if (reply !== "close") return reply;
-        this.end();
-        return [];
-      }
+      case "sentinel":
+        return answerSentinel(view, words);
       case "info":
-        return answerInfo(this.view(), words);
+        return answerInfo(view, words);
       case "role":
-        return array([bulk("sentinel"), bulks([this.view().name])]);
+        return array([bulk("sentinel"), bulks([view.name])]);
       case "hello":
-        return this.hello(first);
+        return this.hello(view, first);
       case "auth":
         return words.length === 1 || words.length === 2 ? ok : wrongCount(command);
       case "client":
+        if (/^lib-name$/i.test(words[1] ?? "")) this.library = words[2] ?? "";
         if (/^id$/i.test(first ?? "")) return integer(this.id);
         // Libraries send SETNAME and SETINFO when they connect. The values are discarded, because this port has no
         // CLIENT LIST to show them.
@@ -132,12 +136,12 @@ export class DiscoverySession {
     }
   }
 
-  private hello(wanted = `${this.protocol}`): ReplyValue {
+  private hello(view: SiteView, wanted = `${this.protocol}`): ReplyValue {
     if (wanted !== "2" && wanted !== "3") return error("NOPROTO unsupported protocol version");
     this.protocol = wanted === "2" ? 2 : 3;
     return bulkMap([
       ["server", bulk("redis")],
-      ["version", bulk(this.view().version)],
+      ["version", bulk(view.version)],
       ["proto", integer(this.protocol)],
       ["id", integer(this.id)],
       ["mode", bulk("sentinel")],
@@ -184,7 +188,7 @@ export class DiscoverySession {
     else this.link.send(bytes, 0, bytes.length);
   }
 
-  private end(lastReply?: ReplyValue): void {
+  end(lastReply?: ReplyValue): void {
     if (lastReply !== undefined) this.send(lastReply);
     if (!this.isClosed) this.link.closeAfterSending();
     this.isClosed = true;

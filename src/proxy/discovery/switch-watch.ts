@@ -2,31 +2,39 @@
 import type { NamedPort } from "./directory.ts";
 
 /**
- * Delay before a change of primary is published, so that clients that are already looking up the primary get the new
- * address first. With its `failoverDetector` option, ioredis gives up permanently if the event arrives during a lookup,
- * and a lookup can pause for up to a second.
+ * With its `failoverDetector` option, ioredis gives up for good if the event arrives while it looks up the primary. It
+ * does that several times in the first second after it has lost its connection, which is when a quick failover ends.
+ * After this delay it has usually reconnected, and needs the event only if its old connection hangs.
  */
-const publishDelayMs = 2000;
+const ioredisDelayMs = 2000;
+
+/**
+ * Returns the delay of the event for a client with this `LIB-NAME`. It is 0 for most, because libraries such as Jedis
+ * keep dialing the old address until they get the event.
+ */
+export function switchDelayMs(library: string): number {
+  return /^io(?:redis|valkey)/.test(library) ? ioredisDelayMs : 0;
+}
 
 export class SwitchWatch {
   /** The time since which the box has continuously reported an address other than `known`. */
   private changedMs: number | undefined;
 
-  /** `known` starts as the last primary address that the box reported before the client connected. */
+  /** `known` starts as the address that the box reported when the client connected. */
   constructor(private known: NamedPort | undefined) {}
 
-  /** `to` is the primary address that the box currently reports. Returns the address change to publish now, if any. */
-  check(to: NamedPort | undefined, nowMs: number): { from: NamedPort; to: NamedPort } | undefined {
+  /** `to` is the address that the box reports now. Returns the former address if the change is to be published now. */
+  check(to: NamedPort, nowMs: number, delayMs: number): NamedPort | undefined {
     this.known ??= to;
     const from = this.known;
-    if (!from || !to || (from.host === to.host && from.port === to.port)) {
+    if (from.host === to.host && from.port === to.port) {
       this.changedMs = undefined;
       return undefined;
     }
     this.changedMs ??= nowMs;
-    if (nowMs - this.changedMs < publishDelayMs) return undefined;
+    if (nowMs - this.changedMs < delayMs) return undefined;
     this.known = to;
     this.changedMs = undefined;
-    return { from, to };
+    return from;
   }
 }

@@ -18,6 +18,7 @@ const port = freePort();
 const question = ["SENTINEL", "GET-MASTER-ADDR-BY-NAME", "shop"];
 let server: TestServer;
 let admin: RespClient;
+let password: string;
 
 beforeAll(async () => {
   const secretFile = join(newFolder(), "site.key");
@@ -26,7 +27,7 @@ beforeAll(async () => {
     --cluster-secret-tls yes --cluster-announce-ip 192.0.2.1 --cluster-sentinel-port ${port} --cluster-sentinel-name shop`;
   server = await startServer({ args: options.split(/\s+/) });
   admin = await server.connect();
-  const password = nodesPassword(readSecrets(secretFile).secrets, "site");
+  password = nodesPassword(readSecrets(secretFile).secrets, "site");
   await admin.must("AUTH", nodesUser, password);
   await admin.must("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
   await until(
@@ -47,7 +48,24 @@ async function tell(plainPort?: number) {
   await admin.must("CLUSTER", "KEEPER", "healthy", "", ...wordsOfOrders(orders));
 }
 
+async function openPort() {
+  await tell(6379);
+  const isOpen = async () => {
+    const client = await RespClient.connect({ port }).catch(() => undefined);
+    client?.close();
+    return client !== undefined;
+  };
+  await until(isOpen, 30_000);
+}
+
+test("it refuses connections until it has an address to give, also after a change of bind", async () => {
+  await admin.must("CONFIG", "SET", "bind", "127.0.0.1 127.0.0.2");
+  await expect(RespClient.connect({ port })).rejects.toThrow();
+  await openPort();
+});
+
 test("it follows a change of bind, and its certificate suits a proxy at 127.0.0.1", async () => {
+  await openPort();
   await admin.must("CONFIG", "SET", "bind", "127.0.0.2");
   await expect(RespClient.connect({ port })).rejects.toThrow();
   const socket = connect({ host: "127.0.0.2", port, rejectUnauthorized: false });
@@ -58,10 +76,10 @@ test("it follows a change of bind, and its certificate suits a proxy at 127.0.0.
 });
 
 test("it answers with and without TLS, keeps the ports of a silent box, and publishes a change", async () => {
+  await openPort();
   const clear = await RespClient.connect({ port });
   const secure = await RespClient.connect({ port, tls: { rejectUnauthorized: false } });
-  expect(await clear.call(...question).catch(() => "closed")).toBe("closed");
-  await tell(6379);
+  expect(await clear.call(...question)).toEqual(["192.0.2.1", "6379"]);
   await tell();
   expect(await secure.call(...question)).toEqual(["192.0.2.1", "6379"]);
   const subscriber = await RespClient.connect({ port });
@@ -73,10 +91,27 @@ test("it answers with and without TLS, keeps the ports of a silent box, and publ
   ]);
   expect((await subscriber.next()).slice(2)).toEqual(["-sdown", "master shop 192.0.2.1 6380"]);
 
+  // This client was given the old address, and subscribes too late.
+  await clear.must("SUBSCRIBE", "+switch-master");
+  expect((await clear.next())[2]).toBe("shop 192.0.2.1 6379 192.0.2.1 6380");
+
   // Only the connection without a subscription is idle.
   await admin.must("CONFIG", "SET", "timeout", 1);
   await secure.untilClosed(30_000);
   expect(await subscriber.call("PING")).toEqual(["pong", ""]);
+});
+
+test("a node that stops first publishes the last change", async () => {
+  admin = await server.connect();
+  await admin.must("AUTH", nodesUser, password);
+  await admin.must("CONFIG", "SET", "timeout", 0);
+  await openPort();
+  const subscriber = await RespClient.connect({ port });
+  await subscriber.must(...question);
+  await subscriber.must("SUBSCRIBE", "+switch-master");
+  await tell(6381);
+  await admin.call("SHUTDOWN", "NOSAVE").catch(() => undefined);
+  await until(async () => (await subscriber.next())[2].endsWith("192.0.2.1 6381"), 30_000);
 });
 
 test("a server outside of a site refuses the directive", async () => {

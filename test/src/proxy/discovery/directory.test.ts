@@ -28,26 +28,33 @@ function siteWith(plainPorts: Record<string, number>, heard = [a, b, c]) {
     { id, plainPort, sentinelPort: plainPort && 26_379 },
   ]);
   const directory = new Directory(teller.core.queries, new Map(ports));
-  return { teller, directory, hearOnly, namedPort: () => directory.primary("ipv4")?.port };
+  const namedPort = () => {
+    directory.update(0);
+    return directory.primary("ipv4")?.port;
+  };
+  return { teller, directory, hearOnly, namedPort };
 }
 
 const all = { [me]: 6000, [a]: 6001, [b]: 6002, [c]: 6003 };
 
-test("it names the primary of slot 0, while it hears that node and the majority", () => {
-  const { directory, namedPort, hearOnly } = siteWith(all);
+test("it names the primary of slot 0 while it hears the majority, and calls it down only if the cluster does", () => {
+  const { teller, directory, namedPort, hearOnly } = siteWith(all);
   expect(namedPort()).toBe(6002);
-  hearOnly([a, c]);
-  expect(namedPort()).toBeUndefined();
-  expect(directory.isUninformed).toBe(false);
   hearOnly([b]);
-  expect(directory.isUninformed).toBe(true);
   expect(namedPort()).toBeUndefined();
   hearOnly([a, b]);
   expect(namedPort()).toBe(6002);
+  hearOnly([a, c]);
+  expect(namedPort()).toBe(6002);
+  expect(directory.primary("ipv4").isDown).toBe(false);
+  teller.hear(a, { type: "fail", nodeId: b });
+  expect(namedPort()).toBe(6002);
+  expect(directory.primary("ipv4").isDown).toBe(true);
 });
 
 test("after its start, it does not repeat what its file says", () => {
   expect(siteWith(all, []).namedPort()).toBeUndefined();
+  expect(siteWith(all, [a, c]).namedPort()).toBeUndefined();
 });
 
 test("for a primary without a plain port, it names the first node that has one and has not failed", () => {
@@ -55,7 +62,7 @@ test("for a primary without a plain port, it names the first node that has one a
   expect(namedPort()).toBe(6001);
   // Other boxes may still hear that node, and name it.
   hearOnly([b, c]);
-  expect(namedPort()).toBeUndefined();
+  expect(namedPort()).toBe(6001);
   teller.hear(b, { type: "fail", nodeId: a });
   expect(namedPort()).toBe(6003);
 });
@@ -67,7 +74,7 @@ test("it does not guess while the ports of the primary are unknown", () => {
 test("it lists the other Sentinel ports, also those that it does not reach", () => {
   const { directory } = siteWith({ ...all, [c]: 0 }, [b, c]);
   expect(directory.otherSentinels("ipv4")).toMatchObject([
-    { id: a, port: 26_379, isReached: false },
-    { id: b, port: 26_379, isReached: true },
+    { id: a, port: 26_379, isDown: true },
+    { id: b, port: 26_379, isDown: false },
   ]);
 });

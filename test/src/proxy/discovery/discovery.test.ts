@@ -4,8 +4,8 @@ import { DiscoverySession } from "../../../../src/proxy/discovery/session.ts";
 import { parseReply } from "../../../support/clients/resp-client.ts";
 import { TestLink } from "../../../support/plain/plain-front.ts";
 
-const primary = { id: "p", host: "192.0.2.1", port: 6379, isReached: true };
-const other = { id: "o", host: "192.0.2.2", port: 26_379, isReached: false };
+const primary = { id: "p", host: "192.0.2.1", port: 6379, isDown: false, silentMs: 0 };
+const other = { id: "o", host: "192.0.2.2", port: 26_379, isDown: true, silentMs: 9000 };
 
 function connect(changes = {}) {
   const view = {
@@ -13,6 +13,7 @@ function connect(changes = {}) {
     ownId: "me",
     version: "7.4.0",
     boxCount: 3,
+    nodeTimeoutMs: 5000,
     primary,
     otherSentinels: [other],
     ...changes,
@@ -30,7 +31,7 @@ test("it names the plain port under its name only", () => {
   expect(ask("sentinel GET-PRIMARY-ADDR-BY-NAME shop")).toEqual(["192.0.2.1", "6379"]);
   const fields = ask("SENTINEL MASTER shop");
   expect(fields.join(" ")).toMatch(
-    /^name shop ip 192.0.2.1 port 6379 .*flags master .*num-other-sentinels 2 quorum 2$/,
+    /^name shop ip 192.0.2.1 port 6379 .*flags master .*num-other-sentinels 2 quorum 2 /,
   );
   expect(ask("SENTINEL MASTERS")).toEqual([fields]);
   expect(ask("SENTINEL SLAVES shop")).toEqual([]);
@@ -42,14 +43,11 @@ test("it names the plain port under its name only", () => {
   expect(link.say("SENTINEL MASTER")).toContain("wrong number of arguments for 'sentinel|master'");
 });
 
-test("a box that is not sure names nothing", () => {
-  const { link } = connect({ primary: undefined });
-  expect(link.say("SENTINEL get-master-addr-by-name shop", "SENTINEL MASTERS")).toBe(
-    "*-1\r\n*0\r\n",
-  );
-  expect(link.say("SENTINEL MASTER shop")).toStartWith("-IDONTKNOW ");
-  expect(link.say("SENTINEL CKQUORUM shop")).toStartWith("-NOQUORUM ");
-  expect(link.say("INFO")).not.toContain("master0");
+test("a failed primary keeps its name and address, and is marked as down", () => {
+  const { ask } = connect({ primary: { ...primary, isDown: true } });
+  expect(ask("SENTINEL get-master-addr-by-name shop")).toEqual(["192.0.2.1", "6379"]);
+  expect(ask("SENTINEL MASTERS")[0][9]).toBe("s_down,o_down,master,disconnected");
+  expect(ask("INFO")).toContain("status=odown");
 });
 
 test.each([

@@ -1,18 +1,18 @@
 import { expect, test } from "bun:test";
-import { SwitchWatch } from "../../../../src/proxy/discovery/switch-watch.ts";
+import { SwitchWatch, switchDelayMs } from "../../../../src/proxy/discovery/switch-watch.ts";
 
-/** Each letter is the host that the box names in one second, and a dot means none. */
+/** Each letter is the host that the box names in one second. */
 test.each([
-  ["aa..aaa", []],
-  ["..bbbb", []],
-  ["a..bbbbbb", ["5: a to b"]],
-  ["abb.bbb", ["6: a to b"]],
-  ["abbbaaa", ["3: a to b", "6: b to a"]],
-])("the answers %s lead to the events %j", (answers, expected) => {
+  ["", "aaa", []],
+  ["", "abba", ["1: a to b", "3: b to a"]],
+  ["jedis", "abbb", ["1: a to b"]],
+  ["ioredis", "abbbaaa", ["3: a to b", "6: b to a"]],
+  ["ioredis(bullmq)", "abbabbb", ["6: a to b"]],
+])("for the library %j, the answers %s lead to the events %j", (library, answers, expected) => {
   const watch = new SwitchWatch(undefined);
   const events = [...answers].flatMap((host, second) => {
-    const event = watch.check(host === "." ? undefined : { host, port: 6379 }, second * 1000);
-    return event ? `${second}: ${event.from.host} to ${event.to.host}` : [];
+    const former = watch.check({ host, port: 6379 }, second * 1000, switchDelayMs(library));
+    return former ? `${second}: ${former.host} to ${host}` : [];
   });
   expect(events).toEqual(expected);
 });
