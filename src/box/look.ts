@@ -160,10 +160,13 @@ export class NodeLink {
     }
   }
 
-  /** Returns the report about this process, which has ended, if it has been a primary. */
-  deathOf(pid: number): Death | undefined {
+  /**
+   * Returns the report about the process that has answered last, if it was a primary and has ended. `runningPid` is the
+   * node's present process.
+   */
+  death(runningPid: number | undefined): Death | undefined {
     const { lastRun } = this;
-    if (lastRun?.pid !== pid) return undefined;
+    if (lastRun === undefined || lastRun.pid === runningPid) return undefined;
     const { confirmed } = lastRun.page;
     return confirmed && { nodeId: lastRun.nodeId, ...confirmed };
   }

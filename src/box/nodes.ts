@@ -282,8 +282,7 @@ export class BoxNodes {
                 problem: silenceOf(node.link, process),
                 isBusy: node.link.failure?.detail.startsWith("BUSY ") || undefined,
               };
-        const latest = this.processes.get(port);
-        const death = latest?.exit && node.link.deathOf(latest.pid);
+        const death = node.link.death(process?.pid);
         absent.push({ port, reason: node.isNew ? "starting" : "down", ...cause, death });
       } else if (seen === "loading") absent.push({ port, reason: "loading" });
       else {

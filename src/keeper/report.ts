@@ -157,7 +157,7 @@ export interface AbsentNode {
   readonly damage?: { readonly reason: string; readonly command: string } | undefined;
   /** True if the box keeps the node down, because it has run out of memory repeatedly. */
   readonly isStarved?: boolean | undefined;
-  /** Set from the end of a primary's process until its next start. Releases before 0.5.0 do not send it. */
+  /** Set from the end of a primary's process until the next one answers. Releases before 0.5.0 do not send it. */
   readonly death?: Death | undefined;
 }
 

@@ -249,6 +249,10 @@ export class ReplicationCore {
     return true;
   }
 
+  isAllSentTo(clientId: number): boolean {
+    return this.primarySide.links.get(clientId)?.position === this.context.history.offset;
+  }
+
   /** Reports how many bytes of `pending` the replica's socket has taken. */
   sent(clientId: number, byteCount: number): void {
     this.primarySide.sent(clientId, byteCount);

@@ -7,10 +7,11 @@ import { readBack } from "../io/files/read-back.ts";
 import { BusGuard } from "../io/net/bus-guard.ts";
 import { TcpClusterBus } from "../io/net/cluster-bus.ts";
 import type { ServerTls } from "../io/net/server-tls.ts";
+import { unsentBytes } from "../io/net/unsent-bytes.ts";
 import { HeartbeatPage } from "../io/process/heartbeat-page.ts";
 import { BoxHeartbeat } from "../node/cluster/box-heartbeat.ts";
 import { ClusterRuntime } from "../node/cluster/cluster.ts";
-import { recordConfirmedWrites } from "../node/cluster/confirmed-writes.ts";
+import { guardConfirmedWrites } from "../node/cluster/confirmed-writes.ts";
 import { clusterOptions, durableObstacle, tlsProblem } from "../node/cluster/options.ts";
 import { reportedFacts } from "../node/cluster/reported-facts.ts";
 import { BOX_DATABASES_VARIABLE, BOX_VARIABLE, SHARE_FILE } from "../resp/site-orders.ts";
@@ -107,8 +108,8 @@ export function openCluster(
   if (page !== undefined) {
     const readFacts = reportedFacts(cluster, () => secret.state());
     cluster.site.useHeartbeat(new BoxHeartbeat(page, node.clock, readFacts));
-    recordConfirmedWrites(cluster, page);
   }
+  if (isInSite) guardConfirmedWrites(cluster, page, unsentBytes);
   cluster.start();
   return { cluster, bus };
 }

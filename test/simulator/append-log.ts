@@ -193,7 +193,7 @@ export class AppendLog {
             return core()!.offset;
           },
         },
-        barrier: { pass: ignore },
+        barrier: { setHasFile() {}, pass: ignore },
         take: ignore,
         setFile: ignore,
       },

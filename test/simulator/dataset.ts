@@ -10,6 +10,7 @@
 
 import { latin1, latin1Text } from "../../src/base/bytes/bytes.ts";
 import type { Prng } from "../../src/base/prng.ts";
+import { historyTagOf } from "../../src/base/redis/deaths.ts";
 import type { ClusterCore } from "../../src/cluster/core.ts";
 import type { ReplicationFacts } from "../../src/cluster/events.ts";
 import { ownerOf } from "../../src/persistence/position-marks.ts";
@@ -197,6 +198,7 @@ export class Dataset implements Host {
     const { offset, isCaughtUp: linkUp, shortfall, fileOffset } = core;
     return {
       offset,
+      historyTag: historyTagOf(core.replid),
       lastContactMs,
       linkUp,
       loading: false,

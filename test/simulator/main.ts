@@ -13,6 +13,7 @@
  *   --sentinel   sentinels and their servers instead of a cluster (`sentinel/schedules.ts`)
  *   --site       boxes that found and keep a cluster by themselves (`site/schedules.ts`)
  *   --operator   an outage of a site, and an operator who runs `atoll recover` (`operator/schedules.ts`)
+ *   --failover   how soon a site replaces a primary, and what that loses (`failover/schedules.ts`)
  *   --story S    with --site: only schedules of this kind (`site/stories.ts`)
  *
  *   --scale N    instead: the costs of a cluster of N nodes (`scale.ts`)
@@ -22,6 +23,7 @@
 import { parseArgs } from "node:util";
 import { runDurableSeed } from "./durable/schedules.ts";
 import { runTermsSeed } from "./durable/terms.ts";
+import { runFailoverSeed } from "./failover/schedules.ts";
 import { runOperatorSeed } from "./operator/schedules.ts";
 import { runSeed, runShardSeed, type SeedResult } from "./random.ts";
 import { CaseCounts } from "./recovery/case-counts.ts";
@@ -37,6 +39,7 @@ const modeRuns = {
   terms: runTermsSeed,
   recovery: runRecoverySeed,
   operator: runOperatorSeed,
+  failover: runFailoverSeed,
 };
 const seedMax = 2 ** 32 - 1;
 
@@ -70,6 +73,7 @@ function readOptions(args: readonly string[]): Options {
       terms: { type: "boolean" },
       recovery: { type: "boolean" },
       operator: { type: "boolean" },
+      failover: { type: "boolean" },
       site: { type: "boolean" },
       story: text,
     },
@@ -77,7 +81,7 @@ function readOptions(args: readonly string[]): Options {
   const options: Options = {
     sentinel: values.sentinel === true,
     oneShard: values["one-shard"] === true,
-    mode: (["durable", "terms", "recovery", "operator"] as const).find((mode) => values[mode]),
+    mode: Object.keys(modeRuns).find((mode) => values[mode]),
     site: values.site === true,
     story: values.story,
   };

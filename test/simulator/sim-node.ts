@@ -409,7 +409,7 @@ export class SimNode implements Host, Owner {
     this.handle({ kind: "messages", linkId, messages: [this.understood(decoded.message)] });
   }
 
-  private understood(message: BusMessage): BusMessage {
+  protected understood(message: BusMessage): BusMessage {
     if (!this.isOld) return message;
     const { stance: _stance, isSettled: _isSettled, ...older } = message;
     return older;

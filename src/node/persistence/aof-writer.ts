@@ -189,7 +189,7 @@ export class AofWriter {
   }
 
   /** Writes the buffered bytes, even if a sync is still running. Returns false if that fails. */
-  private writeHeld(): boolean {
+  writeHeld(): boolean {
     if (this.lost) return false;
     if (this.previous !== undefined) {
       if (!this.hasSynced(this.previous.syncNow())) return false;

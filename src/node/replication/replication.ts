@@ -433,6 +433,13 @@ export class NodeReplication implements ReplicationStream {
     this.outputs.flush(this.core);
   }
 
+  /** Returns the file descriptors of those replicas' sockets that have accepted the whole stream. */
+  servedDescriptors(): number[] {
+    return this.outputs.streaming
+      .filter(({ id, link }) => link.pendingBytes === 0 && this.core.isAllSentTo(id))
+      .map(({ link }) => link.fileDescriptor);
+  }
+
   /** Sends all writes so far. Returns true if every replica's socket has taken them, so that `sendUncounted` may follow. */
   flushWholeStream(): boolean {
     const { core, outputs, node } = this;

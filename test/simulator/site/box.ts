@@ -47,6 +47,11 @@ export class SimBox implements Box {
   private ended: Look["ended"];
   private readonly starting = new Set<number>();
   private clockOffsetMs = 0;
+  /** True if it behaves like release 0.4.0, which neither reports nor uses dead nodes and silent boxes. */
+  lacksEarlyElections = false;
+  private hasNews = false;
+  /** Set between two rounds. It begins the next one. */
+  private endPause: (() => void) | undefined;
 
   onEdited: ((end: EditEnd) => void) | undefined;
 
@@ -102,6 +107,7 @@ export class SimBox implements Box {
     this.heartbeats = undefined;
     this.step = undefined;
     this.ended = undefined;
+    this.endPause = undefined;
     this.starting.clear();
     for (const node of this.nodes) node.crash();
   }
@@ -118,9 +124,18 @@ export class SimBox implements Box {
   killNode(node: BoxNode, downMs: number): void {
     if (!node.up) return;
     this.world.noteFault();
-    node.crash();
+    const { confirmed } = node;
+    node.kill();
+    node.death = confirmed;
     this.heartbeats?.wake("a node has ended");
+    this.onNews();
     this.later(downMs, () => this.startNodes());
+  }
+
+  onNews(): void {
+    if (!this.world.options.hasRealTiming) return;
+    this.hasNews = true;
+    if (this.endPause !== undefined) this.later(0, this.endPause);
   }
 
   /** A node's folder is deleted, and a new node starts on its port. */
@@ -194,13 +209,16 @@ export class SimBox implements Box {
   }
 
   private look(keeper: Keeper): void {
+    this.hasNews = false;
+    this.endPause = undefined;
     const nodes = this.ports.flatMap((port) => this.nodeAt(port)?.look() ?? []);
     const absent = this.ports
       .filter((port) => !nodes.some((node) => node.port === port))
       .map((port): AbsentNode => {
         const isDamaged = this.nodes.some((node) => node.port === port && node.isDamaged);
         const damage = isDamaged ? { reason: "zeros", command: `repair ${port}` } : undefined;
-        return { port, reason: this.starting.has(port) ? "starting" : "down", damage };
+        const death = this.nodes.find((node) => node.port === port && !node.up)?.death;
+        return { port, reason: this.starting.has(port) ? "starting" : "down", damage, death };
       });
     const { ended, freeBytes, diskTrouble, wallOffsetMs } = this;
     const changeCount = this.nodes.reduce((sum, node) => sum + node.changeCount, 0);
@@ -243,7 +261,15 @@ export class SimBox implements Box {
     this.world.rules.noteRound(this);
     if (this.keeper === keeper) this.tell(keeper);
     if (keeper.rest.isResting) this.heartbeats?.rest(() => this.look(keeper));
-    else this.later(keeper.pauseMs, () => this.look(keeper));
+    else if (this.keeper === keeper) this.pause(keeper);
+  }
+
+  private pause(keeper: Keeper): void {
+    const end = (): void => {
+      if (this.endPause === end) this.look(keeper);
+    };
+    this.endPause = end;
+    this.later(this.hasNews ? 0 : keeper.pauseMs, end);
   }
 
   private tell(keeper: Keeper): void {

@@ -48,6 +48,7 @@ export function call(
     const answeredMs = world.nowMs;
     callee.heartbeats?.hear(caller, calledMs);
     if (callee.keeper?.isWokenBy(carry(report), callee.clockMs)) callee.heartbeats?.wake("a call");
+    if (callee.keeper?.isNews(report)) callee.onNews();
     const answered = callee.keeper?.onCall(carry(report), ownIp, callee.clockMs);
     const answer: Answer =
       answered === undefined

@@ -1,6 +1,7 @@
 /** A node of a simulated box: what its box sees of it, and the commands that it takes. */
 
-import { NodeFlag } from "../../../src/cluster/bus/message.ts";
+import type { Death } from "../../../src/base/redis/deaths.ts";
+import { type BusMessage, NodeFlag } from "../../../src/cluster/bus/message.ts";
 import type { AdminCommand } from "../../../src/cluster/events.ts";
 import { nodeFlagsText } from "../../../src/cluster/file/node-line.ts";
 import { slotRanges } from "../../../src/cluster/slots/slot-bitmap.ts";
@@ -12,7 +13,7 @@ import type { Answer, BoxSettings, OwnNode } from "../../../src/keeper/report.ts
 import type { BoxRecord } from "../../../src/keeper/site.ts";
 import { type SiteCeiling, siteCeiling } from "../../../src/node/stats/site-ceiling.ts";
 import { type NodeLine, parseClusterNodes, type SlotRange } from "../../../src/resp/node-lines.ts";
-import type { SiteOrders } from "../../../src/resp/site-orders.ts";
+import { hasAbsences, type SiteOrders } from "../../../src/resp/site-orders.ts";
 import type { Machine } from "../network.ts";
 import { firstPort, SimNode, type World } from "../sim-node.ts";
 
@@ -48,6 +49,8 @@ export interface Box extends Machine {
   readonly freeBytes: number;
   readonly nodeLimitBytes: number;
   readonly diskTrouble: string | undefined;
+  readonly lacksEarlyElections: boolean;
+  onNews(): void;
   later(delayMs: number, action: () => void): void;
   removeNode(node: BoxNode): void;
 }
@@ -59,6 +62,7 @@ export class BoxNode extends SimNode {
   isDamaged = false;
   /** What its box has told it since its start. */
   private told = "";
+  private isKilled = false;
   private ceiling: SiteCeiling | undefined;
   holdBytes = Infinity;
   /** `cluster-keeper-paused`. */
@@ -68,6 +72,9 @@ export class BoxNode extends SimNode {
   /** What it has last written on the page that it shares with its box. */
   changeCount = 0;
   beatMs = 0;
+  /** What its box has read on that page after the end of its process. */
+  death: Death | undefined;
+  private lastOrders: SiteOrders | undefined;
   private facts: object | undefined;
   /** The watched slots that had keys when it stopped. */
   private saved = new Set<number>();
@@ -144,15 +151,47 @@ export class BoxNode extends SimNode {
   override crash(): void {
     if (this.up) this.saved = new Set(this.data.values.keys());
     this.told = "";
+    this.death = undefined;
     this.ceiling = undefined;
     super.crash();
+  }
+
+  protected override endProcess(isWritten: boolean): void {
+    super.endProcess(isWritten || this.isKilled);
+  }
+
+  /**
+   * Ends only the process. The simulated network drops all that is on its way, so the writes count as unsent, and the
+   * file gets them (`src/node/cluster/confirmed-writes.ts`).
+   */
+  kill(): void {
+    if (!this.data.isReplica) this.data.log?.appendOnly.writer?.writeHeld();
+    this.isKilled = true;
+    this.crash();
+    this.isKilled = false;
+  }
+
+  /** Every write is confirmed as soon as it is in the stream. */
+  get confirmed(): Death | undefined {
+    const { historyTag, offset } = this.data.facts;
+    if (this.data.isReplica || this.box.lacksEarlyElections) return undefined;
+    return historyTag === undefined ? undefined : { nodeId: this.id, historyTag, offset };
+  }
+
+  protected override understood(message: BusMessage): BusMessage {
+    return this.box.lacksEarlyElections ? { ...message, historyTag: undefined } : message;
   }
 
   override serves(slot: number): boolean {
     return this.box.diskTrouble === undefined && super.serves(slot);
   }
 
-  tell({ voterIds, isUnfit, limitBytes = Infinity, holdBytes = Infinity }: SiteOrders): void {
+  tell(orders: SiteOrders): void {
+    const { voterIds, isUnfit, limitBytes = Infinity, holdBytes = Infinity } = orders;
+    const { deaths = [], silentNodeIds = [] } = orders;
+    if ([orders, this.lastOrders].some(hasAbsences) && !this.box.lacksEarlyElections)
+      this.handle({ kind: "absences", deaths, silentNodeIds });
+    this.lastOrders = orders;
     this.holdBytes = holdBytes;
     this.ceiling = siteCeiling({
       plannedBytes: limitBytes,

@@ -39,7 +39,7 @@ export function settle(boxes: readonly SimBox[], quietMs: number, act = (): void
   // The outlook is a round old.
   let sinceMs = world.nowMs;
   world.until("the site is healthy", settlingMaxMs, () => {
-    if (isHealthy(boxes)) return world.nowMs - sinceMs >= nodeTimeoutMs / 2;
+    if (isHealthy(boxes)) return world.nowMs - sinceMs >= world.nodeTimeoutMs / 2;
     sinceMs = world.nowMs;
     act();
     return false;

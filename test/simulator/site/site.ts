@@ -8,7 +8,7 @@ import { SimBox } from "./box.ts";
 import type { BoxNode } from "./node.ts";
 import { demand } from "./rules.ts";
 import { checkKept, lastWrites, longQuietMs, running, settle } from "./settling.ts";
-import { nameOfBox, nodeTimeoutMs, type SiteWorld } from "./world.ts";
+import { nameOfBox, type SiteWorld } from "./world.ts";
 
 /** How long slots have no primary before the operator steps in: enough for two elections. */
 const patienceMs = 12_000;
@@ -69,7 +69,8 @@ export class Site {
       shape: layout.shape,
       isWitness,
       port: firstPort,
-      nodeTimeoutMs,
+      nodeTimeoutMs: world.nodeTimeoutMs,
+      hasDefaultTimeout: world.options.hasRealTiming,
       wantsDurable: layout.isDurable,
     };
     const box = new SimBox(name, world.newAddress(), settings, world);

@@ -1,5 +1,7 @@
 /** Simulated boxes, their names and addresses, and the network between them. Everything depends only on the seed. */
+import { upNodeTimeoutMs } from "../../../src/base/limits.ts";
 import { Prng } from "../../../src/base/prng.ts";
+import { boxLinkTimes } from "../../../src/box/peers/limits.ts";
 import type { Keeper } from "../../../src/keeper/core.ts";
 import { Invariants } from "../checks.ts";
 import { Network } from "../network.ts";
@@ -18,6 +20,8 @@ export interface SiteOptions {
   /** Replaces the usual checks of confirmed writes. */
   readonly writes?: Writes;
   readonly losesUnsynced?: boolean;
+  /** True for the timing of a real site: the default node timeout, and rounds that begin as soon as there is news. */
+  readonly hasRealTiming?: boolean;
 }
 
 export const nodeTimeoutMs = 1000;
@@ -42,7 +46,8 @@ export class SiteWorld extends Timeline {
   };
   /** The memory that the keys of one slot need. */
   slotBytes = 2 ** 16;
-  readonly callTimeoutMs = nodeTimeoutMs / 4;
+  readonly nodeTimeoutMs: number;
+  readonly callTimeoutMs: number;
   readonly isQuick: boolean;
   /** Called when a box begins a step. */
   onStep: (box: Box) => void = () => {};
@@ -63,6 +68,8 @@ export class SiteWorld extends Timeline {
     this.prng = new Prng(options.seed);
     this.network = new Network(this, this.prng);
     this.isQuick = options.isQuick ?? true;
+    this.nodeTimeoutMs = options.hasRealTiming ? upNodeTimeoutMs : nodeTimeoutMs;
+    this.callTimeoutMs = Math.min(this.nodeTimeoutMs / 4, boxLinkTimes.answerMs);
   }
 
   newAddress(): string {
