@@ -14,6 +14,7 @@ import type { ClusterRuntime } from "../node/cluster/cluster.ts";
 import { originOf } from "../node/cluster/origin.ts";
 import type { Node } from "../node/node.ts";
 import type { SiteView } from "../proxy/discovery/answers.ts";
+import { discoveryCommands } from "../proxy/discovery/commands.ts";
 import { Directory } from "../proxy/discovery/directory.ts";
 import { DiscoverySession } from "../proxy/discovery/session.ts";
 import { SwitchWatch, switchDelayMs } from "../proxy/discovery/switch-watch.ts";
@@ -21,7 +22,7 @@ import { nodeClients, type OtherConnections } from "./node-clients.ts";
 import type { ServerProcess } from "./server-process.ts";
 
 /** The pause between attempts to listen, if another program has taken the port while it was closed. */
-const listenRetryMs = 10_000;
+const listenRetryMs = 3000;
 
 interface Visitor {
   readonly session: DiscoverySession;
@@ -33,6 +34,7 @@ interface Visitor {
 export class SentinelPort {
   readonly listener: Listener<Visitor>;
   private readonly visitors = new Set<Visitor>();
+  private readonly commands = discoveryCommands();
   private readonly directory: Directory;
   private state: "listening" | "suspended" | "closed" = "closed";
   private nextListenMs = 0;
@@ -100,7 +102,7 @@ export class SentinelPort {
       isOpenToAll: () => false,
       open: (link) => {
         const origin = originOf({ link }, node.configuration);
-        const session = new DiscoverySession(link, this.listener.acceptedCount, () =>
+        const session = new DiscoverySession(link, this.listener.acceptedCount, this.commands, () =>
           this.view(origin),
         );
         const watch = new SwitchWatch(this.directory.primary(origin));
@@ -130,7 +132,6 @@ export class SentinelPort {
     return {
       name: configuration.get("cluster-sentinel-name"),
       ownId: queries.myId,
-      ownPort: configuration.get("cluster-sentinel-port"),
       version: reportedVersion(configuration),
       boxCount: this.cluster.site.boxCount,
       epoch: queries.currentEpoch,
@@ -140,7 +141,7 @@ export class SentinelPort {
     };
   }
 
-  /** Waits until the cluster's change has reached the engine, so that a new primary serves the clients that it calls. */
+  /** Waits until the cluster's change has reached the engine, so that a new primary is ready for its clients. */
   private updateSoon(): void {
     if (this.isUpdateDue) return;
     this.isUpdateDue = true;
@@ -183,7 +184,7 @@ export class SentinelPort {
       for (const { watch, session } of visitors) {
         // A client that has asked for the address, and subscribes just after it has changed, must not miss the event.
         if (session.subscriptionCount === 0) continue;
-        const former = watch.check(primary, nowMs, switchDelayMs(session.library));
+        const former = watch.check(primary, nowMs, switchDelayMs(session.settings.library));
         if (former !== undefined) session.publishSwitch(name, former, primary);
       }
     }

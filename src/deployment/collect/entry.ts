@@ -88,8 +88,9 @@ async function behindSentinelPort(
   address: string,
   { info }: Answer,
 ): Promise<Fleet | Problem> {
-  const named = infoParts(infoText(info, "master0")).get("address");
-  if (named === undefined)
+  const primary = infoParts(infoText(info, "master0"));
+  const named = primary.get("address");
+  if (named === undefined || primary.get("status") !== "ok")
     return silence(
       "it is the Sentinel port of a box that knows no working primary; query the box's usual port to see why",
     );

@@ -11,7 +11,6 @@ import {
   nullArray,
   type ReplyValue,
   simple,
-  verbatim,
 } from "../../base/redis/reply.ts";
 import { majorityOf } from "../../base/redis/votes.ts";
 import { fieldMap } from "../../sentinel/commands/describe.ts";
@@ -21,7 +20,6 @@ import type { NamedPort } from "./directory.ts";
 export interface SiteView {
   readonly name: string;
   readonly ownId: string;
-  readonly ownPort: number;
   /** The version of Redis that the server reports. */
   readonly version: string;
   readonly boxCount: number;
@@ -31,14 +29,7 @@ export interface SiteView {
   readonly otherSentinels: readonly NamedPort[];
 }
 
-export const refusal: ReplyValue = error(
-  "ERR This is the Sentinel port of a site. It only tells clients where to connect, and has no such command",
-);
 const unknownName = error("ERR No such master with that name");
-
-export function wrongCount(command: string): ReplyValue {
-  return error(`ERR wrong number of arguments for '${command}' command`);
-}
 
 type Question = (view: SiteView) => ReplyValue;
 
@@ -74,16 +65,16 @@ const aliases = new Map([
   ["slaves", "replicas"],
 ]);
 
-/** Answers a SENTINEL command, whose arguments are `words`. */
-export function answerSentinel(view: SiteView, words: readonly string[]): ReplyValue {
-  const given = words[0]?.toLowerCase();
-  if (given === undefined) return wrongCount("sentinel");
+/** Answers a subcommand of SENTINEL. Returns undefined for those that only operators and sentinels send. */
+export function answerSentinel(
+  view: SiteView,
+  given: string,
+  name: string | undefined,
+): ReplyValue | undefined {
   const subcommand = aliases.get(given) ?? given;
-  const question = withName.get(subcommand) ?? withoutName.get(subcommand);
-  if (question === undefined) return refusal;
-  const takesName = withName.has(subcommand);
-  if (words.length !== (takesName ? 2 : 1)) return wrongCount(`sentinel|${given}`);
-  if (!takesName || words[1] === view.name) return question(view);
+  const question = withName.get(subcommand);
+  if (question === undefined) return withoutName.get(subcommand)?.(view);
+  if (name === view.name) return question(view);
   return subcommand === addressQuestion ? nullArray : unknownName;
 }
 
@@ -143,12 +134,12 @@ export function answerInfo(view: SiteView, wanted: readonly string[]): ReplyValu
   const address = `${primary.host}:${primary.port}`;
   const status = primary.isDown ? "odown" : "ok";
   const sections = {
+    // `atoll status` tells this port from a sentinel by the absence of `tcp_port`.
     server: [
       "# Server",
       `redis_version:${view.version}`,
       "redis_mode:sentinel",
       `run_id:${view.ownId}`,
-      `tcp_port:${view.ownPort}`,
     ],
     sentinel: [
       "# Sentinel",
@@ -167,5 +158,5 @@ export function answerInfo(view: SiteView, wanted: readonly string[]): ReplyValu
   const texts = Object.entries(sections)
     .filter(([section]) => isWanted(section))
     .map(([, lines]) => `${lines.join("\r\n")}\r\n`);
-  return verbatim(texts.join("\r\n"));
+  return bulk(texts.join("\r\n"));
 }

@@ -4,26 +4,30 @@
  * used to guess passwords.
  */
 
+import { latin1Text } from "../../base/bytes/bytes.ts";
 import {
   array,
   bulk,
-  bulkMap,
   bulks,
-  emptyArray,
   encodeReply,
   error,
   integer,
   nullValue,
   ok,
-  type Protocol,
   push,
   type ReplyValue,
   simple,
 } from "../../base/redis/reply.ts";
 import { globMatch } from "../../base/text/glob.ts";
+import { helpReply } from "../../commands/introspect.ts";
+import type { CommandRow } from "../../commands/row.ts";
+import type { CommandTable } from "../../commands/table.ts";
 import type { ClientLink } from "../../node/clients/client.ts";
+import { syntaxError } from "../../node/commands/host-call.ts";
 import { RequestReader } from "../spread/request.ts";
-import { answerInfo, answerSentinel, refusal, type SiteView, wrongCount } from "./answers.ts";
+import { answerInfo, answerSentinel, type SiteView } from "./answers.ts";
+import { ClientSettings } from "./client-settings.ts";
+import { describeCommands, refusalOf } from "./commands.ts";
 import type { NamedPort } from "./directory.ts";
 
 const commandBytesMax = 16 * 1024;
@@ -32,18 +36,21 @@ const subscriptionsMax = 64;
 const nameBytesMax = 256;
 
 export class DiscoverySession {
-  library = "";
+  readonly settings: ClientSettings;
   private readonly reader = new RequestReader();
   private readonly channels = new Set<string>();
   private readonly patterns = new Set<string>();
-  private protocol: Protocol = 2;
   private isClosed = false;
 
   constructor(
     readonly link: ClientLink,
-    private readonly id: number,
+    id: number,
+    private readonly commands: CommandTable,
+    /** Returns undefined if the box has lost its answer, and the port is about to close. */
     private readonly view: () => SiteView | undefined,
-  ) {}
+  ) {
+    this.settings = new ClientSettings(link, id);
+  }
 
   get subscriptionCount(): number {
     return this.channels.size + this.patterns.size;
@@ -85,43 +92,58 @@ export class DiscoverySession {
     while (!this.isClosed) {
       const request = this.reader.peek(commandBytesMax, true);
       if (request === undefined) return;
-      const [name = "", ...words] = Array.from({ length: request.count }, (_, at) =>
-        request.text(at),
-      );
+      const argv = request.kept().words();
+      const isQuit = request.text(0).toLowerCase() === "quit";
       this.reader.consume();
-      const command = name.toLowerCase();
       const view = this.view();
       if (view === undefined) this.end();
-      else if (command === "quit") this.end(ok);
-      else for (const reply of [this.answer(view, command, words)].flat()) this.send(reply);
+      else if (isQuit) this.end(ok);
+      else this.run(view, argv);
     }
   }
 
+  private run(view: SiteView, argv: readonly Uint8Array[]): void {
+    const found = this.commands.resolve(argv);
+    const replies =
+      "error" in found
+        ? error(found.error)
+        : (this.answer(view, found.row, argv) ?? refusalOf(found.row));
+    const takesReply = this.settings.takesReply();
+    for (const reply of [replies].flat()) if (takesReply || reply.kind === "push") this.send(reply);
+  }
+
+  /** Returns undefined for the commands that applications do not send. */
   private answer(
     view: SiteView,
-    command: string,
-    words: readonly string[],
-  ): ReplyValue | ReplyValue[] {
+    row: CommandRow,
+    argv: readonly Uint8Array[],
+  ): ReplyValue | ReplyValue[] | undefined {
+    const { settings, commands } = this;
+    const [command = "", subcommand] = row.fullName.split("|");
+    const words = argv.slice(subcommand === undefined ? 1 : 2).map(latin1Text);
     const [first] = words;
+    if (subcommand === "help") return helpReply(commands.lookup(command) ?? row);
     switch (command) {
       case "sentinel":
-        return answerSentinel(view, words);
+        return answerSentinel(view, row.name, first);
       case "info":
         return answerInfo(view, words);
       case "role":
         return array([bulk("sentinel"), bulks([view.name])]);
       case "hello":
-        return this.hello(view, first);
+        return settings.hello(words, view.version);
       case "auth":
-        return words.length === 1 || words.length === 2 ? ok : wrongCount(command);
+        return words.length <= 2 ? ok : syntaxError;
+      case "acl":
+        return subcommand === "whoami" ? bulk("default") : undefined;
       case "client":
-        if (/^lib-name$/i.test(words[1] ?? "")) this.library = words[2] ?? "";
-        if (/^id$/i.test(first ?? "")) return integer(this.id);
-        // Libraries send SETNAME and SETINFO when they connect. The values are discarded, because this port has no
-        // CLIENT LIST to show them.
-        return /^set(?:name|info)$/i.test(first ?? "") ? ok : refusal;
+        return settings.answer(row.name, words);
+      case "command":
+        return describeCommands(commands, subcommand, words);
       case "ping":
-        if (this.protocol === 2 && this.subscriptionCount > 0) return bulks(["pong", first ?? ""]);
+        if (words.length > 1) return error("ERR wrong number of arguments for 'ping' command");
+        if (settings.protocol === 2 && this.subscriptionCount > 0)
+          return bulks(["pong", first ?? ""]);
         return first === undefined ? simple("PONG") : bulk(first);
       case "subscribe":
         return this.subscribe(command, this.channels, words);
@@ -132,25 +154,11 @@ export class DiscoverySession {
       case "punsubscribe":
         return this.unsubscribe(command, this.patterns, words);
       default:
-        return refusal;
+        return undefined;
     }
   }
 
-  private hello(view: SiteView, wanted = `${this.protocol}`): ReplyValue {
-    if (wanted !== "2" && wanted !== "3") return error("NOPROTO unsupported protocol version");
-    this.protocol = wanted === "2" ? 2 : 3;
-    return bulkMap([
-      ["server", bulk("redis")],
-      ["version", bulk(view.version)],
-      ["proto", integer(this.protocol)],
-      ["id", integer(this.id)],
-      ["mode", bulk("sentinel")],
-      ["modules", emptyArray],
-    ]);
-  }
-
   private subscribe(command: string, names: Set<string>, words: readonly string[]): ReplyValue[] {
-    if (words.length === 0) return [wrongCount(command)];
     const added = new Set(words).difference(names);
     if (
       this.subscriptionCount + added.size > subscriptionsMax ||
@@ -182,7 +190,7 @@ export class DiscoverySession {
 
   private send(reply: ReplyValue): void {
     if (this.isClosed) return;
-    const bytes = encodeReply(reply, this.protocol);
+    const bytes = encodeReply(reply, this.settings.protocol);
     this.isClosed = this.link.pendingBytes + bytes.length > unreadBytesMax;
     if (this.isClosed) this.link.destroy();
     else this.link.send(bytes, 0, bytes.length);

@@ -6,7 +6,7 @@ import { root } from "../../../build/tools.ts";
 import { RespClient } from "../../support/clients/resp-client.ts";
 import { missingNetwork } from "../../support/faults/network.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
-import { missingProgram, unless } from "../../support/run/needs.ts";
+import { missingNeed, unless } from "../../support/run/needs.ts";
 import { freePort } from "../../support/run/ports.ts";
 import { inOwnSession } from "../../support/run/sessions.ts";
 import { pace } from "../../support/run/time.ts";
@@ -17,9 +17,16 @@ import { QueueRun } from "../applications/queues/scenario.ts";
 import { queueSystems } from "../applications/queues/systems.ts";
 
 const SENTINEL_PORT = 26_379;
-/** Twelve programs start at once, which must not cause a failover. */
+/** Many programs start at once, which must not cause a failover. */
 const NODE_TIMEOUT_MS = scaled(3000);
 const scripts = join(root, "test/servers/applications/queues");
+const needs = {
+  programs: ["haproxy", "sidekiq"],
+  probe: {
+    command: ["php", "-r", 'require "Predis/Autoloader.php"; new Redis();'],
+    what: "Predis and phpredis here",
+  },
+};
 
 function startProxy(site: TestSite, port: number) {
   const path = join(site.directory, "haproxy.cfg");
@@ -53,6 +60,7 @@ function startApplications(boxes: TestBox[], proxyPort: number): QueueRun[] {
       own(kind, "node", join(scripts, "messages.mjs"), kind),
     ),
     own("redis-py", "/usr/bin/python3", join(scripts, "redis_py_jobs.py")),
+    ...["predis", "phpredis"].map((kind) => own(kind, "php", join(scripts, "php_jobs.php"), kind)),
     ...queueSystems.filter(({ name }) => name !== "RQ"),
   ];
   return systems.map(({ name, producer, worker }) => {
@@ -81,7 +89,8 @@ async function untilWorking(run: QueueRun, occasion: string): Promise<void> {
 }
 
 async function answerOf({ host }: TestBox) {
-  const client = await RespClient.connect({ host, port: SENTINEL_PORT });
+  const client = await RespClient.connect({ host, port: SENTINEL_PORT }).catch(() => undefined);
+  if (client === undefined) return "refused";
   return await client
     .must("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")
     .catch(() => "closed")
@@ -94,6 +103,8 @@ async function agreedPrimary(site: TestSite, boxes: TestBox[]): Promise<TestBox>
   const doAgree = async () => {
     await pace(100);
     const answers = await Promise.all(boxes.map(answerOf));
+    // Libraries take nil for an unknown name, so no box may say that during the election.
+    expect(answers).not.toContain(null);
     named = boxes.find(({ host }) => answers.every((answer) => `${answer}` === `${host},6379`));
     return named !== undefined;
   };
@@ -101,7 +112,7 @@ async function agreedPrimary(site: TestSite, boxes: TestBox[]): Promise<TestBox>
   return named;
 }
 
-unless(missingProgram("haproxy", "sidekiq") ?? missingNetwork(), test)(
+unless(missingNeed(needs) ?? missingNetwork(), test)(
   "Sentinel clients and subscribers behind HAProxy outlast a power cut, a partition and a restart",
   async () => {
     await using site = await TestSite.create({
@@ -138,12 +149,17 @@ unless(missingProgram("haproxy", "sidekiq") ?? missingNetwork(), test)(
       }
       await agreedPrimary(site, othersOf(primary));
       await listener.untilClosed(site.waitMs);
-      expect(await answerOf(primary)).toBe("closed");
+      expect(await answerOf(primary)).toBe("refused");
       await untilAllWork("a partition");
       site.network.heal();
 
       // An upgrade is this restart, with another executable.
-      await (await healthyPrimary()).must("restart");
+      await site.untilHealthy();
+      primary = await agreedPrimary(site, site.boxes);
+      const lastListener = await RespClient.connect({ host: primary.host, port: SENTINEL_PORT });
+      await lastListener.must("SUBSCRIBE", "+switch-master");
+      const [event] = await Promise.all([lastListener.next(), primary.must("restart")]);
+      expect(event[2]).toStartWith(`mymaster ${primary.host} 6379 `);
       await untilAllWork("a restart");
       await site.untilHealthy();
       await agreedPrimary(site, site.boxes);

@@ -61,6 +61,12 @@ async function openPort() {
 test("it refuses connections until it has an address to give, also after a change of bind", async () => {
   await admin.must("CONFIG", "SET", "bind", "127.0.0.1 127.0.0.2");
   await expect(RespClient.connect({ port })).rejects.toThrow();
+
+  // Another program takes the port in the meantime, and later releases it.
+  const other = Bun.listen({ hostname: "127.0.0.1", port, socket: { data() {} } });
+  await tell(6379);
+  await server.untilLogged("Could not create server TCP listening socket", 30_000);
+  other.stop();
   await openPort();
 });
 

@@ -152,3 +152,8 @@ test("two replicas of each other are down at once, although they have just heard
   const ring = { "a:1": { INFO: replicaOf("b", heard) }, "b:1": { INFO: replicaOf("a", heard) } };
   expect((await run(ring)).outline).toStartWith("down no-primary");
 });
+
+test("a site's Sentinel port that names a failed primary is not taken for a problem of reach", async () => {
+  const INFO = "sentinel_masters:1 master0:name=shop,status=odown,address=b:1";
+  expect((await run({ "a:1": { INFO } })).outline).toContain("knows no working primary");
+});

@@ -1,8 +1,10 @@
 /** The protocol of a site's Sentinel port. */
 import { expect, test } from "bun:test";
+import { discoveryCommands } from "../../../../src/proxy/discovery/commands.ts";
 import { DiscoverySession } from "../../../../src/proxy/discovery/session.ts";
 import { parseReply } from "../../../support/clients/resp-client.ts";
 import { TestLink } from "../../../support/plain/plain-front.ts";
+import { conversations } from "../../../support/sentinel/conversations.ts";
 
 const primary = { id: "p", host: "192.0.2.1", port: 6379, isDown: false, silentMs: 0 };
 const other = { id: "o", host: "192.0.2.2", port: 26_379, isDown: true, silentMs: 9000 };
@@ -19,7 +21,7 @@ function connect(changes = {}) {
     ...changes,
   };
   const link = new TestLink();
-  const session = new DiscoverySession(link, 7, () => view);
+  const session = new DiscoverySession(link, 7, discoveryCommands(), () => view);
   link.client = { receive: (chunk) => session.receive(chunk), close() {} };
   const ask = (line) => parseReply(Buffer.from(link.say(line)), 0).value;
   return { link, session, ask };
@@ -54,14 +56,39 @@ test.each([
   "SENTINEL FAILOVER shop",
   "SENTINEL MONITOR other 192.0.2.9 6379 2",
   "SENTINEL SET shop quorum 1",
-  "SENTINEL constructor",
   "PUBLISH +switch-master forged",
-  "CONFIG GET *",
   "CLIENT LIST",
-  "GET key",
   "SHUTDOWN",
 ])("%s is refused", (line) => {
-  expect(connect().link.say(line)).toStartWith("-ERR This is the Sentinel port of a site.");
+  expect(connect().link.say(line)).toStartWith("-NOPERM ");
+});
+
+test.each(["SENTINEL constructor", "CONFIG GET *", "GET key"])("%s is unknown", (line) => {
+  expect(connect().link.say(line)).toStartWith("-ERR unknown ");
+});
+
+test.each(Object.entries(conversations))("%s gets no error", (_, lines) => {
+  const { link } = connect();
+  for (const line of lines) expect(link.say(line)).toMatch(/^[^-]/);
+});
+
+test("it describes the connection and its own commands", () => {
+  const { link, ask, session } = connect();
+  link.say("CLIENT SETINFO lib-name ioredis", "CLIENT SETNAME till");
+  expect(session.settings.library).toBe("ioredis");
+  expect(ask("CLIENT INFO")).toMatch(/^id=7 .*name=till .*lib-name=ioredis /);
+  expect(ask("CLIENT CAPA redirect")).toBe("OK");
+  expect(ask("CLIENT NO-TOUCH ON")).toBe("OK");
+  expect(ask("COMMAND")).toHaveLength(ask("COMMAND COUNT"));
+  expect(ask("COMMAND LIST")).toContain("sentinel|masters");
+  expect(ask("SENTINEL HELP")).toContain("MASTERS");
+  expect(link.say(`COMMAND INFO${" client".repeat(33)}`)).toStartWith("-NOPERM");
+});
+
+test("CLIENT REPLY drops replies", () => {
+  const { link } = connect();
+  expect(link.say("CLIENT REPLY SKIP", "PING a", "PING")).toBe("+PONG\r\n");
+  expect(link.say("CLIENT REPLY OFF", "PING", "PING", "CLIENT REPLY ON")).toBe("+OK\r\n");
 });
 
 test("the greetings of libraries succeed with any password", () => {
