@@ -16,6 +16,7 @@ import {
   type PingExtensions,
 } from "./bus/message.ts";
 import type { ClusterContext } from "./context.ts";
+import { hasWonTerm } from "./durable/status.ts";
 import type { LinkId } from "./effects.ts";
 import { onVoteRequest } from "./failover/ballot.ts";
 import { onVote, repeatVoteRequest } from "./failover/election.ts";
@@ -193,6 +194,11 @@ function noteStatus(
   const { durable } = state;
   if (durable === null) return;
   if (status !== undefined) {
+    // A majority has just elected our failed primary again. If the flag stayed, a replica would depose it as soon as it
+    // had received the data that it needs to be elected.
+    const isElected = hasWonTerm(durable.core.peers.get(sender.id), status);
+    if (isElected && sender === myself.primary && sender.isFailed)
+      clearFailure(context, sender, "it leads a new term");
     durable.core.peers.set(sender.id, status);
     sender.statusMs = context.nowMs;
     return;

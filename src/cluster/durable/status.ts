@@ -70,6 +70,12 @@ export function canLead(status: Status | undefined): status is Status {
   return status?.hasData === true && status.position !== null;
 }
 
+/** Returns true if a node has become the leader between two of its statuses. */
+export function hasWonTerm(before: Status | undefined, now: Status): boolean {
+  if (before === undefined || now.start === null) return false;
+  return now.term > before.term || (now.term === before.term && before.start === null);
+}
+
 export function compareMembers(left: Members, right: Members): number {
   return left.term - right.term || left.version - right.version;
 }

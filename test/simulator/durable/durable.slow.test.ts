@@ -153,6 +153,26 @@ scenario(
   },
 );
 
+scenario(
+  "replicas keep a failed primary that has won a new term",
+  { ...options, runs: 2, directives: { ...options.directives, nodeTimeoutMs: 8000 } },
+  (simulation) => {
+    const [a, b, c] = formDurable(simulation);
+    leaveBehind(simulation, c);
+    a.crash();
+    b.crash();
+    simulation.network.heal();
+    // Neither replica can be elected until the primary has sent it the data.
+    b.loseData();
+    b.start();
+    simulation.until("the primary has failed", 30_000, () => b.core.queries.node(a.id)!.isFailed);
+    a.start();
+    expect(awaitWhole(simulation)).toBe(a);
+    simulation.run(3000);
+    expect(awaitConfirmed(simulation, 400)).toBe(a);
+  },
+);
+
 for (const survivor of [0, 1]) {
   scenario(
     `with only copy ${survivor} left, the shard waits for LOSE-DATA`,

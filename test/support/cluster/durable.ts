@@ -12,10 +12,18 @@ export async function factsOf(member: ClusterMember) {
   return readDurableFacts(String(await member.call("INFO", "cluster")))!;
 }
 
-/** Returns the primary, once three copies are current. */
+/** A replica that considers its primary failed may depose it at any moment. */
+async function blamesPrimary(member: ClusterMember): Promise<boolean> {
+  const nodes = String(await member.call("CLUSTER", "NODES"));
+  const primaryId = /myself,slave\S* (\w+)/.exec(nodes)?.[1];
+  return primaryId !== undefined && new RegExp(`^${primaryId} \\S+ \\S*,fail\\b`, "m").test(nodes);
+}
+
+/** Returns the primary, once three copies are current and no election is pending. */
 export async function untilWhole({ runningMembers }: TestCluster): Promise<ClusterMember> {
   let primary: ClusterMember | undefined;
   const isWhole = async () => {
+    for (const member of runningMembers) if (await blamesPrimary(member)) return false;
     for (const member of runningMembers) {
       const facts = await factsOf(member);
       const isOk = String(await member.call("CLUSTER", "INFO")).includes("state:ok");
