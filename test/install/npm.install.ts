@@ -17,7 +17,7 @@ import { buildStale, modulePath, serverModules } from "../../build/wasm.ts";
 import { isSoak } from "../support/run/effort.ts";
 import { freePorts } from "../support/run/ports.ts";
 import { commitAll, outputOf, runProgram } from "../support/run/programs.ts";
-import { until } from "../support/servers/server.ts";
+import { untilTool } from "../support/tools/status.ts";
 import { expectKeyAfterKilledPrimary } from "./first-cluster.ts";
 import { SLOW_MS } from "./slow.ts";
 
@@ -62,7 +62,10 @@ describe("from the file of npm pack", () => {
       const cwd = mkdtempSync(join(work, "cwd-"));
       const up = Bun.spawn([atoll, "up", "--port", port], { cwd, stdout: "ignore" });
       try {
-        await until(async () => (await runProgram([atoll, "status"], { cwd })).code === 0, 120_000);
+        await untilTool(
+          async () => (await runProgram([atoll, "status"], { cwd })).code === 0,
+          120_000,
+        );
         expect(readFileSync(`/proc/${up.pid}/comm`, "utf8")).toBe("atoll\n");
       } finally {
         up.kill("SIGTERM");

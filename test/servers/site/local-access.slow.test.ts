@@ -9,6 +9,7 @@ import { freePorts } from "../../support/run/ports.ts";
 import { until } from "../../support/servers/server.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import type { TestBox } from "../../support/site/site-box.ts";
+import { untilTool } from "../../support/tools/status.ts";
 
 const SOCKET = "run/für alle.sock";
 const plainPort = freePorts(1);
@@ -68,7 +69,7 @@ test(
   async () => {
     expect(await ask(socketOf(replica), "GET a")).toContain("NOAUTH");
     expect(await ask(socketOf(replica), `AUTH ${replica.password}`, "SELECT 15")).toBe("OK");
-    await until(async () =>
+    await untilTool(async () =>
       (await replica.run("status")).text.includes("cannot log local clients in as app"),
     );
     const log = join(replica.directory, `${site.port}/atoll.log`);
@@ -105,7 +106,7 @@ test(
     const client = await RespClient.connect(socketOf(replica));
     await replica.nodes[0].must("CONFIG", "REWRITE");
     await replaceBox(replica, replica.args);
-    await until(async () => (await replica.run("status")).code === 0, site.waitMs);
+    await untilTool(async () => (await replica.run("status")).code === 0, site.waitMs);
     expect(replica.output).not.toContain("Restarting node");
     expect(await replica.nodes[0].pid()).toBe(pid);
 
