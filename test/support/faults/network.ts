@@ -117,15 +117,19 @@ export class TestNetwork {
     ip(this.space(from), ...commands);
   }
 
-  /** Hinders what node `from` sends to these nodes. It needs `tc`, but not netem, which many kernels lack. */
-  hinder(from: number, to: readonly number[], hindrance: Hindrance): void {
+  /**
+   * Hinders what node `from` sends to these nodes, or only what it sends from one port. It needs `tc`, but not netem,
+   * which many kernels lack.
+   */
+  hinder(from: number, to: readonly number[], hindrance: Hindrance, port?: number): void {
+    const source = port === undefined ? "" : `match ip sport ${port} 0xffff`;
     // A queue without room loses all. The low bits of the IP checksum choose the packets for it.
     const [rate, packetsMax, mask] =
       "losesOneIn" in hindrance
         ? [1000, 0, hindrance.losesOneIn - 1]
         : [hindrance.kilobitsPerSecond, 100, 0];
     const filter = (index: number): string =>
-      `filter add dev eth0 parent 1: protocol ip u32 match ip dst ${this.addresses[index]} match u8 0 ${mask.toString(16)} at 11 flowid 1:1`;
+      `filter add dev eth0 parent 1: protocol ip u32 ${source} match ip dst ${this.addresses[index]} match u8 0 ${mask.toString(16)} at 11 flowid 1:1`;
     batch("tc", this.space(from), [
       "qdisc add dev eth0 root handle 1: htb",
       `class add dev eth0 parent 1: classid 1:1 htb rate ${rate}kbit`,
@@ -133,6 +137,46 @@ export class TestNetwork {
       ...to.map(filter),
     ]);
     this.hindered.add(from);
+  }
+
+  /**
+   * From now on, each packet between two nodes is lost with this probability. The bridge drops it, so the sender's
+   * kernel does not know. Returns a function that counts the packets so far.
+   */
+  loseAtRandom(probability: number): () => { lost: number; delivered: number } {
+    const ownAddress = Buffer.from(this.address(-1).split(".").map(Number)).readUInt32BE();
+    // Classic BPF. Each line has an operation, the jumps for true and false, and an operand.
+    const program = [
+      "32 0 0 26", // Load the source address.
+      `21 4 0 ${ownAddress}`, // If the test has sent the packet, jump to the last line.
+      `32 0 0 ${0xfffff038}`, // Load a random number.
+      `53 1 0 ${Math.floor(probability * 0xffffffff)}`, // If it is at least this large, skip a line.
+      `6 0 0 ${0x10001}`, // Choose class 1:1, whose queue has no room.
+      `6 0 0 ${0x10002}`, // Choose class 1:2, which only counts.
+      "6 0 0 0",
+    ];
+    const cables = this.addresses.map((_, index) => `dev ${this.bridge}-${index}`);
+    for (const cable of cables) {
+      batch("tc", null, [
+        `qdisc add ${cable} root handle 1: htb`,
+        `class add ${cable} parent 1: classid 1:1 htb rate 1gbit`,
+        `class add ${cable} parent 1: classid 1:2 htb rate 1gbit`,
+        `qdisc add ${cable} parent 1:1 pfifo limit 0`,
+        `qdisc add ${cable} parent 1:2 pfifo limit 1000`,
+        `filter add ${cable} parent 1: protocol ip bpf bytecode "${program.length},${program}"`,
+      ]);
+    }
+    return () => {
+      const counts = { lost: 0, delivered: 0 };
+      for (const cable of cables) {
+        const { stdout } = Bun.spawnSync(["tc", "-s", "-j", "qdisc", "show", ...cable.split(" ")]);
+        for (const { parent, drops, packets } of JSON.parse(String(stdout))) {
+          if (parent === "1:1") counts.lost += drops;
+          if (parent === "1:2") counts.delivered += packets;
+        }
+      }
+      return counts;
+    };
   }
 
   /** Pulls or plugs a node's cable. Without it, nobody hears that its processes end, as when power is lost. */

@@ -7,13 +7,19 @@ import { PLAIN_PORT } from "../workloads/ledger.ts";
 import { TestSite } from "./site.ts";
 import { BoxNode, type NodeState, type TestBox } from "./site-box.ts";
 
-export const SITE_MODES = {
+const SITE_MODES = {
   "one shard": ["--shards", "1"],
   "three shards": ["--shards", "3"],
   durable: ["--durable"],
 } as const;
 
 export type SiteMode = keyof typeof SITE_MODES;
+
+/** Returns the modes that the regular expression in `SOAK_ONLY` matches, or all of them. */
+export function soakModes(): SiteMode[] {
+  const only = new RegExp(process.env["SOAK_ONLY"] ?? "");
+  return (Object.keys(SITE_MODES) as SiteMode[]).filter((mode) => only.test(mode));
+}
 
 /** This long after a site has become healthy, its boxes only exchange heartbeats, and its nodes send fewer pings. */
 export const UNTIL_REST_MS = 12_000;
