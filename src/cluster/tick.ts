@@ -9,12 +9,13 @@ import { advanceElection } from "./failover/election.ts";
 import { markFailingIfAgreed, suspectIfOverdue } from "./failover/failure.ts";
 import { advanceHandOver } from "./failover/hand-over.ts";
 import { noteOffset } from "./failover/lag.ts";
-import { getsLeasePings, needsLease, nextLeasePingMs, pingForLease } from "./failover/lease.ts";
+import { needsLease, nextLeasePingMs, pingForLease } from "./failover/lease.ts";
 import { reviseList } from "./failover/listing.ts";
 import { advanceManualFailover, expireManualFailover } from "./failover/manual-failover.ts";
 import { watchOwnFile } from "./failover/own-file.ts";
 import { countShard, migrateIfSpare, type ShardCounts } from "./failover/spare-replicas.ts";
 import { watchCandidates } from "./failover/unheard-winner.ts";
+import { getsLeasePings } from "./failover/voters.ts";
 import {
   fullTickPeriodMs,
   lateTickFraction,

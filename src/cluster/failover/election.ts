@@ -27,6 +27,7 @@ import { nextEpoch } from "../slots/epochs.ts";
 import type { ClusterNode, Link } from "../state.ts";
 import { continueList } from "./listing.ts";
 import { resetManualFailover } from "./manual-failover.ts";
+import { hasFallenSilent } from "./silence.ts";
 
 /**
  * Advances the election on the replica by one step: schedules it, requests votes, completes it, or logs why it cannot
@@ -162,10 +163,10 @@ function electionDelay(context: ClusterContext): number {
  * are then known, and no delay is needed to exchange them. An offset of 0 may still rise (`comparableOffset`).
  */
 function areOffsetsFinal(context: ClusterContext, candidates: readonly ClusterNode[]): boolean {
-  const { site, myself, nowMs } = context;
-  const heardMs = myself.primary?.dataReceivedMs ?? 0;
-  const leaseEndMs = heardMs + leaseMs;
-  if (site === null || heardMs === 0 || nowMs <= leaseEndMs) return false;
+  const { myself } = context;
+  const { primary } = myself;
+  if (primary === null || !hasFallenSilent(context, primary)) return false;
+  const leaseEndMs = primary.dataReceivedMs + leaseMs;
   return candidates.every(
     (node) => node === myself || (node.dataReceivedMs > leaseEndMs && node.replicationOffset > 0),
   );

@@ -16,7 +16,7 @@ import { hasSuccessor } from "./hand-over.ts";
 import { distrustRole } from "./health.ts";
 import { mayOnlyStartLate, onLeftBehind } from "./own-file.ts";
 import { lowerLag } from "./saved-lag.ts";
-import { countFailure, isOverdue } from "./silence.ts";
+import { countFailure, hasFallenSilent, isOverdue } from "./silence.ts";
 
 /** Adds or renews a report. Returns true when this reporter had none. */
 export function addFailReport(
@@ -125,8 +125,9 @@ function setFailed(context: ClusterContext, node: ClusterNode): void {
   node.flags = (node.flags & ~NodeFlag.pfail) | NodeFlag.fail;
   node.failedMs = context.nowMs;
   countFailure(context, node);
-  // In a site, the election does not wait for the next tick.
-  if (context.site !== null && node === context.myself.primary) context.due.failover = true;
+  // The election need not wait for the next tick.
+  if (node === context.myself.primary && hasFallenSilent(context, node))
+    context.due.failover = true;
   context.due.save = true;
   context.due.updateHealth = true;
 }

@@ -9,26 +9,15 @@
  * Ticks may be a second apart, which is too coarse to expire the lease on time. So the shell compares `leaseEndMs` with
  * its clock before it runs a client's commands.
  */
+
 import type { ClusterContext } from "../context.ts";
 import { leaseMs, leasePingPeriodMs, settledTickMsMax } from "../limits.ts";
 import { hasAgreement, probe } from "../membership/short-pings.ts";
 import type { ClusterNode } from "../state.ts";
+import { getsLeasePings } from "./voters.ts";
 
 export function needsLease({ site, myself, state }: ClusterContext): boolean {
   return site !== null && myself.isPrimary && myself.slotCount > 0 && state.state === "ok";
-}
-
-/**
- * Returns true if `primary` sends its frequent lease pings to `node`. It pings the voters, and also its replicas, whose
- * pongs report their replication offsets (`lag.ts`).
- */
-export function getsLeasePings(
-  { site, electorate }: ClusterContext,
-  node: ClusterNode,
-  primary: ClusterNode,
-): boolean {
-  if (site === null || primary.slotCount === 0) return false;
-  return node.primary === primary || electorate.hasVote(node);
 }
 
 /**

@@ -11,6 +11,7 @@
 import { boxSilenceMs } from "../../base/limits.ts";
 import type { ClusterContext } from "../context.ts";
 import {
+  leaseMs,
   leaseSilenceMsMax,
   promptPongMsMax,
   quickFailureBurst,
@@ -18,7 +19,7 @@ import {
   quickFailurePeriodMs,
 } from "../limits.ts";
 import type { ClusterNode } from "../state.ts";
-import { getsLeasePings } from "./lease.ts";
+import { getsLeasePings } from "./voters.ts";
 
 export function isOverdue(context: ClusterContext, node: ClusterNode): boolean {
   const { nowMs, myself, options } = context;
@@ -34,6 +35,12 @@ export function isOverdue(context: ClusterContext, node: ClusterNode): boolean {
   return (
     silentMs > leaseSilenceMsMax + options.nodeTimeoutMs && unansweredMs > options.nodeTimeoutMs / 2
   );
+}
+
+/** Returns true for a primary of a site that we have heard since our start, but not within the length of a lease. */
+export function hasFallenSilent({ site, nowMs }: ClusterContext, primary: ClusterNode): boolean {
+  const { dataReceivedMs } = primary;
+  return site !== null && dataReceivedMs !== 0 && nowMs - dataReceivedMs > leaseMs;
 }
 
 /** Our box's word counts only if it is newer than the node's last message, because the box may have stopped since. */

@@ -59,3 +59,16 @@ export function canFailOver(cluster: Cluster): boolean {
     node.primary === primary && !node.is(NodeFlag.noFailover);
   return voters.length >= electorate.quorum && voters.some(isCandidate);
 }
+
+/**
+ * Returns true if `primary` sends its frequent lease pings to `node`. It pings the voters, and also its replicas, whose
+ * pongs report their replication offsets (`lag.ts`).
+ */
+export function getsLeasePings(
+  { site, electorate }: Cluster & { readonly site: object | null },
+  node: ClusterNode,
+  primary: ClusterNode,
+): boolean {
+  if (site === null || primary.slotCount === 0) return false;
+  return node.primary === primary || electorate.hasVote(node);
+}

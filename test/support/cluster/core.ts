@@ -134,6 +134,11 @@ export class Teller {
     });
   }
 
+  /** Closes the link that a node has opened to us. */
+  hangUp(sender: string): void {
+    this.handle({ kind: "linkClosed", linkId: this.inbound.get(sender), reason: "closed" });
+  }
+
   /** Delivers a node's reply to our PING, over the link that we have opened. */
   pong(sender: string, changes: Partial<BusMessage> = {}): ClusterEffect[] {
     const linkId = this.links.get(sender) ?? 0;
