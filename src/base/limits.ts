@@ -187,6 +187,8 @@ export const forwardPatienceMsExtra = 3000;
 export const forwardRetryMsMax = 50;
 /** Forwarded commands stop waiting for a replaced primary once it has left a ping unanswered for this long. */
 export const replacedSilenceMs = 1000;
+/** For this long after an election, plain clients are told of a replica even if none follows the winner yet. */
+export const replicasRegroupMs = 5000;
 /** A client is closed when so many links have ended with one of its reads: the read itself may be what ends them. */
 export const forwardLossesMax = 3;
 /** For this long after a client has waited for a node in vain, its next commands do not wait for that node. */

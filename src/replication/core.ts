@@ -495,7 +495,7 @@ export class ReplicationCore {
         this.onFailover(event);
         return;
       case "requestAcks":
-        primary.requestAcks();
+        primary.requestAcks(event.wantsFsync);
         return;
       case "seriesRepaired":
         primary.onSeriesRepaired();

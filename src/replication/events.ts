@@ -152,7 +152,7 @@ export type ReplicationEvent =
       readonly request: FailoverRequest | null;
     }
   /** A client waits in WAIT, so every replica is asked for its offset. Once per turn is enough. */
-  | { readonly kind: "requestAcks" }
+  | { readonly kind: "requestAcks"; readonly wantsFsync?: boolean }
   /**
    * A command has made hidden samples of a time series visible again. Replicas that do not keep such samples need a
    * full sync.

@@ -33,6 +33,12 @@ type SyncEvent = Extract<ReplicationEvent, { kind: "sync" }>;
 
 const pingBytes = encodeCommand(["PING"]);
 const getAckBytes = encodeCommand(["REPLCONF", "GETACK", "*"]);
+/**
+ * In place of the `*` of GETACK, this asks a replica to sync its append-only file at once. Redis, Valkey and earlier
+ * releases ignore that argument. It is one byte long too, which `isInSync` relies on.
+ */
+export const FSYNC_REQUEST = "f";
+const getFsyncBytes = encodeCommand(["REPLCONF", "GETACK", FSYNC_REQUEST]);
 
 /**
  * The replicas attached to this node: replication.c of Redis 7.0 up to "REPLICA_SIDE".
@@ -161,11 +167,11 @@ export class PrimarySide implements SnapshotReplicas {
   /**
    * Asks every replica for its offset, through the stream. A node that is a replica itself cannot add to its stream.
    */
-  requestAcks(): void {
+  requestAcks(wantsFsync = false): void {
     if (this.upstream.isReplica() || this.links.size === 0) return;
     const { history } = this.context;
     this.grants.wake();
-    history.append(getAckBytes);
+    history.append(wantsFsync ? getFsyncBytes : getAckBytes);
     this.ackRequestEnd = history.offset;
   }
 

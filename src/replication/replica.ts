@@ -90,10 +90,10 @@ export class ReplicaSide {
   /** The offset up to which our append-only file is on disk, or null if there is no such file. */
   private fsyncedOffset: number | null = null;
   /**
-   * Our offset at the primary's last GETACK, if it was not on disk yet. We acknowledge again once it is, because a
-   * client may be blocked in WAITAOF.
+   * Our offsets at the primary's first and last GETACK that are not on disk yet. We acknowledge each sync that reaches
+   * this range, because a client may be blocked in WAITAOF.
    */
-  private fsyncAwaited: number | null = null;
+  private fsyncAwaited: { readonly first: number; readonly last: number } | null = null;
   /** In durable mode, the offset that we report as being on disk, instead of `fsyncedOffset`. */
   private heldOffset: number | null = null;
   private handshake: Handshake | null = null;
@@ -422,13 +422,14 @@ export class ReplicaSide {
     this.lazy.withdraw();
     this.sendAck();
     const { offset } = this.context.history;
-    this.fsyncAwaited = (this.fsyncedOffset ?? offset) < offset ? offset : null;
+    const first = Math.min(this.fsyncAwaited?.first ?? offset, offset);
+    this.fsyncAwaited = (this.fsyncedOffset ?? offset) < offset ? { first, last: offset } : null;
   }
 
   onFsynced(offset: number | null): void {
     this.fsyncedOffset = offset;
-    if (offset === null || this.fsyncAwaited === null || offset < this.fsyncAwaited) return;
-    this.fsyncAwaited = null;
+    if (offset === null || this.fsyncAwaited === null || offset < this.fsyncAwaited.first) return;
+    if (offset >= this.fsyncAwaited.last) this.fsyncAwaited = null;
     this.sendAck();
   }
 

@@ -266,6 +266,9 @@ export class ClusterQueries {
     readonly host: string;
     readonly port: number;
     readonly isPrimary: boolean;
+    readonly primaryId: string | null;
+    /** False if the node has failed, or has not reported a replication offset yet. */
+    readonly hasData: boolean;
     readonly isFailed: boolean;
     readonly isSuspected: boolean;
     readonly slotCount: number;
@@ -280,6 +283,8 @@ export class ClusterQueries {
         host: node.ip,
         port: node.port,
         isPrimary: !node.isReplica,
+        primaryId: node.primary?.id ?? null,
+        hasData: this.hasData(node),
         isFailed: node.isFailed,
         isSuspected: node.isSuspected,
         slotCount: node.slotCount,

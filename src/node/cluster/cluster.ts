@@ -29,6 +29,7 @@ import { DuringScript } from "./during-script.ts";
 import { FileCheck, type FileCheckModules } from "./file-check.ts";
 import { clusterDirectives, clusterOptions, durableObstacle } from "./options.ts";
 import type { BusEvents, ClusterBus, ClusterStore } from "./ports.ts";
+import { ReplicaCount } from "./replica-count.ts";
 import { ReplicationReport } from "./replication-report.ts";
 import { ClusterRouter } from "./router.ts";
 import { SavedConfig } from "./saved-config.ts";
@@ -81,6 +82,7 @@ export class ClusterRuntime implements BusEvents {
   readonly comparison: Comparison;
   readonly fileCheck: FileCheck;
   readonly dataAge: DataAge;
+  readonly plainReplicaCount: ReplicaCount;
   durable: DurableWrites | undefined;
   /**
    * Notified when slot ownership or the cluster state has changed in the core, or slots are about to be moved, before
@@ -159,6 +161,8 @@ export class ClusterRuntime implements BusEvents {
       this.saved.currentMs = currentMs;
       this.saved.saveLater(queries.config());
     });
+    this.plainReplicaCount = new ReplicaCount(node, queries);
+    this.configChanged.add(() => this.plainReplicaCount.onConfigChanged());
     this.fileCheck = new FileCheck(node, modules);
     this.comparison = new Comparison(node, {
       queries,

@@ -4,6 +4,7 @@ import { error, type ReplyValue } from "../../base/redis/reply.ts";
 import { isRestore } from "../../persistence/recovery.ts";
 import { COMPARISON_CAPABILITY } from "../../replication/comparison/messages.ts";
 import type { FailoverRequest, SyncRequest } from "../../replication/events.ts";
+import { FSYNC_REQUEST } from "../../replication/primary.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import { type HostReply, noReply } from "../host-command.ts";
 import type { NodeReplication } from "../replication/replication.ts";
@@ -53,7 +54,9 @@ function replconf(
     return noReply;
   }
   if (replication.upstream.isStreamClient(call.client)) {
-    if (call.word(1) === "getack") replication.upstream.acknowledge();
+    if (call.word(1) !== "getack") return noReply;
+    replication.upstream.acknowledge();
+    if (call.count === 3 && call.word(2) === FSYNC_REQUEST) call.node.appendOnly.syncSoon();
     return noReply;
   }
   const other = otherOptions.get(call.word(1));

@@ -1,6 +1,7 @@
 /** WAIT and WAITAOF: a client waits until its writes are on replicas, or on disk. */
 import { Command } from "../../../assembly/command-ids.ts";
 import { array, error, integer, type ReplyValue } from "../../base/redis/reply.ts";
+import { forwarderPrefix } from "../clients/plain-client.ts";
 import type { WaitProgress } from "../clients/waits.ts";
 import type { HostReply } from "../host-command.ts";
 import { type Handler, type HostCall, notAnInteger } from "./host-call.ts";
@@ -52,7 +53,7 @@ function waitAof(call: HostCall): HostReply {
   }
   if (local > 0 && appendOnly.fsyncedOffset() === undefined) return noAppendOnlyFile;
   const offset = ownOffset(call);
-  return waitUntil(call, timeoutMs, () => {
+  const result = waitUntil(call, timeoutMs, () => {
     const synced = appendOnly.fsyncedOffset();
     // The append-only file may have been turned off meanwhile.
     if (local > 0 && synced === undefined) return { reached: true, reply: noAppendOnlyFile };
@@ -63,6 +64,14 @@ function waitAof(call: HostCall): HostReply {
       reply: array([integer(here), integer(there)]),
     };
   });
+  // Redisson confirms each lock with WAITAOF and a timeout of one second. If it had to wait for the periodic syncs, a
+  // lock would take about that long, or fail. The regular port keeps the behaviour of Redis.
+  const { plain, name } = call.client;
+  if (result.kind === "later" && (plain || name.startsWith(forwarderPrefix))) {
+    if (local > 0) appendOnly.syncSoon();
+    if (replicas > 0) replication.requestFsyncs();
+  }
+  return result;
 }
 
 const noAppendOnlyFile = error(

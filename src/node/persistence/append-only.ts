@@ -68,6 +68,8 @@ export class AppendOnly implements StartedLog {
    */
   private baseSequence = 0;
   private syncedOffset = 0;
+  /** True from `syncSoon` until its sync starts. */
+  private isSyncWanted = false;
   private readonly syncTimer: SyncTimer;
   private nextFileCheckMs = 0;
   /** The replication offset at which the snapshot of the last rewrite began. */
@@ -298,6 +300,25 @@ export class AppendOnly implements StartedLog {
     this.writer?.requestSync();
   }
 
+  /**
+   * Starts a sync in the background for a client that waits, whatever `appendfsync` says. All requests of one event loop
+   * iteration share a sync, and so do those that arrive while one is running. The durable mode syncs at once anyway.
+   */
+  syncSoon(): void {
+    if (this.positions !== undefined) return;
+    this.isSyncWanted = true;
+    this.node.system.soon(this.startWantedSync);
+  }
+
+  private readonly startWantedSync = (): void => {
+    const { writer } = this;
+    if (!this.isSyncWanted || this.isOutdated || writer?.isFree === false) return;
+    this.isSyncWanted = false;
+    this.node.journal.take();
+    if (writer?.isDirty) writer.startSync();
+    else this.followOffset();
+  };
+
   private noteSynced(offset: number): void {
     this.syncedOffset = offset;
     this.modules.onFsynced();
@@ -341,6 +362,7 @@ export class AppendOnly implements StartedLog {
       onFree: () => {
         if (this.positions === undefined) this.followOffset();
         else this.positions.onFree();
+        if (this.isSyncWanted) this.syncSoon();
       },
       onDelayed: () => this.delayedSyncs++,
     });
@@ -422,6 +444,7 @@ export class AppendOnly implements StartedLog {
     if (this.positions !== undefined) this.directory.noteSizes(bytes);
     // The base file is always synced, regardless of `appendfsync`, so everything up to its offset is on disk.
     if (this.isCurrent && this.baseOffset > this.syncedOffset) this.noteSynced(this.baseOffset);
+    if (this.isSyncWanted) this.syncSoon();
     this.positions?.sync();
   }
 

@@ -110,6 +110,7 @@ export class NodeReplication implements ReplicationStream {
   private readonly otherSnapshots = new Set<SnapshotPurpose>();
   private flushPending = false;
   private ackRequestDue = false;
+  private fsyncRequestDue = false;
   /**
    * The state of the PING that `unsentOffset` adds to the stream. "owed" means that it must be added once pings are no
    * longer paused.
@@ -463,6 +464,12 @@ export class NodeReplication implements ReplicationStream {
     this.flushSoon();
   }
 
+  /** Like `requestAcknowledgements`, but the replicas also sync their append-only files at once. */
+  requestFsyncs(): void {
+    this.fsyncRequestDue = true;
+    this.requestAcknowledgements();
+  }
+
   changeReplicationId(): void {
     this.handle({ kind: "changeReplid" });
   }
@@ -651,7 +658,9 @@ export class NodeReplication implements ReplicationStream {
     const { pauses, engine } = this.node;
     if (this.ackRequestDue && !pauses.isInForce && engine.journal.wholeLength === 0) {
       this.ackRequestDue = false;
-      this.core.handle({ kind: "requestAcks" }, this.node.clock.steadyMs());
+      const wantsFsync = this.fsyncRequestDue;
+      this.fsyncRequestDue = false;
+      this.core.handle({ kind: "requestAcks", wantsFsync }, this.node.clock.steadyMs());
     }
     if (this.ping === "unsent") this.ping = "none";
     this.outputs.flush(this.core);

@@ -44,7 +44,9 @@ test("every node is a single server, whose writes across slots reach replicas an
     const client = await plain.connect(index);
     expect(String(await client.call("CLUSTER", "INFO"))).toContain("cluster support disabled");
     const info = String(await client.call("INFO"));
-    expect(info).toMatch(/redis_mode:standalone.*role:master\r\nconnected_slaves:0/s);
+    expect(info).toMatch(
+      /redis_mode:standalone.*role:master\r\nconnected_slaves:1\r\nmaster_failover/s,
+    );
     expect(info).toContain(`tcp_port:${plain.plainPort(index)}\r\n`);
     const writes = `MSET a 1 b 2\r\nRENAME a c${index}\r\nSWAPDB 0 ${index}\r\nPING\r\n`;
     expect(await sendAndEnd(plain.plainPort(index), writes)).toBe(

@@ -73,6 +73,18 @@ describe("replication stream", () => {
     expect(acks({ kind: "ackRequested", linkId: 1 })).toEqual(["REPLCONF ACK 107"]);
   });
 
+  test("a later GETACK does not delay the report of a sync that an earlier one waits for", () => {
+    const replica = connected();
+    const acks = (offset: number) => replica.do({ kind: "fsynced", offset }).map(commandOf);
+    acks(100);
+    for (const command of ["SET a 1", "SET a 2"]) {
+      replica.core.appendExecuted(latin1(command));
+      replica.do({ kind: "ackRequested", linkId: 1 });
+    }
+    expect(acks(107)).toEqual(["REPLCONF ACK 114 FACK 107"]);
+    expect(acks(114)).toEqual(["REPLCONF ACK 114 FACK 114"]);
+  });
+
   test("a sub-replica gets exactly the executed bytes, and nothing of the replica's own journal", () => {
     const replica = connected();
     replica.psync(9, replid, 101);
