@@ -394,6 +394,13 @@ export const peerReplyMsMax = 1000;
 export const stepDownMsMax = 5000;
 export const stepDownAloneMsMax = 1000;
 export const stepDownPollMs = 5;
+/**
+ * A stopping node that the Sentinel ports have named forwards plain clients for at most this long after its hand-over.
+ * That is enough for a library that asks for the primary once a second.
+ */
+export const lingerMsMax = 1500;
+/** It stops earlier when no plain client has been connected for this long. */
+export const lingerUnusedMs = 250;
 /** How often CLUSTER SETSLOT checks what the replicas know. */
 export const replicaViewPollMs = 2;
 /** How often the target asks again for slots, until their migration begins. */

@@ -24,6 +24,8 @@ export interface Front {
   readonly timeoutCount: number;
   /** Plain clients that have no `Client` on this node: they wait, or use a tunnel. */
   readonly countWithoutClient: number;
+  /** The time since the last plain client left this node: 0 while there is one, and Infinity before the first. */
+  readonly unusedMs: number;
   readonly spreadCounts: SpreadCounts;
   /** The direct clients include those that come through the tunnels of other nodes. */
   countClients(): Record<Way, number>;

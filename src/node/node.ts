@@ -1,5 +1,6 @@
 import type { BareNode } from "./bare-node.ts";
 import type { ClusterRuntime } from "./cluster/cluster.ts";
+import { Lingering } from "./cluster/lingering.ts";
 import type { DataNode } from "./data-node.ts";
 import type { Front } from "./front.ts";
 import { type History, startHistory } from "./history/history.ts";
@@ -28,7 +29,7 @@ export function createNode(
   ending: ShutdownSystem,
 ): Node {
   const { replication, persistence, appendOnly, cron, clients, clock, system } = node;
-  const shutdown = new Shutdown(node, cluster, ending);
+  const shutdown = new Shutdown(node, cluster, ending, cluster && new Lingering(cluster, plain));
   for (const task of [replication, persistence, appendOnly, cluster]) if (task) cron.add(task);
   cron.add({ cron: (nowMs) => clients.waits.check(nowMs) });
   cron.add(shutdown);

@@ -1,7 +1,9 @@
 /** The orderly end of the process, started by SHUTDOWN or by a signal. */
 
+import { stepDownPollMs } from "../base/limits.ts";
 import { refusalLine } from "../resp/shutdown-refusal.ts";
 import type { ClusterRuntime } from "./cluster/cluster.ts";
+import type { Lingering } from "./cluster/lingering.ts";
 import type { DataNode } from "./data-node.ts";
 import type { FinalSave } from "./persistence/persistence.ts";
 
@@ -44,8 +46,10 @@ export class Shutdown {
   /** Set while a child process works on the cluster. It stops that, and calls `onEnd` within seconds. */
   endWork: ((onEnd: () => void) => void) | undefined;
   private waiting: Waiting | undefined;
-  /** While a replica takes over, or a child process ends: the shutdown that follows. */
+  /** While a replica takes over, clients move to it, or a child process ends: the shutdown that follows. */
   private afterStepDown: ShutdownRequest | undefined;
+  /** A shutdown waits only once for clients to move, even if the role comes back meanwhile. */
+  private hasLingered = false;
   /** Asked for by a signal, and not ended by SHUTDOWN ABORT or an error. */
   private signalled: ShutdownRequest | undefined;
   /** Called when the shutdown does not take place: clients in SHUTDOWN get an error. */
@@ -55,6 +59,7 @@ export class Shutdown {
     private readonly node: DataNode,
     private readonly cluster: ClusterRuntime | undefined,
     private readonly system: ShutdownSystem,
+    private readonly lingering?: Lingering,
   ) {}
 
   /** True while it waits for replicas. */
@@ -92,7 +97,7 @@ export class Shutdown {
       this.endWork(() => this.resume(request, () => this.begin(request)));
       return { kind: "waiting" };
     }
-    node.log.warning("User requested shutdown...");
+    if (!this.hasLingered) node.log.warning("User requested shutdown...");
     const onSteppedDown = (): void => this.resume(request, () => this.stop(request));
     if (request.failover && this.cluster?.stepDown(onSteppedDown) === true) {
       this.afterStepDown = request;
@@ -108,8 +113,28 @@ export class Shutdown {
     if (next().kind === "failed") this.release();
   }
 
+  /** Waits until plain clients have moved, and then begins again, because this node may be a primary once more. */
+  private linger(request: ShutdownRequest): void {
+    const { system, appendOnly } = this.node;
+    system.after(stepDownPollMs, () => {
+      if (this.afterStepDown !== request) return;
+      if (this.lingering?.isUseful) this.linger(request);
+      // This node has copied the data of its successor meanwhile. The cron continues when the new file is complete.
+      else if (this.isSignalled && appendOnly.isWritingFirstBase) this.afterStepDown = undefined;
+      else this.resume(request, () => this.begin(request));
+    });
+  }
+
   private stop(request: ShutdownRequest, onAborted?: () => void): ShutdownStart {
     const { node } = this;
+    if (!request.now && !this.hasLingered && this.lingering?.isUseful) {
+      node.log.notice("Forwarding plain clients until they have learnt of the new primary.");
+      this.hasLingered = true;
+      this.afterStepDown = request;
+      if (onAborted !== undefined) this.abortListeners.push(onAborted);
+      this.linger(request);
+      return { kind: "waiting" };
+    }
     if (request.safe === true && this.cluster?.hasSlots === true) {
       const verdict = request.force ? "Exit anyway" : "Unsafe shutdown, can't exit";
       node.log.warning(
@@ -164,6 +189,7 @@ export class Shutdown {
   private release(): void {
     this.waiting = undefined;
     this.signalled = undefined;
+    this.hasLingered = false;
     this.afterStepDown = undefined;
     this.node.pauses.end("shutdown");
     for (const listener of this.abortListeners.splice(0)) listener();

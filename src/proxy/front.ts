@@ -45,6 +45,7 @@ export class PlainFront implements Front {
   private isAdmissionDue = false;
   private loggedWay = "";
   private sweptMs = 0;
+  private lastLeftMs = Number.NEGATIVE_INFINITY;
 
   /** `layout` is undefined without cluster mode. */
   constructor(
@@ -72,6 +73,10 @@ export class PlainFront implements Front {
 
   get countWithoutClient(): number {
     return this.waiting.size + this.tunnelledCount;
+  }
+
+  get unusedMs(): number {
+    return this.clients.size > 0 ? 0 : this.node.clock.steadyMs() - this.lastLeftMs;
   }
 
   get spreadCounts(): SpreadCounts {
@@ -115,6 +120,7 @@ export class PlainFront implements Front {
 
   private readonly forget = (client: FrontClient): void => {
     this.clients.delete(client);
+    this.lastLeftMs = this.node.clock.steadyMs();
     this.waiting.delete(client);
     if (client.way === "tunnel") this.tunnelledCount--;
   };
