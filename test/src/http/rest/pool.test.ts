@@ -1,7 +1,8 @@
 /** Tests the pool of clients that run REST requests: reuse, limits, and requests that end without a reply. */
 
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import {
+  restFirstResendMs,
   restReplyBytesMax,
   restResendsMax,
   restWaitSecondsMax,
@@ -117,6 +118,7 @@ test("commands of a dismissed client are sent again a few times, unless they may
   const rest = new RestNode();
   const { node } = rest;
   await waiting(rest, 0);
+  const after = spyOn(node.system, "after");
   const answers = [
     rest.ask("/incr/n"),
     rest.post("/pipeline", [["PING"], ["INCR", "n"]]),
@@ -129,6 +131,7 @@ test("commands of a dismissed client are sent again a few times, unless they may
     await nextTurn();
     rest.runTimers();
   }
+  expect(after.mock.calls.filter(([ms]) => ms === restFirstResendMs)).toHaveLength(2);
   expect(await answers[0]).toMatch(/^503 .*keeps closing/);
   expect(await answers[1]).toMatch(/^200 .*PONG.*keeps closing/);
   expect(await answers[2]).toMatch(/^500 .*unknown/);
