@@ -239,6 +239,8 @@ export const lagRemovalPeriodMs = 60_000;
 
 /** Extra election delay for a replica whose box has disk or clock trouble, so that other replicas go first. */
 export const unfitElectionDelayMs = 2500;
+/** The same in an early election (`death.ts`). */
+export const unfitEarlyDelayMs = 600;
 
 /** In durable mode, new writes are held back once an earlier write has been waiting this long for its commit. */
 export const durableLagMsMax = 1000;

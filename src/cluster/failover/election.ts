@@ -19,6 +19,7 @@ import {
   manualFailoverMarginMs,
   singleCandidateDelayMs,
   splitVoteDelayMs,
+  unfitEarlyDelayMs,
   unfitElectionDelayMs,
 } from "../limits.ts";
 import { broadcastPong, sendPing } from "../membership/gossip.ts";
@@ -152,10 +153,10 @@ function electionDelay(context: ClusterContext): number {
   // A replica on a box with disk or clock trouble waits longer. A replica whose data differs from the majority's is a
   // worse choice still, so it waits twice as long.
   const handicap = context.facts.isOutvoted ? 2 : context.site?.isUnfit ? 1 : 0;
-  const lastMs = handicap * unfitElectionDelayMs;
-  if (isPrompt) return lastMs;
-  const { election, electorate } = context;
-  return lastMs + (election.isEarly ? singleCandidateDelayMs : electorate.pace.firstDelayMs());
+  // An early election must end before the primary has restarted, so the handicap is small there.
+  if (context.election.isEarly) return singleCandidateDelayMs + handicap * unfitEarlyDelayMs;
+  const firstMs = isPrompt ? 0 : context.electorate.pace.firstDelayMs();
+  return firstMs + handicap * unfitElectionDelayMs;
 }
 
 /**

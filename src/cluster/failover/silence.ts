@@ -59,8 +59,9 @@ export function countFailure(context: ClusterContext, node: ClusterNode): void {
   const { silentBoxes, nowMs } = context;
   const debtMs = Math.max(0, silentBoxes.rationedUntilMs - nowMs) + quickFailurePeriodMs;
   silentBoxes.rationedUntilMs = nowMs + Math.min(debtMs, quickFailureDebtMsMax);
-  const consequence = isBackingOff(context)
-    ? " That has happened repeatedly, so elections will wait for the full node timeout for a while."
-    : "";
-  context.log("notice", `The whole box of the master ${node.id} is silent.${consequence}`);
+  if (!isBackingOff(context)) return;
+  context.log(
+    "notice",
+    "Masters have repeatedly failed with their boxes, so elections will wait for the full node timeout for a while.",
+  );
 }

@@ -8,6 +8,9 @@ import { outbidUnheardClaim } from "../slots/epochs.ts";
 import { electionTimeoutMs } from "./election.ts";
 import { mayBeOutdated } from "./health.ts";
 
+/** The attempts of early elections take fewer epochs than this. A recovery by an operator takes far more, and must stand. */
+const missedEpochsMax = 100;
+
 export function watchCandidates(context: ClusterContext): void {
   watchKnownCandidate(context);
   watchMissedElection(context);
@@ -39,7 +42,8 @@ function watchMissedElection(context: ClusterContext): void {
   const { site, state, myself, epochAtStart } = context;
   if (site === null || epochAtStart === undefined || !isUndisputed(context)) return;
   context.epochAtStart = undefined;
-  if (myself.slotCount === 0 || state.currentEpoch === epochAtStart) return;
+  const rise = state.currentEpoch - epochAtStart;
+  if (myself.slotCount === 0 || rise === 0 || rise > missedEpochsMax) return;
   if (myself.replicas.some(({ dataReceivedMs }) => dataReceivedMs === 0))
     outbidUnheardClaim(context, "A replica that may have been elected during this node's restart");
 }

@@ -157,6 +157,8 @@ function sendUpdate(context: ClusterContext, link: Link | null, about: ClusterNo
 
 export function onUpdate(context: ClusterContext, body: UpdateBody): void {
   const node = context.state.find(body.nodeId);
+  // Our slots have an owner that we have not met yet, and must not outbid (`failover/unheard-winner.ts`).
+  if (node === null) context.epochAtStart = undefined;
   if (node === null || node.configEpoch >= body.configEpoch) return;
   if (node === context.myself) {
     onReminder(context, body);

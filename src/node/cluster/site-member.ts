@@ -121,6 +121,8 @@ export class SiteMember {
       this.modules.dispatch({ kind: "site", voterIds: voterIds ?? null, isUnfit });
     }
     if (hasAbsences(orders) || hasAbsences(before)) this.reportAbsences(orders);
+    if (orders.silentNodeIds !== undefined && before?.silentNodeIds === undefined)
+      node.log.notice(`These nodes are on a box that is silent: ${orders.silentNodeIds}`);
     if (orders.isEncrypted && node.configuration.get("cluster-secret-tls") !== "yes")
       node.configuration.set(["cluster-secret-tls", "yes"]);
     // Turning durable mode on fails while data is being loaded. It is tried again when the box repeats its orders.

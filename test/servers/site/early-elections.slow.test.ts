@@ -22,20 +22,26 @@ testWithNetwork(
 
     const killed = await primary();
     const pid = await killed.pid();
-    // Without its log the node cannot start again, so a slow election cannot lose the race against the restart.
+    // The node cannot restart without its log, and the timeout is very long, so only the report can cause an election.
     const logPath = join(killed.box.directory, `${killed.port}`, "atoll.log");
     rmSync(logPath);
     mkdirSync(logPath);
+    const others = site.members.filter((node) => node !== killed);
+    const setTimeoutMs = (ms) =>
+      Promise.all(others.map((node) => node.must("CONFIG", "SET", "cluster-node-timeout", ms)));
+    await setTimeoutMs(600_000);
     await killed.must("SET", "last", "write");
+    await killed.untilStored();
     process.kill(pid, "SIGKILL");
-    await untilLogged(killed, "reports that its process has ended");
+    await untilLogged(killed, "Failover election won");
+    await setTimeoutMs(5000);
     rmSync(logPath, { recursive: true });
     expect(await (await primary()).must("GET", "last")).toBe("write");
 
     await site.box(0).must("durable", "--yes");
     const silent = await primary();
     await silent.box.losePower();
-    await untilLogged(silent, "The whole box of the master");
+    await untilLogged(silent, "on a box that is silent");
   },
   SITE_TIMEOUT_MS,
 );

@@ -15,8 +15,9 @@ function primary({ unsent = [0], bufferBytes = 0, hasFailed = false, durable, is
   };
   const writer = { bufferBytes, hasFailed, writeHeld: () => steps.push("write") };
   const node = { journal: { barrier }, replication, appendOnly: { writer } };
+  const core = { queries: { siteFacts: { currentIds: unsent.map(String) } } };
   const page = { confirm: (tag, offset) => steps.push(`${tag}:${offset}`) };
-  guardConfirmedWrites({ node, durable }, page, (descriptor) => unsent[descriptor]);
+  guardConfirmedWrites({ node, durable, core }, page, (descriptor) => unsent[descriptor]);
   return { barrier, replication, steps };
 }
 
@@ -28,9 +29,9 @@ test.each([
     { bufferBytes: 1, unsent: [9] },
     ["send", "write", "10:5"],
   ],
-  ["buffered writes and no replica", { bufferBytes: 1, unsent: [] }, ["send", "write", "10:5"]],
-  ["a full disk", { bufferBytes: 1, unsent: [], hasFailed: true }, ["send", "10:5"]],
-  ["the durable mode", { bufferBytes: 1, unsent: [], durable: {} }, ["10:5"]],
+  ["buffered writes and no replica", { bufferBytes: 1, unsent: [] }, ["send", "10:5"]],
+  ["a full disk", { bufferBytes: 1, unsent: [9], hasFailed: true }, ["send", "10:5"]],
+  ["the durable mode", { bufferBytes: 1, unsent: [9], durable: {} }, ["10:5"]],
   ["the role of a replica", { isReplica: true }, []],
 ])("what precedes a reply with %s", (_, state, expected) => {
   const { barrier, steps } = primary(state);
