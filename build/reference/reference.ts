@@ -18,7 +18,7 @@ import { otherDirectiveParts } from "./other-directives.ts";
 
 /** These pages name many directives without explaining them. */
 const lists =
-  /\b(?:causes|commands|differences|directives|only-in-atoll|options|upgrading|limits|performance)\.md$/;
+  /\b(?:causes|commands|differences|directives|only-in-atoll|options|upgrading(?:-older)?|limits|performance)\.md$/;
 
 /** Returns the text that each page should have, by its path. */
 export function referencePages(): Record<string, string> {

@@ -1,8 +1,5 @@
 /** Measures a box's memory for its reports, and handles the nodes that run out of it (`memory-kills.ts`). */
 
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { attempt } from "../base/attempt.ts";
 import { boxEngineBudget } from "../base/memory-shares.ts";
 import {
   availableMemory,
@@ -13,11 +10,11 @@ import {
 } from "../io/process/machine-memory.ts";
 import type { BoxLine } from "../keeper/effects.ts";
 import type { Look } from "../keeper/report.ts";
-import { parseClusterNodes } from "../resp/node-lines.ts";
 import { fullnessOf, fullnessText } from "../resp/site-memory.ts";
 import type { SiteOrders } from "../resp/site-orders.ts";
 import type { NodeExit, NodeProcess } from "../supervisor/node.ts";
 import { MemoryKills } from "./memory-kills.ts";
+import { isStoredAsReplica } from "./stored-role.ts";
 
 /** Measuring reads a dozen files, so an idle box does it only this often. */
 const IDLE_MEASURE_EVERY_MS = 30_000;
@@ -80,7 +77,10 @@ export class MemoryGauge {
       return `was stopped, because the primary on port ${primaryPort} needs its memory`;
     }
     if (!exit.mayBeOomKill || !kills.onDeath(port, performance.now())) return undefined;
-    const replica = kills.isStarved(port) && !isReplica(node) && running.findLast(isReplica);
+    const replica =
+      kills.isStarved(port) &&
+      !isStoredAsReplica(node.place) &&
+      running.findLast(({ place }) => isStoredAsReplica(place));
     if (replica) {
       yielding.set(replica, port);
       replica.terminate();
@@ -94,12 +94,4 @@ export function memoryLines(boxes: readonly BoxLine[]): string[] {
   const owners = boxes.flatMap(({ nodes }) => nodes).filter(({ slots }) => slots.length > 0);
   const fullness = fullnessOf(owners.map((node) => ({ ...node, ...node.site })));
   return fullness === undefined ? [] : [`Memory           ${fullnessText(fullness)}`];
-}
-
-/** Reads the role from the node's file, because a node that is loading or dead cannot be asked. */
-function isReplica({ place }: NodeProcess): boolean {
-  const text = attempt(() => readFileSync(join(place.directory, "nodes.conf"), "latin1")) ?? "";
-  return parseClusterNodes(text).some(
-    ({ flags, primaryId }) => flags.includes("myself") && primaryId !== undefined,
-  );
 }

@@ -250,5 +250,10 @@ function checkNode(context: ClusterContext, node: ClusterNode): void {
  */
 function tellReplicas(context: ClusterContext, primary: ClusterNode): void {
   context.state.suspectedCount++;
-  for (const { link } of primary.replicas) if (link !== null) sendPing(context, link, "ping");
+  for (const replica of primary.replicas) {
+    const { link, pingSentMs } = replica;
+    if (link !== null) sendPing(context, link, "ping");
+    // If we are the one that is cut off, this ping must not restart the timeout of a replica that is silent too.
+    if (pingSentMs !== 0) replica.pingSentMs = pingSentMs;
+  }
 }

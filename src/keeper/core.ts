@@ -371,7 +371,6 @@ export class Keeper {
   /** Returns the keeper's part of the instructions that the box sends to its nodes with CLUSTER KEEPER. */
   orders(nowMs: number): SiteOrders {
     const { survey, seen, calledIp } = this;
-    const deaths = survey?.boxes.flatMap(({ report }) => deathsIn(report));
     return {
       health: this.healthAt(nowMs),
       voterIds: survey && voterIdsOf(survey),
@@ -380,7 +379,7 @@ export class Keeper {
       backup: this.backups.standing,
       isEncrypted: this.record?.site.isEncrypted,
       isDurable: survey?.site.isDurable && mayTellMode(survey),
-      deaths: deaths?.length ? deaths : undefined,
+      deaths: survey?.deaths.length ? survey.deaths : undefined,
       silentNodeIds: this.silentBoxes.nodeIdsAt(nowMs),
       ...survey?.sentinelOrders(),
     };
@@ -604,7 +603,9 @@ export class Keeper {
       this.health.level !== before ||
       this.editor.isBusy ||
       membership.shared.version !== version;
-    const isBusy = this.outlook.state === "working" || this.outlook.state === "forming";
+    // An early election takes only a moment, and the verdict "down" should not outlast it.
+    const isElecting = this.judge.settlesInMs > 0 && survey.deaths.length > 0;
+    const isBusy = isElecting || ["working", "forming"].includes(this.outlook.state);
     this.pauseMs = Math.min(idleMs, isUrgent ? urgentPauseMs : isBusy ? busyPauseMs : idleMs);
     return effects;
   }

@@ -4,6 +4,7 @@
  */
 
 import { addressText, splitAddress } from "../base/net/address.ts";
+import type { Death } from "../base/redis/deaths.ts";
 import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
 import { type Absence, absenceCause, mismatches, silences } from "../health/box-phrases.ts";
 import { type Cause, cause, causeText, usualCause } from "../health/cause.ts";
@@ -19,6 +20,7 @@ import {
   type Answer,
   type Applicant,
   type BoxReport,
+  deathsIn,
   joinsUnasked,
   knowsAdmission,
   type NodeReport,
@@ -136,6 +138,10 @@ export class Survey {
     );
     this.owners = this.nodes.filter(({ slots }) => slots.length > 0);
     this.replicas = this.nodes.filter((node): node is Replica => node.primaryId !== undefined);
+  }
+
+  get deaths(): Death[] {
+    return this.boxes.flatMap(({ report }) => deathsIn(report));
   }
 
   /**

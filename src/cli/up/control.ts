@@ -2,6 +2,7 @@
 
 import { messageOf } from "../../base/attempt.ts";
 import { holdsBox } from "../../box/paths.ts";
+import { stoppedPrimariesText } from "../../box/stored-role.ts";
 import { codeOf } from "../../io/system-error.ts";
 import type { Login } from "../../remote/login.ts";
 import { DIRECTORY } from "../../supervisor/directory.ts";
@@ -76,7 +77,9 @@ export async function down(argv: readonly string[]): Promise<number> {
     const stop = new NodeStop(nodes, print, login);
     if (nodes.length === 0)
       print("box" in found ? "The box and its nodes are stopped.\n" : "No node is running.\n");
-    return (await stop.run()) ? 0 : 1;
+    if (!(await stop.run())) return 1;
+    if ("box" in found) writeText(2, stoppedPrimariesText(places));
+    return 0;
   } finally {
     if (lock.held) lock.release();
   }

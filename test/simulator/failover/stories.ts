@@ -11,6 +11,9 @@ function death(trial: Trial): void {
   trial.untilReplicated();
   trial.kill();
   trial.untilServed(trial.hasOldBoxes ? undefined : afterDeathMs);
+  const isDown = ({ keeper, clockMs }) => keeper.healthAt(clockMs).level === "down";
+  if (!trial.hasOldBoxes && !trial.isDurable)
+    trial.world.until("the verdict follows", 700, () => !trial.site.boxes.some(isDown));
   trial.recover();
 }
 

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { countFailure, isOverdue } from "../../../../src/cluster/failover/silence.ts";
+import { a, replica, Teller, threePrimaries } from "../../../support/cluster/core.ts";
 
 const MINUTE_MS = 60_000;
 
@@ -47,4 +48,10 @@ test("repeated failures get the node timeout, until there has been none for up t
   }
   context.nowMs += 60 * MINUTE_MS;
   expect([fail(), fail(), fail()]).toEqual([2500, 2500, 6100]);
+});
+
+test("a node that is cut off suspects a primary's replicas as soon as the primary", () => {
+  const teller = new Teller(threePrimaries()).connect();
+  teller.wait(1200);
+  expect([a, replica].map((id) => teller.core.queries.node(id).isSuspected)).toEqual([true, true]);
 });
