@@ -144,6 +144,8 @@ export class Client {
   streamBytes = 0;
   /** Replication offset after its last command that may have written, for WAIT. */
   writeOffset = 0;
+  /** The replication offset for which its WAITAOF last forced a sync. */
+  forcedSyncOffset: number | undefined;
   /** `Clock.steadyMs` since when the output exceeds the soft limit; 0 if it does not. */
   overSoftLimitSinceMs = 0;
   /** Time that the command took before it blocked; counted again when the wait ends (`duration` in Redis). */

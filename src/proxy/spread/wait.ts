@@ -5,6 +5,7 @@
 import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import { waitRoundMs } from "../../base/limits.ts";
 import { array, encodeReply, integer } from "../../base/redis/reply.ts";
+import { waitAofRounds } from "../../node/clients/plain-client.ts";
 import type { Asker } from "./asker.ts";
 import { callOf, decode, errorBytes, isErrorBytes } from "./call.ts";
 import type { OwnerLink } from "./owner-link.ts";
@@ -62,9 +63,14 @@ async function confirmedOn(
 ): Promise<number[] | Uint8Array> {
   const { clock } = asker.parts.node;
   const { written } = asker.links;
-  for (;;) {
+  const [name = "", ...counted] = words.slice(0, -1).map(latin1Text);
+  const names = name.toLowerCase() === "waitaof" ? waitAofRounds : { first: name, later: name };
+  for (let command = names.first; ; command = names.later) {
     const roundMs = Math.max(1, Math.ceil(Math.min(waitRoundMs, dueMs - clock.steadyMs())));
-    const call = callOf([...words.slice(0, -1), latin1(String(roundMs))], -1);
+    const call = callOf(
+      [command, ...counted, String(roundMs)].map((word) => latin1(word)),
+      -1,
+    );
     call.mayBypass = false;
     const reply = await asker.askOn(link, call);
     if (link === undefined || link.loss !== undefined) return [];

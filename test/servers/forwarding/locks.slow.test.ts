@@ -1,11 +1,13 @@
 /** Locks that replicas confirm, on the plain port. With `appendfsync no`, only a client's WAITAOF can cause a sync. */
 import { expect, test } from "bun:test";
+import { forwarderPrefix, waitAofRounds } from "../../../src/node/clients/plain-client.ts";
+import { RespClient } from "../../support/clients/resp-client.ts";
 import { LockClient } from "../../support/plain/lock-client.ts";
 import { PlainCluster } from "../../support/plain/plain.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { until } from "../../support/servers/server.ts";
 
-const patientMs = scaled(20_000);
+const patientMs = Math.ceil(scaled(20_000));
 const options = {
   args: ["--appendonly", "yes", "--appendfsync", "no"],
   nodeTimeoutMs: scaled(15_000),
@@ -57,7 +59,7 @@ test(
 );
 
 test(
-  "with several shards, every node has a lock confirmed by the replica of its shard",
+  "with several shards, every node has a lock confirmed by the replica of its shard, at the cost of one sync",
   async () => {
     await using stack = new AsyncDisposableStack();
     const plain = stack.adopt(await PlainCluster.start({ ...options, shards: 2 }), (it) =>
@@ -71,6 +73,22 @@ test(
         expect(await locker.lock(`{${tag}}${index}`, patientMs)).toBe("granted with 1 of 1");
       expect(await client.must("WAITAOF", 1, 1, patientMs)).toEqual([1, 1]);
     }
+
+    // The key "b" belongs to the first shard. A later round does not wait for what the link has written since the first.
+    const { host, port } = plain.member(0);
+    const owner = stack.adopt(await RespClient.connect({ host, port }), (it) => it.close());
+    await owner.must("CLIENT", "SETNAME", `${forwarderPrefix}test`);
+    for (const round of [waitAofRounds.first, waitAofRounds.later]) {
+      await owner.must("INCR", "b");
+      expect(await owner.must(round, 1, 1, patientMs)).toEqual([1, 1]);
+    }
+
+    // This client waits for ever for a second replica. Its sync covers the owner's last write, but not the next one.
+    await owner.must("CLIENT", "SETNAME", "");
+    (await plain.connect(1)).send("INCR b\r\nWAITAOF 1 2 0\r\n");
+    expect(await owner.must("WAITAOF", 1, 1, patientMs)).toEqual([1, 1]);
+    await owner.must("INCR", "b");
+    expect(await owner.must("WAITAOF", 1, 1, 500)).toEqual([0, 0]);
   },
   scaled(120_000),
 );
