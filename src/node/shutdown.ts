@@ -1,6 +1,5 @@
 /** The orderly end of the process, started by SHUTDOWN or by a signal. */
 
-import { stepDownPollMs } from "../base/limits.ts";
 import { refusalLine } from "../resp/shutdown-refusal.ts";
 import type { ClusterRuntime } from "./cluster/cluster.ts";
 import type { Lingering } from "./cluster/lingering.ts";
@@ -113,18 +112,6 @@ export class Shutdown {
     if (next().kind === "failed") this.release();
   }
 
-  /** Waits until plain clients have moved, and then begins again, because this node may be a primary once more. */
-  private linger(request: ShutdownRequest): void {
-    const { system, appendOnly } = this.node;
-    system.after(stepDownPollMs, () => {
-      if (this.afterStepDown !== request) return;
-      if (this.lingering?.isUseful) this.linger(request);
-      // This node has copied the data of its successor meanwhile. The cron continues when the new file is complete.
-      else if (this.isSignalled && appendOnly.isWritingFirstBase) this.afterStepDown = undefined;
-      else this.resume(request, () => this.begin(request));
-    });
-  }
-
   private stop(request: ShutdownRequest, onAborted?: () => void): ShutdownStart {
     const { node } = this;
     if (!request.now && !this.hasLingered && this.lingering?.isUseful) {
@@ -132,7 +119,8 @@ export class Shutdown {
       this.hasLingered = true;
       this.afterStepDown = request;
       if (onAborted !== undefined) this.abortListeners.push(onAborted);
-      this.linger(request);
+      // The shutdown then begins again, because this node may be a primary once more.
+      this.lingering.wait(() => this.resume(request, () => this.begin(request)));
       return { kind: "waiting" };
     }
     if (request.safe === true && this.cluster?.hasSlots === true) {

@@ -81,3 +81,15 @@ test("SHUTDOWN ABORT ends the wait", () => {
   rig.open();
   expect([stop(), shutdown.abort(), hasExitedAfter(lingerMsMax)]).toEqual([false, true, false]);
 });
+
+test("a full sync ends the wait before it changes anything, and prevents a later wait", () => {
+  const waiting = primary();
+  const running = primary();
+  for (const { rig } of [waiting, running]) rig.open();
+  expect(waiting.stop()).toBe(false);
+  running.elect("other");
+  for (const { rig } of [waiting, running])
+    rig.node.replication.performing.notify({ kind: "rdbBegin", linkId: 1, length: null });
+  expect([waiting.state.hasExited, running.state.hasExited]).toEqual([true, false]);
+  expect(running.stop()).toBe(true);
+});
