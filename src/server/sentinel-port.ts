@@ -17,7 +17,7 @@ import type { SiteView } from "../proxy/discovery/answers.ts";
 import { discoveryCommands } from "../proxy/discovery/commands.ts";
 import { Directory } from "../proxy/discovery/directory.ts";
 import { DiscoverySession } from "../proxy/discovery/session.ts";
-import { SwitchWatch, switchDelayMs } from "../proxy/discovery/switch-watch.ts";
+import { SwitchWatch } from "../proxy/discovery/switch-watch.ts";
 import { nodeClients, type OtherConnections } from "./node-clients.ts";
 import type { ServerProcess } from "./server-process.ts";
 
@@ -173,7 +173,10 @@ export class SentinelPort {
   private stopListening(state: "suspended" | "closed"): void {
     this.state = state;
     this.listener.close();
-    for (const { session } of this.visitors) session.end();
+    // Subscribers must move to a box that can tell them of a switch. Idle connections stay, because Predis never
+    // returns to a sentinel whose connection has broken, and an outage of the network suspends all boxes at once.
+    for (const { session } of this.visitors)
+      if (state === "closed" || session.subscriptionCount > 0) session.end();
   }
 
   private publishChanges(nowMs: number): void {
@@ -184,7 +187,7 @@ export class SentinelPort {
       for (const { watch, session } of visitors) {
         // A client that has asked for the address, and subscribes just after it has changed, must not miss the event.
         if (session.subscriptionCount === 0) continue;
-        const former = watch.check(primary, nowMs, switchDelayMs(session.settings.library));
+        const former = watch.check(primary, nowMs, session.switchDelayMs);
         if (former !== undefined) session.publishSwitch(name, former, primary);
       }
     }

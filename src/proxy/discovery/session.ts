@@ -29,6 +29,7 @@ import { answerInfo, answerSentinel, type SiteView } from "./answers.ts";
 import { ClientSettings } from "./client-settings.ts";
 import { describeCommands, refusalOf } from "./commands.ts";
 import type { NamedPort } from "./directory.ts";
+import { isDetectorCommand, switchDelayMs } from "./switch-watch.ts";
 
 const commandBytesMax = 16 * 1024;
 const unreadBytesMax = 64 * 1024;
@@ -36,17 +37,18 @@ const subscriptionsMax = 64;
 const nameBytesMax = 256;
 
 export class DiscoverySession {
-  readonly settings: ClientSettings;
+  private readonly settings: ClientSettings;
   private readonly reader = new RequestReader();
   private readonly channels = new Set<string>();
   private readonly patterns = new Set<string>();
   private isClosed = false;
+  private speaksLikeIoredis = true;
 
   constructor(
     readonly link: ClientLink,
     id: number,
     private readonly commands: CommandTable,
-    /** Returns undefined if the box has lost its answer, and the port is about to close. */
+    /** Returns undefined while the box has no answer. A command then ends the connection. */
     private readonly view: () => SiteView | undefined,
   ) {
     this.settings = new ClientSettings(link, id);
@@ -54,6 +56,10 @@ export class DiscoverySession {
 
   get subscriptionCount(): number {
     return this.channels.size + this.patterns.size;
+  }
+
+  get switchDelayMs(): number {
+    return switchDelayMs(this.settings.library, this.speaksLikeIoredis);
   }
 
   receive(chunk: Uint8Array): void {
@@ -103,6 +109,7 @@ export class DiscoverySession {
   }
 
   private run(view: SiteView, argv: readonly Uint8Array[]): void {
+    this.speaksLikeIoredis &&= isDetectorCommand(argv);
     const found = this.commands.resolve(argv);
     const replies =
       "error" in found

@@ -1,4 +1,5 @@
 /** Decides when to notify one client of a site's Sentinel port that the primary's address has changed. */
+import { latin1Text } from "../../base/bytes/bytes.ts";
 import type { NamedPort } from "./directory.ts";
 
 /**
@@ -10,10 +11,22 @@ const ioredisDelayMs = 2000;
 
 /**
  * Returns the delay of the event for a client with this `LIB-NAME`. It is 0 for most, because libraries such as Jedis
- * keep dialing the old address until they get the event.
+ * keep dialing the old address until they get the event. Older versions of ioredis send no name, so they are recognized
+ * by their commands.
  */
-export function switchDelayMs(library: string): number {
-  return /^io(?:redis|valkey)/.test(library) ? ioredisDelayMs : 0;
+export function switchDelayMs(library: string, speaksLikeIoredis: boolean): number {
+  const isIoredis = library === "" ? speaksLikeIoredis : /^io(?:redis|valkey)/.test(library);
+  return isIoredis ? ioredisDelayMs : 0;
+}
+
+/**
+ * The failover detector of ioredis only logs in and subscribes, in lower case. Jedis uses upper case, and go-redis also
+ * sends pings.
+ */
+export function isDetectorCommand(argv: readonly Uint8Array[]): boolean {
+  const [name, first] = argv.slice(0, 2).map(latin1Text);
+  if (name === "subscribe") return argv.length === 2 && first === "+switch-master";
+  return name === "auth" || (name === "client" && first === "setname");
 }
 
 export class SwitchWatch {

@@ -6,12 +6,12 @@ import { root } from "../../../build/tools.ts";
 import { RespClient } from "../../support/clients/resp-client.ts";
 import { missingNetwork } from "../../support/faults/network.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
-import { missingNeed, unless } from "../../support/run/needs.ts";
+import { missingNeed, missingProgram, standIn, unless } from "../../support/run/needs.ts";
 import { freePort } from "../../support/run/ports.ts";
 import { inOwnSession } from "../../support/run/sessions.ts";
 import { pace } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
-import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
+import { SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import type { TestBox } from "../../support/site/site-box.ts";
 import { QueueRun } from "../applications/queues/scenario.ts";
 import { queueSystems } from "../applications/queues/systems.ts";
@@ -20,13 +20,14 @@ const SENTINEL_PORT = 26_379;
 /** Many programs start at once, which must not cause a failover. */
 const NODE_TIMEOUT_MS = scaled(3000);
 const scripts = join(root, "test/servers/applications/queues");
-const needs = {
-  programs: ["haproxy", "sidekiq"],
+const missingPhp = missingNeed({
   probe: {
     command: ["php", "-r", 'require "Predis/Autoloader.php"; new Redis();'],
     what: "Predis and phpredis here",
   },
-};
+});
+const phpClients = missingPhp === undefined ? ["predis", "phpredis"] : [];
+if (missingPhp !== undefined) standIn("PHP clients outlast the same failures", missingPhp);
 
 function startProxy(site: TestSite, port: number) {
   const path = join(site.directory, "haproxy.cfg");
@@ -60,7 +61,7 @@ function startApplications(boxes: TestBox[], proxyPort: number): QueueRun[] {
       own(kind, "node", join(scripts, "messages.mjs"), kind),
     ),
     own("redis-py", "/usr/bin/python3", join(scripts, "redis_py_jobs.py")),
-    ...["predis", "phpredis"].map((kind) => own(kind, "php", join(scripts, "php_jobs.php"), kind)),
+    ...phpClients.map((kind) => own(kind, "php", join(scripts, "php_jobs.php"), kind)),
     ...queueSystems.filter(({ name }) => name !== "RQ"),
   ];
   return systems.map(({ name, producer, worker }) => {
@@ -112,7 +113,7 @@ async function agreedPrimary(site: TestSite, boxes: TestBox[]): Promise<TestBox>
   return named;
 }
 
-unless(missingNeed(needs) ?? missingNetwork(), test)(
+unless(missingProgram("haproxy", "sidekiq") ?? missingNetwork(), test)(
   "Sentinel clients and subscribers behind HAProxy outlast a power cut, a partition and a restart",
   async () => {
     await using site = await TestSite.create({
@@ -124,7 +125,11 @@ unless(missingNeed(needs) ?? missingNetwork(), test)(
     });
     await site.found();
     const othersOf = (box) => site.boxes.filter((other) => other !== box);
-    const healthyPrimary = async () => ownersOf(await site.untilHealthy())[0].node.box;
+    // A site can be healthy before all its Sentinel ports have opened.
+    const healthyPrimary = async () => {
+      await site.untilHealthy();
+      return await agreedPrimary(site, site.boxes);
+    };
     let primary = await healthyPrimary();
     const proxyPort = freePort();
     await using _proxy = startProxy(site, proxyPort);
@@ -143,26 +148,29 @@ unless(missingNeed(needs) ?? missingNetwork(), test)(
       primary = await healthyPrimary();
       const listener = await RespClient.connect({ host: primary.host, port: SENTINEL_PORT });
       await listener.must("SUBSCRIBE", "+switch-master");
+      const idle = await RespClient.connect({ host: primary.host, port: SENTINEL_PORT });
+      const asking = await RespClient.connect({ host: primary.host, port: SENTINEL_PORT });
+      for (const client of [idle, asking]) await client.must("PING");
       for (const other of othersOf(primary)) {
         site.network.cut(site.boxes.indexOf(primary), site.boxes.indexOf(other));
         site.network.cut(site.boxes.indexOf(other), site.boxes.indexOf(primary));
       }
       await agreedPrimary(site, othersOf(primary));
       await listener.untilClosed(site.waitMs);
-      expect(await answerOf(primary)).toBe("refused");
+      await until(async () => (await answerOf(primary)) === "refused", site.waitMs);
+      await expect(asking.call("PING")).rejects.toThrow("connection closed");
       await untilAllWork("a partition");
       site.network.heal();
+      primary = await healthyPrimary();
+      expect(await idle.call("PING")).toBe("PONG");
 
       // An upgrade is this restart, with another executable.
-      await site.untilHealthy();
-      primary = await agreedPrimary(site, site.boxes);
       const lastListener = await RespClient.connect({ host: primary.host, port: SENTINEL_PORT });
       await lastListener.must("SUBSCRIBE", "+switch-master");
       const [event] = await Promise.all([lastListener.next(), primary.must("restart")]);
       expect(event[2]).toStartWith(`mymaster ${primary.host} 6379 `);
       await untilAllWork("a restart");
-      await site.untilHealthy();
-      await agreedPrimary(site, site.boxes);
+      await healthyPrimary();
     } finally {
       await Promise.all(runs.map((run) => run.end()));
     }

@@ -18,7 +18,6 @@ const port = freePort();
 const question = ["SENTINEL", "GET-MASTER-ADDR-BY-NAME", "shop"];
 let server: TestServer;
 let admin: RespClient;
-let password: string;
 
 beforeAll(async () => {
   const secretFile = join(newFolder(), "site.key");
@@ -27,7 +26,7 @@ beforeAll(async () => {
     --cluster-secret-tls yes --cluster-announce-ip 192.0.2.1 --cluster-sentinel-port ${port} --cluster-sentinel-name shop`;
   server = await startServer({ args: options.split(/\s+/) });
   admin = await server.connect();
-  password = nodesPassword(readSecrets(secretFile).secrets, "site");
+  const password = nodesPassword(readSecrets(secretFile).secrets, "site");
   await admin.must("AUTH", nodesUser, password);
   await admin.must("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
   await until(
@@ -37,7 +36,7 @@ beforeAll(async () => {
 });
 afterAll(() => server.stop());
 
-async function tell(plainPort?: number) {
+async function ordersFor(plainPort?: number) {
   const id = await admin.must("CLUSTER", "MYID");
   const nodePorts = plainPort ? [{ id, plainPort, sentinelPort: port }] : [];
   const orders = {
@@ -45,8 +44,10 @@ async function tell(plainPort?: number) {
     isUnfit: false,
     nodePorts,
   };
-  await admin.must("CLUSTER", "KEEPER", "healthy", "", ...wordsOfOrders(orders));
+  return ["CLUSTER", "KEEPER", "healthy", "", ...wordsOfOrders(orders)];
 }
+
+const tell = async (plainPort?: number) => admin.must(...(await ordersFor(plainPort)));
 
 async function openPort() {
   await tell(6379);
@@ -101,22 +102,24 @@ test("it answers with and without TLS, keeps the ports of a silent box, and publ
   await clear.must("SUBSCRIBE", "+switch-master");
   expect((await clear.next())[2]).toBe("shop 192.0.2.1 6379 192.0.2.1 6380");
 
-  // Only the connection without a subscription is idle.
-  await admin.must("CONFIG", "SET", "timeout", 1);
+  // Only the connection without a subscription is idle. The administrator subscribes too, to keep its connection.
+  await admin.pipeline([
+    ["CONFIG", "SET", "timeout", 1],
+    ["SUBSCRIBE", "news"],
+  ]);
   await secure.untilClosed(30_000);
   expect(await subscriber.call("PING")).toEqual(["pong", ""]);
+  const replies = await admin.pipeline([["UNSUBSCRIBE"], ["CONFIG", "SET", "timeout", 0]]);
+  expect(replies).toEqual([["unsubscribe", "news", 0], "OK"]);
 });
 
 test("a node that stops first publishes the last change", async () => {
-  admin = await server.connect();
-  await admin.must("AUTH", nodesUser, password);
-  await admin.must("CONFIG", "SET", "timeout", 0);
   await openPort();
   const subscriber = await RespClient.connect({ port });
   await subscriber.must(...question);
   await subscriber.must("SUBSCRIBE", "+switch-master");
-  await tell(6381);
-  await admin.call("SHUTDOWN", "NOSAVE").catch(() => undefined);
+  // Both commands arrive together, so that the cron cannot publish the change between them.
+  await admin.pipeline([await ordersFor(6381), ["SHUTDOWN", "NOSAVE"]]).catch(() => undefined);
   await until(async () => (await subscriber.next())[2].endsWith("192.0.2.1 6381"), 30_000);
 });
 

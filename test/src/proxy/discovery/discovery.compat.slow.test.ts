@@ -232,9 +232,12 @@ testWithLater(
     const subscriber = await sentinel.connect();
     await subscriber.must("SUBSCRIBE", "+switch-master");
     await replicaAdmin.must("CONFIG", "SET", "replica-priority", 100);
+    // The sentinel gives up a failover that it has accepted if the replica is slow to answer.
     await until(async () => {
+      await admin.call("SENTINEL", "FAILOVER", "shop");
       await pace(100);
-      return (await admin.call("SENTINEL", "FAILOVER", "shop")) === "OK";
+      const address = await admin.must("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "shop");
+      return address[1] === `${replica.port}`;
     }, 30_000);
     site.promote();
     const ours = site.connect();

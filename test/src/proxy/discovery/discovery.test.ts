@@ -133,3 +133,18 @@ test("commands, subscriptions and unread replies are bounded", () => {
   expect(slow.say("PING")).toBe("");
   expect(slow.isClosed).toBe(true);
 });
+
+test.each([
+  ["subscribe +switch-master", true],
+  ["auth secret; client setname till; subscribe +switch-master", true],
+  ["client SETINFO LIB-NAME ioredis; subscribe +switch-master", true],
+  ["SUBSCRIBE +switch-master", false],
+  ["subscribe +switch-master; ping", false],
+  ["subscribe +switch-master +slave-reconf-done", false],
+  ["sentinel masters; subscribe +switch-master", false],
+  ["client setinfo LIB-NAME go-redis; subscribe +switch-master", false],
+])("after %j, the switch is delayed as for ioredis: %j", (lines, isDelayed) => {
+  const { link, session } = connect();
+  link.say(...lines.split("; "));
+  expect(session.switchDelayMs > 0).toBe(isDelayed);
+});

@@ -11,7 +11,7 @@ test.each([
 ])("for the library %j, the answers %s lead to the events %j", (library, answers, expected) => {
   const watch = new SwitchWatch(undefined);
   const events = [...answers].flatMap((host, second) => {
-    const former = watch.check({ host, port: 6379 }, second * 1000, switchDelayMs(library));
+    const former = watch.check({ host, port: 6379 }, second * 1000, switchDelayMs(library, false));
     return former ? `${second}: ${former.host} to ${host}` : [];
   });
   expect(events).toEqual(expected);
