@@ -78,7 +78,7 @@ export async function down(argv: readonly string[]): Promise<number> {
     if (nodes.length === 0)
       print("box" in found ? "The box and its nodes are stopped.\n" : "No node is running.\n");
     if (!(await stop.run())) return 1;
-    if ("box" in found) writeText(2, stoppedPrimariesText(places));
+    if ("box" in found) print(stoppedPrimariesText(places));
     return 0;
   } finally {
     if (lock.held) lock.release();

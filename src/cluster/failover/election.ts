@@ -153,7 +153,7 @@ function electionDelay(context: ClusterContext): number {
   // A replica on a box with disk or clock trouble waits longer. A replica whose data differs from the majority's is a
   // worse choice still, so it waits twice as long.
   const handicap = context.facts.isOutvoted ? 2 : context.site?.isUnfit ? 1 : 0;
-  // An early election must end before the primary has restarted, so the handicap is small there.
+  // An early election should end before the primary has restarted, so the handicap is small there.
   if (context.election.isEarly) return singleCandidateDelayMs + handicap * unfitEarlyDelayMs;
   const firstMs = isPrompt ? 0 : context.electorate.pace.firstDelayMs();
   return firstMs + handicap * unfitElectionDelayMs;

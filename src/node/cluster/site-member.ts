@@ -120,9 +120,7 @@ export class SiteMember {
     if (before?.isUnfit !== isUnfit || String(before.voterIds) !== String(voterIds)) {
       this.modules.dispatch({ kind: "site", voterIds: voterIds ?? null, isUnfit });
     }
-    if (hasAbsences(orders) || hasAbsences(before)) this.reportAbsences(orders);
-    if (orders.silentNodeIds !== undefined && before?.silentNodeIds === undefined)
-      node.log.notice(`These nodes are on a box that is silent: ${orders.silentNodeIds}`);
+    if (hasAbsences(orders) || hasAbsences(before)) this.reportAbsences(orders, before);
     if (orders.isEncrypted && node.configuration.get("cluster-secret-tls") !== "yes")
       node.configuration.set(["cluster-secret-tls", "yes"]);
     // Turning durable mode on fails while data is being loaded. It is tried again when the box repeats its orders.
@@ -143,14 +141,14 @@ export class SiteMember {
     if (this.awaitsTime) this.setAwaitsTime(false);
   }
 
-  private reportAbsences({ deaths = [], silentNodeIds = [] }: SiteOrders): void {
+  private reportAbsences(orders: SiteOrders, before: SiteOrders | undefined): void {
+    const { configuration, log } = this.node;
     // An operator may also choose a timeout with CONFIG SET, of which the box knows nothing.
-    const isDefault = this.node.configuration.get("cluster-node-timeout") === upNodeTimeoutMs;
-    this.modules.dispatch({
-      kind: "absences",
-      deaths,
-      silentNodeIds: isDefault ? silentNodeIds : [],
-    });
+    const isDefault = configuration.get("cluster-node-timeout") === upNodeTimeoutMs;
+    const silentNodeIds = isDefault ? (orders.silentNodeIds ?? []) : [];
+    if (silentNodeIds.length > 0 && String(silentNodeIds) !== String(before?.silentNodeIds))
+      log.notice(`These nodes are on a box that is silent: ${silentNodeIds}`);
+    this.modules.dispatch({ kind: "absences", deaths: orders.deaths ?? [], silentNodeIds });
   }
 
   useHeartbeat(heartbeat: BoxHeartbeat): void {
