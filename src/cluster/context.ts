@@ -9,7 +9,6 @@
  */
 
 import type { Prng } from "../base/prng.ts";
-import type { Death } from "../base/redis/deaths.ts";
 import type { BusMessage, MessageBody, MessageTypeName } from "./bus/message.ts";
 import { frameCount } from "./bus/message.ts";
 import { voterListText } from "./bus/voter-list.ts";
@@ -160,8 +159,6 @@ export class ClusterContext {
    * disk or clock trouble, so other replicas should be elected first.
    */
   site: { readonly isUnfit: boolean } | null = null;
-  /** The primaries that the boxes report as dead (`failover/death.ts`). */
-  deaths: readonly Death[] = [];
   /**
    * The nodes on silent boxes, when our box named them, and when the past failures of such primaries stop counting
    * against the limit (`failover/silence.ts`).

@@ -15,6 +15,7 @@ import { newHardState } from "./durable/status.ts";
 import type { ClusterEffect, LinkId } from "./effects.ts";
 import { chooseElectorate } from "./electorate/choose.ts";
 import { type ClusterEvent, isPublication } from "./events.ts";
+import { noteDeaths } from "./failover/death.ts";
 import { advanceElection } from "./failover/election.ts";
 import { countReplica, onReplicaAhead } from "./failover/hand-over.ts";
 import { onStalled, updateHealth } from "./failover/health.ts";
@@ -219,7 +220,7 @@ export class ClusterCore {
         context.due.updateHealth = true;
         return;
       case "absences":
-        context.deaths = event.deaths;
+        noteDeaths(context, event.deaths);
         context.silentBoxes.nodeIds = event.silentNodeIds;
         context.silentBoxes.toldMs = context.nowMs;
         context.due.failover = true;

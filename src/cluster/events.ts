@@ -173,7 +173,7 @@ export type ClusterEvent =
     }
   /**
    * What the boxes of a site know about missing nodes: the primaries whose processes have ended (`failover/death.ts`),
-   * and the nodes whose boxes are silent (`failover/silence.ts`). Each event replaces the previous one.
+   * and the nodes whose boxes are silent (`failover/silence.ts`).
    */
   | {
       readonly kind: "absences";

@@ -97,6 +97,8 @@ export const splitVoteDelayMs = 200;
  * before it accepts writes.
  */
 export const earlyElectionTimeoutMs = 2000;
+/** How many node timeouts a site waits for a dead primary that has writes which all its replicas lack. */
+export const restartNodeTimeouts = 3;
 /**
  * A silent box shortens the node timeout up to `quickFailureBurst` times in a row (`silence.ts`). Each failure of a
  * primary's box counts against that for one period, and all together for at most `quickFailureDebtMsMax`.

@@ -4,6 +4,7 @@
  */
 
 import { assert } from "../base/assert.ts";
+import type { Death } from "../base/redis/deaths.ts";
 import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
 import { NodeFlag, SLOT_BITMAP_BYTES, type Stance } from "./bus/message.ts";
 import type { VoterList } from "./bus/voter-list.ts";
@@ -114,6 +115,8 @@ export class ClusterNode {
   replicationOffset = 0;
   /** The history tag in the node's last message (`death.ts`). */
   historyTag: number | undefined = undefined;
+  /** The last report of this node's death. It counts only as long as `historyTag` is the same. */
+  death: Death | undefined = undefined;
   /** The last replication offset that the node reported while it was a replica. */
   offsetAsReplica = 0;
   /**

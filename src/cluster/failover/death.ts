@@ -11,10 +11,14 @@
  * 4. The primary is not marked as failed. FAIL would also admit a replica that lacks writes, and it names no run. So if
  *    nobody is elected, for example because the voters run an earlier release, the restart or the node timeout decides.
  * 5. A report counts only until the node timeout has passed, which limits the number of attempts.
+ * 6. If no replica has all writes, the primary gets `restartNodeTimeouts` to return before it is suspected. A slow or
+ *    busy box can need more than one node timeout for a restart.
  */
+
 import type { Death } from "../../base/redis/deaths.ts";
 import { NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
+import { restartNodeTimeouts } from "../limits.ts";
 import type { ClusterNode } from "../state.ts";
 
 /** How far a replica has followed which history. */
@@ -36,15 +40,42 @@ export const deathRules = {
   },
 };
 
+export function noteDeaths({ state }: ClusterContext, deaths: readonly Death[]): void {
+  for (const death of deaths) {
+    const node = state.find(death.nodeId);
+    if (node !== null) node.death = death;
+  }
+}
+
+function believedDeath(primary: ClusterNode): Death | undefined {
+  const { death } = primary;
+  return death !== undefined && deathRules.isAboutLastRun(death, primary) ? death : undefined;
+}
+
+function isDurable({ state }: ClusterContext): boolean {
+  return state.durable !== null && state.durable.core.memberIds.length > 0;
+}
+
 /** Returns true if the primary is known to be dead, and a replica with this progress may replace it at once. */
 export function maySucceedEarly(
-  { deaths, state }: ClusterContext,
+  context: ClusterContext,
   primary: ClusterNode,
   replica: Progress,
 ): boolean {
-  const death = deaths.find(({ nodeId }) => nodeId === primary.id);
+  const death = believedDeath(primary);
   if (death === undefined || primary.is(NodeFlag.pfail | NodeFlag.fail)) return false;
-  if (!deathRules.isAboutLastRun(death, primary)) return false;
-  const isDurable = state.durable !== null && state.durable.core.memberIds.length > 0;
-  return isDurable || deathRules.hasAllWrites(death, replica);
+  return isDurable(context) || deathRules.hasAllWrites(death, replica);
+}
+
+/** Rule 6. It does not apply with `cluster-replica-validity-factor 0`, which prefers old data to an outage. */
+export function awaitsRestart(context: ClusterContext, primary: ClusterNode): boolean {
+  const { myself, facts, options, nowMs } = context;
+  const death = believedDeath(primary);
+  if (death === undefined || isDurable(context) || options.replicaValidityFactor === 0)
+    return false;
+  if (primary.slotCount === 0 || primary.replicas.length === 0) return false;
+  if (nowMs - primary.dataReceivedMs > restartNodeTimeouts * options.nodeTimeoutMs) return false;
+  return primary.replicas.every(
+    (replica) => (replica === myself ? facts.offset : replica.replicationOffset) < death.offset,
+  );
 }

@@ -8,6 +8,7 @@
  * 3. When such failures repeat, the cause is probably a poor network or an overloaded machine, and elections only
  *    disconnect clients. So rule 2 applies `quickFailureBurst` times in a row, and then only after a time without them.
  */
+
 import { boxSilenceMs } from "../../base/limits.ts";
 import type { ClusterContext } from "../context.ts";
 import {
@@ -19,12 +20,13 @@ import {
   quickFailurePeriodMs,
 } from "../limits.ts";
 import type { ClusterNode } from "../state.ts";
+import { awaitsRestart } from "./death.ts";
 import { getsLeasePings } from "./voters.ts";
 
 export function isOverdue(context: ClusterContext, node: ClusterNode): boolean {
   const { nowMs, myself, options } = context;
   const { pingSentMs, dataReceivedMs } = node;
-  if (pingSentMs === 0) return false;
+  if (pingSentMs === 0 || awaitsRestart(context, node)) return false;
   const unansweredMs = nowMs - Math.max(pingSentMs, dataReceivedMs);
   if (unansweredMs > options.nodeTimeoutMs) return true;
   if (dataReceivedMs === 0 || !getsLeasePings(context, myself, node)) return false;

@@ -23,7 +23,7 @@ function deathWithLag(trial: Trial): void {
   const { network, prng } = world;
   for (const replica of replicas) if (prng.chance(0.7)) network.slowReplication(replica, 300);
   world.run(prng.below(1500));
-  trial.kill();
+  trial.kill(trial.hasOldBoxes ? undefined : prng.pick([1000, 2000, 8000]));
   network.heal();
   network.delayMaxMs = prng.pick([5, 50, 200]);
   trial.untilServed();

@@ -32,8 +32,8 @@ export class Trial {
   }
 
   /** Returns the report of the death. The box starts the node again. */
-  kill() {
-    this.box.killNode(this.primary, restartMs);
+  kill(downMs = restartMs) {
+    this.box.killNode(this.primary, downMs);
     return this.primary.death;
   }
 

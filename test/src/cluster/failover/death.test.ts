@@ -71,3 +71,17 @@ test("unsuccessful attempts do not delay the election after the timeout", () => 
   teller.wait(4000);
   expect(countRequests(teller.hear(b, { type: "fail", nodeId: a }))).toBe(1);
 });
+
+test.each([
+  ["one node timeout if the replica has all writes", {}, false],
+  ["three node timeouts if it lacks a byte", { facts: { offset: 49 } }, true],
+  [
+    "one if old data is welcome",
+    { facts: { offset: 49 }, options: { replicaValidityFactor: 0 } },
+    false,
+  ],
+])("a dead primary is suspected after %s", (_, state, isAwaited) => {
+  const teller = asCandidate(state);
+  const isSuspectedAfter = (ms) => teller.wait(ms) && teller.core.queries.node(a).isSuspected;
+  expect([5200, 9700, 200].map(isSuspectedAfter)).toEqual([!isAwaited, !isAwaited, true]);
+});
