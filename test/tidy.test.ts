@@ -20,13 +20,13 @@ const HOST_ORDER: readonly (readonly string[])[] = [
   ["io", "http"],
   ["terminal", "remote"],
   ["supervisor", "backup"],
-  ["box"],
+  ["box", "uplink-daemon"],
   ["server", "cli"],
   ["main"],
 ];
 
 /** Folders that run in other processes than a server. */
-const TOOLS = ["terminal", "remote", "supervisor", "backup", "box", "cli"];
+const TOOLS = ["terminal", "remote", "supervisor", "backup", "box", "uplink-daemon", "cli"];
 /** What only a server runs. */
 const SERVERS = ["node", "proxy", "dashboard", "http", "server"];
 

@@ -9,12 +9,12 @@ import { writeText } from "../../terminal/visible.ts";
 import { rightsScript } from "../../uplink/centre.ts";
 import { stateKeyOf } from "../../uplink/names.ts";
 import { withoutScriptPlace } from "../../uplink/refusals.ts";
+import { openEnds } from "../../uplink-daemon/ends.ts";
+import { policyWarnings } from "../../uplink-daemon/findings.ts";
+import type { UplinkOptions } from "../../uplink-daemon/options.ts";
+import type { Peer } from "../../uplink-daemon/peer.ts";
+import type { Servers } from "../../uplink-daemon/servers.ts";
 import { reportError } from "../shared/report-error.ts";
-import { openEnds } from "./ends.ts";
-import { policyWarnings } from "./findings.ts";
-import type { UplinkOptions } from "./options.ts";
-import type { Peer } from "./peer.ts";
-import type { Servers } from "./servers.ts";
 
 /**
  * The number of example key names to generate per pattern. It is enough to hit every node that owns a significant share

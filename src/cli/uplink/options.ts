@@ -3,7 +3,6 @@
 import { toByteText } from "../../base/bytes/bytes.ts";
 import { type Address, isIpAddress } from "../../base/net/address.ts";
 import { cleanText } from "../../base/text/saved-text.ts";
-import type { DeploymentAccess } from "../../remote/deployment.ts";
 import { authCommand, withOptionalPassword } from "../../remote/login.ts";
 import { TlsOptions } from "../../remote/tls-options.ts";
 import { readSmallFile } from "../../secret/secret-file.ts";
@@ -25,6 +24,8 @@ import {
   timeRange,
 } from "../../uplink/settings.ts";
 import type { Command } from "../../uplink/source.ts";
+import type { UplinkOptions } from "../../uplink-daemon/options.ts";
+import type { Access } from "../../uplink-daemon/peer.ts";
 import { parseAddress } from "../cluster/manager/addresses.ts";
 import { loginOf, loginOptions, tlsOf } from "../shared/login-options.ts";
 import {
@@ -37,7 +38,6 @@ import {
   type ValuesOf,
   withDefault,
 } from "../shared/option-rows.ts";
-import type { Access, PeerOptions } from "./peer.ts";
 
 /**
  * The uplink's name for CLIENT SETNAME. At the site, the prefix is appended, so that `atoll uplink remove` can tell
@@ -49,27 +49,6 @@ const passwordVariable = "ATOLL_UPLINK_PASSWORD";
 const siteTimeoutMsMax = 10_000;
 const reconnectMsMax = 30_000;
 const reconnectRoundsMax = 6;
-
-export interface End extends PeerOptions {
-  readonly address: Address;
-}
-
-export interface UplinkOptions {
-  readonly site: End;
-  readonly centre: End;
-  /** `patterns` and `prefix` are byte strings, with one character per byte. */
-  readonly patterns: readonly string[];
-  readonly prefix: string;
-  /** The rate limit, in bytes per second. */
-  readonly rate: number;
-  readonly intervalMs: number;
-  readonly limits: CentreLimits;
-  readonly outbox: OutboxOptions | undefined;
-  readonly hasProgress: boolean;
-  readonly isCheck: boolean;
-  /** Returns the login to use for checking the site's health. Undefined without `--send-health`. */
-  readonly healthAccess: (() => DeploymentAccess) | undefined;
-}
 
 const jobNames = ["start-now", "skip", "remove"] as const;
 

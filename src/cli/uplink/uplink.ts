@@ -1,28 +1,25 @@
 /**
  * The entry point of `atoll uplink`, which sends streams and time series to a centre until it is stopped. The protocol
- * is in `src/uplink/`.
+ * is in `src/uplink/`, and its I/O in `src/uplink-daemon/`.
  */
+
 import { messageOf } from "../../base/attempt.ts";
-import { unstartedUplink, uplinkReportMs } from "../../health/uplink.ts";
-import { compileHostCode } from "../../io/process/compiler-policy.ts";
+import { unstartedUplink } from "../../health/uplink.ts";
 import { writeText } from "../../terminal/visible.ts";
+import type { UplinkOptions } from "../../uplink-daemon/options.ts";
+import { runUplink } from "../../uplink-daemon/uplink-daemon.ts";
 import { withAskedPassword } from "../shared/login-options.ts";
 import { helpText } from "../shared/option-help.ts";
 import { errorText, parseArguments } from "../shared/option-table.ts";
 import { reportError } from "../shared/report-error.ts";
 import { check } from "./check.ts";
-import { Forwarder } from "./forwarder.ts";
 import {
   isJobOption,
   type JobOptions,
   jobOptionsOf,
-  type UplinkOptions,
   uplinkOptionsOf,
   uplinkTable,
 } from "./options.ts";
-import { Reporter } from "./reporter.ts";
-
-const endWithinMs = 1000;
 
 /** Returns an exit code, or undefined if the uplink has started and keeps running. */
 export async function uplink(argv: readonly string[]): Promise<number | undefined> {
@@ -51,29 +48,6 @@ export async function uplink(argv: readonly string[]): Promise<number | undefine
   }
   if (job !== undefined) return (await import("./jobs/jobs.ts")).runJob(job, options);
   if (options.isCheck) return check(options);
-  run(options);
+  runUplink(options);
   return undefined;
-}
-
-function run(options: UplinkOptions): void {
-  compileHostCode();
-  // Keep forwarding data even if the log cannot be written, for example because the process that reads it has exited.
-  process.stderr.on("error", () => undefined);
-  const forwarder = new Forwarder(options);
-  const reporter = new Reporter(forwarder, options);
-  const everyMs = Math.min(options.intervalMs, uplinkReportMs / 3);
-  // Offset the status checks so that they fall between polling rounds, when the previous round has usually finished.
-  setTimeout(
-    () => {
-      reporter.check();
-      setInterval(() => reporter.check(), everyMs);
-    },
-    Math.min(everyMs / 2, 1000),
-  );
-  for (const signal of ["SIGTERM", "SIGINT"]) {
-    process.on(signal, () => {
-      void Promise.race([reporter.tellEnd(), Bun.sleep(endWithinMs)]).then(() => process.exit(0));
-    });
-  }
-  forwarder.start();
 }

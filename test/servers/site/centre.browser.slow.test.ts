@@ -6,7 +6,7 @@ import { afterEach, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { rulesText } from "../../build/monitoring/support.ts";
-import { End, endAll, ends, lineTo } from "../../src/cli/uplink/tool-rig.ts";
+import { End, endAll, ends, lineTo } from "../../src/uplink-daemon/tool-rig.ts";
 import { TestBrowser } from "../../support/dashboard/browser.ts";
 import { dashboardArgs } from "../../support/dashboard/dashboard.ts";
 import { otherKernel } from "../../support/faults/other-kernel.ts";

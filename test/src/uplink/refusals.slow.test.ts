@@ -1,13 +1,13 @@
 /** No name of a key, a prefix, a user or a host changes a cause. The errors come from real servers. */
 import { describe, expect, test } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
-import { CentreServers } from "../../../src/cli/uplink/centre-servers.ts";
-import { failing } from "../../../src/cli/uplink/key-causes.ts";
-import { Peer } from "../../../src/cli/uplink/peer.ts";
 import { uplinkCauses } from "../../../src/health/table/uplink-causes.ts";
 import { recordedCode } from "../../../src/health/uplink.ts";
 import { explainedBy } from "../../../src/health/uplink-text.ts";
 import { readUplink, wordsOfUplink } from "../../../src/resp/uplink-info.ts";
+import { CentreServers } from "../../../src/uplink-daemon/centre-servers.ts";
+import { failing } from "../../../src/uplink-daemon/key-causes.ts";
+import { Peer } from "../../../src/uplink-daemon/peer.ts";
 import { describeWithLater } from "../../support/servers/later-servers.ts";
 import { standingOf } from "../../support/tools/uplink-standing.ts";
 import { add, centre, centreLink, Sender, site, siteLink, useServers } from "./sender.ts";

@@ -2,6 +2,7 @@
  * Reads the uplink's addresses and options from the site's shared configuration, so that `start-now`, `skip` and
  * `remove` need no arguments when they run on a box.
  */
+
 import { resolve } from "node:path";
 import { assert } from "../../../base/assert.ts";
 import { addressText } from "../../../base/net/address.ts";
@@ -10,9 +11,10 @@ import { readBoxFile } from "../../../box/folder.ts";
 import { uplinkWords } from "../../../box/share/box-settings.ts";
 import { parseText } from "../../../box/share/text.ts";
 import { commandLine } from "../../../supervisor/texts.ts";
+import type { UplinkOptions } from "../../../uplink-daemon/options.ts";
 import { parseArguments } from "../../shared/option-table.ts";
 import { defaultDirectory } from "../../up/command.ts";
-import { type JobOptions, type UplinkOptions, uplinkOptionsOf, uplinkTable } from "../options.ts";
+import { type JobOptions, uplinkOptionsOf, uplinkTable } from "../options.ts";
 
 /**
  * Returns the uplink options of the box in the directory `given`. Throws an error for the user if the job cannot run

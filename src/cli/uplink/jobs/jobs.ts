@@ -2,13 +2,15 @@
  * Runs one of the jobs `atoll uplink start-now`, `skip` and `remove`. It shows what would be skipped or deleted, asks
  * for confirmation, and then makes the change.
  */
+
 import { messageOf } from "../../../base/attempt.ts";
 import { toByteText } from "../../../base/bytes/bytes.ts";
 import { printableUnicode } from "../../../base/text/printable.ts";
 import { writeText } from "../../../terminal/visible.ts";
+import type { UplinkOptions } from "../../../uplink-daemon/options.ts";
 import { readLine } from "../../client/input.ts";
 import { reportError } from "../../shared/report-error.ts";
-import type { JobOptions, UplinkOptions } from "../options.ts";
+import type { JobOptions } from "../options.ts";
 import { Jumps } from "./jumps.ts";
 import { Removal } from "./remove.ts";
 import { JobSession, type Plan } from "./session.ts";

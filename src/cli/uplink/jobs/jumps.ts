@@ -12,8 +12,8 @@ import { CentreCopy, type Request } from "../../../uplink/copy.ts";
 import { type Jump, planSkip, planStartNow, stampJump } from "../../../uplink/jump.ts";
 import { type Cursors, parsePosition } from "../../../uplink/marks.ts";
 import type { Source } from "../../../uplink/source.ts";
-import { randomName } from "../forwarder.ts";
-import { Line } from "../line.ts";
+import { randomName } from "../../../uplink-daemon/forwarder.ts";
+import { Line } from "../../../uplink-daemon/line.ts";
 import { itemsText, type JobSession, KeyRefusal, type Plan, type SiteKey } from "./session.ts";
 
 const changedMeanwhile = "the key has changed in the meantime; run the command again";

@@ -16,11 +16,11 @@ import { SeriesSource } from "../../../uplink/series.ts";
 import type { Look, SiteSteps, Source } from "../../../uplink/source.ts";
 import { isClockKey } from "../../../uplink/status.ts";
 import { StreamSource } from "../../../uplink/stream.ts";
-import { scanPrimaries, typeNames } from "../discovery.ts";
-import { openEnds } from "../ends.ts";
-import type { UplinkOptions } from "../options.ts";
-import type { KeyRequest, Servers } from "../servers.ts";
-import { performSteps } from "../visit.ts";
+import { scanPrimaries, typeNames } from "../../../uplink-daemon/discovery.ts";
+import { openEnds } from "../../../uplink-daemon/ends.ts";
+import type { UplinkOptions } from "../../../uplink-daemon/options.ts";
+import type { KeyRequest, Servers } from "../../../uplink-daemon/servers.ts";
+import { performSteps } from "../../../uplink-daemon/visit.ts";
 
 const namesMax = 1_000_000;
 /** The number of keys that are handled concurrently, because the round trip to the centre may be slow. */

@@ -6,7 +6,13 @@ import { runProgram } from "../../../support/run/programs.ts";
 import { atollCommand, until } from "../../../support/servers/server.ts";
 import { addSiteUser, listAt, untilSite } from "../../../support/tools/site-records.ts";
 import { PREFIX } from "../../../support/tools/uplink.ts";
-import { endAll, lineTo, startPair, startUplink, untilLength } from "../uplink/tool-rig.ts";
+import {
+  endAll,
+  lineTo,
+  startPair,
+  startUplink,
+  untilLength,
+} from "../../uplink-daemon/tool-rig.ts";
 
 afterEach(endAll);
 

@@ -9,7 +9,7 @@ import { orSoak } from "../../../support/run/effort.ts";
 import { describeWithLater } from "../../../support/servers/later-servers.ts";
 import { describeWithRedis } from "../../../support/servers/oracle.ts";
 import { addSiteUser, listAt, recordCommand } from "../../../support/tools/site-records.ts";
-import { End, endAll, ends } from "../../cli/uplink/tool-rig.ts";
+import { End, endAll, ends } from "../../uplink-daemon/tool-rig.ts";
 
 afterEach(endAll);
 

@@ -6,7 +6,7 @@ import { describeWithLater } from "../../../../support/servers/later-servers.ts"
 import { atollCommand, until } from "../../../../support/servers/server.ts";
 import { listAt, recordCommand } from "../../../../support/tools/site-records.ts";
 import { entriesOf, PREFIX, samplesOf } from "../../../../support/tools/uplink.ts";
-import { endAll, startPair, startUplink, untilLength } from "../tool-rig.ts";
+import { endAll, startPair, startUplink, untilLength } from "../../../uplink-daemon/tool-rig.ts";
 
 afterEach(endAll);
 
