@@ -55,8 +55,13 @@ export function findingsOf(forwarder: Forwarder, options: UplinkOptions, nowMs: 
     ...(verifier.isSweepDelayed ? [cause("keys-unchecked", {}, remedy("recheck-keys"))] : []),
     ...(isSameServer ? [cause("centre-is-site", {})] : []),
     ...loopWarnings(discovery.looped),
-    ...about(lacksGroups),
+    // A site that is filling up comes before the warnings about the outbox that an operator may choose to live with.
     ...about(heldBack),
+    ...(discovery.hasPassed ? [...forwarder.unmatchedOutboxes] : []).map((subject) =>
+      cause("outbox-no-match", { subject }, remedy("choose-outbox-keys")),
+    ),
+    ...forwarder.confirmer.warnings,
+    ...about(lacksGroups),
     ...unmatched
       .filter((pattern) => !isList(pattern))
       .map((subject) => cause("no-match", { subject })),

@@ -6,15 +6,18 @@
 import { unreachable } from "../base/assert.ts";
 import { addressText } from "../base/net/address.ts";
 import { keyHashSlot } from "../base/redis/hash-slot.ts";
+import { globMatch } from "../base/text/glob.ts";
 import { type Cause, cause } from "../health/cause.ts";
 import { TrafficGarbage } from "../io/process/garbage-collection.ts";
 import { scripts } from "../uplink/centre.ts";
 import type { Verdict } from "../uplink/copy.ts";
 import { Ledger } from "../uplink/ledger.ts";
+import type { OutboxOptions } from "../uplink/outbox.ts";
 import { SeriesSource } from "../uplink/series.ts";
 import { bytesOf, type Source } from "../uplink/source.ts";
 import { StreamSource } from "../uplink/stream.ts";
 import { type Batch, type Outcome, Track } from "../uplink/track.ts";
+import { Confirmer } from "./confirmer.ts";
 import { Discovery } from "./discovery.ts";
 import { openEnds } from "./ends.ts";
 import { type Key, longestWaitingFirst } from "./key.ts";
@@ -69,6 +72,9 @@ export class Forwarder {
   readonly line: Line;
   readonly discovery: Discovery;
   readonly verifier: Verifier;
+  readonly confirmer: Confirmer;
+  /** The patterns of `--outbox-keys` that have never matched a forwarded stream. */
+  readonly unmatchedOutboxes: Set<string>;
   /** All keys that are being forwarded, indexed by their type and name. */
   readonly keys = new Map<string, Key>();
   readonly ledger = new Ledger();
@@ -118,6 +124,12 @@ export class Forwarder {
       hasUrgentKeys: () => this.urgent.size > 0,
       touch: (key) => void this.send(key, key.track.touch()),
     });
+    this.confirmer = new Confirmer(this.roundMs, options.centre.timeoutMs, {
+      keys: this.keys,
+      line: this.line,
+      touch: (key) => this.send(key, key.track.touch()),
+    });
+    this.unmatchedOutboxes = new Set(options.outbox?.patterns);
     this.discovery = new Discovery(site, {
       patterns: options.patterns,
       prefix: options.prefix,
@@ -136,17 +148,19 @@ export class Forwarder {
   }
 
   private add(name: string, type: Source["type"]): void {
-    const { prefix, limits, outbox } = this.options;
+    const { prefix, limits, centreName } = this.options;
     if (this.keys.has(`${type} ${name}`) || this.keys.size > keysMax) return;
     const source =
-      type === "stream" ? new StreamSource(name, prefix) : new SeriesSource(name, prefix);
+      type === "stream"
+        ? new StreamSource(name, prefix, centreName)
+        : new SeriesSource(name, prefix);
     const options = {
       prefix,
       batchBytes: this.line.batchBytes,
       randomName,
       ledger: this.ledger,
       limits,
-      outbox,
+      outbox: type === "stream" ? this.outboxFor(name) : undefined,
     };
     const key: Key = {
       track: new Track(source, options, this.discovery.hasPassed),
@@ -163,11 +177,20 @@ export class Forwarder {
     this.wake(key);
   }
 
+  private outboxFor(stream: string): OutboxOptions | undefined {
+    const { outbox } = this.options;
+    if (outbox === undefined || outbox.patterns.length === 0) return outbox;
+    const matching = outbox.patterns.filter((pattern) => globMatch(pattern, stream));
+    for (const pattern of matching) this.unmatchedOutboxes.delete(pattern);
+    return matching.length > 0 ? outbox : undefined;
+  }
+
   private round(): void {
     const nowMs = performance.now();
     const isTimeToSend = ++this.rounds % this.roundsPerInterval === 0;
     for (const peer of this.centre.primaries) void peer.open();
     this.verifier.sweepIfDue(nowMs);
+    this.confirmer.run();
     for (const key of this.keys.values())
       (isTimeToSend && !this.due.has(key) ? this.due : this.toCount).add(key);
     for (const key of this.retries.release(this.keys.values(), nowMs)) this.due.add(key);
@@ -192,6 +215,7 @@ export class Forwarder {
       else this.verifier.consider(key);
     }
     this.verifier.onCentreNews();
+    this.confirmer.run();
     this.pump();
   }
 
@@ -331,7 +355,8 @@ export class Forwarder {
 
   private async send(key: Key, batch: Batch): Promise<void> {
     const { track, peer } = key;
-    if (peer?.connection) peer.connection.hasCarriedData = true;
+    const connection = peer?.connection;
+    if (connection) connection.hasCarriedData = true;
     const isAlone = key.trial === "due";
     if (isAlone) key.trial = "sent";
     const reply = peer && (await this.line.run(peer, scripts[track.source.type], batch.words));
@@ -348,6 +373,7 @@ export class Forwarder {
     }
     this.onVerdict(key, verdict, 0);
     this.sent += batch.items;
+    if (track.outbox?.isEnabled) key.written = { connection, receipt: track.copy.receipt() };
     if (batch.isLast) key.behindMs = track.waiting > 0 ? performance.now() : undefined;
     // Sending a part of a large entry does not count as a write, because it does not change the `head` field at the
     // centre.

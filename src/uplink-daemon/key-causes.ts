@@ -108,17 +108,22 @@ export const lacksGroups: KeyRule = ({ track: { outbox, source } }) => {
     "outbox-lacks-groups",
     { subject: source.key },
     remedy("start-workers"),
-    remedy("keep-entries"),
+    remedy("choose-outbox-keys"),
   );
 };
 
 export const heldBack: KeyRule = ({ track: { outbox, source } }) => {
-  const group = outbox?.heldBy;
-  if (group === undefined) return undefined;
+  if (outbox?.heldBy === undefined) return undefined;
+  const { name: group, centre } = outbox.heldBy;
+  if (centre !== undefined) {
+    const removal = remedy("remove-former-centre", { centre: shellWord(centre) });
+    return cause("outbox-other-centre", { subject: source.key, centre }, removal);
+  }
+  const prefix = group.slice(outboxPart.length).replace(/\(.*/, "");
   return cause(
     "outbox-held",
     { subject: source.key, group },
-    remedy("remove-former-uplink", { prefix: shellWord(group.slice(outboxPart.length)) }),
+    remedy("remove-former-uplink", { prefix: shellWord(prefix) }),
     remedy("delete-former-outbox", { key: promptWord(source.key), group: promptWord(group) }),
   );
 };

@@ -3,6 +3,7 @@
  * `Track`.
  */
 import type { Cause } from "../health/cause.ts";
+import type { Receipt } from "../uplink/copy.ts";
 import type { Track } from "../uplink/track.ts";
 import type { Connection } from "./connection.ts";
 import type { Peer } from "./peer.ts";
@@ -67,6 +68,8 @@ export interface Key {
    */
   writtenMs: number;
   checkedMs: number;
+  /** For a stream with an outbox, the last accepted write that `Confirmer` has not asked about yet. */
+  written?: { readonly connection: Connection | undefined; readonly receipt: Receipt } | undefined;
   /** The time since which this key has had data that the centre has not confirmed. */
   behindMs?: number | undefined;
   erasures?: Erasures;

@@ -12,6 +12,8 @@ export interface End extends PeerOptions {
 export interface UplinkOptions {
   readonly site: End;
   readonly centre: End;
+  /** The address by which the outbox groups know the centre. */
+  readonly centreName: string;
   /** `patterns` and `prefix` are byte strings, with one character per byte. */
   readonly patterns: readonly string[];
   readonly prefix: string;

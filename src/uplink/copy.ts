@@ -7,7 +7,15 @@ import { assert } from "../base/assert.ts";
 import { type Cause, cause } from "../health/cause.ts";
 import { fieldsOf, type Reply } from "../resp/reply.ts";
 import { actions, anyHead, lacksLabels, lacksSeries, otherHead } from "./centre.ts";
-import { type Mark, oldestOf, parseMark, parsePosition, type Stamp, stampsMax } from "./marks.ts";
+import {
+  type Cursors,
+  type Mark,
+  oldestOf,
+  parseMark,
+  parsePosition,
+  type Stamp,
+  stampsMax,
+} from "./marks.ts";
 import { stateKeyOf } from "./names.ts";
 import { centreRefusal } from "./refusals.ts";
 
@@ -21,6 +29,13 @@ export interface Request {
   readonly kind: "batch" | "part" | "control";
   /** For a batch, the cursor that it stores at the centre for the branch named in `head`. */
   readonly cursor?: Mark | undefined;
+}
+
+/** The cursors that the centre had accepted at one moment. */
+export interface Receipt {
+  readonly cursors: Cursors;
+  readonly head: string;
+  readonly epoch: number;
 }
 
 export type Verdict =
@@ -57,6 +72,8 @@ export class CentreCopy {
   head = "";
   /** The cursors that the centre has confirmed, which exclude the batches still in flight. */
   confirmed: Map<string, Mark> | undefined;
+  /** The cursors up to which an outbox may delete entries. */
+  safe: Cursors = new Map();
   /**
    * Incremented whenever the cursors are invalidated or replaced. Replies and reads that were started in an earlier
    * epoch are ignored.
@@ -73,6 +90,7 @@ export class CentreCopy {
   /** The fields of the centre's state hash other than the cursors. */
   private readonly facts = new Map<string, string>();
   private confirmedHead = "";
+  private safeHead = "";
   private highestNumber = 0;
 
   constructor(
@@ -115,6 +133,22 @@ export class CentreCopy {
     if (moved === undefined || !/^\d+-\d+$/.test(moved)) return undefined;
     const cursor = this.cursors?.get(branchOf(this.head));
     return cursor !== undefined && parsePosition(moved) > cursor.through ? moved : undefined;
+  }
+
+  /** Whether everything that the centre has accepted is safe there. */
+  get isSafe(): boolean {
+    return this.safeHead === this.confirmedHead;
+  }
+
+  receipt(): Receipt {
+    return { cursors: new Map(this.confirmed), head: this.confirmedHead, epoch: this.epoch };
+  }
+
+  /** Called when the centre has stored the receipt's cursors as safely as it can. */
+  onSafe({ cursors, head, epoch }: Receipt): void {
+    if (epoch !== this.epoch) return;
+    this.safe = cursors;
+    this.safeHead = head;
   }
 
   /** Returns how many parts of this large entry the centre had when it was verified. */
@@ -252,6 +286,8 @@ export class CentreCopy {
     this.hasParts = fields.has("parts");
     this.cursors = cursors;
     this.confirmed = new Map(cursors);
+    this.safe = new Map();
+    this.safeHead = "";
     this.head = head;
     this.confirmedHead = head;
     this.highestNumber = Math.max(this.highestNumber, numberIn(head));

@@ -1,7 +1,7 @@
 /**
- * Maintains the outbox of one stream: an ordinary consumer group positioned at the last entry that the centre has
- * confirmed. The server then refuses to delete later entries with ACKED, and the uplink deletes the entries that all
- * groups have acknowledged.
+ * Maintains the outbox of one stream: an ordinary consumer group positioned at the last entry that is safe at the
+ * centre. The server then refuses to delete later entries with ACKED, and the uplink deletes the entries that all
+ * groups have acknowledged. Each centre has its own group.
  *
  * The group only follows the progress recorded by `marks.ts`, and never determines what is sent. It may therefore lag
  * after a crash or a failover, and two uplinks may both move it. At worst, this delays a deletion.
@@ -10,9 +10,10 @@
 import { type Cause, cause } from "../health/cause.ts";
 import { remedy } from "../health/remedy.ts";
 import type { Reply } from "../resp/reply.ts";
-import { type Cursors, startOf } from "./marks.ts";
+import type { CentreCopy } from "./copy.ts";
+import { nowhere, type Position, type Start, startOf } from "./marks.ts";
 import { meansGone, withoutScriptPlace } from "./refusals.ts";
-import type { Look, SiteSteps } from "./source.ts";
+import type { Look, OutboxGroup, SiteSteps } from "./source.ts";
 import type { StreamSource } from "./stream.ts";
 
 export interface OutboxOptions {
@@ -21,6 +22,8 @@ export interface OutboxOptions {
    * not have started and created their groups yet.
    */
   readonly groupsMin: number;
+  /** The patterns of the streams that have an outbox, as byte strings. If there are none, all streams have one. */
+  readonly patterns: readonly string[];
 }
 
 /**
@@ -32,12 +35,12 @@ const stalledPollsMin = 12;
 export class Outbox {
   /** True if no entries are being deleted because the stream has fewer application consumer groups than `groupsMin`. */
   lacksGroups = false;
-  /** True if the outbox has nothing to do until new entries are added to the stream. */
-  isSettled = true;
+  /** True if the group is held back because entries that the centre has accepted are not known to be safe there. */
+  awaitsDisk = false;
   /** The number of consecutive failures. A single failure is normal after a slot has moved. */
   private failures = 0;
   private lastFailure: Cause | undefined;
-  private other: { readonly group: string; readonly id: string; polls: number } | undefined;
+  private other: { readonly group: OutboxGroup; polls: number } | undefined;
 
   /** If `options` is undefined, the outbox is disabled, and any outbox group left by an earlier run is removed. */
   constructor(
@@ -45,43 +48,79 @@ export class Outbox {
     private readonly options: OutboxOptions | undefined,
   ) {}
 
+  get isEnabled(): boolean {
+    return this.options !== undefined;
+  }
+
   get problem(): Cause | undefined {
     return this.failures > 1 ? this.lastFailure : undefined;
   }
 
-  /**
-   * The name of another uplink's outbox group, if it has stalled and prevents the deletion of entries that we have
-   * sent.
-   */
-  get heldBy(): string | undefined {
+  /** Another uplink's outbox group, if it has stalled and prevents the deletion of entries that we have sent. */
+  get heldBy(): OutboxGroup | undefined {
     return this.other && this.other.polls >= stalledPollsMin ? this.other.group : undefined;
   }
 
   /**
-   * Moves the outbox group to the position that the centre has confirmed, and trims the stream. `confirmed` is
-   * undefined until the centre has answered; the group is created even then.
+   * Moves the outbox group to the position that is safe at the centre, and trims the stream. The group is created even
+   * if the centre has not answered yet.
    */
-  *update(look: Look, confirmed: Cursors | undefined): SiteSteps<void> {
+  *update(look: Look, copy: Pick<CentreCopy, "confirmed" | "safe">): SiteSteps<void> {
     const { source, options } = this;
-    if (options === undefined && !look.hasOutbox) {
+    const own = look.outboxes?.find(({ isOwn }) => isOwn);
+    const accepted = copy.confirmed && startOf(copy.confirmed, look.stamps);
+    const position = own?.position ?? nowhere;
+    const target = targetOf(look, position, accepted, startOf(copy.safe, look.stamps));
+    this.awaitsDisk = target?.mark.through !== accepted?.mark.through && accepted !== undefined;
+    this.watchOthers(look, accepted);
+    const isIdle =
+      look.length === 0 &&
+      own?.centre !== undefined &&
+      (target?.mark.through ?? position) === position;
+    if (options === undefined ? own === undefined : isIdle) {
       this.failures = 0;
-      this.isSettled = true;
+      this.lacksGroups = false;
       return;
     }
-    const start = confirmed && startOf(confirmed, look.stamps);
     const [reply] = yield [
-      options ? source.moveOutbox(look, start, options.groupsMin) : source.removeOutbox(),
+      options ? source.moveOutbox(look, target, options.groupsMin) : source.removeOutbox(),
     ];
     this.lastFailure = failureIn(source.key, reply!);
-    const hasFailed = this.lastFailure !== undefined;
-    this.failures = hasFailed ? this.failures + 1 : 0;
+    this.failures = this.lastFailure === undefined ? 0 : this.failures + 1;
     this.lacksGroups = reply!.text === "lacksGroups" && look.length > 0;
-    this.isSettled = !hasFailed && look.length === 0;
-    const [group, id] = reply!.items.map(({ text }) => text);
-    if (group === undefined || id === undefined || look.length === 0) this.other = undefined;
-    else if (this.other?.group === group && this.other.id === id) this.other.polls++;
-    else this.other = { group, id, polls: 1 };
   }
+
+  /** An uplink without an outbox still watches the groups of its prefix, which it may have left for a former centre. */
+  private watchOthers({ outboxes = [], length }: Look, accepted: Start | undefined): void {
+    const [group] = outboxes
+      .filter(({ isOwn, centre }) => !isOwn && (this.isEnabled || centre !== undefined))
+      .filter(({ position }) => position < (accepted?.mark.through ?? nowhere))
+      .sort((one, other) => Number(one.position - other.position));
+    const { other } = this;
+    if (group === undefined || length === 0) this.other = undefined;
+    else if (other?.group.name === group.name && other.group.position === group.position)
+      other.polls++;
+    else this.other = { group, polls: 1 };
+  }
+}
+
+/**
+ * Returns where the group belongs, or undefined if that is unknown. It moves back as soon as the centre lacks entries,
+ * and forward only to a safe position. Its current position was safe when it was set, so a restart costs no traffic.
+ */
+function targetOf(
+  { stamps }: Look,
+  position: Position,
+  accepted: Start | undefined,
+  safe: Start,
+): Start | undefined {
+  // A group that is ahead of all checkpoints belongs to an earlier history of the stream, and protects nothing.
+  if (accepted === undefined)
+    return stamps.every(({ mark }) => mark.through < position) ? safe : undefined;
+  if (accepted.mark.through <= position) return accepted;
+  if (safe.mark.through >= position) return safe;
+  // For XGROUP SETID, a count of -1 means that it is unknown.
+  return { branch: accepted.branch, mark: { through: position, count: -1, lost: 0 } };
 }
 
 function failureIn(subject: string, { type, text }: Reply): Cause | undefined {

@@ -2,7 +2,7 @@
  * Parses and validates the option values of `atoll uplink`, which are also used by the `uplink-*` directives in a
  * site's shared configuration. Each error message is a clause to follow the option's name, and never quotes the value.
  */
-import { type Address, isHostName, withoutBrackets } from "../base/net/address.ts";
+import { type Address, addressText, isHostName, withoutBrackets } from "../base/net/address.ts";
 import { ipBytes, PORT_MAX } from "../base/net/ip.ts";
 import { dayMs, parseDuration } from "../base/text/duration.ts";
 
@@ -21,6 +21,11 @@ export function parseCentre(text: string): Centre | undefined {
     (isHostName(host) || ipBytes(host) !== null) && Number(port) >= 1 && Number(port) <= PORT_MAX;
   if (scheme === undefined || !isValid) return undefined;
   return { host, port: Number(port), hasTls: scheme === "rediss", database: Number(database) };
+}
+
+/** Returns the address by which an outbox knows its centre. Turning TLS on does not change it. */
+export function centreName({ host, port, database }: Centre): string {
+  return addressText(host.toLowerCase(), port) + (database === 0 ? "" : `/${database}`);
 }
 
 export function centreProblem(text: string): string | undefined {

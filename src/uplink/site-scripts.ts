@@ -60,10 +60,11 @@ export const probeScript = readOnly(
 /**
  * The common start of the scripts below. Their first arguments are the names of the consumer group and the hash that
  * may hold checkpoints, the `StampPlace`, and the entry fingerprints. The hash is not declared in KEYS, because a user
- * without access to it could then not run the script at all.
+ * without access to it could then not run the script at all. The last argument is the centre's address.
  */
 const stamps = `local key, group, hash, place, prints = KEYS[1], ARGV[1], ARGV[2], ARGV[3], ARGV[4]
-local outbox = '${outboxPart}' .. group:sub(${namePart.length + 1})
+local ARGV = {unpack(ARGV)}
+local centre = table.remove(ARGV)
 local function mayUseHash()
   local may = redis.acl_check_cmd
   return may('HGETALL', hash) and may('HSET', hash, '', '') and may('HDEL', hash, '') and may('TOUCH', hash)
@@ -93,6 +94,29 @@ local function deleteHash()
 end`;
 
 /**
+ * Lua code that finds the outbox groups. The first centre gets the group with the usual name, and claims it by adding
+ * its address as a consumer. The group of each further centre has the address in parentheses after that name, which is
+ * unambiguous because a prefix has no parentheses.
+ */
+const outboxes = `local usual = '${outboxPart}' .. group:sub(${namePart.length + 1})
+local further = usual .. '(' .. centre .. ')'
+local function owner()
+  local first = isListed(usual) and redis.call('XINFO', 'CONSUMERS', key, usual)[1]
+  return first and first[2]
+end
+local function outboxes()
+  local found = {}
+  for _, fields in ipairs(redis.call('XINFO', 'GROUPS', key)) do
+    local name = fields[2]
+    if name:find('${outboxPart}', 1, true) == 1 then
+      local to = name == usual and owner() or name:find(usual .. '(', 1, true) == 1 and name:sub(#usual + 2, -2)
+      found[#found + 1] = {name, fields[8], to or '', (to == centre or name == usual and not to) and 1 or 0}
+    end
+  end
+  return found
+end`;
+
+/**
  * Detects where this server should store checkpoints, and replies with a `StampPlace`. Only Atoll has the UPLINK
  * command, and only the releases that hide the uplink's consumer group support XINFO STREAM BRIEF.
  */
@@ -110,6 +134,7 @@ return fault and fault:find('subcommand') and 'group' or 'hidden'`;
  * `ID=digest`. If the stream has different content under one of these IDs, it has been replaced.
  */
 export const readScript = readOnly(`${stamps}
+${outboxes}
 local list = place == 'hidden' and redis.pcall('XINFO', 'STREAM', key, 'BRIEF') or redis.pcall('XINFO', 'STREAM', key)
 if list.err then return list end
 local info = {}
@@ -160,7 +185,7 @@ if hashed or place == 'hash' then
 end
 local first = info['first-entry'] and info['first-entry'][1] or 'none'
 return {
-  {info['entries-added'], info.length, first, last, info['max-deleted-entry-id'], groups, groups > 0 and isListed(outbox) and 1 or 0},
+  {info['entries-added'], info.length, first, last, info['max-deleted-entry-id'], groups, groups > 0 and outboxes() or {}},
   {hashed or grouped or {}, hashed and 'hash' or grouped and 'group' or '', table.concat(kept, ' '), differs},
   {words, #page, from or '', large, sliced}}`);
 
@@ -205,12 +230,18 @@ export const cleanScript = `#!lua flags=allow-oom
 ${stamps}
 if mayUseHash() and redis.pcall('XINFO', 'GROUPS', key).err then deleteHash() end`;
 
-/** Deletes a stream's checkpoints, wherever they are stored, and the consumer group of its outbox. */
+/** Deletes a stream's checkpoints, wherever they are stored. */
 export const removeScript = `#!lua flags=allow-oom
 ${stamps}
 if mayUseHash() then deleteHash() end
-redis.call('XGROUP', 'DESTROY', key, group)
-return redis.call('XGROUP', 'DESTROY', key, outbox)`;
+return redis.call('XGROUP', 'DESTROY', key, group)`;
+
+/** Deletes the outbox group of this centre. */
+export const leaveScript = `#!lua flags=allow-oom
+${stamps}
+${outboxes}
+if (owner() or centre) == centre then redis.call('XGROUP', 'DESTROY', key, usual) end
+return redis.call('XGROUP', 'DESTROY', key, further)`;
 
 /**
  * The approximate maximum number of entries that one call of `outboxScript` deletes, so that trimming a long stream
@@ -225,20 +256,26 @@ const trimmedMax = 20_000;
  *
  * If the group or the checkpoint is missing, the stream may have been replaced since it was read, so nothing is
  * deleted. Trimming stops at the slowest group, because Redis would otherwise walk through that group's whole backlog
- * each time. If the outbox of another prefix is behind this one, the reply is that group's name and position.
+ * each time. A further centre moves to the usual group once that is free, because applications may create it again.
  */
 export const outboxScript = `#!lua flags=allow-oom
 ${stamps}
+${outboxes}
 ${isAboveFunction}
-if not pcall(redis.acl_check_cmd, 'XACKDEL', key, outbox, 'IDS', 1, '0-1') then
+if not pcall(redis.acl_check_cmd, 'XACKDEL', key, usual, 'IDS', 1, '0-1') then
   return 'lacksAcked'
 end
+if not owner() then
+  if not isListed(usual) then redis.call('XGROUP', 'CREATE', key, usual, '0-0') end
+  redis.call('XGROUP', 'CREATECONSUMER', key, usual, centre)
+  if redis.call('XGROUP', 'DESTROY', key, further) == 1 then redis.call('XGROUP', 'SETID', key, usual, '0-0') end
+  return 0
+end
+local outbox = owner() == centre and usual or further
 local confirmed, proof, slowest, workers, position = ARGV[5], ARGV[7], ARGV[5], 0, nil
-local otherOutbox
 for _, fields in ipairs(redis.call('XINFO', 'GROUPS', key)) do
   local name, id = fields[2], fields[8]
   if name == outbox then position = id elseif slowest and isAbove(slowest, id) then slowest = id end
-  if name ~= outbox and name:find('${outboxPart}', 1, true) == 1 and confirmed and isAbove(confirmed, id) then otherOutbox = {name, id} end
   if name:find('${outboxPart}', 1, true) ~= 1 and name:find('${namePart}', 1, true) ~= 1 then workers = workers + 1 end
 end
 if not position then return redis.call('XGROUP', 'CREATE', key, outbox, '0-0') end
@@ -255,4 +292,4 @@ local kept = #sequence < 14 and time .. '-' .. sequence + 1 or slowest
 if redis.call('XTRIM', key, 'MINID', '~', kept, 'LIMIT', ${trimmedMax}, 'ACKED') < ${trimmedMax / 2} then
   redis.call('XTRIM', key, 'MINID', kept, 'ACKED')
 end
-return otherOutbox or 0`;
+return 0`;

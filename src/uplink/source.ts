@@ -30,6 +30,14 @@ export interface Page {
   readonly labels: readonly string[];
 }
 
+export interface OutboxGroup {
+  readonly name: string;
+  readonly position: Position;
+  /** The address of the group's centre. Undefined if the group has another prefix, or no uplink has claimed it yet. */
+  readonly centre: string | undefined;
+  readonly isOwn: boolean;
+}
+
 /**
  * An observation of a key at the site: its counters, its checkpoints and a page of its items, all read at the same
  * moment.
@@ -56,6 +64,8 @@ export interface Look {
   readonly isMisplaced: boolean;
   /** True if the stream has this uplink's outbox consumer group. */
   readonly hasOutbox?: boolean;
+  /** The stream's outbox groups, including those of other uplinks. */
+  readonly outboxes?: readonly OutboxGroup[];
   /**
    * The number of items after the position `Wanted.through`. It is set only when a range to resend (`hole`) was read.
    */

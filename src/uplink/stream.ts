@@ -13,10 +13,11 @@ import {
   type Stamp,
   type Start,
 } from "./marks.ts";
-import { namePart, outboxPart, stampsKeyOf } from "./names.ts";
+import { namePart, stampsKeyOf } from "./names.ts";
 import {
   cleanScript,
   countScript,
+  leaveScript,
   outboxScript,
   placeScript,
   probeScript,
@@ -48,7 +49,8 @@ const partMax = (1n << 64n) - 1n;
 const slicesMax = 32;
 
 /** The stream's counters, as reported by XINFO STREAM. */
-interface Counters extends Pick<Look, "added" | "length" | "first" | "last" | "hasOutbox"> {
+interface Counters
+  extends Pick<Look, "added" | "length" | "first" | "last" | "hasOutbox" | "outboxes"> {
   readonly highestDeleted: Position;
   /**
    * The number of consumer groups that belong to applications or outboxes. The group that holds our checkpoints is not
@@ -61,17 +63,17 @@ export class StreamSource implements Source {
   readonly type = "stream";
   place: StampPlace | undefined;
   private readonly group: string;
-  private readonly outbox: string;
   private readonly hash: string;
   /** Digests of the most recently read entries, which `readScript` uses to detect that the stream was replaced. */
   private fingerprints = "";
 
+  /** `centre` is the address that tells this uplink's outbox from others with the same prefix. */
   constructor(
     readonly key: string,
     prefix: string,
+    private readonly centre: string,
   ) {
     this.group = namePart + prefix;
-    this.outbox = outboxPart + prefix;
     this.hash = stampsKeyOf(prefix, key);
   }
 
@@ -130,9 +132,7 @@ export class StreamSource implements Source {
     return [this.script(writeScript, [kind, ...written, ...obsolete.map(({ branch }) => branch)])];
   }
 
-  /**
-   * Returns the command that creates the outbox group, or advances it to the position that the centre has confirmed.
-   */
+  /** Returns the command that creates the outbox group, or moves it to the position `confirmed`. */
   moveOutbox({ stamps }: Look, confirmed: Start | undefined, groupsMin: number): Command {
     if (confirmed === undefined) return this.script(outboxScript);
     const { through, count } = confirmed.mark;
@@ -143,11 +143,11 @@ export class StreamSource implements Source {
   }
 
   removeOutbox(): Command {
-    return ["XGROUP", "DESTROY", this.key, this.outbox];
+    return this.script(leaveScript);
   }
 
   removeAll(): Command[] {
-    return [this.script(removeScript)];
+    return [this.script(removeScript), this.removeOutbox()];
   }
 
   /**
@@ -180,7 +180,7 @@ export class StreamSource implements Source {
 
   private script(text: string, more: readonly string[] = []): Command {
     const { key, group, hash, place = "", fingerprints } = this;
-    return ["EVAL", text, "1", key, group, hash, place, fingerprints, ...more];
+    return ["EVAL", text, "1", key, group, hash, place, fingerprints, ...more, this.centre];
   }
 
   private lookIn(reply: Reply, wanted: Wanted | undefined, complete: CompleteStamps): Look {
@@ -209,8 +209,14 @@ export class StreamSource implements Source {
 }
 
 function countersIn({
-  items: [added, length, first, last, deleted, groups, outbox],
+  items: [added, length, first, last, deleted, groups, listed],
 }: Reply): Counters {
+  const outboxes = listed!.items.map(({ items: [name, id, centre, isOwn] }) => ({
+    name: name!.text,
+    position: parsePosition(id!.text) || nowhere,
+    centre: centre!.text || undefined,
+    isOwn: isOwn!.text === "1",
+  }));
   return {
     added: Number(added!.text),
     length: Number(length!.text),
@@ -218,7 +224,8 @@ function countersIn({
     last: parsePosition(last!.text) || nowhere,
     highestDeleted: parsePosition(deleted!.text),
     groups: Number(groups!.text),
-    hasOutbox: outbox!.text === "1",
+    hasOutbox: outboxes.some(({ isOwn }) => isOwn),
+    outboxes,
   };
 }
 

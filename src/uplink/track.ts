@@ -176,7 +176,7 @@ export class Track {
     if (reading.kind !== "look") return reading;
     const { look } = reading;
     if (validStamps(source, look).length === 0) return yield* this.startOver(look);
-    if (this.outbox) yield* this.outbox.update(look, copy.confirmed);
+    if (this.outbox) yield* this.outbox.update(look, copy);
     // Read the key again if its checkpoints or cursors have changed since the read. If another process is sending, a
     // cursor fetched later may be ahead of the checkpoint that we read.
     if ((yield* this.stamps.save(look)) || epoch !== copy.epoch) return { kind: "again" };
@@ -229,7 +229,8 @@ export class Track {
     const dispute = entryBytes === undefined ? undefined : this.findRival(look);
     if (dispute !== undefined) return dispute;
     if (!this.hasBacklog || entryBytes === undefined) {
-      if (this.outbox?.isSettled ?? true) this.quiet = { last: look.last, probes: 0 };
+      // The cheap check would not notice that a stream was created again, and has lost its outbox group.
+      if (!this.outbox?.isEnabled) this.quiet = { last: look.last, probes: 0 };
       return { kind: "rest" };
     }
     const { own } = this;

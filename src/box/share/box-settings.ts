@@ -25,9 +25,10 @@ type Settings = ReadonlyMap<string, string>;
 type Check = (text: string) => string | undefined;
 
 const KEYS = "uplink-keys";
+const OUTBOX_KEYS = "uplink-outbox-keys";
 
 /**
- * Validates `uplink-keys`. Its patterns are separated by spaces, because the shared configuration stores a single value
+ * Validates a list of patterns. They are separated by spaces, because the shared configuration stores a single value
  * per setting.
  */
 function keysProblem(text: string): string | undefined {
@@ -54,6 +55,8 @@ const laterUplinkOptions: readonly UplinkOption[] = [
   ["uplink-retention", "centre-retention", retentionProblem],
   /** With `yes`, deletes stream entries at the site once they are sent and all consumer groups have acknowledged them. */
   ["uplink-outbox", "outbox", switchProblem],
+  /** Turns the outbox on only for the streams with these patterns, all on one line. It replaces `uplink-outbox`. */
+  ["uplink-outbox-keys", "outbox-keys", keysProblem],
   /** The number of consumer groups that a stream must have before `uplink-outbox` deletes from it. */
   ["uplink-outbox-groups", "outbox-groups", groupsProblem],
   /** With `yes`, also reports the site's health, its release and the age of its last backup to the centre. */
@@ -111,7 +114,7 @@ export function boxLineProblem(name: string, values: readonly string[]): string 
   const shown = name.replace(/[^\w-].*/s, "...");
   if (check === undefined)
     return `there is no setting ${shown}.${didYouMean(shown, boxSettingNames)}`;
-  const isCounted = values.length === 1 || name === KEYS;
+  const isCounted = values.length === 1 || check === keysProblem;
   const problem = isCounted ? check(fromByteText(values.join(" "))) : "takes one value";
   return problem && `${name} ${problem}`;
 }
@@ -131,15 +134,30 @@ export function boxSettingsOf(rows: readonly (readonly string[])[]): Settings | 
     return "the settings for backups need backup-target";
   if (count(/^uplink-/) > 0 && count(/^uplink-(?:target|keys|prefix)$/) < 3)
     return "an uplink needs uplink-target, uplink-keys and uplink-prefix. To add them together, save the output of atoll config show, add the lines, and give that file to atoll config apply. To remove them, unset them together";
-  if (pairs.filter(([name]) => name === KEYS).length > 1)
-    return "uplink-keys needs all its patterns on one line";
+  for (const list of [KEYS, OUTBOX_KEYS]) {
+    if (pairs.filter(([name]) => name === list).length > 1)
+      return `${list} needs all its patterns on one line`;
+  }
   if (count(/^uplink-(?:cert|key)-file$/) === 1)
     return "uplink-cert-file and uplink-key-file must be set together";
   if (count(/^uplink-(?:ca)?cert-file$/) > 0 && settings.get("uplink-target")?.startsWith("redis:"))
     return "certificates need an uplink-target that begins with rediss://";
+  if (settings.has(OUTBOX_KEYS)) return withOutboxKeys(settings);
   if (settings.has("uplink-outbox-groups") && settings.get("uplink-outbox") !== "yes")
-    return "uplink-outbox-groups needs uplink-outbox yes. Unset the two together";
+    return "uplink-outbox-groups needs uplink-outbox yes or uplink-outbox-keys. Unset them together";
   return settings;
+}
+
+/**
+ * A box of release 0.4.0 ignores `uplink-outbox-keys`. With `uplink-outbox` it would trim all streams, and without it,
+ * it would remove the outbox groups. But given only `uplink-outbox-groups`, its uplink refuses to start, and a newer
+ * box takes over. So the settings are always stored in that form.
+ */
+function withOutboxKeys(settings: Map<string, string>): Settings | string {
+  if (settings.get("uplink-outbox") === "no")
+    return "uplink-outbox-keys turns the outbox on, so it cannot be combined with uplink-outbox no. Unset the one that you do not want";
+  settings.delete("uplink-outbox");
+  return settings.set("uplink-outbox-groups", settings.get("uplink-outbox-groups") ?? "1");
 }
 
 /**
@@ -153,7 +171,9 @@ export function uplinkWords(settings: Settings): string[] {
     const value = settings.get(name);
     if (value === undefined) return [];
     if (check === switchProblem) return value === "yes" ? [`--${option}`] : [];
-    return (name === KEYS ? value.split(" ") : [value]).map((each) => `--${option}=${each}`);
+    return (check === keysProblem ? value.split(" ") : [value]).map(
+      (each) => `--${option}=${each}`,
+    );
   });
   return [target, ...options].map(fromByteText);
 }

@@ -4,7 +4,8 @@
  */
 
 import { backupsKept } from "../../keeper/backup-plan.ts";
-import { parseRetention } from "../../uplink/settings.ts";
+import { shellWord } from "../../uplink/command-words.ts";
+import { centreName, parseCentre, parseRetention } from "../../uplink/settings.ts";
 import { nodeDangers, type RunningBox } from "./node-dangers.ts";
 
 type Settings = ReadonlyMap<string, string>;
@@ -72,23 +73,39 @@ function uplinkDangers(before: Settings, after: Settings): (string | false)[] {
       `${name} ${after.get(name)} deletes older data at the centre`
     );
   };
-  const hadOutbox = before.get("uplink-outbox") === "yes";
-  const hasOutbox = after.get("uplink-outbox") === "yes";
+  const hadOutbox = outboxPatterns(before).length > 0;
+  const hasOutbox = outboxPatterns(after).length > 0;
   const groupsIn = (settings: Settings): number =>
-    settings.get("uplink-outbox") === "yes"
-      ? Number(settings.get("uplink-outbox-groups") ?? 1)
-      : Infinity;
-  const outboxNames = ["uplink-outbox", "uplink-outbox-groups"].filter((name) => before.has(name));
+    Number(settings.get("uplink-outbox-groups") ?? 1);
+  const isWider = outboxPatterns(after).some(
+    (pattern) => !outboxPatterns(before).some((old) => old === "*" || old === pattern),
+  );
+  const outboxNames = [...before.keys()].filter((name) => name.startsWith("uplink-outbox"));
+  const [oldCentre, newCentre] = [before, after].map((settings) => {
+    const centre = parseCentre(settings.get("uplink-target") ?? "");
+    return centre && centreName(centre);
+  });
   const hasOtherStreams = ["uplink-keys", "uplink-prefix", "uplink-db"].some(
     (name) => before.get(name) !== after.get(name),
   );
   return [
     limitDanger("uplink-maxlen", Number),
     limitDanger("uplink-retention", parseRetention),
-    (groupsIn(after) < groupsIn(before) || (hasOutbox && hasOtherStreams)) &&
+    hasOutbox &&
+      (isWider || groupsIn(after) < groupsIn(before) || hasOtherStreams) &&
       "uplink-outbox deletes all entries at the site that are sent and acknowledged, including existing ones",
     hadOutbox &&
       hasOtherStreams &&
       `the outbox's group stays in streams that the uplink no longer sends, so ACKED deletes nothing there. First run atoll config unset ${outboxNames.join(" ")}, or run atoll uplink remove afterwards`,
+    hadOutbox &&
+      oldCentre !== undefined &&
+      newCentre !== undefined &&
+      oldCentre !== newCentre &&
+      `the outbox keeps all new entries for the former address too, until you run atoll uplink remove --outbox-of=${shellWord(oldCentre)}`,
   ];
+}
+
+function outboxPatterns(settings: Settings): string[] {
+  if (settings.get("uplink-outbox") === "yes") return ["*"];
+  return settings.get("uplink-outbox-keys")?.split(" ") ?? [];
 }

@@ -9,6 +9,13 @@ import { writeText } from "../../terminal/visible.ts";
 import { rightsScript } from "../../uplink/centre.ts";
 import { stateKeyOf } from "../../uplink/names.ts";
 import { withoutScriptPlace } from "../../uplink/refusals.ts";
+import {
+  type Ask,
+  abilityOf,
+  abilityScript,
+  waitForDisk,
+  waitMsFor,
+} from "../../uplink-daemon/centre-disk.ts";
 import { openEnds } from "../../uplink-daemon/ends.ts";
 import { policyWarnings } from "../../uplink-daemon/findings.ts";
 import type { UplinkOptions } from "../../uplink-daemon/options.ts";
@@ -64,7 +71,7 @@ function examplesOf(pattern: string, prefix: string, centre: Servers): Iterable<
  */
 async function tryKey(
   centre: Servers,
-  { prefix, limits }: UplinkOptions,
+  { prefix, limits, outbox, centre: { timeoutMs } }: UplinkOptions,
   key: string,
   warnings: Set<string>,
 ): Promise<string | undefined> {
@@ -86,5 +93,13 @@ async function tryKey(
       ),
     );
   for (const each of policyWarnings([policy.text])) warnings.add(causeWithAdvice(each));
+  if (outbox === undefined) return undefined;
+  const ask: Ask = async (command) => peer.connection?.call(command);
+  const ability = await abilityOf(await ask(["EVAL", abilityScript, "2", ...keys]), ask);
+  const unconfirmed =
+    ability.kind === "able"
+      ? await waitForDisk(ask, ability.replicas, waitMsFor(timeoutMs))
+      : ability;
+  if (unconfirmed !== undefined) warnings.add(causeWithAdvice(unconfirmed.cause));
   return undefined;
 }

@@ -10,6 +10,7 @@ import type { CentreLimits } from "../../uplink/centre-limits.ts";
 import type { OutboxOptions } from "../../uplink/outbox.ts";
 import {
   type Centre,
+  centreName,
   centreProblem,
   databaseProblem,
   groupsProblem,
@@ -56,6 +57,8 @@ export interface JobOptions {
   readonly name: (typeof jobNames)[number];
   readonly only: string | undefined;
   readonly id: string | undefined;
+  /** The address of the centre whose outbox groups `remove` deletes, instead of all bookkeeping. */
+  readonly formerCentre: string | undefined;
   readonly isDryRun: boolean;
   readonly isConfirmed: boolean;
 }
@@ -67,6 +70,10 @@ const jobOptions = grouped("Jobs", {
   id: text(
     "ID",
     "for skip, with --only: the ID of the key's next entry, or the time of its next sample",
+  ),
+  "outbox-of": text(
+    "ADDRESS",
+    "for remove: only stop keeping entries for this former centre, while the uplink runs",
   ),
   dir: text("PATH", "the directory of the box, as for atoll status"),
 });
@@ -110,6 +117,10 @@ Three jobs take the arguments of the uplink. On a box of a site, they need none.
     ),
     outbox: flag(
       "make ACKED keep unsent entries, and delete entries at the site once they are sent and all groups have acknowledged them",
+    ),
+    "outbox-keys": repeated(
+      "PATTERN",
+      "use the outbox only for these streams; repeat it for up to 16 patterns",
     ),
     "outbox-groups": text(
       "N",
@@ -164,7 +175,23 @@ export function jobOptionsOf(
     refuse("--id", (name !== "skip" || only === undefined) && "needs skip and --only KEY");
     refuse("--id", !/^\d{1,20}(?:-\d{1,20})?$/.test(id) && "needs an ID such as 1700000000000-0");
   }
-  return { name, only, id, isDryRun: values["dry-run"], isConfirmed: values.yes };
+  const former = values["outbox-of"];
+  const centre = parseCentre(former?.includes("://") ? former : `redis://${former ?? ""}`);
+  if (former !== undefined) {
+    refuse("--outbox-of", name !== "remove" && "is only for remove");
+    refuse(
+      "--outbox-of",
+      centre === undefined && "needs an address such as centre.example.org:6380",
+    );
+  }
+  return {
+    name,
+    only,
+    id,
+    formerCentre: centre && centreName(centre),
+    isDryRun: values["dry-run"],
+    isConfirmed: values.yes,
+  };
 }
 
 export function isJobOption(name: string): boolean {
@@ -227,6 +254,7 @@ export function uplinkOptionsOf(
       pauseMsMax,
       isMetered: true,
     },
+    centreName: centreName(centre),
     patterns: keys.map(toByteText),
     prefix,
     intervalMs,
@@ -248,10 +276,13 @@ function limitsOf(values: UplinkValues): CentreLimits {
   return { length: Number(length) || undefined, retentionMs: parseRetention(retention ?? "") };
 }
 
-function outboxOf({ outbox, "outbox-groups": groups }: UplinkValues): OutboxOptions | undefined {
+function outboxOf(values: UplinkValues): OutboxOptions | undefined {
+  const { "outbox-keys": keys, "outbox-groups": groups } = values;
+  const outbox = values.outbox || keys.length > 0;
+  refuse("--outbox-keys", keys.length > 0 && patternsProblem(keys));
   if (groups !== undefined)
     refuse("--outbox-groups", outbox ? groupsProblem(groups) : "needs --outbox");
-  return outbox ? { groupsMin: Number(groups ?? 1) } : undefined;
+  return outbox ? { groupsMin: Number(groups ?? 1), patterns: keys.map(toByteText) } : undefined;
 }
 
 function refuse(subject: string, problem: string | false | undefined): void {

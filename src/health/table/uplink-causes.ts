@@ -123,6 +123,35 @@ export const uplinkCauses = {
     text: "the centre has maxmemory-policy {policy}, and evicts the site's data when it is full",
     remedies: ["stop-centre-evictions"],
   },
+  "outbox-centre-volatile": {
+    summary: "the outbox deletes entries that the centre does not sync to an append-only file",
+    text: "the outbox deletes entries that a crash of the centre would lose, because the centre does not sync them to an append-only file",
+    remedies: ["persist-centre"],
+  },
+  "outbox-centre-denied": {
+    summary:
+      "the outbox deletes entries that may not be on the centre's disk; the site's user needs +waitaof +wait +info",
+    text: "the outbox deletes entries that a crash of the centre could lose, because the site's user may not ask whether they are on its disk",
+    remedies: ["grant-waitaof"],
+  },
+  "outbox-centre-unsupported": {
+    summary:
+      "the outbox deletes entries that may not be on the centre's disk, because the centre lacks WAITAOF",
+    text: "the outbox deletes entries that a crash of the centre could lose, because the centre lacks WAITAOF and cannot confirm that they are on its disk",
+    remedies: ["upgrade-centre"],
+  },
+  "outbox-unconfirmed": {
+    summary: "the outbox waits for the centre's disk or replicas",
+    text: "the outbox deletes nothing until the centre confirms that the entries are safe: {error}",
+    remedies: ["repair-centre-disk"],
+    group: "outbox",
+  },
+  "outbox-no-match": {
+    summary: "a pattern of the outbox matches no forwarded stream",
+    text: "no forwarded stream matches the outbox's pattern '{subject}'",
+    remedies: ["choose-outbox-keys"],
+    group: "no-match",
+  },
   "keys-unchecked": {
     summary: "idle keys may be missing at a centre that keeps losing keys",
     text: "the centre keeps losing keys, and idle keys that have not been checked recently may be missing too",

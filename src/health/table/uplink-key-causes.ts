@@ -156,7 +156,13 @@ export const uplinkKeyCauses = {
   "outbox-lacks-groups": {
     summary: "the outbox waits for the workers' consumer groups",
     text: "{subject}: the outbox deletes nothing until the workers have created their consumer groups",
-    remedies: ["start-workers", "keep-entries"],
+    remedies: ["start-workers", "choose-outbox-keys"],
+    group: "outbox",
+  },
+  "outbox-other-centre": {
+    summary: "the outbox waits for another centre",
+    text: "{subject}: the outbox keeps its entries until the centre {centre} has them too",
+    remedies: ["remove-former-centre"],
     group: "outbox",
   },
   "outbox-held": {

@@ -43,7 +43,16 @@ export const uplinkRemedies = {
   "give-up-pending":
     "give up the abandoned entries that `XPENDING {key} GROUP - + 100` lists with `XACK {key} GROUP ID` there",
   "delete-centre-group": "delete an unused group with `XGROUP DESTROY {key} GROUP` there",
-  "keep-entries": "ignore this warning if the stream's entries are meant to stay at the site",
+  "choose-outbox-keys":
+    "name only the queues with `--outbox-keys` (`uplink-outbox-keys` on a box), so that other streams keep their entries",
+  "persist-centre":
+    "run `CONFIG SET appendonly yes appendfsync everysec` on each node of the centre, and then add both settings to its configuration",
+  "grant-waitaof": "give the user there `+waitaof +wait +info`",
+  "upgrade-centre": "use Redis 7.2 or later, Valkey or Atoll as the centre, without a proxy",
+  "repair-centre-disk":
+    "check the centre's disk and replicas, and that it has `appendfsync everysec` or stricter",
+  "remove-former-centre":
+    "if that address is no longer used, run `atoll uplink remove --outbox-of={centre}` (outside a box, add the running uplink's arguments)",
   "remove-former-uplink":
     "if that prefix is no longer used, run `atoll uplink remove --prefix={prefix}` with that uplink's other arguments",
   "delete-former-outbox":

@@ -18,7 +18,10 @@ export let uplink: TestUplink;
 export function usePair() {
   let serverEnds: typeof ends;
   beforeAll(async () => {
-    ({ site, centre } = await startPair());
+    ({ site, centre } = await startPair(
+      {},
+      { args: ["--save", "", "--appendonly", "yes", "--appendfsync", "always"] },
+    ));
     serverEnds = ends.splice(0);
   });
   beforeEach(async () => {

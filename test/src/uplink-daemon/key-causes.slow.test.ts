@@ -5,7 +5,6 @@
 import { expect, test } from "bun:test";
 import { keyHashSlot } from "../../../src/base/redis/hash-slot.ts";
 import { splitArguments } from "../../../src/config/quoting.ts";
-import { shownCause } from "../../../src/health/cause.ts";
 import { stateKeyOf } from "../../../src/uplink/names.ts";
 import { useExecutable } from "../../support/cluster/cluster.ts";
 import { advised } from "../../support/health/remedies.ts";
@@ -26,7 +25,7 @@ import {
   usePair,
   withValue,
 } from "./advice-rig.ts";
-import { End } from "./tool-rig.ts";
+import { End, lineTo, startUplink } from "./tool-rig.ts";
 
 await useExecutable();
 usePair();
@@ -230,11 +229,32 @@ test("the advice about an outbox empties the queue, but not a stream of readings
   await runUplink(["--outbox"]);
   await grant(site, advised("grant-xtrim", await untilCause("outbox-denied")));
   await untilIds([], site, "r:jobs");
-  await untilCause("outbox-lacks-groups");
-  expect(
-    shownCause(uplink.standing.causes[0]).remedies.flatMap(({ commands }) => commands),
-  ).toEqual([]);
+  const advice = advised("choose-outbox-keys", await untilCause("outbox-lacks-groups"));
+  await runUplink([withValue(advice, "jobs")]);
+  await untilCause("outbox-no-match");
+  await site.call("XGROUP", "DESTROY", "r:jobs", "workers");
+  await site.call("XADD", "r:jobs", 2, "v", 1);
+  await runUplink(["--outbox", withValue(advice, "r:j*"), "--outbox-groups=0"]);
+  await untilIds([], site, "r:jobs");
+  await untilWell();
   await untilIds([1, 2], site, key);
+  expect(await site.call("XINFO", "GROUPS", key)).toEqual([]);
+});
+
+test("the outbox for a centre's former address is removed while the uplink runs", async () => {
+  const outbox = ["--outbox", "--outbox-groups=0"];
+  await add(1);
+  const former = startUplink(site, lineTo(centre.port).url, ...outbox);
+  await untilIds([], site, key);
+  await former.kill();
+  await add(2);
+  await runUplink(outbox);
+  const text = await untilCause("outbox-other-centre");
+  await untilIds([2], site, key);
+  await runJob(advised("remove-former-centre", text));
+  await untilIds([], site, key);
+  await untilWell();
+  await untilIds([1, 2]);
 });
 
 test.each([

@@ -53,6 +53,59 @@ function outboxTests(siteOptions) {
     expect([await site("XLEN", "crash"), await valuesAt("crash")]).toEqual([0, counting(1, 3)]);
   });
 
+  test("deletes only what is safe at the centre, and forgets that when the centre is restored", async () => {
+    await createGroup("safe");
+    await add("safe", 1, 1);
+    const sender = await outboxOf("safe").settle();
+    const restore = await centreCopy(sender);
+    await add("safe", 2, 3);
+    const { copy } = (await sender.settle()).track;
+    const outdated = copy.receipt();
+    sender.trustsCentre = false;
+    await restore();
+    await sender.settle();
+    copy.onSafe(outdated);
+    await sender.visit();
+    await work("safe");
+    expect([await site("XLEN", "safe"), await valuesAt("safe")]).toEqual([2, counting(1, 3)]);
+    copy.onSafe(copy.receipt());
+    await sender.visit();
+    expect(await site("XLEN", "safe")).toBe(0);
+  });
+
+  test.each(["first", "second"])(
+    "keeps entries for an unreachable centre with the same prefix that came %s",
+    async (key) => {
+      const to = (centreName, outbox) =>
+        new Sender(key, "stream", true, undefined, { centreName, outbox });
+      await add(key, 1, 3);
+      const near = outboxOf(key, 0);
+      const far = to("far:1", { groupsMin: 0 });
+      for (const each of key === "first" ? [far, near] : [near, far]) await each.look();
+      await to("without-outbox:1").look();
+      await near.settle();
+      expect([await site("XLEN", key), near.track.outbox.heldBy.centre]).toEqual([3, "far:1"]);
+      await to("far:1").look();
+      await near.settle();
+      const names = (await site("XINFO", "GROUPS", key)).map(([, name]) => name);
+      expect([await site("XLEN", key), names]).toEqual([0, [group]]);
+    },
+  );
+
+  test.each([
+    ["created again", (key) => site("DEL", key)],
+    ["set back", (key) => site("XSETID", key, "0-1")],
+  ])("protects an idle queue that was %s at the next poll", async (key, change) => {
+    await add(key, 8, 9);
+    const sender = await outboxOf(key, 0).settle();
+    await change(key);
+    await createGroup(key);
+    while ((await sender.visit()) === "again");
+    await add(key, 1, 3);
+    await work(key);
+    expect(await site("XLEN", key)).toBe(3);
+  });
+
   test("waits for the workers' groups, and keeps what is unread or pending", async () => {
     await add("early", 1, 5);
     await createGroup("early");
@@ -75,7 +128,7 @@ function outboxTests(siteOptions) {
     await createGroup("held", "atoll-outbox:former:");
     await add("held", 1, 3);
     const sender = await outboxOf("held", 0).settle();
-    expect(sender.track.outbox.heldBy).toBe("atoll-outbox:former:");
+    expect(sender.track.outbox.heldBy.name).toBe("atoll-outbox:former:");
     await site("XGROUP", "SETID", "held", "atoll-outbox:former:", "1-0");
     await sender.visit();
     expect([sender.track.outbox.heldBy, await site("XLEN", "held")]).toEqual([undefined, 2]);
@@ -112,7 +165,7 @@ function outboxTests(siteOptions) {
     await outboxOf("seen").settle();
     await add("seen", 4, 5);
     expect((await site("XINFO", "GROUPS", "seen")).flat().join(" ")).toBe(
-      `name ${group} consumers 0 pending 0 last-delivered-id 3-0 entries-read 3 lag 2`,
+      `name ${group} consumers 1 pending 0 last-delivered-id 3-0 entries-read 3 lag 2`,
     );
     await new Sender("seen", "stream").look();
     expect([await site("XINFO", "GROUPS", "seen"), await site("XLEN", "seen")]).toEqual([[], 5]);

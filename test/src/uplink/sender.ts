@@ -52,6 +52,8 @@ export class Sender {
   /** Batches that have not reached the centre yet. */
   flying: Batch[] = [];
   sent = 0;
+  /** Whether everything that the centre accepts counts as safe there. */
+  trustsCentre = true;
   cause: Cause | undefined;
 
   constructor(
@@ -59,11 +61,11 @@ export class Sender {
     type: "stream" | "series",
     isNew = false,
     readonly ledger = new Ledger(),
-    settings: Partial<TrackOptions> = {},
+    settings: Partial<TrackOptions> & { centreName?: string } = {},
   ) {
-    const { prefix = PREFIX } = settings;
+    const { prefix = PREFIX, centreName = "centre:6379" } = settings;
     const source =
-      type === "stream" ? new StreamSource(key, prefix) : new SeriesSource(key, prefix);
+      type === "stream" ? new StreamSource(key, prefix, centreName) : new SeriesSource(key, prefix);
     const options = {
       prefix,
       batchBytes: 200,
@@ -101,6 +103,7 @@ export class Sender {
 
   /** `between` runs before each step at the site. */
   async visit(between?: () => Promise<unknown>) {
+    if (this.trustsCentre) this.track.copy.onSafe(this.track.copy.receipt());
     const visit = this.track.visit(true, 2 ** 25);
     for (let step = visit.next(); ; ) {
       if (step.done) {

@@ -41,7 +41,7 @@ export async function optionsOfBox(
     throw new Error(
       `the site's configuration has no uplink. Add the centre's URL and the uplink's options to this command:\n${command}`,
     );
-  if (job.name === "remove" && !job.isDryRun) {
+  if (job.name === "remove" && job.formerCentre === undefined && !job.isDryRun) {
     const names = [...settings.keys()].filter((name) => name.startsWith("uplink-"));
     const unset = commandLine("config", "unset", ...names, "--dir", directory);
     throw new Error(

@@ -11,6 +11,7 @@ import type { UplinkOptions } from "../../../uplink-daemon/options.ts";
 import { readLine } from "../../client/input.ts";
 import { reportError } from "../../shared/report-error.ts";
 import type { JobOptions } from "../options.ts";
+import { planFormerCentre } from "./former-centre.ts";
 import { Jumps } from "./jumps.ts";
 import { Removal } from "./remove.ts";
 import { JobSession, type Plan } from "./session.ts";
@@ -44,7 +45,11 @@ export async function runJob(job: JobOptions, options: UplinkOptions): Promise<n
   return code;
 }
 
-function planOf({ name, only, id, isDryRun }: JobOptions, session: JobSession): Promise<Plan> {
+function planOf(
+  { name, only, id, formerCentre, isDryRun }: JobOptions,
+  session: JobSession,
+): Promise<Plan> {
+  if (formerCentre !== undefined) return planFormerCentre(session, formerCentre);
   if (name === "remove") return new Removal(session).plan(isDryRun);
   const jumps = new Jumps(session, only && toByteText(only));
   return name === "skip" ? jumps.skip(id) : jumps.startNow();

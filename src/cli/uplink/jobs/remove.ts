@@ -9,6 +9,7 @@ import { parseRecord, type RecordFields } from "../../../deployment/sites/record
 import { periodsUntilSilent } from "../../../deployment/sites/row.ts";
 import { shownKey } from "../../../health/uplink-text.ts";
 import { deleteHashScript } from "../../../uplink/centre.ts";
+import { shellWord } from "../../../uplink/command-words.ts";
 import { namePart, stateKeyOf, streamOfStampsKey } from "../../../uplink/names.ts";
 import { clockKeysOf, statusKeyOf } from "../../../uplink/status.ts";
 import { clientName } from "../options.ts";
@@ -112,6 +113,12 @@ export class Removal {
           return undefined;
         }),
     );
+    for (const { isOwn, centre } of keys.flatMap(({ look }) => look.outboxes ?? [])) {
+      if (!isOwn && centre !== undefined)
+        this.notes.add(
+          `The outbox for the centre ${centre} stays, and keeps entries at the site. If that address is no longer used, repeat this command with --outbox-of=${shellWord(centre)}`,
+        );
+    }
     const isMarked = ({ look }: SiteKey): boolean =>
       look.stamps.length > 0 || look.hasOutbox === true;
     const hashes = (await session.scan("site", `${namePart}*`, "hash")).filter(

@@ -92,11 +92,12 @@ export class JobSession {
 
   /** Returns all streams and time series of the site, including those that match no pattern. */
   async sources(): Promise<Source[]> {
+    const { prefix, centreName } = this.options;
     const sources: Source[] = [];
     for (const [type, name] of typeNames) {
       const SourceOfType = type === "stream" ? StreamSource : SeriesSource;
       for (const key of await this.scan("site", "*", name))
-        if (!isClockKey(key)) sources.push(new SourceOfType(key, this.options.prefix));
+        if (!isClockKey(key)) sources.push(new SourceOfType(key, prefix, centreName));
     }
     return sources;
   }

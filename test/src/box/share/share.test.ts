@@ -204,6 +204,8 @@ test.each([
   ["uplink-maxlen 0", "above 0"],
   ["uplink-outbox on", "yes or no"],
   ["uplink-outbox-groups 2", "needs uplink-outbox yes"],
+  ["uplink-outbox no\nuplink-outbox-keys a", "cannot be combined"],
+  ["uplink-outbox-keys a\nuplink-outbox-keys b", "on one line"],
   ["uplink-db -1", "number"],
   ["uplink-key-file /key", "must be set together"],
   ["uplink-target redis://centre\nuplink-cacert-file /ca", "rediss://"],
@@ -235,6 +237,19 @@ test("limits and the outbox need a confirmation when they delete more, and boxes
   expect((await apply(widened)).refusal).toContain("deletes all entries");
   expect((await apply(file.replace("30d", "40d").replace("yes", "no"))).refusal).toBeUndefined();
   expect(uplinkWords(parseText(text).settings)).not.toContain("--outbox");
+});
+
+test("the outbox's patterns are stored in a form with which the uplink of 0.4.0 does not start", async () => {
+  await ask({ kind: "apply", text: `${uplink}uplink-outbox yes`, isConfirmed: true });
+  expect((await set("uplink-outbox-keys", "a", "b")).refusal).toBeUndefined();
+  expect(uplinkWords(parseText(text).settings).slice(4)).toEqual([
+    "--outbox-keys=a",
+    "--outbox-keys=b",
+    "--outbox-groups=1",
+  ]);
+  expect((await set("uplink-outbox-keys", "a", "c")).refusal).toContain("deletes all entries");
+  expect((await apply(`${uplink}uplink-outbox yes`)).refusal).toContain("deletes all entries");
+  expect((await set("uplink-target", "redis://other")).refusal).toContain("remove --outbox-of=");
 });
 
 test("an uplink needs three lines, and another target or prefix needs a confirmation", async () => {
@@ -391,7 +406,7 @@ test("the advice for an empty requirepass restores the site's password, and lift
   }
 });
 
-test.each(["", "uplink-outbox-groups 2"])(
+test.each(["", "uplink-outbox-groups 2", "uplink-outbox-keys a"])(
   "the advised way ends an outbox with %j",
   async (line) => {
     await ask({ kind: "apply", text: `${uplink}uplink-outbox yes\n${line}`, isConfirmed: true });

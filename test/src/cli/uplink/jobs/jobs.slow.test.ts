@@ -129,7 +129,7 @@ async function removes(siteOptions) {
   for (const key of streams) await site.call("XADD", key, 1, "v", 1);
   const dump = await site.call("DUMP", "r:a");
   const uplink = start("--outbox", "--keys", "former");
-  await uplink.untilReported({ state: "current", sent: 3, warnings: 1 });
+  await uplink.untilReported({ state: "current", sent: 3, warnings: 2 });
   await until(async () => (await centre.call("EXISTS", statusKeyOf(PREFIX))) === 1);
   expect(await job("remove", "--yes")).toEndWith("Stop it first\nexit 1");
   expect(await job("remove", "--dry-run")).toMatch(

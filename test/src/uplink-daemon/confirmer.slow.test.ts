@@ -1,0 +1,67 @@
+import { afterEach, expect, test } from "bun:test";
+import { useExecutable } from "../../support/cluster/cluster.ts";
+import { advised } from "../../support/health/remedies.ts";
+import { runProgram } from "../../support/run/programs.ts";
+import { atollCommand, until } from "../../support/servers/server.ts";
+import { PREFIX } from "../../support/tools/uplink.ts";
+import { grant, typeAt } from "./advice-rig.ts";
+import { endAll, startPair, startUplink, untilLength } from "./tool-rig.ts";
+
+await useExecutable();
+afterEach(endAll);
+
+const outbox = ["--outbox", "--outbox-groups", "0"];
+const untilEmpty = (site) => until(async () => (await site.call("XLEN", "r:a")) === 0);
+
+/** Waits for this cause, and returns what the status then says. */
+async function untilCause(uplink, code) {
+  await until(
+    () => uplink.standing?.causes[0]?.code === code,
+    undefined,
+    () => uplink.log,
+  );
+  return uplink.standing.reason;
+}
+
+test("a centre that cannot confirm writes is named beforehand, and its outbox keeps working", async () => {
+  const { site, centre } = await startPair();
+  const words = [`127.0.0.1:${site.port}`, centre.url, "--keys=r:*", `--prefix=${PREFIX}`];
+  const check = () => runProgram([...atollCommand(), "uplink", ...words, ...outbox, "--check"]);
+  await grant(centre, ["-waitaof -wait -info"]);
+  await site.call("XGROUP", "CREATE", "r:a", "workers", 9, "MKSTREAM");
+  const uplink = startUplink(site, centre.url, ...outbox);
+  const rights = advised("grant-waitaof", await untilCause(uplink, "outbox-centre-denied"));
+  await site.call("XADD", "r:a", 1, "v", 1);
+  await untilEmpty(site);
+  await grant(centre, rights);
+  const { code, errors } = await check();
+  expect(code).toBe(0);
+  await typeAt(centre, advised("persist-centre", errors));
+  await until(async () => {
+    await site.call("XADD", "r:a", "2-*", "v", 1);
+    return uplink.standing.warnings === 0;
+  });
+  await untilEmpty(site);
+});
+
+test("entries stay until they are on the centre's disk, also if a new uplink only reads its cursor", async () => {
+  const { site, centre } = await startPair(
+    {},
+    { args: ["--appendonly", "yes", "--appendfsync", "no"] },
+  );
+  // The uplink cannot tell this centre from one whose disk hangs.
+  await grant(centre, ["-config|get"]);
+  await site.call("XADD", "r:a", 1, "v", 1);
+  const first = startUplink(site, centre.url, ...outbox);
+  await untilLength(centre, "r:a", 1, first);
+  await first.kill();
+  const uplink = startUplink(site, centre.url, ...outbox, "--timeout", "500ms");
+  const [setting] = advised("repair-centre-disk", await untilCause(uplink, "outbox-unconfirmed"));
+  await site.call("XADD", "r:b", 1, "v", 1);
+  await untilLength(centre, "r:b", 1, uplink);
+  expect(await site.call("XLEN", "r:a")).toBe(1);
+  await centre.call("CONFIG", "SET", ...setting.split(" "));
+  await untilEmpty(site);
+  await centre.restart();
+  await untilLength(centre, "r:a", 1, uplink);
+});
