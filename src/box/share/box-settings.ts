@@ -55,7 +55,7 @@ const laterUplinkOptions: readonly UplinkOption[] = [
   ["uplink-retention", "centre-retention", retentionProblem],
   /** With `yes`, deletes stream entries at the site once they are sent and all consumer groups have acknowledged them. */
   ["uplink-outbox", "outbox", switchProblem],
-  /** Turns the outbox on only for the streams with these patterns, all on one line. It replaces `uplink-outbox`. */
+  /** Replaces `uplink-outbox`, and turns the outbox on only for the streams with these patterns, all on one line. */
   ["uplink-outbox-keys", "outbox-keys", keysProblem],
   /** The number of consumer groups that a stream must have before `uplink-outbox` deletes from it. */
   ["uplink-outbox-groups", "outbox-groups", groupsProblem],
