@@ -40,7 +40,7 @@ export function refusals(fleet: Fleet): Finding[] {
 }
 
 /** If the setting is in force but unknown, it asks for at least one replica. */
-function lacksReplicas({ facts, replicasToWrite }: FleetNode): boolean {
+export function lacksReplicas({ facts, replicasToWrite }: FleetNode): boolean {
   const needed = typeof replicasToWrite === "number" ? replicasToWrite : 1;
   return (facts?.replication.goodReplicaCount ?? needed) < needed;
 }

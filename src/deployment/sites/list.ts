@@ -16,6 +16,7 @@ import type { Fleet, FleetNode } from "../fleet.ts";
 import { isProblem, type Problem } from "../problem.ts";
 import { fairShare } from "./fair-share.ts";
 import { parseRecord, type RecordFields, recordBytesMax, recordFields } from "./record.ts";
+import { unrenewable, writeRefusalOf } from "./renewal.ts";
 import { judgeSite, type SiteRow, unknownSite, worstFirst } from "./row.ts";
 
 export const sitesMax = 10_000;
@@ -89,9 +90,21 @@ export async function readSites(ask: AskNode, fleet: Fleet, found: FoundSites): 
     const slot = keyHashSlot(statusKeyOf(prefix));
     return owners.find(({ slots }) => slots.some(([first, last]) => first <= slot && slot <= last));
   });
-  const lists = await Promise.all(owners.map((node) => readAt(ask, node, byOwner.get(node) ?? [])));
+  const lists = await Promise.all(owners.map((node) => listAt(ask, node, byOwner.get(node) ?? [])));
   for (const gap of lists.flatMap((list) => list.gaps)) gaps.add(gap);
   return { sites: worstFirst(lists.flatMap(({ sites }) => sites)), gaps: [...gaps] };
+}
+
+async function listAt(ask: AskNode, node: FleetNode, prefixes: readonly string[]): Promise<SiteList> {
+  const list = await readAt(ask, node, prefixes);
+  const reason = await writeRefusalOf(node, () => askOwner(ask, node, [["PING"]]));
+  if (reason === undefined) return list;
+  return withRefusal(list, `The centre refuses writes on ${node.address}, because ${reason}.`);
+}
+
+/** Corrects the list of a node that refuses writes. It is incomplete, because a new site could not appear in it. */
+export function withRefusal({ sites, gaps }: SiteList, gap: string): SiteList {
+  return { sites: sites.map(unrenewable), gaps: [...gaps, logText(gap)] };
 }
 
 async function readAt(

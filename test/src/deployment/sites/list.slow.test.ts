@@ -1,5 +1,7 @@
 /** The scripts that write and read status records, on each kind of centre. */
 import { afterEach, describe, expect, test } from "bun:test";
+import { mkdirSync } from "node:fs";
+import { until } from "../../../support/servers/server.ts";
 import { isAllWell } from "../../../../src/cli/sites/report.ts";
 import { sitesMax } from "../../../../src/deployment/sites/list.ts";
 import { stateKeyOf } from "../../../../src/uplink/names.ts";
@@ -62,6 +64,26 @@ function testCentre(real, kind) {
     expect((await rowAfter()).status).toBe("ok");
     expect(await call("KEYS", "*")).toEqual([statusKeyOf("a:")]);
     expect(await call("ACL", "LOG")).toEqual([]);
+  });
+
+  test("no site is ok at a centre that refuses writes", async () => {
+    const { call, port, directory } = await new End({ real }).start();
+    await call("ACL", "SETUSER", "reader", ...readerRules);
+    await call(...recordCommand("a:"));
+    const expectRefusal = async (reason) =>
+      expect(await listAt(port, reader)).toMatchObject({
+        sites: [{ status: "failing", text: "the centre refuses writes" }],
+        gaps: [expect.stringContaining(reason)],
+      });
+    await call("CONFIG", "SET", "min-replicas-to-write", 1);
+    await expectRefusal("too few replicas");
+    await call("CONFIG", "SET", "min-replicas-to-write", 0, "save", "3600 1");
+    mkdirSync(`${directory}/dump.rdb`);
+    await call("BGSAVE");
+    await until(async () => (await call("INFO")).includes("rdb_last_bgsave_status:err"));
+    await expectRefusal("its disk");
+    await call("CONFIG", "SET", "stop-writes-on-bgsave-error", "no");
+    expect(isAllWell(await listAt(port, reader))).toBe(true);
   });
 
   test("bad records only spoil their own rows, and missing rights make the list incomplete", async () => {

@@ -24,6 +24,12 @@ test("by default, a scrape names no site and reads no key", async () => {
   expect(rig.must("INFO commandstats")).not.toMatch(/scan|eval/);
 });
 
+test("the list of a node that refuses writes is incomplete", async () => {
+  const rig = start();
+  rig.must("CONFIG SET min-replicas-to-write 1");
+  expect(await scrape(rig)).toBe("complete 0 a: a: b: b:");
+});
+
 test("only the first scrape searches the keys, and none leaves a client behind", async () => {
   const rig = start();
   expect(await scrape(rig)).toBe("complete 1 a: b:");
