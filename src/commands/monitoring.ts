@@ -281,12 +281,23 @@ RESET
         summary: "Sets the uplink's state and statistics that INFO shows",
         syntax: "data(name value)...",
       },
+      {
+        name: "time",
+        arity: 2,
+        flags: "admin loading stale",
+        tips: "nondeterministic_output",
+        since: "255.255.255",
+        complexity: "O(1)",
+        summary: "Returns the time in milliseconds, for an uplink whose user may not run TIME",
+      },
     ],
     help: `
 REPORT <name> <value> [<name> <value> ...]
     Set what INFO shows about the uplink. atoll uplink and boxes send this.
 FORGET
     Show nothing about an uplink until the next report.
+TIME
+    Return the Unix time in milliseconds.
 `,
   },
 ]);

@@ -77,7 +77,7 @@ export class Forwarder {
   readonly unmatchedOutboxes: Set<string>;
   /** All keys that are being forwarded, indexed by their type and name. */
   readonly keys = new Map<string, Key>();
-  readonly ledger = new Ledger();
+  readonly ledger = new Ledger(randomName());
   sent = 0;
   /** Called for events that should be logged but do not change the uplink's state. */
   onNotice: (key: Key, text: string) => void = () => undefined;
@@ -169,6 +169,8 @@ export class Forwarder {
       isAsking: false,
       isVisited: false,
       isGone: false,
+      isCounted: this.discovery.hasPassed,
+      knowsLag: this.discovery.hasPassed,
       readings: 0,
       writtenMs: 0,
       checkedMs: 0,
@@ -271,6 +273,9 @@ export class Forwarder {
     key.readings = outcome.kind === "again" ? key.readings + 1 : 0;
     if (track.waiting > 0) key.behindMs ??= performance.now();
     else if (!track.hasBacklog) key.behindMs = undefined;
+    key.isCounted ||= couldSend && outcome.kind !== "again" && outcome.kind !== "refused";
+    key.knowsLag ||=
+      outcome.kind === "rest" && track.copy.isVerified && !track.hasBacklog && track.waiting === 0;
     if (isDue && outcome.kind !== "again") this.urgent.delete(key);
     this.afterVisit(key, outcome, couldSend);
     // A key that is blocked by an entry sends nothing. It can therefore only learn that another process skipped the
@@ -374,6 +379,7 @@ export class Forwarder {
     this.onVerdict(key, verdict, 0);
     this.sent += batch.items;
     if (track.outbox?.isEnabled) key.written = { connection, receipt: track.copy.receipt() };
+    key.knowsLag ||= batch.isLast;
     if (batch.isLast) key.behindMs = track.waiting > 0 ? performance.now() : undefined;
     // Sending a part of a large entry does not count as a write, because it does not change the `head` field at the
     // centre.
@@ -387,8 +393,10 @@ export class Forwarder {
   private onVerdict(key: Key, verdict: Verdict, wastedBytes: number): void {
     if (verdict.kind === "taken" && verdict.labels?.length)
       this.onNotice(key, `${labelsNotice}: ${verdict.labels.join(" ")}`);
-    if (verdict.kind === "rolledBack" || verdict.kind === "erased")
+    if (verdict.kind === "rolledBack" || verdict.kind === "erased") {
+      key.knowsLag = false;
       this.onNotice(key, resentNotice);
+    }
     if (verdict.kind === "erased") this.retries.onErased(key, keepsVanishing(key));
     if (verdict.kind === "partsLost") this.retries.noteErasure(key, lacksRoom(key));
     if (verdict.kind !== "refused") return;
@@ -406,6 +414,7 @@ export class Forwarder {
    */
   private failAtSite(key: Key, cause: Cause, isOfSending: boolean): void {
     key.readings = 0;
+    key.knowsLag = false;
     this.urgent.delete(key);
     if (key.failure?.end === "centre" && key.failure.isPaused) return;
     this.retries.fail(

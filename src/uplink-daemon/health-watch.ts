@@ -4,6 +4,7 @@
  */
 
 import { atollVersion } from "../base/version.ts";
+import type { Finding } from "../deployment/findings/finding.ts";
 import { keepingOf } from "../deployment/keeper.ts";
 import { isProblem } from "../deployment/problem.ts";
 import { causesMax, type SiteHealth } from "../deployment/sites/record.ts";
@@ -68,15 +69,20 @@ export async function judgeOwnSite(
   const fleet = await collectDeployment(address, accessOf());
   if (!isProblem(fleet) && fleet.missingRight !== null) return { ...unchecked, causes: ["denied"] };
   const { verdict, findings } = isProblem(fleet) ? judgeUnasked("", fleet) : judge(fleet);
-  const causes = findings
-    .filter(({ severity }) => verdict !== "healthy" && severity !== "remark")
-    .flatMap(({ code, reason, causes = [] }) =>
-      reason === undefined ? code : causes.map(groupOf),
-    );
   return {
     verdict,
-    causes: [...new Set(causes)].slice(0, causesMax),
+    causes: codesOf(findings),
     release: atollVersion,
     backupAgeSeconds: isProblem(fleet) ? undefined : keepingOf(fleet)?.backup?.ageSeconds,
   };
+}
+
+/** The verdict plays no part here, because a site of boxes can be healthy and still have warnings. */
+export function codesOf(findings: readonly Finding[]): string[] {
+  const codes = findings
+    .filter(({ severity }) => severity !== "remark")
+    .flatMap(({ code, reason, causes = [] }) =>
+      reason === undefined ? code : causes.map(groupOf),
+    );
+  return [...new Set(codes)].slice(0, causesMax);
 }

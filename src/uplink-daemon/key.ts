@@ -72,6 +72,13 @@ export interface Key {
   written?: { readonly connection: Connection | undefined; readonly receipt: Receipt } | undefined;
   /** The time since which this key has had data that the centre has not confirmed. */
   behindMs?: number | undefined;
+  /** False for a key that existed before this process, until it has been read with the centre's cursors at hand. */
+  isCounted: boolean;
+  /**
+   * False if the backlog may be older than `behindMs`: after a start, a failure to read the key, or a loss of writes at
+   * the centre. It becomes true when the centre has caught up.
+   */
+  knowsLag: boolean;
   erasures?: Erasures;
   /** The size of the last large entry that was read. */
   largeBytes?: number;

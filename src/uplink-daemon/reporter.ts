@@ -102,7 +102,8 @@ export class Reporter {
 
   private findingsAt(nowMs: number): Findings {
     const findings = findingsOf(this.forwarder, this.options, nowMs);
-    return { ...findings, warnings: [...findings.warnings, ...this.status.warnings] };
+    const { clocks, warnings } = this.status;
+    return { ...findings, warnings: [...clocks.warnings, ...findings.warnings, ...warnings] };
   }
 
   /**
@@ -154,7 +155,9 @@ export class Reporter {
     let behindMs = nowMs;
     for (const key of keys.values()) {
       waiting += key.track.waiting;
-      behindMs = Math.min(behindMs, key.behindMs ?? nowMs);
+      if (key.behindMs === undefined) continue;
+      const recordedMs = key.knowsLag ? undefined : this.status.recordedCatchUpMs;
+      behindMs = Math.min(behindMs, key.behindMs, recordedMs ?? nowMs);
     }
     return {
       ...verdict,
@@ -202,10 +205,12 @@ export class Reporter {
     }
     if (lost > logged.lost && nowMs > logged.lostAtMs + logPauseMs) {
       Object.assign(logged, { lost, lostAtMs: nowMs });
-      const key = printableUnicode(shownKey(this.forwarder.ledger.lossyKey));
+      const { lossyKey } = this.forwarder.ledger;
+      const origin =
+        lossyKey && `, most recently from the key ${printableUnicode(shownKey(lossyKey))}`;
       writeText(
         2,
-        `So far, ${lost} entries and samples were lost without being stored at the centre, most recently from the key ${key}.\n`,
+        `So far, ${lost} entries and samples were lost without being stored at the centre${origin}.\n`,
       );
     }
   }

@@ -1,40 +1,80 @@
 /**
  * Keeps the uplink's status record at the centre up to date. Forwarding never waits for this record, and a failure to
  * write it only causes a warning.
+ *
+ * A report without a reason tells the centre that all is well, so it needs evidence: the record is this site's, all
+ * keys are counted, the age of the backlog is known, and the clocks agree. Whatever is missing becomes the reason.
  */
 
 import { keyHashSlot } from "../base/redis/hash-slot.ts";
 import type { SiteReport } from "../deployment/sites/record.ts";
 import { isBehind } from "../deployment/sites/row.ts";
-import { type Cause, cause } from "../health/cause.ts";
+import { type Cause, cause, groupOf } from "../health/cause.ts";
+import { remedy } from "../health/remedy.ts";
 import { isSending, recordedCode, type UplinkStanding } from "../health/uplink.ts";
-import type { Reply } from "../resp/reply.ts";
+import { promptWord } from "../uplink/command-words.ts";
 import { withoutScriptPlace } from "../uplink/refusals.ts";
-import { type StatusWrite, statusKeyOf, statusScript, statusWords } from "../uplink/status.ts";
+import {
+  type Claims,
+  parseStatusReply,
+  type StatusReply,
+  type StatusWrite,
+  statusKeyOf,
+  statusScript,
+  statusWords,
+} from "../uplink/status.ts";
+import { ClockWatch } from "./clock-watch.ts";
+import { type Evidence, evidenceOf } from "./evidence.ts";
 import type { Forwarder } from "./forwarder.ts";
 import { HealthWatch, judgeOwnSite } from "./health-watch.ts";
+import { LossStore } from "./loss-store.ts";
 import type { UplinkOptions } from "./options.ts";
+import { Ownership, type Role } from "./ownership.ts";
 import type { Peer } from "./peer.ts";
 import { StatusSchedule } from "./status-schedule.ts";
 
+/** A report carries at most this many totals of losses. */
+const lossesMax = 64;
+/** The longest time for which a new process delays its first report in order to count its keys. */
+const startMsMax = 15_000;
+/** If the site answers within this time, the first report need not wait for the next check. */
+const siteWaitMsMax = 100;
+
+/** The uplink's status and the evidence for it, taken at the same time. */
+interface Moment {
+  readonly standing: UplinkStanding;
+  readonly evidence: Evidence;
+  readonly nowMs: number;
+}
+
 export class StatusWriter {
+  readonly clocks: ClockWatch;
   private readonly name = crypto.randomUUID().slice(0, 8);
+  private readonly startedMs = performance.now();
   private readonly schedule: StatusSchedule;
   private readonly health: HealthWatch | undefined;
+  private readonly ownership: Ownership;
+  private readonly store: LossStore;
   private readonly slot: number;
   private isWriting = false;
   private refusal = "";
   private sent = 0;
   private dataMs: number | undefined;
-  /** True once the losses of all keys have been added up. */
-  private knowsLosses = false;
+  /** The record's claims, `loss_sum` and `caught_at`, as of the last reply. The time is by `performance.now()`. */
+  private claims: Claims | undefined;
+  private lossSum = 0;
+  private caughtUpMs: number | undefined;
+  private role: Role | undefined;
 
   constructor(
     private readonly forwarder: Forwarder,
     private readonly options: UplinkOptions,
   ) {
-    const { intervalMs, centre, prefix, healthAccess } = options;
+    const { intervalMs, site, centre, prefix, healthAccess } = options;
     this.schedule = new StatusSchedule(intervalMs, centre.timeoutMs);
+    this.ownership = new Ownership(this.name, centre.timeoutMs);
+    this.clocks = new ClockWatch(site.timeoutMs);
+    this.store = new LossStore(forwarder.site, forwarder.ledger, options);
     this.slot = keyHashSlot(statusKeyOf(prefix));
     this.health =
       healthAccess &&
@@ -42,87 +82,179 @@ export class StatusWriter {
   }
 
   get warnings(): Cause[] {
-    return this.schedule.isRefused ? [cause("record-refused", { error: this.refusal })] : [];
+    if (this.schedule.isRefused) return [cause("record-refused", { error: this.refusal })];
+    if (!this.role?.rival) return [];
+    const code = this.role.kind === "owner" ? "record-contested" : "record-foreign";
+    const key = promptWord(statusKeyOf(this.options.prefix));
+    return [cause(code, {}, remedy("own-prefix"), remedy("accept-site", { key }))];
+  }
+
+  /** When the centre last had everything according to the record, if that is known and concerns this site. */
+  get recordedCatchUpMs(): number | undefined {
+    return this.role?.kind === "owner" ? this.caughtUpMs : undefined;
   }
 
   /** Writes the status record if it is due. Must be called regularly. */
   async update(standing: UplinkStanding, nowMs: number): Promise<void> {
-    const { schedule, health } = this;
+    const { site, centre } = this.forwarder;
     this.noteProgress(standing, nowMs);
+    const storing = this.store.sync(nowMs);
     if (standing.state === "offline" || this.isWriting) return;
-    void health?.refresh(nowMs);
-    const peer = this.forwarder.centre.peerFor(this.slot);
-    if (peer === undefined || health?.isPending(nowMs)) return;
-    if (peer.isResting) schedule.noteRest(nowMs);
-    const report = this.reportOf(standing, nowMs);
-    const summary = this.summaryOf(standing, report);
-    if (!schedule.isDue(summary, peer.connection !== undefined, nowMs)) return;
-    if (peer.connection === undefined) return peer.wake();
-    schedule.noteAttempt(nowMs);
+    void this.health?.refresh(nowMs);
+    const timing = this.clocks.refresh(site.primaries, nowMs);
+    const peer = centre.peerFor(this.slot);
+    if (peer === undefined) return;
+    if (peer.isResting) this.schedule.noteRest(nowMs);
+    const moment = { standing, evidence: evidenceOf(this.forwarder), nowMs };
     this.isWriting = true;
-    const reply = await this.write(peer, report, this.knowsLosses ? "usual" : "early");
+    if (this.claims === undefined && this.maySend(peer, "read", nowMs)) {
+      await this.request(peer, { phase: "read" });
+      await Promise.race([Promise.all([storing, timing]), Bun.sleep(siteWaitMsMax)]);
+    }
+    await this.writeIfDue(peer, moment);
     this.isWriting = false;
-    if (reply === undefined) return;
-    if (reply.type !== "error") return schedule.noteWritten(summary, report.periodMs, nowMs);
-    this.forwarder.centre.note(peer, reply);
-    this.refusal = withoutScriptPlace(reply.text);
-    schedule.noteRefusal(nowMs);
   }
 
   /** Tells the centre that the uplink was stopped, if there is a connection. */
   async end(standing: UplinkStanding, nowMs: number): Promise<void> {
     this.noteProgress(standing, nowMs);
     const peer = this.forwarder.centre.peerFor(this.slot);
-    if (peer !== undefined) await this.write(peer, this.reportOf(standing, nowMs), "last");
+    const moment = { standing, evidence: evidenceOf(this.forwarder), nowMs };
+    const role = this.updateRole(moment);
+    const saving = this.store.sync(Infinity);
+    if (peer !== undefined && (role?.kind === "owner" || role?.kind === "blind"))
+      await this.request(peer, { ...this.writeOf(moment, role), phase: "last" });
+    await saving;
+    await this.store.sync(Infinity);
   }
 
-  private noteProgress({ sent, state, state_seconds }: UplinkStanding, nowMs: number): void {
+  private noteProgress({ sent }: UplinkStanding, nowMs: number): void {
     if (sent > this.sent) this.dataMs = nowMs;
     this.sent = sent;
-    const isSteady = state !== "offline" && state_seconds * 1000 > this.schedule.periodAt(nowMs);
-    this.knowsLosses ||= state === "current" || (isSteady && this.forwarder.discovery.hasPassed);
   }
 
-  private reportOf(standing: UplinkStanding, nowMs: number): SiteReport {
+  private updateRole({ evidence, nowMs }: Moment): Role | undefined {
+    this.role = this.claims && this.ownership.roleAt(this.claims, evidence, nowMs);
+    return this.role;
+  }
+
+  /** Returns whether a request may be sent now. If only the connection is missing, it is opened for the next time. */
+  private maySend(peer: Peer, summary: string, nowMs: number): boolean {
+    if (!this.schedule.isDue(summary, peer.connection !== undefined, nowMs)) return false;
+    if (peer.connection === undefined) {
+      peer.wake();
+      return false;
+    }
+    return true;
+  }
+
+  private async writeIfDue(peer: Peer, moment: Moment): Promise<void> {
+    const { standing, nowMs } = moment;
+    const role = this.updateRole(moment);
+    if (role === undefined || role.kind === "waiting" || this.health?.isPending(nowMs)) return;
+    // Counting usually takes a moment, and is not worth a warning after every start.
+    const isStarting = isSending(standing) && nowMs < this.startedMs + startMsMax;
+    if (isStarting && !this.isCounted(moment, role)) return;
+    let summary = this.summaryOf(moment, role);
+    if (!this.maySend(peer, summary, nowMs)) return;
+    this.schedule.noteAttempt(nowMs);
+    for (;;) {
+      const reply = await this.request(peer, this.writeOf(moment, role));
+      if (reply === undefined || reply.claims !== undefined) return;
+      // A new process repeats all totals, and any of them may be news. Once one is, the others can wait.
+      const hasMore = role.kind === "owner" && this.forwarder.ledger.toReport(1).length > 0;
+      if (!hasMore || reply.sum > reply.formerSum) break;
+      summary = this.summaryOf(moment, role);
+    }
+    this.schedule.noteWritten(summary, this.schedule.periodAt(nowMs), nowMs);
+  }
+
+  private isCounted({ evidence }: Moment, { kind }: Role): boolean {
+    return evidence.isCounted && this.store.isLoaded && this.clocks.knowsSite && kind !== "blind";
+  }
+
+  private reportOf(moment: Moment, role: Role): SiteReport {
+    const { standing, evidence, nowMs } = moment;
+    const health = this.health?.at(nowMs);
+    const sinceMs = evidence.knowsLag ? nowMs : (this.recordedCatchUpMs ?? nowMs);
+    // Readers of release 0.4.0 ignore the causes of a healthy site, so the first one is repeated as the reason.
+    const warning = health?.verdict === "healthy" ? health.causes[0] : undefined;
     return {
       periodMs: this.schedule.periodAt(nowMs),
       state: standing.state,
-      reason: recordedCode(standing),
+      reason: recordedCode(standing) || (this.doubtOf(moment, role) ?? warning ?? ""),
       waiting: standing.waiting,
-      lagSeconds: standing.lag_seconds,
-      health: this.health?.at(nowMs),
+      lagSeconds: Math.max(standing.lag_seconds, Math.floor((nowMs - sinceMs) / 1000)),
+      health,
     };
+  }
+
+  /** Returns the code for the evidence that is missing, if any. */
+  private doubtOf(moment: Moment, role: Role): string | undefined {
+    const [clock] = this.clocks.warnings;
+    if (clock !== undefined) return groupOf(clock);
+    if (role.rival !== "") return "shared-prefix";
+    const hasMoreLosses = this.forwarder.ledger.toReport(lossesMax + 1).length > lossesMax;
+    if (hasMoreLosses || !this.isCounted(moment, role)) return "uncounted";
+    return moment.evidence.knowsLag || this.caughtUpMs !== undefined ? undefined : "lag-unknown";
   }
 
   /**
    * Returns a string whose change triggers an early report. It omits values that change with every batch, such as the
    * alternation between `current` and `behind`.
    */
-  private summaryOf(standing: UplinkStanding, report: SiteReport): string {
+  private summaryOf(moment: Moment, role: Role): string {
+    const { standing, evidence } = moment;
+    const report = this.reportOf(moment, role);
     return [
       isSending(standing),
       isBehind(report),
       report.reason,
-      standing.lost,
+      this.forwarder.ledger.lost,
       standing.sent > 0,
-      this.knowsLosses,
+      evidence.knowsLag,
+      role.kind,
+      this.ownership.revision,
       report.health?.verdict,
       report.health?.causes,
     ].join();
   }
 
-  private write(
-    peer: Peer,
-    report: SiteReport,
-    phase: StatusWrite["phase"],
-  ): Promise<Reply | undefined> {
-    const words = statusWords(this.options.prefix, {
-      report: JSON.stringify(report),
-      writer: this.name,
+  private writeOf(moment: Moment, claims: Role): StatusWrite {
+    if (claims.kind === "stranger") return { phase: "rival", claims };
+    const { ledger } = this.forwarder;
+    const report = JSON.stringify(this.reportOf(moment, claims));
+    const write: StatusWrite = { phase: "usual", claims, report, writer: this.name };
+    if (claims.kind !== "owner") return write;
+    return {
+      ...write,
       dataAgeMs: this.dataMs && Math.round(performance.now() - this.dataMs),
-      lost: this.forwarder.ledger.lost,
-      phase,
-    });
-    return this.forwarder.line.run(peer, statusScript, words);
+      lagMs: moment.evidence.knowsLag ? 1000 * moment.standing.lag_seconds : undefined,
+      lost: ledger.lost,
+      losses: ledger.toReport(lossesMax),
+    };
+  }
+
+  /** Runs the script, and remembers what it tells about the record. Returns undefined if it has failed. */
+  private async request(peer: Peer, write: StatusWrite): Promise<StatusReply | undefined> {
+    const { line, centre, ledger } = this.forwarder;
+    const askedMs = performance.now();
+    const words = statusWords(this.options.prefix, { ...write, expected: this.claims });
+    const reply = await line.run(peer, statusScript, words);
+    if (reply === undefined) return undefined;
+    if (reply.type === "error") {
+      centre.note(peer, reply);
+      this.refusal = withoutScriptPlace(reply.text);
+      this.schedule.noteRefusal(askedMs);
+      return undefined;
+    }
+    const status = parseStatusReply(reply);
+    this.clocks.noteCentre(status.timeMs, askedMs);
+    this.claims = status.claims ?? write.claims;
+    this.caughtUpMs = status.lagMs === undefined ? undefined : askedMs - status.lagMs;
+    if (status.formerSum < this.lossSum) ledger.reportAgain();
+    this.lossSum = status.sum;
+    if (status.claims === undefined) ledger.noteReported(write.losses ?? []);
+    return status;
   }
 }

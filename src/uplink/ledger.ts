@@ -4,6 +4,7 @@
  * disappeared was renamed or lost its backlog.
  */
 import { oldestOf, type Position } from "./marks.ts";
+import { checksumOf } from "./names.ts";
 import type { Look } from "./source.ts";
 
 /** The counters that the ledger keeps for the data in one key. */
@@ -41,13 +42,32 @@ export const searchesToWait = 15;
  * renames.
  */
 export const goneMax = 1000;
-const totalsMax = 200_000;
+export const totalsMax = 200_000;
+
+/**
+ * A running total of lost items. Its ID is the same in every process, so the centre can be told any number of times.
+ * There is a total for each key at each end, and one for all keys that disappeared while one process was running.
+ */
+export type Loss = readonly [id: string, total: number];
+
+export function lossesText(losses: readonly Loss[]): string {
+  return losses.map(([id, total]) => `${id}=${total}`).join(" ");
+}
+
+export function lossesIn(text: string): Loss[] {
+  return [...text.matchAll(/(\w{1,16})=(\d{1,15})/g)].map(([, id = "", total]) => [
+    id,
+    Number(total),
+  ]);
+}
 
 export class Ledger {
   lost = 0;
   /** The name of the key that most recently lost items. */
   lossyKey = "";
   private readonly totals = new Map<string, number>();
+  /** The totals that the centre has not confirmed, in the order in which they changed. */
+  private unreported = new Map<string, number>();
   private searches = 0;
   /**
    * The keys that have disappeared and appeared. Each is mapped to the number of the keyspace scan at which it was
@@ -55,6 +75,9 @@ export class Ledger {
    */
   private readonly gone = new Map<Account, number>();
   private readonly arrivals = new Map<Arrival, number>();
+
+  /** `ownId` names the total for the keys that disappear. No other process may use it. */
+  constructor(private readonly ownId = "gone") {}
 
   /** The total backlog of recently disappeared keys, which does not count as lost yet. */
   get waiting(): number {
@@ -66,11 +89,42 @@ export class Ledger {
    * rises again is not counted twice.
    */
   noteTotal(name: string, key: string, total: number): void {
-    const growth = total - (this.totals.get(name) ?? 0);
-    if (growth <= 0) return;
-    this.totals.set(name, total);
-    if (this.totals.size > totalsMax) this.totals.delete(this.totals.keys().next().value!);
-    this.lose(key, growth);
+    if (total > 0 && this.adopt([checksumOf(name), total])) this.lossyKey = key;
+  }
+
+  /** Records a total, which may come from an earlier process. Returns whether it has grown. */
+  adopt([id, total]: Loss): boolean {
+    const growth = total - (this.totals.get(id) ?? 0);
+    if (growth <= 0) return false;
+    this.lost += growth;
+    for (const map of [this.totals, this.unreported]) {
+      map.set(id, total);
+      if (map.size > totalsMax) map.delete(map.keys().next().value!);
+    }
+    return true;
+  }
+
+  toReport(countMax: number): Loss[] {
+    return this.unreported.entries().take(countMax).toArray();
+  }
+
+  /** Returns what the next process must report if this one ends now. It could no longer recognize a renamed key. */
+  toKeep(countMax: number): Loss[] {
+    const { ownId, waiting } = this;
+    const losses = new Map(this.toReport(countMax));
+    if (waiting > 0 || this.unreported.has(ownId))
+      losses.set(ownId, (this.totals.get(ownId) ?? 0) + waiting);
+    return [...losses];
+  }
+
+  noteReported(losses: readonly Loss[]): void {
+    for (const [id, total] of losses)
+      if (this.unreported.get(id) === total) this.unreported.delete(id);
+  }
+
+  /** Called when the centre has lost totals that it had confirmed. */
+  reportAgain(): void {
+    this.unreported = new Map(this.totals);
   }
 
   open(key: string, look: Look): Account {
@@ -123,9 +177,8 @@ export class Ledger {
   }
 
   private lose(key: string, items: number): void {
-    if (items <= 0) return;
-    this.lost += items;
-    this.lossyKey = key;
+    const total = (this.totals.get(this.ownId) ?? 0) + items;
+    if (this.adopt([this.ownId, total])) this.lossyKey = key;
   }
 }
 

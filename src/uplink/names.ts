@@ -26,6 +26,11 @@ export function stateKeyOf(prefix: string, key: string): string {
   return usual.find((name) => keyHashSlot(name) === slot) ?? `${start}#{${tagFor(slot)}}${key}`;
 }
 
+/** Returns the name of the hash at the site that holds the losses which a centre has not heard of. */
+export function lossesKeyOf(prefix: string): string {
+  return `${namePart}losses:${checksumOf(prefix)}`;
+}
+
 /** Returns a name in the same slot, under which an operator can keep a key. Each `occasion` gives another name. */
 export function spareKeyOf(key: string, occasion: string): string {
   const slot = keyHashSlot(key);

@@ -18,7 +18,7 @@ export class Stamps {
   /** The error with which the site refused to store checkpoints. It is set while they exist only in memory. */
   refusal: string | undefined;
   /** The checkpoints stored at the site, as of the last read or write. */
-  private stored: readonly Stamp[] = [];
+  stored: readonly Stamp[] = [];
   private unsaved: readonly Stamp[] = [];
   private added = 0;
 

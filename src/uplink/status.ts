@@ -5,9 +5,14 @@
  *   report     the uplink's own status, as JSON: see `src/deployment/sites/record.ts`
  *   heard_at   when the report arrived. All times are in milliseconds, by the centre's clock
  *   data_at    when entries or samples last arrived
- *   lost       the number of lost entries and samples
- *   lost_at    when `lost` last changed. A restarted uplink forgets the losses of deleted
- *              keys, so even a lower number may include a new loss
+ *   caught_at  when the centre last had everything, which tells a new process the age of its backlog
+ *   loss:<ID>  a running total of lost entries and samples: see `ledger.ts`
+ *   loss_ids   the number of these fields. They are all deleted when there are too many
+ *   loss_sum   the sum of their growth
+ *   lost       that sum, or the uplink's own count if that is higher. Release 0.4.0 writes only this count
+ *   lost_at    when a new loss was last reported
+ *   owner      the claim of the site that the record describes: see `claim.ts`
+ *   rival      the claim of another site that has used the prefix
  *   writer     a random name of the process that wrote the report
  *   clock      the number of the clock stream that is in use
  *   retired    set by the user to hide the site from `atoll sites` until it reports again
@@ -16,6 +21,9 @@
  * a one-entry "clock stream". If the centre's clock is set back, that stream's IDs stay in the future, and the user has
  * no permission to delete it. The script then switches to the next clock stream.
  */
+import { sha1Hex } from "../base/hashes/sha1.ts";
+import type { Reply } from "../resp/reply.ts";
+import { type Loss, lossesText, totalsMax } from "./ledger.ts";
 import { namePart } from "./names.ts";
 
 const clockStreamsMax = 16;
@@ -38,42 +46,100 @@ export function isClockKey(name: string): boolean {
   return name.includes(`${namePart}clock`);
 }
 
-export interface StatusWrite {
-  readonly report: string;
-  readonly writer: string;
-  /** The time since data was last sent. Undefined if this process has not sent any yet. */
-  readonly dataAgeMs: number | undefined;
-  readonly lost: number;
-  /**
-   * `early` means that a new process is still adding up earlier losses, so a total below the stored one is ignored.
-   * `last` means that the process is exiting, and must not overwrite the report of a process that has taken over.
-   */
-  readonly phase: "early" | "usual" | "last";
+export interface Claims {
+  readonly owner: string;
+  readonly rival: string;
 }
+
+export interface StatusWrite {
+  /**
+   *   read    changes nothing
+   *   usual   writes the report
+   *   last    writes the report of a process that is exiting, unless another process has taken over
+   *   rival   only records that another site uses the prefix
+   */
+  readonly phase: "read" | "usual" | "last" | "rival";
+  /** `claims` replaces `expected`. If the record has other claims, only a last report is written. */
+  readonly expected?: Claims | undefined;
+  readonly claims?: Claims;
+  readonly report?: string;
+  readonly writer?: string;
+  /** The times since data was last sent, and since the centre had everything. The record keeps what is undefined. */
+  readonly dataAgeMs?: number | undefined;
+  readonly lagMs?: number | undefined;
+  readonly lost?: number;
+  readonly losses?: readonly Loss[];
+}
+
+const noClaims: Claims = { owner: "", rival: "" };
+const digestLength = 8;
 
 /** Returns the two keys and the arguments of `statusScript`. */
 export function statusWords(prefix: string, write: StatusWrite): string[] {
-  const { report, writer, dataAgeMs, lost, phase } = write;
-  const keys = [statusKeyOf(prefix), clockKeysOf(prefix)[0]!];
-  return [...keys, report, writer, `${dataAgeMs ?? ""}`, `${lost}`, phase];
+  const { expected = noClaims, claims = expected } = write;
+  return [
+    statusKeyOf(prefix),
+    clockKeysOf(prefix)[0]!,
+    write.phase,
+    sha1Hex(`${expected.owner},${expected.rival}`).slice(0, digestLength),
+    claims.owner === expected.owner ? "" : claims.owner,
+    claims.rival,
+    write.report ?? "",
+    write.writer ?? "",
+    `${write.dataAgeMs ?? ""}`,
+    `${write.lagMs ?? ""}`,
+    `${write.lost ?? 0}`,
+    lossesText(write.losses ?? []),
+  ];
 }
 
+export interface StatusReply {
+  readonly timeMs: number;
+  /** The time since `caught_at`, or undefined if the record cannot tell. */
+  readonly lagMs: number | undefined;
+  /** `loss_sum` before and after the request. */
+  readonly formerSum: number;
+  readonly sum: number;
+  /** The record's claims if nothing was written, and otherwise undefined. */
+  readonly claims: Claims | undefined;
+}
+
+export function parseStatusReply({ items }: Reply): StatusReply {
+  const [time, lag, formerSum, sum, owner, rival = ""] = items.map(({ text }) => text);
+  return {
+    timeMs: Number(time),
+    lagMs: Number(lag) >= 0 ? Number(lag) : undefined,
+    formerSum: Number(formerSum),
+    sum: Number(sum),
+    claims: owner === undefined ? undefined : { owner, rival },
+  };
+}
+
+/** A Lua function that returns the server's time in milliseconds, or nil if the user has no right that reveals it. */
+export const timeFunction = `local function serverTime()
+  local function ask(...) return select(2, pcall(redis.acl_check_cmd, ...)) == true and redis.call(...) end
+  local time = ask('TIME')
+  if time then return time[1] * 1000 + math.floor(time[2] / 1000) end
+  return ask('UPLINK', 'TIME') or tonumber((ask('INFO', 'server') or ''):match('server_time_usec:(%d+)%d%d%d') or '')
+end`;
+
 /**
- * Writes the status record. It may run on a centre that is out of memory, since the record does not grow. Otherwise all
+ * Writes the status record. It may run on a centre that is out of memory, since the record hardly grows. Otherwise all
  * sites would appear silent on a full centre.
+ *
+ * A total of losses that has fallen also counts as news, because its key was restored and may have lost other items
+ * since. A rival marks the owner's report, because readers of release 0.4.0 do not know the field `rival`.
  */
 export const statusScript = `#!lua flags=allow-oom
-local function get(field) return tonumber(redis.call('HGET', KEYS[1], field) or '') end
-local function set(field, number) redis.call('HSET', KEYS[1], field, string.format('%.0f', number)) end
-if ARGV[5] == 'last' and redis.call('HGET', KEYS[1], 'writer') ~= ARGV[2] then return 0 end
-local now, sequence
-local function may(command) return select(2, pcall(redis.acl_check_cmd, command)) == true end
-if may('TIME') then
-  local time = redis.call('TIME')
-  now = time[1] * 1000 + math.floor(time[2] / 1000)
-elseif may('INFO') then
-  now = tonumber(redis.call('INFO', 'server'):match('server_time_usec:(%d+)%d%d%d') or '')
+local phase, expected, newOwner, newRival, report, writer, dataAge, lag, lost, losses = unpack(ARGV)
+local function text(field) return redis.call('HGET', KEYS[1], field) or '' end
+local function put(field, value)
+  if value == '' then redis.call('HDEL', KEYS[1], field) else redis.call('HSET', KEYS[1], field, value) end
 end
+local function get(field) return tonumber(text(field)) end
+local function set(field, number) put(field, string.format('%.0f', number)) end
+${timeFunction}
+local now, sequence = serverTime()
 if not now then
   for _ = 1, 2 do
     local clock = get('clock') or 0
@@ -83,11 +149,39 @@ if not now then
   end
   now = tonumber(now)
 end
-local lost, known = tonumber(ARGV[4]), get('lost') or 0
-local counts = lost > known or ARGV[5] == 'usual'
-if counts then set('lost', lost) end
-if counts and lost > 0 and lost ~= known or (get('lost_at') or 0) > now then set('lost_at', now) end
-if ARGV[3] ~= '' then set('data_at', math.max(0, now - ARGV[3])) end
+local owner, rival, formerSum = text('owner'), text('rival'), get('loss_sum') or 0
+if text('retired') ~= '' then owner, rival = '', '' end
+local function reply(...) return {now, now - (get('caught_at') or now + 1), formerSum, get('loss_sum') or 0, ...} end
+local mayWrite = phase ~= 'read' and redis.sha1hex(owner .. ',' .. rival):sub(1, ${digestLength}) == expected
+if phase == 'last' then
+  if not mayWrite then newOwner, newRival = '', rival end
+  mayWrite = text('writer') == writer
+end
+if not mayWrite then return reply(owner, rival) end
+put('rival', newRival)
+if phase == 'rival' then
+  put('report', (text('report'):gsub('"reason":""', '"reason":"shared-prefix"')))
+  return reply()
+end
+local sum, ids, known, isNews = formerSum, get('loss_ids') or 0, get('lost') or 0, false
+if ids > ${totalsMax} then
+  for _, field in ipairs(redis.call('HGETALL', KEYS[1])) do if field:find('^loss:') then put(field, '') end end
+  ids = 0
+end
+for id, total in losses:gmatch('(%w+)=(%d+)') do
+  local before = get('loss:' .. id) or 0
+  if before == 0 then ids = ids + 1 end
+  sum, isNews = sum + math.max(0, total - before), isNews or total + 0 ~= before
+  put('loss:' .. id, total)
+end
+if formerSum == 0 and lost + 0 == known then isNews = false end
+if sum > 0 then set('loss_sum', sum) set('loss_ids', ids) end
+set('lost', math.max(known, sum, lost + 0))
+if isNews or lost + 0 > known or (get('lost_at') or 0) > now then set('lost_at', now) end
+if dataAge ~= '' then set('data_at', math.max(0, now - dataAge)) end
+if lag ~= '' then set('caught_at', now - lag) elseif (get('caught_at') or 0) > now then put('caught_at', '') end
+if newOwner ~= '' then put('owner', newOwner) end
 set('heard_at', now)
-redis.call('HSET', KEYS[1], 'report', ARGV[1], 'writer', ARGV[2])
-return redis.call('HDEL', KEYS[1], 'retired')`;
+redis.call('HSET', KEYS[1], 'report', report, 'writer', writer)
+put('retired', '')
+return reply()`;

@@ -149,6 +149,11 @@ export class Track {
     return limit !== undefined && this.copy.unmetLimit === "shrinking";
   }
 
+  /** Whether this process has a branch of its own in the key. */
+  get hasBranch(): boolean {
+    return this.own !== undefined;
+  }
+
   /** The size of the large entry that is being sent. */
   get heldBytes(): number {
     return this.upload?.entry.bytes ?? 0;

@@ -18,6 +18,7 @@ export const recordFields = [
   "lost",
   "lost_at",
   "retired",
+  "rival",
 ] as const;
 export type RecordFields = Partial<Record<(typeof recordFields)[number], string>>;
 
@@ -29,7 +30,7 @@ export const causesMax = 4;
 /** The part of a report that a site sends only if it chooses to. */
 export interface SiteHealth {
   readonly verdict: Health["level"];
-  /** Codes for the reasons of the verdict. */
+  /** Codes for the reasons of the verdict, or for the warnings of a healthy site. */
   readonly causes: readonly string[];
   readonly release: string;
   readonly backupAgeSeconds?: number | undefined;
@@ -53,6 +54,8 @@ export interface SiteRecord {
   readonly dataAtMs: number | undefined;
   readonly lost: number;
   readonly lostAtMs: number | undefined;
+  /** True if a second site has used the prefix. */
+  readonly hasRival: boolean;
 }
 
 /** Returns undefined for a malformed record. */
@@ -69,6 +72,7 @@ export function parseRecord(fields: RecordFields): SiteRecord | undefined {
     dataAtMs: data_at === undefined ? undefined : Number(data_at),
     lost: Number(lost),
     lostAtMs: lost_at === undefined ? undefined : Number(lost_at),
+    hasRival: fields.rival !== undefined,
   };
 }
 

@@ -68,6 +68,8 @@ export function judgeSite(prefix: string, record: SiteRecord, nowMs: number): Si
   const found = isSilent ? explainSilence(report, heardAgeSeconds) : explainReport(report, health);
   if (lossAgeSeconds !== null && lossAgeSeconds * 1000 < dayMs)
     found.losing = `data loss was reported ${durationText(lossAgeSeconds)} ago`;
+  if (record.hasRival)
+    found.failing = [found.failing, reasonText("record-contested")].filter(Boolean).join("; ");
   const conditions = siteConditions.filter((each) => each in found);
   const texts = conditions.map((each) => found[each]);
   const backupAge = report.health?.backupAgeSeconds;
@@ -110,9 +112,11 @@ function explainSilence({ state }: SiteReport, heardAgeSeconds: number | null): 
 function explainReport(report: SiteReport, health: SiteHealth | undefined): Explanations {
   const found: Explanations = {};
   if (report.state === "stopped") found.stopped = "its uplink was stopped";
+  const warnings = new Set(health?.verdict === "healthy" ? health.causes : []);
   if (report.state === "failing" || report.state === "offline")
     found.failing = reasonText(report.reason || "other");
-  else if (report.reason !== "") found.warning = `warning: ${reasonText(report.reason)}`;
+  else if (report.reason !== "") warnings.add(report.reason);
+  if (warnings.size > 0) found.warning = `warning: ${[...warnings].map(reasonText).join(", ")}`;
   if (isBehind(report)) found.behind = `${durationText(report.lagSeconds)} behind`;
   if (health !== undefined && health.verdict !== "healthy") {
     const causes = health.causes.map(reasonText).join(", ") || "run atoll status there";

@@ -6,8 +6,12 @@ import type { ReportedRow } from "./row.ts";
 import { uplinkKeyCauses } from "./uplink-key-causes.ts";
 import type { uplinkRemedies } from "./uplink-remedies.ts";
 
-/** The summary of the one group that is not itself a cause. */
-export const uplinkGroups = { other: "see the uplink's log at the site" };
+/** The summaries of the codes in a status record that are not themselves causes. */
+export const uplinkGroups = {
+  other: "see the uplink's log at the site",
+  uncounted: "the uplink has not yet counted the backlog and the losses of all keys",
+  "lag-unknown": "the site has a backlog of unknown age",
+};
 
 export const uplinkCauses = {
   ...uplinkKeyCauses,
@@ -169,6 +173,24 @@ export const uplinkCauses = {
     text: "the centre refuses the status record, so its list of sites is out of date: {error}",
     remedies: [],
     group: "other",
+  },
+  "record-foreign": {
+    summary: "the status record at the centre belongs to another site",
+    text: "the centre does not list this site, because its status record describes other data: two sites have the same prefix, or this one was restored or replaced",
+    remedies: ["own-prefix", "accept-site"],
+    group: "shared-prefix",
+  },
+  "record-contested": {
+    summary: "a second site, or a restored or replaced one, has used the prefix",
+    text: "a second site has reported to the centre under this prefix",
+    remedies: ["own-prefix", "accept-site"],
+    group: "shared-prefix",
+  },
+  "clocks-differ": {
+    summary: "the clocks of the site and the centre differ by more than a minute",
+    text: "the site's clock is {difference} the centre's, so readings may be refused or misdated",
+    remedies: ["compare-clocks"],
+    group: "box-clock",
   },
   "too-many-keys": {
     summary: "too many keys match the uplink's patterns",

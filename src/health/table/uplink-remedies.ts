@@ -33,6 +33,9 @@ export const uplinkRemedies = {
   "recheck-keys": "restart the uplink to check them now",
 
   "own-prefix": "give each site its own `--prefix` (`uplink-prefix` on a box)",
+  "accept-site":
+    "if only one site has the prefix now, accept it with `HDEL {key} owner rival` at the centre",
+  "compare-clocks": "check the time on both machines, and correct the one that is wrong",
   "narrow-patterns": "leave the keys of other sites out of `--keys` (`uplink-keys` on a box)",
   "split-patterns": "for several patterns, give `--keys` once for each",
   "correct-maxlen": "if the limit is wrong, correct `--centre-maxlen` (`uplink-maxlen` on a box)",

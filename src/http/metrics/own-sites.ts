@@ -2,14 +2,20 @@
  * Reads the status records that sites send to a centre, for `http-sites-metrics`. A primary reads only the records in its
  * own slots, so each site appears in the metrics of exactly one node.
  */
-import { Gate, SlotState } from "../../../assembly/abi.ts";
+import { SlotState } from "../../../assembly/abi.ts";
+import { Gate } from "../../../assembly/settings.ts";
 import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import { sitesScrapeMsMax } from "../../base/limits.ts";
 import { keyHashSlot } from "../../base/redis/hash-slot.ts";
 import { nodesOf } from "../../deployment/collect/collect.ts";
 import { refusalOf, silence, type Words } from "../../deployment/collect/source.ts";
 import type { Fleet } from "../../deployment/fleet.ts";
-import { type AskNode, readSites, type SiteList, withRefusal } from "../../deployment/sites/list.ts";
+import {
+  type AskNode,
+  readSites,
+  type SiteList,
+  withRefusal,
+} from "../../deployment/sites/list.ts";
 import { LocalPeer } from "../../node/migration/local-peer.ts";
 import type { Node } from "../../node/node.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -63,7 +69,9 @@ export class OwnSites {
       (prefix) => owned?.[keyHashSlot(statusKeyOf(prefix))] !== 0,
     );
     const list = await readSites(ask, fleet, { ...found, prefixes });
-    return this.node.gates.has(refusingGates) ? withRefusal(list, "This node refuses writes.") : list;
+    return this.node.gates.has(refusingGates)
+      ? withRefusal(list, "This node refuses writes.")
+      : list;
   }
 
   private async run(commands: readonly Words[]): Promise<Reply[]> {

@@ -3,7 +3,7 @@
  * uplink in memory, for display only.
  */
 import { keeperTextBytesMax } from "../../base/limits.ts";
-import { error, ok } from "../../base/redis/reply.ts";
+import { error, integer, ok } from "../../base/redis/reply.ts";
 import { uplinkStates } from "../../health/uplink.ts";
 import { readUplink } from "../../resp/uplink-info.ts";
 import { container, type Handler, syntaxError } from "./host-call.ts";
@@ -30,6 +30,7 @@ export const uplinkHandler: Handler = container({
     if (uplinks.size > uplinksMax) uplinks.delete(uplinks.keys().next().value!);
     return ok;
   },
+  time: ({ node }) => integer(node.clock.nowMs()),
   forget: ({ node }) => {
     node.history.uplinks.clear();
     return ok;

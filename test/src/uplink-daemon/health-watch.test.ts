@@ -1,5 +1,5 @@
 import { expect, mock, test } from "bun:test";
-import { HealthWatch } from "../../../src/uplink-daemon/health-watch.ts";
+import { codesOf, HealthWatch } from "../../../src/uplink-daemon/health-watch.ts";
 
 const healthy = { verdict: "healthy", causes: [], release: "0.4.0" };
 const unchecked = { verdict: "at-risk", causes: ["unchecked"] };
@@ -22,4 +22,12 @@ test("the site is checked once a minute, and a check that hangs or fails takes t
   hanging.reject(new Error("the secret file is gone"));
   await second;
   expect(watch.at(122_000)).toMatchObject(unchecked);
+});
+
+test("warnings are sent, and remarks are not", () => {
+  const findings = [
+    { severity: "warning", code: "hidden-samples" },
+    { severity: "remark", code: "unsaved" },
+  ];
+  expect(codesOf(findings)).toEqual(["hidden-samples"]);
 });

@@ -9,13 +9,24 @@ import { parseRecord, type RecordFields } from "../../../deployment/sites/record
 import { periodsUntilSilent } from "../../../deployment/sites/row.ts";
 import { shownKey } from "../../../health/uplink-text.ts";
 import { deleteHashScript } from "../../../uplink/centre.ts";
+import { isOwnClaim, quotesOf } from "../../../uplink/claim.ts";
 import { shellWord } from "../../../uplink/command-words.ts";
-import { namePart, stateKeyOf, streamOfStampsKey } from "../../../uplink/names.ts";
-import { clockKeysOf, statusKeyOf } from "../../../uplink/status.ts";
+import { lossesKeyOf, namePart, stateKeyOf, streamOfStampsKey } from "../../../uplink/names.ts";
+import { type Claims, clockKeysOf, statusKeyOf } from "../../../uplink/status.ts";
 import { clientName } from "../options.ts";
 import { hasCause, itemsText, type JobSession, type Plan, type SiteKey } from "./session.ts";
 
 const stillRunning = "the uplink is running, and would write its checkpoints again. Stop it first";
+
+/** Withdraws one of the two claims to a status record. If it is the owner's, the rival inherits the record. */
+const withdrawScript = `local rival = redis.call('HGET', KEYS[1], 'rival')
+if rival and ARGV[1] == 'owner' then
+  redis.call('HSET', KEYS[1], 'owner', rival)
+  redis.call('HDEL', KEYS[1], 'report', 'heard_at', 'data_at', 'caught_at', 'lost', 'lost_at', 'loss_sum')
+end
+return redis.call('HDEL', KEYS[1], 'rival')`;
+
+type Fields = RecordFields & { owner?: string };
 
 interface SiteTraces {
   /** The keys that have checkpoints or an outbox group of this uplink. */
@@ -33,6 +44,8 @@ interface CentreTraces {
    * listed in `atoll sites` unless its status record is marked `retired`.
    */
   readonly mustRetire: boolean;
+  /** The field that holds this site's claim, if the status record also has that of another site. */
+  readonly claim?: keyof Claims | undefined;
 }
 
 export class Removal {
@@ -122,7 +135,7 @@ export class Removal {
     const isMarked = ({ look }: SiteKey): boolean =>
       look.stamps.length > 0 || look.hasOutbox === true;
     const hashes = (await session.scan("site", `${namePart}*`, "hash")).filter(
-      (name) => streamOfStampsKey(prefix, name) !== undefined,
+      (name) => name === lossesKeyOf(prefix) || streamOfStampsKey(prefix, name) !== undefined,
     );
     const sent = keys.filter((key) => isMarked(key) || session.matches(key.source.key));
     const names = [
@@ -141,6 +154,12 @@ export class Removal {
       );
     const record = statusKeyOf(prefix);
     const fields = await this.readRecord();
+    const { owner = "", rival = "" } = fields.retired === undefined ? fields : {};
+    const checkpoints = marked.map(({ look }) => look.stamps);
+    const isOwner = isOwnClaim(owner, checkpoints, rival !== "");
+    if (!isOwner && quotesOf(owner).length > 0)
+      return this.spareCentre(isOwnClaim(rival, checkpoints, false) ? "rival" : undefined);
+    if (isOwner && rival !== "") return this.spareCentre("owner");
     const pattern = `${prefix}${namePart}*`;
     const scanned = await session.scan("centre", pattern, "hash").catch(() => {
       this.notes.add(
@@ -163,6 +182,14 @@ export class Removal {
     };
   }
 
+  /** Plans to delete nothing at the centre, where another site needs the progress hashes and the record. */
+  private spareCentre(claim: CentreTraces["claim"]): CentreTraces {
+    this.notes.add(
+      `Another site has used this prefix, so the keys at the centre stay, and that site stays on the list. If it is gone for good, run HSET ${statusKeyOf(this.prefix)} retired 1 at the centre, and repeat this command.`,
+    );
+    return { hashes: [], clocks: [], mustRetire: false, claim };
+  }
+
   /**
    * Whether this site was the last writer of every hash. If so, a recent status report came from our own uplink, which
    * was killed before it could report that it had stopped.
@@ -176,10 +203,10 @@ export class Removal {
     return own.length > 0 && own.length === hashes.length;
   }
 
-  private async readRecord(): Promise<RecordFields> {
+  private async readRecord(): Promise<Fields> {
     const key = statusKeyOf(this.prefix);
-    const fields: RecordFields = {};
-    for (const name of ["report", "heard_at", "retired"] as const) {
+    const fields: Fields = {};
+    for (const name of ["report", "heard_at", "retired", "owner", "rival"] as const) {
       const reply = await this.session.call("centre", key, ["HGET", key, name]);
       if (reply.type === "string") fields[name] = reply.text;
     }
@@ -214,6 +241,8 @@ export class Removal {
     const hashes = await deleteHashes("centre", centre.hashes);
     const record = statusKeyOf(this.prefix);
     if (centre.mustRetire) await session.call("centre", record, ["HSET", record, "retired", "1"]);
+    if (centre.claim !== undefined)
+      await session.call("centre", record, ["EVAL", withdrawScript, "1", record, centre.claim]);
     const denied: string[] = [];
     const clocks = await session.each(centre.clocks, String, (name) =>
       session.call("centre", name, ["DEL", name]).catch((error) => {

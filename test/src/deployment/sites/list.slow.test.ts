@@ -1,7 +1,6 @@
 /** The scripts that write and read status records, on each kind of centre. */
 import { afterEach, describe, expect, test } from "bun:test";
 import { mkdirSync } from "node:fs";
-import { until } from "../../../support/servers/server.ts";
 import { isAllWell } from "../../../../src/cli/sites/report.ts";
 import { sitesMax } from "../../../../src/deployment/sites/list.ts";
 import { stateKeyOf } from "../../../../src/uplink/names.ts";
@@ -10,6 +9,7 @@ import { TestCluster } from "../../../support/cluster/cluster.ts";
 import { orSoak } from "../../../support/run/effort.ts";
 import { describeWithLater } from "../../../support/servers/later-servers.ts";
 import { describeWithRedis } from "../../../support/servers/oracle.ts";
+import { until } from "../../../support/servers/server.ts";
 import { addSiteUser, listAt, recordCommand } from "../../../support/tools/site-records.ts";
 import { End, endAll, ends } from "../../uplink-daemon/tool-rig.ts";
 
@@ -38,15 +38,21 @@ function testCentre(real, kind) {
       return sites[0];
     };
     expect(await rowAfter()).toMatchObject({ prefix: "a:", status: "ok", dataAgeSeconds: null });
-    expect((await rowAfter({ lost: 5, dataAgeMs: 9e6 })).status).toBe("losing");
+    expect((await rowAfter({ lost: 5, losses: [["a", 5]], dataAgeMs: 9e6 })).status).toBe("losing");
     await call("HINCRBY", statusKeyOf("a:"), "lost_at", -86_400_000);
-    await rowAfter({ lost: 0, phase: "early" });
-    const restarted = await rowAfter({ lost: 5 });
+    await rowAfter({ lost: 0 });
+    const restarted = await rowAfter({ lost: 5, losses: [["a", 5]] });
     expect(restarted).toMatchObject({ status: "ok", lost: 5 });
     expect(Math.floor(restarted.dataAgeSeconds / 3600)).toBe(2);
     expect((await rowAfter({ phase: "last", writer: "former", report: "" })).status).toBe("ok");
-    // A restart forgets the losses of deleted keys, so a lower total may be a new loss.
-    expect(await rowAfter({ lost: 3 })).toMatchObject({ status: "losing", lost: 3 });
+    const outdated = { expected: { owner: "former", rival: "" }, report: "" };
+    expect((await rowAfter(outdated)).status).toBe("ok");
+    expect((await rowAfter({ ...outdated, phase: "last" })).status).toBe("unreadable");
+    // A restart forgets the losses of deleted keys, so the same count may be a new loss.
+    expect(await rowAfter({ lost: 5, losses: [["b", 5]] })).toMatchObject({
+      status: "losing",
+      lost: 10,
+    });
     await call("HINCRBY", statusKeyOf("a:"), "lost_at", -86_400_000);
 
     await call("XADD", clockKeysOf("a:")[0], futureMs, "clock", "");
@@ -57,7 +63,7 @@ function testCentre(real, kind) {
     await call("HSET", statusKeyOf("a:"), "retired", 1);
     expect((await listAt(port)).sites).toEqual([]);
     await call("CONFIG", "SET", "maxmemory", 1);
-    expect((await rowAfter({ lost: 1 })).status).toBe("losing");
+    expect((await rowAfter({ lost: 1, losses: [["c", 1]] })).status).toBe("losing");
 
     await call("DEL", ...clockKeysOf("a:"), statusKeyOf("a:"));
     await call("ACL", "SETUSER", "site", "+info");

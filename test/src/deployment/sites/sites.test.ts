@@ -37,6 +37,8 @@ test.each([
   ["behind", { state: "behind", lagSeconds: 601 }, {}],
   ["failing", { state: "failing" }, {}],
   ["warning", { reason: "shrinking" }, {}],
+  ["warning", { health: { ...health, verdict: "healthy", causes: ["hidden-samples"] } }, {}],
+  ["failing", {}, { rival: "other" }],
   ["stopped", { state: "stopped", health: { ...health, verdict: "down" } }, {}],
 ])("a site is %s with %j and %j", (status, report, fields) => {
   expect(rowOf(report, fields).status).toBe(status);

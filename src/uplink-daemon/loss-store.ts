@@ -1,0 +1,75 @@
+/**
+ * Keeps the losses that the centre has not heard of in a hash at the site, so that the next process reports them. It
+ * could not count those of a deleted key again. The hash has a field for each centre, and exists only while there are
+ * such losses.
+ */
+import { fieldsOf } from "../resp/reply.ts";
+import { type Ledger, lossesIn, lossesText } from "../uplink/ledger.ts";
+import { checksumOf, lossesKeyOf } from "../uplink/names.ts";
+import type { UplinkOptions } from "./options.ts";
+import type { Servers } from "./servers.ts";
+
+const storedMax = 1000;
+
+/** Asking first avoids a refusal, which the server would record as a security event. */
+const rightsScript = `#!lua flags=no-writes
+local may, key = redis.acl_check_cmd, ARGV[1]
+return may('HGETALL', key) and may('HSET', key, '', '') and may('HDEL', key, '') and 1 or 0`;
+
+const saveScript = `#!lua flags=allow-oom
+if ARGV[2] == '' then return redis.call('HDEL', KEYS[1], ARGV[1]) end
+return redis.call('HSET', KEYS[1], ARGV[1], ARGV[2])`;
+
+export class LossStore {
+  private state: "unread" | "read" | "denied" = "unread";
+  private saved = { text: "", outline: "", atMs: -Infinity };
+  private running: Promise<void> | undefined;
+  private readonly key: string;
+  private readonly field: string;
+
+  constructor(
+    private readonly site: Servers,
+    private readonly ledger: Ledger,
+    private readonly options: UplinkOptions,
+  ) {
+    this.key = lossesKeyOf(options.prefix);
+    this.field = checksumOf(options.centreName);
+  }
+
+  get isLoaded(): boolean {
+    return this.state !== "unread";
+  }
+
+  /** Loads the losses of earlier processes at first, and saves changes afterwards. Must be called regularly. */
+  async sync(nowMs: number): Promise<void> {
+    if (this.state === "denied" || !this.site.isReached) return;
+    this.running ??= (this.isLoaded ? this.save(nowMs) : this.load()).finally(() => {
+      this.running = undefined;
+    });
+    await this.running;
+  }
+
+  private async load(): Promise<void> {
+    const { site, key } = this;
+    const { reply: rights } = await site.callFor(key, ["EVAL", rightsScript, "0", key]);
+    if (rights?.text === "0") this.state = "denied";
+    if (rights?.text !== "1") return;
+    const { reply } = await site.callFor(key, ["HGETALL", key]);
+    if (reply === undefined || reply.type === "error") return;
+    this.saved.text = fieldsOf(reply).get(this.field)?.text ?? "";
+    for (const loss of lossesIn(this.saved.text)) this.ledger.adopt(loss);
+    this.state = "read";
+  }
+
+  private async save(nowMs: number): Promise<void> {
+    const { site, key, saved } = this;
+    const losses = this.ledger.toKeep(storedMax);
+    const text = lossesText(losses);
+    // To spare the disk, totals that merely grow are saved only once in each timeout.
+    const outline = `${losses.length} ${this.ledger.waiting}`;
+    const isDue = outline !== saved.outline || nowMs >= saved.atMs + this.options.centre.timeoutMs;
+    if (text === saved.text || !isDue) return;
+    const { reply } = await site.callFor(key, ["EVAL", saveScript, "1", key, this.field, text]);
+    if (reply?.type === "integer") this.saved = { text, outline, atMs: nowMs };
+  }
+}

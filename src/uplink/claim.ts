@@ -1,0 +1,55 @@
+/**
+ * Tells whether a status record belongs to this site. The site stores no ID for that, because a clone would copy it.
+ * Instead, the record quotes a few of the site's checkpoints (see `marks.ts`). They survive restarts and failovers with
+ * the data, and those of two clones differ as soon as one of them sends something.
+ *
+ * A claim is the name of the process that made it, followed by these quotes. Each has the form `origin/branch/count`,
+ * where `origin` identifies the key without naming it.
+ */
+import { numberOf, oldestOf, type Stamp, stampsMax } from "./marks.ts";
+
+/** The checkpoints of each key of a site. */
+export type Checkpoints = readonly (readonly Stamp[])[];
+
+/** A claim quotes this many keys, so that it outlasts the deletion of some. */
+export const quotesMax = 3;
+/** The user sets the record's `owner` to this word to let every site write it. */
+export const anyOwner = "any";
+const originLength = 8;
+
+/** Quotes the newest of a key's checkpoints. The oldest one is never deleted, and so serves as the origin. */
+export function quoteOf(stamps: readonly Stamp[]): string {
+  const origin = oldestOf(stamps.map(({ branch }) => branch)).slice(-originLength);
+  const newest = stamps.reduce((one, other) =>
+    numberOf(other.branch) > numberOf(one.branch) ? other : one,
+  );
+  return `${origin}/${newest.branch}/${newest.mark.count}`;
+}
+
+export function claimantOf(claim: string): string {
+  return claim.split(" ", 1).join();
+}
+
+export function quotesOf(claim: string): string[] {
+  return claim.split(" ", 1 + quotesMax).slice(1);
+}
+
+/**
+ * Whether the claim is this site's: it has at least one of the quoted keys, and none of them lacks the quoted progress.
+ * A key with many newer checkpoints may have dropped the quoted one. That excuse does not count if the record
+ * `isContested`, because a clone would get it too in the end.
+ */
+export function isOwnClaim(claim: string, site: Checkpoints, isContested: boolean): boolean {
+  const verdicts = quotesOf(claim).flatMap((quote) => {
+    const [origin = "", branch = "", count] = quote.split("/");
+    const stamps = site.find((each) => each.some((stamp) => stamp.branch.endsWith(origin)));
+    if (stamps === undefined) return [];
+    const quoted = stamps.find((stamp) => stamp.branch === branch);
+    if (quoted !== undefined) return quoted.mark.count >= Number(count);
+    const leads = stamps.map((stamp) => numberOf(stamp.branch) - numberOf(branch));
+    return (
+      !isContested && stamps.length >= stampsMax && !leads.includes(0) && Math.max(...leads) > 0
+    );
+  });
+  return verdicts.length > 0 && verdicts.every(Boolean);
+}
