@@ -131,18 +131,21 @@ export const uplinkCauses = {
     summary: "the outbox deletes entries that the centre does not sync to an append-only file",
     text: "the outbox deletes entries that a crash of the centre would lose, because the centre does not sync them to an append-only file",
     remedies: ["persist-centre"],
+    group: "outbox-unsafe",
   },
   "outbox-centre-denied": {
     summary:
       "the outbox deletes entries that may not be on the centre's disk; the site's user needs +waitaof +wait +info",
     text: "the outbox deletes entries that a crash of the centre could lose, because the site's user may not ask whether they are on its disk",
     remedies: ["grant-waitaof"],
+    group: "outbox-unsafe",
   },
   "outbox-centre-unsupported": {
     summary:
       "the outbox deletes entries that may not be on the centre's disk, because the centre lacks WAITAOF",
     text: "the outbox deletes entries that a crash of the centre could lose, because the centre lacks WAITAOF and cannot confirm that they are on its disk",
     remedies: ["upgrade-centre"],
+    group: "outbox-unsafe",
   },
   "outbox-unconfirmed": {
     summary: "the outbox waits for the centre's disk or replicas",

@@ -1,4 +1,5 @@
 import { afterEach, expect, test } from "bun:test";
+import { statusKeyOf } from "../../../src/uplink/status.ts";
 import { useExecutable } from "../../support/cluster/cluster.ts";
 import { advised } from "../../support/health/remedies.ts";
 import { runProgram } from "../../support/run/programs.ts";
@@ -31,6 +32,10 @@ test("a centre that cannot confirm writes is named beforehand, and its outbox ke
   await site.call("XGROUP", "CREATE", "r:a", "workers", 9, "MKSTREAM");
   const uplink = startUplink(site, centre.url, ...outbox);
   const rights = advised("grant-waitaof", await untilCause(uplink, "outbox-centre-denied"));
+  const list = () => runProgram([...atollCommand(), "sites", `127.0.0.1:${centre.port}`]);
+  const report = () => centre.call("HGET", statusKeyOf(PREFIX), "report");
+  await until(async () => (await report())?.includes("outbox-unsafe"));
+  expect((await list()).output).toContain("+waitaof");
   await site.call("XADD", "r:a", 1, "v", 1);
   await untilEmpty(site);
   await grant(centre, rights);
