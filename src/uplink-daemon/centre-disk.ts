@@ -27,7 +27,7 @@ local exists, isAllowed = pcall(function() return may('WAITAOF', 1, 0, 0) and ma
 return not exists and -1 or isAllowed and 1 or 0`;
 
 /** The longest wait. It leaves room for a slow disk under `appendfsync everysec`. */
-const waitMsMax = 3000;
+const waitMsMax = 10_000;
 
 const unsupported: Unconfirmed = {
   kind: "unable",

@@ -38,12 +38,21 @@ const seriesWarnings: Readonly<Record<string, string>> = {
 export async function check(options: UplinkOptions): Promise<number> {
   const { centre } = openEnds(options, () => undefined);
   const warnings = new Set<string>();
+  const written = new Map<Peer, string>();
   let problem = await centre.reach();
   for (const pattern of problem === undefined ? options.patterns : []) {
-    for (const key of examplesOf(pattern, options.prefix, centre))
+    for (const key of examplesOf(pattern, options.prefix, centre)) {
       problem ??= await tryKey(centre, options, key, warnings);
+      written.set(centre.peerFor(keyHashSlot(options.prefix + key))!, options.prefix + key);
+    }
   }
   if (problem !== undefined) return reportError("uplink", printableUnicode(problem));
+  if (options.outbox !== undefined) {
+    const waits = [...written].map(([peer, key]) =>
+      diskWarning(peer, key, options.centre.timeoutMs),
+    );
+    for (const warning of (await Promise.all(waits)).flat()) warnings.add(warning);
+  }
   for (const warning of warnings) writeText(2, `Warning: ${printableUnicode(warning)}.\n`);
   writeText(1, "The centre accepts the login.\n");
   return 0;
@@ -71,7 +80,7 @@ function examplesOf(pattern: string, prefix: string, centre: Servers): Iterable<
  */
 async function tryKey(
   centre: Servers,
-  { prefix, limits, outbox, centre: { timeoutMs } }: UplinkOptions,
+  { prefix, limits }: UplinkOptions,
   key: string,
   warnings: Set<string>,
 ): Promise<string | undefined> {
@@ -93,13 +102,16 @@ async function tryKey(
       ),
     );
   for (const each of policyWarnings([policy.text])) warnings.add(causeWithAdvice(each));
-  if (outbox === undefined) return undefined;
+  return undefined;
+}
+
+/** Returns a warning if the node does not confirm that the test writes are safe. `key` is one of its keys. */
+async function diskWarning(peer: Peer, key: string, timeoutMs: number): Promise<string[]> {
   const ask: Ask = async (command) => peer.connection?.call(command);
-  const ability = await abilityOf(await ask(["EVAL", abilityScript, "2", ...keys]), ask);
+  const ability = await abilityOf(await ask(["EVAL", abilityScript, "1", key]), ask);
   const unconfirmed =
     ability.kind === "able"
       ? await waitForDisk(ask, ability.replicas, waitMsFor(timeoutMs))
       : ability;
-  if (unconfirmed !== undefined) warnings.add(causeWithAdvice(unconfirmed.cause));
-  return undefined;
+  return unconfirmed === undefined ? [] : [causeWithAdvice(unconfirmed.cause)];
 }

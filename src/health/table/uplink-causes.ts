@@ -11,6 +11,8 @@ export const uplinkGroups = {
   other: "see the uplink's log at the site",
   uncounted: "the uplink has not yet counted the backlog and the losses of all keys",
   "lag-unknown": "the site has a backlog of unknown age",
+  "outbox-unsafe":
+    "the outbox deletes entries that may not be on the centre's disk; the centre needs WAITAOF, appendonly yes and appendfsync everysec, and the site's user needs +waitaof +wait +info",
 };
 
 export const uplinkCauses = {

@@ -18,10 +18,7 @@ export let uplink: TestUplink;
 export function usePair() {
   let serverEnds: typeof ends;
   beforeAll(async () => {
-    ({ site, centre } = await startPair(
-      {},
-      { args: ["--save", "", "--appendonly", "yes", "--appendfsync", "always"] },
-    ));
+    ({ site, centre } = await startPair({}, { args: ["--save", "", "--appendonly", "yes"] }));
     serverEnds = ends.splice(0);
   });
   beforeEach(async () => {
@@ -42,7 +39,9 @@ export function usePair() {
 /** Stops the previous uplink first. */
 export async function runUplink(args: string[] = [], from = site) {
   await uplink?.kill();
-  uplink = startUplink(from, centre.url, ...args);
+  // An outbox waits for the centre's disk for at most half of the timeout.
+  const patience = args.some((arg) => arg.startsWith("--outbox")) ? ["--timeout=20s"] : [];
+  uplink = startUplink(from, centre.url, ...patience, ...args);
 }
 
 /** Waits for this cause, and returns what the status then says. */

@@ -11,7 +11,7 @@ import { endAll, startPair, startUplink, untilLength } from "./tool-rig.ts";
 await useExecutable();
 afterEach(endAll);
 
-const outbox = ["--outbox", "--outbox-groups", "0"];
+const outbox = ["--outbox", "--outbox-groups", "0", "--timeout", "20s"];
 const untilEmpty = (site) => until(async () => (await site.call("XLEN", "r:a")) === 0);
 
 /** Waits for this cause, and returns what the status then says. */
@@ -28,7 +28,7 @@ test("a centre that cannot confirm writes is named beforehand, and its outbox ke
   const { site, centre } = await startPair();
   const words = [`127.0.0.1:${site.port}`, centre.url, "--keys=r:*", `--prefix=${PREFIX}`];
   const check = () => runProgram([...atollCommand(), "uplink", ...words, ...outbox, "--check"]);
-  await grant(centre, ["-waitaof -wait -info"]);
+  await grant(centre, ["-waitaof -wait"]);
   await site.call("XGROUP", "CREATE", "r:a", "workers", 9, "MKSTREAM");
   const uplink = startUplink(site, centre.url, ...outbox);
   const rights = advised("grant-waitaof", await untilCause(uplink, "outbox-centre-denied"));
@@ -66,7 +66,9 @@ test("entries stay until they are on the centre's disk, also if a new uplink onl
   await untilLength(centre, "r:b", 1, uplink);
   expect(await site.call("XLEN", "r:a")).toBe(1);
   await centre.call("CONFIG", "SET", ...setting.split(" "));
+  await uplink.kill();
+  const patient = startUplink(site, centre.url, ...outbox);
   await untilEmpty(site);
   await centre.restart();
-  await untilLength(centre, "r:a", 1, uplink);
+  await untilLength(centre, "r:a", 1, patient);
 });

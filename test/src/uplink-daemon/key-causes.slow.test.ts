@@ -244,7 +244,7 @@ test("the advice about an outbox empties the queue, but not a stream of readings
 test("the outbox for a centre's former address is removed while the uplink runs", async () => {
   const outbox = ["--outbox", "--outbox-groups=0"];
   await add(1);
-  const former = startUplink(site, lineTo(centre.port).url, ...outbox);
+  const former = startUplink(site, lineTo(centre.port).url, ...outbox, "--timeout=20s");
   await untilIds([], site, key);
   await former.kill();
   await add(2);
