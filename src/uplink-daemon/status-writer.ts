@@ -108,7 +108,8 @@ export class StatusWriter {
     const moment = { standing, evidence: evidenceOf(this.forwarder), nowMs };
     this.isWriting = true;
     if (this.claims === undefined && this.maySend(peer, "read", nowMs)) {
-      await this.request(peer, { phase: "read" });
+      const reply = await this.request(peer, { phase: "read" });
+      if (reply === undefined) this.schedule.noteAttempt(nowMs);
       await Promise.race([Promise.all([storing, timing]), Bun.sleep(siteWaitMsMax)]);
     }
     await this.writeIfDue(peer, moment);

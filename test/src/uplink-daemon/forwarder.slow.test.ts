@@ -253,6 +253,8 @@ test("each retry at a full centre is one small request", async () => {
   const line = lineTo(centre.port);
   line.replyDelayMs = 100;
   await startUplink(site, line.url, ...PATIENT).untilReported({ state: "failing" });
+  // The script for the status record crosses the line once, and is no retry.
+  await until(() => centre.call("EXISTS", `${PREFIX}atoll-uplink:status`));
   const refusals = await figureOf(centre, "errorstat_OOM");
   const before = line.bytesUp;
   await until(async () => (await figureOf(centre, "errorstat_OOM")) >= refusals + 4);

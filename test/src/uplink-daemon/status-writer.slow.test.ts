@@ -64,14 +64,14 @@ test("losses reach the centre once, although their key and their process are gon
   await add(site, "r:gone", 7);
   const keys = Array.from({ length: 70 }, (_, at) => `r:${at}`);
   for (const key of keys) await add(site, key);
-  let running = startUplink(site, line.url);
+  let running = startUplink(site, line.url, "--interval", "200ms");
   await running.untilReported({ waiting: 77 });
   await site.call("DEL", "r:gone");
   await until(isStored);
   await running.kill();
   for (const key of keys) await site.call("XTRIM", key, "MAXLEN", 0);
   line.isDown = false;
-  running = startUplink(site, line.url);
+  running = startUplink(site, line.url, "--interval", "200ms");
   await untilRow({ status: "losing", lost: 77 });
   await until(async () => !(await isStored()));
   await centre.call("DEL", record);
@@ -79,7 +79,7 @@ test("losses reach the centre once, although their key and their process are gon
   await running.kill("SIGTERM");
   await untilRow({ state: "stopped" });
   await centre.call("HINCRBY", record, "lost_at", -86_400_000);
-  startUplink(site, line.url);
+  startUplink(site, line.url, "--interval", "200ms");
   await untilRow({ status: "ok", lost: 77 });
 });
 
@@ -91,6 +91,7 @@ test("a second site neither revives nor removes a dead one, until it is accepted
   await untilRow({ status: "ok" });
   await runUplink();
   await untilCause("record-foreign");
+  await until(() => field("rival"));
   await centre.call("HINCRBY", record, "heard_at", -3_600_000);
   await untilRow({ conditions: ["silent", "failing"], reason: "shared-prefix" });
   await remove();
