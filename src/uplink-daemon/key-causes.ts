@@ -53,9 +53,13 @@ const unread: KeyRule = ({ track: { copy, source } }) => {
   );
 };
 
-const retentionDenied: KeyRule = ({ track: { copy, source } }) => {
-  if (copy.unmetLimit !== "denied") return undefined;
-  return cause("retention-denied", { subject: source.key }, remedy("grant-retention"));
+const retentionUnmet: KeyRule = ({ track: { copy, source } }) => {
+  const facts = { subject: source.key };
+  if (copy.unmetLimit === "denied") return cause("retention-denied", facts, remedy("grant-retention"));
+  if (copy.unmetLimit === "no-clock") return cause("retention-lacks-clock", facts, remedy("grant-clock"));
+  if (copy.unmetLimit !== "ahead") return undefined;
+  const deletion = remedy("delete-future-samples", { key: promptWord(copy.key) });
+  return cause("retention-ahead", facts, deletion, remedy("grant-retention"));
 };
 
 const vanished: KeyRule = ({ track: { hasVanished, copy, source } }) => {
@@ -93,7 +97,7 @@ const erased: KeyRule = ({ track, erasures }, nowMs) => {
 export const dataWarnings = [
   shrinking,
   unread,
-  retentionDenied,
+  retentionUnmet,
   vanished,
   formerRival,
   unsaved,

@@ -3,12 +3,14 @@
  * key's state hash:
  *
  *   limit      the maximum length or the retention that currently applies
- *   unmet      why that differs from the requested limit: `shrinking`, `unread` or `denied`
+ *   unmet      why that differs from the requested limit: `shrinking`, `unread`, `denied`, `ahead` or `no-clock`
  *   span       for a series, the oldest and newest timestamps since it was given a limit
  *
  * A limit may be a typing error, so a key that exceeds it is never trimmed all at once. Each new item removes about two
- * old ones, and the uplink warns until the key fits. This needs no clock, and an idle key loses nothing.
+ * old ones, and the uplink warns until the key fits. This needs no clock, and an idle key loses nothing. Even a full
+ * centre accepts a batch that shrinks its key, because a limit could otherwise never make room there.
  */
+import { dayMs } from "../base/text/duration.ts";
 import { exemption } from "./duplicates.ts";
 import { namePart } from "./names.ts";
 
@@ -72,6 +74,17 @@ local function countProcessed(countMax)
   end
   return countMax
 end
+local function freesMemory(removed)
+  local growth, start = 0, '-'
+  for at = first, #words do growth = growth + #words[at] end
+  for _ = 1, removed do
+    local entry = redis.call('XRANGE', key, start, '+', 'COUNT', 1)[1]
+    if not entry or growth <= 0 then break end
+    growth, start = growth - #entry[1] - #tostring(#entry[2]), '(' .. entry[1]
+    for _, word in ipairs(entry[2]) do growth = growth - #word end
+  end
+  return growth <= 0
+end
 if mayTrim and (slowest or get('limit') ~= limit) then
   local length, added, at = describe('XINFO', 'STREAM', key).length - exempt, 0, first
   while at <= #words do added, at = added + 1, at + 2 + words[at + 1] end
@@ -81,7 +94,9 @@ if mayTrim and (slowest or get('limit') ~= limit) then
   local read = slowest and excess > 0 and countProcessed(excess)
   if read and read < excess then kept, unmet = length + added - read, 'unread' end
   lengthMax = whole(kept)
+  if refusal and kept < length and freesMemory(length + added - kept) then admit() end
 end
+if refusal then return refusal end
 noteLimit(lengthMax, unmet)
 local surplus = backlog ~= '' and not slowest and backlog - lengthMax or 0
 local function add(call, id, at)
@@ -101,44 +116,58 @@ end`;
 export const mayAlterFunction = `${mayFunction}
 local function mayAlter() return may('TS.INFO', key) and may('TS.ALTER', key) and may('TS.RANGE', key, '-', '+') end`;
 
+/** A sample is ahead if it leads the centre's clock by more than this, or by more than half the retention. */
+const leadMsMax = dayMs;
+
+/** Lua code that defines `readClock`, which returns the centre's time in milliseconds if the user may read it. */
+export const clockFunction = `local function readClock()
+  if may('TIME') then return redis.call('TIME')[1] * 1000 end
+  return tonumber(info('server', 'server_time_usec:(%d+)%d%d%d') or '')
+end`;
+
 /**
- * Lua code that sets the retention of an existing series. If no limit is configured, it removes a retention only if the
- * uplink had set it.
+ * Lua code that sets the retention of a series. It removes a retention only if the uplink had set it.
  *
  * Retention is measured back from the newest sample, so one sample from a clock that is years ahead would empty the
- * series. `isAhead` detects such a sample by comparing it with the centre's clock, unless the series was already ahead
- * of that clock. If the user may not change the retention, this check uses the retention that still applies.
+ * series. The limit is therefore suspended unless the centre's clock shows that neither the series nor the batch is
+ * ahead. `doubt` returns the reason why a retention must not count from a given time. `retention` is the one that
+ * applies to this batch, or 0. If it could not be removed, the series script keeps doubtful samples out instead.
  */
 export const retentionLimit = `${helpers}
+${mayAlterFunction}
+${clockFunction}
+local own = isMissing and '' or get('limit')
+local isManaged = limit ~= '' or own ~= ''
+local nowMs = isManaged and readClock()
+local function doubt(time, retention)
+  if not nowMs then return 'no-clock' end
+  return time > nowMs + math.min(retention / 2, ${leadMsMax}) and 'ahead'
+end
 local oldest, newest = get('span'):match('(%d+) (%d+)')
 oldest, newest = not isMissing and tonumber(oldest), not isMissing and tonumber(newest)
-local guarded, nowMs = limit
-local function isAhead(time)
-  local margin = guarded ~= '' and newest and guarded / 2
-  if not margin or time <= newest + margin then return false end
-  nowMs = nowMs or (info('server', 'server_time_usec:(%d+)') or math.huge) / 1000
-  return newest <= nowMs + margin and time > nowMs + margin
-end
-${mayAlterFunction}
-if isMissing or get('limit') == limit then noteLimit(limit, '')
-elseif not mayAlter() then
-  guarded = get('limit')
-  noteLimit(guarded, 'denied')
+local series = isManaged and not isMissing and mayAlter() and describe('TS.INFO', key)
+if series then newest = series.totalSamples > 0 and series.lastTimestamp end
+if series and newest then oldest = oldest or series.firstTimestamp end
+local top = math.max(newest or 0, first < #ARGV and ARGV[#ARGV - 1] + 0 or 0)
+local unmet = limit ~= '' and doubt(top, limit + 0)
+local wanted = unmet and '' or limit
+local retention = tonumber(wanted) or 0
+if isMissing then
+  own = wanted
+  if limit ~= '' then creation = {'RETENTION', whole(retention), unpack(creation)} end
+elseif not series then
+  retention, unmet = tonumber(own) or 0, unmet or own ~= wanted and 'denied'
 else
-  local series, retention = describe('TS.INFO', key), tonumber(limit) or 0
-  local present, from, to = series.retentionTime, series.firstTimestamp, series.lastTimestamp
-  if series.totalSamples > 0 then oldest, newest = oldest or from, to end
-  if limit == '' then
-    if whole(present) ~= get('limit') then retention = present end
-  elseif series.totalSamples > 1 and (present == 0 or present > retention) then
-    local top, removable = to, 0
-    for at = first, #ARGV, 2 do
-      if not isAhead(ARGV[at] + 0) then top, removable = math.max(top, ARGV[at] + 0), removable + 2 end
-    end
+  local present = series.retentionTime
+  if wanted == own or wanted == '' and whole(present) ~= own then retention = present
+  elseif wanted ~= '' and series.totalSamples > 1 and (present == 0 or present > retention) then
+    local removable = #ARGV - first + 1
     local firstKept = redis.call('TS.RANGE', key, '-', '+', 'COUNT', removable + 1)[removable + 1]
-    if firstKept then retention = math.max(retention, top - firstKept[1]) end
+    if firstKept and top - firstKept[1] > retention then retention, unmet = top - firstKept[1], 'shrinking' end
+    if refusal and series.firstTimestamp < top - retention then admit() end
   end
-  if retention ~= present then redis.call('TS.ALTER', key, 'RETENTION', whole(retention)) end
-  local inForce = limit == '' and '' or whole(retention)
-  noteLimit(inForce, inForce == limit and '' or 'shrinking')
-end`;
+  if not refusal and retention ~= present then redis.call('TS.ALTER', key, 'RETENTION', whole(retention)) end
+  own = unmet == 'shrinking' and whole(retention) or wanted
+end
+if refusal then return refusal end
+noteLimit(own, unmet or '')`;

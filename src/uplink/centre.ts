@@ -24,7 +24,7 @@
  * can therefore be pipelined: once one is refused, all later ones fail too. A batch also fails if it arrives late on an
  * old connection, or comes from a second uplink.
  */
-import { lengthLimit, mayAlterFunction, retentionLimit } from "./centre-limits.ts";
+import { clockFunction, lengthLimit, mayAlterFunction, retentionLimit } from "./centre-limits.ts";
 import type { Source } from "./source.ts";
 
 /**
@@ -90,6 +90,9 @@ return policy()`;
  * The common start of the stream and series scripts. It rewrites `head` with its current value, so that a full centre
  * or a missing permission causes an error before any item is written. If the centre is full, the stored parts of a
  * large entry are deleted, because they would keep it full for all sites.
+ *
+ * For a batch, the `refusal` of a full centre is left to `centre-limits.ts`, which either returns it or calls `admit`.
+ * That works because a full server allows HDEL, and lets a script finish once it has run a write command.
  */
 const before = `${helpers}
 local key, state, action, news = KEYS[1], KEYS[2], ARGV[1], {}
@@ -124,9 +127,15 @@ local function deleteParts()
   if partCount > 0 then set('parts', '') end
 end
 local refusal = redis.pcall('HSET', state, 'head', head)
-if type(refusal) == 'table' then
-  if refusal.err:find('^OOM') then deleteParts() end
-  return refusal
+refusal = type(refusal) == 'table' and refusal
+if refusal then
+  if not refusal.err:find('^OOM') then return refusal end
+  deleteParts()
+  if action ~= '${actions.batch}' or isMissing or partCount > 0 then return refusal end
+end
+local function admit()
+  set('parts', '')
+  refusal = false
 end
 if action == '${actions.jump}' then
   deleteParts()
@@ -259,6 +268,9 @@ saveExemption()
 deleteParts()
 ${after}`;
 
+const unconfirmedJump =
+  "ERR a jump in time would push out the series' history, and the centre's clock cannot confirm it. Give the user there +time +ts.info +ts.alter +ts.range";
+
 /**
  * The script that adds samples to a time series at the centre. Its first type-specific argument is the number of
  * samples sent for the first time, optionally followed by a space and the retention limit. Then come the number of
@@ -266,7 +278,9 @@ ${after}`;
  * identifies the site.
  *
  * A sample that is outside the centre's retention, or whose value the centre cannot store, would be refused forever, so
- * it is dropped. It is not counted as dropped if it falls in a period that the uplink's own limit has trimmed.
+ * it is dropped. So is a sample that is ahead of the centre's clock while a retention applies. All are counted, except
+ * in a period that the uplink's own limit has trimmed and that is also too old by the centre's clock. If that clock is
+ * unknown or behind the series, a large step in time may be right or wrong, so the batch is refused and waits.
  *
  * Redis parses a word such as `retention` as an option wherever it appears, and Atoll does so if it is a label name in
  * capitals. An underscore is appended to such a word, and also to a label name that is already in use, such as a user's
@@ -275,7 +289,6 @@ ${after}`;
 const seriesScript = `${before}
 local first, dropped, creation = 8 + ARGV[7], 0, {'DUPLICATE_POLICY', 'LAST', 'LABELS'}
 local fresh, limit = ARGV[6]:match('(%S+) ?(%d*)')
-if limit ~= '' then creation = {'RETENTION', limit, unpack(creation)} end
 if isMissing then
   if not has('TS.ADD', key, 1, 1) then return ${lacksSeries} end
   if first == 8 then return ${lacksLabels} end
@@ -292,20 +305,22 @@ if isMissing then
   end
 end
 ${retentionLimit}
-local isLimited = get('limit') ~= ''
+local lacksClock = retention > 0 and doubt(newest or 0, retention)
 for at = first, #ARGV, 2 do
   local time = ARGV[at] + 0
-  local reply = isLimited and isAhead(time) and {err = 'TSDB: ahead of the retention'}
+  if lacksClock and newest and time > newest + retention / 2 then return {err = "${unconfirmedJump}"} end
+  local reply = retention > 0 and not lacksClock and doubt(time, retention) and {err = 'TSDB: ahead of the retention'}
     or isMissing and redis.pcall('TS.ADD', key, ARGV[at], ARGV[at + 1], unpack(creation))
     or redis.pcall('TS.ADD', key, ARGV[at], ARGV[at + 1], 'ON_DUPLICATE', 'LAST')
   if type(reply) ~= 'table' or not reply.err then
     isMissing, oldest, newest = false, oldest or time, math.max(newest or 0, time)
   elseif reply.err:find('^%u* ?TSDB: .*retention') then
-    if not (isLimited and oldest and oldest <= time and time < newest) then dropped = dropped + 1 end
+    local isTrimmed = own ~= '' and oldest and oldest <= time and time < math.min(newest or 0, (nowMs or 0) - own)
+    if not isTrimmed then dropped = dropped + 1 end
   elseif reply.err:find('^%u* ?TSDB: invalid value') then dropped = dropped + 1
   else return reply end
 end
-if isLimited and oldest then set('span', whole(oldest) .. ' ' .. whole(newest)) end
+if isManaged and oldest and newest then set('span', whole(oldest) .. ' ' .. whole(newest)) end
 dropped = math.min(dropped, fresh)
 if dropped > 0 then publish('dropped', (tonumber(get('dropped')) or 0) + dropped) end
 ${after}`;
@@ -317,8 +332,8 @@ export const scripts: Readonly<Record<Source["type"], string>> = {
 
 /**
  * The script for `--check`. Its reply lists the commands that the user may not run on the two keys, whether time series
- * can be sent, the eviction policy, and whether a retention can be changed. It also makes a test write and undoes it.
- * That write fails on a replica, and on a centre that is full or has a broken disk.
+ * can be sent, the eviction policy, whether a retention can be changed, and whether the clock can be read. It also
+ * makes a test write and undoes it. That write fails on a replica, and on a centre that is full or has a broken disk.
  */
 export const rightsScript = `${helpers}
 local key, state, denied = KEYS[1], KEYS[2], {}
@@ -334,7 +349,8 @@ if redis.acl_check_cmd('HSET', state, '', '') and redis.acl_check_cmd('HDEL', st
 end
 local series = not has('TS.ADD', key, 1, 1) and 'absent' or redis.acl_check_cmd('TS.ADD', key, 1, 1) and 'allowed' or 'denied'
 ${mayAlterFunction}
-return {denied, series, policy() or '', mayAlter() and 1 or 0}`;
+${clockFunction}
+return {denied, series, policy() or '', mayAlter() and 1 or 0, readClock() and 1 or 0}`;
 
 /** Deletes a hash field by field, so that the user needs no permission to run DEL. */
 export const deleteHashScript = `local fields = redis.call('HGETALL', KEYS[1])

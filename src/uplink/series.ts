@@ -1,10 +1,14 @@
 /**
  * Reads a time series at the site for the uplink. Its checkpoints are stored inside the series with TS.MARK, which also
  * records the timestamps of samples written out of order.
+ *
+ * Samples that a wrong clock has hidden return without any write, so no checkpoint records them. A read that may have
+ * passed over hidden samples therefore leaves one more mark, the floor, with the time of the first visible sample. If
+ * an earlier sample later appears without having been written, the whole series is sent again.
  */
 import { cause } from "../health/cause.ts";
 import { fieldsOf, type Reply } from "../resp/reply.ts";
-import { type Position, parseStamp, type Span, type Stamp } from "./marks.ts";
+import { nowhere, oldestOf, type Position, parseStamp, type Span, type Stamp } from "./marks.ts";
 import { checksumOf } from "./names.ts";
 import {
   type Command,
@@ -30,12 +34,14 @@ export class SeriesSource implements Source {
    * contain characters that mark names do not allow.
    */
   private readonly owner: string;
+  private readonly floorName: string;
 
   constructor(
     readonly key: string,
     prefix: string,
   ) {
     this.owner = `uplink-${checksumOf(prefix)}:`;
+    this.floorName = `${this.owner}floor`;
   }
 
   textOf(position: Position): string {
@@ -82,7 +88,31 @@ export class SeriesSource implements Source {
         labels: wanted?.withLabels ? labelsIn(replies.at(-1)!) : [],
       },
     };
+    if (this.hasReturnedSamples(look, marks!)) return { kind: "look", look: { ...look, history: "setBack" } };
+    if (wanted !== undefined) yield* this.noteFloor(look, wanted);
     return { kind: "look", look };
+  }
+
+  private hasReturnedSamples({ first, stamps }: Look, marks: Reply): boolean {
+    const [, note, late] = marks.items.find(({ items }) => items[0]?.text === this.floorName)?.items ?? [];
+    const [, floor = "0", origin] = /^(\d+):(.*)/.exec(note?.text ?? "") ?? [];
+    // The floor names the oldest checkpoint, so it becomes void when the uplink starts over.
+    if (late === undefined || !stamps.some(({ branch }) => branch === origin)) return false;
+    const wasWritten = late.text !== "-1" && BigInt(late.text) <= first;
+    return first !== nowhere && first < BigInt(floor) && !wasWritten;
+  }
+
+  private *noteFloor({ first, stamps }: Look, { through, hole }: Wanted): SiteSteps<void> {
+    const { key, floorName } = this;
+    const floor = hole && first === nowhere ? hole.to + 1n : first;
+    if (stamps.length === 0 || floor <= (hole?.from ?? through + 1n)) return;
+    const [info] = yield [["TS.INFO", key]];
+    if (fieldsOf(info!).get("retentionTime")?.text === "0") return;
+    const origin = oldestOf(stamps.map(({ branch }) => branch));
+    yield [
+      ["TS.MARK", key, "DEL", floorName],
+      ["TS.MARK", key, "ADD", floorName, `${floor}:${origin}`],
+    ];
   }
 
   write({ kind, stamps, obsolete }: StampChange): Command[] {
@@ -95,7 +125,8 @@ export class SeriesSource implements Source {
   }
 
   removeAll(obsolete: readonly Entry[]): Command[] {
-    return this.write({ kind: "create", stamps: [], obsolete });
+    const commands = this.write({ kind: "create", stamps: [], obsolete });
+    return [...commands, ["TS.MARK", this.key, "DEL", this.floorName]];
   }
 
   /**

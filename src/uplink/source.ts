@@ -48,8 +48,6 @@ export interface Look {
   readonly length: number;
   readonly first: Position;
   readonly last: Position;
-  /** The highest ID that was deleted from a stream by its ID, or 0. */
-  readonly highestDeleted?: Position;
   readonly stamps: readonly Stamp[];
   /**
    * Whether the checkpoints still describe the key. `setBack` means that the key has, or may get, new items at

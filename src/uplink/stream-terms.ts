@@ -9,13 +9,17 @@ import type { StreamSource } from "./stream.ts";
 /** A stream ID from September 2001. Lower IDs are assumed to come from a counter or an unset clock. */
 const firstRealTime = parsePosition("1000000000000-0");
 
-/** The result of counting the backlog, with the stream's counters at that time. It is valid for one branch. */
-interface Census extends Pick<Look, "added" | "length"> {
+/** Counting pauses while it has read this many entries for each one that the branch has had to send. */
+const readsPerEntryMax = 4;
+
+/** What one branch has spent on counting the backlog, and the latest result. */
+interface Census {
   readonly branch: string;
-  /** False once an entry that was counted but not sent may have been deleted. */
-  isIntact: boolean;
-  /** The count that a mark will have after the last of the counted entries. */
-  readonly endCount: number;
+  /** The count of the mark at which the branch began counting. */
+  readonly startCount: number;
+  reads: number;
+  /** `endCount` is the count that a mark will have after the last of the counted entries. */
+  result?: Pick<Look, "added" | "length"> & { readonly endCount: number };
 }
 
 export class StreamTerms {
@@ -36,7 +40,6 @@ export class StreamTerms {
     if (limit === undefined) return id;
     if (hasGoneBack && Math.min(look.length, look.added - start.count) > limit)
       return `${id} ${limit} ${yield* this.backlog(look, start, branch, limit)}`;
-    this.census = undefined;
     return `${id} ${limit}`;
   }
 
@@ -62,27 +65,24 @@ export class StreamTerms {
 
   /**
    * Returns a lower bound for the number of entries after `start`, for rule 1 of `duplicates.ts`. The stream's counters
-   * do not show where entries were deleted, so the entries are counted. That is repeated only if later deletions may
-   * have lowered the bound enough to matter for this batch.
+   * do not show where entries were deleted, so the entries are counted, and every later deletion is assumed to have
+   * hit the backlog. The count is repeated only if that matters for this batch, and within `readsPerEntryMax`.
    */
   private *backlog(look: Look, start: Mark, branch: string, limit: number): SiteSteps<number> {
-    const { added, length, highestDeleted = 0n } = look;
+    const { added, length } = look;
+    if (look.first > start.through) return length;
+    if (this.census?.branch !== branch || start.count < this.census.startCount)
+      this.census = { branch, startCount: start.count, reads: 0 };
     const { census } = this;
-    if (census?.branch === branch) {
-      // Trimming with ACKED leaves gaps without recording them, unless an outbox keeps it away from unsent entries.
-      if (!look.hasOutbox || (highestDeleted > 0n && highestDeleted > start.through))
-        census.isIntact = false;
-      const left = census.endCount - start.count;
-      const most = left + added - census.added;
-      const least = census.isIntact ? most : left + length - census.length;
-      // A new count is useless if the bound is exact, if the counted entries fit the limit, or if the centre can already
-      // leave out this whole batch.
-      if (least === most || left <= limit || least >= limit + look.page.count)
-        return Math.max(0, Math.min(length, least));
-    }
+    const { result } = census;
+    const most = added - start.count + (result ? result.endCount - result.added : 0);
+    const least = result ? result.endCount - start.count + length - result.length : 0;
+    const matters = least < Math.min(most, limit + look.page.count);
+    if (!matters || census.reads >= readsPerEntryMax * (added - census.startCount))
+      return Math.max(0, Math.min(length, least));
     const count = yield* this.source.count(start.through, look.last);
-    if (count === undefined) return 0;
-    this.census = { branch, endCount: start.count + count, added, length, isIntact: true };
-    return count;
+    census.reads += count ?? most;
+    if (count !== undefined) census.result = { endCount: start.count + count, added, length };
+    return count ?? 0;
   }
 }

@@ -88,7 +88,7 @@ async function tryKey(
   const { peer, reply } = await centre.callFor(prefix + key, ["EVAL", rightsScript, "2", ...keys]);
   if (reply === undefined) return peer.problem;
   const node = addressText(peer.address);
-  const [denied, series, policy, mayAlter] = reply.items;
+  const [denied, series, policy, mayAlter, hasClock] = reply.items;
   if (!denied || !series || !policy)
     return `${node} refuses to write ${keys[0]}: ${withoutScriptPlace(reply.text)}`;
   if (denied.items.length > 0)
@@ -100,6 +100,10 @@ async function tryKey(
       causeWithAdvice(
         cause("retention-denied", { subject: `${prefix}*` }, remedy("grant-retention")),
       ),
+    );
+  if (limits.retentionMs && hasClock?.text !== "1")
+    warnings.add(
+      causeWithAdvice(cause("retention-lacks-clock", { subject: `${prefix}*` }, remedy("grant-clock"))),
     );
   for (const each of policyWarnings([policy.text])) warnings.add(causeWithAdvice(each));
   return undefined;

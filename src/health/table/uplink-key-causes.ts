@@ -90,6 +90,16 @@ export const uplinkKeyCauses = {
     text: "{subject}: the retention of an existing series cannot be changed at the centre",
     remedies: ["grant-retention"],
   },
+  "retention-ahead": {
+    summary: "samples are ahead of the centre's clock, so a retention is unsafe",
+    text: "{subject}: samples are ahead of the centre's clock, so a retention would delete too much there. It is suspended if the user's rights allow that",
+    remedies: ["delete-future-samples", "grant-retention"],
+  },
+  "retention-lacks-clock": {
+    summary: "the site's user needs +time for a safe retention",
+    text: "{subject}: no retention is set at the centre, because the user may not read the clock there",
+    remedies: ["grant-clock"],
+  },
   "key-unreadable": {
     summary: "some keys cannot be read at the site",
     text: "{subject}: at the site: {error}",

@@ -12,6 +12,9 @@ export const uplinkRemedies = {
   "grant-xtrim": "the site's user needs the right `+xtrim`",
   "grant-checkpoints":
     "to let the uplink store its progress in a hash instead, give the site's user `~atoll-uplink:* +hgetall +hset +hdel +touch` and restart the uplink",
+  "grant-clock": "give the user there `+time +ts.info +ts.alter +ts.range`",
+  "delete-future-samples":
+    "correct the clock that is wrong; if it was not the centre's, run `TS.DEL {key} FROM +` there, where FROM is the first wrong timestamp",
   "grant-retention": "give the user there `+ts.info +ts.alter +ts.range`",
 
   "skip-entry":

@@ -203,6 +203,20 @@ test("a retention applies with the advised rights, and a corrected one stops the
   expect(await centre.call("TS.RANGE", copy, "-", "+")).toEqual(expect.arrayContaining(kept));
 });
 
+test("a retention applies once the clock may be read and the samples from the future are deleted", async () => {
+  for (const time of [1, 9e12]) await site.call("TS.ADD", key, time, 1);
+  await grant(centre, ["-@timeseries +ts.add -time -info"]);
+  await runUplink(["--centre-retention=1h"]);
+  await grant(centre, advised("grant-clock", await untilCause("retention-lacks-clock")));
+  await site.call("TS.ADD", key, 2, 1);
+  const [deletion] = advised("delete-future-samples", await untilCause("retention-ahead"));
+  await typeAt(centre, [deletion.replace("FROM", `${9e12}`)]);
+  await site.call("TS.ADD", key, 3, 1);
+  await untilWell();
+  expect(await centre.call("TS.RANGE", copy, "-", "+")).toHaveLength(3);
+  expect(await centre.call("TS.INFO", copy)).toContain(3_600_000);
+});
+
 test("a stream returns to its limit when pending entries, or their group, are given up", async () => {
   const ofWorkers = (lines) => lines.map((line) => line.replace(" GROUP", " workers"));
   await centre.call("XGROUP", "CREATE", copy, "workers", 0, "MKSTREAM");

@@ -33,6 +33,7 @@ async function withRightsOfGuide(work, ...more) {
     "ACL",
     "SETUSER",
     "plant7",
+    "reset",
     "on",
     "nopass",
     `~${PREFIX}*`,
@@ -43,7 +44,33 @@ async function withRightsOfGuide(work, ...more) {
   await work().finally(() => centreLink.send(["AUTH", "default", ""]));
 }
 
+/** Sends to a full centre until it refuses a batch or nothing is left. */
+async function sendToFull(key, type, limits) {
+  const sender = new Sender(key, type, false, undefined, { limits });
+  await centre("CONFIG", "SET", "maxmemory", 1);
+  try {
+    await sender.ask();
+    while (!sender.cause && (await sender.visit()) !== "rest") await sender.deliver();
+  } finally {
+    await centre("CONFIG", "SET", "maxmemory", 0);
+  }
+  return sender.cause?.code;
+}
+
 function streamTests() {
+  test("a full centre takes only the batches that shrink a stream", () =>
+    withRightsOfGuide(async () => {
+      await write("full", 1, 60);
+      await sendStream("full");
+      await write("full", 61, 70);
+      for (const length of [undefined, 100])
+        expect(await sendToFull("full", "stream", { length })).toBe("centre-full");
+      expect(await sendToFull("full", "stream", { length: 5 })).toBeUndefined();
+      await site("XADD", "full", "*", "v", "large".repeat(100));
+      expect(await sendToFull("full", "stream", { length: 5 })).toBe("centre-full");
+      expect(await valuesAt("full")).toEqual(counting(21, 70));
+    }));
+
   test("a long stream loses two entries for each new one, until it fits or the limit is corrected", () =>
     withRightsOfGuide(async () => {
       await write("long", 1, 60);
@@ -270,7 +297,16 @@ if (isFull)
 describe("limits at Atoll", () => {
   useServers();
   streamTests();
+  seriesTests();
+});
 
+if (isFull)
+  describeWithLater(["redis8"], "limits of series at Redis", () => {
+    useServers({}, { real: "redis8" });
+    seriesTests();
+  });
+
+function seriesTests() {
   test("samples that the retention has trimmed are no loss when they are sent again", async () => {
     await record("resent", 1, 40);
     const restore = await siteCopy("resent");
@@ -328,13 +364,88 @@ describe("limits at Atoll", () => {
       expect(await hoursAt("rights")).toEqual(counting(7, 11));
     }, "+ts.add"));
 
-  test("a sample from a wrong clock counts as lost, and does not empty the series", async () => {
-    await record("wrong", 1, 3);
-    await sendSeries("wrong");
-    await record("wrong", 900_000, 900_000);
-    expect((await sendSeries("wrong", 4)).lost).toBe(1);
-    await site("TS.ADD", "wrong", 5000, 0);
-    expect((await sendSeries("wrong", 4)).lost).toBe(2);
-    expect(await hoursAt("wrong")).toEqual(counting(1, 3));
+  test("a sample from a wrong clock counts as lost if the retention cannot be suspended", () =>
+    withRightsOfGuide(async () => {
+      await record("wrong", 1, 3);
+      await sendSeries("wrong", 4);
+      await record("wrong", 900_000, 900_000);
+      expect((await sendSeries("wrong", 4)).lost).toBe(1);
+      await site("TS.ADD", "wrong", 5000, 0);
+      expect((await sendSeries("wrong", 4)).lost).toBe(2);
+      expect(await hoursAt("wrong")).toEqual(counting(1, 3));
+    }, "+ts.add"));
+
+  test.each(["before the limit", "after the limit", "in the first batch"])(
+    "a sample from the future that arrives %s suspends the retention",
+    async (key) => {
+      await record(key, 1, 3);
+      if (key === "after the limit") await sendSeries(key, 50);
+      await record(key, 900_000, 900_000);
+      await sendSeries(key, key === "before the limit" ? undefined : 50);
+      await record(key, 4, 20);
+      const { lost, track } = await sendSeries(key, 50);
+      expect([lost, track.copy.unmetLimit]).toEqual([0, "ahead"]);
+      expect(await hoursAt(key)).toEqual([...counting(1, 20), "900000"]);
+    },
+  );
+
+  test("a lead of less than half the retention pushes nothing out either", async () => {
+    for (const days of [-300, 0, 100]) {
+      await site("TS.ADD", "months", Date.now() + days * 24 * hourMs, days);
+      await sendSeries("months", 365 * 24);
+    }
+    expect(await hoursAt("months")).toHaveLength(3);
   });
-});
+
+  test("samples are counted if an earlier release has left a retention that counts from the future", () =>
+    withRightsOfGuide(async () => {
+      const future = 1.7e12 + 900_000 * hourMs;
+      await site("TS.ADD", "left", future, 0);
+      const { copy } = (await sendSeries("left")).track;
+      await centre("TS.ALTER", copy.key, "RETENTION", 4 * hourMs);
+      await centre("HSET", copy.stateKey, "limit", 4 * hourMs, "span", `0 ${future}`);
+      for (const ago of [2, 1]) await site("TS.ADD", "left", Date.now() - ago * hourMs, 0);
+      expect((await sendSeries("left", 4)).lost).toBe(2);
+    }, "+ts.add"));
+
+  test("without the centre's clock, no retention is set, and a jump waits at the site", async () => {
+    await record("limited", 1, 3);
+    await sendSeries("limited", 4);
+    const work = async () => {
+      await record("blind", 1, 10);
+      expect((await sendSeries("blind", 4)).track.copy.unmetLimit).toBe("no-clock");
+      expect(await hoursAt("blind")).toEqual(counting(1, 10));
+      await record("limited", 100, 100);
+      const limits = { retentionMs: 4 * hourMs };
+      const sender = new Sender("limited", "series", false, undefined, { limits });
+      await sender.ask();
+      while (sender.sent === 0) await sender.visit().then(() => sender.deliver());
+      expect(sender.refusal).toContain("+time");
+      expect(await hoursAt("limited")).toEqual(counting(1, 3));
+    };
+    await withRightsOfGuide(work, "+ts.add", "-info");
+    await withRightsOfGuide(() => sendSeries("limited", 4), "+ts.add", "-info", "+time");
+    expect(await hoursAt("limited")).toEqual(["100"]);
+  });
+
+  test("a full centre takes only the batches that shrink a series", async () => {
+    await record("filled", 1, 60);
+    await sendSeries("filled");
+    await record("filled", 61, 70);
+    for (const retentionMs of [undefined, 100 * hourMs])
+      expect(await sendToFull("filled", "series", { retentionMs })).toBe("centre-full");
+    expect(await sendToFull("filled", "series", { retentionMs: hourMs })).toBeUndefined();
+    expect(await hoursAt("filled")).toEqual(counting(21, 70));
+  });
+
+  test("unsent samples that a jump hides count as lost, and arrive when the jump is undone", async () => {
+    await site("TS.CREATE", "hidden", "RETENTION", 1000 * hourMs);
+    await sendSeries("hidden", 1000);
+    await record("hidden", 1, 300);
+    await record("hidden", 9000, 9000);
+    expect((await sendSeries("hidden")).lost).toBe(300);
+    await site("TS.DEL", "hidden", 1.7e12 + 9000 * hourMs, "+");
+    await sendSeries("hidden");
+    expect(await hoursAt("hidden")).toEqual([...counting(1, 300), "9000"]);
+  });
+}

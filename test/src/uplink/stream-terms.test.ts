@@ -19,3 +19,22 @@ test("the backlog is counted once, unless the site refuses the count", () => {
   const counted = { type: "array", items: [{ text: "80" }] };
   expect([busy, counted, busy].map(termsAfter)).toEqual(["0 5 0", "0 5 80", "0 5 80"]);
 });
+
+test.each(["deletes old entries all the time", "refuses each count"])(
+  "counting backs off at a site that %s",
+  (trouble) => {
+    const terms = new StreamTerms(new StreamSource("key", "p:"), 5, false);
+    const cursors = new Map([["old", { through: 10n ** 9n }]]);
+    const page = { count: 1, words: [`${1.7e12}-0`] };
+    let counts = 0;
+    for (let sent = 0; sent < 100; sent++) {
+      const look = { added: 1e6, length: 1e6 - 2000 * sent, first: 1n, last: 10n ** 6n, page };
+      const count = 999_000 + sent;
+      const steps = terms.of(look, { through: BigInt(count), count }, "own", cursors);
+      if (steps.next().done) continue;
+      counts++;
+      steps.next([{ items: trouble.startsWith("refuses") ? [] : [{ text: `${1000 - sent}` }] }]);
+    }
+    expect(counts).toBeWithin(2, 6);
+  },
+);
