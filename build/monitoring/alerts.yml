@@ -382,17 +382,23 @@ groups:
   # alert after a failover of the centre.
   - name: atoll-centre
     rules:
+      # Silence replaces a site's other conditions and ends their alerts. So the wait of ten minutes counts from the
+      # start of any condition.
       - alert: AtollCentreSiteSilent
-        expr: max without (instance, condition) (atoll_centre_site_condition{condition="silent"})
-        for: 10m
+        expr: |
+          max without (instance, condition) (atoll_centre_site_condition{condition="silent"})
+          and max without (instance, condition) (max_over_time(atoll_centre_site_condition[5m] offset 10m))
         labels: { severity: warning }
         annotations:
-          summary: "The centre no longer hears from the site {{ $labels.prefix }}"
+          summary: "The centre does not hear from the site {{ $labels.prefix }}"
           description: >-
             Check the site's network and power, and its login at the centre. "atoll sites" says when it last reported.
 
+      # If the site then sends no verdict at all, the alert lasts until the one for its new condition fires.
       - alert: AtollCentreSiteDown
-        expr: max without (instance, condition) (atoll_centre_site_condition{condition="down"})
+        expr: |
+          max without (instance, condition) (atoll_centre_site_condition{condition=~"down|silent|stopped|no-record|unreadable"})
+          and max without (instance, condition) (max_over_time(atoll_centre_site_condition{condition="down"}[15m]))
         for: 1m
         labels: { severity: critical }
         annotations:

@@ -30,6 +30,7 @@ export const ownDirectives: ReadonlySet<string> = new Set([
   "cluster-shared-users",
   "cluster-tls-names",
   "cluster-witness",
+  "expected-sites",
   "file-family",
   "http-auth",
   "http-bind",

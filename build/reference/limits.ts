@@ -88,7 +88,7 @@ function portLimits(): Parts {
     httpSpare: count(host.httpSpareConnectionsMax),
     httpSmallBody: size(host.httpEagerBodyBytesMax),
     httpHeld: size(host.httpHeldBytesMax),
-    scrapedSites: count(constantIn("src/deployment/sites/list.ts", "sitesMax")),
+    scrapedSites: count(constantIn("src/config/site-prefixes.ts", "sitesMax")),
     scrapeTime: duration(host.sitesScrapeMsMax),
     tlsHandshake: duration(host.tlsHandshakeSecondsMax * 1000),
     proofTime: duration(secret.sealHandshakeMsMax),

@@ -50,6 +50,7 @@ const plainTexts = {
   origins:
     "http-rest-origins needs '*' or origins such as https://app.example:8443, in lower case and without a path",
   "host-names": "http-dashboard-hosts needs host names, without a scheme or a port",
+  "site-prefixes": "expected-sites needs up to 10000 prefixes, such as plant7:,plant8:",
   "zone-characters": "availability-zone can't contain control characters",
   "version-form": "the version must be three numbers from 0 to 255, such as 7.0.15",
   "dbfilename-path": "dbfilename can't be a path, just a filename",

@@ -104,7 +104,8 @@ export class Discovery {
    * send to this server, and which streams were deleted while this uplink was not running.
    */
   private onHash(name: string, senders: Set<string>): void {
-    const sender = name.slice(0, name.indexOf(namePart));
+    // A prefix is never empty, but may itself begin with `namePart`.
+    const sender = name.substring(0, name.indexOf(namePart, 1));
     if (sender !== "" && senders.size < namesMax) senders.add(sender);
     const stream = streamOfStampsKey(this.options.prefix, name);
     // Report the stream even though it may no longer exist. If it does not, polling it deletes the leftover hash.

@@ -55,8 +55,10 @@ const unread: KeyRule = ({ track: { copy, source } }) => {
 
 const retentionUnmet: KeyRule = ({ track: { copy, source } }) => {
   const facts = { subject: source.key };
-  if (copy.unmetLimit === "denied") return cause("retention-denied", facts, remedy("grant-retention"));
-  if (copy.unmetLimit === "no-clock") return cause("retention-lacks-clock", facts, remedy("grant-clock"));
+  if (copy.unmetLimit === "denied")
+    return cause("retention-denied", facts, remedy("grant-retention"));
+  if (copy.unmetLimit === "no-clock")
+    return cause("retention-lacks-clock", facts, remedy("grant-clock"));
   if (copy.unmetLimit !== "ahead") return undefined;
   const deletion = remedy("delete-future-samples", { key: promptWord(copy.key) });
   return cause("retention-ahead", facts, deletion, remedy("grant-retention"));

@@ -88,13 +88,15 @@ export class SeriesSource implements Source {
         labels: wanted?.withLabels ? labelsIn(replies.at(-1)!) : [],
       },
     };
-    if (this.hasReturnedSamples(look, marks!)) return { kind: "look", look: { ...look, history: "setBack" } };
+    if (this.hasReturnedSamples(look, marks!))
+      return { kind: "look", look: { ...look, history: "setBack" } };
     if (wanted !== undefined) yield* this.noteFloor(look, wanted);
     return { kind: "look", look };
   }
 
   private hasReturnedSamples({ first, stamps }: Look, marks: Reply): boolean {
-    const [, note, late] = marks.items.find(({ items }) => items[0]?.text === this.floorName)?.items ?? [];
+    const [, note, late] =
+      marks.items.find(({ items }) => items[0]?.text === this.floorName)?.items ?? [];
     const [, floor = "0", origin] = /^(\d+):(.*)/.exec(note?.text ?? "") ?? [];
     // The floor names the oldest checkpoint, so it becomes void when the uplink starts over.
     if (late === undefined || !stamps.some(({ branch }) => branch === origin)) return false;

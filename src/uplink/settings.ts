@@ -40,15 +40,6 @@ export function userProblem(text: string): string | undefined {
   return /^[!-~]{1,256}$/.test(text) ? undefined : "needs a user's name in ASCII, without spaces";
 }
 
-/** The prefix must be usable in an ACL pattern and as a label, and may have one hash tag. */
-export function prefixProblem(text: string): string | undefined {
-  if (!/^[!-~]{1,64}$/.test(text) || /[*?[\]\\"'(),]/.test(text))
-    return "needs 1 to 64 ASCII characters such as plant7:, without spaces, quotes, commas or * ? [ ] ( ) \\";
-  return /^[^{}]*(?:\{[^{}]+\}[^{}]*)?$/.test(text)
-    ? undefined
-    : "may have braces only around one hash tag, such as {plant7}:";
-}
-
 export function databaseProblem(text: string): string | undefined {
   return /^\d{1,4}$/.test(text) ? undefined : "needs the number of a database";
 }

@@ -5,6 +5,7 @@
 
 import { fromByteText } from "../../base/bytes/bytes.ts";
 import { didYouMean } from "../../base/text/spelling.ts";
+import { prefixProblem } from "../../config/site-prefixes.ts";
 import { backupSettings, pathProblem } from "../../keeper/backup-plan.ts";
 import type { BoxLine } from "../../keeper/effects.ts";
 import { hasOutdatedUplink } from "../../keeper/uplink.ts";
@@ -14,7 +15,6 @@ import {
   groupsProblem,
   lengthProblem,
   patternsProblem,
-  prefixProblem,
   rateProblem,
   retentionProblem,
   timeProblem,

@@ -1,6 +1,7 @@
 /** `atoll sites`: lists the sites whose uplinks send to a centre. */
 import { messageOf } from "../../base/attempt.ts";
 import { addressText } from "../../base/net/address.ts";
+import { isPrefixList, prefixesIn, sitesMax } from "../../config/site-prefixes.ts";
 import { collectFrom } from "../../deployment/collect/entry.ts";
 import { firstReply } from "../../deployment/collect/source.ts";
 import { isProblem } from "../../deployment/problem.ts";
@@ -10,12 +11,13 @@ import {
   gapAt,
   readSites,
   type SiteList,
+  withExpected,
 } from "../../deployment/sites/list.ts";
 import { type DeploymentAccess, RemoteSource } from "../../remote/deployment.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { type Centre, parseCentre } from "../../uplink/settings.ts";
 import { deploymentOptions, readAccess } from "../shared/deployment-options.ts";
-import { type CommandTable, flag } from "../shared/option-rows.ts";
+import { type CommandTable, flag, repeated } from "../shared/option-rows.ts";
 import { readArguments } from "../shared/option-table.ts";
 import { reportError } from "../shared/report-error.ts";
 import { isAllWell, listJson, listLines } from "./report.ts";
@@ -27,6 +29,10 @@ export const sitesTable = {
 behind or losing data. The address is that of any node of the centre, which is Redis, Valkey or
 Atoll. Nothing is changed.`,
   options: {
+    expect: repeated(
+      "PREFIXES",
+      "list these sites as silent if the centre has no record of them; separate them with commas, spaces or line breaks",
+    ),
     json: flag("print the list as JSON"),
     ...deploymentOptions,
   },
@@ -44,11 +50,16 @@ export async function sites(argv: readonly string[]): Promise<number> {
   const centre = parseCentre(typed.includes("://") ? typed : `redis://${typed}`);
   if (centre === undefined || words.length > 1)
     return fail("give the centre's HOST:PORT, such as 127.0.0.1:6379; see atoll sites --help");
+  if (
+    values.expect.some((list) => prefixesIn(list).length === 0) ||
+    !isPrefixList(values.expect.join())
+  )
+    return fail(`--expect needs 1 to ${sitesMax} prefixes, such as plant7:,plant8:`);
   // As for the uplink, rediss:// means TLS with a certificate for that host.
   const tls = centre.hasTls && { tls: true, "peer-name": values["peer-name"] ?? centre.host };
   const access = await readAccess({ ...values, ...tls }).catch((error) => fail(messageOf(error)));
   if (typeof access === "number") return access;
-  const list = await listSites(centre, access);
+  const list = await listSites(centre, access, prefixesIn(values.expect.join()));
   writeText(1, `${values.json ? listJson(list) : listLines(list).join("\n")}\n`);
   return isAllWell(list) ? 0 : 1;
 }
@@ -56,6 +67,7 @@ export async function sites(argv: readonly string[]): Promise<number> {
 export async function listSites(
   centre: Omit<Centre, "hasTls">,
   access: DeploymentAccess,
+  expected: readonly string[] = [],
 ): Promise<SiteList> {
   await using source = new RemoteSource(access);
   const address = addressText(centre);
@@ -69,7 +81,8 @@ export async function listSites(
     }
     return source.ask(node, commands, "server");
   };
-  return await readSites(ask, fleet, await findSites(ask, fleet));
+  const found = await withExpected(ask, fleet, await findSites(ask, fleet), expected);
+  return await readSites(ask, fleet, found);
 }
 
 function fail(text: string): number {

@@ -103,7 +103,9 @@ async function tryKey(
     );
   if (limits.retentionMs && hasClock?.text !== "1")
     warnings.add(
-      causeWithAdvice(cause("retention-lacks-clock", { subject: `${prefix}*` }, remedy("grant-clock"))),
+      causeWithAdvice(
+        cause("retention-lacks-clock", { subject: `${prefix}*` }, remedy("grant-clock")),
+      ),
     );
   for (const each of policyWarnings([policy.text])) warnings.add(causeWithAdvice(each));
   return undefined;

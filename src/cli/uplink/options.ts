@@ -3,6 +3,7 @@
 import { toByteText } from "../../base/bytes/bytes.ts";
 import { type Address, isIpAddress } from "../../base/net/address.ts";
 import { cleanText } from "../../base/text/saved-text.ts";
+import { prefixProblem } from "../../config/site-prefixes.ts";
 import { authCommand, withOptionalPassword } from "../../remote/login.ts";
 import { TlsOptions } from "../../remote/tls-options.ts";
 import { readSmallFile } from "../../secret/secret-file.ts";
@@ -19,7 +20,6 @@ import {
   parseRate,
   parseRetention,
   patternsProblem,
-  prefixProblem,
   rateProblem,
   retentionProblem,
   timeRange,

@@ -15,6 +15,7 @@ import {
   yesOrNo,
 } from "../kinds.ts";
 import { uint32Max } from "../numbers.ts";
+import { isPrefixList } from "../site-prefixes.ts";
 import { addresses } from "../special.ts";
 
 /** Listening addresses and connections. */
@@ -147,6 +148,8 @@ export const httpDirectives = {
   "http-dashboard-hosts": optionalText({
     schema: textWhere([(names) => /^[\w. -]*$/.test(names), "host-names"]),
   }),
+  /** The prefixes of the sites that must report to this centre, in one argument and separated by commas or spaces. */
+  "expected-sites": optionalText({ schema: textWhere([isPrefixList, "site-prefixes"]) }),
   /** The database in which a centre's dashboard and metrics look for the status records of its sites. */
   "http-sites-db": integer(0, natural, "count"),
   /** Adds metrics about the sites whose uplinks send to this server, which reveals their key prefixes. */

@@ -6,9 +6,9 @@
 import { keyHashSlot } from "../../base/redis/hash-slot.ts";
 import { countText } from "../../base/text/format.ts";
 import { logText } from "../../base/text/printable.ts";
+import { isPrefixList, prefixesIn, prefixProblem, sitesMax } from "../../config/site-prefixes.ts";
 import { isError, type Reply } from "../../resp/reply.ts";
 import { namePart } from "../../uplink/names.ts";
-import { prefixProblem } from "../../uplink/settings.ts";
 import { statusKeyOf } from "../../uplink/status.ts";
 import { firstReply, refusalOf, silence, type Words } from "../collect/source.ts";
 import { allSlotCount, ownersOf, slotSumOf } from "../findings/finding.ts";
@@ -19,7 +19,6 @@ import { parseRecord, type RecordFields, recordBytesMax, recordFields } from "./
 import { unrenewable, writeRefusalOf } from "./renewal.ts";
 import { judgeSite, type SiteRow, unknownSite, worstFirst } from "./row.ts";
 
-export const sitesMax = 10_000;
 const keysPerScan = 2000;
 const recordsPerRequest = 250;
 
@@ -28,6 +27,8 @@ export type AskNode = (address: string, commands: readonly Words[]) => Promise<R
 
 export interface FoundSites {
   readonly prefixes: readonly string[];
+  /** Those of the prefixes that the operator has named. */
+  readonly expected?: ReadonlySet<string>;
   /** Sentences that say why sites may be missing. */
   readonly gaps: readonly string[];
 }
@@ -39,11 +40,22 @@ export interface SiteList {
   readonly gaps: readonly string[];
 }
 
-/** The hashes beside the data also count, because they reveal a site that has no record. */
+/**
+ * The hashes beside the data also count, because they reveal a site that has no record. A prefix may itself contain
+ * `namePart`, so each occurrence is compared with the forms that `stateKeyOf` builds.
+ */
 const scanScript = `local page, prefixes, seen = redis.call('SCAN', ARGV[1], 'MATCH', '*${namePart}[s:{#]*', 'COUNT', ${keysPerScan}), {}, {}
+local part = '${namePart.replace("-", "%-")}'
+local function prefixOf(name)
+  for from, to in name:gmatch('()' .. part .. '()') do
+    local prefix, rest = name:sub(1, from - 1), name:sub(to)
+    if from > 1 and (rest:find('{' .. prefix, 1, true) == 1 or rest:find('^#{') or rest:find('^:')) then return prefix end
+  end
+end
 for _, name in ipairs(page[2]) do
-  local prefix, rest = name:sub(1, 100):match('^(.-)${namePart.replace("-", "%-")}(.*)')
-  if prefix and not seen[prefix] and (rest == 'status' or rest:find('^[:{#]')) then
+  name = name:sub(1, 150)
+  local prefix = name:match('^(.+)' .. part .. 'status$') or prefixOf(name)
+  if prefix and not seen[prefix] then
     seen[prefix] = true
     prefixes[#prefixes + 1] = prefix
   end
@@ -82,6 +94,36 @@ export async function findSites(ask: AskNode, fleet: Fleet): Promise<FoundSites>
   return { prefixes: [...prefixes], gaps: [...gaps] };
 }
 
+/** Adds the expected sites, which are listed even if the centre has no trace of them. */
+export function expecting(found: FoundSites, expected: readonly string[]): FoundSites {
+  return {
+    ...found,
+    prefixes: [...new Set([...found.prefixes, ...expected])],
+    expected: new Set(expected),
+  };
+}
+
+/** Adds the `named` sites, and those in the directive `expected-sites` of any primary. */
+export async function withExpected(
+  ask: AskNode,
+  fleet: Fleet,
+  found: FoundSites,
+  named: readonly string[] = [],
+): Promise<FoundSites> {
+  const gaps = new Set(found.gaps);
+  const read = async (node: FleetNode): Promise<string[]> => {
+    const reply = firstReply("INFO", await askOwner(ask, node, [["INFO", "expected-sites"]]));
+    if (isProblem(reply)) {
+      gaps.add(gapAt(node, reply));
+      return [];
+    }
+    const list = /^expected_sites:(.*)/m.exec(reply.text)?.[1] ?? "";
+    return isPrefixList(list) ? prefixesIn(list) : [];
+  };
+  const lists = await Promise.all(ownersOf(fleet).map(read));
+  return expecting({ ...found, gaps: [...gaps] }, [...named, ...lists.flat()]);
+}
+
 export async function readSites(ask: AskNode, fleet: Fleet, found: FoundSites): Promise<SiteList> {
   const gaps = new Set([...found.gaps, ...gapsOf(fleet)]);
   const owners = ownersOf(fleet);
@@ -90,13 +132,20 @@ export async function readSites(ask: AskNode, fleet: Fleet, found: FoundSites): 
     const slot = keyHashSlot(statusKeyOf(prefix));
     return owners.find(({ slots }) => slots.some(([first, last]) => first <= slot && slot <= last));
   });
-  const lists = await Promise.all(owners.map((node) => listAt(ask, node, byOwner.get(node) ?? [])));
+  const lists = await Promise.all(
+    owners.map((node) => listAt(ask, node, byOwner.get(node) ?? [], found.expected)),
+  );
   for (const gap of lists.flatMap((list) => list.gaps)) gaps.add(gap);
   return { sites: worstFirst(lists.flatMap(({ sites }) => sites)), gaps: [...gaps] };
 }
 
-async function listAt(ask: AskNode, node: FleetNode, prefixes: readonly string[]): Promise<SiteList> {
-  const list = await readAt(ask, node, prefixes);
+async function listAt(
+  ask: AskNode,
+  node: FleetNode,
+  prefixes: readonly string[],
+  expected: FoundSites["expected"],
+): Promise<SiteList> {
+  const list = await readAt(ask, node, prefixes, expected);
   const reason = await writeRefusalOf(node, () => askOwner(ask, node, [["PING"]]));
   if (reason === undefined) return list;
   return withRefusal(list, `The centre refuses writes on ${node.address}, because ${reason}.`);
@@ -111,6 +160,7 @@ async function readAt(
   ask: AskNode,
   node: FleetNode,
   prefixes: readonly string[],
+  expected: FoundSites["expected"],
 ): Promise<SiteList> {
   const sites: SiteRow[] = [];
   let refusal: Problem | undefined;
@@ -127,15 +177,15 @@ async function readAt(
     if (isProblem(replies)) return { sites, gaps: [gapAt(node, replies)] };
     for (const [at, reply] of replies.entries()) {
       if (reply.type !== "error" || isError(reply, /^WRONGTYPE/))
-        sites.push(...rowsOf(batch[at]!, reply));
+        sites.push(...rowsOf(batch[at]!, reply, expected?.has(batch[at]!) ?? false));
       else refusal ??= refusalOf("EVAL_RO", reply);
     }
   }
   return { sites, gaps: refusal === undefined ? [] : [gapAt(node, refusal)] };
 }
 
-/** Returns no row for a retired site. */
-function rowsOf(prefix: string, reply: Reply): SiteRow[] {
+/** Returns no row for a retired site, unless it is expected. */
+function rowsOf(prefix: string, reply: Reply, isExpected: boolean): SiteRow[] {
   if (reply.type === "error")
     return [unknownSite(prefix, "unreadable", "its record is not a hash")];
   const [time, values] = reply.items;
@@ -145,6 +195,10 @@ function rowsOf(prefix: string, reply: Reply): SiteRow[] {
   for (const [at, name] of recordFields.entries()) {
     const value = values.items[at];
     if (value?.type === "string") fields[name] = value.text;
+  }
+  if (isExpected && (fields.retired !== undefined || Object.keys(fields).length === 0)) {
+    const lack = fields.retired === undefined ? "has no status record" : "was retired";
+    return [unknownSite(prefix, "silent", `it is expected, but ${lack}`)];
   }
   if (fields.retired !== undefined) return [];
   if (Object.keys(fields).length === 0)

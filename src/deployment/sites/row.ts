@@ -128,7 +128,7 @@ function explainReport(report: SiteReport, health: SiteHealth | undefined): Expl
 /** The row of a site without a usable record. */
 export function unknownSite(
   prefix: string,
-  status: "unreadable" | "no-record",
+  status: "silent" | "unreadable" | "no-record",
   text: string,
 ): SiteRow {
   return {

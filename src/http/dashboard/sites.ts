@@ -7,7 +7,7 @@ import type { VisibleSites, Words } from "../../dashboard/protocol.ts";
 import { silence } from "../../deployment/collect/source.ts";
 import { ownersOf } from "../../deployment/findings/finding.ts";
 import type { Fleet } from "../../deployment/fleet.ts";
-import { type AskNode, readSites } from "../../deployment/sites/list.ts";
+import { type AskNode, readSites, withExpected } from "../../deployment/sites/list.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import { statusKeyOf } from "../../uplink/status.ts";
 import { KnownSites } from "../known-sites.ts";
@@ -32,8 +32,9 @@ export class CentreSites {
     if (missing.length > 0) return { kind: "forbidden", commands: missing };
     const ask = this.askAs(visitor, database);
     const known = this.knownTo(visitor.user, database);
-    const found = await known.find({ ask, fleet, layout: layoutOf(fleet) }, mustSearch);
+    const scanned = await known.find({ ask, fleet, layout: layoutOf(fleet) }, mustSearch);
     const { isSearching } = known;
+    const found = await withExpected(ask, fleet, scanned);
     // The nodes would refuse the other records anyway, but each refusal would be an entry in ACL LOG.
     const prefixes = found.prefixes.filter((prefix) =>
       visitor.may(["HMGET", statusKeyOf(prefix)], database),
@@ -41,7 +42,7 @@ export class CentreSites {
     const gaps = [...found.gaps];
     if (prefixes.length < found.prefixes.length)
       gaps.push("Sites whose keys this user may not read are left out.");
-    const list = await readSites(ask, fleet, { prefixes, gaps });
+    const list = await readSites(ask, fleet, { ...found, prefixes, gaps });
     return { kind: "list", ...list, database, isSearching };
   }
 

@@ -7,11 +7,13 @@ import { Gate } from "../../../assembly/settings.ts";
 import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import { sitesScrapeMsMax } from "../../base/limits.ts";
 import { keyHashSlot } from "../../base/redis/hash-slot.ts";
+import { prefixesIn } from "../../config/site-prefixes.ts";
 import { nodesOf } from "../../deployment/collect/collect.ts";
 import { refusalOf, silence, type Words } from "../../deployment/collect/source.ts";
 import type { Fleet } from "../../deployment/fleet.ts";
 import {
   type AskNode,
+  expecting,
   readSites,
   type SiteList,
   withRefusal,
@@ -64,7 +66,8 @@ export class OwnSites {
       return selected?.type === "error" ? refusalOf("SELECT", selected) : replies;
     };
     const fleet = singlePrimary();
-    const found = await this.known.find({ ask, fleet, layout });
+    const expected = prefixesIn(configuration.get("expected-sites"));
+    const found = expecting(await this.known.find({ ask, fleet, layout }), expected);
     const prefixes = found.prefixes.filter(
       (prefix) => owned?.[keyHashSlot(statusKeyOf(prefix))] !== 0,
     );

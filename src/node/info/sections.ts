@@ -17,6 +17,7 @@ import type { Client } from "../clients/client.ts";
 import { noNews } from "../history/keeper-news.ts";
 import type { AnyNode, Node } from "../node.ts";
 import { commandStatistics, errorStatistics, latencyStatistics } from "./commands.ts";
+import { expectedSites } from "./expected-sites.ts";
 import { fields, textOf } from "./fields.ts";
 import { memory } from "./memory.ts";
 import { persistence } from "./persistence.ts";
@@ -88,6 +89,13 @@ export const sections: readonly Section[] = [
     byDefault: false,
     byNameOnly: true,
     text: hiddenSeries,
+  },
+  {
+    name: "expected-sites",
+    title: "ExpectedSites",
+    byDefault: false,
+    byNameOnly: true,
+    text: expectedSites,
   },
   { name: "keyspace", title: "Keyspace", byDefault: true, text: keyspace },
   {

@@ -5,6 +5,7 @@ import { wordsOfOrders } from "../../../src/resp/site-orders.ts";
 import { nodesPassword, nodesUser } from "../../../src/secret/derived.ts";
 import { Secret } from "../../../src/secret/secret.ts";
 import { HttpNode } from "../../src/http/support.ts";
+import { recordCommand } from "../../support/dashboard/site-records.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { freePort } from "../../support/run/ports.ts";
 import { outputOf } from "../../support/run/programs.ts";
@@ -44,7 +45,8 @@ beforeAll(async () => {
   ]);
   authority.issue("node", { validDays: 90 });
   const tls = [...authority.serverArguments, "--tls-replication", "yes"];
-  single = await HttpNode.start(...tls, "--appendonly", "yes");
+  single = await HttpNode.start(...tls, "--appendonly", "yes", "--http-sites-metrics", "yes");
+  await single.client.must(...recordCommand("plant7:"));
   const primary = await HttpNode.start(...quick);
   const replica = await HttpNode.start("--replicaof", "127.0.0.1", String(primary.port));
   await replica.untilReadiness("200 ok\n");
@@ -183,6 +185,7 @@ testWithPrometheus(
       ),
     );
     expect(await query("last_over_time(ALERTS[1h])")).toEqual([]);
+    await single.client.must("CONFIG", "SET", "expected-sites", "plant8:");
     await untilNone(async () => {
       await work();
       await tell(boxed, "at-risk");
@@ -197,6 +200,7 @@ testWithPrometheus(
       return empty;
     });
 
+    await single.client.must("CONFIG", "SET", "expected-sites", "");
     await untilAlerts(atRisk);
 
     const [primary] = cluster as [HttpNode];

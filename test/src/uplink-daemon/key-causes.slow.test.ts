@@ -205,7 +205,7 @@ test("a retention applies with the advised rights, and a corrected one stops the
 
 test("a retention applies once the clock may be read and the samples from the future are deleted", async () => {
   for (const time of [1, 9e12]) await site.call("TS.ADD", key, time, 1);
-  await grant(centre, ["-@timeseries +ts.add -time -info"]);
+  await grant(centre, ["-@timeseries +ts.add +ts.del -time -info"]);
   await runUplink(["--centre-retention=1h"]);
   await grant(centre, advised("grant-clock", await untilCause("retention-lacks-clock")));
   await site.call("TS.ADD", key, 2, 1);

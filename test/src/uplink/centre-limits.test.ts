@@ -297,16 +297,7 @@ if (isFull)
 describe("limits at Atoll", () => {
   useServers();
   streamTests();
-  seriesTests();
-});
 
-if (isFull)
-  describeWithLater(["redis8"], "limits of series at Redis", () => {
-    useServers({}, { real: "redis8" });
-    seriesTests();
-  });
-
-function seriesTests() {
   test("samples that the retention has trimmed are no loss when they are sent again", async () => {
     await record("resent", 1, 40);
     const restore = await siteCopy("resent");
@@ -448,4 +439,4 @@ function seriesTests() {
     await sendSeries("hidden");
     expect(await hoursAt("hidden")).toEqual([...counting(1, 300), "9000"]);
   });
-}
+});

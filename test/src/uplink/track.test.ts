@@ -507,22 +507,29 @@ describe("a series", () => {
     },
   );
 
-  test.each([0, 10])("sends samples that the clock has hidden after %d sent ones, when they return", async (sent) => {
-    const key = `returned:${sent}`;
-    const nowMs = Date.now();
-    const times = counting(1, 40).map((n) => nowMs - 9e6 + Number(n));
-    await site("TS.CREATE", key, "RETENTION", 7e6);
-    await put(key, times.slice(0, sent));
-    if (sent > 0) await new Sender(key, "series").settle();
-    await put(key, [...times.slice(sent), nowMs - 3e6]);
-    await site("CONFIG", "SET", "ts-retention-follows-clock", "yes");
-    const during = await new Sender(key, "series").settle();
-    await site("CONFIG", "SET", "ts-retention-follows-clock", "no");
-    expect(during).toMatchObject({ sent: 1, lost: sent > 0 ? 30 : 0 });
-    expect(await new Sender(key, "series").settle()).toMatchObject({ sent: 41, lost: 0, waiting: 0 });
-    await expectEqual(key);
-    expect((await new Sender(key, "series").settle()).sent).toBe(0);
-  });
+  test.each([0, 10])(
+    "sends samples that the clock has hidden after %d sent ones, when they return",
+    async (sent) => {
+      const key = `returned:${sent}`;
+      const nowMs = Date.now();
+      const times = counting(1, 40).map((n) => nowMs - 9e6 + Number(n));
+      await site("TS.CREATE", key, "RETENTION", 7e6);
+      await put(key, times.slice(0, sent));
+      if (sent > 0) await new Sender(key, "series").settle();
+      await put(key, [...times.slice(sent), nowMs - 3e6]);
+      await site("CONFIG", "SET", "ts-retention-follows-clock", "yes");
+      const during = await new Sender(key, "series").settle();
+      await site("CONFIG", "SET", "ts-retention-follows-clock", "no");
+      expect(during).toMatchObject({ sent: 1, lost: sent > 0 ? 30 : 0 });
+      expect(await new Sender(key, "series").settle()).toMatchObject({
+        sent: 41,
+        lost: 0,
+        waiting: 0,
+      });
+      await expectEqual(key);
+      expect((await new Sender(key, "series").settle()).sent).toBe(0);
+    },
+  );
 
   test("has lost nothing when sent samples expire in the middle of a hole", async () => {
     await site("TS.CREATE", "long", "RETENTION", 1000);

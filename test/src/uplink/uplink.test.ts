@@ -1,15 +1,10 @@
 import { expect, test } from "bun:test";
 import { keyHashSlot } from "../../../src/base/redis/hash-slot.ts";
+import { prefixProblem } from "../../../src/config/site-prefixes.ts";
 import { goneMax, Ledger, searchesToWait } from "../../../src/uplink/ledger.ts";
 import { parseMark, parseStamp, startOf, surplusOf } from "../../../src/uplink/marks.ts";
 import { stampsKeyOf, stateKeyOf, streamOfStampsKey } from "../../../src/uplink/names.ts";
-import {
-  centreProblem,
-  parseCentre,
-  parseRate,
-  parseTime,
-  prefixProblem,
-} from "../../../src/uplink/settings.ts";
+import { centreProblem, parseCentre, parseRate, parseTime } from "../../../src/uplink/settings.ts";
 
 test("the hash of a key has the prefix and the key's slot, and no two keys share one", () => {
   const keys = [

@@ -9,8 +9,10 @@ import { causeWithAdvice } from "../../../health/cause.ts";
 import { adviceLines } from "../../../health/site.ts";
 import { uplinkAmong } from "../../../health/uplink.ts";
 import { useSurroundings } from "../data/hooks.ts";
+import { hrefOf } from "../data/route.ts";
 import { Badge } from "../parts/parts.tsx";
 import { Keeper } from "./keeper.tsx";
+import { useSiteTrouble } from "./site-trouble.ts";
 import { Backups, Memory, Uplink } from "./standings.tsx";
 
 const badges = {
@@ -21,10 +23,13 @@ const badges = {
 
 export function Verdict({ findings }: { findings: readonly Finding[] }): JSX.Element {
   const { fleet } = useSurroundings();
-  const { text: sentence, finding: worst } = headlineOf(fleet, findings);
+  const { text: headline, finding: worst } = headlineOf(fleet, findings);
+  const siteTrouble = useSiteTrouble();
+  const sentence = worst ? headline : (siteTrouble ?? headline);
+  const sitesLink = siteTrouble && <a href={hrefOf("sites")}>Show the sites</a>;
   const keeping = keepingOf(fleet);
   const uplink = uplinkAmong(fleet.nodes.map(({ facts }) => facts?.uplink));
-  const tone = worst?.severity ?? "good";
+  const tone = worst?.severity ?? (siteTrouble ? "warning" : "good");
   // A screen reader hears of another finding, but not of each new number in the same one.
   const spoken = useMemo(() => sentence, [worst?.code ?? sentence, worst?.nodes.toSorted().join()]);
   const others = findings.filter((finding) => finding !== worst);
@@ -37,14 +42,16 @@ export function Verdict({ findings }: { findings: readonly Finding[] }): JSX.Ele
       <div class="overview-lead">
         <svg viewBox="0 0 36 36" aria-hidden="true">
           <circle cx="18" cy="18" r="18" />
-          <path d={worst ? "M18 10.5v9M18 25v.1" : "m11 18.5 5 5 9-10.5"} />
+          <path d={tone !== "good" ? "M18 10.5v9M18 25v.1" : "m11 18.5 5 5 9-10.5"} />
         </svg>
         <h2>{sentence}</h2>
         {worst?.reason ? (
           <p>Reason: {worst.reason}</p>
         ) : (
           <p class="muted">
-            <Advice text={worst ? adviceOf(worst) : reassuranceOf(fleet)} />
+            {(!worst && sitesLink) || (
+              <Advice text={worst ? adviceOf(worst) : reassuranceOf(fleet)} />
+            )}
           </p>
         )}
       </div>
@@ -52,7 +59,7 @@ export function Verdict({ findings }: { findings: readonly Finding[] }): JSX.Ele
       {keeping?.fullness && <Memory fullness={keeping.fullness} />}
       {keeping?.backup && <Backups standing={keeping.backup} />}
       {uplink && <Uplink standing={uplink} />}
-      {others.length + remarks.length > 0 && (
+      {(others.length + remarks.length > 0 || (worst && siteTrouble)) && (
         <ul class="overview-findings">
           {remarks.map(([word, text]) => (
             <li key={text}>
@@ -60,6 +67,14 @@ export function Verdict({ findings }: { findings: readonly Finding[] }): JSX.Ele
               <p>{text}.</p>
             </li>
           ))}
+          {worst && siteTrouble && (
+            <li>
+              <Badge tone="warning">Warning</Badge>
+              <p>
+                {siteTrouble} {sitesLink}
+              </p>
+            </li>
+          )}
           {others.map((finding, index) => (
             <li key={`${finding.code} ${index}`}>
               <Badge tone={badges[finding.severity][0]}>{badges[finding.severity][1]}</Badge>

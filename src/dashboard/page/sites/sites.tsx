@@ -132,7 +132,7 @@ function withStatus(sites: readonly SiteRow[], wanted: string | undefined): read
   );
 }
 
-function headlineOf(sites: readonly SiteRow[]): string {
+export function headlineOf(sites: readonly SiteRow[]): string {
   const count = sites.filter(({ status }) => status !== "ok").length;
   const all = counted(sites.length, "site");
   if (count === 0) return `${all} reporting`;

@@ -86,6 +86,16 @@ test("a refused record stops no data, and neither the verdict nor other sites' c
     code: 1,
     output: "No site has reported here. Check the address and the database.\n",
   });
+
+  await expect(centre.call("CONFIG", "SET", "expected-sites", "a*")).rejects.toThrow("prefixes");
+  await centre.call("CONFIG", "SET", "expected-sites", `a: ${PREFIX}`);
+  await centre.call("ACL", "SETUSER", "default", "-config");
+  const expecting = await sites(`${centre.url}/2`, "--expect", "b:\nc:", "--expect", "a:");
+  expect(expecting.output).toEndWith("4 sites: 3 silent, 1 ok.\n");
+  expect(expecting.code).toBe(1);
+  expect((await sites(centre.url, "--expect", " ")).errors).toContain("--expect needs");
+  await centre.call("ACL", "SETUSER", "default", "-scan");
+  expect(await centre.call("INFO", "expected-sites")).not.toContain(PREFIX);
 });
 
 test("an unreachable centre and a URL with a password are failures", async () => {

@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, test } from "bun:test";
 import { mkdirSync } from "node:fs";
 import { isAllWell } from "../../../../src/cli/sites/report.ts";
-import { sitesMax } from "../../../../src/deployment/sites/list.ts";
+import { sitesMax } from "../../../../src/config/site-prefixes.ts";
 import { stateKeyOf } from "../../../../src/uplink/names.ts";
 import { clockKeysOf, statusKeyOf } from "../../../../src/uplink/status.ts";
 import { TestCluster } from "../../../support/cluster/cluster.ts";

@@ -1,4 +1,6 @@
 import { expect, test } from "bun:test";
+import { stampsKeyOf, stateKeyOf } from "../../../../src/uplink/names.ts";
+import { clockKeysOf } from "../../../../src/uplink/status.ts";
 import { recordCommand } from "../../../support/dashboard/site-records.ts";
 import { own, Rig } from "./support.ts";
 
@@ -66,3 +68,25 @@ test("http-sites-db chooses the database, and the list says if that does not exi
   rig.must("CONFIG SET http-sites-db 99");
   expect((await list(rig.client())).gaps.join()).toContain("DB index is out of range");
 });
+
+test("an expected site is silent if it has no record or was retired", async () => {
+  const rig = await start();
+  rig.must("CONFIG SET expected-sites a:,b:,c:");
+  rig.must("HSET b:atoll-uplink:status retired 1");
+  expect(rowsOf(await list(rig.client()))).toEqual(["b: silent", "c: silent", "a: ok"]);
+});
+
+test.each(["atoll-uplink:", "atoll-uplink:{x}:", "a:atoll-uplink:b:", "a:atoll-uplink:{x}:"])(
+  "the prefix %s is listed once, with or without its record",
+  async (prefix) => {
+    const rig = new Rig();
+    for (const name of [stateKeyOf(prefix, "k"), stampsKeyOf(prefix, "k"), clockKeysOf(prefix)[0]])
+      rig.must(`HSET ${name} a b`);
+    expect(rowsOf(await list(rig.client()))).toEqual([`${prefix} no-record`]);
+    rig.must(`DEL ${stateKeyOf(prefix, "k")}`);
+    await rig
+      .visitor()
+      .visit.ask(own, [recordCommand(prefix, {}, { heard_at: rig.node.clock.nowMs() })]);
+    expect(rowsOf(await list(rig.client(), true))).toEqual([`${prefix} ok`]);
+  },
+);

@@ -74,3 +74,11 @@ test("http-sites-db chooses the database, and one that does not exist makes the 
   rig.must("CONFIG SET http-sites-db 99");
   expect(await scrape(rig)).toBe("complete 0");
 });
+
+test("expected sites are listed at once, and also after the centre has lost its data", async () => {
+  const rig = start("http-sites-metrics yes expected-sites a:,c:");
+  rig.must("FLUSHALL");
+  expect(await scrape(rig)).toBe("complete 1 a: c:");
+  rig.must("CONFIG SET expected-sites d:");
+  expect(await scrape(rig)).toBe("complete 1 d:");
+});

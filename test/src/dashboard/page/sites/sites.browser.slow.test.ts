@@ -75,6 +75,15 @@ describeWithBrowser("the view of sites", () => {
     await narrow.close();
   });
 
+  test("the overview does not say that all is well, and leads to the sites", async () => {
+    await tab.go("#/");
+    await tab.untilText("6 of 8 sites need attention.");
+    expect(await tab.page.getByText("All is well.").count()).toBe(0);
+    await tab.expectSound("sites-overview");
+    await tab.page.getByRole("link", { name: "Show the sites" }).click();
+    await untilRows(8);
+  });
+
   test("a count and the filter narrow the list, and a name leads to the site's keys", async () => {
     await tab.page.getByRole("link", { name: "2 Behind" }).click();
     await untilRows(2);
