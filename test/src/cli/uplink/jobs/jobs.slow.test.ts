@@ -177,11 +177,14 @@ describeWithLater(["redis8"], "a site on Redis", () => {
 test("the options for limits reach the centre, and remove cleans the site when the centre is gone", async () => {
   const { site, centre, job, start } = await setUp();
   for (const id of [1, 2, 3]) await site.call("XADD", "r:a", id, "v", 1);
-  await site.call("TS.ADD", "r:s", 1, 1);
+  await site.call("TS.ADD", "r:s", 1, 1, "RETENTION", 1000);
   await centre.call("TS.CREATE", `${PREFIX}r:s`);
   expect(await job("--check", "--centre-retention", "30d")).toContain(
     "+ts.info +ts.alter +ts.range",
   );
+  await centre.call("ACL", "SETUSER", "plant7", "-info");
+  expect(await job("--check", "--centre-retention", "30d")).toContain("may not read the clock");
+  await centre.call("ACL", "SETUSER", "plant7", "+info");
   const uplink = start("--centre-maxlen", "2", "--centre-retention", "30d");
   await untilLength(centre, "r:a", 2, uplink);
   expect((await uplink.untilReported({ warnings: 1 })).reason).toContain(
