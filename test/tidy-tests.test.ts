@@ -21,6 +21,8 @@ const SLEEPERS = [
   "support/run/time.ts",
   // Node.js runs it, and cannot import the helpers. It polls.
   "servers/applications/applications.mjs",
+  // It replaces these functions with simulated ones.
+  "servers/uplink/runtime.ts",
 ];
 
 interface Source {

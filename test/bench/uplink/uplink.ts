@@ -83,14 +83,17 @@ class Rig extends AsyncDisposableStack {
   }
 
   /** A site and a centre with TLS, at the ends of a line of 1 Mbit/s. */
-  async farApart(delayMs: number) {
+  async farApart(delayMs: number, centreArgs: readonly string[] = []) {
     const line = this.use(new FarLine());
     await line.open(1000, delayMs);
     const authority = this.adopt(new TestAuthority(), (it) => it.remove());
     authority.issue("node", { hosts: [FarLine.centreHost] });
     const tls = ["--tls-port", "6380", "--tls-auth-clients", "no", "--protected-mode", "no"];
     const site = await this.server([], line.at("s"));
-    const centre = await this.server([...tls, ...authority.serverArguments], line.at("c"));
+    const centre = await this.server(
+      [...tls, ...authority.serverArguments, ...centreArgs],
+      line.at("c"),
+    );
     const url = `rediss://${FarLine.centreHost}:6380`;
     const trust = ["--centre-cacert", authority.path("ca.crt")];
     const start = (...args: string[]) =>
@@ -135,10 +138,10 @@ async function backlog(rig: Rig, kind: Kind, keys: number, delayMs: number): Pro
   ];
 }
 
-async function idle(rig: Rig): Promise<Row[]> {
-  const { line, site, centre, start } = await rig.farApart(300);
+async function idle(rig: Rig, ...args: string[]): Promise<Row[]> {
+  const { line, site, centre, start } = await rig.farApart(300, ["--appendonly", "yes"]);
   await fill(site, "entries", 1000, 1);
-  const { pid } = start("--send-health");
+  const { pid } = start(...args);
   await untilAllHave(centre, "entries", 1000, 1);
   // The first heartbeat asks for each key that was written.
   await elapse(130_000);
@@ -151,7 +154,7 @@ async function idle(rig: Rig): Promise<Row[]> {
   const kb =
     ((after.sent + after.received - before.sent - before.received) * DAY_SECONDS) / seconds / 1000;
   const figure = `${kb.toFixed(0)} KB a day in both directions; ${((cpuMsOf(pid) - beforeMs) / seconds / 10).toFixed(2)} % of a core`;
-  return [["1000 idle streams", figure, verdict(kb < 1000, "1 MB")]];
+  return [[["1000 idle streams", ...args].join(" "), figure, verdict(kb < 1000, "1 MB")]];
 }
 
 /** Each reading is a batch of its own. The time includes one heartbeat. */
@@ -261,7 +264,10 @@ const MEASUREMENTS: Readonly<Record<string, (rig: Rig) => Promise<Row[]>>> = {
   "backlog: one stream": (rig) => backlog(rig, "entries", 1, 300),
   "backlog: series": (rig) => backlog(rig, "samples", SENSORS, 300),
   "backlog: 600 ms each way": (rig) => backlog(rig, "entries", SENSORS, 600),
-  idle,
+  "idle: plain": idle,
+  "idle: health": (rig) => idle(rig, "--send-health"),
+  "idle: outbox": (rig) => idle(rig, "--outbox", "--outbox-groups", "0"),
+  "idle: both": (rig) => idle(rig, "--outbox", "--outbox-groups", "0", "--send-health"),
   "slow sensor": slowSensor,
   outage,
   "cost: site, entries": (rig) => cost(rig, "entries", true),

@@ -73,11 +73,13 @@ export interface SimulatedServer {
 
 /** Creates a server whose data is not loaded yet. */
 export function createServer(
-  time: SimulatedTime,
+  time: Pick<SimulatedTime, "after" | "clock">,
   options: {
     readonly random: Prng;
     readonly log: string[];
     readonly configure: (configuration: Configuration) => void;
+    readonly system?: Partial<NodeSystem>;
+    readonly cronMs?: number;
   },
 ): SimulatedServer {
   const configuration = new Configuration({ directory: root }, { environment });
@@ -95,6 +97,7 @@ export function createServer(
     hurryCron: () => undefined,
     residentBytes: () => 0,
     usage: () => ({ userSeconds: 0, systemSeconds: 0, mainUserSeconds: 0, mainSystemSeconds: 0 }),
+    ...options.system,
   };
   const write = (line: string): void => {
     options.log.push(line.trimEnd());
@@ -110,11 +113,12 @@ export function createServer(
   const services = openDataServices(bare);
   const node = assembleNode(services, undefined, { closeEverything() {}, exit() {} });
   applySettings(node);
+  const { cronMs = 100 } = options;
   const cron = (): void => {
     node.cron.tick();
-    time.after(100, cron);
+    time.after(cronMs, cron);
   };
-  time.after(100, cron);
+  time.after(cronMs, cron);
   return { node, services };
 }
 

@@ -1,0 +1,146 @@
+/** The faults of the uplink's model. A fault that lasts returns the function that ends it. */
+import { dayMs } from "../../../src/base/text/duration.ts";
+import { type Application, jobs, valuesAt } from "./application.ts";
+import type { Audit } from "./audit.ts";
+import { type Destination, intervalMs } from "./destination.ts";
+import { endings, type Host } from "./host.ts";
+import type { Runtime } from "./runtime.ts";
+
+/** The parts of a `Model` that faults use. */
+interface Target {
+  readonly runtime: Runtime;
+  readonly site: Host;
+  readonly application: Application;
+  readonly destinations: readonly Destination[];
+  readonly audits: readonly Audit[];
+  readonly hasOutbox: boolean;
+  /** True if no other fault is waiting for its repair. */
+  readonly isCalm: boolean;
+  compare(): void;
+}
+
+export type Repair = () => void;
+type Fault = (model: Target, destination: Destination) => Repair | undefined;
+
+const nineYearsMs = 9 * 365 * dayMs;
+
+function wrongClock(model: Target, host: Host) {
+  const { runtime } = model;
+  const set = (errorMs: number) => {
+    model.compare();
+    host.clockErrorMs = errorMs;
+    runtime.note(`${host.name}: the clock says ${new Date(host.wallMs).toISOString()}`);
+  };
+  set(runtime.random.pick([nineYearsMs, 3_600_000, -3_600_000, dayMs - runtime.nowMs]));
+  return () => set(0);
+}
+
+export const faults: Readonly<Record<string, Fault>> = {
+  line({ runtime }, { route }) {
+    route.state = runtime.random.pick(["refusing", "silent", "one-way"]);
+    runtime.note(`the line is ${route.state}`);
+    if (route.state === "refusing") route.closeConnections();
+    return () => (route.state = "up");
+  },
+
+  uplink(model, destination) {
+    const { random } = model.runtime;
+    destination.stopUplink(random.pick(["SIGTERM", "SIGKILL"]));
+    if (random.chance(0.5)) faults.burst(model, destination);
+    return () => destination.uplink.isAlive || destination.startUplink();
+  },
+
+  centre({ runtime }, { centre }) {
+    if (centre.node === undefined) return;
+    const ending = runtime.random.pick(endings);
+    runtime.note(`${centre.name}: ${ending}`);
+    centre.stop(ending);
+    return () => centre.start();
+  },
+
+  /** Cuts the power just after the site has deleted jobs, which is the worst moment for an outbox. */
+  "centre-after-deletion"({ runtime, site, application }, { centre }) {
+    if (centre.node === undefined || !application.keys.includes(jobs)) return;
+    centre.syncDelayMs = runtime.random.pick([0, 2000, 15_000]);
+    for (let count = 0; count < 30; count++) application.write(jobs);
+    application.processJobs();
+    const length = site.call("XLEN", jobs.name);
+    runtime.run(4 * intervalMs, () => site.call("XLEN", jobs.name) < length);
+    centre.stop("power cut");
+    return () => centre.start();
+  },
+
+  site(model) {
+    const { runtime, site, application, destinations } = model;
+    if (site.node === undefined) return;
+    const ending = runtime.random.pick(endings);
+    const cutMs = runtime.nowMs;
+    runtime.note(`site: ${ending}`);
+    model.compare();
+    site.stop(ending);
+    if (ending === "power cut") for (const each of destinations) each.stopUplink("SIGKILL");
+    return () => {
+      site.start();
+      if (site.storage !== "always") application.withdrawUnsynced(cutMs);
+      for (const each of destinations) if (!each.uplink.isAlive) each.startUplink();
+    };
+  },
+
+  "site-clock": (model) => wrongClock(model, model.site),
+
+  "centre-clock": (model, { centre }) => wrongClock(model, centre),
+
+  "centre-disk"(_, { centre }) {
+    centre.disk.isFull = true;
+    return () => (centre.disk.isFull = false);
+  },
+
+  "centre-memory"(_, { centre }) {
+    centre.call("CONFIG", "SET", "maxmemory", 1);
+    return () => centre.call("CONFIG", "SET", "maxmemory", 0);
+  },
+
+  limits(_, destination) {
+    destination.stopUplink("SIGTERM");
+    destination.hasLimits = true;
+    destination.startUplink();
+  },
+
+  /** In a series, most samples of a burst are late. */
+  burst({ runtime, application, site }) {
+    const key = runtime.random.pick(application.keys);
+    for (let left = 100; left > 0; left--) application.write(key, site.wallMs - 307 * left);
+  },
+
+  /** The repair follows the manual, which says to delete the sample at the centre first. */
+  "future-sample"(model) {
+    const { runtime, application, site, destinations } = model;
+    const key = runtime.random.pick(application.keys);
+    if (!key.isSeries) return;
+    const timeMs = runtime.nowMs + nineYearsMs;
+    application.write(key, timeMs);
+    if (runtime.random.chance(0.5)) return;
+    return () => {
+      if (!model.isCalm) return;
+      model.compare();
+      for (const { centre, prefix } of destinations)
+        centre.call("TS.DEL", prefix + key.name, timeMs, timeMs);
+      site.must("TS.DEL", key.name, timeMs, timeMs);
+      for (const item of application.items.get(key)) item.isWithdrawn ||= item.timeMs === timeMs;
+    };
+  },
+
+  /** A new stream is unprotected until the uplink has found it, so the application waits for two intervals. */
+  "new-queue"(model) {
+    const { runtime, application, site } = model;
+    if (!model.hasOutbox || !model.isCalm) return;
+    application.processJobs();
+    runtime.run(5 * intervalMs);
+    model.compare();
+    if (valuesAt(site, "", jobs).size > 0 || model.audits.some(({ gaps }) => gaps.size > 0)) return;
+    runtime.note("the queue is deleted and created again");
+    site.must("DEL", jobs.name);
+    application.createQueue();
+    runtime.run(2 * intervalMs);
+  },
+};
