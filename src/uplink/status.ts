@@ -22,11 +22,17 @@
  * no permission to delete it. The script then switches to the next clock stream.
  */
 import { sha1Hex } from "../base/hashes/sha1.ts";
+import { dayMs } from "../base/text/duration.ts";
 import type { Reply } from "../resp/reply.ts";
 import { type Loss, lossesText, totalsMax } from "./ledger.ts";
 import { namePart } from "./names.ts";
 
 const clockStreamsMax = 16;
+/**
+ * After a longer gap between two reports, the centre's clock may have jumped, for example from 1970. A loss that was
+ * recent before the gap is then dated again, so that the jump cannot hide it.
+ */
+const reportGapMsMax = 3 * dayMs;
 
 export function statusKeyOf(prefix: string): string {
   return `${prefix}${namePart}status`;
@@ -177,7 +183,9 @@ end
 if formerSum == 0 and lost + 0 == known then isNews = false end
 if sum > 0 then set('loss_sum', sum) set('loss_ids', ids) end
 set('lost', math.max(known, sum, lost + 0))
-if isNews or lost + 0 > known or (get('lost_at') or 0) > now then set('lost_at', now) end
+local lostAt, heardAt = get('lost_at'), get('heard_at') or now
+local isMisdated = lostAt and (lostAt > now or heardAt - lostAt < ${dayMs} and now - heardAt > ${reportGapMsMax})
+if isNews or lost + 0 > known or isMisdated then set('lost_at', now) end
 if dataAge ~= '' then set('data_at', math.max(0, now - dataAge)) end
 if lag ~= '' then set('caught_at', now - lag) elseif (get('caught_at') or 0) > now then put('caught_at', '') end
 if newOwner ~= '' then put('owner', newOwner) end

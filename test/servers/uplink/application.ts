@@ -26,7 +26,7 @@ export interface Item {
   readonly writtenMs: number;
   /** The timestamp that the application has given it. */
   readonly timeMs: number;
-  /** True if the site itself has undone the write, so that no centre needs to have it. */
+  /** True if the site has undone the write or the user has deleted it, so that no centre needs to have it. */
   isWithdrawn: boolean;
 }
 

@@ -59,6 +59,8 @@ export class Audit {
     this.row = row;
     if (row?.status !== "ok") return;
     this.okCount++;
+    // A run lasts less than the day for which a loss must be shown.
+    if (row.lost > 0) throw new Error(`ok despite a recent loss at ${destination.centre.name}`);
     const reportedMs = runtime.nowMs - Math.min(1000 * row.heardAgeSeconds, 3 * periodMs);
     const old = [...this.gaps.values()].filter(({ sinceMs }) => sinceMs < reportedMs - waitMsMax);
     const problem = this.problemWith(old);

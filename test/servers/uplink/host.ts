@@ -84,7 +84,8 @@ export class Host implements Machine {
   private load() {
     const { runtime, process, storage } = this;
     const clock = {
-      monotonicMs: () => runtime.nowMs,
+      // All servers of a process share the cache of TIME, which tells scripts apart by this reading.
+      monotonicMs: () => runtime.nowMs + (this.port % 16) / 16,
       steadyMs: () => runtime.nowMs,
       get wallOffsetMs() {
         return process.machine.clockErrorMs;

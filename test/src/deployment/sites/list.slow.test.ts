@@ -53,6 +53,9 @@ function testCentre(real, kind) {
       status: "losing",
       lost: 10,
     });
+    // The centre's clock was at 1970 when the loss was reported.
+    await call("HSET", statusKeyOf("a:"), "lost_at", 1000, "heard_at", 2000);
+    expect((await rowAfter()).status).toBe("losing");
     await call("HINCRBY", statusKeyOf("a:"), "lost_at", -86_400_000);
 
     await call("XADD", clockKeysOf("a:")[0], futureMs, "clock", "");
