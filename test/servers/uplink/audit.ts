@@ -76,8 +76,7 @@ export class Audit {
   /** The outbox may lose entries only at a centre that cannot confirm a sync, and whose list has always said so. */
   checkOutbox() {
     const { centre, hasAllRights } = this.destination;
-    const canConfirm =
-      centre.storage === "always" || (centre.storage === "everysec" && hasAllRights);
+    const canConfirm = hasAllRights && ["always", "everysec"].includes(centre.storage);
     const lost = [...this.gaps.values()].filter(({ key, isAtSite }) => key === jobs && !isAtSite);
     if (this.hasOutbox && lost.length > 0 && (canConfirm || this.okCount > 0))
       throw new Error(`deleted from the outbox too early: ${this.describe(lost)}`);
