@@ -43,6 +43,8 @@ export interface ConfirmerModules {
 
 interface NodeState {
   ability?: Ability;
+  /** The last result that was not a failure. A broken connection says nothing about how the node is set up. */
+  setup?: Ability;
   examinedOn?: Connection;
   examinedMs: number;
   failures: number;
@@ -65,11 +67,16 @@ export class Confirmer {
   /** One warning for each kind of problem that the nodes have. */
   get warnings(): Cause[] {
     const found = new Map<string, Cause>();
-    for (const { ability, failures } of this.nodes.values()) {
-      if (ability?.kind === "unable" || (ability?.kind === "failed" && failures >= failuresMin))
-        found.set(ability.cause.code, ability.cause);
+    for (const { ability, setup, failures } of this.nodes.values()) {
+      const shown = failures >= failuresMin ? ability : setup;
+      if (shown !== undefined && shown.kind !== "able") found.set(shown.cause.code, shown.cause);
     }
     return [...found.values()];
+  }
+
+  /** Whether the key has an outbox, and it is not known yet whether its node can confirm writes. */
+  isUnexamined({ track, peer }: Key): boolean {
+    return track.outbox?.isEnabled === true && (peer && this.nodes.get(peer)?.setup) === undefined;
   }
 
   /** Called in each round, and for each new connection because that may not last a round. */
@@ -134,6 +141,7 @@ export class Confirmer {
         copy.onSafe(copy.receipt());
     }
     state.ability = ability;
+    if (ability.kind !== "failed") state.setup = ability;
     state.failures = ability.kind === "failed" ? state.failures + 1 : 0;
     const pauseMs = Math.min(2 ** state.failures - 1, pauseRoundsMax) * this.roundMs;
     state.dueMs = performance.now() + Math.max(pauseMs, pausePerWait * waitedMs);

@@ -4,13 +4,13 @@ import { type Key, longestWaitingFirst } from "./key.ts";
 import type { SiteView } from "./ownership.ts";
 
 export interface Evidence extends SiteView {
-  /** True if every key has been compared with the centre, so that its backlog and its losses are known. */
+  /** True if every key has been compared with the centre, so that its backlog, losses and warnings are known. */
   readonly isCounted: boolean;
   /** True if this process has seen the whole backlog arise, and therefore knows its age. */
   readonly knowsLag: boolean;
 }
 
-export function evidenceOf({ keys, site, discovery }: Forwarder): Evidence {
+export function evidenceOf({ keys, site, discovery, confirmer }: Forwarder): Evidence {
   const all = [...keys.values()];
   const isSearched = discovery.hasPassed && (site.problem ?? discovery.problem) === undefined;
   const marked = all.filter(({ track }) => track.stamps.stored.length > 0);
@@ -19,7 +19,7 @@ export function evidenceOf({ keys, site, discovery }: Forwarder): Evidence {
     isComplete: isSearched && all.every(isRead),
     checkpoints: marked.map(({ track }) => track.stamps.stored),
     written: written.map(({ track }) => track.stamps.stored),
-    isCounted: isSearched && all.every(({ isCounted }) => isCounted),
+    isCounted: isSearched && all.every((key) => key.isCounted && !confirmer.isUnexamined(key)),
     knowsLag: isSearched && all.every(({ knowsLag }) => knowsLag),
   };
 }

@@ -52,6 +52,11 @@ export class Destination {
     runtime.note(`centre ${number}: ${storage}, ${this.hasAllRights ? "all" : "few"} rights`);
   }
 
+  /** Whether the centre is set up as the manual requires for a safe outbox. */
+  get canConfirm() {
+    return this.hasAllRights && ["always", "everysec"].includes(this.centre.storage);
+  }
+
   startUplink() {
     const words = [
       `127.0.0.1:${this.site.port} redis://127.0.0.1:${this.centre.port}`,

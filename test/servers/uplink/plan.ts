@@ -27,6 +27,12 @@ const firstPlans: readonly Plan[] = [
   { ...simple, keys: ["r:capped"], faults: ["uplink", "line", "burst"] },
   { ...simple, keys: ["r:jobs", "r:log"], faults: ["new-queue"] },
   { ...simple, keys: ["r:jobs"], faults: ["centre"], centre: { ...centre, storage: "snapshots" } },
+  {
+    ...simple,
+    keys: ["r:jobs"],
+    faults: ["centre", "limits"],
+    centre: { ...centre, storage: "no" },
+  },
 ];
 
 /** A random plan has only some of the keys and faults, because a site with all of them would hardly ever be "ok". */
