@@ -87,6 +87,11 @@ function refusalOf(reply: Reply | undefined): Unconfirmed {
 function failed(error: string): Unconfirmed {
   return {
     kind: "failed",
-    cause: cause("outbox-unconfirmed", { error }, remedy("repair-centre-disk")),
+    cause: cause(
+      "outbox-unconfirmed",
+      { error },
+      remedy("repair-centre-disk"),
+      remedy("trust-centre"),
+    ),
   };
 }

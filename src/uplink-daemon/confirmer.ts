@@ -163,7 +163,13 @@ export class Confirmer {
   }
 }
 
-function needsWrite({ track: { outbox, copy }, failure }: Key): boolean {
-  const mayWrite = copy.isVerified && copy.head !== "" && failure?.end !== "centre";
+/** A key that the centre refuses is left to the forwarder, which retries it with growing pauses. */
+function needsWrite(key: Key): boolean {
+  return key.failure?.end !== "centre" && isUnconfirmed(key);
+}
+
+/** Whether the key's outbox is waiting for its cursor to become safe at the centre. */
+export function isUnconfirmed({ track: { outbox, copy } }: Key): boolean {
+  const mayWrite = copy.isVerified && copy.head !== "";
   return mayWrite && outbox?.awaitsDisk === true && !copy.isSafe;
 }

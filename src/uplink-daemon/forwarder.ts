@@ -17,7 +17,7 @@ import { SeriesSource } from "../uplink/series.ts";
 import { bytesOf, type Source } from "../uplink/source.ts";
 import { StreamSource } from "../uplink/stream.ts";
 import { type Batch, type Outcome, Track } from "../uplink/track.ts";
-import { Confirmer } from "./confirmer.ts";
+import { Confirmer, isUnconfirmed } from "./confirmer.ts";
 import { Discovery } from "./discovery.ts";
 import { openEnds } from "./ends.ts";
 import { type Key, longestWaitingFirst } from "./key.ts";
@@ -122,12 +122,12 @@ export class Forwarder {
         if (isNews) this.wake(key);
       },
       hasUrgentKeys: () => this.urgent.size > 0,
-      touch: (key) => void this.send(key, key.track.touch()),
+      touch: (key) => void this.touch(key),
     });
     this.confirmer = new Confirmer(this.roundMs, options.centre.timeoutMs, {
       keys: this.keys,
       line: this.line,
-      touch: (key) => this.send(key, key.track.touch()),
+      touch: (key) => this.touch(key),
     });
     this.unmatchedOutboxes = new Set(options.outbox?.patterns);
     this.discovery = new Discovery(site, {
@@ -298,7 +298,10 @@ export class Forwarder {
       case "rest":
         if (key.failure?.retryGroup === unreadable) this.due.add(key);
         else if (!couldSend || track.waiting > 0) break;
-        this.retries.succeed(key);
+        // While an outbox still needs a write, only that write can show that the centre accepts the key again.
+        if (key.failure?.end === "centre" && !key.written && isUnconfirmed(key))
+          void this.touch(key);
+        else this.retries.succeed(key);
         break;
       case "send":
         if (key.failure?.end === "site") this.retries.succeed(key);
@@ -356,6 +359,10 @@ export class Forwarder {
     } else if (track.copy.isVerified) {
       void this.send(key, track.touch(""));
     }
+  }
+
+  private touch(key: Key): Promise<void> {
+    return this.send(key, key.track.touch());
   }
 
   private async send(key: Key, batch: Batch): Promise<void> {

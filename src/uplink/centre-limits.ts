@@ -4,6 +4,7 @@
  *
  *   limit      the maximum length or the retention that currently applies
  *   unmet      why that differs from the requested limit: `shrinking`, `unread`, `denied`, `ahead` or `no-clock`
+ *   extended   for a series that is ahead of the clock, its actual retention and the one to return to
  *   span       for a series, the oldest and newest timestamps since it was given a limit
  *
  * A limit may be a typing error, so a key that exceeds it is never trimmed all at once. Each new item removes about two
@@ -129,9 +130,13 @@ end`;
  * Lua code that sets the retention of a series. It removes a retention only if the uplink had set it.
  *
  * Retention is measured back from the newest sample, so one sample from a clock that is years ahead would empty the
- * series. The limit is therefore suspended unless the centre's clock shows that neither the series nor the batch is
- * ahead. `doubt` returns the reason why a retention must not count from a given time. `retention` is the one that
- * applies to this batch, or 0. If it could not be removed, the series script keeps doubtful samples out instead.
+ * series. While the series or the batch is ahead, the retention is therefore extended to count from the centre's clock,
+ * whoever set it. If that would leave only samples from the future, the clock is no guide, and everything is kept.
+ * So it is if the lead exceeds the retention, because Atoll would otherwise refuse the sample.
+ * Without a clock, a retention is never shortened.
+ *
+ * `doubt` returns the reason why a retention must not count from a given time. `guarded` is a retention that could not
+ * be extended, or 0. The series script keeps doubtful samples away from it.
  */
 export const retentionLimit = `${helpers}
 ${mayAlterFunction}
@@ -150,24 +155,43 @@ if series then newest = series.totalSamples > 0 and series.lastTimestamp end
 if series and newest then oldest = oldest or series.firstTimestamp end
 local top = math.max(newest or 0, first < #ARGV and ARGV[#ARGV - 1] + 0 or 0)
 local unmet = limit ~= '' and doubt(top, limit + 0)
-local wanted = unmet and '' or limit
-local retention = tonumber(wanted) or 0
-if isMissing then
-  own = wanted
-  if limit ~= '' then creation = {'RETENTION', whole(retention), unpack(creation)} end
-elseif not series then
-  retention, unmet = tonumber(own) or 0, unmet or own ~= wanted and 'denied'
-else
-  local present = series.retentionTime
-  if wanted == own or wanted == '' and whole(present) ~= own then retention = present
-  elseif wanted ~= '' and series.totalSamples > 1 and (present == 0 or present > retention) then
-    local removable = #ARGV - first + 1
-    local firstKept = redis.call('TS.RANGE', key, '-', '+', 'COUNT', removable + 1)[removable + 1]
-    if firstKept and top - firstKept[1] > retention then retention, unmet = top - firstKept[1], 'shrinking' end
-    if refusal and series.firstTimestamp < top - retention then admit() end
+local extended, normal = get('extended'):match('(%d+) (%d+)')
+local guarded = 0
+if series or isMissing then
+  local present = series and series.retentionTime or 0
+  if series and whole(present) == extended then present = normal + 0 end
+  local retention = tonumber(limit) or 0
+  local isShorter = retention > 0 and (present == 0 or present > retention)
+  local isAhead = unmet == 'ahead' or present > 0 and doubt(top, present) == 'ahead'
+  if limit == own or isShorter and not nowMs then retention = present
+  elseif limit == '' and whole(present) ~= own then retention, own = present, ''
+  else
+    own = limit
+    if isShorter and series and series.totalSamples > 1 then
+      local removable = #ARGV - first + 1
+      local firstKept = redis.call('TS.RANGE', key, '-', '+', 'COUNT', removable + 1)[removable + 1]
+      local age = firstKept and (isAhead and nowMs or top) - firstKept[1] or 0
+      if age > retention then retention, own, unmet = age, whole(age), unmet or 'shrinking' end
+      if refusal and not isAhead and series.firstTimestamp < top - retention then admit() end
+    end
   end
-  if not refusal and retention ~= present then redis.call('TS.ALTER', key, 'RETENTION', whole(retention)) end
-  own = unmet == 'shrinking' and whole(retention) or wanted
+  if refusal then return refusal end
+  local actual = retention
+  if isAhead and retention > 0 then
+    local start = math.max(nowMs - retention, 0)
+    local isCurrent = (newest and series.firstTimestamp or ARGV[first] + 0) >= start
+      or series and redis.call('TS.RANGE', key, whole(start), whole(nowMs), 'COUNT', 1)[1]
+    actual = isCurrent and top - nowMs < retention and retention + top - nowMs or 0
+  elseif not nowMs then guarded = retention end
+  if not nowMs and extended and series and retention > 0 and whole(series.retentionTime) == extended then
+    actual = series.retentionTime > 0 and math.max(retention, series.retentionTime) or 0
+  end
+  if series and actual ~= series.retentionTime then redis.call('TS.ALTER', key, 'RETENTION', whole(actual)) end
+  if isMissing and limit ~= '' then creation = {'RETENTION', whole(actual), unpack(creation)} end
+  if actual ~= retention then set('extended', whole(actual) .. ' ' .. whole(retention))
+  elseif extended then set('extended', '') end
+elseif isManaged then
+  guarded, unmet = tonumber(extended or own) or 0, unmet or (extended or own ~= limit) and 'denied'
 end
 if refusal then return refusal end
 noteLimit(own, unmet or '')`;

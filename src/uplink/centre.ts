@@ -269,7 +269,7 @@ deleteParts()
 ${after}`;
 
 const unconfirmedJump =
-  "ERR a jump in time would push out the series' history, and the centre's clock cannot confirm it. Give the user there +time +ts.info +ts.alter +ts.range";
+  "ERR a jump in time would push out the series' history, and the centre's clock cannot confirm it. Check both clocks, or give the user there +time +ts.info +ts.alter +ts.range";
 
 /**
  * The script that adds samples to a time series at the centre. Its first type-specific argument is the number of
@@ -278,9 +278,10 @@ const unconfirmedJump =
  * identifies the site.
  *
  * A sample that is outside the centre's retention, or whose value the centre cannot store, would be refused forever, so
- * it is dropped. So is a sample that is ahead of the centre's clock while a retention applies. All are counted, except
- * in a period that the uplink's own limit has trimmed and that is also too old by the centre's clock. If that clock is
- * unknown or behind the series, a large step in time may be right or wrong, so the batch is refused and waits.
+ * it is dropped. So is a sample that leads both the series and the centre's clock by more than half of a retention that
+ * cannot be extended. All are counted, except in a period that the uplink's own limit has trimmed and that is also too
+ * old by that clock. A smaller lead may be right or wrong, and so may a large step while the clock is unknown or behind
+ * the series. Such a batch is refused, and waits at the site.
  *
  * Redis parses a word such as `retention` as an option wherever it appears, and Atoll does so if it is a label name in
  * capitals. An underscore is appended to such a word, and also to a label name that is already in use, such as a user's
@@ -305,11 +306,14 @@ if isMissing then
   end
 end
 ${retentionLimit}
-local lacksClock = retention > 0 and doubt(newest or 0, retention)
+local lacksClock = guarded > 0 and doubt(newest or 0, guarded)
 for at = first, #ARGV, 2 do
   local time = ARGV[at] + 0
-  if lacksClock and newest and time > newest + retention / 2 then return {err = "${unconfirmedJump}"} end
-  local reply = retention > 0 and not lacksClock and doubt(time, retention) and {err = 'TSDB: ahead of the retention'}
+  local isJump = newest and time > newest + guarded / 2
+  local isAhead = guarded > 0 and not lacksClock and doubt(time, guarded)
+  local isWrong = isAhead and isJump and time > nowMs + guarded / 2
+  if lacksClock and isJump or isAhead and not isWrong then return {err = "${unconfirmedJump}"} end
+  local reply = isWrong and {err = 'TSDB: ahead of the retention'}
     or isMissing and redis.pcall('TS.ADD', key, ARGV[at], ARGV[at + 1], unpack(creation))
     or redis.pcall('TS.ADD', key, ARGV[at], ARGV[at + 1], 'ON_DUPLICATE', 'LAST')
   if type(reply) ~= 'table' or not reply.err then

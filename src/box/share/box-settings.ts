@@ -154,8 +154,13 @@ export function boxSettingsOf(rows: readonly (readonly string[])[]): Settings | 
  * box takes over. So the settings are always stored in that form.
  */
 function withOutboxKeys(settings: Map<string, string>): Settings | string {
-  if (settings.get("uplink-outbox") === "no")
-    return "uplink-outbox-keys turns the outbox on, so it cannot be combined with uplink-outbox no. Unset the one that you do not want";
+  const names = [...settings.keys()];
+  // The patterns may narrow an earlier `uplink-outbox yes`. A later one asks for all streams, and must not be ignored.
+  if (
+    settings.get("uplink-outbox") === "no" ||
+    names.indexOf("uplink-outbox") > names.indexOf(OUTBOX_KEYS)
+  )
+    return "uplink-outbox-keys replaces uplink-outbox, so they cannot be combined. To protect all streams, set uplink-outbox-keys to '*'. To turn the outbox off, run atoll config unset uplink-outbox-keys uplink-outbox-groups";
   settings.delete("uplink-outbox");
   return settings.set("uplink-outbox-groups", settings.get("uplink-outbox-groups") ?? "1");
 }
@@ -187,10 +192,21 @@ export function ignoredUplinkSettings(
     .map(([name]) => name)
     .filter((name) => (settings.get(name) ?? "no") !== "no");
   if (names.length === 0) return [];
+  const isMixed = new Set(boxes.map(({ release }) => release)).size > 1;
+  const unable = (isMixed ? boxes : [])
+    .filter(
+      ({ release, isWitness }) =>
+        settings.has(OUTBOX_KEYS) && !isWitness && release?.startsWith("0.4."),
+    )
+    .map(
+      ({ name }) =>
+        `${name} has release 0.4, and cannot run the uplink with ${OUTBOX_KEYS}, so nothing is sent while no newer box is up; upgrade it`,
+    );
   return boxes
     .filter(({ release, isWitness }) => !isWitness && hasOutdatedUplink(release))
     .map(
       ({ name }) =>
         `${name} has release 0.3, and ignores ${names.join(", ")} while it runs the uplink; upgrade it`,
-    );
+    )
+    .concat(unable);
 }

@@ -152,7 +152,7 @@ export const uplinkCauses = {
   "outbox-unconfirmed": {
     summary: "the outbox waits for the centre's disk or replicas",
     text: "the outbox deletes nothing until the centre confirms that the entries are safe: {error}",
-    remedies: ["repair-centre-disk"],
+    remedies: ["repair-centre-disk", "trust-centre"],
     group: "outbox",
   },
   "outbox-no-match": {

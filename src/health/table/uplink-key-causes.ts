@@ -92,12 +92,12 @@ export const uplinkKeyCauses = {
   },
   "retention-ahead": {
     summary: "samples are ahead of the centre's clock, so a retention is unsafe",
-    text: "{subject}: samples are ahead of the centre's clock, so a retention would delete too much there. It is suspended if the user's rights allow that",
+    text: "{subject}: samples are ahead of the centre's clock, so a retention would delete too much there. It is extended if the user's rights allow that. If they are forecasts, keep them, and set the retention at the centre instead of in the uplink",
     remedies: ["delete-future-samples", "grant-retention"],
   },
   "retention-lacks-clock": {
     summary: "the site's user needs +time for a safe retention",
-    text: "{subject}: no retention is set at the centre, because the user may not read the clock there",
+    text: "{subject}: the retention cannot be checked or shortened at the centre, because the user may not read the clock there",
     remedies: ["grant-clock"],
   },
   "key-unreadable": {

@@ -57,6 +57,8 @@ export const uplinkRemedies = {
   "upgrade-centre": "use Redis 7.2 or later, Valkey or Atoll as the centre, without a proxy",
   "repair-centre-disk":
     "check the centre's disk and replicas, and that it has `appendfsync everysec` or stricter",
+  "trust-centre":
+    "give the user there `-waitaof` to delete entries without confirmation, although a crash of the centre can then lose them",
   "remove-former-centre":
     "if that address is no longer used, run `atoll uplink remove --outbox-of={centre}` (outside a box, add the running uplink's arguments)",
   "remove-former-uplink":

@@ -3,6 +3,7 @@ import { statusKeyOf } from "../../../src/uplink/status.ts";
 import { useExecutable } from "../../support/cluster/cluster.ts";
 import { advised } from "../../support/health/remedies.ts";
 import { runProgram } from "../../support/run/programs.ts";
+import { elapse } from "../../support/run/time.ts";
 import { atollCommand, until } from "../../support/servers/server.ts";
 import { PREFIX } from "../../support/tools/uplink.ts";
 import { grant, typeAt } from "./advice-rig.ts";
@@ -60,7 +61,7 @@ test("entries stay until they are on the centre's disk, also if a new uplink onl
   const first = startUplink(site, centre.url, ...outbox);
   await untilLength(centre, "r:a", 1, first);
   await first.kill();
-  const uplink = startUplink(site, centre.url, ...outbox, "--timeout", "500ms");
+  const uplink = startUplink(site, centre.url, ...outbox, "--timeout", "2s");
   const [setting] = advised("repair-centre-disk", await untilCause(uplink, "outbox-unconfirmed"));
   await site.call("XADD", "r:b", 1, "v", 1);
   await untilLength(centre, "r:b", 1, uplink);
@@ -71,4 +72,33 @@ test("entries stay until they are on the centre's disk, also if a new uplink onl
   await untilEmpty(site);
   await centre.restart();
   await untilLength(centre, "r:a", 1, patient);
+});
+
+test("an unconfirmed outbox backs off at a full centre, and empties once the centre is trusted", async () => {
+  const { site, centre } = await startPair(
+    {},
+    { args: ["--appendonly", "yes", "--appendfsync", "no"] },
+  );
+  await grant(centre, ["-config|get"]);
+  await site.call("XADD", "r:a", 1, "v", 1);
+  const first = startUplink(site, centre.url, ...outbox, "--timeout", "2s");
+  const rights = advised("trust-centre", await untilCause(first, "outbox-unconfirmed"));
+  await first.kill();
+  await centre.call("CONFIG", "SET", "appendfsync", "always", "maxmemory", 1);
+  const uplink = startUplink(site, centre.url, ...outbox);
+  await untilCause(uplink, "centre-full");
+  const countWaits = async () =>
+    Number(/cmdstat_waitaof:calls=(\d+)/.exec(await centre.call("INFO", "commandstats"))[1]);
+  const before = await countWaits();
+  await elapse(1500);
+  expect(await countWaits()).toBeLessThanOrEqual(before + 2);
+  await centre.call("CONFIG", "SET", "appendfsync", "no");
+  await grant(centre, rights);
+  await centre.call("CONFIG", "SET", "maxmemory", 0);
+  await untilEmpty(site);
+
+  const words = [`127.0.0.1:${site.port}`, centre.url, "--keys=r:*", `--prefix=${PREFIX}`];
+  const removal = ["uplink", "remove", ...words, `--outbox-of=${centre.url}`, "--dry-run"];
+  const { output, errors } = await runProgram([...atollCommand(), ...removal]);
+  expect(output + errors).toContain("this uplink's current centre");
 });

@@ -388,6 +388,51 @@ describe("limits at Atoll", () => {
     expect(await hoursAt("months")).toHaveLength(3);
   });
 
+  async function recordDays(key, ...days) {
+    for (const day of days) await site("TS.ADD", key, Date.now() + day * 24 * hourMs, day);
+  }
+  async function retentionDays(key) {
+    const info = await centre("TS.INFO", PREFIX + key);
+    return Math.round(info[info.indexOf("retentionTime") + 1] / 24 / hourMs);
+  }
+
+  test("a lead of two days waits at the site until the retention can be extended", async () => {
+    await recordDays("weekend", -364, 0);
+    await sendSeries("weekend", 365 * 24);
+    await recordDays("weekend", 2);
+    await withRightsOfGuide(async () => {
+      const limits = { retentionMs: 365 * 24 * hourMs };
+      const sender = new Sender("weekend", "series", false, undefined, { limits });
+      await sender.ask();
+      while (sender.sent === 0) await sender.visit().then(() => sender.deliver());
+      expect(sender.refusal).toContain("+ts.alter");
+    }, "+ts.add");
+    expect((await sendSeries("weekend", 365 * 24)).lost).toBe(0);
+    expect(await hoursAt("weekend")).toEqual(["-364", "0", "2"]);
+  });
+
+  test("the operator's retention outlasts a sample from the future", async () => {
+    await recordDays("operator", -100);
+    await sendSeries("operator", 30 * 24);
+    await centre("TS.ALTER", `${PREFIX}operator`, "RETENTION", 3650 * 24 * hourMs);
+    await recordDays("operator", 9000);
+    expect((await sendSeries("operator", 30 * 24)).lost).toBe(0);
+    await site("TS.DEL", "operator", Date.now(), "+");
+    await centre("TS.DEL", `${PREFIX}operator`, Date.now(), "+");
+    await recordDays("operator", 0);
+    await sendSeries("operator", 30 * 24);
+    expect(await retentionDays("operator")).toBe(3650);
+    expect(await hoursAt("operator")).toEqual(["-100", "0"]);
+  });
+
+  test("the retention of a forecast counts from the centre's clock", async () => {
+    for (const day of [2, 7]) {
+      await recordDays("forecast", day);
+      expect((await sendSeries("forecast", 365 * 24)).lost).toBe(0);
+      expect(await retentionDays("forecast")).toBe(365 + day);
+    }
+  });
+
   test("samples are counted if an earlier release has left a retention that counts from the future", () =>
     withRightsOfGuide(async () => {
       const future = 1.7e12 + 900_000 * hourMs;

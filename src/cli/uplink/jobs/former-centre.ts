@@ -18,9 +18,13 @@ export async function planFormerCentre(session: JobSession, centre: string): Pro
     return found?.look.outboxes?.some((each) => each.centre === centre) ? source : undefined;
   });
   if (sources.length === 0) return { lines: [], summary: `No stream has an outbox for ${centre}.` };
+  const warning =
+    centre === session.options.centreName
+      ? `${centre} is this uplink's current centre, not a former one. `
+      : "";
   return {
     lines: sources.map(({ key }) => `${shownKey(key)}: the outbox's group`),
-    summary: `This removes the outbox for ${centre} from ${counted(sources.length, "stream")}. Entries can then be deleted although that centre does not have them.`,
+    summary: `${warning}This removes the outbox for ${centre} from ${counted(sources.length, "stream")}. Entries can then be deleted although that centre does not have them.`,
     perform: async () => {
       const removed = await session.each(
         sources,

@@ -247,6 +247,16 @@ test("the outbox's patterns are stored in a form with which the uplink of 0.4.0 
     "--outbox-keys=b",
     "--outbox-groups=1",
   ]);
+  for (const value of ["yes", "no"])
+    expect((await set("uplink-outbox", value)).refusal).toContain(
+      "unset uplink-outbox-keys uplink-outbox-groups",
+    );
+  expect(
+    ignoredUplinkSettings(
+      parseText(text).settings,
+      ["0.4.0", "0.5.0"].map((release) => ({ name: "box", release })),
+    ),
+  ).toEqual([expect.stringContaining("nothing is sent")]);
   expect((await set("uplink-outbox-keys", "a", "c")).refusal).toContain("deletes all entries");
   expect((await apply(`${uplink}uplink-outbox yes`)).refusal).toContain("deletes all entries");
   expect((await set("uplink-target", "redis://other")).refusal).toContain("remove --outbox-of=");
