@@ -383,11 +383,13 @@ groups:
   - name: atoll-centre
     rules:
       # Silence replaces a site's other conditions and ends their alerts. So the wait of ten minutes counts from the
-      # start of any condition.
+      # start of any serious condition.
       - alert: AtollCentreSiteSilent
         expr: |
           max without (instance, condition) (atoll_centre_site_condition{condition="silent"})
-          and max without (instance, condition) (max_over_time(atoll_centre_site_condition[5m] offset 10m))
+          and max without (instance, condition) (
+            max_over_time(atoll_centre_site_condition{condition!~"warning|behind|losing"}[5m] offset 10m)
+          )
         labels: { severity: warning }
         annotations:
           summary: "The centre does not hear from the site {{ $labels.prefix }}"
@@ -398,7 +400,12 @@ groups:
       - alert: AtollCentreSiteDown
         expr: |
           max without (instance, condition) (atoll_centre_site_condition{condition=~"down|silent|stopped|no-record|unreadable"})
-          and max without (instance, condition) (max_over_time(atoll_centre_site_condition{condition="down"}[15m]))
+          and max without (instance, condition) (
+            atoll_centre_site_condition{condition="down"}
+            or max_over_time((
+              atoll_centre_site_condition{condition="down"} and atoll_centre_site_condition{condition="down"} offset 1m
+            )[15m:15s])
+          )
         for: 1m
         labels: { severity: critical }
         annotations:

@@ -23,6 +23,7 @@ return redis.call('HSET', KEYS[1], ARGV[1], ARGV[2])`;
 export class LossStore {
   private state: "unread" | "read" | "denied" = "unread";
   private saved = { text: "", outline: "", atMs: -Infinity };
+  private askedMs = -Infinity;
   private running: Promise<void> | undefined;
   private readonly key: string;
   private readonly field: string;
@@ -40,10 +41,16 @@ export class LossStore {
     return this.state !== "unread";
   }
 
+  get hasUnsaved(): boolean {
+    return this.state === "denied" && this.ledger.toKeep(1).length > 0;
+  }
+
   /** Loads the losses of earlier processes at first, and saves changes afterwards. Must be called regularly. */
   async sync(nowMs: number): Promise<void> {
-    if (this.state === "denied" || !this.site.isReached) return;
-    this.running ??= (this.isLoaded ? this.save(nowMs) : this.load()).finally(() => {
+    const mayRetry = this.hasUnsaved && nowMs >= this.askedMs + this.options.site.timeoutMs;
+    if ((this.state === "denied" && !mayRetry) || !this.site.isReached) return;
+    this.askedMs = nowMs;
+    this.running ??= (this.state === "read" ? this.save(nowMs) : this.load()).finally(() => {
       this.running = undefined;
     });
     await this.running;
@@ -56,8 +63,11 @@ export class LossStore {
     if (rights?.text !== "1") return;
     const { reply } = await site.callFor(key, ["HGETALL", key]);
     if (reply === undefined || reply.type === "error") return;
-    this.saved.text = fieldsOf(reply).get(this.field)?.text ?? "";
-    for (const loss of lossesIn(this.saved.text)) this.ledger.adopt(loss);
+    const fields = fieldsOf(reply);
+    this.saved.text = fields.get(this.field)?.text ?? "";
+    // Another field may be for a former address of our centre. It stays, because it may also be for a second centre.
+    for (const { text } of fields.values())
+      for (const loss of lossesIn(text)) this.ledger.adopt(loss);
     this.state = "read";
   }
 

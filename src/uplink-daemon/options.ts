@@ -14,6 +14,8 @@ export interface UplinkOptions {
   readonly centre: End;
   /** The address by which the outbox groups know the centre. */
   readonly centreName: string;
+  /** Identifies the site independently of its data, if that is possible. See `src/uplink/claim.ts`. */
+  readonly place: string | undefined;
   /** `patterns` and `prefix` are byte strings, with one character per byte. */
   readonly patterns: readonly string[];
   readonly prefix: string;

@@ -6,6 +6,7 @@ import {
   anyOwner,
   type Checkpoints,
   claimantOf,
+  isFromPlace,
   isOwnClaim,
   quoteOf,
   quotesMax,
@@ -45,16 +46,22 @@ export class Ownership {
    */
   private next = { claim: "", isWritten: false, atMs: -Infinity };
   private settled = this.next;
+  private readonly name: string;
 
   constructor(
-    private readonly name: string,
+    writer: string,
     private readonly timeoutMs: number,
-  ) {}
+    private readonly place?: string,
+  ) {
+    this.name = place === undefined ? writer : `${writer}@${place}`;
+  }
 
   roleAt({ owner, rival }: Claims, site: SiteView, nowMs: number): Role {
     if (owner === anyOwner) return { kind: "owner", owner, rival: "" };
     const isOurs = (claim: string, isContested: boolean): boolean =>
-      claimantOf(claim) === this.name || isOwnClaim(claim, site.checkpoints, isContested);
+      claimantOf(claim) === this.name ||
+      isFromPlace(claim, this.place) ||
+      isOwnClaim(claim, site.checkpoints, isContested);
     // A box that is cut off from its site must not overwrite the reports of the box that has taken over.
     const isReplaced = this.wasOwner && owner !== "" && claimantOf(owner) !== this.name;
     if (isReplaced && !site.isComplete) return { kind: "waiting", owner, rival };

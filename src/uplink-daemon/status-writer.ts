@@ -62,6 +62,7 @@ export class StatusWriter {
   private dataMs: number | undefined;
   /** The record's claims, `loss_sum` and `caught_at`, as of the last reply. The time is by `performance.now()`. */
   private claims: Claims | undefined;
+  private repliedMs = 0;
   private lossSum = 0;
   private caughtUpMs: number | undefined;
   private role: Role | undefined;
@@ -72,7 +73,7 @@ export class StatusWriter {
   ) {
     const { intervalMs, site, centre, prefix, healthAccess } = options;
     this.schedule = new StatusSchedule(intervalMs, centre.timeoutMs);
-    this.ownership = new Ownership(this.name, centre.timeoutMs);
+    this.ownership = new Ownership(this.name, centre.timeoutMs, options.place);
     this.clocks = new ClockWatch(site.timeoutMs);
     this.store = new LossStore(forwarder.site, forwarder.ledger, options);
     this.slot = keyHashSlot(statusKeyOf(prefix));
@@ -82,11 +83,14 @@ export class StatusWriter {
   }
 
   get warnings(): Cause[] {
+    if (this.forwarder.centre.problem !== undefined && this.store.hasUnsaved)
+      return [cause("losses-unsaved", {}, remedy("grant-losses"))];
     if (this.schedule.isRefused) return [cause("record-refused", { error: this.refusal })];
     if (!this.role?.rival) return [];
     const code = this.role.kind === "owner" ? "record-contested" : "record-foreign";
     const key = promptWord(statusKeyOf(this.options.prefix));
-    return [cause(code, {}, remedy("own-prefix"), remedy("accept-site", { key }))];
+    const accepting = [remedy("accept-site", { key }), remedy("accept-any-site", { key })];
+    return [cause(code, {}, remedy("own-prefix"), ...accepting)];
   }
 
   /** When the centre last had everything according to the record, if that is known and concerns this site. */
@@ -107,7 +111,7 @@ export class StatusWriter {
     if (peer.isResting) this.schedule.noteRest(nowMs);
     const moment = { standing, evidence: evidenceOf(this.forwarder), nowMs };
     this.isWriting = true;
-    if (this.claims === undefined && this.maySend(peer, "read", nowMs)) {
+    if (this.mustRead(nowMs) && this.maySend(peer, "read", nowMs)) {
       const reply = await this.request(peer, { phase: "read" });
       if (reply === undefined) this.schedule.noteAttempt(nowMs);
       await Promise.race([Promise.all([storing, timing]), Bun.sleep(siteWaitMsMax)]);
@@ -127,6 +131,12 @@ export class StatusWriter {
       await this.request(peer, { ...this.writeOf(moment, role), phase: "last" });
     await saving;
     await this.store.sync(Infinity);
+  }
+
+  /** A process that may not write would otherwise never notice that the claims have changed. */
+  private mustRead(nowMs: number): boolean {
+    const isStale = nowMs >= this.repliedMs + this.schedule.periodAt(nowMs);
+    return this.claims === undefined || (this.role?.kind === "waiting" && isStale);
   }
 
   private noteProgress({ sent }: UplinkStanding, nowMs: number): void {
@@ -254,6 +264,7 @@ export class StatusWriter {
     this.claims = status.claims ?? write.claims;
     this.caughtUpMs = status.lagMs === undefined ? undefined : askedMs - status.lagMs;
     if (status.formerSum < this.lossSum) ledger.reportAgain();
+    this.repliedMs = askedMs;
     this.lossSum = status.sum;
     if (status.claims === undefined) ledger.noteReported(write.losses ?? []);
     return status;

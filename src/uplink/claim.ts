@@ -5,7 +5,11 @@
  *
  * A claim is the name of the process that made it, followed by these quotes. Each has the form `origin/branch/count`,
  * where `origin` identifies the key without naming it.
+ *
+ * A site can lose the quoted checkpoints, for example in a power cut. So the name ends with `@` and the site's "place"
+ * if the machine can be identified. A claim from the same place is the site's own, whatever it quotes.
  */
+import { sha1Hex } from "../base/hashes/sha1.ts";
 import { numberOf, oldestOf, type Stamp, stampsMax } from "./marks.ts";
 
 /** The checkpoints of each key of a site. */
@@ -16,6 +20,20 @@ export const quotesMax = 3;
 /** The user sets the record's `owner` to this word to let every site write it. */
 export const anyOwner = "any";
 const originLength = 8;
+/** A longer digest would let a reader of the record find the machine's addresses by trying them all. */
+const placeLength = 4;
+
+/** Returns a digest of the hardware and of `site`, which tells the sites of one machine apart. */
+export function placeOf(
+  hardware: string | undefined,
+  site: readonly (string | number)[],
+): string | undefined {
+  return hardware && sha1Hex([hardware, ...site].join(" ")).slice(0, placeLength);
+}
+
+export function isFromPlace(claim: string, place: string | undefined): boolean {
+  return place !== undefined && claimantOf(claim).endsWith(`@${place}`);
+}
 
 /** Quotes the newest of a key's checkpoints. The oldest one is never deleted, and so serves as the origin. */
 export function quoteOf(stamps: readonly Stamp[]): string {

@@ -24,10 +24,11 @@
 import { sha1Hex } from "../base/hashes/sha1.ts";
 import { dayMs } from "../base/text/duration.ts";
 import type { Reply } from "../resp/reply.ts";
-import { type Loss, lossesText, totalsMax } from "./ledger.ts";
+import { type Loss, lossesText } from "./ledger.ts";
 import { namePart } from "./names.ts";
 
 const clockStreamsMax = 16;
+export const lossFieldsMax = 10_000;
 /**
  * After a longer gap between two reports, the centre's clock may have jumped, for example from 1970. A loss that was
  * recent before the gap is then dated again, so that the jump cannot hide it.
@@ -130,11 +131,12 @@ export const timeFunction = `local function serverTime()
 end`;
 
 /**
- * Writes the status record. It may run on a centre that is out of memory, since the record hardly grows. Otherwise all
+ * Writes the status record. It may run on a centre that is out of memory, since its size is limited. Otherwise all
  * sites would appear silent on a full centre.
  *
  * A total of losses that has fallen also counts as news, because its key was restored and may have lost other items
  * since. A rival marks the owner's report, because readers of release 0.4.0 do not know the field `rival`.
+ * Totals that only itemize the count that release 0.4.0 has left are no news.
  */
 export const statusScript = `#!lua flags=allow-oom
 local phase, expected, newOwner, newRival, report, writer, dataAge, lag, lost, losses = unpack(ARGV)
@@ -170,17 +172,18 @@ if phase == 'rival' then
   return reply()
 end
 local sum, ids, known, isNews = formerSum, get('loss_ids') or 0, get('lost') or 0, false
-if ids > ${totalsMax} then
+if ids > ${lossFieldsMax} then
   for _, field in ipairs(redis.call('HGETALL', KEYS[1])) do if field:find('^loss:') then put(field, '') end end
   ids = 0
 end
 for id, total in losses:gmatch('(%w+)=(%d+)') do
   local before = get('loss:' .. id) or 0
   if before == 0 then ids = ids + 1 end
-  sum, isNews = sum + math.max(0, total - before), isNews or total + 0 ~= before
+  sum = sum + math.max(0, total - before)
+  local isKnown = before == 0 and lost + 0 == known and sum <= known
+  isNews = isNews or total + 0 ~= before and not isKnown
   put('loss:' .. id, total)
 end
-if formerSum == 0 and lost + 0 == known then isNews = false end
 if sum > 0 then set('loss_sum', sum) set('loss_ids', ids) end
 set('lost', math.max(known, sum, lost + 0))
 local lostAt, heardAt = get('lost_at'), get('heard_at') or now

@@ -4,10 +4,12 @@ import { toByteText } from "../../base/bytes/bytes.ts";
 import { type Address, isIpAddress } from "../../base/net/address.ts";
 import { cleanText } from "../../base/text/saved-text.ts";
 import { prefixProblem } from "../../config/site-prefixes.ts";
+import { hardwareId } from "../../io/process/hardware-id.ts";
 import { authCommand, withOptionalPassword } from "../../remote/login.ts";
 import { TlsOptions } from "../../remote/tls-options.ts";
 import { readSmallFile } from "../../secret/secret-file.ts";
 import type { CentreLimits } from "../../uplink/centre-limits.ts";
+import { placeOf } from "../../uplink/claim.ts";
 import type { OutboxOptions } from "../../uplink/outbox.ts";
 import {
   type Centre,
@@ -255,6 +257,7 @@ export function uplinkOptionsOf(
       isMetered: true,
     },
     centreName: centreName(centre),
+    place: placeOf(hardwareId(), [prefix, from, Number(db ?? 0)]),
     patterns: keys.map(toByteText),
     prefix,
     intervalMs,

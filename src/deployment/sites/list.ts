@@ -29,6 +29,8 @@ export interface FoundSites {
   readonly prefixes: readonly string[];
   /** Those of the prefixes that the operator has named. */
   readonly expected?: ReadonlySet<string>;
+  /** Those of the expected prefixes that the search has not found. */
+  readonly absent?: ReadonlySet<string>;
   /** Sentences that say why sites may be missing. */
   readonly gaps: readonly string[];
 }
@@ -100,6 +102,7 @@ export function expecting(found: FoundSites, expected: readonly string[]): Found
     ...found,
     prefixes: [...new Set([...found.prefixes, ...expected])],
     expected: new Set(expected),
+    absent: new Set(expected).difference(new Set(found.prefixes)),
   };
 }
 
@@ -133,7 +136,7 @@ export async function readSites(ask: AskNode, fleet: Fleet, found: FoundSites): 
     return owners.find(({ slots }) => slots.some(([first, last]) => first <= slot && slot <= last));
   });
   const lists = await Promise.all(
-    owners.map((node) => listAt(ask, node, byOwner.get(node) ?? [], found.expected)),
+    owners.map((node) => listAt(ask, node, byOwner.get(node) ?? [], found)),
   );
   for (const gap of lists.flatMap((list) => list.gaps)) gaps.add(gap);
   return { sites: worstFirst(lists.flatMap(({ sites }) => sites)), gaps: [...gaps] };
@@ -143,9 +146,9 @@ async function listAt(
   ask: AskNode,
   node: FleetNode,
   prefixes: readonly string[],
-  expected: FoundSites["expected"],
+  found: FoundSites,
 ): Promise<SiteList> {
-  const list = await readAt(ask, node, prefixes, expected);
+  const list = await readAt(ask, node, prefixes, found);
   const reason = await writeRefusalOf(node, () => askOwner(ask, node, [["PING"]]));
   if (reason === undefined) return list;
   return withRefusal(list, `The centre refuses writes on ${node.address}, because ${reason}.`);
@@ -160,7 +163,7 @@ async function readAt(
   ask: AskNode,
   node: FleetNode,
   prefixes: readonly string[],
-  expected: FoundSites["expected"],
+  found: FoundSites,
 ): Promise<SiteList> {
   const sites: SiteRow[] = [];
   let refusal: Problem | undefined;
@@ -177,7 +180,7 @@ async function readAt(
     if (isProblem(replies)) return { sites, gaps: [gapAt(node, replies)] };
     for (const [at, reply] of replies.entries()) {
       if (reply.type !== "error" || isError(reply, /^WRONGTYPE/))
-        sites.push(...rowsOf(batch[at]!, reply, expected?.has(batch[at]!) ?? false));
+        sites.push(...rowsOf(batch[at]!, reply, found));
       else refusal ??= refusalOf("EVAL_RO", reply);
     }
   }
@@ -185,7 +188,7 @@ async function readAt(
 }
 
 /** Returns no row for a retired site, unless it is expected. */
-function rowsOf(prefix: string, reply: Reply, isExpected: boolean): SiteRow[] {
+function rowsOf(prefix: string, reply: Reply, { expected, absent }: FoundSites): SiteRow[] {
   if (reply.type === "error")
     return [unknownSite(prefix, "unreadable", "its record is not a hash")];
   const [time, values] = reply.items;
@@ -196,12 +199,13 @@ function rowsOf(prefix: string, reply: Reply, isExpected: boolean): SiteRow[] {
     const value = values.items[at];
     if (value?.type === "string") fields[name] = value.text;
   }
-  if (isExpected && (fields.retired !== undefined || Object.keys(fields).length === 0)) {
+  const isEmpty = Object.keys(fields).length === 0;
+  if (isEmpty ? absent?.has(prefix) : fields.retired !== undefined && expected?.has(prefix)) {
     const lack = fields.retired === undefined ? "has no status record" : "was retired";
     return [unknownSite(prefix, "silent", `it is expected, but ${lack}`)];
   }
   if (fields.retired !== undefined) return [];
-  if (Object.keys(fields).length === 0)
+  if (isEmpty)
     return [
       unknownSite(
         prefix,

@@ -182,14 +182,20 @@ export const uplinkCauses = {
   "record-foreign": {
     summary: "the status record at the centre belongs to another site",
     text: "the centre does not list this site, because its status record describes other data: two sites have the same prefix, or this one was restored or replaced",
-    remedies: ["own-prefix", "accept-site"],
+    remedies: ["own-prefix", "accept-site", "accept-any-site"],
     group: "shared-prefix",
   },
   "record-contested": {
     summary: "a second site, or a restored or replaced one, has used the prefix",
     text: "a second site has reported to the centre under this prefix",
-    remedies: ["own-prefix", "accept-site"],
+    remedies: ["own-prefix", "accept-site", "accept-any-site"],
     group: "shared-prefix",
+  },
+  "losses-unsaved": {
+    summary: "the uplink may not store its unreported losses at the site",
+    text: "losses cannot be stored at the site, so the centre may never hear of them if the uplink restarts",
+    remedies: ["grant-losses"],
+    group: "other",
   },
   "clocks-differ": {
     summary: "the clocks of the site and the centre differ by more than a minute",

@@ -38,6 +38,9 @@ export const uplinkRemedies = {
   "own-prefix": "give each site its own `--prefix` (`uplink-prefix` on a box)",
   "accept-site":
     "if only one site has the prefix now, accept it with `HDEL {key} owner rival` at the centre",
+  "accept-any-site":
+    "if this happens after every restart, turn the check off with `HSET {key} owner any` there",
+  "grant-losses": "give the site's user `~atoll-uplink:* +hgetall +hset +hdel`",
   "compare-clocks": "check the time on both machines, and correct the one that is wrong",
   "narrow-patterns": "leave the keys of other sites out of `--keys` (`uplink-keys` on a box)",
   "split-patterns": "for several patterns, give `--keys` once for each",

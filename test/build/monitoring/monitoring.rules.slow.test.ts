@@ -226,6 +226,17 @@ const cases: [string, string[], Series, minute?: number][] = [
     ["CentreSiteSilent"],
     { ...centre("failing", "1x18 stale"), ...centre("silent", "_x19 1x5") },
   ],
+  [
+    "a site with a warning that has just fallen silent",
+    [],
+    { ...centre("warning", "1x18 stale"), ...centre("silent", "_x19 1x5") },
+  ],
+  [
+    "a site that was briefly down and later stops its uplink",
+    [],
+    { ...centre("down", "_x10 1 stale"), ...centre("stopped", "_x16 1x9") },
+    19,
+  ],
   ["a remote site at risk", ["CentreSiteAtRisk"], centre("at-risk")],
   ["a site that is catching up", [], centre("behind")],
   ["a site that stays behind", ["CentreSiteBehind"], centre("behind"), 65],

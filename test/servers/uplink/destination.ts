@@ -70,7 +70,9 @@ export class Destination {
     if (parsed.kind === "error") throw new Error(errorText(parsed));
     this.uplink = new Process(this.runtime, `uplink ${this.number}`, this.site);
     this.runtime.note(`${this.uplink.name} starts: ${words.join(" ")}`);
-    this.runtime.within(this.uplink, () => runUplink(uplinkOptionsOf(parsed.values, parsed.words)));
+    // A run must not depend on the real hardware.
+    const options = { ...uplinkOptionsOf(parsed.values, parsed.words), place: undefined };
+    this.runtime.within(this.uplink, () => runUplink(options));
   }
 
   stopUplink(signal: "SIGTERM" | "SIGKILL") {

@@ -17,7 +17,7 @@ test("a centre gets exactly the codes that release 0.4.0 knows and the listed la
       /\s+/,
     );
   // Release 0.4.0 prints these as they are, so they must speak for themselves.
-  const later = ["outbox-unsafe"];
+  const later = ["outbox-unsafe", "box-clock", "retention-ahead", "retention-lacks-clock"];
   expect(new Set(Object.keys(uplinkCauses).map((code) => codeOf(code)))).toEqual(
     new Set([...released, ...later, ""]),
   );

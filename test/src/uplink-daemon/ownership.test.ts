@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { placeOf } from "../../../src/uplink/claim.ts";
 import { parseStamp, stampsMax } from "../../../src/uplink/marks.ts";
 import { Ownership } from "../../../src/uplink-daemon/ownership.ts";
 
@@ -14,8 +15,8 @@ function siteWith(counts, isComplete = true) {
 }
 
 /** The role that a new process has after one timeout. */
-function roleOf(claims, site, name = "new") {
-  const ownership = new Ownership(name, timeoutMs);
+function roleOf(claims, site, name = "new", place = undefined) {
+  const ownership = new Ownership(name, timeoutMs, place);
   ownership.roleAt(claims, site, 0);
   return ownership.roleAt(claims, site, timeoutMs);
 }
@@ -65,3 +66,17 @@ test("a claim whose keys are gone is replaced at once", () => {
   expect(roleOf(ownership.roleAt(claims, site, 0), site).kind).toBe("owner");
   expect(ownership.revision).toBe(1);
 });
+
+test.each([
+  ["board", "board", 6379, "owner"],
+  ["board", "other board", 6379, "stranger"],
+  ["board", "board", 6380, "stranger"],
+  [undefined, undefined, 6379, "stranger"],
+])(
+  "without the checkpoints of a claim from %p, %p with port %d is %s",
+  (first, second, port, kind) => {
+    const placed = roleOf(free, original, "first", placeOf(first, [6379]));
+    for (const site of [siteWith({ "1.z": 5 }), siteWith({ "1.a": 5, "2.b": 7 })])
+      expect(roleOf(placed, site, "new", placeOf(second, [port])).kind).toBe(kind);
+  },
+);

@@ -1,14 +1,16 @@
 /** What the centre's list says after restarts of the uplink, and when two sites have one prefix. */
 import { expect, test } from "bun:test";
+import { hardwareId } from "../../../src/io/process/hardware-id.ts";
 import { lossesKeyOf } from "../../../src/uplink/names.ts";
-import { statusKeyOf } from "../../../src/uplink/status.ts";
+import { lossFieldsMax, statusKeyOf } from "../../../src/uplink/status.ts";
 import { advised } from "../../support/health/remedies.ts";
 
 import { until } from "../../support/servers/server.ts";
-import { listAt, untilSite } from "../../support/tools/site-records.ts";
+import { listAt, recordCommand, untilSite } from "../../support/tools/site-records.ts";
 import { PREFIX } from "../../support/tools/uplink.ts";
 import {
   centre,
+  grant,
   runJob,
   runUplink,
   site,
@@ -34,14 +36,14 @@ const add = (end, key, count = 1) =>
   );
 
 async function remove() {
-  await uplink.kill();
+  await uplink?.kill();
   await until(async () => !(await site.call("CLIENT", "LIST")).includes(PREFIX));
   await runJob(["atoll uplink remove"]);
 }
 
 test("a backlog keeps its age across a restart, and one of unknown age is not ok", async () => {
   await add(site, "r:a");
-  await runUplink();
+  await runUplink(["--timeout", "1m"]);
   await untilRow({ status: "ok" });
   await uplink.kill("SIGTERM");
   await untilRow({ state: "stopped" });
@@ -76,10 +78,11 @@ test("losses reach the centre once, although their key and their process are gon
   await until(async () => !(await isStored()));
   await centre.call("DEL", record);
   await until(async () => (await field("loss_sum")) === "77" && !(await isStored()));
-  await running.kill("SIGTERM");
-  await untilRow({ state: "stopped" });
+  await running.kill();
+  const writer = await field("writer");
   await centre.call("HINCRBY", record, "lost_at", -86_400_000);
   startUplink(site, line.url, "--interval", "200ms");
+  await until(async () => (await field("writer")) !== writer);
   await untilRow({ status: "ok", lost: 77 });
 });
 
@@ -105,8 +108,88 @@ test("a second site neither revives nor removes a dead one, until it is accepted
   // Now the mistaken site owns the record, and has to hand it over.
   await runUplink([], real);
   await until(() => field("rival"));
+  await centre.call("HSET", record, "loss:a", 1);
   await remove();
+  expect(await field("loss:a")).toBeNull();
   await untilRow({ status: "no-record" });
   await runUplink([], real);
+  await untilRow({ status: "ok" });
+});
+
+test.if(hardwareId() !== undefined)(
+  "a site that has lost all quoted keys keeps its record",
+  async () => {
+    await add(site, "r:monday");
+    await runUplink();
+    await until(async () => (await field("owner"))?.includes("/"));
+    await uplink.kill();
+    await site.call("DEL", "r:monday");
+    await add(site, "r:tuesday");
+    const writer = await field("writer");
+    await runUplink();
+    await until(async () => (await field("writer")) !== writer);
+    await untilRow({ status: "ok" });
+  },
+);
+
+test("losses that were stored for another address of the centre are reported", async () => {
+  await add(site, "r:a");
+  await site.call("HSET", lossesKeyOf(PREFIX), "former", "gone=7");
+  await runUplink();
+  await untilRow({ status: "losing", lost: 7 });
+});
+
+test("an uplink that cannot read its site notices that the claims were deleted", async () => {
+  await centre.call("HSET", record, "owner", "one a/1.a/1", "rival", "two b/1.b/1");
+  await site.call("ACL", "SETUSER", "default", "-scan");
+  await centre.call("CONFIG", "RESETSTAT");
+  await runUplink();
+  await until(async () => (await centre.call("INFO", "commandstats")).includes("cmdstat_hget:"));
+  await centre.call("HDEL", record, "owner", "rival");
+  await untilRow({ status: "failing" });
+});
+
+test("a site without keys can withdraw its claim", async () => {
+  await centre.call("HSET", record, "owner", "one a/1.a/1", "rival", "two");
+  await remove();
+  expect(await field("rival")).toBeNull();
+});
+
+test("old losses are no news in any number of reports, and their fields are limited", async () => {
+  const report = (id, lost) => centre.call(...recordCommand(PREFIX, { lost, losses: [[id, 5]] }));
+  await centre.call("HSET", record, "lost", 10);
+  await report("a", 10);
+  await report("b", 10);
+  expect(await field("lost_at")).toBeNull();
+  await centre.call("HSET", record, "loss_ids", lossFieldsMax + 1);
+  await report("c", 10);
+  expect(await field("lost_at")).not.toBeNull();
+  expect(await field("loss:a")).toBeNull();
+});
+
+test("a site warns about losses that it may not store, and stores them once it may", async () => {
+  const line = lineTo(centre.port);
+  line.isDown = true;
+  await add(site, "r:a", 7);
+  await site.call("ACL", "SETUSER", "default", "-hset");
+  const running = startUplink(site, line.url, "--interval", "200ms");
+  await running.untilReported({ waiting: 7 });
+  await site.call("XTRIM", "r:a", "MAXLEN", 0);
+  await until(
+    () => running.log.includes("+hdel"),
+    undefined,
+    () => running.log,
+  );
+  await site.call("ACL", "SETUSER", "default", "resetkeys", "~r:*", "~other");
+  await grant(site, advised("grant-losses", running.log));
+  await until(() => site.call("EXISTS", lossesKeyOf(PREFIX)));
+  await site.call("ACL", "SETUSER", "default", "allkeys");
+});
+
+test("the advice to accept any site ends the conflict", async () => {
+  await centre.call("HSET", record, "owner", "one other/1.other/1");
+  await add(site, "r:a");
+  await runUplink();
+  await typeAt(centre, advised("accept-any-site", await untilCause("record-foreign")));
   await untilRow({ status: "ok" });
 });

@@ -9,7 +9,7 @@ import { parseRecord, type RecordFields } from "../../../deployment/sites/record
 import { periodsUntilSilent } from "../../../deployment/sites/row.ts";
 import { shownKey } from "../../../health/uplink-text.ts";
 import { deleteHashScript } from "../../../uplink/centre.ts";
-import { isOwnClaim, quotesOf } from "../../../uplink/claim.ts";
+import { isFromPlace, isOwnClaim, quotesOf } from "../../../uplink/claim.ts";
 import { shellWord } from "../../../uplink/command-words.ts";
 import { lossesKeyOf, namePart, stateKeyOf, streamOfStampsKey } from "../../../uplink/names.ts";
 import { type Claims, clockKeysOf, statusKeyOf } from "../../../uplink/status.ts";
@@ -22,7 +22,10 @@ const stillRunning = "the uplink is running, and would write its checkpoints aga
 const withdrawScript = `local rival = redis.call('HGET', KEYS[1], 'rival')
 if rival and ARGV[1] == 'owner' then
   redis.call('HSET', KEYS[1], 'owner', rival)
-  redis.call('HDEL', KEYS[1], 'report', 'heard_at', 'data_at', 'caught_at', 'lost', 'lost_at', 'loss_sum')
+  redis.call('HDEL', KEYS[1], 'report', 'heard_at', 'data_at', 'caught_at', 'lost', 'lost_at')
+  for _, field in ipairs(redis.call('HGETALL', KEYS[1])) do
+    if field:find('^loss[:_]') then redis.call('HDEL', KEYS[1], field) end
+  end
 end
 return redis.call('HDEL', KEYS[1], 'rival')`;
 
@@ -72,7 +75,7 @@ export class Removal {
       return { hashes: [], clocks: [], mustRetire: false };
     });
     const centreCount = centre.hashes.length + centre.clocks.length;
-    if (site.marked.length + site.hashes.length + centreCount === 0)
+    if (site.marked.length + site.hashes.length + centreCount === 0 && centre.claim === undefined)
       return {
         lines: [],
         summary: [
@@ -156,9 +159,13 @@ export class Removal {
     const fields = await this.readRecord();
     const { owner = "", rival = "" } = fields.retired === undefined ? fields : {};
     const checkpoints = marked.map(({ look }) => look.stamps);
-    const isOwner = isOwnClaim(owner, checkpoints, rival !== "");
+    const isOurs = (claim: string, isContested: boolean): boolean =>
+      isFromPlace(claim, session.options.place) || isOwnClaim(claim, checkpoints, isContested);
+    const isOwner = isOurs(owner, rival !== "");
+    // A site that had no keys cannot prove its claim. If it is another's, that uplink renews it.
+    const isRival = rival !== "" && (quotesOf(rival).length === 0 || isOurs(rival, false));
     if (!isOwner && quotesOf(owner).length > 0)
-      return this.spareCentre(isOwnClaim(rival, checkpoints, false) ? "rival" : undefined);
+      return this.spareCentre(isRival ? "rival" : undefined);
     if (isOwner && rival !== "") return this.spareCentre("owner");
     const pattern = `${prefix}${namePart}*`;
     const scanned = await session.scan("centre", pattern, "hash").catch(() => {

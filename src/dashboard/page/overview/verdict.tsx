@@ -24,7 +24,7 @@ const badges = {
 export function Verdict({ findings }: { findings: readonly Finding[] }): JSX.Element {
   const { fleet } = useSurroundings();
   const { text: headline, finding: worst } = headlineOf(fleet, findings);
-  const siteTrouble = useSiteTrouble();
+  const { siteTrouble, isUnchecked } = useSiteTrouble();
   const sentence = worst ? headline : (siteTrouble ?? headline);
   const sitesLink = siteTrouble && <a href={hrefOf("sites")}>Show the sites</a>;
   const keeping = keepingOf(fleet);
@@ -52,6 +52,7 @@ export function Verdict({ findings }: { findings: readonly Finding[] }): JSX.Ele
             {(!worst && sitesLink) || (
               <Advice text={worst ? adviceOf(worst) : reassuranceOf(fleet)} />
             )}
+            {!worst && isUnchecked && " Any sites that send data here have not been checked."}
           </p>
         )}
       </div>

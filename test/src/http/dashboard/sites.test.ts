@@ -90,3 +90,10 @@ test.each(["atoll-uplink:", "atoll-uplink:{x}:", "a:atoll-uplink:b:", "a:atoll-u
     expect(rowsOf(await list(rig.client(), true))).toEqual([`${prefix} ok`]);
   },
 );
+
+test("an expected site that sends data without a record is not silent", async () => {
+  const rig = new Rig();
+  rig.must("CONFIG SET expected-sites a:");
+  rig.must(`HSET ${stateKeyOf("a:", "k")} a b`);
+  expect(rowsOf(await list(rig.client()))).toEqual(["a: no-record"]);
+});

@@ -84,6 +84,15 @@ describeWithBrowser("the view of sites", () => {
     await untilRows(8);
   });
 
+  test("the overview says so if it could not check the sites", async () => {
+    await run([["CONFIG", "SET", "http-sites-db", "99"]]);
+    await tab.go("#/");
+    await tab.untilText("have not been checked.");
+    await run([["CONFIG", "SET", "http-sites-db", "0"]]);
+    await tab.go("#/sites");
+    await untilRows(8);
+  });
+
   test("a count and the filter narrow the list, and a name leads to the site's keys", async () => {
     await tab.page.getByRole("link", { name: "2 Behind" }).click();
     await untilRows(2);
