@@ -396,15 +396,14 @@ groups:
           description: >-
             Check the site's network and power, and its login at the centre. "atoll sites" says when it last reported.
 
-      # If the site then sends no verdict at all, the alert lasts until the one for its new condition fires.
+      # If the site then sends no verdict at all, the alert lasts until the one for its new condition fires. A single
+      # scrape that said "down" is not enough for that.
       - alert: AtollCentreSiteDown
         expr: |
           max without (instance, condition) (atoll_centre_site_condition{condition=~"down|silent|stopped|no-record|unreadable"})
           and max without (instance, condition) (
             atoll_centre_site_condition{condition="down"}
-            or max_over_time((
-              atoll_centre_site_condition{condition="down"} and atoll_centre_site_condition{condition="down"} offset 1m
-            )[15m:15s])
+            or count_over_time(atoll_centre_site_condition{condition="down"}[15m]) > 1
           )
         for: 1m
         labels: { severity: critical }
