@@ -5,6 +5,7 @@ import { lossesKeyOf } from "../../../src/uplink/names.ts";
 import { lossFieldsMax, statusKeyOf } from "../../../src/uplink/status.ts";
 import { advised } from "../../support/health/remedies.ts";
 
+import { unless } from "../../support/run/needs.ts";
 import { until } from "../../support/servers/server.ts";
 import { listAt, recordCommand, untilSite } from "../../support/tools/site-records.ts";
 import { PREFIX } from "../../support/tools/uplink.ts";
@@ -116,7 +117,7 @@ test("a second site neither revives nor removes a dead one, until it is accepted
   await untilRow({ status: "ok" });
 });
 
-test.if(hardwareId() !== undefined)(
+unless(hardwareId() ? undefined : "this machine has no hardware identity", test)(
   "a site that has lost all quoted keys keeps its record",
   async () => {
     await add(site, "r:monday");
