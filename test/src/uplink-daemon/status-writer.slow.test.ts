@@ -5,7 +5,6 @@ import { lossesKeyOf } from "../../../src/uplink/names.ts";
 import { lossFieldsMax, statusKeyOf } from "../../../src/uplink/status.ts";
 import { advised } from "../../support/health/remedies.ts";
 
-import { unless } from "../../support/run/needs.ts";
 import { until } from "../../support/servers/server.ts";
 import { listAt, recordCommand, untilSite } from "../../support/tools/site-records.ts";
 import { PREFIX } from "../../support/tools/uplink.ts";
@@ -117,21 +116,20 @@ test("a second site neither revives nor removes a dead one, until it is accepted
   await untilRow({ status: "ok" });
 });
 
-unless(hardwareId() ? undefined : "this machine has no hardware identity", test)(
-  "a site that has lost all quoted keys keeps its record",
-  async () => {
-    await add(site, "r:monday");
-    await runUplink();
-    await until(async () => (await field("owner"))?.includes("/"));
-    await uplink.kill();
-    await site.call("DEL", "r:monday");
-    await add(site, "r:tuesday");
-    const writer = await field("writer");
-    await runUplink();
-    await until(async () => (await field("writer")) !== writer);
-    await untilRow({ status: "ok" });
-  },
-);
+test("a site that has lost all quoted keys keeps its record if its hardware is known", async () => {
+  await add(site, "r:monday");
+  await runUplink();
+  await until(async () => (await field("owner"))?.includes("/"));
+  await uplink.kill();
+  await site.call("DEL", "r:monday");
+  await add(site, "r:tuesday");
+  const writer = await field("writer");
+  await runUplink();
+  if (hardwareId() === undefined)
+    await typeAt(centre, advised("accept-site", await untilCause("record-foreign")));
+  await until(async () => (await field("writer")) !== writer);
+  await untilRow({ status: "ok" });
+});
 
 test("losses that were stored for another address of the centre are reported", async () => {
   await add(site, "r:a");
