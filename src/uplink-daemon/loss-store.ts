@@ -10,6 +10,8 @@ import type { UplinkOptions } from "./options.ts";
 import type { Servers } from "./servers.ts";
 
 const storedMax = 1000;
+/** No other ID begins with this letter, because they are hexadecimal. */
+const adoptedMark = "x";
 
 /** Asking first avoids a refusal, which the server would record as a security event. */
 const rightsScript = `#!lua flags=no-writes
@@ -66,8 +68,13 @@ export class LossStore {
     const fields = fieldsOf(reply);
     this.saved.text = fields.get(this.field)?.text ?? "";
     // Another field may be for a former address of our centre. It stays, because it may also be for a second centre.
-    for (const { text } of fields.values())
-      for (const loss of lossesIn(text)) this.ledger.adopt(loss);
+    // Its totals get IDs of their own, so that they cannot hide a smaller loss of the same key at our centre.
+    for (const [field, { text }] of fields) {
+      for (const [id, total] of lossesIn(text)) {
+        const keepsId = field === this.field || id.startsWith(adoptedMark);
+        this.ledger.adopt([keepsId ? id : adoptedMark + id, total]);
+      }
+    }
     this.state = "read";
   }
 

@@ -10,7 +10,7 @@
  *    mode, the election compares the data by itself.
  * 4. The primary is not marked as failed. FAIL would also admit a replica that lacks writes, and it names no run. So if
  *    nobody is elected, for example because the voters run an earlier release, the restart or the node timeout decides.
- * 5. A report counts only until the node timeout has passed, which limits the number of attempts.
+ * 5. A report counts only until the primary is suspected, which limits the number of attempts.
  * 6. If no replica has all writes, the primary gets `restartNodeTimeouts` to return before it is suspected. A slow or
  *    busy box can need more than one node timeout for a restart.
  */
@@ -67,11 +67,18 @@ export function maySucceedEarly(
   return isDurable(context) || deathRules.hasAllWrites(death, replica);
 }
 
-/** Rule 6. It does not apply with `cluster-replica-validity-factor 0`, which prefers old data to an outage. */
+/**
+ * Rule 6. A low `cluster-replica-validity-factor` turns it off: 0 prefers old data to an outage, and with 1 or 2 the
+ * replicas' data could become too old for an election during the wait.
+ */
 export function awaitsRestart(context: ClusterContext, primary: ClusterNode): boolean {
   const { myself, facts, options, nowMs } = context;
   const death = believedDeath(primary);
-  if (death === undefined || isDurable(context) || options.replicaValidityFactor === 0)
+  if (
+    death === undefined ||
+    isDurable(context) ||
+    options.replicaValidityFactor < restartNodeTimeouts
+  )
     return false;
   if (primary.slotCount === 0 || primary.replicas.length === 0) return false;
   if (nowMs - primary.dataReceivedMs > restartNodeTimeouts * options.nodeTimeoutMs) return false;

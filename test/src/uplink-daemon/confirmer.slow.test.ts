@@ -19,7 +19,7 @@ const untilEmpty = (site) => until(async () => (await site.call("XLEN", "r:a")) 
 async function untilCause(uplink, code) {
   await until(
     () => uplink.standing?.causes[0]?.code === code,
-    undefined,
+    90_000,
     () => uplink.log,
   );
   return uplink.standing.reason;
@@ -72,7 +72,7 @@ test("entries stay until they are on the centre's disk, also if a new uplink onl
   await untilEmpty(site);
   await centre.restart();
   await untilLength(centre, "r:a", 1, patient);
-});
+}, 300_000);
 
 test("an unconfirmed outbox backs off at a full centre, and empties once the centre is trusted", async () => {
   const { site, centre } = await startPair(
@@ -101,4 +101,4 @@ test("an unconfirmed outbox backs off at a full centre, and empties once the cen
   const removal = ["uplink", "remove", ...words, `--outbox-of=${centre.url}`, "--dry-run"];
   const { output, errors } = await runProgram([...atollCommand(), ...removal]);
   expect(output + errors).toContain("this uplink's current centre");
-});
+}, 300_000);

@@ -45,8 +45,8 @@ test("a backlog keeps its age across a restart, and one of unknown age is not ok
   await add(site, "r:a");
   await runUplink(["--timeout", "1m"]);
   await untilRow({ status: "ok" });
-  await uplink.kill("SIGTERM");
-  await untilRow({ state: "stopped" });
+  await uplink.kill();
+  await until(async () => !(await centre.call("CLIENT", "LIST")).includes("name=atoll-uplink"));
   await add(site, "r:a", 19_000);
   await centre.call("HINCRBY", record, "caught_at", -3 * 86_400_000);
   await runUplink(["--rate", "20kb", "--timeout", "1m"]);
@@ -136,6 +136,7 @@ test("losses that were stored for another address of the centre are reported", a
   await site.call("HSET", lossesKeyOf(PREFIX), "former", "gone=7");
   await runUplink();
   await untilRow({ status: "losing", lost: 7 });
+  expect(await field("loss:xgone")).toBe("7");
 });
 
 test("an uplink that cannot read its site notices that the claims were deleted", async () => {

@@ -73,6 +73,11 @@ test("unsuccessful attempts do not delay the election after the timeout", () => 
 });
 
 test.each([
+  [
+    "one if its data would become too old",
+    { facts: { offset: 49 }, options: { replicaValidityFactor: 1 } },
+    false,
+  ],
   ["one node timeout if the replica has all writes", {}, false],
   ["three node timeouts if it lacks a byte", { facts: { offset: 49 } }, true],
   [
