@@ -218,7 +218,7 @@ export const unmeasured: Readonly<Record<string, string>> = {
     ts.mrevrange ts.queryindex ts.range ts.revrange timeseries.refreshcluster
     bf.add bf.card bf.debug bf.exists bf.info bf.insert bf.loadchunk bf.madd bf.mexists bf.reserve bf.scandump`,
   "only Atoll has it":
-    "acl|resttoken cluster|keeper cluster|verify history|hour history|day history|events history|help ts.mark ts.marks uplink|forget uplink|help uplink|report",
+    "acl|resttoken cluster|keeper cluster|verify history|hour history|day history|events history|help ts.mark ts.marks uplink|forget uplink|help uplink|report uplink|time",
   "needs a setting or a primary's link":
     "object|freq client|import-source client|restoring xidmprecord",
 };

@@ -20,7 +20,10 @@ export function call(
 ): void {
   const { ip: ownIp } = caller;
   const { network } = world;
-  const deadlineMs = world.nowMs + world.callTimeoutMs;
+  // A real box closes the link after a failed call, and further calls fail at once until it has a new one.
+  const hasFailed = caller.answers.some((each) => each.contact === contact && "silence" in each);
+  const failsAtOnce = world.options.hasRealTiming && hasFailed;
+  const deadlineMs = world.nowMs + (failsAtOnce ? 0 : world.callTimeoutMs);
   const timeOut = (): void =>
     caller.later(Math.max(0, deadlineMs - world.nowMs), () =>
       onAnswer({ contact, silence: "does not answer" }),

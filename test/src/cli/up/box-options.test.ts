@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { wordsOf } from "../../../../src/box/folder.ts";
 import { parseUpArguments } from "../../../../src/cli/up/options.ts";
 import { boxOptions } from "../../../support/site/box-folder.ts";
 
@@ -11,6 +12,7 @@ test("the defaults", () => {
     isWitness: false,
     shape: {},
     nodeTimeoutMs: 5000,
+    hasDefaultTimeout: true,
     secretFile: "/site.key",
     directory: "atoll-data",
     detach: false,
@@ -70,4 +72,11 @@ test.each([
     kind: "error",
     reason: expect.stringContaining(reason),
   });
+});
+
+test("a chosen node timeout stays chosen at the next start, even if it equals the default", () => {
+  const options = boxOptions("--node-timeout", "5s");
+  expect(options.hasDefaultTimeout).toBe(false);
+  expect(wordsOf(options)).toContain("--node-timeout");
+  expect(wordsOf(boxOptions())).not.toContain("--node-timeout");
 });
