@@ -140,6 +140,7 @@ export const faults: Readonly<Record<string, Fault>> = {
     if (valuesAt(site, "", jobs).size > 0 || model.audits.some(({ gaps }) => gaps.size > 0)) return;
     runtime.note("the queue is deleted and created again");
     site.must("DEL", jobs.name);
+    model.hasDeletedKey = true;
     for (const item of application.items.get(jobs)) item.isWithdrawn = true;
     application.createQueue();
     runtime.run(2 * intervalMs);

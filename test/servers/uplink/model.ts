@@ -1,5 +1,7 @@
 /** One run of the uplink's model: a site sends to one or two centres while faults strike. */
+
 import { Prng } from "../../../src/base/prng.ts";
+import { statusKeyOf } from "../../../src/uplink/status.ts";
 import { releasedRights } from "../../support/tools/uplink-rights.ts";
 import { Application, jobs, type KeyKind, keyKinds, valuesAt } from "./application.ts";
 import { Audit } from "./audit.ts";
@@ -26,6 +28,7 @@ export class Model {
   readonly audits: Audit[];
   readonly hasOutbox: boolean;
   faultCount = 0;
+  hasDeletedKey = false;
   private readonly faultNames: readonly string[];
   private readonly repairs = new Set<{ name: string; atMs: number; repair: Repair }>();
   private readonly atSite = new Map<KeyKind, Set<number>>();
@@ -152,6 +155,11 @@ export class Model {
       this.check();
       const problem = this.audits.map(({ finalProblem }) => finalProblem).find(Boolean);
       if (problem === undefined) break;
+      // On unknown hardware, a site that has lost the keys which its record quotes must be accepted, as the manual says.
+      for (const { destination, row } of this.hasDeletedKey ? this.audits : []) {
+        if (row?.status === "silent")
+          destination.centre.must("HDEL", statusKeyOf(destination.prefix), "owner", "rival");
+      }
       if (periods === settlePeriodsMax) throw new Error(`ends with ${problem}`);
     }
   }
