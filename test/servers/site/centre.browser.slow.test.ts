@@ -23,14 +23,14 @@ import { TestUplink } from "../../support/tools/uplink.ts";
 
 afterEach(endAll);
 
-/** `status` is that during the trouble. A clock at 1970 must neither raise an alarm nor hide one. */
+/** `status` is that during the trouble. A clock at 1970 is a lasting warning, and must not hide worse trouble. */
 const kinds = [
   { name: "cut", count: 3, server: "usual", status: "silent" },
   { name: "epoch-cut", count: 1, server: "epoch", status: "silent" },
   { name: "full", count: 2, server: "full", status: "down" },
   { name: "risky", count: 3, server: "risky", status: "at-risk" },
   { name: "slow", count: 1, server: "usual", status: "behind" },
-  { name: "epoch", count: 2, server: "epoch", status: "ok" },
+  { name: "epoch", count: 2, server: "epoch", status: "warning" },
   { name: "well", count: 8, server: "usual", status: "ok" },
 ];
 const plans = kinds.flatMap((kind) =>
@@ -46,6 +46,7 @@ const badges = {
   "at-risk": "At risk",
   behind: "Behind",
   losing: "Losing data",
+  warning: "Warning",
   ok: "OK",
 };
 const alerts = {
@@ -54,6 +55,7 @@ const alerts = {
   "at-risk": "AtRisk",
   behind: "Behind",
   losing: "LostData",
+  warning: "Warns",
 };
 
 /** The rights that the guide of release 0.3.0 grants. */
@@ -187,13 +189,16 @@ async function startSites(centre: End) {
 
 async function goThroughTrouble(centre: End, startObservers: () => Promise<Observer[]>) {
   const { servers, sites } = await startSites(centre);
-  const allWell = plans
-    .map(({ prefix }) => prefix)
-    .sort()
-    .map((prefix) => ({ prefix, status: "ok" }));
-  await untilShown([commandLine(centre)], allWell);
+  const rowsOf = (status: string, isEpoch: boolean) =>
+    plans
+      .filter(({ server }) => (server === "epoch") === isEpoch)
+      .map(({ prefix }) => prefix)
+      .sort()
+      .map((prefix) => ({ prefix, status }));
+  const atRest = [...rowsOf("warning", true), ...rowsOf("ok", false)];
+  await untilShown([commandLine(centre)], atRest);
   const observers = [commandLine(centre), ...(await startObservers())];
-  await untilShown(observers, allWell);
+  await untilShown(observers, atRest);
   const [[id]] = await centre.call("XRANGE", "epoch0:readings-epoch0:", "-", "+");
   expect(new Date(Number.parseInt(id, 10)).getUTCFullYear()).toBe(1970);
 
@@ -213,12 +218,12 @@ async function goThroughTrouble(centre: End, startObservers: () => Promise<Obser
   for (const { line } of cutOff) line.isDown = false;
   for (const server of [servers.full, servers.risky]) await server.call("DEL", "ballast");
   await slow.restart();
-  await untilShown(observers, allWell);
+  await untilShown(observers, atRest);
 
   // A loss stays on the list for a day, so it comes last.
   await slow.server.call("XADD", slow.key, "MAXLEN", 0, "*", "value", "trimmed unsent");
   await slow.server.call("XADD", slow.key, "*", "value", 2);
-  const others = allWell.filter(({ prefix }) => prefix !== slow.prefix);
+  const others = atRest.filter(({ prefix }) => prefix !== slow.prefix);
   await untilShown(observers, [{ prefix: slow.prefix, status: "losing" }, ...others]);
 }
 

@@ -8,7 +8,9 @@ export function startPrometheus(
   rulesText: string,
   targets: string[],
 ) {
-  writeFileSync(join(directory, "alerts.yml"), rulesText.replace(/^ +for: .*\n/gm, ""));
+  // The rule for a silent site has its wait in an offset.
+  const rules = rulesText.replace(/^ +for: .*\n/gm, "").replace("[5m] offset 10m", "[5m]");
+  writeFileSync(join(directory, "alerts.yml"), rules);
   const settings = {
     global: { scrape_interval: "1s", evaluation_interval: "500ms" },
     rule_files: ["alerts.yml"],
