@@ -479,7 +479,12 @@ export class Box {
       directoryProblem(options.directory) ??
       settingsProblem(directory, options, site) ??
       (await this.nodes.databasesProblem()) ??
-      (await this.executable.problem(site?.isEncrypted === true, site?.isDurable, wordsOf(options)))
+      (await this.executable.problem(
+        site?.isEncrypted === true,
+        site?.isDurable,
+        wordsOf(options),
+        Object.keys(this.nodes.readOwn().values),
+      ))
     );
   }
 

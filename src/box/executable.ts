@@ -37,13 +37,14 @@ export class Executable {
   }
 
   /**
-   * Test-runs the executable that is now at `path`. Returns why it could not run this box with the options in `words`,
-   * or undefined if it can.
+   * Test-runs the executable that is now at `path`. Returns why it could not run this box with the options in `words`
+   * and the local settings in `directives`, or undefined if it can.
    */
   async problem(
     isEncrypted: boolean,
     isDurable = false,
     words: readonly string[] = [],
+    directives: readonly string[] = [],
   ): Promise<string | undefined> {
     try {
       const release = releaseIn(await this.outputOf("--version"));
@@ -57,6 +58,9 @@ export class Executable {
       if (isDurable && !help.includes("--durable"))
         return `${this.path} is a release without the durable mode, which this site uses`;
       if (!help.includes("--join")) return `${this.path} is a version without atoll up --join`;
+      const mayPreallocate = versionNumber(release ?? "0.0.0") >= versionNumber("0.5.0");
+      if (!mayPreallocate && directives.includes("aof-preallocate"))
+        return `${this.path} is a release without aof-preallocate; remove that from the settings of this box`;
       const unknown = words.find((word) => word.startsWith("--") && !help.includes(word));
       return unknown && `${this.path} is a release without ${unknown}, which this box uses`;
     } catch (error) {

@@ -105,7 +105,10 @@ export function searchSite(own: BoxReport, answers: readonly Answer[]): Search {
     .filter((each) => recoveryRankOf(each) === rank)
     .reduce(mergeSites);
   const text = durableJoinProblem(own, site) ?? joinProblem(own, site);
-  return text === undefined ? { kind: "found", site, isNew: false } : { kind: "wait", text };
+  if (text !== undefined) return { kind: "wait", text };
+  // A founder of an earlier release may have created the site a moment before this one, without the newer default.
+  const isFounder = own.proposal === site.id;
+  return { kind: "found", site: isFounder ? { ...site, preallocates: true } : site, isNew: false };
 }
 
 /**
@@ -198,6 +201,7 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
   const site = {
     id: proposal,
     ...abilities,
+    preallocates: true,
     ...(own.wantsDurable && { isDurable: true }),
     shape: own.shape,
     ...databasesOf(founders),

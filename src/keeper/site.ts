@@ -73,6 +73,8 @@ export interface Site {
    * setting off. False is final. Earlier releases drop this field.
    */
   readonly backsUpConfiguration?: boolean | undefined;
+  /** The default of `aof-preallocate`. It is true in sites founded since release 0.5.0. Earlier releases drop it. */
+  readonly preallocates?: boolean | undefined;
   readonly seats: readonly Seat[];
   /** Sorted by ID. */
   readonly members: readonly Member[];
@@ -129,6 +131,7 @@ export function mergeSites(own: Site, other: Site): Site {
   let base = databases > (own.databases ?? 1) ? { ...own, databases } : own;
   if (other.isEncrypted && !own.isEncrypted) base = { ...base, isEncrypted: true };
   if (other.isDurable && !own.isDurable) base = { ...base, isDurable: true };
+  if (other.preallocates && !own.preallocates) base = { ...base, preallocates: true };
   const { backsUpConfiguration = own.backsUpConfiguration } = other;
   if (own.backsUpConfiguration !== false && backsUpConfiguration !== own.backsUpConfiguration)
     base = { ...base, backsUpConfiguration };

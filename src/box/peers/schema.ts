@@ -91,6 +91,7 @@ export const siteSchema: z.ZodMiniType<Site> = fields<Site>({
   isDurable: z.optional(flag),
   sharesUsers: z.optional(flag),
   backsUpConfiguration: z.optional(flag),
+  preallocates: z.optional(flag),
   seats: listOf(fields<Seat>({ name: word, isWitness: flag })),
   members: listOf(member),
   wasWhole: flag,
