@@ -38,7 +38,7 @@ import { AsideWatch } from "./aside-watch.ts";
 import { damageOf, markTooLarge, setAside } from "./damage.ts";
 import { lostDatabaseProblem } from "./databases.ts";
 import { digestsOf, secretsDigest } from "./digests.ts";
-import { DiskWatch } from "./disk.ts";
+import { DiskWatch, type NodeSync } from "./disk.ts";
 import { isDamaged, readBoxFile } from "./folder.ts";
 import { readTraces } from "./former.ts";
 import { takenSocketProblem } from "./local-access.ts";
@@ -162,7 +162,7 @@ export class BoxNodes {
     private readonly modules: NodesModules,
   ) {
     this.aside = new AsideWatch(directory, modules.print);
-    this.disk = new DiskWatch(directory);
+    this.disk = new DiskWatch(directory, () => this.lastSyncs());
     this.memory = new MemoryGauge(options.nodeTimeoutMs);
   }
 
@@ -193,6 +193,7 @@ export class BoxNodes {
     const isChanged =
       record.shared?.version !== this.record?.shared?.version ||
       record.site.isDurable !== this.record?.site.isDurable ||
+      record.site.preallocates !== this.record?.site.preallocates ||
       record.site.isEncrypted !== this.record?.site.isEncrypted;
     this.record = record;
     if (isChanged) this.renewShare();
@@ -314,6 +315,14 @@ export class BoxNodes {
       links.some(({ page }) => page === undefined) ||
       this.running.some((process) => this.adopted.has(process));
     return needsRounds ? undefined : links.reduce((sum, link) => sum + link.changeCount, 0);
+  }
+
+  private lastSyncs(): NodeSync[] {
+    const name = this.own.values["appenddirname"] ?? "appendonlydir";
+    return this.answering.map(({ place, page }) => ({
+      folder: join(place.directory, name),
+      ageMs: page?.syncAgeMs ?? Number.POSITIVE_INFINITY,
+    }));
   }
 
   /** Checks the disk between two rounds. */

@@ -107,7 +107,9 @@ export function openCluster(
   const page = isInSite ? HeartbeatPage.create() : undefined;
   if (page !== undefined) {
     const readFacts = reportedFacts(cluster, () => secret.state());
-    cluster.site.useHeartbeat(new BoxHeartbeat(page, node.clock, readFacts));
+    cluster.site.useHeartbeat(
+      new BoxHeartbeat(page, node.clock, readFacts, node.diagnostics.diskWrites),
+    );
   }
   if (isInSite) guardConfirmedWrites(cluster, page, unsentBytes);
   cluster.start();
