@@ -61,8 +61,8 @@ const HELP = `usage: npm run bench -- [options]
   --tests LIST       (default light,cost,files,items,start)
                      beside Redis 8.8 and Valkey 9.1: light, cost, commands (each one), files, items;
                      beside Redis 8.8: start, memory, values, sync, rdb, turns, saving, arguments, failover, stops, json, series,
-                     migration, sentinel, rest (with webdis), forwarding (with nutcracker), durable (with etcd);
-                     alone: replies, growth, rest-memory, closed-bus, dashboard (needs chromium), site, capacity, wear, backup, uplink;
+                     migration, sentinel, rest (with webdis), forwarding (with nutcracker), durable (with etcd), wear (needs root);
+                     alone: replies, growth, rest-memory, closed-bus, dashboard (needs chromium), site, capacity, backup, uplink;
                      beside etcd: outage (needs root);
                      beside --release: site-memory (takes two hours)
   --profile FOLDER   for light and cost: leaves a profile of Atoll's processes for each row there (needs perf)
@@ -73,6 +73,7 @@ const HELP = `usage: npm run bench -- [options]
                      for outage such names as "crash, one shard", "crash, 1.5 million keys" and "power cut, durable";
                      for uplink: "backlog" and "idle" (these need vde-switch and vde-wirefilter), "outage" and "cost";
                      for durable: "writes", "reads", "ratios" and "pauses";
+                     for wear also "latency";
                      for site-memory: "idle" sends no requests
   --keys N           keys for memory, items, saving and migration; members of the set for turns (default 5000000);
                      keys for dashboard (default 10000000)
