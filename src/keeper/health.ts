@@ -10,7 +10,7 @@ import { diskCause, silences } from "../health/box-phrases.ts";
 import { type Cause, cause, usualCause } from "../health/cause.ts";
 import { remedy } from "../health/remedy.ts";
 import { type Health, healthFrom } from "../health/site.ts";
-import type { Refusal } from "../resp/site-orders.ts";
+import type { WriteRefusal } from "../resp/site-orders.ts";
 import { hasEnoughApplicants } from "./admission.ts";
 import type { BackupSchedule } from "./backups.ts";
 import { isNeeded, stallCauses, stalledOwner, stallOf } from "./durable.ts";
@@ -97,7 +97,7 @@ function outageOf(survey: Survey): Cause[] {
   return refusing?.site?.refusal ? [refusalCause(survey, refusing, refusing.site.refusal)] : [];
 }
 
-function refusalCause(survey: Survey, owner: BoxNode, refusal: Refusal): Cause {
+function refusalCause(survey: Survey, owner: BoxNode, refusal: WriteRefusal): Cause {
   const subject = owner.shown;
   if (refusal === "memory")
     return cause("refuses-memory", { subject }, ...roomRemedies(survey, owner));

@@ -146,7 +146,7 @@ export function ordersOfWords(words: readonly string[]): SiteOrders | undefined 
 
 /** Why a primary takes no writes although the cluster is ok. */
 export const refusals = ["disk", "memory", "replicas", "majority", "time", "pause"] as const;
-export type Refusal = (typeof refusals)[number];
+export type WriteRefusal = (typeof refusals)[number];
 
 /** What a node knows about its part in the site. */
 export interface SiteFacts extends LimitFacts {
@@ -171,7 +171,7 @@ export interface SiteFacts extends LimitFacts {
   /** `cluster-databases`. Releases before 0.4.0 do not report it. */
   readonly databases?: number | undefined;
   /** For a replica, "disk" and "memory" say what it would do as a primary. */
-  readonly refusal?: Refusal | undefined;
+  readonly refusal?: WriteRefusal | undefined;
 }
 
 /** Returns undefined for a node of release 0.1.0. */

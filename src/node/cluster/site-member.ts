@@ -20,9 +20,9 @@ import { type BackupStanding, type Health, healthFrom } from "../../health/site.
 import type { NodePorts } from "../../resp/node-ports.ts";
 import {
   hasAbsences,
-  type Refusal,
   type SiteFacts,
   type SiteOrders,
+  type WriteRefusal,
 } from "../../resp/site-orders.ts";
 import type { DataNode } from "../data-node.ts";
 import type { BoxHeartbeat } from "./box-heartbeat.ts";
@@ -330,7 +330,7 @@ export class SiteMember {
     return { ...told, reason: shown(told.reason) };
   }
 
-  get refusal(): Refusal | undefined {
+  get refusal(): WriteRefusal | undefined {
     const { gates, pauses, diagnostics, clients } = this.node;
     if (gates.has(Gate.DiskError | Gate.AofError)) return "disk";
     const isReplica = !this.core.queries.isPrimary;
