@@ -6,6 +6,7 @@
 import { readSync, utimesSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { latin1Text, toByteText } from "../../base/bytes/bytes.ts";
+import { type CommandTable, flag, text } from "../../base/tools/option-rows.ts";
 import { CheckedFile } from "../../io/files/checked-file.ts";
 import { failureOf, readText } from "../../io/files/disk.ts";
 import { pathBytes } from "../../io/files/path.ts";
@@ -22,7 +23,6 @@ import {
 import { lastPosition, positionLine, voidMark } from "../../persistence/position-marks.ts";
 import { judgeFiles } from "../../persistence/recovery.ts";
 import { StreamIndex } from "../../persistence/stream-index.ts";
-import { type CommandTable, flag, text } from "../shared/option-rows.ts";
 import { answerOptions, printLine } from "./options.ts";
 import { checkRdbFile } from "./rdb.ts";
 

@@ -2,13 +2,13 @@
 
 import { isatty } from "node:tty";
 import { messageOf } from "../../base/attempt.ts";
+import { type CommandTable, flag, text } from "../../base/tools/option-rows.ts";
 import { holdsBox } from "../../box/paths.ts";
 import { suggest } from "../../supervisor/texts.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { readLine } from "../client/input.ts";
 import { parseAddress } from "../cluster/manager/addresses.ts";
 import { type LoginValues, loginOptions, readLogin } from "../shared/login-options.ts";
-import { type CommandTable, flag, text } from "../shared/option-rows.ts";
 import { readArguments } from "../shared/option-table.ts";
 import { reportError } from "../shared/report-error.ts";
 import { directoryOption, readDirectoryCommand } from "../up/command.ts";

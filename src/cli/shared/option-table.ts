@@ -5,8 +5,6 @@
  */
 import { type ParseArgsOptionsConfig, parseArgs } from "node:util";
 import { didYouMean } from "../../base/text/spelling.ts";
-import { writeText } from "../../terminal/visible.ts";
-import { helpText } from "./option-help.ts";
 import {
   BadArgument,
   type CommandTable,
@@ -15,7 +13,9 @@ import {
   type OptionRows,
   spellingsOf,
   type ValuesOf,
-} from "./option-rows.ts";
+} from "../../base/tools/option-rows.ts";
+import { writeText } from "../../terminal/visible.ts";
+import { helpText } from "./option-help.ts";
 import { reportError } from "./report-error.ts";
 
 export interface Arguments<Rows extends OptionRows> {

@@ -3,9 +3,9 @@
 import { isIP } from "node:net";
 import { addressText, isWellFormedName } from "../../base/net/address.ts";
 import { normalIp, PORT_MAX } from "../../base/net/ip.ts";
+import { BadArgument } from "../../base/tools/option-rows.ts";
 import type { BoxOptions } from "../../box/options.ts";
 import { busPortIncrement } from "../../cluster/limits.ts";
-import { BadArgument } from "../shared/option-rows.ts";
 import { parseLocalAccess } from "./local-access.ts";
 import {
   checkDurable,

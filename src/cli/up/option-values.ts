@@ -3,11 +3,6 @@
 import { isIP } from "node:net";
 import { upNodeTimeoutMs } from "../../base/limits.ts";
 import { PORT_MAX } from "../../base/net/ip.ts";
-import { BOX_PORT_DISTANCE } from "../../box/options.ts";
-import { busPortIncrement } from "../../cluster/limits.ts";
-import { durableShapeProblem } from "../../keeper/durable.ts";
-import type { Shape } from "../../keeper/site.ts";
-import { DIRECTORY, NODES_MAX } from "../../supervisor/directory.ts";
 import {
   BadArgument,
   type CommandTable,
@@ -20,7 +15,12 @@ import {
   text,
   type ValuesOf,
   withDefault,
-} from "../shared/option-rows.ts";
+} from "../../base/tools/option-rows.ts";
+import { BOX_PORT_DISTANCE } from "../../box/options.ts";
+import { busPortIncrement } from "../../cluster/limits.ts";
+import { durableShapeProblem } from "../../keeper/durable.ts";
+import type { Shape } from "../../keeper/site.ts";
+import { DIRECTORY, NODES_MAX } from "../../supervisor/directory.ts";
 
 const REPLICAS_MAX = 10;
 const NODE_TIMEOUT_MS_MAX = 600_000;

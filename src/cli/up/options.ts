@@ -1,10 +1,10 @@
 /** Parses the arguments of `atoll up`. */
 import { PORT_MAX } from "../../base/net/ip.ts";
+import { BadArgument } from "../../base/tools/option-rows.ts";
 import type { BoxOptions } from "../../box/options.ts";
 import { busPortIncrement } from "../../cluster/limits.ts";
 import { NODES_MAX } from "../../supervisor/directory.ts";
 import { PRIMARIES_MIN } from "../cluster/members/formation.ts";
-import { BadArgument } from "../shared/option-rows.ts";
 import { type BadArguments, parseArguments } from "../shared/option-table.ts";
 import { boxOptionsOf } from "./box-options.ts";
 import {

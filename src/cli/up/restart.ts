@@ -4,10 +4,10 @@
  */
 import { readFileSync } from "node:fs";
 import { attempt } from "../../base/attempt.ts";
+import type { CommandTable } from "../../base/tools/option-rows.ts";
 import { askBox, type BoxState } from "../../box/control-socket.ts";
 import { healthLines, isWell, outlookText, type Progress } from "../../box/output.ts";
 import { suggest } from "../../supervisor/texts.ts";
-import type { CommandTable } from "../shared/option-rows.ts";
 import { reportError } from "../shared/report-error.ts";
 import { directoryOption, readDirectoryCommand } from "./command.ts";
 import { FOLLOW_EVERY_MS, INTERRUPTED, makeWish, newProgress, watchInterrupt } from "./wishes.ts";
