@@ -34,10 +34,11 @@ import { type BoxState, type ControlReply, serveControl } from "./control-socket
 import { wantedDatabases } from "./databases.ts";
 import { Executable } from "./executable.ts";
 import { findTwin, hearMajority, type Twin, twinAmong } from "./first-calls.ts";
-import { RecordStore, rejoinText, wordsOf } from "./folder.ts";
+import { RecordStore, rejoinText } from "./folder.ts";
 import { LogTrimmer } from "./logs.ts";
 import { memoryLines } from "./memory.ts";
 import { BoxNodes } from "./nodes.ts";
+import { wordsOf } from "./option-table.ts";
 import type { BoxOptions } from "./options.ts";
 import { adviceOf, BoxOutput, protectionLines } from "./output.ts";
 import { BOX_LOG } from "./paths.ts";

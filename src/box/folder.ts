@@ -14,11 +14,12 @@ import { failureOf } from "../io/files/disk.ts";
 import { withUmask } from "../io/files/umask.ts";
 import { codeOf } from "../io/system-error.ts";
 import { notDurableText } from "../keeper/durable.ts";
-import { type BoxRecord, shortName } from "../keeper/site.ts";
+import type { BoxRecord } from "../keeper/site.ts";
 import { writeIfChanged } from "../supervisor/config-file.ts";
 import { NODES_MAX, RECORD } from "../supervisor/directory.ts";
 import { suggest } from "../supervisor/texts.ts";
 import { readTraces } from "./former.ts";
+import { wordsOf } from "./option-table.ts";
 import type { BoxOptions } from "./options.ts";
 import { BOX_FILE } from "./paths.ts";
 import { sharedSchema, siteSchema } from "./peers/schema.ts";
@@ -159,38 +160,6 @@ export class RecordStore {
 function ownPart({ id, site, hasEnded }: BoxRecord): string {
   const own = site.members.find((member) => member.id === id);
   return [own?.version, own?.state, hasEnded].join();
-}
-
-/** Returns the options as they are written on the command line. */
-export function wordsOf(options: BoxOptions): string[] {
-  const { list, port, shape, nodeTimeoutMs } = options;
-  const values = {
-    join: list.map((name) => shortName(name, port)).join(),
-    "secret-file": resolve(options.secretFile),
-    ...shape,
-    port: port === 7000 ? undefined : port,
-    "plain-port": options.plainPort,
-    "plain-socket": options.plainSocket?.path,
-    "socket-permissions": options.plainSocket?.permissions.toString(8),
-    "socket-group": options.plainSocket?.group,
-    "socket-user": options.plainSocket?.user,
-    "loopback-user": options.loopbackUser,
-    "dashboard-port": options.dashboardPort,
-    "probe-port": options.probePort,
-    "sentinel-port": options.sentinelPort,
-    "sentinel-name": options.sentinelName,
-    bind: options.bind,
-    "node-timeout": options.hasDefaultTimeout ? undefined : nodeTimeoutMs,
-  };
-  const words = Object.entries(values).flatMap(([name, value]) =>
-    value === undefined ? [] : [`--${name}`, String(value)],
-  );
-  return [
-    ...words,
-    ...(options.isWitness ? ["--witness"] : []),
-    ...(options.wantsDurable ? ["--durable"] : []),
-    ...(options.requiresTls ? ["--require-tls"] : []),
-  ];
 }
 
 /** Returns the command that starts the box again. */

@@ -28,7 +28,6 @@ import { readSecrets } from "../secret/secret-file.ts";
 import { UpDashboard } from "../supervisor/dashboard.ts";
 import { type NodePlace, NodeProcess } from "../supervisor/node.ts";
 import type { PortRanges } from "../supervisor/port-ranges.ts";
-import { addedPortsProblem } from "../supervisor/port-ranges.ts";
 import { plainPortProblem, portProblem } from "../supervisor/ports.ts";
 import { suspension } from "../supervisor/processes.ts";
 import { NodeRestarter } from "../supervisor/restarter.ts";
@@ -46,6 +45,7 @@ import { loginOf, NodeLink } from "./look.ts";
 import { MemoryGauge } from "./memory.ts";
 import { defaultLines, storedUserNames, usableDatabases, writeNodeConfig } from "./node-config.ts";
 import type { BoxOptions, PlainSocket } from "./options.ts";
+import { rangesProblem } from "./port-clashes.ts";
 import { argumentsOf, type OwnSettings, ownSettings, siteConfigLines } from "./settings.ts";
 import { nodeShareOf } from "./share/node-share.ts";
 import { Teller } from "./tell.ts";
@@ -111,7 +111,7 @@ export function listenProblem(
   );
 }
 
-export function portsOf({ port, plainPort, dashboardPort }: BoxOptions, nodes: number): PortRanges {
+function portsOf({ port, plainPort, dashboardPort }: BoxOptions, nodes: number): PortRanges {
   return { nodes, port, plainPort, dashboardPort };
 }
 
@@ -497,7 +497,7 @@ export class BoxNodes {
   private start(place: NodePlace): NodeProcess {
     const { options, site } = this;
     const problem =
-      addedPortsProblem(portsOf(options, place.port - options.port + 1)) ??
+      rangesProblem(options, place.port - options.port + 1) ??
       listenProblem([place], true, options.bind);
     if (problem !== undefined) throw new Error(problem);
     this.renewShare();
