@@ -27,6 +27,7 @@ Servers and clusters anywhere:
   server            run one server, as redis-server does; this is the default subcommand
   sentinel          watch primaries and replace those that fail, as redis-sentinel does
   sentinel check    say whether a failover would succeed
+  status HOST:PORT  say whether a server, its cluster or its site is healthy, and if not, why
   cli               send commands, as redis-cli does
   cluster           create, check and change a cluster of running nodes
   recover           bring back a site or a cluster that is down
