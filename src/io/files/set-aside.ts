@@ -16,6 +16,7 @@ import { dirname, join } from "node:path";
 import { attempt } from "../../base/attempt.ts";
 import { latin1, toByteText } from "../../base/bytes/bytes.ts";
 import type { Logger } from "../../base/log.ts";
+import { findLogEnd } from "../../persistence/log-end.ts";
 import {
   type AsideEntry,
   asideEntries,
@@ -25,6 +26,7 @@ import {
   removeAside,
   spareBytesBeside,
 } from "./aside-folder.ts";
+import { CheckedFile } from "./checked-file.ts";
 import { duplicate, failureOf, freeRoom, inBackground, syncDirectory } from "./disk.ts";
 import {
   closeLater,
@@ -85,7 +87,7 @@ export class SetAside {
   /** Keeps these files as hard links. `log` is the last append-only file, and `isGrowing` says that it stays in use. */
   keepFiles(why: string, paths: readonly string[], log?: string, isGrowing = false): void {
     const growing = isGrowing ? log : undefined;
-    const length = log === undefined ? 0 : sizeOf(log);
+    const length = log === undefined ? 0 : logLengthOf(log);
     const hasThem = (entry: AsideEntry): boolean =>
       entry.isComplete &&
       (endOf(entry)?.length ?? 0) === length &&
@@ -177,6 +179,15 @@ function endOf({ path }: AsideEntry): { log: string; length: number } | undefine
 
 function sizeOf(path: string): number {
   return attempt(() => statSync(pathBytes(path)).size) ?? 0;
+}
+
+/** Returns the size of an append-only file without its reserved space. */
+function logLengthOf(path: string): number {
+  const file = CheckedFile.open(path);
+  if (typeof file === "string") return sizeOf(path);
+  const end = attempt(() => findLogEnd(file));
+  file.close();
+  return end?.length ?? file.length;
 }
 
 function isSameFile(one: string, other: string): boolean {
