@@ -36,7 +36,8 @@ export function findLogEnd(file: ReadableFile): LogEnd | undefined {
     wholeLength(file, format, { start, synced, gap }) ??
     wholeLength(file, format, { start: 0, synced, gap });
   if (length === file.length) return undefined;
-  if (length !== undefined) return { length, isTorn: !isUnused(file, format, length) };
+  if (length !== undefined)
+    return { length, isTorn: gap - length > proofBytes || !isUnused(file, format, length) };
   const isSpace = gap < file.length && isUnused(file, format, gap);
   return isSpace ? { length: gap, isTorn: false } : undefined;
 }

@@ -213,7 +213,7 @@ export class AppendLog {
       libraries: { codes: [] },
       clients: { call: {} },
       diagnostics: {
-        diskWrites: { add: ignore },
+        diskWrites: { add: ignore, noteAofSync: ignore },
         latencyMonitor: { add: ignore },
         memoryWatch: { budgetBytes: Infinity },
       },

@@ -36,8 +36,7 @@ function poppedJobs({ box, port }: BoxNode): Set<number> {
   const bytes = Buffer.concat(files.sort().map((path) => readFileSync(path)));
   const queue = [] as number[];
   const popped = new Set<number>();
-  // The zeros of reserved space follow the last command.
-  for (let at = 0; at < bytes.length && bytes[at] !== 0; ) {
+  for (let at = 0; at < bytes.length; ) {
     if (bytes[at] === 0x23) {
       at = bytes.indexOf("\n", at) + 1 || bytes.length;
       continue;

@@ -5,7 +5,6 @@ import {
   existsSync,
   openSync,
   readFileSync,
-  statSync,
   truncateSync,
   writeFileSync,
   writeSync,
@@ -13,6 +12,7 @@ import {
 import { join } from "node:path";
 import type { Prng } from "../../../src/base/prng.ts";
 import { randomMoment } from "../../support/run/time.ts";
+import { usedBytes } from "../../support/servers/append-only.ts";
 import { until } from "../../support/servers/server.ts";
 import { type Expectation, lasting, passing } from "../../support/site/expected-causes.ts";
 import { ownersOf, type TestSite } from "../../support/site/site.ts";
@@ -100,12 +100,6 @@ async function bootWithClock(scene: Scene, errorMs: number): Promise<Lasting> {
 
 export function folderOf({ box, port }: BoxNode): string {
   return join(box.directory, String(port));
-}
-
-/** Returns the size of a file without the zeros of reserved space at its end. */
-function usedBytes(path: string): number {
-  if (!path.endsWith(".incr.aof")) return statSync(path).size;
-  return readFileSync(path).findLastIndex((byte) => byte !== 0) + 1;
 }
 
 /** Leaves the second half, because a node may cut off a damaged end by itself. */

@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { diskAppendFiles } from "../../../../src/io/files/append-files.ts";
 import type { RespClient } from "../../../support/clients/resp-client.ts";
+import { unless } from "../../../support/run/needs.ts";
 import {
   common,
   filesOf,
@@ -13,12 +14,19 @@ import {
   untilRewritten,
   withDirectory,
 } from "../../../support/servers/append-only.ts";
-import { missingLater } from "../../../support/servers/later-servers.ts";
+import { testWithLater } from "../../../support/servers/later-servers.ts";
 import { startServer, type TestServer, until } from "../../../support/servers/server.ts";
 import { infoFields } from "../../../support/servers/shared-server.ts";
 import { atoll } from "../../../support/tools/file-checks.ts";
 
-const inSite = ["--cluster-enabled", "yes", "--cluster-bus-site", "site"];
+const inSite = [
+  "--cluster-enabled",
+  "yes",
+  "--cluster-bus-site",
+  "site",
+  "--cluster-bus-secret-file",
+  "secret",
+];
 const info = async (client: RespClient, name: string) =>
   infoFields(String(await client.must("INFO", "persistence"))).get(name);
 const check = (directory: string, ...words: string[]) =>
@@ -30,6 +38,7 @@ async function runNode(
   body: (client: RespClient, server: TestServer) => Promise<void>,
 ): Promise<void> {
   const args = [...common, ...inSite, "--appendfsync", "always", "--aof-preallocate", preallocate];
+  writeFileSync(`${directory}/secret`, "0123456789abcdef".repeat(4), { mode: 0o600 });
   const server = await startServer({ directory, cluster: true, args });
   try {
     await body(await server.connect(), server);
@@ -47,7 +56,9 @@ async function count(client: RespClient): Promise<void> {
   for (let at = 0; at < 3; at++) await client.must("INCR", "count");
 }
 
-describe.skipIf(!diskAppendFiles.overwritesInPlace(tmpdir()))("on ext4 or XFS", () => {
+const missingDisk = diskAppendFiles.overwritesInPlace(tmpdir()) ? undefined : "needs ext4 or XFS";
+
+unless(missingDisk, describe)("on ext4 or XFS", () => {
   test("the server and check-aof remove the space after a crash, and a torn end with it", () =>
     withDirectory(async (directory) => {
       const path = increment(directory);
@@ -85,7 +96,8 @@ describe.skipIf(!diskAppendFiles.overwritesInPlace(tmpdir()))("on ext4 or XFS", 
       expect((await check(directory)).code).toBe(1);
     }));
 
-  test.skipIf(missingLater("redis8") !== undefined)(
+  testWithLater(
+    ["redis8"],
     "CONFIG SET works in both directions, and Redis loads the files after an orderly stop",
     () =>
       withDirectory(async (directory) => {
