@@ -4,7 +4,6 @@ import { rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { Prng } from "../../../src/base/prng.ts";
 import { keyHashSlot } from "../../../src/base/redis/hash-slot.ts";
-import { encodeCommand } from "../../../src/resp/command.ts";
 import { ReplyReader } from "../../../src/resp/reader.ts";
 import { useExecutable } from "../../support/cluster/cluster.ts";
 import { orSoak } from "../../support/run/effort.ts";
@@ -129,7 +128,7 @@ test("behind a proxy with two shards, both get the script", async () => {
   const shardOf = (key = "") => shards[keyHashSlot(key) >> 13];
   const encode = (reply) => {
     if (reply instanceof Error) return `-${reply.message}\r\n`;
-    if (Array.isArray(reply)) return encodeCommand(reply);
+    if (Array.isArray(reply)) return `*${reply.length}\r\n${reply.map(encode).join("")}`;
     return typeof reply === "number" ? `:${reply}\r\n` : `+${reply ?? ""}\r\n`;
   };
   const proxy = createServer((socket) => {
