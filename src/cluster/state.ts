@@ -291,6 +291,11 @@ export class ClusterState {
     this.nodes.set(myself.id, myself);
   }
 
+  /** The core of the durable mode, or null until the mode is on and its members are known. */
+  get activeDurableCore(): Durable["core"] | null {
+    return this.durable?.core.memberIds.length ? this.durable.core : null;
+  }
+
   /** An immutable snapshot of all known nodes, so callers may add and remove nodes while they iterate over it. */
   get nodeList(): readonly ClusterNode[] {
     this.listed ??= [...this.nodes.values()];

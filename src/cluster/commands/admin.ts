@@ -235,14 +235,13 @@ const reloadText =
  */
 function acceptLoss(context: ClusterContext): AdminReply {
   const { state, myself } = context;
-  const { durable } = state;
-  if (!durable?.core.memberIds.length)
-    return refuse("LOSE-DATA applies only to a shard with durable writes");
+  const core = state.activeDurableCore;
+  if (core === null) return refuse("LOSE-DATA applies only to a shard with durable writes");
   if ((myself.primary ?? myself).slotCount === 0) return refuse("This node belongs to no shard");
-  if (durable.core.hasWholeMajority)
+  if (core.hasWholeMajority)
     return refuse("LOSE-DATA is not needed: a majority of the durable nodes is up with its data");
-  if (durable.core.needsReload) return refuse(reloadText);
-  const better = betterCopy(state, durable.core);
+  if (core.needsReload) return refuse(reloadText);
+  const better = betterCopy(state, core);
   if (better !== undefined)
     return refuse(
       `${better} has a better copy of the data. Send the command there, or stop that node`,
@@ -251,13 +250,13 @@ function acceptLoss(context: ClusterContext): AdminReply {
     "warning",
     "Continuing with this node's data, which may lack confirmed writes (user request).",
   );
-  durable.core.acceptsLoss = true;
+  core.acceptsLoss = true;
   if (myself.isPrimary) {
     outrankLostNodes(context);
     context.forcedCount++;
   }
   const reply = myself.isPrimary ? okReply : failover(context, "takeover");
-  durable.core.lossTermMin = leapTerm(durable.core.hardState.term, myself.configEpoch);
+  core.lossTermMin = leapTerm(core.hardState.term, myself.configEpoch);
   return reply;
 }
 

@@ -32,7 +32,7 @@ export function chooseElectorate(context: ClusterContext): void {
   state.size = shards;
   const ownsAll = shards === 1 && (myself.primary ?? myself).slotCount > 0;
   const list = ownsAll && !hasWitness ? shardList(state) : null;
-  const core = state.durable?.core.memberIds.length ? state.durable.core : null;
+  const core = state.activeDurableCore;
   const listedIds = core?.memberIds ?? list?.ids;
   const voters = {
     ids: state.boxVoterIds ?? listedIds,

@@ -52,10 +52,6 @@ function believedDeath(primary: ClusterNode): Death | undefined {
   return death !== undefined && deathRules.isAboutLastRun(death, primary) ? death : undefined;
 }
 
-function isDurable({ state }: ClusterContext): boolean {
-  return state.durable !== null && state.durable.core.memberIds.length > 0;
-}
-
 /** Returns true if the primary is known to be dead, and a replica with this progress may replace it at once. */
 export function maySucceedEarly(
   context: ClusterContext,
@@ -64,7 +60,7 @@ export function maySucceedEarly(
 ): boolean {
   const death = believedDeath(primary);
   if (death === undefined || primary.is(NodeFlag.pfail | NodeFlag.fail)) return false;
-  return isDurable(context) || deathRules.hasAllWrites(death, replica);
+  return context.state.activeDurableCore !== null || deathRules.hasAllWrites(death, replica);
 }
 
 /**
@@ -76,7 +72,7 @@ export function awaitsRestart(context: ClusterContext, primary: ClusterNode): bo
   const death = believedDeath(primary);
   if (
     death === undefined ||
-    isDurable(context) ||
+    context.state.activeDurableCore !== null ||
     options.replicaValidityFactor < restartNodeTimeouts
   )
     return false;

@@ -47,7 +47,7 @@ export function hasFallenSilent({ site, nowMs }: ClusterContext, primary: Cluste
 
 /** Our box's word counts only if it is newer than the node's last message, because the box may have stopped since. */
 function isOnSilentBox({ state, silentBoxes }: ClusterContext, node: ClusterNode): boolean {
-  if (!state.durable?.core.memberIds.length || node.slotCount === 0) return false;
+  if (state.activeDurableCore === null || node.slotCount === 0) return false;
   return silentBoxes.nodeIds.includes(node.id) && silentBoxes.toldMs > node.dataReceivedMs;
 }
 
