@@ -130,15 +130,16 @@ export class Confirmer {
       const startMs = performance.now();
       ability = (await waitForDisk(ask, ability.replicas, this.waitMs)) ?? ability;
       waitedMs = Math.min(performance.now() - startMs, 2 * this.waitMs);
-      for (const { track, written } of ability.kind === "able" ? writes : [])
-        if (written?.connection === connection) track.copy.onSafe(written.receipt);
+      if (ability.kind === "able") {
+        for (const { track, written } of writes)
+          if (written?.connection === connection) track.copy.onSafe(written.receipt);
+      }
     }
-    for (const key of ability.kind === "able" ? [] : keys) {
-      // Atoll's plain port reports the loss of a shard only once, so no later wait may vouch for these writes.
-      key.written = undefined;
-      const { copy } = key.track;
-      if (ability.kind === "unable" && key.peer === peer && key.track.outbox?.awaitsDisk)
-        copy.onSafe(copy.receipt());
+    // Atoll's plain port reports the loss of a shard only once, so no later wait may vouch for these writes.
+    if (ability.kind !== "able") for (const key of keys) key.written = undefined;
+    if (ability.kind === "unable") {
+      for (const { track } of keys.filter((key) => key.peer === peer))
+        if (track.outbox?.awaitsDisk) track.copy.onSafe(track.copy.receipt());
     }
     state.ability = ability;
     if (ability.kind !== "failed") state.setup = ability;
