@@ -1,10 +1,12 @@
 /** Tells the overview of a centre whether the sites that send to it need attention. */
-import { useRef } from "preact/hooks";
+import { useEffect, useRef } from "preact/hooks";
 import { call } from "../data/api.ts";
 import { useLoaded, useSurroundings } from "../data/hooks.ts";
 import { headlineOf } from "../sites/sites.tsx";
 
 const everyMs = 60_000;
+/** The node limits how often it searches, so asking again this soon is cheap. */
+const retryMs = 3000;
 
 interface SiteTrouble {
   /** A sentence, unless all sites are well or the user sees none. */
@@ -17,18 +19,24 @@ export function useSiteTrouble(): SiteTrouble {
   const { mode } = useSurroundings().session;
   // The search scans all keys, so it is not repeated on a server that has turned out not to be a centre.
   const hasNoSites = useRef(mode === "sentinel");
-  const { value, error } = useLoaded(
+  const { value, error, reload } = useLoaded(
     "sites",
     async () => (hasNoSites.current ? undefined : call("sites", { mustSearch: false })),
     everyMs,
   );
-  if (value?.kind !== "list") return { isUnchecked: error !== undefined };
-  const isIncomplete = value.gaps.length > 0 || error !== undefined;
-  if (value.sites.length === 0) {
-    hasNoSites.current = !isIncomplete && !value.isSearching;
-    return { isUnchecked: isIncomplete };
+  const list = value?.kind === "list" ? value : undefined;
+  const isIncomplete = error !== undefined || (list !== undefined && list.gaps.length > 0);
+  const isUnchecked = isIncomplete && !list?.sites.length;
+  useEffect(() => {
+    const timer = isUnchecked ? window.setTimeout(reload, retryMs) : undefined;
+    return () => clearTimeout(timer);
+  }, [isUnchecked, value]);
+  if (list === undefined) return { isUnchecked };
+  if (list.sites.length === 0) {
+    hasNoSites.current = !isIncomplete && !list.isSearching;
+    return { isUnchecked };
   }
-  if (value.sites.some(({ status }) => status !== "ok"))
-    return { siteTrouble: `${headlineOf(value.sites)}.` };
+  if (list.sites.some(({ status }) => status !== "ok"))
+    return { siteTrouble: `${headlineOf(list.sites)}.` };
   return isIncomplete ? { siteTrouble: "The list of sites is incomplete." } : {};
 }

@@ -21,15 +21,18 @@ const badges = {
   remark: ["neutral", "Note"],
 } as const;
 
+const sitesUnchecked =
+  "The nodes are well, but any sites that send data here have not been checked.";
+
 export function Verdict({ findings }: { findings: readonly Finding[] }): JSX.Element {
   const { fleet } = useSurroundings();
   const { text: headline, finding: worst } = headlineOf(fleet, findings);
   const { siteTrouble, isUnchecked } = useSiteTrouble();
-  const sentence = worst ? headline : (siteTrouble ?? headline);
+  const sentence = worst ? headline : (siteTrouble ?? (isUnchecked ? sitesUnchecked : headline));
   const sitesLink = siteTrouble && <a href={hrefOf("sites")}>Show the sites</a>;
   const keeping = keepingOf(fleet);
   const uplink = uplinkAmong(fleet.nodes.map(({ facts }) => facts?.uplink));
-  const tone = worst?.severity ?? (siteTrouble ? "warning" : "good");
+  const tone = worst?.severity ?? (siteTrouble || isUnchecked ? "warning" : "good");
   // A screen reader hears of another finding, but not of each new number in the same one.
   const spoken = useMemo(() => sentence, [worst?.code ?? sentence, worst?.nodes.toSorted().join()]);
   const others = findings.filter((finding) => finding !== worst);
@@ -52,7 +55,6 @@ export function Verdict({ findings }: { findings: readonly Finding[] }): JSX.Ele
             {(!worst && sitesLink) || (
               <Advice text={worst ? adviceOf(worst) : reassuranceOf(fleet)} />
             )}
-            {!worst && isUnchecked && " Any sites that send data here have not been checked."}
           </p>
         )}
       </div>

@@ -88,6 +88,7 @@ describeWithBrowser("the view of sites", () => {
     await run([["CONFIG", "SET", "http-sites-db", "99"]]);
     await tab.go("#/");
     await tab.untilText("have not been checked.");
+    expect(await tab.page.getByText("All is well.").count()).toBe(0);
     await run([["CONFIG", "SET", "http-sites-db", "0"]]);
     await tab.go("#/sites");
     await untilRows(8);
