@@ -16,8 +16,9 @@ import type { OutboxOptions } from "../uplink/outbox.ts";
 import { SeriesSource } from "../uplink/series.ts";
 import { bytesOf, type Source } from "../uplink/source.ts";
 import { StreamSource } from "../uplink/stream.ts";
-import { type Batch, type Outcome, Track } from "../uplink/track.ts";
+import { type Batch, type Outcome, Track, type TrackOptions } from "../uplink/track.ts";
 import { Confirmer, isUnconfirmed } from "./confirmer.ts";
+import { DeletedKeys } from "./deleted-keys.ts";
 import { Discovery } from "./discovery.ts";
 import { openEnds } from "./ends.ts";
 import { type Key, longestWaitingFirst } from "./key.ts";
@@ -73,6 +74,7 @@ export class Forwarder {
   readonly discovery: Discovery;
   readonly verifier: Verifier;
   readonly confirmer: Confirmer;
+  readonly deletedKeys: DeletedKeys;
   /** The patterns of `--outbox-keys` that have never matched a forwarded stream. */
   readonly unmatchedOutboxes: Set<string>;
   /** All keys that are being forwarded, indexed by their type and name. */
@@ -111,6 +113,7 @@ export class Forwarder {
     this.site = site;
     this.centre = centre;
     this.line = new Line(options.rate, () => this.pump());
+    this.deletedKeys = new DeletedKeys(centre, this.line, this.ledger);
     this.retries = new Retries(this.roundMs);
     this.verifier = new Verifier(this.heartbeatMs, {
       keys: this.keys,
@@ -154,13 +157,14 @@ export class Forwarder {
       type === "stream"
         ? new StreamSource(name, prefix, centreName)
         : new SeriesSource(name, prefix);
-    const options = {
+    const options: TrackOptions = {
       prefix,
       batchBytes: this.line.batchBytes,
       randomName,
       ledger: this.ledger,
       limits,
       outbox: type === "stream" ? this.outboxFor(name) : undefined,
+      onDeleted: (delivery) => this.deletedKeys.add(key, delivery),
     };
     const key: Key = {
       track: new Track(source, options, this.discovery.hasPassed),
@@ -398,6 +402,7 @@ export class Forwarder {
   }
 
   private onVerdict(key: Key, verdict: Verdict, wastedBytes: number): void {
+    if (verdict.kind === "taken") key.answeredOn = key.peer?.connection;
     if (verdict.kind === "taken" && verdict.labels?.length)
       this.onNotice(key, `${labelsNotice}: ${verdict.labels.join(" ")}`);
     if (verdict.kind === "rolledBack" || verdict.kind === "erased") {

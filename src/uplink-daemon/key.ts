@@ -46,6 +46,8 @@ export interface Key {
   siteConnection?: Connection | undefined;
   /** The node of the centre that serves this key, and from which its cursors were read. */
   peer?: Peer | undefined;
+  /** The connection on which the centre last accepted a write or a check for this key. */
+  answeredOn?: Connection | undefined;
   /**
    * A pending check at the centre, due even if the key is already verified. `head` only compares the ID of the last
    * write, and `full` also checks that the key still exists.

@@ -57,6 +57,11 @@ export class StatusSchedule {
     return summary !== written.summary || nowMs >= written.atMs + periodMs;
   }
 
+  /** Makes the next report due one timeout after the last, which leaves the burst for urgent changes. */
+  hasten(nowMs: number): void {
+    if (nowMs >= this.written.atMs + this.timeoutMs) this.written.summary = "";
+  }
+
   noteAttempt(nowMs: number): void {
     const earliestMs = nowMs - (burstMax - 1) * this.timeoutMs;
     this.allowedMs = Math.max(this.allowedMs, earliestMs) + this.timeoutMs;

@@ -57,6 +57,7 @@ export class StatusWriter {
   private readonly store: LossStore;
   private readonly slot: number;
   private isWriting = false;
+  private areDeletedKeysChecked = true;
   private refusal = "";
   private sent = 0;
   private dataMs: number | undefined;
@@ -127,8 +128,10 @@ export class StatusWriter {
     const moment = { standing, evidence: evidenceOf(this.forwarder), nowMs };
     const role = this.updateRole(moment);
     const saving = this.store.sync(Infinity);
-    if (peer !== undefined && (role?.kind === "owner" || role?.kind === "blind"))
+    if (peer !== undefined && (role?.kind === "owner" || role?.kind === "blind")) {
+      this.areDeletedKeysChecked = await this.forwarder.deletedKeys.check();
       await this.request(peer, { ...this.writeOf(moment, role), phase: "last" });
+    }
     await saving;
     await this.store.sync(Infinity);
   }
@@ -166,14 +169,18 @@ export class StatusWriter {
     // Counting usually takes a moment, and is not worth a warning after every start.
     const isStarting = isSending(standing) && nowMs < this.startedMs + startMsMax;
     if (isStarting && !this.isCounted(moment, role)) return;
-    let summary = this.summaryOf(moment, role);
-    if (!this.maySend(peer, summary, nowMs)) return;
+    const { ledger, deletedKeys } = this.forwarder;
+    const isOutdated = ledger.census.isOutdated || !this.areDeletedKeysChecked;
+    if (isOutdated && !peer.isResting) this.schedule.hasten(nowMs);
+    if (!this.maySend(peer, this.summaryOf(moment, role), nowMs)) return;
     this.schedule.noteAttempt(nowMs);
+    this.areDeletedKeysChecked = await deletedKeys.check();
+    let summary = this.summaryOf(moment, role);
     for (;;) {
       const reply = await this.request(peer, this.writeOf(moment, role));
       if (reply === undefined || reply.claims !== undefined) return;
       // A new process repeats all totals, and any of them may be news. Once one is, the others can wait.
-      const hasMore = role.kind === "owner" && this.forwarder.ledger.toReport(1).length > 0;
+      const hasMore = role.kind === "owner" && ledger.toReport(1).length > 0;
       if (!hasMore || reply.sum > reply.formerSum) break;
       summary = this.summaryOf(moment, role);
     }
@@ -200,13 +207,17 @@ export class StatusWriter {
     };
   }
 
+  private get mayHaveMoreLosses(): boolean {
+    const { ledger } = this.forwarder;
+    return !this.areDeletedKeysChecked || ledger.toReport(lossesMax + 1).length > lossesMax;
+  }
+
   /** Returns the code for the evidence that is missing, if any. */
   private doubtOf(moment: Moment, role: Role): string | undefined {
     const [clock] = this.clocks.warnings;
     if (clock !== undefined) return groupOf(clock);
     if (role.rival !== "") return "shared-prefix";
-    const hasMoreLosses = this.forwarder.ledger.toReport(lossesMax + 1).length > lossesMax;
-    if (hasMoreLosses || !this.isCounted(moment, role)) return "uncounted";
+    if (this.mayHaveMoreLosses || !this.isCounted(moment, role)) return "uncounted";
     return moment.evidence.knowsLag || this.caughtUpMs !== undefined ? undefined : "lag-unknown";
   }
 
@@ -237,12 +248,14 @@ export class StatusWriter {
     const report = JSON.stringify(this.reportOf(moment, claims));
     const write: StatusWrite = { phase: "usual", claims, report, writer: this.name };
     if (claims.kind !== "owner") return write;
+    const isSettled = ledger.waiting === 0 && !this.mayHaveMoreLosses;
     return {
       ...write,
       dataAgeMs: this.dataMs && Math.round(performance.now() - this.dataMs),
       lagMs: moment.evidence.knowsLag ? 1000 * moment.standing.lag_seconds : undefined,
       lost: ledger.lost,
       losses: ledger.toReport(lossesMax),
+      census: moment.evidence.isCounted ? ledger.census.propose(isSettled) : undefined,
     };
   }
 
@@ -266,7 +279,9 @@ export class StatusWriter {
     if (status.formerSum < this.lossSum) ledger.reportAgain();
     this.repliedMs = askedMs;
     this.lossSum = status.sum;
-    if (status.claims === undefined) ledger.noteReported(write.losses ?? []);
+    if (status.claims !== undefined) return status;
+    ledger.noteReported(write.losses ?? []);
+    if (write.census !== undefined) ledger.census.noteWritten(write.census);
     return status;
   }
 }

@@ -3,6 +3,7 @@
  * was. `advance.ts` counts the losses within each key. This file adds them up, and decides whether a key that
  * disappeared was renamed or lost its backlog.
  */
+import { Census } from "./census.ts";
 import { oldestOf, type Position } from "./marks.ts";
 import { checksumOf } from "./names.ts";
 import type { Look } from "./source.ts";
@@ -62,6 +63,7 @@ export function lossesIn(text: string): Loss[] {
 }
 
 export class Ledger {
+  readonly census = new Census();
   lost = 0;
   /** The name of the key that most recently lost items. */
   lossyKey = "";
@@ -130,6 +132,7 @@ export class Ledger {
   open(key: string, look: Look): Account {
     const name = accountNameOf(look);
     for (const account of this.gone.keys()) if (account.name === name) this.gone.delete(account);
+    this.census.open(name);
     return { name, key, added: look.added, last: look.last, unsent: 0, unconfirmed: 0 };
   }
 
@@ -138,6 +141,7 @@ export class Ledger {
    * soon, for example under a new name.
    */
   close(account: Account): void {
+    this.census.close(account.name);
     this.gone.set(account, this.searches);
     if (this.gone.size > goneMax) this.settle();
   }
@@ -176,7 +180,8 @@ export class Ledger {
     }
   }
 
-  private lose(key: string, items: number): void {
+  /** Counts lost items of data that the site no longer has. */
+  lose(key: string, items: number): void {
     const total = (this.totals.get(this.ownId) ?? 0) + items;
     if (this.adopt([this.ownId, total])) this.lossyKey = key;
   }

@@ -11,6 +11,8 @@
  *   loss_sum   the sum of their growth
  *   lost       that sum, or the uplink's own count if that is higher. Release 0.4.0 writes only this count
  *   lost_at    when a new loss was last reported
+ *   census     a digest of the site's keys: see `census.ts`
+ *   gap_at     when the census was last not what the uplink expected
  *   owner      the claim of the site that the record describes: see `claim.ts`
  *   rival      the claim of another site that has used the prefix
  *   writer     a random name of the process that wrote the report
@@ -24,6 +26,7 @@
 import { sha1Hex } from "../base/hashes/sha1.ts";
 import { dayMs } from "../base/text/duration.ts";
 import type { Reply } from "../resp/reply.ts";
+import { blankCensus } from "./census.ts";
 import { type Loss, lossesText } from "./ledger.ts";
 import { namePart } from "./names.ts";
 
@@ -76,6 +79,8 @@ export interface StatusWrite {
   readonly lagMs?: number | undefined;
   readonly lost?: number;
   readonly losses?: readonly Loss[];
+  /** The new census, followed by the others that the record may have. */
+  readonly census?: readonly string[] | undefined;
 }
 
 const noClaims: Claims = { owner: "", rival: "" };
@@ -97,6 +102,7 @@ export function statusWords(prefix: string, write: StatusWrite): string[] {
     `${write.lagMs ?? ""}`,
     `${write.lost ?? 0}`,
     lossesText(write.losses ?? []),
+    write.census?.join(" ") ?? "",
   ];
 }
 
@@ -139,7 +145,7 @@ end`;
  * Totals that only itemize the count that release 0.4.0 has left are no news.
  */
 export const statusScript = `#!lua flags=allow-oom
-local phase, expected, newOwner, newRival, report, writer, dataAge, lag, lost, losses = unpack(ARGV)
+local phase, expected, newOwner, newRival, report, writer, dataAge, lag, lost, losses, census = unpack(ARGV)
 local function text(field) return redis.call('HGET', KEYS[1], field) or '' end
 local function put(field, value)
   if value == '' then redis.call('HDEL', KEYS[1], field) else redis.call('HSET', KEYS[1], field, value) end
@@ -186,9 +192,17 @@ for id, total in losses:gmatch('(%w+)=(%d+)') do
 end
 if sum > 0 then set('loss_sum', sum) set('loss_ids', ids) end
 set('lost', math.max(known, sum, lost + 0))
-local lostAt, heardAt = get('lost_at'), get('heard_at') or now
-local isMisdated = lostAt and (lostAt > now or heardAt - lostAt < ${dayMs} and now - heardAt > ${reportGapMsMax})
-if isNews or lost + 0 > known or isMisdated then set('lost_at', now) end
+if not get('heard_at') then put('census', '${blankCensus}') end
+local heardAt, stored = get('heard_at') or now, text('census')
+local function date(field, isNew)
+  local at = get(field)
+  local isMisdated = at and (at > now or heardAt - at < ${dayMs} and now - heardAt > ${reportGapMsMax})
+  if isNew or isMisdated then set(field, now) end
+end
+date('lost_at', isNews or lost + 0 > known)
+date('gap_at', census ~= '' and stored ~= '' and not (' ' .. census .. ' '):find(' ' .. stored .. ' ', 1, true))
+if census ~= '' then put('census', census:match('%S+')) end
+if get('gap_at') and now - get('gap_at') < ${dayMs} then report = report:gsub('"reason":""', '"reason":"keys-changed"') end
 if dataAge ~= '' then set('data_at', math.max(0, now - dataAge)) end
 if lag ~= '' then set('caught_at', now - lag) elseif (get('caught_at') or 0) > now then put('caught_at', '') end
 if newOwner ~= '' then put('owner', newOwner) end

@@ -48,6 +48,14 @@ export interface TrackOptions {
   readonly ledger: Ledger;
   readonly limits?: CentreLimits;
   readonly outbox?: OutboxOptions | undefined;
+  /** Called when the key has been deleted or replaced, if the centre should have some of its items. */
+  readonly onDeleted?: (delivery: Delivery) => void;
+}
+
+/** The furthest cursor of a key at the centre, and the number of items up to it. */
+export interface Delivery {
+  readonly branch: string;
+  readonly count: number;
 }
 
 export interface Batch extends Request {
@@ -118,7 +126,10 @@ export class Track {
   private quiet: { readonly last: Position; probes: number } | undefined;
   private upload: { readonly entry: LargeEntry; readonly finish: () => Batch } | undefined;
   private account: Account | undefined;
+  /** The checkpoints of the account's data, as of the last poll. */
+  private accountStamps: readonly Stamp[] = [];
   private base = 0;
+  private wasRead = false;
 
   /**
    * `isNew` means that the key was created while the uplink was running, so every item ever added to it is expected to
@@ -180,7 +191,10 @@ export class Track {
     if (reading.kind === "gone") return this.onGone(maySend);
     if (reading.kind !== "look") return reading;
     const { look } = reading;
-    if (validStamps(source, look).length === 0) return yield* this.startOver(look);
+    const hasCheckpoints = validStamps(source, look).length > 0;
+    if (hasCheckpoints && !this.wasRead) this.options.ledger.census.inherit(accountNameOf(look));
+    this.wasRead = true;
+    if (!hasCheckpoints) return yield* this.startOver(look);
     if (this.outbox) yield* this.outbox.update(look, copy);
     // Read the key again if its checkpoints or cursors have changed since the read. If another process is sending, a
     // cursor fetched later may be ahead of the checkpoint that we read.
@@ -302,6 +316,7 @@ export class Track {
     this.hasBacklog = hasMore || this.upload !== undefined;
     this.base = look.stamps[0]!.base;
     this.account ??= ledger.open(this.source.key, look);
+    this.accountStamps = look.stamps;
     this.account.added = look.added;
     this.account.last = look.last;
     // Count at least one unsent item if anything is left to send: an overwritten sample must be sent although it does
@@ -333,8 +348,19 @@ export class Track {
     return stamps.some(({ branch, late }) => late && branch === this.own?.branch);
   }
 
+  private closeAccount(account: Account): void {
+    const { confirmed } = this.copy;
+    let furthest: Delivery | undefined;
+    for (const { branch, mark } of this.accountStamps) {
+      const count = (confirmed === undefined ? mark : confirmed.get(branch))?.count ?? 0;
+      if (count > (furthest?.count ?? this.base)) furthest = { branch, count };
+    }
+    this.options.ledger.close(account);
+    if (furthest !== undefined) this.options.onDeleted?.(furthest);
+  }
+
   private forgetKey(): void {
-    if (this.account !== undefined) this.options.ledger.close(this.account);
+    if (this.account !== undefined) this.closeAccount(this.account);
     this.account = undefined;
     this.own = undefined;
     this.copy.otherWriter = undefined;

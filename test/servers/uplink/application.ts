@@ -28,6 +28,8 @@ export interface Item {
   readonly timeMs: number;
   /** True if the site has undone the write or the user has deleted it, so that no centre needs to have it. */
   isWithdrawn: boolean;
+  /** True if its key was deleted at the site. It may then be impossible to count the item. */
+  isDeleted?: boolean;
 }
 
 /** With `appendfsync everysec`, a power cut can undo the writes of about a second, plus the time of a sync. */

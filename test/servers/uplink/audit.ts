@@ -84,11 +84,14 @@ export class Audit {
 
   /** A sample that the centre has dropped is counted although the site still has it. That never happens to an entry. */
   private problemWith(gaps: readonly Gap[]) {
-    const { lost } = this.row;
-    const gone = gaps.filter(({ isAtSite }) => !isAtSite);
+    const { lost, status } = this.row;
+    const gone = gaps.filter(
+      ({ isAtSite, item }) => !isAtSite && (status === "ok" || !item.isDeleted),
+    );
     if (gone.length > lost) return `an uncounted loss: ${this.describe(gone)}`;
     const unsent = gaps.filter(
-      ({ key, isAtSite }) => isAtSite && (!key.isSeries || gaps.length > lost),
+      ({ key, isAtSite }) =>
+        isAtSite && (!key.isSeries || gaps.filter(({ item }) => !item.isDeleted).length > lost),
     );
     return unsent.length > 0 ? `an old backlog: ${this.describe(unsent)}` : undefined;
   }

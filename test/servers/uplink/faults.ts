@@ -1,8 +1,8 @@
 /** The faults of the uplink's model. A fault that lasts returns the function that ends it. */
 import { dayMs } from "../../../src/base/text/duration.ts";
-import { type Application, jobs, valuesAt } from "./application.ts";
+import { type Application, jobs, type KeyKind, valuesAt } from "./application.ts";
 import type { Audit } from "./audit.ts";
-import { type Destination, intervalMs } from "./destination.ts";
+import { type Destination, intervalMs, periodMs } from "./destination.ts";
 import { endings, type Host } from "./host.ts";
 import type { Runtime } from "./runtime.ts";
 
@@ -33,6 +33,22 @@ function wrongClock(model: Target, host: Host) {
   };
   set(runtime.random.pick([nineYearsMs, 3_600_000, -3_600_000, dayMs - runtime.nowMs]));
   return () => set(0);
+}
+
+/** Returns a key that the uplinks have had the time to find, if the site is calm. */
+function keyToDelete({ runtime, application, isCalm }: Target) {
+  const key = runtime.random.pick(application.keys);
+  if (key === jobs || !isCalm) return undefined;
+  application.write(key);
+  runtime.run(2 * periodMs);
+  return key;
+}
+
+function deleteKey(model: Target, key: KeyKind) {
+  model.runtime.note(`${key.name} is deleted`);
+  model.site.must("DEL", key.name);
+  model.hasDeletedKey = true;
+  for (const item of model.application.items.get(key)) item.isDeleted = true;
 }
 
 export const faults: Readonly<Record<string, Fault>> = {
@@ -130,6 +146,33 @@ export const faults: Readonly<Record<string, Fault>> = {
     };
   },
 
+  "unwatched-deletion"(model) {
+    const { runtime, application, destinations } = model;
+    const key = keyToDelete(model);
+    if (key === undefined) return;
+    for (const each of destinations) each.stopUplink(runtime.random.pick(["SIGTERM", "SIGKILL"]));
+    application.write(key);
+    deleteKey(model, key);
+    for (const each of destinations) each.startUplink();
+    runtime.run(2 * intervalMs);
+  },
+
+  /** The centre loses power before it has synced the last items of a key that the site no longer has. */
+  "centre-after-key"(model, { centre }) {
+    const { runtime, application } = model;
+    const key = keyToDelete(model);
+    if (key === undefined) return;
+    centre.syncDelayMs = periodMs;
+    for (let count = 0; count < 5; count++) {
+      application.write(key);
+      runtime.run(2 * intervalMs);
+    }
+    deleteKey(model, key);
+    centre.stop("power cut");
+    runtime.run(13 * intervalMs);
+    centre.start();
+  },
+
   /** A new stream is unprotected until the uplink has found it, so the application waits for two intervals. */
   "new-queue"(model) {
     const { runtime, application, site } = model;
@@ -138,10 +181,7 @@ export const faults: Readonly<Record<string, Fault>> = {
     runtime.run(5 * intervalMs);
     model.compare();
     if (valuesAt(site, "", jobs).size > 0 || model.audits.some(({ gaps }) => gaps.size > 0)) return;
-    runtime.note("the queue is deleted and created again");
-    site.must("DEL", jobs.name);
-    model.hasDeletedKey = true;
-    for (const item of application.items.get(jobs)) item.isWithdrawn = true;
+    deleteKey(model, jobs);
     application.createQueue();
     runtime.run(2 * intervalMs);
   },

@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { seedOr } from "../../support/run/seed.ts";
 import { runModel } from "./model-process.ts";
 
-const count = Number(process.env["ATOLL_SEEDS"] ?? 10);
+const count = Number(process.env["ATOLL_SEEDS"] ?? 12);
 
 test("no item is lost without being counted, and no site is falsely ok", async () => {
   expect(await runModel(seedOr(1), count)).toStartWith(`${count} passed, 0 failed`);
@@ -13,6 +13,8 @@ test.each([
   ["early-deletion", 2, "deleted from the outbox too early"],
   ["hidden-lag", 4, "ok despite an old backlog"],
   ["uncounted-loss", 5, "ok despite an uncounted loss"],
+  ["no-census", 9, "ok despite an uncounted loss"],
+  ["forgotten-key", 10, "ok despite an uncounted loss"],
 ])("the model finds the planted bug %s", async (bug, seed, message) => {
   expect(await runModel(seed, 1, bug)).toStartWith(`seed ${seed}: ${message}`);
 });

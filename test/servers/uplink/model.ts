@@ -135,7 +135,9 @@ export class Model {
     for (const [key, items] of this.application.items) {
       const values = valuesAt(this.site, "", key);
       this.atSite.set(key, values);
-      const isWhole = items.every(({ value, isWithdrawn }) => isWithdrawn || values.has(value));
+      const isWhole = items.every(
+        ({ value, isWithdrawn, isDeleted }) => isWithdrawn || isDeleted || values.has(value),
+      );
       if (!isWhole && key !== jobs && !key.bound)
         throw new Error(`deleted at the site: items of ${key.name}`);
     }

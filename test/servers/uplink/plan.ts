@@ -33,6 +33,8 @@ const firstPlans: readonly Plan[] = [
     faults: ["centre", "limits"],
     centre: { ...centre, storage: "no" },
   },
+  { ...simple, keys: ["r:jobs", "r:log"], faults: ["unwatched-deletion"] },
+  { ...simple, keys: ["r:jobs", "r:series"], faults: ["centre-after-key"] },
 ];
 
 /** A random plan has only some of the keys and faults, because a site with all of them would hardly ever be "ok". */

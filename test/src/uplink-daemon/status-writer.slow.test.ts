@@ -35,6 +35,13 @@ const add = (end, key, count = 1) =>
     count,
   );
 
+/** Waits for the warning about keys that may have disappeared unseen, and dismisses it as the manual says. */
+async function dismissChangedKeys() {
+  await untilRow({ status: "warning", reason: "keys-changed" });
+  await centre.call("HDEL", record, "gap_at");
+  await untilRow({ status: "ok" });
+}
+
 async function remove() {
   await uplink?.kill();
   await until(async () => !(await site.call("CLIENT", "LIST")).includes(PREFIX));
@@ -81,6 +88,7 @@ test("losses reach the centre once, although their key and their process are gon
   await running.kill();
   const writer = await field("writer");
   await centre.call("HINCRBY", record, "lost_at", -86_400_000);
+  await centre.call("HINCRBY", record, "gap_at", -86_400_000);
   startUplink(site, line.url, "--interval", "200ms");
   await until(async () => (await field("writer")) !== writer);
   await untilRow({ status: "ok", lost: 77 });
@@ -103,7 +111,7 @@ test("a second site neither revives nor removes a dead one, until it is accepted
   await site.call("RENAME", "r:mistaken", "r:new");
   await runUplink();
   await typeAt(centre, advised("accept-site", await untilCause("record-foreign")));
-  await untilRow({ status: "ok" });
+  await dismissChangedKeys();
 
   // Now the mistaken site owns the record, and has to hand it over.
   await runUplink([], real);
@@ -113,7 +121,7 @@ test("a second site neither revives nor removes a dead one, until it is accepted
   expect(await field("loss:a")).toBeNull();
   await untilRow({ status: "no-record" });
   await runUplink([], real);
-  await untilRow({ status: "ok" });
+  await dismissChangedKeys();
 });
 
 test("a site that has lost all quoted keys keeps its record if its hardware is known", async () => {
@@ -128,7 +136,23 @@ test("a site that has lost all quoted keys keeps its record if its hardware is k
   if (hardwareId() === undefined)
     await typeAt(centre, advised("accept-site", await untilCause("record-foreign")));
   await until(async () => (await field("writer")) !== writer);
+  await dismissChangedKeys();
+});
+
+test("keys that come and go while the uplink runs cause no warning, also after a restart", async () => {
+  await add(site, "r:kept");
+  await runUplink();
   await untilRow({ status: "ok" });
+  const census = await field("census");
+  await add(site, "r:brief");
+  await until(async () => (await field("census")) !== census);
+  await until(() => centre.call("EXISTS", `${PREFIX}r:brief`));
+  await site.call("DEL", "r:brief");
+  await until(async () => (await field("census")) === census);
+  const writer = await field("writer");
+  await runUplink();
+  await until(async () => (await field("writer")) !== writer);
+  await untilRow({ status: "ok", lost: 0 });
 });
 
 test("losses that were stored for another address of the centre are reported", async () => {

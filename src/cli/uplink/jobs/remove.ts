@@ -22,7 +22,7 @@ const stillRunning = "the uplink is running, and would write its checkpoints aga
 const withdrawScript = `local rival = redis.call('HGET', KEYS[1], 'rival')
 if rival and ARGV[1] == 'owner' then
   redis.call('HSET', KEYS[1], 'owner', rival)
-  redis.call('HDEL', KEYS[1], 'report', 'heard_at', 'data_at', 'caught_at', 'lost', 'lost_at')
+  redis.call('HDEL', KEYS[1], 'report', 'heard_at', 'data_at', 'caught_at', 'lost', 'lost_at', 'gap_at')
   for _, field in ipairs(redis.call('HGETALL', KEYS[1])) do
     if field:find('^loss[:_]') then redis.call('HDEL', KEYS[1], field) end
   end

@@ -1,0 +1,65 @@
+/**
+ * Notices that the centre has lost items of a key that the site no longer has, and therefore cannot send again.
+ *
+ * A crash, a failover or a restore loses the latest writes. So it is enough to watch one deleted key for each node of
+ * the centre: the one that was written last. The losses of the others are missing from the estimate.
+ */
+import { addressText } from "../base/net/address.ts";
+import type { Ledger } from "../uplink/ledger.ts";
+import { parseMark } from "../uplink/marks.ts";
+import type { Delivery } from "../uplink/track.ts";
+import type { Connection } from "./connection.ts";
+import type { Key } from "./key.ts";
+import type { Line } from "./line.ts";
+import type { Servers } from "./servers.ts";
+
+interface Watch extends Delivery {
+  readonly key: Key;
+  readonly writtenMs: number;
+  /** The connection on which the centre was last known to have the items. */
+  connection: Connection | undefined;
+}
+
+export class DeletedKeys {
+  private readonly byNode = new Map<string, Watch>();
+
+  constructor(
+    private readonly centre: Servers,
+    private readonly line: Line,
+    private readonly ledger: Ledger,
+  ) {}
+
+  add(key: Key, delivery: Delivery): void {
+    const { peer, writtenMs, answeredOn } = key;
+    const node = peer ? addressText(peer.address) : "";
+    if (writtenMs >= (this.byNode.get(node)?.writtenMs ?? 0))
+      this.byNode.set(node, { ...delivery, key, writtenMs, connection: answeredOn });
+  }
+
+  /** Counts what the centre has lost. Returns false if a node could not be asked. */
+  async check(): Promise<boolean> {
+    const checks = [...this.byNode].map(([node, watch]) => this.checkAt(node, watch));
+    return (await Promise.all(checks)).every(Boolean);
+  }
+
+  private async checkAt(node: string, watch: Watch): Promise<boolean> {
+    const { track } = watch.key;
+    const { stateKey } = track.copy;
+    const { peer, reply } = await this.centre.callFor(
+      stateKey,
+      async ({ connection }) =>
+        connection && this.line.send(connection, ["HGET", stateKey, watch.branch]),
+    );
+    if (reply === undefined || reply.type === "error") return false;
+    const { connection } = peer;
+    const found = parseMark(reply.text);
+    const missing = watch.count - (found?.count ?? 0);
+    // A hash that vanishes from a running server was deleted by its user. `census.ts` notices a FLUSHALL.
+    const isDeleted = found === undefined && connection === watch.connection;
+    watch.connection = connection;
+    if (missing <= 0) return true;
+    if (!isDeleted) this.ledger.lose(track.source.key, missing);
+    if (this.byNode.get(node) === watch) this.byNode.delete(node);
+    return true;
+  }
+}
