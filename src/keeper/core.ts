@@ -18,7 +18,7 @@ import { comparisonText } from "../resp/comparison-info.ts";
 import type { SiteOrders } from "../resp/site-orders.ts";
 import { mayJoin, withRecovery } from "./admission.ts";
 import { BackupSchedule } from "./backups.ts";
-import { farewells, firstSlots, isFailing, isReached, meetings } from "./chores.ts";
+import { farewells, firstSlots, meetings } from "./chores.ts";
 import { SiteClock } from "./clock.ts";
 import { Contacts } from "./contacts.ts";
 import { commonDatabases } from "./databases.ts";
@@ -32,16 +32,16 @@ import { Judge } from "./judge.ts";
 import {
   busyPauseMs,
   idlePauseMs,
-  retryDoublingsMax,
   staleMs,
-  steadyTimeouts,
   turnMsMin,
   turnTimeouts,
   urgentPauseMs,
 } from "./limits.ts";
 import { canEncrypt, Membership, removalProblem } from "./membership.ts";
 import { type MemoryPlan, planMemory } from "./memory-plan.ts";
+import { type Opinions, opinionsOf } from "./opinions.ts";
 import { Outranking } from "./outranking.ts";
+import { OwnSteps } from "./own-steps.ts";
 import { Readiness } from "./readiness.ts";
 import { ForcedFailovers } from "./recovery.ts";
 import {
@@ -70,17 +70,8 @@ import type { BoxRecord } from "./site.ts";
 import { Survey } from "./survey.ts";
 import { Backing } from "./turn.ts";
 import { UplinkDuty } from "./uplink.ts";
-import { keyOf, type Task } from "./verdict.ts";
 import { firstVoterId, ownVoterId, voterIdsOf } from "./voters.ts";
 import { Watch } from "./watch.ts";
-
-/** The step that failed last, how many times in a row it has failed, and when it may be retried. */
-interface Failure {
-  readonly key: string;
-  readonly text: string;
-  readonly count: number;
-  readonly retryMs: number;
-}
 
 const NOT_JOINED = "this box has not joined a site yet";
 
@@ -109,25 +100,16 @@ export class Keeper {
   private readonly book: Contacts;
   private readonly backing: Backing;
   private readonly judge: Judge;
+  private readonly steps: OwnSteps;
   private readonly outranking = new Outranking();
   private readonly forced = new ForcedFailovers();
   private readonly silentBoxes = new SilentBoxes();
   private seen: Look = { nodes: [], absent: [], freeBytes: 0 };
   private nodes: readonly NodeReport[] = [];
-  /**
-   * The cluster as this box's nodes see it: which nodes own slots, which of those are reachable, and which nodes seem
-   * to have failed.
-   */
-  private opinions: Pick<BoxReport, "ownerIds" | "reachedIds" | "suspectedIds"> = {};
-  private failedPrimaryIds: readonly string[] = [];
+  private opinions: Opinions = { reported: {}, failedPrimaryIds: [] };
   private survey: Survey | undefined;
   readonly readiness = new Readiness();
   private name: string | undefined;
-  private wantsRestart = false;
-  /** The key of the step for which this box is requesting the turn (the site-wide lock). */
-  private asked: string | undefined;
-  private doing: Task | undefined;
-  private failure: Failure | undefined;
 
   constructor(
     private readonly settings: BoxSettings,
@@ -139,6 +121,7 @@ export class Keeper {
     this.book = new Contacts(settings);
     this.backing = new Backing(Math.max(turnMsMin, turnTimeouts * settings.nodeTimeoutMs));
     this.judge = new Judge(settings.nodeTimeoutMs);
+    this.steps = new OwnSteps(runId, settings.nodeTimeoutMs);
     this.watch = new Watch(settings.nodeTimeoutMs);
     const founding = new Founding(settings.nodeTimeoutMs, settings.former, settings.requiresTls);
     const membership = record && new Membership(record);
@@ -216,17 +199,7 @@ export class Keeper {
     const isCalm = this.outlook.state === "healthy";
     this.nodes = nodes.map((node) => reportOf(isCalm ? calmed(node, this.nodes) : node));
     this.clock.setWall(look.wallOffsetMs);
-    const lines = nodes.flatMap(({ view }) => view);
-    const idsOf = (some: typeof lines): string[] => [...new Set(some.map(({ id }) => id))];
-    const owners = lines.filter(({ slots }) => slots.length > 0);
-    const failing = lines.filter(isFailing);
-    const unansweredIds = nodes.flatMap(({ site }) => site?.unansweredIds ?? []);
-    this.opinions = {
-      ownerIds: idsOf(owners),
-      reachedIds: idsOf(owners.filter(isReached)),
-      suspectedIds: [...new Set([...idsOf(failing), ...unansweredIds])],
-    };
-    this.failedPrimaryIds = idsOf(failing.filter(({ isPrimary }) => isPrimary));
+    this.opinions = opinionsOf(nodes);
   }
 
   contacts(): string[] {
@@ -237,7 +210,7 @@ export class Keeper {
   }
 
   report(): BoxReport {
-    const { runId, name, stage, nodes, wantsRestart, doing, record, seen } = this;
+    const { runId, name, stage, nodes, record, seen } = this;
     const { port, isWitness, list, shape, nodeTimeoutMs, hasOwnPassword, release } = this.settings;
     // Nodes may have been added to the record since the last poll. Report those as starting.
     const absent: AbsentNode[] = [];
@@ -267,7 +240,7 @@ export class Keeper {
       absent,
       freeBytes: seen.freeBytes,
       memory: seen.memory,
-      ...this.opinions,
+      ...this.opinions.reported,
       silentIds: this.survey?.silent.map(({ member }) => member.id),
       doubtedIds: this.watch.doubtedIds,
       diskTrouble: seen.diskTrouble,
@@ -283,11 +256,8 @@ export class Keeper {
       backup: this.backups.report,
       uplink: this.uplink.report,
       hasHeartbeats: seen.changeCount !== undefined,
-      wantsRestart,
-      wantsTurn: (this.asked ?? doing) !== undefined,
       backs: this.backing.runId,
-      doing: doing?.text,
-      problem: this.failure?.text,
+      ...this.steps.report,
     };
   }
 
@@ -426,7 +396,7 @@ export class Keeper {
     const isWaiting =
       this.outlook.state !== "healthy" ||
       this.isUnsaved ||
-      this.wantsRestart ||
+      this.steps.wantsRestart ||
       this.editor.isBusy ||
       this.watch.isWaiting ||
       this.memory.followsData ||
@@ -464,7 +434,7 @@ export class Keeper {
       }
       stage.setState(id, "leaving");
     } else {
-      this.wantsRestart = wish.kind === "restart";
+      this.steps.wantsRestart = wish.kind === "restart";
       if (wish.kind === "stay" && state === "leaving") stage.setState(id, "member");
     }
     this.rest.end();
@@ -563,7 +533,7 @@ export class Keeper {
     this.name = this.book.ownName(this.report(), answers);
     assert(this.name !== undefined, "a member never loses its name");
     membership.takeName(this.name, this.runId, this.settings.list);
-    const effects = this.finishStep(membership, nowMs);
+    const effects = this.steps.finish(membership, this.seen.ended, nowMs);
     const { version } = membership.shared;
     membership.learnText(answers);
     this.calledIp = this.book.calledIp(answers, this.runId);
@@ -587,18 +557,18 @@ export class Keeper {
     effects.push(...this.share(membership, survey, nowMs));
     const { outlook, due } = this.judge.judge(survey, this.health, nowMs);
     this.outlook = outlook;
-    if (outlook.state === "healthy") this.failure = undefined;
+    if (outlook.state === "healthy") this.steps.forgetFailure();
     if (survey.twins === undefined) effects.push(...meetings(survey, this.seen.nodes));
     if (survey.twins === undefined && !this.judge.isPaused) {
       effects.push(...farewells(survey, this.seen.nodes), ...firstSlots(survey));
     }
-    effects.push(...this.take(membership, due, survey, nowMs));
+    effects.push(...this.steps.take(membership, due, survey, nowMs));
     const idleMs = Math.min(this.rest.periodMs, this.silentBoxes.pauseMsMax(nowMs));
     const isFounding = survey.isUnused && survey.awaited.length === 0;
     // Decide whether the next round should follow quickly. A change of health is one reason, because the other boxes
     // learn of it with our next call.
     const isUrgent =
-      this.asked !== undefined ||
+      this.steps.isAsking ||
       isFounding ||
       this.health.level !== before ||
       this.editor.isBusy ||
@@ -628,7 +598,7 @@ export class Keeper {
     this.survey = new Survey(site, this.report(), answers, watch.overdue);
     this.memory = planMemory(this.survey);
     clock.compare(this.survey, nowMs);
-    watch.observe(this.survey, this.failedPrimaryIds, nowMs);
+    watch.observe(this.survey, this.opinions.failedPrimaryIds, nowMs);
     this.readiness.observe(this.survey, nowMs);
     if (site.isDurable && this.settings.hasDefaultTimeout)
       this.silentBoxes.observe(this.survey, nowMs);
@@ -647,75 +617,10 @@ export class Keeper {
     const isKnown = copies.some(({ members }) =>
       members.some((each) => each.id === id && each.state === "gone"),
     );
-    this.asked = undefined;
+    this.steps.stopAsking();
     this.outlook = { state: "working", text: "telling the other boxes that this one has left" };
     if (!isKnown && !hasEnded) return [];
     membership.end();
     return [{ kind: "end", text: "This box is no longer a member of its site." }];
-  }
-
-  private finishStep(membership: Membership, nowMs: number): KeeperEffect[] {
-    const { doing, seen, failure } = this;
-    if (doing === undefined || seen.ended === undefined) return [];
-    const { problem } = seen.ended;
-    if (doing.action.kind === "restart") this.wantsRestart = false;
-    this.doing = undefined;
-    this.failure = undefined;
-    if (problem === undefined) {
-      if (doing.action.kind === "removeNode") membership.addNodes(-1);
-      return [];
-    }
-    const count = failure?.count ?? 0;
-    const waitMs = membership.site.wasWhole
-      ? this.settings.nodeTimeoutMs * steadyTimeouts
-      : busyPauseMs;
-    const text = `could not ${doing.text}: ${problem}`;
-    this.failure = {
-      key: keyOf(doing),
-      text,
-      count: count + 1,
-      retryMs: nowMs + waitMs * 2 ** Math.min(count, retryDoublingsMax),
-    };
-    return [{ kind: "log", text: `The keeper ${text}` }];
-  }
-
-  /**
-   * If this box must perform the task, requests the turn (the site-wide lock). Starts the task once a majority of the
-   * boxes has granted the request made in the previous round.
-   */
-  private take(
-    membership: Membership,
-    task: Task | undefined,
-    survey: Survey,
-    nowMs: number,
-  ): KeeperEffect[] {
-    const { runId, asked } = this;
-    this.asked = undefined;
-    if (task === undefined) return [];
-    assert(this.doing === undefined, "no step is due while one runs");
-    const { action, text, box } = task;
-    const key = keyOf(task);
-    // The retry delay applies only to the step that failed. A different step may be urgent, and does not wait for it.
-    if (key !== this.failure?.key) this.failure = undefined;
-    if (box.report.runId !== runId || nowMs < (this.failure?.retryMs ?? 0)) return [];
-    const backers = survey.boxes.filter(({ report }) => report.backs === runId);
-    // Act only if two consecutive rounds choose the same step. That confirms the step against reports made after this
-    // box requested the site-wide lock.
-    if (key !== asked || !survey.isMajority(backers.length)) {
-      // Boxes that request the site-wide lock at the same time could split the votes for ever, so each yields to a box
-      // with a lower run ID.
-      const yields = survey.boxes.some(({ report }) => report.wantsTurn && report.runId < runId);
-      if (!yields) this.asked = key;
-      return [];
-    }
-    const log = { kind: "log", text: `Keeper: ${text}.` } as const;
-    if (action.kind === "addNode") membership.addNodes(1);
-    else if (action.kind === "dismiss") membership.setState(action.memberId, "gone");
-    else if (action.kind === "depart") membership.setState(membership.own.id, "gone");
-    else {
-      this.doing = task;
-      return [log, { kind: "begin", step: action }];
-    }
-    return [log];
   }
 }
