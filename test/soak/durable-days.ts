@@ -46,7 +46,7 @@ async function cutDuringSync(
 ): Promise<void> {
   const [{ node }] = ownersOf(await site.untilServed());
   const client = await connect(node);
-  // Zeros in a value look like sectors that were never written.
+  // Zeros in a value must not be mistaken for sectors that were never written.
   const value = random.pick(["x", "x", "\0"]).repeat(random.below(TORN_BYTES_MAX));
   for (const machine of machines) machine.stallSyncs();
   client.call("SET", "torn", value).catch(() => {});

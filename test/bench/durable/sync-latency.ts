@@ -15,7 +15,7 @@ const BLOCK_BYTES = 4096;
 const DISK_MEGABYTES = 256;
 const WRITES_PER_ROUND = 1000;
 /** The two shards take turns after this many writes, so that other work on the machine delays both alike. */
-const WRITES_PER_TURN = 50;
+const WRITES_PER_TURN = 20;
 const VALUE = "x".repeat(100);
 
 function newDirectory(stack: AsyncDisposableStack): string {

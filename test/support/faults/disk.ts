@@ -59,7 +59,9 @@ export class TestDisk {
     removeLeftovers(imageFolder);
     this.image = join(imageFolder, `atoll-disk-${process.pid}-${disks++}`);
     this.filler = join(directory, ".filler");
-    must("mkfs.ext4", "-q", "-m", "0", "-b", String(blockBytes), this.image, `${megabytes}M`);
+    // Otherwise the kernel clears the inode tables in the background, which would count as the test's writes.
+    const options = ["-q", "-m", "0", "-E", "lazy_itable_init=0"];
+    must("mkfs.ext4", ...options, "-b", String(blockBytes), this.image, `${megabytes}M`);
     this.mount();
     rmdirSync(join(directory, "lost+found"));
     must("sync", "--file-system", directory);
