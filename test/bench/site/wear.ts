@@ -36,7 +36,8 @@ const ROWS: readonly Row[] = [
 const BLOCK_BYTES = 4096;
 /** The kernel writes back what the start has left within 35 seconds. */
 const SETTLE_SECONDS = 40;
-const MEASURED_SECONDS = 120;
+/** Long enough for a test of the disk and a renewal of the reserved space in each row that has them. */
+const MEASURED_SECONDS = 600;
 const DAY_SECONDS = 86_400;
 const VALUE = "x".repeat(100);
 /** The slots of these hash tags lie in the first, second and last third of all slots. */
