@@ -13,15 +13,23 @@ import type { Key } from "./key.ts";
 import type { Line } from "./line.ts";
 import type { Servers } from "./servers.ts";
 
+/**
+ * A watch ends after this time, so that a user can clean up the centre. The items are on its disk by then, and
+ * `census.ts` notices a restore.
+ */
+const watchMs = 120_000;
+
 interface Watch extends Delivery {
   readonly key: Key;
   readonly writtenMs: number;
+  readonly deletedMs: number;
   /** The connection on which the centre was last known to have the items. */
   connection: Connection | undefined;
 }
 
 export class DeletedKeys {
   private readonly byNode = new Map<string, Watch>();
+  private checking: Promise<boolean> | undefined;
 
   constructor(
     private readonly centre: Servers,
@@ -33,13 +41,28 @@ export class DeletedKeys {
     const { peer, writtenMs, answeredOn } = key;
     const node = peer ? addressText(peer.address) : "";
     if (writtenMs >= (this.byNode.get(node)?.writtenMs ?? 0))
-      this.byNode.set(node, { ...delivery, key, writtenMs, connection: answeredOn });
+      this.byNode.set(node, {
+        ...delivery,
+        key,
+        writtenMs,
+        deletedMs: performance.now(),
+        connection: answeredOn,
+      });
   }
 
-  /** Counts what the centre has lost. Returns false if a node could not be asked. */
-  async check(): Promise<boolean> {
-    const checks = [...this.byNode].map(([node, watch]) => this.checkAt(node, watch));
-    return (await Promise.all(checks)).every(Boolean);
+  /** Counts what the centre has lost. Returns false unless all nodes answer within `waitMs`. */
+  async check(waitMs: number): Promise<boolean> {
+    if (this.byNode.size === 0) return true;
+    this.checking ??= this.checkAll();
+    return Promise.race([this.checking, Bun.sleep(waitMs).then(() => false)]);
+  }
+
+  private async checkAll(): Promise<boolean> {
+    const results = await Promise.all(
+      [...this.byNode].map(([node, watch]) => this.checkAt(node, watch)),
+    );
+    this.checking = undefined;
+    return results.every(Boolean);
   }
 
   private async checkAt(node: string, watch: Watch): Promise<boolean> {
@@ -57,9 +80,9 @@ export class DeletedKeys {
     // A hash that vanishes from a running server was deleted by its user. `census.ts` notices a FLUSHALL.
     const isDeleted = found === undefined && connection === watch.connection;
     watch.connection = connection;
-    if (missing <= 0) return true;
-    if (!isDeleted) this.ledger.lose(track.source.key, missing);
-    if (this.byNode.get(node) === watch) this.byNode.delete(node);
+    if (missing > 0 && !isDeleted) this.ledger.lose(track.source.key, missing);
+    const hasEnded = missing > 0 || performance.now() >= watch.deletedMs + watchMs;
+    if (hasEnded && this.byNode.get(node) === watch) this.byNode.delete(node);
     return true;
   }
 }

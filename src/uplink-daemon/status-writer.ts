@@ -39,6 +39,8 @@ const lossesMax = 64;
 const startMsMax = 15_000;
 /** If the site answers within this time, the first report need not wait for the next check. */
 const siteWaitMsMax = 100;
+/** A process that stops must leave most of its last second to the report. */
+const lastCheckMsMax = 300;
 
 /** The uplink's status and the evidence for it, taken at the same time. */
 interface Moment {
@@ -129,7 +131,7 @@ export class StatusWriter {
     const role = this.updateRole(moment);
     const saving = this.store.sync(Infinity);
     if (peer !== undefined && (role?.kind === "owner" || role?.kind === "blind")) {
-      this.areDeletedKeysChecked = await this.forwarder.deletedKeys.check();
+      this.areDeletedKeysChecked = await this.forwarder.deletedKeys.check(lastCheckMsMax);
       await this.request(peer, { ...this.writeOf(moment, role), phase: "last" });
     }
     await saving;
@@ -170,11 +172,10 @@ export class StatusWriter {
     const isStarting = isSending(standing) && nowMs < this.startedMs + startMsMax;
     if (isStarting && !this.isCounted(moment, role)) return;
     const { ledger, deletedKeys } = this.forwarder;
-    const isOutdated = ledger.census.isOutdated || !this.areDeletedKeysChecked;
-    if (isOutdated && !peer.isResting) this.schedule.hasten(nowMs);
+    if (ledger.census.isOutdated || !this.areDeletedKeysChecked) this.schedule.hasten(nowMs);
     if (!this.maySend(peer, this.summaryOf(moment, role), nowMs)) return;
     this.schedule.noteAttempt(nowMs);
-    this.areDeletedKeysChecked = await deletedKeys.check();
+    this.areDeletedKeysChecked = await deletedKeys.check(this.options.centre.timeoutMs / 2);
     let summary = this.summaryOf(moment, role);
     for (;;) {
       const reply = await this.request(peer, this.writeOf(moment, role));

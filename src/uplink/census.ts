@@ -17,6 +17,8 @@ const attemptsMax = 4;
 
 export class Census {
   private inherited = 0;
+  /** The part of `inherited` without the keys that were never sent, which may be newer than the last report. */
+  private inheritedSent = 0;
   private current = 0;
   private hasClosed = false;
   private written: string | undefined;
@@ -27,7 +29,8 @@ export class Census {
   }
 
   /** Records that an earlier process has left checkpoints for this account (see `ledger.ts`). */
-  inherit(account: string): void {
+  inherit(account: string, wasSent: boolean): void {
+    if (wasSent) this.inheritedSent = (this.inheritedSent + digestOf(account)) >>> 0;
     this.inherited = (this.inherited + digestOf(account)) >>> 0;
   }
 
@@ -48,8 +51,9 @@ export class Census {
     const expected = this.written ?? textOf(this.inherited);
     const next = isSettled ? textOf(this.current) : expected;
     const accepted = new Set([next, expected, ...this.attempts]);
+    if (this.written === undefined) accepted.add(textOf(this.inheritedSent));
     // A centre that has nothing can get everything, if the site still has every key that it has ever sent.
-    if (this.inherited === 0 && !this.hasClosed) accepted.add(blankCensus);
+    if (this.inheritedSent === 0 && !this.hasClosed) accepted.add(blankCensus);
     this.attempts = [...new Set([next, ...this.attempts])].slice(0, attemptsMax);
     return [...accepted];
   }

@@ -11,6 +11,7 @@ import { hasUnsent, markAfter, markAt } from "./advance.ts";
 import { entryProblem } from "./large-entry.ts";
 import {
   type Cursors,
+  jumpSuffix,
   type Mark,
   markText,
   nowhere,
@@ -88,7 +89,7 @@ export function* stampJump(source: Source, jump: Jump, randomName: string): Site
   const stamps = validStamps(source, before.look);
   const base = stamps[0]?.base ?? Math.max(0, added - length);
   const number = Math.max(0, ...stamps.map(({ branch }) => numberOf(branch))) + 1;
-  const branch = `${number}.${nameTagOf(source.key)}${randomName}`;
+  const branch = `${number}.${nameTagOf(source.key)}${randomName}${jumpSuffix}`;
   const [created] = yield source.write({
     kind: "create",
     stamps: [{ branch, note: openingNote(base, before.look.added) }],

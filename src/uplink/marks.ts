@@ -211,3 +211,11 @@ export function surplusOf(stamps: readonly Stamp[], needed: string | undefined):
   }
   return surplus;
 }
+
+/** Ends the name of a branch that a job has created in order to skip items. The names of uplinks are hexadecimal. */
+export const jumpSuffix = "j";
+
+/** Whether an uplink has put any item of the key into a batch. */
+export function hasSent(stamps: readonly Stamp[]): boolean {
+  return stamps.some(({ branch, base, mark }) => mark.count > base && !branch.endsWith(jumpSuffix));
+}

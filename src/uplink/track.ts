@@ -13,6 +13,7 @@ import { entryProblem, entryRemedies, LargeEntry, partBytes } from "./large-entr
 import { type Account, accountNameOf, backlogOf, type Ledger } from "./ledger.ts";
 import {
   type Cursors,
+  hasSent,
   type Mark,
   markText,
   numberOf,
@@ -192,7 +193,8 @@ export class Track {
     if (reading.kind !== "look") return reading;
     const { look } = reading;
     const hasCheckpoints = validStamps(source, look).length > 0;
-    if (hasCheckpoints && !this.wasRead) this.options.ledger.census.inherit(accountNameOf(look));
+    if (hasCheckpoints && !this.wasRead)
+      this.options.ledger.census.inherit(accountNameOf(look), hasSent(look.stamps));
     this.wasRead = true;
     if (!hasCheckpoints) return yield* this.startOver(look);
     if (this.outbox) yield* this.outbox.update(look, copy);
@@ -348,19 +350,21 @@ export class Track {
     return stamps.some(({ branch, late }) => late && branch === this.own?.branch);
   }
 
-  private closeAccount(account: Account): void {
+  private get delivery(): Delivery | undefined {
     const { confirmed } = this.copy;
     let furthest: Delivery | undefined;
     for (const { branch, mark } of this.accountStamps) {
       const count = (confirmed === undefined ? mark : confirmed.get(branch))?.count ?? 0;
       if (count > (furthest?.count ?? this.base)) furthest = { branch, count };
     }
-    this.options.ledger.close(account);
-    if (furthest !== undefined) this.options.onDeleted?.(furthest);
+    return furthest;
   }
 
   private forgetKey(): void {
-    if (this.account !== undefined) this.closeAccount(this.account);
+    const { account, delivery } = this;
+    if (account !== undefined) this.options.ledger.close(account);
+    if (delivery !== undefined) this.options.onDeleted?.(delivery);
+    this.accountStamps = [];
     this.account = undefined;
     this.own = undefined;
     this.copy.otherWriter = undefined;
@@ -480,11 +484,14 @@ export class Track {
   onAnswer(question: Request, reply: Reply): Verdict {
     const { copy, account } = this;
     const wasVerified = copy.isVerified;
+    const countBefore = this.delivery?.count ?? this.base;
     const verdict = copy.onAnswer(question, reply);
     if (copy.isVerified && !wasVerified) {
       this.hasBacklog = true;
-      // Until the key is read again, count the items of unanswered batches as unsent.
-      if (account) Object.assign(account, { unsent: backlogOf(account), unconfirmed: 0 });
+      // Until the key is read again, count the items of unanswered batches as unsent, and those that the centre has
+      // lost. The key may turn out to be gone.
+      const missing = Math.max(0, countBefore - (this.delivery?.count ?? this.base));
+      if (account) Object.assign(account, { unsent: backlogOf(account) + missing, unconfirmed: 0 });
     }
     this.afterReply();
     return verdict;

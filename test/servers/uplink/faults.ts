@@ -169,7 +169,8 @@ export const faults: Readonly<Record<string, Fault>> = {
     }
     deleteKey(model, key);
     centre.stop("power cut");
-    runtime.run(13 * intervalMs);
+    // The uplink may notice the deletion of an idle stream before or after the centre returns.
+    runtime.run(runtime.random.pick([0, 13 * intervalMs]));
     centre.start();
   },
 

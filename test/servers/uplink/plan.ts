@@ -35,6 +35,7 @@ const firstPlans: readonly Plan[] = [
   },
   { ...simple, keys: ["r:jobs", "r:log"], faults: ["unwatched-deletion"] },
   { ...simple, keys: ["r:jobs", "r:series"], faults: ["centre-after-key"] },
+  { ...simple, keys: ["r:jobs", "r:log"], faults: ["centre-after-key"] },
 ];
 
 /** A random plan has only some of the keys and faults, because a site with all of them would hardly ever be "ok". */

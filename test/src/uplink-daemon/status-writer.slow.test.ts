@@ -128,6 +128,7 @@ test("a site that has lost all quoted keys keeps its record if its hardware is k
   await add(site, "r:monday");
   await runUplink();
   await until(async () => (await field("owner"))?.includes("/"));
+  await untilRow({ status: "ok" });
   await uplink.kill();
   await site.call("DEL", "r:monday");
   await add(site, "r:tuesday");
@@ -146,13 +147,26 @@ test("keys that come and go while the uplink runs cause no warning, also after a
   const census = await field("census");
   await add(site, "r:brief");
   await until(async () => (await field("census")) !== census);
-  await until(() => centre.call("EXISTS", `${PREFIX}r:brief`));
+  await uplink.untilReported({ state: "current", keys: 2, waiting: 0 });
   await site.call("DEL", "r:brief");
   await until(async () => (await field("census")) === census);
   const writer = await field("writer");
   await runUplink();
   await until(async () => (await field("writer")) !== writer);
   await untilRow({ status: "ok", lost: 0 });
+});
+
+test("a new site is ok after start-now, and after a first start without a centre", async () => {
+  await add(site, "r:skipped");
+  await runJob(["atoll uplink start-now"]);
+  await add(site, "r:unsent");
+  const line = lineTo(centre.port);
+  line.isDown = true;
+  const offline = startUplink(site, line.url);
+  await offline.untilReported({ waiting: 1 });
+  await offline.kill();
+  await runUplink();
+  await untilRow({ status: "ok" });
 });
 
 test("losses that were stored for another address of the centre are reported", async () => {

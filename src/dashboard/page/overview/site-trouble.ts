@@ -5,8 +5,9 @@ import { useLoaded, useSurroundings } from "../data/hooks.ts";
 import { headlineOf } from "../sites/sites.tsx";
 
 const everyMs = 60_000;
-/** The node limits how often it searches, so asking again this soon is cheap. */
+/** A gap is often brief, so it is checked again this soon, up to this many times. */
 const retryMs = 3000;
+const retriesMax = 20;
 
 interface SiteTrouble {
   /** A sentence, unless all sites are well or the user sees none. */
@@ -27,8 +28,10 @@ export function useSiteTrouble(): SiteTrouble {
   const list = value?.kind === "list" ? value : undefined;
   const isIncomplete = error !== undefined || (list !== undefined && list.gaps.length > 0);
   const isUnchecked = isIncomplete && !list?.sites.length;
+  const retries = useRef(0);
   useEffect(() => {
-    const timer = isUnchecked ? window.setTimeout(reload, retryMs) : undefined;
+    if (!isUnchecked || retries.current++ >= retriesMax) return;
+    const timer = window.setTimeout(reload, retryMs);
     return () => clearTimeout(timer);
   }, [isUnchecked, value]);
   if (list === undefined) return { isUnchecked };

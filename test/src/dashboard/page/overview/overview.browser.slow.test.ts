@@ -286,7 +286,7 @@ describeWithBrowser("the overview", () => {
     const tab = await open(httpPort);
     const sentence = tab.page.getByRole("region", { name: "Health" }).getByRole("heading").first();
     const line = tab.page.getByRole("region", { name: "Uplink" });
-    const before = await sentence.innerText();
+    const before = await sentence.filter({ hasNotText: "not been checked" }).innerText();
     const figures = { state_seconds: 7200, lag_seconds: 90_000, waiting: 70, lost: 5 };
     const standing = standingOf("offline", { ...figures, reason: "<b>centre</b>: refused" });
     await client.must("UPLINK", "REPORT", ...wordsOfUplink(standing));
@@ -294,7 +294,7 @@ describeWithBrowser("the overview", () => {
       ": <b>centre</b>: refused; 2 keys; 70 waiting, 1 d 1 h behind; 5 lost before being sent",
     );
     expect(await line.innerText()).toMatch(/Offline\s+for 2 h/);
-    expect(await sentence.innerText()).toBe(before);
+    await untilSentence(tab, before);
     await tab.expectSound("uplink");
     const warned = standingOf("current", { warnings: 1, reason: "r:1 was evicted" });
     await client.must("UPLINK", "REPORT", ...wordsOfUplink(warned));
