@@ -48,6 +48,8 @@ export interface DataWorld {
   readonly writes: Writes;
   /** True: machines have append-only files. False: they save a snapshot every second. */
   readonly appendOnly: boolean;
+  /** Most starts of a node have `aof-preallocate yes`. */
+  readonly preallocates?: boolean;
   /** True: replicas become lazy, because primaries ping often and clients rarely use WAIT. */
   readonly hasLazyReplicas?: boolean;
   /** Counts how replicas have got their data. */
@@ -155,6 +157,7 @@ export class Dataset implements Host {
       core: () => this.core,
       name: owner.name,
       isInSite: owner.machine !== undefined,
+      settings: world.preallocates ? {} : { "aof-preallocate": false },
     });
   }
 

@@ -1,4 +1,4 @@
-/** `aof-preallocate` with real processes and files. `test/src/persistence/log-end.test.ts` covers the power cuts. */
+/** `aof-preallocate` with real processes and files. `test/src/persistence/log-end.slow.test.ts` covers the power cuts. */
 import { describe, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

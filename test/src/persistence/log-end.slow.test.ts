@@ -4,12 +4,14 @@ import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { Prng } from "../../../src/base/prng.ts";
 import { findLogEnd, refill } from "../../../src/persistence/log-end.ts";
 import { ReserveFormat } from "../../../src/persistence/reserve-format.ts";
+import { StreamIndex } from "../../../src/persistence/stream-index.ts";
 import { AppendLog } from "../../simulator/append-log.ts";
 import { BrokenInvariant } from "../../simulator/checks.ts";
+import { orSoak } from "../../support/run/effort.ts";
 
 const SECTOR = 512;
 const PATH = "appendonlydir/appendonly.aof.1.incr.aof";
-const ROUNDS = Number(process.env.ATOLL_SEEDS ?? 6);
+const ROUNDS = orSoak(6, 200);
 const replid = "a".repeat(40);
 
 const set = (value: string) => `*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$${value.length}\r\n${value}\r\n`;
@@ -288,4 +290,30 @@ test("the earlier file is trimmed on disk before a rewrite writes to the next on
   machine.write(set("third"));
   expect(next.text).toStartWith("#RESERVE:");
   expect(machine.file.syncedText).toEndWith("\r\n");
+});
+
+test("a file that begins with a header and a SELECT continues the record of the earlier one", () => {
+  const machine = new Machine(false);
+  const { appendOnly, disk } = machine.log;
+  machine.commit(set("first"));
+  appendOnly.marks.database = 15;
+  const next = disk.openAppend("next", true);
+  appendOnly.continueIn(next, "next");
+  const index = new StreamIndex();
+  for (const file of [machine.file, next])
+    Array.from(index.read(file === next ? "next" : PATH, file));
+  expect(next.text).toMatch(/^#RESERVE.*SELECT/s);
+  expect(index.placesFrom(0).map(({ name }) => name)).toEqual([PATH, "next"]);
+});
+
+test("no space is reserved before the header is on disk, for large syncs, or on a disk that is nearly full", () => {
+  const machine = new Machine(false);
+  const reservesAfter = (bytes: number, count: number) => {
+    machine.commit(...Array(count).fill(set("v".repeat(bytes))));
+    return machine.file.reservedBytes > 0;
+  };
+  expect([reservesAfter(1, 1), reservesAfter(1, 1)]).toEqual([false, true]);
+  expect([reservesAfter(80_000, 2), reservesAfter(1, 5)]).toEqual([false, true]);
+  machine.log.disk.room = () => 1_000_000;
+  expect(reservesAfter(5000, 1)).toBe(false);
 });
