@@ -1,5 +1,6 @@
 import type { SocketHandler } from "bun";
 import { SendQueue } from "../../base/bytes/send-queue.ts";
+import { encodeBatch } from "../../cluster/bus/batch.ts";
 import { encodeMessage } from "../../cluster/bus/encode.ts";
 import { type BusMessage, isPublish } from "../../cluster/bus/message.ts";
 import {
@@ -32,7 +33,9 @@ export class TcpClusterBus implements ClusterBus {
   private readonly links = new Map<LinkId, BusLink>();
   private listeners: Listening[] = [];
   private nextInbound = -1;
-  private encoded: { readonly message: BusMessage; readonly bytes: Uint8Array } | undefined;
+  private encoded:
+    | { readonly message: BusMessage; readonly isBatch: boolean; readonly bytes: Uint8Array }
+    | undefined;
   private readonly space = new Uint8Array(spaceBytes);
   private readonly shortFrame = newShortFrame();
   private events: BusEvents | undefined;
@@ -166,19 +169,22 @@ export class TcpClusterBus implements ClusterBus {
     this.queue = [];
     for (const { link, message } of queue) {
       if (link.closed) continue;
-      const encoded = this.encode(message);
-      const { body } = message;
-      link.send(encoded, encoded.length <= spaceBytes, isPublish(body) ? body.items : undefined);
+      const encoded = this.encode(link, message);
+      link.send(encoded, encoded.length <= spaceBytes, isPublish(message.body));
       this.checkSendBuffer(link);
     }
   }
 
-  /** Encodes a message. A broadcast is sent on each link but encoded only once. */
-  private encode(message: BusMessage): Uint8Array {
-    const { encoded } = this;
-    if (encoded?.message === message) return encoded.bytes;
-    const bytes = encodeMessage(message, this.space);
-    this.encoded = { message, bytes };
+  /** Encodes a message for a link. A broadcast is encoded only once for consecutive links that take the same form. */
+  private encode(link: BusLink, message: BusMessage): Uint8Array {
+    const { encoded, space } = this;
+    const { body } = message;
+    const isBatch = isPublish(body) && link.choosesBatch(message);
+    if (encoded?.message === message && encoded.isBatch === isBatch) return encoded.bytes;
+    const bytes = isBatch
+      ? encodeBatch(body, message.replicationOffset, space)
+      : encodeMessage(message, space);
+    this.encoded = { message, isBatch, bytes };
     return bytes;
   }
 
