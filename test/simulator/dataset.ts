@@ -21,7 +21,7 @@ import type {
   ReplicationEvent,
   ReplicationHistory,
 } from "../../src/replication/events.ts";
-import { LAZY_CAPABILITY, type LazyHost } from "../../src/replication/lazy-rules.ts";
+import { LAZY_CAPABILITY, type LazyHost, WAKE_SIGNAL } from "../../src/replication/lazy-rules.ts";
 import type { StreamLog } from "../../src/replication/stream-log.ts";
 import { encodeCommand } from "../../src/resp/command.ts";
 import { defaultReplicationOptions } from "../support/replication/options.ts";
@@ -247,7 +247,6 @@ export class Dataset implements Host {
   private newLazyHost(): LazyHost {
     return {
       name: this.world.prng.hex(12),
-      nodeId: () => this.owner.id,
       facts: () => ({
         canCatchUp: true,
         listenerCount: 0,
@@ -576,6 +575,7 @@ export class Dataset implements Host {
         core.sent(clientId, view.length);
       }
     }
+    core.grants.takeSignals((clientId) => this.clients.get(clientId)?.socket.send(WAKE_SIGNAL));
   }
 
   private perform(effect: ReplicationEffect): void {

@@ -207,13 +207,6 @@ export class ClusterQueries {
     return this.context.myself.replicas.length;
   }
 
-  /** Our replicas, if the cluster is up and has no other nodes. Otherwise the list is empty. */
-  get replicasOfSolePrimary(): readonly { readonly id: string }[] {
-    const { state, myself } = this.context;
-    const isSole = state.state === "ok" && state.nodes.size === myself.replicas.length + 1;
-    return isSole ? myself.replicas : [];
-  }
-
   /** Returns where to connect to our replicas that have not failed. */
   workingReplicas(): { readonly host: string; readonly port: number }[] {
     return this.context.myself.replicas

@@ -20,6 +20,8 @@ const onlyInput = EpollEvent.In | EpollEvent.Out;
 
 export class LazyInput {
   private readonly collected: Uint8Array;
+  /** The same memory. It is not passed on, because the `slice` of a Buffer makes no copy. */
+  private readonly searched: Buffer;
   private length = 0;
   /** A turn begins at this length. It leaves room for the bytes below the low-water mark. */
   private readonly lengthMax: number;
@@ -32,6 +34,7 @@ export class LazyInput {
   ) {
     const lowWater = usesTls ? lowWaterBytes.tls : lowWaterBytes.clear;
     this.collected = new Uint8Array(2 * reading.bytesMax);
+    this.searched = Buffer.from(this.collected.buffer);
     this.lengthMax = reading.bytesMax - lowWater;
     system.setLowWater(socket.fd, lowWater);
   }
@@ -51,8 +54,15 @@ export class LazyInput {
       if (length <= 0) return count;
       this.length += length;
       leftMs = Math.ceil(endMs - performance.now());
-      if (this.length >= this.lengthMax || leftMs <= 0) return count;
+      if (this.length >= this.lengthMax || leftMs <= 0 || this.hasWakeMark(length)) return count;
     }
+  }
+
+  /** Searches the bytes of the last read. The mark may have begun in the read before it. */
+  private hasWakeMark(readBytes: number): boolean {
+    const { wakeMark } = this.reading;
+    const start = Math.max(this.length - readBytes - wakeMark.length, 0);
+    return this.searched.subarray(start, this.length).includes(wakeMark);
   }
 
   /** Passes on what was collected, and what has arrived since. The socket itself handles errors and the end of input. */

@@ -503,7 +503,6 @@ export class ClusterRuntime implements BusEvents {
       case "deliverModule":
         if (effect.moduleId === SETUP_MODULE_ID && effect.type === SETUP_FORMAT)
           this.setup?.onMessage(effect.senderId, effect.payload);
-        else this.router.onModuleMessage(effect);
         return;
       case "reply":
         this.adminReply = effect.reply;

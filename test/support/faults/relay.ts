@@ -1,4 +1,4 @@
-/** A TCP relay to a local port, which counts bytes and can stall its connections. It needs no privileges. */
+/** A TCP relay to a local port, which records traffic and can stall its connections. It needs no privileges. */
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { freePort } from "../run/ports.ts";
@@ -8,6 +8,7 @@ export async function startRelay(serverPort: number) {
   const relay = {
     port: freePort(),
     bytesToServer: 0,
+    textToClient: "",
     /** The present connections stay open, but carry nothing any more. */
     stall(): void {
       for (const socket of sockets) socket.unpipe();
@@ -26,6 +27,9 @@ export async function startRelay(serverPort: number) {
     const server = connect(serverPort, "127.0.0.1");
     client.on("data", (bytes) => {
       relay.bytesToServer += bytes.length;
+    });
+    server.on("data", (bytes) => {
+      relay.textToClient += bytes.toString("latin1");
     });
     forward(client, server);
     forward(server, client);
