@@ -10,6 +10,7 @@ import {
   untilLazy,
 } from "../../../support/replication/lazy.ts";
 import { BUS_PORT_OFFSET } from "../../../support/run/ports.ts";
+import { pace } from "../../../support/run/time.ts";
 import { until } from "../../../support/servers/server.ts";
 
 const options = { cluster: true, args: ["--appendonly", "yes"] };
@@ -92,11 +93,23 @@ test.concurrent("a node that is no replica gets messages, and a lazy replica tak
   await until(async () => (await replica.client.call("GET", "key")) === "value");
 });
 
-test.concurrent("messages between writes count in no offset", async () => {
+test.concurrent("a lazy replica sleeps through messages, and they count in no offset", async () => {
   await using stack = new AsyncDisposableStack();
   const { primary, replica } = await startShard(stack);
   await primary.client.must("CONFIG", "SET", "repl-ping-replica-period", 3600);
-  await primary.client.must("INCR", "n");
+  await replica.client.must("DEBUG", "PAUSE-CRON", 1);
+  await until(async () => {
+    const before = await numberOf(replica, "eventloop_cycles");
+    for (let left = 60; left > 0; left--)
+      await Promise.all([primary.client.must("PUBLISH", "news", ""), pace(2)]);
+    return (await numberOf(replica, "eventloop_cycles")) - before < 20;
+  });
+  await replica.client.must("DEBUG", "PAUSE-CRON", 0);
+  // WAIT makes the replica eager. On a busy machine, slow writes could do that later, which would move the offset.
+  await primary.client.pipeline([
+    ["INCR", "n"],
+    ["WAIT", 1, 0],
+  ]);
   const offset = await numberOf(primary, "master_repl_offset");
   // The long message takes the replica more than one read.
   const lengths = [0, 1, 20_000, 9, 10, 100];
