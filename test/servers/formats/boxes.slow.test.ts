@@ -18,7 +18,7 @@ async function hasLoaded(box: TestBox): Promise<boolean> {
   return /^loading:0/m.test(`${info}`);
 }
 
-async function open(fixture: Fixture, name: string, release: string): Promise<void> {
+async function open(fixture: Fixture, name: string): Promise<void> {
   const { port, hosts, args, shared, term, boxes } = fixture.expected.sites[name];
   await using site = await TestSite.create({ args, nodeTimeoutMs: NODE_TIMEOUT_MS });
   // The record of a box has the names of the boxes, and the files of a node have their addresses.
@@ -32,6 +32,9 @@ async function open(fixture: Fixture, name: string, release: string): Promise<vo
   }
   // A durable primary that still loads its files when both replicas are ready lets one of them take over.
   const first = site.box(boxes.findIndex(({ nodes }) => nodes[0].place.includes("myself,master")));
+  const preallocates = async () =>
+    (await Bun.file(`${first.directory}/atoll-box.json`).json()).record.site.preallocates;
+  const preallocated = await preallocates();
   first.start();
   if (term !== undefined)
     await until(
@@ -44,8 +47,7 @@ async function open(fixture: Fixture, name: string, release: string): Promise<vo
 
   expect(await boxesOf(site)).toEqual(boxes);
   if (shared !== undefined) expect(await site.box(2).must("config", "show")).toBe(shared);
-  const { record } = await Bun.file(`${first.directory}/atoll-box.json`).json();
-  expect(record.site.preallocates).toBe(/^0\.[1-4]\./.test(release) ? undefined : true);
+  expect(await preallocates()).toBe(preallocated);
   // Each start of a primary begins a new term.
   if (term !== undefined) expect(await termOf(site)).toBeGreaterThan(term);
   // A site of 0.1.0 switches to TLS now.
@@ -60,7 +62,7 @@ for (const release of RELEASES) {
     // The sites start one after another, because a primary that starts late on a busy machine is replaced.
     test(
       `the ${name} site of release ${release} keeps its IDs, roles, keys, settings and users`,
-      () => open(fixture, name, release),
+      () => open(fixture, name),
       SITE_TIMEOUT_MS,
     );
   }
