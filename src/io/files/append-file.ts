@@ -91,7 +91,7 @@ export class DiskAppendFile implements AppendFile {
       this.write(bytes);
       this.sum?.add(bytes, this.length);
       this.length += bytes.length;
-      this.reservedBytes = Math.max(0, this.reservedBytes - bytes.length);
+      this.setReserved(Math.max(0, this.reservedBytes - bytes.length));
       return undefined;
     } catch (reason) {
       this.isTorn = true;
