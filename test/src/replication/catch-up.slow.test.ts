@@ -110,14 +110,19 @@ test("a replica that has missed only pings counts without the next one", async (
   await other.kill();
   await primary.must("SHUTDOWN", "NOSAVE", "NOW").catch(() => undefined);
   await primary.untilEnded();
-  primary.args.push("--repl-ping-replica-period", "3600");
+  // Both have the same writes, so either may be elected.
+  const pair = [primary, replica];
+  for (const each of pair) each.args.push("--repl-ping-replica-period", "3600");
   await expectNoCopy(async () => {
     await Promise.all([primary.start(), replica.start()]);
-    await until(async () => (await factsOf(primary)).state === "confirming", 30_000);
+    const allFacts = () => Promise.all(pair.map((each) => factsOf(each)));
+    await until(async () => (await allFacts()).some(({ state }) => state === "confirming"), 30_000);
     await other.start();
   });
-  primary.args.splice(-2);
-  await primary.must("CONFIG", "SET", "repl-ping-replica-period", 1);
+  for (const each of pair) {
+    each.args.splice(-2);
+    await each.must("CONFIG", "SET", "repl-ping-replica-period", 1);
+  }
 });
 
 test("the nodes of an idle shard continue after a rewrite and the death of all", async () => {
