@@ -7,14 +7,14 @@ import { readSync, utimesSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { latin1Text, toByteText } from "../../base/bytes/bytes.ts";
 import { type CommandTable, flag, text } from "../../base/tools/option-rows.ts";
-import { diskAppendFiles } from "../../io/files/append-files.ts";
+import { cutFile, diskAppendFiles, overwrite } from "../../io/files/append-files.ts";
 import { CheckedFile } from "../../io/files/checked-file.ts";
 import { failureOf, readText } from "../../io/files/disk.ts";
 import { pathBytes } from "../../io/files/path.ts";
 import { compileHostCode } from "../../io/process/compiler-policy.ts";
 import { AofScanner, beginsWithRdb } from "../../persistence/aof-scan.ts";
 import { isTorn } from "../../persistence/aof-tail.ts";
-import { findLogEnd } from "../../persistence/log-end.ts";
+import { findLogEnd, refill } from "../../persistence/log-end.ts";
 import { type LogFolder, readLogFacts } from "../../persistence/log-facts.ts";
 import {
   type AofManifest,
@@ -218,13 +218,18 @@ function judgeReserved(
     ? "reserved space with parts of writes whose sync did not complete"
     : "unused reserved space";
   printLine(
-    `The log in ${name} ends at offset ${file.length}, followed by ${fileBytes - file.length} bytes of ${rest}. Atoll removes them when it starts. For Redis, remove them with --fix.`,
+    `The log in ${name} ends at offset ${file.length}, followed by ${fileBytes - file.length} bytes of ${rest}. Atoll removes them when it starts. For Redis, stop the server and remove them with --fix.`,
   );
   if (!fix && isTorn)
     return failed(`AOF ${name} is not valid. Use the --fix option to try fixing it.`);
   if (!fix) return passed(`${title} ${name} is valid`);
-  if (isTorn && !confirm()) return failed("Aborting...");
-  const failure = file.truncate(file.length);
+  if (!confirm()) return failed("Aborting...");
+  const { path, length } = file;
+  file.length = fileBytes;
+  const failure = failureOf(() => {
+    if (isTorn) overwrite(path, length, refill(file, length));
+    cutFile(path, length);
+  });
   if (failure !== undefined) return failed(`Failed to truncate AOF ${name}: ${failure}`);
   return passed(`Successfully truncated AOF ${name}`);
 }

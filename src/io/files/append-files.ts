@@ -92,8 +92,12 @@ export const diskAppendFiles: AppendFiles = {
 
   cut: (path, length, kept, refill) =>
     failureOf(() => {
-      copyEnd(path, length, kept);
-      if (refill !== undefined) overwrite(path, length, refill);
+      if (refill === undefined) copyEnd(path, length, kept);
+      else {
+        // These writes were never synced, so a disk that is too full for their copy must not prevent the start.
+        attempt(() => copyEnd(path, length, kept));
+        overwrite(path, length, refill);
+      }
       cutFile(path, length);
     }),
 
@@ -125,7 +129,8 @@ export function cutFile(path: string, length: number, line: Uint8Array = new Uin
   });
 }
 
-function overwrite(path: string, start: number, chunks: Iterable<Uint8Array>): void {
+/** Overwrites a part of a file durably. Throws the system's errors. */
+export function overwrite(path: string, start: number, chunks: Iterable<Uint8Array>): void {
   withFile(path, "r+", (file) => {
     let position = start;
     for (const chunk of chunks) {

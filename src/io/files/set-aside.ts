@@ -16,7 +16,6 @@ import { dirname, join } from "node:path";
 import { attempt } from "../../base/attempt.ts";
 import { latin1, toByteText } from "../../base/bytes/bytes.ts";
 import type { Logger } from "../../base/log.ts";
-import { findLogEnd } from "../../persistence/log-end.ts";
 import {
   type AsideEntry,
   asideEntries,
@@ -26,7 +25,6 @@ import {
   removeAside,
   spareBytesBeside,
 } from "./aside-folder.ts";
-import { CheckedFile } from "./checked-file.ts";
 import { duplicate, failureOf, freeRoom, inBackground, syncDirectory } from "./disk.ts";
 import {
   closeLater,
@@ -37,6 +35,7 @@ import {
   withFile,
   writeAll,
 } from "./disk-steps.ts";
+import { logLengthOf } from "./log-length.ts";
 import { pathBytes } from "./path.ts";
 
 /** One incident often causes several synchronizations, so the entries of this many hours count as one generation. */
@@ -179,15 +178,6 @@ function endOf({ path }: AsideEntry): { log: string; length: number } | undefine
 
 function sizeOf(path: string): number {
   return attempt(() => statSync(pathBytes(path)).size) ?? 0;
-}
-
-/** Returns the size of an append-only file without its reserved space. */
-function logLengthOf(path: string): number {
-  const file = CheckedFile.open(path);
-  if (typeof file === "string") return sizeOf(path);
-  const end = attempt(() => findLogEnd(file));
-  file.close();
-  return end?.length ?? file.length;
 }
 
 function isSameFile(one: string, other: string): boolean {

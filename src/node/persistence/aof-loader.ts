@@ -183,13 +183,14 @@ export class AofLoader {
       const fault = this.cut(file, length, refill(source, length));
       if (fault !== undefined) return fault;
       this.node.log.warning(
-        `The last sync of the append only file ${file.name} did not complete, probably because of a power cut. The incomplete writes after offset ${length} were moved to ${keptPath(file, length)}.`,
+        `The last sync of the append only file ${file.name} did not complete, probably because of a power cut. The incomplete writes after offset ${length} were removed, and are kept in ${keptPath(file, length)} if the disk had room.`,
       );
       return undefined;
     }
     const failure = this.modules.appendFiles.replaceEnd(file.path, length, new Uint8Array());
     if (failure !== undefined)
       return { lines: [`Error truncating the AOF file ${file.name}: ${failure}`] };
+    this.node.log.notice(`Removed the reserved space of ${file.name} after offset ${length}.`);
     this.totalBytes -= file.bytes - length;
     return undefined;
   }

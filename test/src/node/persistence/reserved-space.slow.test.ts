@@ -53,7 +53,11 @@ async function serve(client: RespClient): Promise<void> {
 }
 
 async function count(client: RespClient): Promise<void> {
-  for (let at = 0; at < 3; at++) await client.must("INCR", "count");
+  for (let at = 0; at < 3; at++) {
+    // No space is reserved while a sync runs in the background.
+    await until(async () => (await info(client, "aof_pending_bio_fsync")) === "0");
+    await client.must("INCR", "count");
+  }
 }
 
 const missingDisk = diskAppendFiles.overwritesInPlace(tmpdir()) ? undefined : "needs ext4 or XFS";
@@ -94,6 +98,25 @@ unless(missingDisk, describe)("on ext4 or XFS", () => {
       }
       writeFileSync(path, crashed.fill(0, sector, sector + 512));
       expect((await check(directory)).code).toBe(1);
+    }));
+
+  test("an earlier state with reserved space counts as a loss, not as a restore", () =>
+    withDirectory(async (directory) => {
+      let old: Buffer;
+      await runNode(directory, { end: "SIGTERM" }, async (client) => {
+        await serve(client);
+        await count(client);
+        old = readFileSync(increment(directory));
+        await count(client);
+      });
+      writeFileSync(increment(directory), old);
+      await runNode(directory, {}, async (_, server) => {
+        await until(
+          () => server.log.includes("Treating this as data loss"),
+          undefined,
+          () => server.log,
+        );
+      });
     }));
 
   testWithLater(
