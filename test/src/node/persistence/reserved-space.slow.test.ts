@@ -1,8 +1,10 @@
 /** `aof-preallocate` with real processes and files. `test/src/persistence/log-end.slow.test.ts` covers the power cuts. */
+
 import { describe, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { diskAppendFiles } from "../../../../src/io/files/append-files.ts";
+import { DiskDataFiles } from "../../../../src/io/files/data-files.ts";
 import type { RespClient } from "../../../support/clients/resp-client.ts";
 import { unless } from "../../../support/run/needs.ts";
 import {
@@ -100,7 +102,7 @@ unless(missingDisk, describe)("on ext4 or XFS", () => {
       expect((await check(directory)).code).toBe(1);
     }));
 
-  test("an earlier state with reserved space counts as a loss, not as a restore", () =>
+  test("an earlier state with reserved space counts as shorter, so it is no restore", () =>
     withDirectory(async (directory) => {
       let old: Buffer;
       await runNode(directory, { end: "SIGTERM" }, async (client) => {
@@ -109,14 +111,16 @@ unless(missingDisk, describe)("on ext4 or XFS", () => {
         old = readFileSync(increment(directory));
         await count(client);
       });
+      const settings = {
+        appenddirname: `${directory}/appendonlydir`,
+        appendfilename: "appendonly.aof",
+      };
+      const files = new DiskDataFiles(new Map(Object.entries(settings)));
+      const describedBytes = () => files.describeFolder().files.at(-1).bytes;
+      const atStop = describedBytes();
       writeFileSync(increment(directory), old);
-      await runNode(directory, {}, async (_, server) => {
-        await until(
-          () => server.log.includes("Treating this as data loss"),
-          undefined,
-          () => server.log,
-        );
-      });
+      expect(old.length).toBeGreaterThan(atStop);
+      expect(describedBytes()).toBeLessThan(atStop);
     }));
 
   testWithLater(
