@@ -3,23 +3,18 @@
  * file, or a symbolic link to it, while the box is running.
  */
 
-import { resolve } from "node:path";
 import { messageOf } from "../base/attempt.ts";
 import { atollVersion, releaseIn, versionNumber } from "../base/version.ts";
-import { execAgain, ownCommand, RUNNING_PROGRAM } from "../io/process/own-program.ts";
+import { calledPath, execAgain, ownCommand, RUNNING_PROGRAM } from "../io/process/own-program.ts";
 import { isSameFile } from "../supervisor/processes.ts";
 
 const CHECK_WITHIN_MS = 20_000;
 
 export class Executable {
   /** The path by which the user started the program. Links are not resolved, so a restart follows a changed link. */
-  readonly path: string;
+  readonly path: string = calledPath();
 
-  constructor(private readonly serverCommand: readonly string[] = []) {
-    const { argv0, execPath } = process;
-    const called = argv0.includes("/") ? resolve(argv0) : Bun.which(argv0);
-    this.path = called !== null && isSameFile(called, RUNNING_PROGRAM) ? called : execPath;
-  }
+  constructor(private readonly serverCommand: readonly string[] = []) {}
 
   /**
    * The command that starts a node. If the executable was replaced on disk, it uses the image of the running process

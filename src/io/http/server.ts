@@ -51,6 +51,7 @@ export interface HttpServerModules {
 
 export class HttpServer implements ConnectionHost {
   garbage = 0;
+  requestCount = 0;
   date = new Date().toUTCString();
   private readonly connections = new Set<HttpConnection>();
   /**
@@ -212,6 +213,7 @@ export class HttpServer implements ConnectionHost {
     try {
       const request = connection.takeRequest();
       if (request === undefined) return;
+      this.requestCount++;
       // The types of hono demand a whole `Request`.
       const answer = routes.fetch(request as HttpRequest as Request, connection.peer);
       let response: Response | WholeResponse = answer instanceof Promise ? await answer : answer;
