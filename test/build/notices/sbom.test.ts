@@ -17,6 +17,16 @@ test("it names the release, and each shipped package with its locked version", (
   expect(urls.join()).toContain("pkg:npm/%40noble/hashes@");
 });
 
+test("npm sees the shipped packages as production code, but does not install them with Atoll", () => {
+  expect(shipped.filter((name) => locked(name).dev)).toEqual([]);
+  expect(shipped).toEqual(
+    expect.arrayContaining(Object.keys(packages["build/shipped"].dependencies)),
+  );
+  expect(Object.keys(packages[""]).filter((key) => /dependencies/i.test(key))).toEqual([
+    "devDependencies",
+  ]);
+});
+
 test.each([
   ["bun", "boringssl"],
   ["wasmoon-lua5.1", "musl"],
