@@ -79,6 +79,16 @@ export type Wish =
   /** Switches the site to durable mode. With `isTrial`, it only checks whether the switch would be refused. */
   | { readonly kind: "durable"; readonly isTrial: boolean }
   /**
+   * Changes the numbers of shards and replicas. Without `shards`, that number stays. Without `replicas`, that number
+   * stays if it was ever chosen, and is otherwise the default for the shards. With `isTrial`, nothing is changed.
+   */
+  | {
+      readonly kind: "reshape";
+      readonly shards?: number | undefined;
+      readonly replicas?: number | undefined;
+      readonly isTrial: boolean;
+    }
+  /**
    * Removes an unreachable box from the site. With `losesData`, it also gives up the data in slots of which no
    * reachable node has a copy. `others` are removed in the same change; releases before 0.5.0 ignore them.
    */

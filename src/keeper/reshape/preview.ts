@@ -1,0 +1,28 @@
+/** What a box tells `atoll reshape` about a change of the numbers of shards and replicas. */
+
+export interface SiteSize {
+  readonly shards: number;
+  readonly replicas: number;
+}
+
+/** The plan in the reply to a "reshape" wish. */
+export interface ReshapePreview {
+  /** The shards that have slots now, and the fewest replicas that one of them has. */
+  readonly present: SiteSize;
+  readonly target: SiteSize;
+  /** True if the site has this target already, so that the wish changes nothing. It may still be on its way there. */
+  readonly isUnchanged: boolean;
+  /** The size of the data, counted once. */
+  readonly usedBytes: number;
+  readonly capacityBeforeBytes: number;
+  readonly capacityAfterBytes: number;
+  /** An estimate of the data that goes to another shard or to a new replica. */
+  readonly movedBytes: number;
+}
+
+/** An unfinished change, in the status of a box. The keeper's outlook names the present step or obstacle. */
+export interface ReshapeProgress {
+  readonly present: SiteSize;
+  readonly target: SiteSize;
+  readonly slotsLeft: number;
+}
