@@ -21,6 +21,7 @@ const tools: Readonly<Record<(typeof toolNames)[number], Subcommand>> = {
   down: async (words) => (await import("./cli/up/control.ts")).down(words),
   restart: async (words) => (await import("./cli/up/restart.ts")).restart(words),
   durable: async (words) => (await import("./cli/up/durable.ts")).durable(words),
+  reshape: async (words) => (await import("./cli/reshape/reshape.ts")).reshape(words),
   leave: async (words) => (await import("./cli/up/leave.ts")).leave(words),
   config: async (words) => (await import("./cli/up/config.ts")).config(words),
   recover: async (words) => (await import("./cli/recover/recover.ts")).recover(words),

@@ -43,7 +43,7 @@ export interface BoxRow extends OptionRow {
 
 type BoxRows = Readonly<Record<string, BoxRow>>;
 
-const REPLICAS_MAX = 10;
+export const REPLICAS_MAX = 10;
 const NODE_TIMEOUT_MS_MAX = 600_000;
 
 /** For an option that concerns only one start, or the place where the options are stored. */

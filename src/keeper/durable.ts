@@ -13,6 +13,7 @@ import type { Box, BoxNode, Survey } from "./survey.ts";
 import { repairOf } from "./survey.ts";
 
 export const NEEDS_LOG = "durable writes need appendonly yes";
+const RESHAPE = `atoll reshape --shards 1 --replicas ${durableReplicasMin}`;
 
 /** Returns why a cluster with these numbers of shards and replicas, or with a witness, cannot use durable mode. */
 export function durableShapeProblem(
@@ -34,9 +35,9 @@ export function notDurableText({ shape, members }: Site): string {
   const hasWitness = members.some(({ isWitness, state }) => isWitness && state !== "gone");
   const misfit = durableShapeProblem(shape, hasWitness);
   const refusal = "the site is not durable; start this box without --durable";
-  return misfit === undefined
-    ? `${refusal}, and switch the site with atoll durable`
-    : `${refusal}. The site cannot be switched, because ${misfit}`;
+  if (misfit === undefined) return `${refusal}, and switch the site with atoll durable`;
+  if (hasWitness) return `${refusal}. The site cannot be switched, because ${misfit}`;
+  return `${refusal}. To switch the site, run ${RESHAPE}, and then atoll durable`;
 }
 
 export function durableJoinProblem(own: BoxReport, site: Site): string | undefined {
@@ -53,8 +54,10 @@ export function switchProblem(survey: Survey): string | undefined {
   const { site, boxes, silent, nodes, owners } = survey;
   const hasWitness = [...boxes, ...silent].some(({ member }) => member.isWitness);
   const misfit = durableShapeProblem(site.shape, hasWitness);
-  if (misfit !== undefined)
-    return `this site's layout does not support the durable mode: ${misfit}`;
+  if (misfit !== undefined) {
+    const advice = hasWitness ? "" : `. Run ${RESHAPE} first`;
+    return `this site's layout does not support the durable mode: ${misfit}${advice}`;
+  }
   if (!survey.isComplete)
     return ["all boxes and nodes must answer", ...survey.absences()].join("; ");
   const old =

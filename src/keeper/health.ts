@@ -136,7 +136,10 @@ function unfitness(survey: Survey): Cause[] {
 function weaknesses(survey: Survey): Cause[] {
   if (!survey.isServed) return [usualCause("slots-moving", { slots: "some slots" })];
   const { replicas } = sizeOf(survey.site.shape, staying(survey));
-  if (replicas === 0) return [usualCause("no-replicas-wanted", {})];
+  if (replicas === 0) {
+    const usual = sizeOf({ shards: survey.site.shape.shards }, staying(survey));
+    return [usualCause("no-replicas-wanted", { count: usual.replicas })];
+  }
   const ofShards = survey.owners.flatMap((owner) => shardWeakness(survey, owner, replicas) ?? []);
   const ofCopies = ofShards.length > 0 ? ofShards : memberWeakness(survey);
   return [...ofCopies, ...busWeakness(survey), ...voteWeakness(survey)];

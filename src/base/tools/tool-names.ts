@@ -6,6 +6,7 @@ export const toolNames = [
   "down",
   "restart",
   "durable",
+  "reshape",
   "leave",
   "config",
   "ping",

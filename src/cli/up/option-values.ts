@@ -49,6 +49,7 @@ rewrites the files anyway. The password of --requirepass is then also that of th
 atoll status    shows the nodes of ./${DIRECTORY}, or of --dir PATH
 atoll down      saves their data and stops them
 atoll restart   restarts this box when that is safe, with the currently installed executable
+atoll reshape   changes the numbers of shards and replicas of a running site
 atoll durable   switches a running site of one shard to durable writes
 atoll leave     moves this box's data to the others, and takes the box out of the cluster`,
 } satisfies CommandTable;

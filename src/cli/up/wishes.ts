@@ -1,6 +1,6 @@
 /**
- * The code that `atoll leave`, `restart` and `durable` share. Each sends a request (a `Wish`) to the running box
- * process, and shows the progress until the request is carried out.
+ * The code that `atoll leave`, `restart`, `reshape` and `durable` share. Each sends a request (a `Wish`) to the
+ * running box process, and shows the progress until the request is carried out.
  */
 
 import {
@@ -27,6 +27,16 @@ export async function makeWish(
   directory: string,
   wish: Wish,
 ): Promise<BoxState | number> {
+  const reply = await sendWish(tool, directory, wish);
+  return typeof reply === "number" ? reply : reply.state;
+}
+
+/** Like `makeWish`, but returns the whole reply. */
+export async function sendWish(
+  tool: string,
+  directory: string,
+  wish: Wish,
+): Promise<ControlReply | number> {
   if (!holdsBox(directory)) {
     const reason = findLayout(directory)
       ? `${directory} was created by atoll up without --join, and this command is for a box of a cluster on several machines`
@@ -34,7 +44,7 @@ export async function makeWish(
     return reportError(tool, reason);
   }
   const reply = await askPatiently(directory, wish);
-  if ("state" in reply) return reply.refusal ? reportError(tool, reply.refusal) : reply.state;
+  if ("state" in reply) return reply.refusal ? reportError(tool, reply.refusal) : reply;
   const file = reply.isDown ? readBoxFile(directory) : undefined;
   if (typeof file !== "object") return reportError(tool, reply.problem);
   if (file.record.hasEnded) return reportError(tool, endedText(directory));

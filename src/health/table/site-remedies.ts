@@ -28,7 +28,7 @@ export const siteRemedies = {
   "read-node-log": "if that lasts, read the log of that node",
   "check-replica": "check its log, and that no firewall closes that port",
   "set-clock": "set the clock, and keep it right with NTP",
-  "new-site": "restore a backup into a new site that has replicas",
+  "add-replicas": "add replicas with `atoll reshape --replicas {count}`",
 
   // Disks and files
   "free-disk": "free some space there",

@@ -1,13 +1,16 @@
 /**
  * Tests that a site last run by an earlier release starts under this release with all its state. `record.ts` wrote the
- * fixtures.
+ * fixtures. The soak also reshapes each site.
  */
 import { expect, test } from "bun:test";
+import { isSoak } from "../../support/run/effort.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { until } from "../../support/servers/server.ts";
-import { SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
+import { untilAccepted } from "../../support/site/advice.ts";
+import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import type { TestBox } from "../../support/site/site-box.ts";
 import { boxesOf, termOf } from "./boxes.ts";
+import { keysOf } from "./contents.ts";
 import { Fixture, movePorts, RELEASES } from "./fixture.ts";
 
 /** No box may count as failed because the machine is busy: roles would change. */
@@ -54,6 +57,29 @@ async function open(fixture: Fixture, name: string): Promise<void> {
   const isEncrypted = async () =>
     `${await site.members[0]!.must("INFO", "cluster")}`.includes("cluster_site_tls:yes");
   await until(isEncrypted, site.waitMs, () => `TLS\n${site.history}`);
+  if (isSoak) await reshape(site, term !== undefined);
+}
+
+async function dataOf(site: TestSite) {
+  const owners = ownersOf(await site.untilHealthy());
+  return Object.assign({}, ...(await Promise.all(owners.map(({ node }) => keysOf(node)))));
+}
+
+/** Reshapes the site and takes that back. A durable site of three boxes has only one possible shape. */
+async function reshape(site: TestSite, isDurable: boolean): Promise<void> {
+  const box = site.box(0);
+  if (isDurable) {
+    const refusal = { code: 1, text: expect.stringContaining("durable") };
+    expect(await box.run("reshape", "--shards", "3", "--yes")).toEqual(refusal);
+  } else {
+    const data = await dataOf(site);
+    const before = ownersOf(await site.untilHealthy()).length;
+    for (const shards of [before === 1 ? 3 : 1, before]) {
+      await untilAccepted(box, "reshape", "--shards", `${shards}`, "--yes");
+      expect(ownersOf(await site.untilHealthy())).toHaveLength(shards);
+      expect(await dataOf(site)).toEqual(data);
+    }
+  }
 }
 
 for (const release of RELEASES) {

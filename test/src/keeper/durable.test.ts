@@ -40,7 +40,7 @@ test.each([
   [{ isWitness: true }, site, "a witness cannot join"],
   [{ lacksLog: true }, site, "appendonly"],
   [{ wantsDurable: true }, { shape: { shards: 1 } }, "atoll durable"],
-  [{ wantsDurable: true }, {}, "without --durable. The site cannot be switched"],
+  [{ wantsDurable: true }, {}, "without --durable. To switch the site, run atoll reshape"],
 ])("a box with %j does not join", (own, site, text) => {
   expect(searchSite(emptyReport("d", own), answersOf(three, { site })).text).toContain(text);
 });
@@ -53,7 +53,7 @@ const ready = {
 };
 test.each([
   ["granted", {}, {}],
-  ["--shards 1", {}, { site: {} }],
+  ["--shards 1. Run atoll reshape --shards 1 --replicas 2 first", {}, { site: {} }],
   ["a witness", { c: "- witness" }, {}],
   ["c does not answer", { c: "x silent" }, {}],
   ["c runs a release", {}, { boxes: { a: able, b: able } }],
