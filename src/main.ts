@@ -20,6 +20,7 @@ const tools: Readonly<Record<(typeof toolNames)[number], Subcommand>> = {
   status: async (words) => (await import("./cli/status/status.ts")).status(words),
   down: async (words) => (await import("./cli/up/control.ts")).down(words),
   restart: async (words) => (await import("./cli/up/restart.ts")).restart(words),
+  found: async (words) => (await import("./cli/up/found.ts")).found(words),
   durable: async (words) => (await import("./cli/up/durable.ts")).durable(words),
   reshape: async (words) => (await import("./cli/reshape/reshape.ts")).reshape(words),
   leave: async (words) => (await import("./cli/up/leave.ts")).leave(words),

@@ -19,6 +19,7 @@ export const commandTables: readonly CommandTable[] = [
   (await import("../../src/cli/up/control.ts")).downTable,
   (await import("../../src/cli/up/restart.ts")).restartTable,
   (await import("../../src/cli/reshape/reshape.ts")).reshapeTable,
+  (await import("../../src/cli/up/found.ts")).foundTable,
   (await import("../../src/cli/up/durable.ts")).durableTable,
   (await import("../../src/cli/up/leave.ts")).leaveTable,
   (await import("../../src/cli/recover/recover.ts")).recoverTable,

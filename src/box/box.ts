@@ -22,7 +22,7 @@ import type { BoxLine, KeeperEffect, Outlook, Step, Wish } from "../keeper/effec
 import { CANNOT_HELP } from "../keeper/judge.ts";
 import { ownUsersBytesMax } from "../keeper/limits.ts";
 import type { Look } from "../keeper/report.ts";
-import type { BoxRecord } from "../keeper/site.ts";
+import { type BoxRecord, soleVoterOf } from "../keeper/site.ts";
 import type { ShareRequest } from "../resp/site-orders.ts";
 import { guessableText, hex, randomBytes } from "../secret/secret.ts";
 import { readSecrets, type SecretWatcher } from "../secret/secret-file.ts";
@@ -485,6 +485,7 @@ export class Box {
         site?.isDurable,
         wordsOf(options),
         Object.keys(this.nodes.readOwn().values),
+        site !== undefined && soleVoterOf(site) !== undefined,
       ))
     );
   }
@@ -533,7 +534,7 @@ export class Box {
   }
 
   private async grant(wish: Wish): Promise<string | undefined> {
-    if (wish.kind === "leave" || wish.kind === "dismiss" || wish.kind === "durable") {
+    if (wish.kind !== "restart" && wish.kind !== "stay") {
       // Run a fresh round before deciding, because the operator may have stopped or started a box since the last one.
       this.news.resolve();
       await this.nextRound.promise;
@@ -569,6 +570,7 @@ export class Box {
       wantsRestart: keeper.report().wantsRestart,
       restartProblem,
       isDurable: keeper.record?.site.isDurable === true,
+      mayFound: keeper.mayFound,
       nodePids: nodes.running.map(({ pid }) => pid),
       advice: this.advice,
       protection: [

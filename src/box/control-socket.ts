@@ -55,6 +55,8 @@ export interface BoxState {
   readonly wantsRestart: boolean;
   /** Why the last restart did not take place. */
   readonly restartProblem?: string | undefined;
+  /** True if the box waits for `atoll found`. Undefined for a release without that command. */
+  readonly mayFound?: boolean | undefined;
   readonly nodePids: readonly number[];
   /** Lines of text that tell the operator how to connect, and which firewall ports to open. */
   readonly advice: readonly string[];
@@ -119,7 +121,7 @@ const requestSchema = z.object({
   ),
   wish: z.optional(
     z.union([
-      z.object({ kind: z.enum(["leave", "stay", "restart"]) }),
+      z.object({ kind: z.enum(["leave", "stay", "restart", "found"]) }),
       z.object({ kind: z.literal("durable"), isTrial: z.boolean() }),
       z.object({
         kind: z.literal("reshape"),
@@ -132,6 +134,7 @@ const requestSchema = z.object({
         name: z.string(),
         others: z.optional(words),
         losesData: z.boolean(),
+        isAlone: z.optional(z.boolean()),
       }),
     ]),
   ),

@@ -38,10 +38,16 @@ export function withLateLog(directory: string, modules: UpModules): UpModules {
  * time, because a slow one needs more than one round for its handshakes.
  */
 export function isWorthWaiting(
-  { outlook, boxes, isAnswered }: Pick<BoxState, "outlook" | "boxes" | "isAnswered">,
+  {
+    outlook,
+    boxes,
+    isAnswered,
+    mayFound,
+  }: Pick<BoxState, "mayFound" | "outlook" | "boxes" | "isAnswered">,
   waitedMs: number,
   lateMs = Infinity,
 ): boolean {
+  if (mayFound) return false;
   const mayAnswer = lateMs < boxLinkTimes.proofMs && waitedMs < SERVED_WITHIN_MS;
   if (mayAnswer && outlook.state === "forming") return true;
   if (boxes.length === 0) return isAnswered === true && waitedMs < FOUNDED_WITHIN_MS;

@@ -40,11 +40,14 @@ export class Executable {
     isDurable = false,
     words: readonly string[] = [],
     directives: readonly string[] = [],
+    isSmall = false,
   ): Promise<string | undefined> {
     try {
       const release = releaseIn(await this.outputOf("--version"));
       if (release !== undefined && versionNumber(release) >= versionNumber(atollVersion))
         return undefined;
+      if (isSmall)
+        return `${this.path} is an earlier release, which cannot run a site of fewer than three boxes`;
       // Newer releases keep all features, so only a downgrade needs checking. The older release's help text shows which
       // features it supports.
       const help = await this.outputOf("up", "--help");

@@ -14,13 +14,15 @@ import { type MemoryPlan, shardIdOf } from "../keeper/memory-plan.ts";
 import type { AbsentNode, Look, NodeReport, OwnNode } from "../keeper/report.ts";
 import { usualNodeCount } from "../keeper/shape.ts";
 import type { BoxRecord, Site } from "../keeper/site.ts";
+import { startingVoterOf } from "../keeper/small/growth.ts";
 import type { Login } from "../remote/login.ts";
 import { DAMAGES_FILES } from "../resp/file-check-info.ts";
-import type { NodeShare } from "../resp/site-orders.ts";
 import {
   BOX_DATABASES_VARIABLE,
   BOX_HOSTS_VARIABLE,
   BOX_VARIABLE,
+  BOX_VOTER_VARIABLE,
+  type NodeShare,
   type SiteOrders,
 } from "../resp/site-orders.ts";
 import type { Secrets } from "../secret/secret.ts";
@@ -510,6 +512,7 @@ export class BoxNodes {
       [ASIDE_VARIABLE]: this.aside.folder,
       [BOX_DATABASES_VARIABLE]: `${usableDatabases(place, site) ?? ""}`,
       [BOX_HOSTS_VARIABLE]: hosts,
+      [BOX_VOTER_VARIABLE]: (this.record && startingVoterOf(this.record)) ?? "",
     };
     const command = this.modules.serverCommand();
     const words = argumentsOf(this.directory, options, place.port);

@@ -8,6 +8,7 @@ import type { KeeperEffect } from "./effects.ts";
 import { common, countOf } from "./ranges.ts";
 import type { OwnNode } from "./report.ts";
 import { sizeOf } from "./shape.ts";
+import { presentShape } from "./site.ts";
 import type { Survey } from "./survey.ts";
 
 export function isFailing({ flags }: NodeLine): boolean {
@@ -87,7 +88,7 @@ export function areSeatsClaiming({ site }: Survey): boolean {
 export function firstSlots(survey: Survey): KeeperEffect[] {
   if (!survey.isComplete || !areSeatsClaiming(survey)) return [];
   const { site, own, unowned } = survey;
-  const { shards } = sizeOf(site.shape, site.seats);
+  const { shards } = sizeOf(presentShape(site), site.seats);
   const hosts = site.seats
     .filter(({ isWitness }) => !isWitness)
     .map(({ name }) => name)

@@ -8,6 +8,7 @@ import { isLoopback } from "../base/net/ip.ts";
 import { boxesMax, callBackMs, calledMs, staleNamesMs } from "./limits.ts";
 import type { Answer, BoxReport, BoxSettings } from "./report.ts";
 import type { Member } from "./site.ts";
+import type { Survey } from "./survey.ts";
 
 export class Contacts {
   /**
@@ -96,4 +97,13 @@ export class Contacts {
       port === ownPort && machineName !== undefined && firstLabel(host) === firstLabel(machineName)
     );
   }
+}
+
+/**
+ * Returns the address that the nodes of a single box announce, because no other node tells them theirs. A host name that
+ * leads to a loopback address, as it does on Debian, is of no use to clients on other machines.
+ */
+export function loneIpOf({ isSmall, boxes: [box, ...others] }: Survey): string | undefined {
+  if (!isSmall || others.length > 0 || box?.ip === undefined) return undefined;
+  return !isLoopback(box.ip) || splitAddress(box.member.name).host === box.ip ? box.ip : undefined;
 }

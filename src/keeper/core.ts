@@ -20,13 +20,13 @@ import { mayJoin, withRecovery } from "./admission.ts";
 import { BackupSchedule } from "./backups.ts";
 import { farewells, firstSlots, meetings } from "./chores.ts";
 import { SiteClock } from "./clock.ts";
-import { Contacts } from "./contacts.ts";
+import { Contacts, loneIpOf } from "./contacts.ts";
 import { commonDatabases } from "./databases.ts";
 import { isWhole } from "./decide.ts";
 import { dismissal } from "./dismissal.ts";
 import { mayTellMode, switchProblem } from "./durable.ts";
 import type { BoxLine, KeeperEffect, Outlook, Wish } from "./effects.ts";
-import { Founding, firstRecord, isSameList } from "./founding.ts";
+import { Founding, firstRecord, isSameList, loneRecord } from "./founding.ts";
 import { healthOf } from "./health.ts";
 import { Judge } from "./judge.ts";
 import {
@@ -66,13 +66,16 @@ import {
 } from "./shared-state.ts";
 import { type TextChange, TextEditor } from "./shared-text.ts";
 import { SilentBoxes } from "./silent-boxes.ts";
-import type { BoxRecord } from "./site.ts";
+import { type BoxRecord, soleVoterOf } from "./site.ts";
+import { Growth } from "./small/growth.ts";
+import { LoneFounding } from "./small/lone-founding.ts";
 import { Survey } from "./survey.ts";
 import { Backing } from "./turn.ts";
 import { UplinkDuty } from "./uplink.ts";
 import { firstVoterId, ownVoterId, voterIdsOf } from "./voters.ts";
 import { Watch } from "./watch.ts";
 
+const FOUND_ALONE = "to begin a new site with this box alone, run atoll found";
 const NOT_JOINED = "this box has not joined a site yet";
 
 export class Keeper {
@@ -101,6 +104,8 @@ export class Keeper {
   private readonly backing: Backing;
   private readonly judge: Judge;
   private readonly steps: OwnSteps;
+  private readonly lone: LoneFounding;
+  private readonly growth = new Growth();
   private readonly outranking = new Outranking();
   private readonly forced = new ForcedFailovers();
   private readonly silentBoxes = new SilentBoxes();
@@ -119,6 +124,7 @@ export class Keeper {
     this.editor = new TextEditor(runId);
     this.rest = new Rest(Math.min(idlePauseMs, settings.nodeTimeoutMs / 5));
     this.book = new Contacts(settings);
+    this.lone = new LoneFounding(settings);
     this.backing = new Backing(Math.max(turnMsMin, turnTimeouts * settings.nodeTimeoutMs));
     this.judge = new Judge(settings.nodeTimeoutMs);
     this.steps = new OwnSteps(runId, settings.nodeTimeoutMs);
@@ -204,9 +210,9 @@ export class Keeper {
 
   contacts(): string[] {
     const members = this.record?.site.members ?? [];
-    return this.book.all(
-      members.filter(({ id, state }) => state !== "gone" && id !== this.record?.id),
-    );
+    // A box of a small site also calls itself, because no other box may be there to tell it its address.
+    const skippedId = this.survey?.isSmall ? undefined : this.record?.id;
+    return this.book.all(members.filter(({ id, state }) => state !== "gone" && id !== skippedId));
   }
 
   report(): BoxReport {
@@ -231,6 +237,7 @@ export class Keeper {
       databases: this.settings.databases,
       wantsDurable: this.settings.wantsDurable === true,
       lacksLog: this.settings.lacksLog,
+      mayBeSmall: true,
       proposal: stage instanceof Founding ? stage.proposal : undefined,
       site: record?.isApplicant ? undefined : record?.site,
       appliesTo: record?.isApplicant ? record.site.id : undefined,
@@ -285,6 +292,7 @@ export class Keeper {
   private hidesSiteFrom(caller: BoxReport): boolean {
     const { record, survey } = this;
     if (record === undefined || caller.site !== undefined) return false;
+    if (soleVoterOf(record.site) && !caller.mayBeSmall) return true;
     if (record.site.isDurable && caller.wantsDurable === undefined) return true;
     return (
       this.isListedBy(caller) && !(survey ? mayJoin(survey, caller.id) : !record.site.wasWhole)
@@ -340,10 +348,11 @@ export class Keeper {
 
   /** Returns the keeper's part of the instructions that the box sends to its nodes with CLUSTER KEEPER. */
   orders(nowMs: number): SiteOrders {
-    const { survey, seen, calledIp } = this;
+    const { survey, seen, calledIp, record } = this;
     return {
       health: this.healthAt(nowMs),
-      voterIds: survey && voterIdsOf(survey),
+      voterIds: (record && this.growth.voterIds(record.site)) ?? (survey && voterIdsOf(survey)),
+      isSoleVoter: (record && soleVoterOf(record.site)?.id === record.id) || undefined,
       isUnfit: (seen.diskTrouble ?? this.clock.trouble(nowMs)) !== undefined,
       ip: calledIp,
       backup: this.backups.standing,
@@ -359,13 +368,15 @@ export class Keeper {
     const { record, runId, settings } = this;
     if (caller.runId === runId) return;
     this.silentBoxes.hear(caller.runId, nowMs);
+    if (record === undefined) this.lone.onCall(caller, ip, nowMs);
     const isApplicant = record && (caller.appliesTo === record.site.id || this.isListedBy(caller));
     if (isApplicant && !this.survey?.isMajority()) this.book.onCall(caller, ip, nowMs);
     if (caller.site === undefined) return;
     const isMember = caller.site.id === record?.site.id;
     // A box without a record also calls back any member that has the same `--join` list. All boxes in that list may
     // have lost their disks, so that only a box which joined later still knows the site.
-    const isGuide = record === undefined && isSameList(caller.list, settings.list);
+    const isGuide =
+      record === undefined && (isSameList(caller.list, settings.list) || this.lone.isGuide(caller));
     if (isMember || isGuide) this.book.onCall(caller, ip, nowMs);
     if (isMember) this.backing.hear(caller, nowMs);
     if (isMember && ownIp !== undefined) this.book.onCalledAt(ownIp, nowMs);
@@ -411,13 +422,21 @@ export class Keeper {
   }
 
   wish(wish: Wish): { refusal: string } | { effects: KeeperEffect[] } {
+    if (wish.kind === "found") return this.foundAlone();
     const { survey, stage, record: before } = this;
     if (survey === undefined || stage instanceof Founding) return { refusal: NOT_JOINED };
     if (stage.record.isApplicant && wish.kind !== "dismiss") return { refusal: NOT_JOINED };
     const { id, state } = stage.own;
     if (state === "gone") return { refusal: "this box has left its site" };
     if (wish.kind === "dismiss") {
-      const result = dismissal(survey, wish.name, wish.losesData, wish.others, this.wallMs);
+      const result = dismissal(
+        survey,
+        wish.name,
+        wish.losesData,
+        wish.others,
+        this.wallMs,
+        wish.isAlone,
+      );
       if (result.kind === "refused") return { refusal: result.reason };
       stage.merge(result.site);
     } else if (wish.kind === "durable") {
@@ -442,12 +461,29 @@ export class Keeper {
     return { effects: this.saving(before) };
   }
 
+  /** True if the box waits for `atoll found`. */
+  get mayFound(): boolean {
+    return this.record === undefined && this.lone.problem(this.report()) === undefined;
+  }
+
+  private foundAlone(): { refusal: string } | { effects: KeeperEffect[] } {
+    if (this.record !== undefined)
+      return { refusal: "this box has found its site already; atoll status shows it" };
+    const refusal = this.lone.problem(this.report());
+    if (refusal !== undefined) return { refusal };
+    if (this.lone.listensForMs > 0)
+      return { refusal: "this box is still listening for an existing site; try again shortly" };
+    const effects = this.join(loneRecord(this.report()), [], true);
+    this.outlook = { state: "forming", text: "the nodes are starting" };
+    return { effects: [...this.saving(undefined), ...effects] };
+  }
+
   /**
    * How much longer a failover may still be in progress. During this time, a refused request to remove an unreachable
-   * box may succeed if it is retried.
+   * box may succeed if it is retried. Before `atoll found`, it is the time for which the box must still listen.
    */
   get settlesInMs(): number {
-    return this.judge.settlesInMs;
+    return this.mayFound ? this.lone.listensForMs : this.judge.settlesInMs;
   }
 
   /** Returns a status text that says when the data of primaries and replicas was last compared. */
@@ -489,7 +525,10 @@ export class Keeper {
     this.name = this.book.ownName(this.report(), answers);
     this.pauseMs = answers.every((answer) => "report" in answer) ? urgentPauseMs : busyPauseMs;
     const found = founding.round(this.report(), answers, nowMs);
-    this.outlook = { state: "forming", text: found ? "the nodes are starting" : founding.text };
+    this.lone.onRound(answers, nowMs);
+    if (this.mayFound) this.pauseMs = busyPauseMs;
+    const text = this.mayFound ? `${founding.text}; ${FOUND_ALONE}` : founding.text;
+    this.outlook = { state: "forming", text: found ? "the nodes are starting" : text };
     if (found === undefined) return [];
     const { record, isNew } = found;
     if (!record.isApplicant) return this.join(record, answers, isNew);
@@ -538,6 +577,10 @@ export class Keeper {
     membership.learnText(answers);
     this.calledIp = this.book.calledIp(answers, this.runId);
     const survey = this.takeSurvey(membership, answers, nowMs);
+    this.calledIp ??= loneIpOf(survey);
+    // The rest of this round would still count the old majority.
+    if (this.growth.round(membership, survey))
+      return [...effects, { kind: "log", text: "All boxes vote now, so failover is automatic." }];
     if (this.forced.admit(survey))
       membership.merge(withRecovery(membership.site, survey, this.wallMs));
     effects.push(...this.outranking.round(membership, survey, this.seen.nodes));

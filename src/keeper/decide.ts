@@ -16,7 +16,7 @@ import { shardOf } from "./placement.ts";
 import { isEmptyBox, type Plan, planOf } from "./plan.ts";
 import { knowsAdmission } from "./report.ts";
 import { sizeOf } from "./shape.ts";
-import { succeeds } from "./site.ts";
+import { presentShape, succeeds } from "./site.ts";
 import type { Box, Survey } from "./survey.ts";
 import {
   type Action,
@@ -67,6 +67,8 @@ const siteRules: readonly Rule<Survey>[] = [
   { name: "replace a box", apply: replaceBox },
   // The operator may put the old card back after its replacement has joined. That replacement is then the one to go.
   { name: "take a replacement back", apply: takeBackReplacement },
+  // No replica takes over in a small site, so a restart has nothing to wait for.
+  { name: "restart a box of a small site", apply: restartInSmallSite },
 ];
 
 /** Frees memory before anything else is done, because primaries may be holding their writes back for it. */
@@ -229,6 +231,7 @@ function checkStep(survey: Survey, action: Action): void {
   const { kind } = action;
   assert(survey.isMajority(), "a step needs the majority");
   if (kind === "replicate" || kind === "addNode" || kind === "dismiss") return;
+  if (kind === "restart" && survey.isSmall) return;
   if (kind === "setAside") {
     assert(survey.isServed, "damaged files may be the last copy");
     return;
@@ -244,7 +247,7 @@ function checkStep(survey: Survey, action: Action): void {
 /** Returns true if all nodes answer, and every slot has a primary with the full number of synchronized replicas. */
 export function isWhole(survey: Survey): boolean {
   if (!survey.isComplete || !survey.isServed) return false;
-  const { replicas } = sizeOf(survey.site.shape, staying(survey));
+  const { replicas } = sizeOf(presentShape(survey.site), staying(survey));
   return survey.owners.every((owner) => {
     const copies = [...shardOf(survey, owner).copies.values()];
     return copies.filter((node) => node === owner || node.isSynchronized).length > replicas;
@@ -286,6 +289,11 @@ function restartAiling({ survey }: Plan): Task | undefined {
  */
 function runningSynchronization({ survey, arrangement }: Plan): Wait | undefined {
   return stalledOwner(survey) ? undefined : arrangement.synchronization();
+}
+
+function restartInSmallSite({ isSmall, boxes }: Survey): Task | undefined {
+  const box = isSmall ? boxes.find(({ report }) => report.wantsRestart) : undefined;
+  return box && task(box, { kind: "restart" }, `restart ${box.shown}`);
 }
 
 function awaitMajority({ survey }: Plan): Wait | undefined {

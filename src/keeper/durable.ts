@@ -60,6 +60,7 @@ export function switchProblem(survey: Survey): string | undefined {
   }
   if (!survey.isComplete)
     return ["all boxes and nodes must answer", ...survey.absences()].join("; ");
+  if (survey.isSmall) return "the site needs three current boxes first";
   const old =
     boxes.find(({ report }) => report.wantsDurable === undefined) ??
     nodes.find(({ mayBeDurable }) => !mayBeDurable);

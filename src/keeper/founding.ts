@@ -17,6 +17,7 @@ import { shapeProblem, shapeText, sizeOf } from "./shape.ts";
 import {
   type BoxRecord,
   mergeSites,
+  presentShape,
   recoveryRankOf,
   type Seat,
   type Site,
@@ -104,6 +105,9 @@ export function searchSite(own: BoxReport, answers: readonly Answer[]): Search {
     .map((each) => each.site)
     .filter((each) => recoveryRankOf(each) === rank)
     .reduce(mergeSites);
+  // Until its creation has finished, a site lets empty boxes replace its members, which would cost this one its voter.
+  if (site.small && !site.wasWhole)
+    return { kind: "wait", text: `${first.shown} is creating the site` };
   const text = durableJoinProblem(own, site) ?? joinProblem(own, site);
   if (text !== undefined) return { kind: "wait", text };
   // A founder of an earlier release may have created the site a moment before this one, without the newer default.
@@ -192,14 +196,27 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
     }
     seats.push({ name, isWitness });
   }
+  return { kind: "found", site: newSite(proposal, own, founders, seats), isNew: true };
+}
+
+/** Returns the first record of a box that founds a site by itself (`small/lone-founding.ts`). */
+export function loneRecord(own: BoxReport): BoxRecord {
+  const { id, name } = own;
+  assert(name !== undefined, "a box that has reached itself has a name");
+  const site = newSite(id, own, [own], [{ name, isWitness: false }]);
+  const shape = { ...own.shape, shards: 1 };
+  return firstRecord(own, name, { ...site, shape, small: { boxId: id, shards: 1 } });
+}
+
+function newSite(id: string, own: BoxReport, founders: readonly BoxReport[], seats: Seat[]): Site {
   const empty = { members: [], wasWhole: false, abandoned: [] };
   const abilities = founders.every(({ shared }) => shared) && {
     isEncrypted: true,
     sharesUsers: true,
     backsUpConfiguration: true,
   };
-  const site = {
-    id: proposal,
+  return {
+    id,
     ...abilities,
     preallocates: true,
     ...(own.wantsDurable && { isDurable: true }),
@@ -208,7 +225,6 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
     seats,
     ...empty,
   };
-  return { kind: "found", site, isNew: true };
 }
 
 /**
@@ -239,7 +255,7 @@ export function firstRecord({ id, isWitness }: BoxReport, name: string, found: S
     ...(site.wasWhole ? [] : site.seats),
     ...site.members.filter(({ state }) => state === "member"),
   ];
-  const { nodesPerHost } = sizeOf(site.shape, [
+  const { nodesPerHost } = sizeOf(presentShape(site), [
     ...new Map(boxes.map((box) => [box.name, box])).values(),
   ]);
   return { id, site, nodeCount: isWitness ? 1 : nodesPerHost, hasEnded: false };

@@ -94,6 +94,12 @@ export const callBackMs = 60_000;
 /** This box's nodes stop announcing a local address once no member has called the box on it for this long. */
 export const calledMs = 10_000;
 
+/**
+ * A box founds a site alone only after it has listened this long for calls from an existing one. That covers a dial that
+ * times out, the longest pause before the next, and a round.
+ */
+export const listeningMs = 8000;
+
 export const boxesMin = 3;
 export const boxesMax = 32;
 /** How many of the boxes that recoveries have admitted stay in the record of the site. */

@@ -16,6 +16,7 @@ import {
   mergeSites,
   recoveryRankOf,
   type Site,
+  soleVoterOf,
   withMember,
 } from "./site.ts";
 import type { Survey } from "./survey.ts";
@@ -179,13 +180,19 @@ export function staying({ site, boxes, awaited }: Survey): Member[] {
   let members = [...boxes, ...awaited].map(({ member }) => member);
   for (const leaver of members.filter(({ state }) => state === "leaving")) {
     const rest = members.filter((member) => member !== leaver);
-    if (shapeFlaw(site.shape, rest) === undefined) members = rest;
+    const voter = soleVoterOf(site);
+    if (voter ? leaver !== voter : shapeFlaw(site.shape, rest) === undefined) members = rest;
   }
   return members;
 }
 
 /** Returns why the site cannot do without these members, or undefined. Applicants count as members. */
 export function removalProblem(survey: Survey, ...ids: readonly string[]): string | undefined {
+  const voter = soleVoterOf(survey.site);
+  if (voter !== undefined)
+    return ids.includes(voter.id)
+      ? "let three other boxes join first: this small site depends on that box"
+      : undefined;
   const { shape } = survey.site;
   const { applicants } = survey;
   const isReplaced = ({ name }: Member): boolean => applicants.some((each) => each.name === name);

@@ -19,6 +19,7 @@ import { BoxMemory, type Copy } from "./box-memory.ts";
 import { staying } from "./membership.ts";
 import type { NodeReport } from "./report.ts";
 import { sizeOf, usualNodeCount } from "./shape.ts";
+import { presentShape } from "./site.ts";
 import type { Box, BoxNode, Survey } from "./survey.ts";
 
 export interface MemoryPlan {
@@ -32,7 +33,7 @@ export interface MemoryPlan {
 
 export function planMemory(survey: Survey): MemoryPlan {
   const boxes = boxesOf(survey);
-  const { replicas } = sizeOf(survey.site.shape, staying(survey));
+  const { replicas } = sizeOf(presentShape(survey.site), staying(survey));
   const copies = boxes.flatMap((box) => box.copies);
   const sizes = new Map(copies.map(({ shardId, bytes }) => [shardId, bytes]));
   const shards = new Map(sizes.keys().map((id) => [id, limitsOf(id, sizes, boxes, 1 + replicas)]));
@@ -104,7 +105,7 @@ function limitsOf(
 
 function boxesOf(survey: Survey): BoxMemory[] {
   const usualCount = usualNodeCount(survey.site);
-  const finalCount = sizeOf(survey.site.shape, staying(survey)).nodesPerHost;
+  const finalCount = sizeOf(presentShape(survey.site), staying(survey)).nodesPerHost;
   const plannedCount = Math.max(usualCount, finalCount);
   const regularCount = Math.max(plannedCount, earlierCount(survey));
   const configuredOf = ({ report }: Box): number =>
@@ -158,5 +159,5 @@ function copiesOn(survey: Survey, box: Box, regularCount: number): Copy[] {
  */
 function earlierCount({ site, awaited }: Survey): number {
   const hasStandIns = awaited.some(({ member }) => !member.isWitness && !member.isEmpty);
-  return hasStandIns ? 0 : sizeOf(site.shape, site.seats).nodesPerHost;
+  return hasStandIns ? 0 : sizeOf(presentShape(site), site.seats).nodesPerHost;
 }

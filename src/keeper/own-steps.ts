@@ -93,7 +93,7 @@ export class OwnSteps {
     const backers = survey.boxes.filter(({ report }) => report.backs === runId);
     // Act only if two consecutive rounds choose the same step. That confirms the step against reports made after this
     // box requested the site-wide lock.
-    if (key !== asked || !survey.isMajority(backers.length)) {
+    if (key !== asked || !survey.isMajority(backers)) {
       // Boxes that request the site-wide lock at the same time could split the votes for ever, so each yields to a box
       // with a lower run ID.
       const yields = survey.boxes.some(({ report }) => report.wantsTurn && report.runId < runId);

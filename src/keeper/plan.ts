@@ -12,6 +12,7 @@ import { type MemoryPlan, memoryOf, planMemory } from "./memory-plan.ts";
 import { type LiveShard, place, type Shard, shardOf } from "./placement.ts";
 import { bySlots } from "./ranges.ts";
 import { type Size, sizeOf } from "./shape.ts";
+import { presentShape } from "./site.ts";
 import type { Box, Survey } from "./survey.ts";
 import { type Wait, wait } from "./verdict.ts";
 
@@ -43,7 +44,7 @@ export function planOf(survey: Survey): Plan {
   const outset = {
     survey,
     memory: planMemory(survey),
-    size: sizeOf(survey.site.shape, members),
+    size: sizeOf(presentShape(survey.site), members),
     hosts: survey.boxes.filter(({ member }) => !member.isWitness),
     leaving: survey.boxes.filter(({ member }) => !members.includes(member)),
   };
@@ -71,7 +72,7 @@ function grown(outset: Outset, present: readonly Shard[]): Plan {
   const { survey, memory, size, hosts, leaving } = outset;
   const totalBytes = present.reduce((sum, { bytes }) => sum + bytes, 0);
   const needed = bytesNeeded((totalBytes * (1 + size.replicas)) / size.hosts);
-  const growth = survey.site.shape.shards === undefined ? size.shards - present.length : 0;
+  const growth = presentShape(survey.site).shards === undefined ? size.shards - present.length : 0;
   const shardBytes = totalBytes / size.shards;
   const small = hosts
     .filter((box) => !leaving.includes(box) && isEmptyBox(survey, box))

@@ -3,7 +3,7 @@
  * of any one box.
  */
 import { boxesMax, boxesMin, nodesPerBoxMax } from "./limits.ts";
-import type { Shape, Site } from "./site.ts";
+import { presentShape, type Shape, type Site } from "./site.ts";
 
 type Boxes = readonly { readonly isWitness: boolean }[];
 
@@ -26,7 +26,9 @@ export function sizeOf(shape: Shape, boxes: Boxes): Size {
  * Returns how many nodes a box runs when no box is missing. Memory is divided by this number, because a new box gets its
  * nodes one by one, and the first must leave room for the others.
  */
-export function usualNodeCount({ shape, members, seats, wasWhole }: Site): number {
+export function usualNodeCount(site: Site): number {
+  const { members, seats, wasWhole } = site;
+  const shape = presentShape(site);
   const boxes = members.filter(({ state }) => state !== "gone");
   return sizeOf(shape, wasWhole || boxes.length > seats.length ? boxes : seats).nodesPerHost;
 }

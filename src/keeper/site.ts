@@ -90,6 +90,35 @@ export interface Site {
   readonly abandoned: readonly string[];
   /** Undefined until an operator has recovered the site without a majority. Releases before 0.5.0 drop this field. */
   readonly recovery?: Recovery | undefined;
+  /** Set if the site was founded on one box, or one box has carried on alone. */
+  readonly small?: Smallness | undefined;
+}
+
+/** The time in which one box of a site votes alone (`small/growth.ts`). Only a recovery begins another such time. */
+export interface Smallness {
+  readonly boxId: string;
+  /** The number of shards, which does not change while the site is small. */
+  readonly shards: number;
+  /** True once the boxes vote as in any site. */
+  readonly hasGrown?: boolean | undefined;
+}
+
+/** Returns the box that votes alone, or undefined if the site is not small. */
+export function soleVoterOf({ small, members }: Site): Member | undefined {
+  return small && !small.hasGrown ? members.find(({ id }) => id === small.boxId) : undefined;
+}
+
+/** Returns the shape that the keeper aims for now. */
+export function presentShape({ shape, small }: Site): Shape {
+  return small && !small.hasGrown ? { ...shape, shards: small.shards } : shape;
+}
+
+/** The later recovery decides. Otherwise growth is final, and the ID settles two recoveries of the same rank. */
+function laterSmallness(own: Site, other: Site): Smallness | undefined {
+  const lead = recoveryRankOf(other) - recoveryRankOf(own);
+  const keyOf = ({ small }: Site): string =>
+    small ? `${Number(small.hasGrown === true)} ${small.boxId}` : "";
+  return lead > 0 || (lead === 0 && keyOf(other) > keyOf(own)) ? other.small : own.small;
 }
 
 /** The latest recovery without a majority (`recovery.ts`). */
@@ -136,6 +165,8 @@ export function mergeSites(own: Site, other: Site): Site {
   if (own.backsUpConfiguration !== false && backsUpConfiguration !== own.backsUpConfiguration)
     base = { ...base, backsUpConfiguration };
   if (recoveryRankOf(other) > recoveryRankOf(own)) base = { ...base, recovery: other.recovery };
+  const small = laterSmallness(own, other);
+  if (small !== own.small) base = { ...base, small };
   const site = other.members.reduce(withMember, base);
   const wasWhole = own.wasWhole || other.wasWhole;
   const added = other.abandoned.filter((id) => !own.abandoned.includes(id));

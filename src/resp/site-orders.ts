@@ -21,6 +21,8 @@ export const STAGING_PREFIX = "atoll-restoring:";
 export const BOX_SOCKET = "atoll-box.sock";
 /** For a node that has more databases than the site: how many of them its clients may use, until the orders name more. */
 export const BOX_DATABASES_VARIABLE = "ATOLL_BOX_DATABASES";
+/** In a small site: the ID of the only voter, which applies until the first orders arrive. */
+export const BOX_VOTER_VARIABLE = "ATOLL_BOX_VOTER";
 /** The hosts of `--join`, for the node's certificate. */
 export const BOX_HOSTS_VARIABLE = "ATOLL_BOX_HOSTS";
 
@@ -40,6 +42,8 @@ export interface SiteOrders extends ShardOrders {
   readonly health: Health;
   /** One node of each box. Undefined: the nodes vote as in any cluster. */
   readonly voterIds?: readonly string[] | undefined;
+  /** True if the site cannot serve without this box, so that its primaries keep their slots when they stop. */
+  readonly isSoleVoter?: boolean | undefined;
   /** Another replica should be elected first. */
   readonly isUnfit: boolean;
   /** The site's time at which this machine has started. Unlike the present time, it stays true while it waits in a socket. */
@@ -132,6 +136,7 @@ export function ordersOfWords(words: readonly string[]): SiteOrders | undefined 
     voterIds: values.get("voterIds")?.split(","),
     isUnfit: values.get("isUnfit") === "true",
     ip: values.get("ip"),
+    isSoleVoter: values.get("isSoleVoter") === "true" || undefined,
     isEncrypted: values.get("isEncrypted") === "true" || undefined,
     isDurable: values.get("isDurable") === "true" || undefined,
     backup: readBackup((word) => values.get(`backup_${word}`)),

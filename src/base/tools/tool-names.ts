@@ -5,6 +5,7 @@ export const toolNames = [
   "recover",
   "down",
   "restart",
+  "found",
   "durable",
   "reshape",
   "leave",

@@ -27,7 +27,7 @@ import type {
   UplinkReport,
 } from "../../keeper/report.ts";
 import type { SharedReport, SharedText, TextVersion } from "../../keeper/shared-state.ts";
-import type { Member, Recovery, Seat, Shape, Site } from "../../keeper/site.ts";
+import type { Member, Recovery, Seat, Shape, Site, Smallness } from "../../keeper/site.ts";
 import type { ComparisonReport } from "../../resp/comparison-info.ts";
 import { durableStates } from "../../resp/durable-info.ts";
 import { refusals, type SiteFacts } from "../../resp/site-orders.ts";
@@ -96,6 +96,9 @@ export const siteSchema: z.ZodMiniType<Site> = fields<Site>({
   members: listOf(member),
   wasWhole: flag,
   abandoned: listOf(word),
+  small: z.optional(
+    fields<Smallness>({ boxId: word, shards: count.check(z.gte(1)), hasGrown: z.optional(flag) }),
+  ),
   recovery: z.optional(
     fields<Recovery>({ rank: count, presentIds: listOf(word), admittedIds: listOf(word) }),
   ),
@@ -262,6 +265,7 @@ export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
   databases: z.optional(count),
   wantsDurable: z.optional(flag),
   lacksLog: z.optional(flag),
+  mayBeSmall: z.optional(flag),
   proposal: z.optional(word),
   site: z.optional(siteSchema),
   appliesTo: z.optional(word),

@@ -85,13 +85,14 @@ async function readBox(
     throw new Error(
       "the running box is too old for this command; stop it, and start it with this release",
     );
-  const { shape } = file.record.site;
+  const { shape, isDurable } = file.record.site;
   return {
     health: withCauses(health),
     site: {
       boxes,
       outlook,
       shape,
+      isDurable,
       isSettling: settlesInMs > 0,
       hasMoved: boxes.some(
         ({ isOwn, name }) => isOwn && hasMoved(splitAddress(name).host, ownHost),

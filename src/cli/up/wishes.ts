@@ -51,17 +51,24 @@ export async function sendWish(
   return reportError(tool, `${reply.problem}. To start it, run:\n${startCommand(directory, file)}`);
 }
 
-/** The slots of a box that has just fallen silent need a moment to reach its replicas, and the news to reach this box. */
+/**
+ * The slots of a box that has just fallen silent need a moment to reach its replicas, and the news to reach this box.
+ * A box that has just started must listen for a while before it founds a site.
+ */
 async function askPatiently(directory: string, wish: Wish): Promise<ControlReply | NoReply> {
   const patienceMs = (reply: ControlReply | NoReply): number =>
-    wish.kind === "dismiss" && "state" in reply && reply.refusal
+    (wish.kind === "dismiss" || wish.kind === "found") && "state" in reply && reply.refusal
       ? (reply.state.settlesInMs ?? 0)
       : 0;
   let reply = await askBox(directory, wish);
   const deadlineMs = performance.now() + patienceMs(reply);
   const progress = newProgress();
   while (patienceMs(reply) > 0 && performance.now() < deadlineMs) {
-    progress.show("waiting until all slots have a primary again");
+    progress.show(
+      wish.kind === "found"
+        ? "listening for calls from an existing site"
+        : "waiting until all slots have a primary again",
+    );
     await Bun.sleep(FOLLOW_EVERY_MS);
     reply = await askBox(directory, wish);
   }

@@ -3,6 +3,8 @@
 export const siteRemedies = {
   // Boxes and links
   "start-box": "start that box, or check its power and its network",
+  "join-second-box": "for a second copy, start another box with --join {box}",
+  "join-third-box": "automatic failover needs a third box or a witness",
   "start-founders": "start all boxes that the site is being created from",
   "start-other-boxes": "start the other boxes, or repair the network",
   "copy-secret":

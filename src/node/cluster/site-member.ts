@@ -33,6 +33,8 @@ import { WriteHold } from "./write-hold.ts";
 interface SiteModules {
   readonly dispatch: (event: ClusterEvent) => void;
   readonly isStartedByBox: boolean;
+  /** See `BOX_VOTER_VARIABLE`. */
+  readonly startingVoterId: string | undefined;
   /**
    * If this node has more databases than the rest of the site: how many of them clients may use at first. See
    * `BOX_DATABASES_VARIABLE`.
@@ -102,6 +104,9 @@ export class SiteMember {
     if (!this.modules.isStartedByBox) return;
     this.setAwaitsTime(true);
     this.withholdDatabases();
+    const { startingVoterId } = this.modules;
+    if (startingVoterId !== undefined)
+      this.modules.dispatch({ kind: "site", voterIds: [startingVoterId], isUnfit: false });
     const { configuration } = this.node;
     configuration.onChange(["cluster-secret-tls"], () =>
       configuration.get("cluster-secret-tls") === "yes" && this.orders?.isEncrypted
@@ -178,6 +183,11 @@ export class SiteMember {
     const holdBytes = this.core.queries.isPrimary ? orders?.holdBytes : undefined;
     hold.check(node.engine.usedMemory, holdBytes, nowMs);
     if (hold.hasRunOut !== hasRunOut) this.shareMemory();
+  }
+
+  /** See `SiteOrders`. */
+  get isSoleVoter(): boolean {
+    return this.orders?.isSoleVoter === true;
   }
 
   /** See `ShardOrders`. */

@@ -9,7 +9,7 @@ import type { Step, Wish } from "../../../src/keeper/effects.ts";
 import { turnMsMin } from "../../../src/keeper/limits.ts";
 import { countOf } from "../../../src/keeper/ranges.ts";
 import { sizeOf, usualNodeCount } from "../../../src/keeper/shape.ts";
-import type { BoxRecord, Member } from "../../../src/keeper/site.ts";
+import { type BoxRecord, type Member, soleVoterOf } from "../../../src/keeper/site.ts";
 import { BrokenInvariant } from "../checks.ts";
 import type { Network } from "../network.ts";
 import type { Box, BoxNode } from "./node.ts";
@@ -260,6 +260,8 @@ function hearsMajority({ record, answers }: Box): boolean {
   if (record === undefined) return false;
   const ids = [record.id, ...answers.flatMap((each) => ("report" in each ? each.report.id : []))];
   const members = record.site.members.filter(({ state }) => state !== "gone");
+  const voter = soleVoterOf(record.site);
+  if (voter !== undefined) return ids.includes(voter.id);
   const heard = members.filter(({ id }) => ids.includes(id));
   const silent = members.filter(
     (member) => !heard.includes(member) && !heard.some((next) => hasTakenPlace(next, member)),
