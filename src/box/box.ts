@@ -22,6 +22,7 @@ import type { BoxLine, KeeperEffect, Outlook, Step, Wish } from "../keeper/effec
 import { CANNOT_HELP } from "../keeper/judge.ts";
 import { ownUsersBytesMax } from "../keeper/limits.ts";
 import type { Look } from "../keeper/report.ts";
+import { outdatedOptionsText } from "../keeper/reshape/record.ts";
 import { type BoxRecord, soleVoterOf } from "../keeper/site.ts";
 import type { ShareRequest } from "../resp/site-orders.ts";
 import { guessableText, hex, randomBytes } from "../secret/secret.ts";
@@ -44,6 +45,7 @@ import { adviceOf, BoxOutput, protectionLines } from "./output.ts";
 import { BOX_LOG } from "./paths.ts";
 import { isOwnAddress } from "./peers/addresses.ts";
 import { Peers } from "./peers/peers.ts";
+import { nodeCountMaxOf } from "./port-clashes.ts";
 import { refuseTwin } from "./refusal.ts";
 import { startHeartbeats } from "./resting.ts";
 import { hasOwnPassword, ownSettings, settingsProblem, settingsWarnings } from "./settings.ts";
@@ -97,6 +99,7 @@ export class Box {
   private hasLooked = false;
   /** For each box that did not answer in the last round, the reason why. */
   private silences: readonly string[] | undefined;
+  private outdatedOptions: string | undefined;
   private restartProblem: string | undefined;
   private news = Promise.withResolvers<void>();
   /** Resolves when the next round to start has ended, or when the box stops. */
@@ -123,6 +126,7 @@ export class Box {
         hasOwnPassword: hasOwnPassword(options),
         ownSettings: reportedSettings(settings, options),
         lacksLog: own["appendonly"] === "no" || undefined,
+        nodeCountMax: nodeCountMaxOf(options),
         machineName: hostname(),
         bootId: bootId(),
         release: RELEASE,
@@ -225,6 +229,9 @@ export class Box {
    * change works with a current list of them.
    */
   private follow(record: BoxRecord): void {
+    const outdated = outdatedOptionsText(record.site, this.start.options.shape);
+    if (outdated !== undefined && outdated !== this.outdatedOptions) this.output.log(outdated);
+    this.outdatedOptions = outdated;
     this.nodes.follow(record);
     this.backups.follow(record);
     this.uplink.follow(record.shared?.text ?? "");
@@ -486,6 +493,7 @@ export class Box {
         wordsOf(options),
         Object.keys(this.nodes.readOwn().values),
         site !== undefined && soleVoterOf(site) !== undefined,
+        site?.reshaping !== undefined,
       ))
     );
   }
@@ -526,30 +534,31 @@ export class Box {
   private async answer(wish: Wish | undefined, request?: ShareRequest): Promise<ControlReply> {
     if (this.keeper.rest.isResting) this.news.resolve();
     if (this.freshRound !== undefined) await atMost(this.freshRound, FRESH_ROUND_MS_MAX);
-    const refusal = wish && (await this.grant(wish));
+    const outcome = wish && (await this.grant(wish));
     const share = request && (await this.desk.answer(request));
     const overview =
       request?.kind === "show" ? (this.desk.overview(this.start.options) ?? null) : undefined;
-    return { refusal, share, overview, state: this.state() };
+    return { ...outcome, share, overview, state: this.state() };
   }
 
-  private async grant(wish: Wish): Promise<string | undefined> {
-    if (wish.kind !== "restart" && wish.kind !== "stay") {
+  private async grant(wish: Wish): Promise<Pick<ControlReply, "refusal" | "reshape">> {
+    if (wish.kind !== "stay" && wish.kind !== "restart") {
       // Run a fresh round before deciding, because the operator may have stopped or started a box since the last one.
       this.news.resolve();
       await this.nextRound.promise;
     }
     const obstacle = wish.kind === "restart" ? await this.restartObstacle() : undefined;
-    if (obstacle !== undefined) return `${obstacle}\nThe box keeps running, and was not restarted.`;
-    if (this.ending === "restart") return "the box is restarting";
-    if (this.ending !== undefined) return "the box is stopping";
-    if (this.obstacle !== undefined) return this.obstacle;
+    if (obstacle !== undefined)
+      return { refusal: `${obstacle}\nThe box keeps running, and was not restarted.` };
+    if (this.ending === "restart") return { refusal: "the box is restarting" };
+    if (this.ending !== undefined) return { refusal: "the box is stopping" };
+    if (this.obstacle !== undefined) return { refusal: this.obstacle };
     const result = this.keeper.wish(wish);
-    if ("refusal" in result) return result.refusal;
+    if ("refusal" in result) return result;
     this.restartProblem = undefined;
     this.perform(result.effects);
     this.news.resolve();
-    return undefined;
+    return { reshape: result.reshape };
   }
 
   private state(): BoxState {
@@ -571,6 +580,7 @@ export class Box {
       restartProblem,
       isDurable: keeper.record?.site.isDurable === true,
       mayFound: keeper.mayFound,
+      ...keeper.shapeStatus,
       nodePids: nodes.running.map(({ pid }) => pid),
       advice: this.advice,
       protection: [

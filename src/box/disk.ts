@@ -47,6 +47,8 @@ interface Call {
 }
 
 export class DiskWatch {
+  /** The free space at the last check, in coarse steps so that reports rarely change. Undefined if it is unknown. */
+  freeBytes: number | undefined;
   private isFull = false;
   /** A suspicion lasts until a probe has begun, because the node that raised it may die before one is due. */
   private isSuspect = false;
@@ -70,7 +72,9 @@ export class DiskWatch {
    */
   trouble(nowMs: number, isSuspect: boolean): string | undefined {
     if (this.isReadOnly()) return READ_ONLY;
-    this.isFull = freeRoom(this.directory) < ROOM_BYTES_MIN * (this.isFull ? 2 : 1);
+    const roomBytes = freeRoom(this.directory);
+    this.freeBytes = roomBytes === Infinity ? undefined : roomBytes - (roomBytes % ROOM_BYTES_MIN);
+    this.isFull = roomBytes < ROOM_BYTES_MIN * (this.isFull ? 2 : 1);
     const { call } = this;
     if (call?.hasThread) {
       call.sinceMs ??= nowMs;

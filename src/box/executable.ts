@@ -41,6 +41,7 @@ export class Executable {
     words: readonly string[] = [],
     directives: readonly string[] = [],
     isSmall = false,
+    isReshaped = false,
   ): Promise<string | undefined> {
     try {
       const release = releaseIn(await this.outputOf("--version"));
@@ -56,8 +57,10 @@ export class Executable {
       if (isDurable && !help.includes("--durable"))
         return `${this.path} is a release without the durable mode, which this site uses`;
       if (!help.includes("--join")) return `${this.path} is a version without atoll up --join`;
-      const mayPreallocate = versionNumber(release ?? "0.0.0") >= versionNumber("0.5.0");
-      if (!mayPreallocate && directives.includes("aof-preallocate"))
+      const isBefore050 = versionNumber(release ?? "0.0.0") < versionNumber("0.5.0");
+      if (isReshaped && isBefore050)
+        return `${this.path} is a release that cannot run a site which has been reshaped`;
+      if (isBefore050 && directives.includes("aof-preallocate"))
         return `${this.path} is a release without aof-preallocate; remove that from the settings of this box`;
       const unknown = words.find((word) => word.startsWith("--") && !help.includes(word));
       return unknown && `${this.path} is a release without ${unknown}, which this box uses`;

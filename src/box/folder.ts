@@ -34,8 +34,8 @@ import { sharedSchema, siteSchema } from "./peers/schema.ts";
 import { roleChangeAdvice } from "./role-change.ts";
 
 /**
- * The newest format number of `atoll-box.json`. Small sites write it, durable sites 3, other encrypted sites 2, and the
- * rest 1. Raise it only for a change that earlier releases must refuse to read.
+ * The newest format number of `atoll-box.json`. Small and reshaped sites write it, durable sites 3, other encrypted
+ * sites 2, and the rest 1. Raise it only for a change that earlier releases must refuse to read.
  */
 const FORMAT = 4;
 
@@ -112,7 +112,7 @@ export function keepDamaged(directory: string): string {
 }
 
 function formatOf({ site }: BoxRecord): number {
-  if (soleVoterOf(site)) return FORMAT;
+  if (soleVoterOf(site) || site.reshaping !== undefined) return FORMAT;
   return site.isDurable ? 3 : site.isEncrypted ? 2 : 1;
 }
 
@@ -243,12 +243,14 @@ function mismatch(
     const advice = record === undefined ? "" : `. ${roleChangeAdvice(record, file.isWitness)}`;
     return `${contains} that ${remedy}${advice}`;
   }
+  // A service keeps its options when its site is reshaped, and must still start.
+  if (record?.site.reshaping !== undefined) return undefined;
   for (const name of ["shards", "replicas"] as const) {
     const was = shape[name];
     const wanted = options.shape[name];
     if (wanted === undefined || wanted === was) continue;
     const created = was === undefined ? `without --${name}` : `with --${name} ${was}`;
-    return `${contains} of a cluster that was created ${created}, which cannot change; omit --${name} ${wanted}`;
+    return `${contains} of a cluster that was created ${created}, which only atoll reshape can change; omit --${name} ${wanted}`;
   }
   return undefined;
 }

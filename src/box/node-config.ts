@@ -138,7 +138,7 @@ export function writeNodeConfig(
     "cluster-enabled yes",
     `cluster-node-timeout ${nodeTimeoutMs}`,
     "cluster-allow-replica-migration no",
-    ...(site.shape.shards === 1 ? ["cluster-replicas-vote yes"] : []),
+    ...(site.shape.shards === 1 || site.reshaping ? ["cluster-replicas-vote yes"] : []),
     ...(site.isDurable ? ["cluster-durable yes"] : []),
     ...(isWitness ? ["cluster-witness yes"] : []),
     `cluster-bus-secret-file ${quote(toByteText(resolve(secretFile)))}`,

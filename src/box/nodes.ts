@@ -12,6 +12,7 @@ import { ASIDE_VARIABLE } from "../io/files/aside-folder.ts";
 import type { Outlook } from "../keeper/effects.ts";
 import { type MemoryPlan, shardIdOf } from "../keeper/memory-plan.ts";
 import type { AbsentNode, Look, NodeReport, OwnNode } from "../keeper/report.ts";
+import { isReshaping } from "../keeper/reshape/record.ts";
 import { usualNodeCount } from "../keeper/shape.ts";
 import type { BoxRecord, Site } from "../keeper/site.ts";
 import { startingVoterOf } from "../keeper/small/growth.ts";
@@ -260,7 +261,7 @@ export class BoxNodes {
   }
 
   async look(): Promise<
-    Pick<Look, "nodes" | "absent" | "diskTrouble" | "asideFolder" | "changeCount">
+    Pick<Look, "nodes" | "absent" | "diskTrouble" | "diskFreeBytes" | "asideFolder" | "changeCount">
   > {
     const nodes: OwnNode[] = [];
     const absent: AbsentNode[] = [];
@@ -303,6 +304,7 @@ export class BoxNodes {
       absent,
       asideFolder,
       diskTrouble: this.lookAtDisk(nodes, hasNewSilence),
+      diskFreeBytes: this.disk.freeBytes,
       changeCount: this.changeCount,
     };
   }
@@ -519,7 +521,9 @@ export class BoxNodes {
     // Pass this directive as an argument, because an earlier release would refuse to start if it found it in
     // redis.conf.
     if (!site.isEncrypted) words.push("--cluster-secret-tls", "accept");
-    return NodeProcess.start(place, command, words, this.usualCount, variables);
+    // During a change of shape, one node may have most of the box's data.
+    const shares = isReshaping(site) ? 1 : this.usualCount;
+    return NodeProcess.start(place, command, words, shares, variables);
   }
 
   private watch(node: NodeProcess): NodeProcess {

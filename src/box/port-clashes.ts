@@ -78,3 +78,10 @@ function boxPortOf({ port }: BoxOptions): Span {
 function overlap(one: Span, other: Span): boolean {
   return one.first < other.first + other.count && other.first < one.first + one.count;
 }
+
+/** Returns how many nodes a change of shape may give the box. The operator's firewall may allow no further ports. */
+export function nodeCountMaxOf(options: BoxOptions): number {
+  let count = PORTS_PER_BOX;
+  while (count > 1 && nodePortsProblem(options, count) !== undefined) count--;
+  return count;
+}

@@ -376,7 +376,7 @@ export class ClusterContext {
     if (this.facts.shortfall === undefined) this.promisedData = heldData;
     const { promisedData } = this;
     const voters = config.voterList && voterListText(config.voterList);
-    const votes = [currentEpoch, lastVoteEpoch, voters];
+    const votes = [currentEpoch, lastVoteEpoch, voters, config.boxVoterIds];
     const promises = [...votes, promisedData, sharedHistory, ...epochs].join();
     const { slotCount } = this.myself;
     const isFileBehind = this.savedFileFollows && !this.state.fileFollows;

@@ -169,6 +169,8 @@ export type ClusterEvent =
   | {
       readonly kind: "site";
       readonly voterIds: readonly string[] | null;
+      /** True if the voters stay in force, also across a restart, until the box names others. */
+      readonly keepsVoters?: boolean | undefined;
       readonly isUnfit: boolean;
     }
   /**

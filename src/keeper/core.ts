@@ -32,6 +32,7 @@ import { Judge } from "./judge.ts";
 import {
   busyPauseMs,
   idlePauseMs,
+  nodesPerBoxMax,
   staleMs,
   turnMsMin,
   turnTimeouts,
@@ -56,6 +57,11 @@ import {
   type NodeReport,
   reportOf,
 } from "./report.ts";
+import { ownHeldSlots } from "./reshape/pooled-memory.ts";
+import type { ReshapePreview } from "./reshape/preview.ts";
+import { isReshaping, isTooOldFor } from "./reshape/record.ts";
+import { requestReshape, shapeStatus } from "./reshape/request.ts";
+import { advanceReshaping } from "./reshape/stages.ts";
 import { type QuietRound, Rest } from "./rest.ts";
 import {
   compareVersions,
@@ -247,6 +253,8 @@ export class Keeper {
       absent,
       freeBytes: seen.freeBytes,
       memory: seen.memory,
+      diskFreeBytes: seen.diskFreeBytes,
+      nodeCountMax: this.settings.nodeCountMax ?? nodesPerBoxMax,
       ...this.opinions.reported,
       silentIds: this.survey?.silent.map(({ member }) => member.id),
       doubtedIds: this.watch.doubtedIds,
@@ -291,6 +299,8 @@ export class Keeper {
   /** An empty box of an earlier release joins any site that it sees, so it sees ours only if it may join. */
   private hidesSiteFrom(caller: BoxReport): boolean {
     const { record, survey } = this;
+    // This also applies to a member that has gone back to such a release. Without a majority, it takes no step.
+    if (record !== undefined && isTooOldFor(record.site, caller)) return true;
     if (record === undefined || caller.site !== undefined) return false;
     if (soleVoterOf(record.site) && !caller.mayBeSmall) return true;
     if (record.site.isDurable && caller.wantsDurable === undefined) return true;
@@ -353,6 +363,7 @@ export class Keeper {
       health: this.healthAt(nowMs),
       voterIds: (record && this.growth.voterIds(record.site)) ?? (survey && voterIdsOf(survey)),
       isSoleVoter: (record && soleVoterOf(record.site)?.id === record.id) || undefined,
+      keepsVoters: survey?.site.reshaping && true,
       isUnfit: (seen.diskTrouble ?? this.clock.trouble(nowMs)) !== undefined,
       ip: calledIp,
       backup: this.backups.standing,
@@ -421,13 +432,16 @@ export class Keeper {
     return { own: this.report(), look: this.seen, answers, siteOffsetMs: offsetMs, dueMs };
   }
 
-  wish(wish: Wish): { refusal: string } | { effects: KeeperEffect[] } {
+  wish(
+    wish: Wish,
+  ): { refusal: string } | { effects: KeeperEffect[]; reshape?: ReshapePreview | undefined } {
     if (wish.kind === "found") return this.foundAlone();
     const { survey, stage, record: before } = this;
     if (survey === undefined || stage instanceof Founding) return { refusal: NOT_JOINED };
     if (stage.record.isApplicant && wish.kind !== "dismiss") return { refusal: NOT_JOINED };
     const { id, state } = stage.own;
     if (state === "gone") return { refusal: "this box has left its site" };
+    let reshape: ReshapePreview | undefined;
     if (wish.kind === "dismiss") {
       const result = dismissal(
         survey,
@@ -439,7 +453,15 @@ export class Keeper {
       );
       if (result.kind === "refused") return { refusal: result.reason };
       stage.merge(result.site);
+    } else if (wish.kind === "reshape") {
+      const result = requestReshape(survey, stage.site, wish);
+      if (result.kind === "refused") return { refusal: result.reason };
+      reshape = result.preview;
+      if (wish.isTrial) return { effects: [], reshape };
+      stage.merge(result.site);
     } else if (wish.kind === "durable") {
+      if (isReshaping(stage.site) && !stage.site.isDurable)
+        return { refusal: "the site is changing its shape; wait until that has finished" };
       const refusal = stage.site.isDurable ? undefined : switchProblem(survey);
       if (refusal !== undefined) return { refusal };
       if (wish.isTrial) return { effects: [] };
@@ -458,7 +480,11 @@ export class Keeper {
     }
     this.rest.end();
     this.outlook = { state: "working", text: "checking the site again" };
-    return { effects: this.saving(before) };
+    return { effects: this.saving(before), reshape };
+  }
+
+  get shapeStatus(): ReturnType<typeof shapeStatus> | undefined {
+    return this.survey && this.record && shapeStatus(this.survey, this.record.site);
   }
 
   /** True if the box waits for `atoll found`. */
@@ -595,7 +621,10 @@ export class Keeper {
     if (this.seen.diskTrouble === undefined) {
       membership.setVoter(ownVoterId(survey, this.seen.nodes));
       membership.setMemory(survey.own);
+      membership.setHeldSlots(ownHeldSlots(survey, membership.own));
     }
+    const reshaped = advanceReshaping(survey);
+    if (reshaped !== undefined) membership.merge(reshaped);
     if (!site.wasWhole && isWhole(survey)) membership.merge({ ...membership.site, wasWhole: true });
     effects.push(...this.share(membership, survey, nowMs));
     const { outlook, due } = this.judge.judge(survey, this.health, nowMs);
@@ -613,6 +642,7 @@ export class Keeper {
     const isUrgent =
       this.steps.isAsking ||
       isFounding ||
+      membership.site.reshaping !== site.reshaping ||
       this.health.level !== before ||
       this.editor.isBusy ||
       membership.shared.version !== version;

@@ -269,7 +269,8 @@ function joinProblem({ shape, name }: BoxReport, site: Site): string | undefined
   const differs = (["shards", "replicas"] as const).some(
     (option) => shape[option] !== undefined && shape[option] !== site.shape[option],
   );
-  if (differs) {
+  // The options of a box only describe how its site began.
+  if (differs && site.reshaping === undefined) {
     return `the site was created with ${shapeText(site.shape)}, but this box has ${shapeText(shape)}`;
   }
   const others = site.members.filter((each) => each.state !== "gone" && each.name !== name);

@@ -145,6 +145,18 @@ export const extraCopyEndPart = 0.95;
  * what the plan counts on. A box takes one only if it has this much to spare.
  */
 export const extraCopyFreeBytesMin = 48 * 2 ** 20;
+/** A change of shape fills a box only up to this part, so that clients can still write, and it can be taken back. */
+export const reshapeFullPart = 0.9;
+/** It leaves this much of each disk free. */
+export const reshapeDiskReserveBytes = 32 * 2 ** 20;
+/** It is refused if a shard would at any step be fuller than this. */
+export const rehearsedFullPart = 0.95;
+/** The rehearsal of a change blocks its box, so the number of its steps times the number of nodes is limited. */
+export const rehearsedWorkMax = 8000;
+/** A shard up to this size counts as empty. During a change of shape, no shard has a lower limit. */
+export const emptyShardBytes = 8 * 2 ** 20;
+/** What one engine can address, however large its box is (`assembly/base/pages.ts`). */
+export const shardBytesMax = 3839 * 2 ** 20;
 /** A box counts as larger than another if it has at least this multiple of its memory. */
 export const largerBoxFactor = 1.1;
 /** The site's record keeps a box's size to within this part of it, so that small changes cause no write to the disks. */

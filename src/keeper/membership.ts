@@ -8,6 +8,7 @@ import { BACKS_UP_CONFIGURATION } from "./backup-plan.ts";
 import { recordedMemoryTolerance } from "./limits.ts";
 import { afterRecovery, isOutranked } from "./recovery.ts";
 import type { Answer, BoxReport } from "./report.ts";
+import { targetShape } from "./reshape/record.ts";
 import { shapeFlaw } from "./shape.ts";
 import { isNewerText, learned, noText, type SharedText } from "./shared-state.ts";
 import {
@@ -126,6 +127,11 @@ export class Membership {
       this.merge(changeMember(site, own.id, { memoryBytes, isEmpty }));
   }
 
+  setHeldSlots(heldSlots: Member["heldSlots"]): void {
+    if (String(heldSlots) !== String(this.own.heldSlots))
+      this.merge(changeMember(this.site, this.record.id, { heldSlots }));
+  }
+
   addNodes(count: 1 | -1): void {
     this.record = { ...this.record, nodeCount: this.record.nodeCount + count };
   }
@@ -181,7 +187,7 @@ export function staying({ site, boxes, awaited }: Survey): Member[] {
   for (const leaver of members.filter(({ state }) => state === "leaving")) {
     const rest = members.filter((member) => member !== leaver);
     const voter = soleVoterOf(site);
-    if (voter ? leaver !== voter : shapeFlaw(site.shape, rest) === undefined) members = rest;
+    if (voter ? leaver !== voter : shapeFlaw(targetShape(site), rest) === undefined) members = rest;
   }
   return members;
 }
@@ -193,7 +199,7 @@ export function removalProblem(survey: Survey, ...ids: readonly string[]): strin
     return ids.includes(voter.id)
       ? "let three other boxes join first: this small site depends on that box"
       : undefined;
-  const { shape } = survey.site;
+  const shape = targetShape(survey.site);
   const { applicants } = survey;
   const isReplaced = ({ name }: Member): boolean => applicants.some((each) => each.name === name);
   const rest = [

@@ -9,6 +9,7 @@ import { mayHoldCopy } from "./fitness.ts";
 import { staying } from "./membership.ts";
 import { heldBytes, type MemoryPlan, memoryOf, planMemory } from "./memory-plan.ts";
 import { shardOf } from "./placement.ts";
+import { isReshaping } from "./reshape/record.ts";
 import { sizeOf } from "./shape.ts";
 import { presentShape } from "./site.ts";
 import type { BoxNode, Survey } from "./survey.ts";
@@ -87,7 +88,7 @@ function sizeRisks(survey: Survey, plan: MemoryPlan): Cause[] {
     ({ id }) => regular.filter(({ shardId }) => shardId === id).length <= replicas,
   );
   const totalBytes = survey.owners.reduce((sum, owner) => sum + heldBytes(owner), 0);
-  const isGrowing = survey.isServed && survey.owners.length < shards;
+  const isGrowing = survey.isServed && survey.owners.length < shards && !isReshaping(survey.site);
   const hosts = survey.boxes.filter(({ member }) => !member.isWitness && members.includes(member));
   return hosts.flatMap((host) => {
     const box = memoryOf(plan, host);

@@ -49,12 +49,16 @@ export interface Member {
   readonly memoryBytes?: number | undefined;
   /** True if the box holds no copy of any shard. Releases before 0.5.0 drop this field. */
   readonly isEmpty?: boolean | undefined;
+  /** During a change of shape: the first slot of each shard that the box holds, for when it does not answer. */
+  readonly heldSlots?: readonly number[] | undefined;
 }
 
 export interface Site {
   /** The site's ID, as 32 hexadecimal digits. Nodes with different site IDs refuse to talk to each other. */
   readonly id: string;
   readonly shape: Shape;
+  /** The latest change of `shape`. Releases before 0.5.0 cannot be members of a site that has one. */
+  readonly reshaping?: Reshaping | undefined;
   /**
    * The site's `cluster-databases`. It is set if the founders chose more than one database, or if the number has since
    * been raised on all nodes. Earlier releases drop this field.
@@ -121,6 +125,43 @@ function laterSmallness(own: Site, other: Site): Smallness | undefined {
   return lead > 0 || (lead === 0 && keyOf(other) > keyOf(own)) ? other.small : own.small;
 }
 
+export const reshapeStages = ["proposed", "slots", "copies", "done"] as const;
+
+/** A change of the numbers of shards and replicas (`reshape/stages.ts`). */
+export interface Reshaping {
+  readonly version: number;
+  /** The box that was asked for the change. It decides between two changes with the same version. */
+  readonly boxId: string;
+  readonly stage: (typeof reshapeStages)[number];
+  readonly target: Shape;
+  /** The number of replicas that each shard keeps throughout the change. */
+  readonly replicasMin: number;
+  /** The boxes that have no vote in failovers yet. This list only ever shrinks. */
+  readonly voterlessIds: readonly string[];
+}
+
+/** Returns a positive number if `left` supersedes `right`. */
+export function compareReshapings(left?: Reshaping, right?: Reshaping): number {
+  if (left === undefined || right === undefined)
+    return Number(left !== undefined) - Number(right !== undefined);
+  return (
+    left.version - right.version ||
+    Number(left.boxId > right.boxId) - Number(left.boxId < right.boxId) ||
+    reshapeStages.indexOf(left.stage) - reshapeStages.indexOf(right.stage)
+  );
+}
+
+function withLaterShape(own: Site, other: Site): Site {
+  const isLater = compareReshapings(other.reshaping, own.reshaping) > 0;
+  const { shape, reshaping } = isLater ? other : own;
+  if (reshaping === undefined) return own;
+  const voterlessIds = reshaping.voterlessIds.filter((id) =>
+    [own, other].every((site) => site.reshaping?.voterlessIds.includes(id) ?? true),
+  );
+  if (!isLater && voterlessIds.length === reshaping.voterlessIds.length) return own;
+  return { ...own, shape, reshaping: { ...reshaping, voterlessIds } };
+}
+
 /** The latest recovery without a majority (`recovery.ts`). */
 export interface Recovery {
   /** A later recovery has a higher rank. */
@@ -167,7 +208,7 @@ export function mergeSites(own: Site, other: Site): Site {
   if (recoveryRankOf(other) > recoveryRankOf(own)) base = { ...base, recovery: other.recovery };
   const small = laterSmallness(own, other);
   if (small !== own.small) base = { ...base, small };
-  const site = other.members.reduce(withMember, base);
+  const site = other.members.reduce(withMember, withLaterShape(base, other));
   const wasWhole = own.wasWhole || other.wasWhole;
   const added = other.abandoned.filter((id) => !own.abandoned.includes(id));
   if (wasWhole === own.wasWhole && added.length === 0) return site;

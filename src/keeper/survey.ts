@@ -25,6 +25,7 @@ import {
   knowsAdmission,
   type NodeReport,
 } from "./report.ts";
+import { isTooOldFor } from "./reshape/record.ts";
 import { type Member, type Site, shortName, soleVoterOf, succeeds } from "./site.ts";
 
 /** A member box that answered in this round, or this box itself. */
@@ -467,7 +468,10 @@ function ipOfName({ name, runId }: BoxReport, answers: readonly Answer[]): strin
 
 function applicantOf(report: BoxReport, site: Site): Applicant[] {
   const { id, name, isWitness, appliesTo, wantsDurable } = report;
-  const isFit = (!site.isDurable || wantsDurable !== undefined) && !soleVoterOf(site);
+  const isFit =
+    (!site.isDurable || wantsDurable !== undefined) &&
+    !soleVoterOf(site) &&
+    !isTooOldFor(site, report);
   const applies = appliesTo === site.id || (joinsUnasked(report) && isFit);
   return applies && name !== undefined ? [{ id, name, isWitness }] : [];
 }

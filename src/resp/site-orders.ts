@@ -44,6 +44,8 @@ export interface SiteOrders extends ShardOrders {
   readonly voterIds?: readonly string[] | undefined;
   /** True if the site cannot serve without this box, so that its primaries keep their slots when they stop. */
   readonly isSoleVoter?: boolean | undefined;
+  /** True once the site has been reshaped. The node then stores the voters. */
+  readonly keepsVoters?: boolean | undefined;
   /** Another replica should be elected first. */
   readonly isUnfit: boolean;
   /** The site's time at which this machine has started. Unlike the present time, it stays true while it waits in a socket. */
@@ -134,6 +136,7 @@ export function ordersOfWords(words: readonly string[]): SiteOrders | undefined 
   return {
     health: readHealth(level, values.get("reason") ?? "", (name) => values.get(name)),
     voterIds: values.get("voterIds")?.split(","),
+    keepsVoters: values.get("keepsVoters") === "true" || undefined,
     isUnfit: values.get("isUnfit") === "true",
     ip: values.get("ip"),
     isSoleVoter: values.get("isSoleVoter") === "true" || undefined,
@@ -157,6 +160,8 @@ export type WriteRefusal = (typeof refusals)[number];
 export interface SiteFacts extends LimitFacts {
   readonly hasVote: boolean;
   readonly voterCount: number;
+  /** Whether the node has stored its voters. Undefined for a release that cannot reshape a site. */
+  readonly keepsVoters?: boolean | undefined;
   /** The replicas that have all but the last moments of this primary's writes. */
   readonly currentIds: readonly string[];
   /** The nodes that have not answered this node's ping in time. Releases before 0.5.0 do not report them. */
@@ -183,8 +188,10 @@ export interface SiteFacts extends LimitFacts {
 export function readSiteFacts(info: string): SiteFacts | undefined {
   const voterCount = infoNumber(info, "cluster_site_voters");
   if (voterCount === undefined) return undefined;
+  const keepsVoters = infoNumber(info, "cluster_site_keeps_voters");
   return {
     ...readLimitFacts(info),
+    keepsVoters: keepsVoters === undefined ? undefined : keepsVoters === 1,
     hasVote: infoNumber(info, "cluster_site_has_vote") === 1,
     voterCount,
     currentIds: infoText(info, "cluster_site_current_replicas")?.match(/\w+/g) ?? [],

@@ -140,6 +140,7 @@ export class ClusterQueries {
     return {
       hasVote: electorate.hasVote(myself),
       voterCount: electorate.voterCount,
+      keepsVoters: this.context.state.keepsBoxVoters,
       currentIds,
       unansweredIds: unansweredIds(this.context),
       forcedCount: this.context.forcedCount || undefined,

@@ -117,13 +117,15 @@ export class SiteMember {
 
   tell(orders: SiteOrders): void {
     const { node, orders: before } = this;
-    const { voterIds, isUnfit, bootMs } = orders;
+    const { voterIds, keepsVoters, isUnfit, bootMs } = orders;
     this.orders = orders;
     this.toldMs = node.clock.steadyMs();
     this.confirmedMs = this.toldMs;
     this.notePorts(orders);
-    if (before?.isUnfit !== isUnfit || String(before.voterIds) !== String(voterIds)) {
-      this.modules.dispatch({ kind: "site", voterIds: voterIds ?? null, isUnfit });
+    const hasOtherVoters =
+      String(before?.voterIds) !== String(voterIds) || before?.keepsVoters !== keepsVoters;
+    if (before?.isUnfit !== isUnfit || hasOtherVoters) {
+      this.modules.dispatch({ kind: "site", voterIds: voterIds ?? null, keepsVoters, isUnfit });
     }
     if (hasAbsences(orders) || hasAbsences(before)) this.reportAbsences(orders, before);
     if (orders.isEncrypted && node.configuration.get("cluster-secret-tls") !== "yes")

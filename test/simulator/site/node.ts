@@ -199,10 +199,15 @@ export class BoxNode extends SimNode {
       lastBytes: this.primaryId === undefined ? this.ceiling?.bytes : undefined,
       wasKept: this.ceiling?.isKept === true,
     });
-    const told = `${voterIds} ${isUnfit}`;
+    const told = `${voterIds} ${orders.keepsVoters} ${isUnfit}`;
     if (told === this.told) return;
     this.told = told;
-    this.handle({ kind: "site", voterIds: voterIds ?? null, isUnfit });
+    this.handle({
+      kind: "site",
+      voterIds: voterIds ?? null,
+      keepsVoters: orders.keepsVoters,
+      isUnfit,
+    });
   }
 
   /** A cron round, as far as it concerns the box. */
@@ -240,6 +245,7 @@ export class BoxNode extends SimNode {
         refusal: this.box.diskTrouble ? "disk" : this.lacksLease ? "majority" : undefined,
       },
       durable: this.durableFacts,
+      mayBeDurable: true,
       view,
     };
   }

@@ -166,7 +166,9 @@ export class Rules {
     const twin = node.box.nodes.find(
       (other) => other !== node && [other.id, other.primaryId].includes(primaryId),
     );
-    demand(twin === undefined, () => `${node.name} joins the shard of ${twin?.name}`);
+    const isLower =
+      node.box.record?.site.reshaping?.stage === "copies" && node.port < (twin?.port ?? 0);
+    demand(twin === undefined || isLower, () => `${node.name} joins the shard of ${twin?.name}`);
     const bytes = (this.world.nodeOf(primaryId)?.slotCount ?? 0) * this.world.slotBytes;
     demand(bytes <= node.box.freeBytes, () => `${node.name} has no memory for its copy`);
   }
@@ -187,7 +189,9 @@ export class Rules {
     const isJustLost = this.world.nowMs - this.world.lastFaultMs <= newsMs;
     demand(!slots.some(isLast) || isJustLost, () => `${node.name} gives up the last copy`);
     if (primary === undefined || primary.slotCount === 0 || !node.isSynchronized) return;
-    const isEnough = copiesOf(primary, node).size > wantedReplicas(node.box);
+    const { reshaping } = (node.box.record as BoxRecord).site;
+    const wanted = reshaping?.stage === "copies" ? reshaping.replicasMin : wantedReplicas(node.box);
+    const isEnough = copiesOf(primary, node).size > wanted;
     const holders = node.box.nodes.filter(({ isEmptyPrimary }) => !isEmptyPrimary);
     const isExtra = holders.length > usualNodeCount((node.box.record as BoxRecord).site);
     const givesWay = isExtra && loadOf(holders) > node.box.memoryBytes * 0.65;

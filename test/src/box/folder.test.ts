@@ -68,7 +68,7 @@ test("the stored command has the same list, also with IPv6 addresses", () => {
 test.each([
   ["--port 7100", "with --port 7000, not 7100"],
   ["--witness", "holds data; omit --witness"],
-  ["--shards 4", "created with --shards 3, which cannot change; omit --shards 4"],
+  ["--shards 4", "created with --shards 3, which only atoll reshape can change; omit --shards 4"],
   ["--replicas 2", "created without --replicas"],
 ])("an existing box refuses %s", (words, reason) => {
   const directory = member(boxRecord({ shards: 3 }));
