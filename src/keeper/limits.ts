@@ -151,8 +151,8 @@ export const reshapeFullPart = 0.9;
 export const reshapeDiskReserveBytes = 32 * 2 ** 20;
 /** It is refused if a shard would at any step be fuller than this. */
 export const rehearsedFullPart = 0.95;
-/** The rehearsal of a change blocks its box, so the number of its steps times the number of nodes is limited. */
-export const rehearsedWorkMax = 8000;
+/** The rehearsal of a change blocks its box, so its work is limited (`reshape/rehearsal.ts`). */
+export const rehearsedWorkMax = 1_500_000;
 /** A shard up to this size counts as empty. During a change of shape, no shard has a lower limit. */
 export const emptyShardBytes = 8 * 2 ** 20;
 /** What one engine can address, however large its box is (`assembly/base/pages.ts`). */

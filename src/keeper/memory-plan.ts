@@ -18,6 +18,7 @@ import { hostBytesKept } from "../base/limits.ts";
 import { fitTolerance } from "../base/memory-shares.ts";
 import type { ShardOrders } from "../resp/site-orders.ts";
 import { BoxMemory, type Copy } from "./box-memory.ts";
+import { boxesMin } from "./limits.ts";
 import { staying } from "./membership.ts";
 import type { NodeReport } from "./report.ts";
 import { PooledMemory } from "./reshape/pooled-memory.ts";
@@ -133,8 +134,10 @@ function boxesOf(survey: Survey): BoxMemory[] {
   return [...answering, ...silent].map((box) => {
     const facts = { ...box, usualCount, plannedCount };
     if (!isPooled) return new BoxMemory(facts);
-    const recorded = box.report?.absent.length === 0 ? [] : recordedCopies(survey, box.member);
-    const unseen = recorded.filter((copy) => box.copies.every((it) => it.shardId !== copy.shardId));
+    const recorded = recordedCopies(survey, box.member);
+    const unseen = recorded
+      .filter((copy) => box.copies.every((it) => it.shardId !== copy.shardId))
+      .slice(0, box.report?.absent.length);
     return new PooledMemory({ ...facts, copies: [...box.copies, ...unseen] });
   });
 }
@@ -177,7 +180,10 @@ function copiesOn(survey: Survey, box: Box, regularCount: number): Copy[] {
     const shardId = shardIdOf(node);
     const primary = survey.nodes.find(({ id }) => id === shardId);
     const isExtra = at < extraCount && otherCopies(node) > 0;
-    return { node, shardId, bytes: heldBytes(primary ?? node), isExtra };
+    // Pooled limits follow the data, so a replica that is still empty must not set the size of a shard without a primary.
+    const copies = isReshaping(survey.site) ? survey.followersOf(shardId) : [node];
+    const bytes = primary ? heldBytes(primary) : Math.max(...copies.map(heldBytes));
+    return { node, shardId, bytes, isExtra };
   });
 }
 
@@ -188,5 +194,7 @@ function copiesOn(survey: Survey, box: Box, regularCount: number): Copy[] {
  */
 function earlierCount({ site, awaited }: Survey): number {
   const hasStandIns = awaited.some(({ member }) => !member.isWitness && !member.isEmpty);
-  return hasStandIns ? 0 : sizeOf(presentShape(site), site.seats).nodesPerHost;
+  // A site that began on one box has got its further shards only with three.
+  const seats = site.seats.length > 1 ? site.seats : Array(boxesMin).fill({ isWitness: false });
+  return hasStandIns ? 0 : sizeOf(presentShape(site), seats).nodesPerHost;
 }

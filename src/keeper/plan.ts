@@ -11,6 +11,7 @@ import { staying } from "./membership.ts";
 import { type MemoryPlan, memoryOf, planMemory } from "./memory-plan.ts";
 import { type LiveShard, place, type Shard, shardOf } from "./placement.ts";
 import { bySlots } from "./ranges.ts";
+import { isReshaping } from "./reshape/record.ts";
 import { type Size, sizeOf } from "./shape.ts";
 import { presentShape } from "./site.ts";
 import type { Box, Survey } from "./survey.ts";
@@ -56,8 +57,20 @@ export function planOf(survey: Survey): Plan {
   // Sort the shards to remove to the end: preferably those whose primary is on a leaving box, and otherwise those with
   // the fewest slots.
   const stays = ({ primary }: LiveShard): number => Number(!outset.leaving.includes(primary.box));
-  shards.sort((left, right) => stays(right) - stays(left) || bySlots(right.primary, left.primary));
+  // A change of shape keeps those on the lowest ports, because a box can stop only its last nodes.
+  const height = (shard: LiveShard): number =>
+    isReshaping(survey.site) ? lastNodeIndex(shard) : 0;
+  shards.sort(
+    (left, right) =>
+      stays(right) - stays(left) ||
+      height(left) - height(right) ||
+      bySlots(right.primary, left.primary),
+  );
   return placed("dissolve", outset, shards);
+}
+
+function lastNodeIndex({ copies }: Shard): number {
+  return Math.max(...copies.values().map(({ port, box }) => port - box.report.port));
 }
 
 export function isEmptyBox(survey: Survey, box: Box): boolean {

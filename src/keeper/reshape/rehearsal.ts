@@ -2,12 +2,17 @@
  * Finds out whether every step of a change of shape fits, by running the keeper's own rules on a model of the site. It
  * assumes that the slots of a shard are equally large.
  */
+import { engineBytesMin } from "../../base/limits.ts";
+import { engineBudget } from "../../base/memory-shares.ts";
 import { megabytes } from "../../base/text/megabytes.ts";
 import { decide } from "../decide.ts";
 import { rehearsedFullPart, rehearsedWorkMax, reshapeDiskReserveBytes } from "../limits.ts";
+import { staying } from "../membership.ts";
+import { sizeOf } from "../shape.ts";
 import type { Site } from "../site.ts";
 import type { BoxNode, Survey } from "../survey.ts";
 import { type ModelBox, SiteModel } from "./model.ts";
+import { targetShape } from "./record.ts";
 import { withNextStage } from "./stages.ts";
 
 export type Rehearsal =
@@ -20,11 +25,11 @@ export function rehearse(start: Survey, proposed: Site): Rehearsal {
   // A site that is fuller already may still make a change that takes no room away.
   const fullPart = Math.max(rehearsedFullPart, ...model.survey(start.site).owners.map(fullnessOf));
   let site = proposed;
-  for (let work = 0; work < rehearsedWorkMax; ) {
+  for (let stepsLeft = stepCountMax(start, proposed); stepsLeft > 0; stepsLeft--) {
     const survey = model.survey(site);
     const [problem] = [
       ...survey.owners.filter((owner) => fullnessOf(owner) > fullPart).map(fullText),
-      ...model.boxes.flatMap((box) => portsProblem(box) ?? diskProblem(box) ?? []),
+      ...model.boxes.flatMap((box) => nodeCountProblem(box) ?? diskProblem(box) ?? []),
     ];
     if (problem !== undefined) return refused(problem);
     const { reshaping } = site;
@@ -34,9 +39,15 @@ export function rehearse(start: Survey, proposed: Site): Rehearsal {
     if (decision === undefined || decision.kind === "idle") site = withNextStage(site, reshaping);
     else if (decision.kind === "wait") return refused(decision.text);
     else if (!model.perform(decision)) return refused(`the keeper must first ${decision.text}`);
-    work += survey.nodes.length;
   }
   return refused("it needs too many steps; change the numbers by less at a time");
+}
+
+/** Most of the work of a step is the placement of the copies. The constant stands for the rest. */
+function stepCountMax(start: Survey, proposed: Site): number {
+  const { hosts, shards, replicas } = sizeOf(targetShape(proposed), staying(start));
+  const placementWork = Math.max(shards, start.owners.length) ** 2 * (1 + replicas) * hosts;
+  return Math.floor(rehearsedWorkMax / (placementWork + 2000));
 }
 
 function refused(problem: string): Rehearsal {
@@ -53,9 +64,13 @@ function fullText({ usedBytes, limitBytes }: BoxNode): string {
   return `a shard of ${used} would have only ${megabytes(limitBytes, "rounded down")} of memory`;
 }
 
-function portsProblem({ real: { shown, report }, nodes }: ModelBox): string | undefined {
-  const most = Math.max(report.nodeCountMax ?? 0, report.nodes.length);
-  return nodes.length > most ? `${shown} has ports for only ${most} nodes` : undefined;
+function nodeCountProblem({ real: { shown, report }, nodes }: ModelBox): string | undefined {
+  const { nodeCountMax = 0, memory } = report;
+  if (nodes.length <= report.nodes.length) return undefined;
+  if (nodes.length > nodeCountMax) return `${shown} has ports for only ${nodeCountMax} nodes`;
+  // Each engine gets the least budget, whether or not the box has that much.
+  const isTiny = engineBudget(memory?.totalBytes ?? Infinity, nodes.length) <= engineBytesMin;
+  return isTiny ? `${shown} has too little memory for ${nodes.length} nodes` : undefined;
 }
 
 /** The keys that leave a node stay in its log until a rewrite, which needs room for another copy of that node's data. */

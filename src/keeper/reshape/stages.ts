@@ -24,6 +24,8 @@ export function advanceReshaping(survey: Survey): Site | undefined {
   );
   if (!isStored) return undefined;
   if (reshaping.stage === "proposed") return prepare(survey, reshaping);
+  // A last box that carries on alone keeps its shards. The change continues when the site has grown again.
+  if (survey.isSmall) return undefined;
   const isBusy = boxes.some(({ report }) => report.doing !== undefined);
   return !isBusy && isArranged(survey) ? withNextStage(site, reshaping) : undefined;
 }
@@ -48,8 +50,8 @@ function prepare(survey: Survey, reshaping: Reshaping): Site | undefined {
     const back = { version: version + 1, target: site.shape, replicasMin: replicas };
     return { ...site, reshaping: { ...reshaping, ...back } };
   }
-  // The members of a durable shard elect its primary, so the boxes may get their votes all at once.
-  if (site.isDurable && survey.owners.some(({ durable }) => durable?.state === "confirming"))
+  // The votes of the boxes do not count in a small or a durable site, so they may all be given at once.
+  if (survey.isSmall || survey.owners.some(({ durable }) => durable?.state === "confirming"))
     return withNextStage(site, { ...reshaping, voterlessIds: [] });
   if (!areVotersStored(survey)) return undefined;
   if (voterlessIds.length === 0) return withNextStage(site, reshaping);

@@ -10,9 +10,11 @@
  * The keepers need no step in between. A majority by the old rule includes an answer of this box, and that answer brings
  * the new rule before it is counted. All boxes have stored the shared configuration at that moment, and none has the turn.
  */
+
 import { isWhole } from "../decide.ts";
 import { ailingBoxes } from "../fitness.ts";
 import type { Membership } from "../membership.ts";
+import { targetShape } from "../reshape/record.ts";
 import { shapeFlaw } from "../shape.ts";
 import { isNewerText } from "../shared-state.ts";
 import { type BoxRecord, type Site, soleVoterOf } from "../site.ts";
@@ -64,7 +66,7 @@ function isReady(survey: Survey): boolean {
   const { site, boxes, nodes, owners, own } = survey;
   const members = boxes.map(({ member }) => member);
   return (
-    shapeFlaw(site.shape, members) === undefined &&
+    shapeFlaw(targetShape(site), members) === undefined &&
     isWhole(survey) &&
     survey.isAgreed &&
     ailingBoxes(survey).length === 0 &&

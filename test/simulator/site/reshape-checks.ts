@@ -9,6 +9,7 @@ const periodMs = 50;
 export class ReshapeChecks {
   /** No shard may have fewer copies. A copy on a box that is switched off counts. */
   copiesMin = 1;
+  comparesVoters = true;
   private isStopped = false;
 
   constructor(private readonly site: Site) {
@@ -40,7 +41,8 @@ export class ReshapeChecks {
     demand(hasRoom, () => `${name} is full\n${world.describe()}`);
     const replicas = nodes.filter(({ primaryId }) => primaryId === owner.id);
     for (const replica of replicas.filter(knowsVoters)) {
-      const isSafe = !knowsVoters(owner) || doMajoritiesOverlap(owner, replica);
+      const isSafe =
+        !this.comparesVoters || !knowsVoters(owner) || doMajoritiesOverlap(owner, replica);
       demand(isSafe, () => `${name} and ${replica.name} count majorities that need not overlap`);
     }
     // After a failover, the other copies may not have heard of their new primary yet.

@@ -5,7 +5,7 @@ import { shapeFlaw, sizeOf } from "../../../src/keeper/shape.ts";
 import type { Shape } from "../../../src/keeper/site.ts";
 import { watchedSlots } from "../dataset.ts";
 import type { SimBox } from "./box.ts";
-import { type Event, outages, switchOff } from "./faults.ts";
+import { befall, type Event, outages, switchOff } from "./faults.ts";
 import { ReshapeChecks } from "./reshape-checks.ts";
 import { demand } from "./rules.ts";
 import { settle, settlingMaxMs } from "./settling.ts";
@@ -26,7 +26,8 @@ const shapes: readonly Shape[] = [
 
 /** The weight, the numbers of boxes with and without data, and the first shape. */
 export const reshapeLayouts: readonly (readonly [number, number, number, Shape])[] = [
-  [10, 3, 0, { shards: 1 }],
+  [5, 1, 0, { shards: 1 }],
+  [8, 3, 0, { shards: 1 }],
   [6, 3, 0, {}],
   [3, 2, 1, { shards: 1 }],
   [2, 2, 1, {}],
@@ -141,6 +142,21 @@ function takenBack(reshaper: Reshaper): void {
   reshaper.finish(first);
 }
 
+/** A box returns with an empty disk and its first options. */
+function boxReplaced(reshaper: Reshaper): void {
+  const { site, checks, anyBox: box } = reshaper;
+  const shape = reshaper.otherShape();
+  reshaper.insist(shape);
+  site.world.run(500 + site.world.prng.below(8000));
+  // The new box's voter replaces the old one in a single step, as in any site.
+  checks.comparesVoters = false;
+  checks.copiesMin--;
+  box.emptyDisk();
+  box.start();
+  site.world.until("the box joins", settlingMaxMs, () => box.record !== undefined);
+  reshaper.finish(shape);
+}
+
 function twoAtOnce(reshaper: Reshaper): void {
   const both = [reshaper.otherShape(), reshaper.otherShape()];
   for (const shape of both) reshaper.insist(shape);
@@ -206,10 +222,25 @@ function outgrown(reshaper: Reshaper): void {
   reshaper.finish(threeShards);
 }
 
-/** Reshapes a healthy site. */
-export function reshapeSomehow(site: Site, ...more: ((reshaper: Reshaper) => void)[]): void {
+/** The site is founded on one box, and two more join while something fails. */
+function growFromOne(site: Site): void {
+  const { world } = site;
+  const first = site.boxes[0]!;
+  first.start();
+  world.until("the box founds a site", 20_000, () => first.wish({ kind: "found" }) === undefined);
+  for (const box of [site.add(), site.add()]) {
+    box.memoryBytes = first.memoryBytes;
+    box.start();
+    world.run(world.prng.below(3000));
+  }
+  befall(site, faults, world.prng.below(2), 2000);
+  world.heal();
+}
+
+function reshapeSomehow(site: Site, ...more: ((reshaper: Reshaper) => void)[]): void {
   const plots = [disturbed, disturbed, disturbed, takenBack, twoAtOnce, undisturbed, ...more];
   if (site.layout.witnesses === 0) plots.push(againstDurable);
+  if (site.layout.shape.replicas !== 0) plots.push(boxReplaced);
   const plot = site.world.prng.pick(plots);
   site.world.note(`--- ${plot.name}`);
   plot(new Reshaper(site));
@@ -221,6 +252,7 @@ export function reshape(site: Site): void {
   const isTight = layout.witnesses === 0 && world.prng.chance(0.6);
   world.slotBytes = ((isTight ? 166 : 20) * megabyte) / SLOT_COUNT;
   for (const box of site.boxes) box.memoryBytes = 512 * megabyte;
+  if (layout.hosts === 1) growFromOne(site);
   site.found();
   reshapeSomehow(site, ...(isTight && layout.shape.shards === undefined ? [outgrown] : []));
 }

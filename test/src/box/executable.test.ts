@@ -24,6 +24,7 @@ test("a box does not restart into an earlier release that lacks one of its optio
   expect(await executable.problem(false, false, ["--sentinel-port", "1"])).toContain(
     "without --sentinel-port",
   );
+  expect(await executable.problem(false, false, [], [], false, true)).toContain("reshaped");
   expect(await executable.problem(false, false, [], ["hz"])).toBeUndefined();
   expect(await executable.problem(false, false, [], ["aof-preallocate"])).toContain(
     "without aof-preallocate",

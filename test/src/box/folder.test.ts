@@ -75,6 +75,22 @@ test.each([
   expect(matchFolder(directory, boxOptions(...words.split(" ")))).toContain(reason);
 });
 
+test("a reshaped box starts with its old options, and has a record that earlier releases refuse", () => {
+  const first = boxRecord({ shards: 1 });
+  const reshaping = {
+    version: 1,
+    boxId: first.id,
+    stage: "done",
+    target: { shards: 1 },
+    replicasMin: 1,
+    voterlessIds: [],
+  };
+  const record = { ...first, site: { ...first.site, reshaping } };
+  const directory = member(record);
+  expect(matchFolder(directory, boxOptions("--shards", "3"))).toEqual(record);
+  expect(readBoxFile(directory).format).toBe(4);
+});
+
 test("a damaged record is not used, and one of a later version stops the start", () => {
   const directory = member();
   const path = join(directory, "atoll-box.json");
