@@ -43,7 +43,7 @@ import { wordsOf } from "./option-table.ts";
 import type { BoxOptions } from "./options.ts";
 import { adviceOf, BoxOutput, protectionLines } from "./output.ts";
 import { BOX_LOG } from "./paths.ts";
-import { isOwnAddress } from "./peers/addresses.ts";
+import { firstOuterIp, isOwnAddress } from "./peers/addresses.ts";
 import { Peers } from "./peers/peers.ts";
 import { nodeCountMaxOf } from "./port-clashes.ts";
 import { refuseTwin } from "./refusal.ts";
@@ -361,7 +361,11 @@ export class Box {
     const { ip, ...orders } = keeper.orders(nowMs);
     // Announce the address at which the other boxes last called us only if this machine still has it. A new DHCP lease,
     // for example, may have replaced it.
-    const own = { health: this.health, bootMs, ip: ip && isOwnAddress(ip) ? ip : undefined };
+    const own = {
+      health: this.health,
+      bootMs,
+      ip: ip && (ip === this.start.options.bind || isOwnAddress(ip)) ? ip : undefined,
+    };
     this.nodes.tell(this.outlook, { ...orders, ...own }, nodes, keeper.memory);
   }
 
@@ -371,7 +375,9 @@ export class Box {
     const seen = await this.nodes.look();
     const wallOffsetMs = Date.now() - performance.now();
     const memory = this.nodes.memory.look(["healthy", "idle"].includes(keeper.outlook.state));
-    keeper.look({ ...seen, ...memory, wallOffsetMs, ended });
+    const isSmall = keeper.record && soleVoterOf(keeper.record.site);
+    const outerIp = isSmall && firstOuterIp();
+    keeper.look({ ...seen, outerIp, ...memory, wallOffsetMs, ended });
     if (this.freshLook !== undefined) keeper.rest.onFirstLook(performance.now());
     this.freshLook?.resolve();
     this.freshLook = undefined;

@@ -100,10 +100,15 @@ export class Contacts {
 }
 
 /**
- * Returns the address that the nodes of a single box announce, because no other node tells them theirs. A host name that
- * leads to a loopback address, as it does on Debian, is of no use to clients on other machines.
+ * Returns the address that the nodes of a single box announce, because no other node tells them theirs. On Debian, a
+ * machine's own name leads to a loopback address. That is of no use to other machines, so `outerIp` replaces it.
  */
-export function loneIpOf({ isSmall, boxes: [box, ...others] }: Survey): string | undefined {
-  if (!isSmall || others.length > 0 || box?.ip === undefined) return undefined;
-  return !isLoopback(box.ip) || splitAddress(box.member.name).host === box.ip ? box.ip : undefined;
+export function loneIpOf(
+  { isSmall, boxes, silent }: Survey,
+  outerIp: string | undefined,
+): string | undefined {
+  const [box] = boxes;
+  if (!isSmall || boxes.length + silent.length > 1 || box?.ip === undefined) return undefined;
+  const isMeant = [box.ip, "localhost"].includes(splitAddress(box.member.name).host);
+  return isMeant || !isLoopback(box.ip) ? box.ip : outerIp;
 }

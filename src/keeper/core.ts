@@ -494,7 +494,7 @@ export class Keeper {
 
   private foundAlone(): { refusal: string } | { effects: KeeperEffect[] } {
     if (this.record !== undefined)
-      return { refusal: "this box has found its site already; atoll status shows it" };
+      return { refusal: "this box has a site already; atoll status shows it" };
     const refusal = this.lone.problem(this.report());
     if (refusal !== undefined) return { refusal };
     if (this.lone.listensForMs > 0)
@@ -603,7 +603,7 @@ export class Keeper {
     membership.learnText(answers);
     this.calledIp = this.book.calledIp(answers, this.runId);
     const survey = this.takeSurvey(membership, answers, nowMs);
-    this.calledIp ??= loneIpOf(survey);
+    this.calledIp ??= loneIpOf(survey, this.seen.outerIp);
     // The rest of this round would still count the old majority.
     if (this.growth.round(membership, survey))
       return [...effects, { kind: "log", text: "All boxes vote now, so failover is automatic." }];

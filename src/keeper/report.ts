@@ -194,6 +194,8 @@ export interface Look {
   readonly diskTrouble?: string | undefined;
   /** The folder with the writes that the box's nodes have set aside, or undefined if there are none. */
   readonly asideFolder?: string | undefined;
+  /** For the only box of a site: the address at which other machines probably reach it. */
+  readonly outerIp?: string | undefined;
   /** The machine's wall-clock time minus the keeper's monotonic time (`nowMs`). */
   readonly wallOffsetMs?: number | undefined;
   /**

@@ -39,6 +39,20 @@ test("a record is read as it was written, also with another list and address", (
   expect(matchFolder(join(directory, "new"), options)).toBeUndefined();
 });
 
+test("a small site has a format that earlier releases refuse, and a spare record until it has grown", () => {
+  const usual = boxRecord();
+  const recordOf = (hasGrown) => ({
+    ...usual,
+    site: { ...usual.site, small: { boxId: usual.id, shards: 1, hasGrown } },
+  });
+  const directory = member(recordOf(false));
+  writeFileSync(join(directory, "atoll-box.json"), "");
+  expect(readBoxFile(directory)).toMatchObject({ format: 4, record: recordOf(false) });
+  writeBoxFile(directory, boxOptions(), recordOf(true));
+  expect(readBoxFile(directory).format).toBe(1);
+  expect(readdirSync(directory)).toEqual(["atoll-box.json"]);
+});
+
 test("on a bad disk, news of other boxes is written later, but a box's own change fails", () => {
   const record = boxRecord();
   const directory = member(record);

@@ -1,0 +1,39 @@
+import { expect, test } from "bun:test";
+import { judgeSite } from "../../../../src/deployment/sites/row.ts";
+import { healthOf } from "../../../../src/keeper/health.ts";
+import { next, surveyOf } from "../sites.ts";
+
+const small = { site: { shape: { shards: 1 }, small: { boxId: "a", shards: 1 } } };
+
+test.each([
+  [{ a: "X" }, "healthy one-box"],
+  [{ a: "X", b: "witness -" }, "healthy one-box"],
+  [{ a: "X", b: "x" }, "healthy one-voter"],
+  [{ a: "X", b: "x?" }, "at-risk replica-behind one-voter"],
+  [{ a: "X", b: "silent x" }, "at-risk box-silent one-voter"],
+  [{ a: "x", b: "X" }, "at-risk primary-away one-voter"],
+  [{ a: "X", b: "x", c: "x" }, "at-risk failover-pending one-voter"],
+  [{ b: "x", a: "silent X", c: "x" }, "down voter-missing box-silent one-voter"],
+])("%j is %s", (boxes, wanted) => {
+  const { level, causes, notes } = healthOf(surveyOf(boxes, small));
+  expect([level, ...[...causes, ...notes].map(({ code }) => code)].join(" ")).toBe(wanted);
+});
+
+test.each([
+  [{ a: "x", b: "X" }, "let a:7000 take over from b:7000"],
+  [{ a: "restart X", b: "silent x" }, "restart a"],
+  [{ a: "X", b: "leaving x" }, "empty the spare replica b:7000"],
+  [{ a: "X", b: "leaving -" }, "let b leave"],
+])("the next step of %j is to %s", (boxes, step) => {
+  expect(next(boxes, small)).toBe(step);
+});
+
+test("a centre lists a small site as ok, and says that it is small", () => {
+  const health = { verdict: "healthy", causes: [], small: "one-box", release: "0.5.0" };
+  const report = { periodMs: 1000, state: "current", reason: "", lagSeconds: 0, health };
+  expect(judgeSite("shop:", { report, heardAtMs: 0 }, 0)).toMatchObject({
+    status: "ok",
+    small: "one-box",
+    text: expect.stringContaining("small by choice"),
+  });
+});
