@@ -47,8 +47,6 @@ export class Executable {
       const release = releaseIn(await this.outputOf("--version"));
       if (release !== undefined && versionNumber(release) >= versionNumber(atollVersion))
         return undefined;
-      if (isSmall)
-        return `${this.path} is an earlier release, which cannot run a site of fewer than three boxes`;
       // Newer releases keep all features, so only a downgrade needs checking. The older release's help text shows which
       // features it supports.
       const help = await this.outputOf("up", "--help");
@@ -58,6 +56,8 @@ export class Executable {
         return `${this.path} is a release without the durable mode, which this site uses`;
       if (!help.includes("--join")) return `${this.path} is a version without atoll up --join`;
       const isBefore050 = versionNumber(release ?? "0.0.0") < versionNumber("0.5.0");
+      if (isSmall && isBefore050)
+        return `${this.path} is a release that cannot run a site of fewer than three boxes`;
       if (isReshaped && isBefore050)
         return `${this.path} is a release that cannot run a site which has been reshaped`;
       if (isBefore050 && directives.includes("aof-preallocate"))

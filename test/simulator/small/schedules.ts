@@ -17,7 +17,8 @@ import { awaitWrites, checkOverlap, checkServesAlone, keptWrites } from "./check
 const oneBox = { hosts: 1, witnesses: 0, shape: {} };
 /** The seed chooses one of these. Those with one shard cost less. */
 const starts = [
-  ...Array(7).fill(["growth", oneBox]),
+  ...Array(6).fill(["growth", oneBox]),
+  ["damage", oneBox],
   ...Array(4).fill(["promotion", oneBox]),
   ...Array(2).fill(["last box", { hosts: 3, witnesses: 0, shape: { shards: 1 } }]),
   ["last box", { hosts: 2, witnesses: 1, shape: { shards: 1 } }],
@@ -46,6 +47,8 @@ class Life {
   private readonly world: SiteWorld;
   /** The box that votes alone. */
   private first: SimBox;
+  /** The lines of the shared configuration whose change was confirmed. */
+  private readonly confirmedLines: string[] = [];
 
   constructor(
     private readonly site: Site,
@@ -60,8 +63,9 @@ class Life {
     this.watchOverlap();
     if (story === "last box") site.found();
     else this.foundAlone();
-    if (story === "promotion") this.addSecond();
-    if (story !== "growth") await this.loseOthers(story === "last box");
+    if (story === "promotion" || story === "damage") this.addSecond();
+    if (story === "damage") await this.damageFirst();
+    else if (story !== "growth") await this.loseOthers(story === "last box");
     if (site.members.length === 1 && world.prng.chance(0.5)) this.addSecond();
     if (world.prng.chance(0.5)) this.letDeadReturn();
     this.growToThree();
@@ -140,10 +144,19 @@ class Life {
       ambush(site);
       world.run(prng.below(4000));
     }
+    for (const box of running(site.members)) if (prng.chance(0.3)) this.edit(box);
     this.disturb(1 + prng.below(3));
     settle(site.members, 0);
     const isGrown = site.members.every(({ record }) => !soleVoterOf(record.site));
     demand(isGrown, () => "three healthy boxes still have one voter");
+  }
+
+  private edit(box: SimBox): void {
+    const line = `# ${box.name}\n`;
+    box.onEdited = ({ problem }) => {
+      if (problem === undefined) this.confirmedLines.push(line);
+    };
+    box.keeper.edit((text) => text + line, box.clockMs);
   }
 
   private get areVotersChanging(): boolean {
@@ -157,6 +170,13 @@ class Life {
     world.run(300);
     switchOff(first);
     awaitWrites(world, ledger, "the grown site fails over");
+    const texts = running(site.members)
+      .map(({ keeper }) => keeper.shared.text)
+      .join();
+    demand(
+      this.confirmedLines.every((line) => texts.includes(line)),
+      () => "a confirmed change of the configuration is lost",
+    );
     if (site.dead.size > 0 || world.prng.chance(0.7)) return;
     const { siteId } = first;
     first.emptyDisk();
@@ -197,6 +217,14 @@ class Life {
     }
     this.first = last;
     await this.recover(isAlone);
+  }
+
+  /** The node with the only vote cannot load its files, so nobody can elect the copy. */
+  private async damageFirst(): Promise<void> {
+    const { world, first } = this;
+    world.run(1200);
+    first.damage(first.nodes[0]);
+    await this.recover(false);
   }
 
   private async recover(isAlone: boolean): Promise<void> {

@@ -1,7 +1,8 @@
 import { expect, test } from "bun:test";
 import { judgeSite } from "../../../../src/deployment/sites/row.ts";
 import { healthOf } from "../../../../src/keeper/health.ts";
-import { next, surveyOf } from "../sites.ts";
+import { planMemory } from "../../../../src/keeper/memory-plan.ts";
+import { megabyte, next, surveyOf } from "../sites.ts";
 
 const small = { site: { shape: { shards: 1 }, small: { boxId: "a", shards: 1 } } };
 
@@ -26,6 +27,17 @@ test.each([
   [{ a: "X", b: "leaving -" }, "let b leave"],
 ])("the next step of %j is to %s", (boxes, step) => {
   expect(next(boxes, small)).toBe(step);
+});
+
+test("a smaller second box lowers the limit only if it can hold the data", () => {
+  const withSecond = (megabytes) => {
+    const box = (size) => ({ memory: { totalBytes: size * megabyte, swapBytes: 0 } });
+    return surveyOf({ a: "X", b: "-" }, { ...small, boxes: { a: box(2048), b: box(megabytes) } });
+  };
+  const limitWith = (megabytes) => planMemory(withSecond(megabytes)).shards.get("X").limitBytes;
+  expect(limitWith(512)).toBeLessThan(limitWith(2048));
+  expect(limitWith(128)).toBe(limitWith(2048));
+  expect(healthOf(withSecond(128)).causes[0].code).toBe("box-too-small");
 });
 
 test("a centre lists a small site as ok, and says that it is small", () => {
