@@ -116,7 +116,7 @@ test("a damaged record is not used, and one of a later version stops the start",
     expect(matchFolder(directory, boxOptions())).toBeUndefined();
   }
   const { checksum: _, ...content } = JSON.parse(text);
-  writeFileSync(path, JSON.stringify(withJsonChecksum({ ...content, format: 4 })));
+  writeFileSync(path, JSON.stringify(withJsonChecksum({ ...content, format: 5 })));
   expect(matchFolder(directory, boxOptions())).toContain("from a later version");
 });
 
