@@ -28,6 +28,7 @@ export class SiteModel {
         ...node,
         usedBytes: node.slots.length > 0 ? node.usedBytes : 0,
         isMoving: false,
+        layout: 0,
         // A change that would evict keys does not fit.
         evicts: false,
         durable: undefined,

@@ -125,5 +125,6 @@ function nodeProblem(survey: Survey): string | undefined {
     owners.every((owner) => owner.site?.voterCount === boxes.filter(hasVote).length);
   if (site.reshaping === undefined && !areVotersKnown)
     return "the nodes do not agree about the voters yet; try again";
-  return disagreement(survey)?.text;
+  // The nodes disagree briefly after each migration, which must not keep the operator from taking a change back.
+  return isReshaping(site) ? undefined : disagreement(survey)?.text;
 }

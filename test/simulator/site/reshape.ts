@@ -180,7 +180,7 @@ function undisturbed(reshaper: Reshaper): void {
 }
 
 /** One operator asks for three shards, and another for the durable mode. Exactly one of them gets it. */
-function againstDurable(reshaper: Reshaper): void {
+export function againstDurable(reshaper: Reshaper): void {
   const { site } = reshaper;
   const { world, members } = site;
   reshaper.insist(oneShard);
@@ -207,7 +207,7 @@ function againstDurable(reshaper: Reshaper): void {
 }
 
 /** The data outgrows one shard on the way there. The site must keep room for writes, and find its way back. */
-function outgrown(reshaper: Reshaper): void {
+export function outgrown(reshaper: Reshaper): void {
   const { world } = reshaper.site;
   reshaper.insist(threeShards);
   reshaper.finish(threeShards);
