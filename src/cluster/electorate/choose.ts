@@ -36,7 +36,7 @@ export function chooseElectorate(context: ClusterContext): void {
   const core = state.activeDurableCore;
   const listedIds = core?.memberIds ?? list?.ids;
   const voters = {
-    ids: core?.memberIds ?? state.boxVoterIds ?? listedIds,
+    ids: core !== null && state.keepsBoxVoters ? listedIds : (state.boxVoterIds ?? listedIds),
     replicasVote: doReplicasVote(shards, hasWitness, listedIds !== undefined),
   };
   if (core !== null) context.electorate = new MemberElectorate(context, voters, core);
