@@ -217,7 +217,7 @@ test("a refusal advises no command that this box's site would refuse", () => {
   const record = boxRecord({ shards: 1 });
   const durable = { ...record, site: { ...record.site, isDurable: true } };
   expect(refusal(record, "--durable")).toEndWith("switch the site with atoll durable");
-  expect(refusal(boxRecord(), "--durable")).toEndWith("because durable writes need --shards 1");
+  expect(refusal(boxRecord(), "--durable")).toEndWith("--replicas 2, and then atoll durable");
   expect(refusal(durable, "--witness")).toEndWith("A durable site cannot have a witness");
   expect(refusal({ ...record, hasEnded: true }, "--witness")).toContain("To join as a new box");
 });
