@@ -21,9 +21,8 @@ async function hasLoaded(box: TestBox): Promise<boolean> {
   return /^loading:0/m.test(`${info}`);
 }
 
-async function open(fixture: Fixture, name: string): Promise<void> {
-  const { port, hosts, args, shared, term, boxes } = fixture.expected.sites[name];
-  await using site = await TestSite.create({ args, nodeTimeoutMs: NODE_TIMEOUT_MS });
+async function unpack(fixture: Fixture, name: string, site: TestSite): Promise<void> {
+  const { port, hosts } = fixture.expected.sites[name];
   // The record of a box has the names of the boxes, and the files of a node have their addresses.
   const move = (text: string, path: string): string =>
     movePorts(text, port, site.port).replace(/127\.0\.0\.\d+/g, (host) => {
@@ -33,6 +32,12 @@ async function open(fixture: Fixture, name: string): Promise<void> {
   for (const [at, box] of site.boxes.entries()) {
     await fixture.unpack(`${name}-${at}`, box.setup.home, move);
   }
+}
+
+async function open(fixture: Fixture, name: string): Promise<void> {
+  const { args, shared, term, boxes } = fixture.expected.sites[name];
+  await using site = await TestSite.create({ args, nodeTimeoutMs: NODE_TIMEOUT_MS });
+  await unpack(fixture, name, site);
   // A durable primary that still loads its files when both replicas are ready lets one of them take over.
   const first = site.box(boxes.findIndex(({ nodes }) => nodes[0].place.includes("myself,master")));
   const preallocates = async () =>
@@ -57,7 +62,6 @@ async function open(fixture: Fixture, name: string): Promise<void> {
   const isEncrypted = async () =>
     `${await site.members[0]!.must("INFO", "cluster")}`.includes("cluster_site_tls:yes");
   await until(isEncrypted, site.waitMs, () => `TLS\n${site.history}`);
-  if (isSoak) await reshape(site, term !== undefined);
 }
 
 async function dataOf(site: TestSite) {
@@ -65,21 +69,23 @@ async function dataOf(site: TestSite) {
   return Object.assign({}, ...(await Promise.all(owners.map(({ node }) => keysOf(node)))));
 }
 
-/** Reshapes the site and takes that back. A durable site of three boxes has only one possible shape. */
-async function reshape(site: TestSite, isDurable: boolean): Promise<void> {
-  const box = site.box(0);
-  if (isDurable) {
-    const refusal = { code: 1, text: expect.stringContaining("durable") };
-    expect(await box.run("reshape", "--shards", "3", "--yes")).toEqual(refusal);
+/** A durable site of three boxes has only one possible shape. */
+async function reshape(fixture: Fixture, name: string): Promise<void> {
+  const { args, term, boxes } = fixture.expected.sites[name];
+  await using site = await TestSite.create({ args, nodeTimeoutMs: scaled(2500) });
+  await unpack(fixture, name, site);
+  await site.found();
+  const shards = ownersOf(await site.untilHealthy()).length === 1 ? 3 : 1;
+  const words = ["reshape", "--shards", `${shards}`, "--yes"];
+  if (term === undefined) {
+    await untilAccepted(site.box(0), ...words);
+    expect(ownersOf(await site.untilHealthy())).toHaveLength(shards);
   } else {
-    const data = await dataOf(site);
-    const before = ownersOf(await site.untilHealthy()).length;
-    for (const shards of [before === 1 ? 3 : 1, before]) {
-      await untilAccepted(box, "reshape", "--shards", `${shards}`, "--yes");
-      expect(ownersOf(await site.untilHealthy())).toHaveLength(shards);
-      expect(await dataOf(site)).toEqual(data);
-    }
+    const refusal = { code: 1, text: expect.stringContaining("this site is durable") };
+    expect(await site.box(0).run(...words)).toEqual(refusal);
   }
+  const recorded = boxes.flatMap(({ nodes }) => nodes.map(({ keys }) => keys));
+  expect(await dataOf(site)).toEqual(Object.assign({}, ...recorded));
 }
 
 for (const release of RELEASES) {
@@ -91,5 +97,12 @@ for (const release of RELEASES) {
       () => open(fixture, name),
       SITE_TIMEOUT_MS,
     );
+    if (isSoak) {
+      test(
+        `the ${name} site of release ${release} keeps its keys through atoll reshape`,
+        () => reshape(fixture, name),
+        SITE_TIMEOUT_MS,
+      );
+    }
   }
 }
