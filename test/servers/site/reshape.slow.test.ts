@@ -34,7 +34,8 @@ test(
     expect(ownersOf(await site.untilHealthy())).toHaveLength(3);
     await application.expectIntact();
 
-    const [, advice] = /Run atoll (.*) first/.exec((await box.run("durable", "--yes")).text);
+    const adviceIn = ({ text }) => /Run atoll (.*) first/.exec(text)?.[1];
+    const advice = adviceIn(await untilOutput(box, ["durable", "--yes"], adviceIn));
     await untilAccepted(box, ...advice.split(" "), "--yes");
     await untilAccepted(box, "durable", "--yes");
     await site.untilHealthy();

@@ -2,6 +2,7 @@
 import { expect } from "bun:test";
 import { type Argument, RespClient } from "../../support/clients/resp-client.ts";
 import { within } from "../../support/run/time.ts";
+import { until } from "../../support/servers/server.ts";
 import type { TestSite } from "../../support/site/site.ts";
 import type { TestBox } from "../../support/site/site-box.ts";
 import { FULL_PATIENCE_MS, SteadyWriter } from "../../support/workloads/steady-writer.ts";
@@ -36,6 +37,8 @@ export class Application {
   /** Stores what a program sets up only once. */
   async install(): Promise<void> {
     await this.box.nodes[0].must("ACL", "SETUSER", "shop", "on", ">word", "~*", "&*", "+@all");
+    // The user reaches the other nodes a moment later.
+    await until(() => this.must(["PING"]).then(Boolean, () => false), this.site.waitMs);
     await this.must(["FUNCTION", "LOAD", LIBRARY]);
     await this.loadScript();
   }
