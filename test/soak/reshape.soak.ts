@@ -213,7 +213,12 @@ testWithWeather(
     mkdirSync(target);
     const where = [first.nodes[0].address, target, "--secret-file", "site.key"];
     await first.must("config", "set", "backup-target", target);
-    await untilAccepted(first, "backup", "--check", target);
+    const untilBackup = (number: number) =>
+      until(
+        () => site.boxes.some(({ output }) => output.includes(`Backup ${number} of site-`)),
+        site.waitMs,
+      );
+    await untilBackup(1);
 
     await untilAccepted(first, "reshape", "--shards", "1", "--yes");
     for (const box of site.boxes) {
@@ -248,7 +253,7 @@ testWithWeather(
     expect(values).toEqual([...writes.values.values()]);
 
     await first.must("config", "set", "backup-interval", "10s", "--yes");
-    await untilAccepted(first, "backup", "--check", target, "--number", "2");
+    await untilBackup(2);
     await first.must("restore", ...where, "--number", "1", "--yes");
     expect(await node.must("DBSIZE")).toBeWithin(1, writes.values.size);
   },
