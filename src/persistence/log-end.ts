@@ -30,7 +30,7 @@ export function findLogEnd(file: ReadableFile): LogEnd | undefined {
   // A cut may remove the last mark, so the part that only this mark covers is examined now, too.
   const start = format.lastSyncMark(file, 0, synced)?.syncedBytes ?? 0;
   const gap = firstGap(file, format, start);
-  if (gap < synced) return undefined;
+  if (gap < synced || isContinuedByRedis(file, format, gap)) return undefined;
   // A sync can end inside a transaction, and a scan from there fails at the EXEC.
   const length =
     wholeLength(file, format, { start, synced, gap }) ??
@@ -40,6 +40,38 @@ export function findLogEnd(file: ReadableFile): LogEnd | undefined {
     return { length, isTorn: gap - length > proofBytes || !isUnused(file, format, length) };
   const isSpace = gap < file.length && isUnused(file, format, gap);
   return isSpace ? { length: gap, isTorn: false } : undefined;
+}
+
+/** Filler in the middle of a log. A replay could skip it as an annotation, together with the writes that it hides. */
+export interface StrayFiller {
+  readonly offset: number;
+  /** Completes a sentence that begins with the file's name. */
+  readonly text: string;
+}
+
+export function findStrayFiller(file: ReadableFile): StrayFiller | undefined {
+  const format = ReserveFormat.of(file);
+  if (format === undefined) return undefined;
+  const offset = firstGap(file, format, 0);
+  if (offset < (format.lastSyncMark(file)?.syncedBytes ?? 0)) {
+    const text = `has a gap at offset ${offset}. It was copied while the server was writing, or the disk has lost a write. Use another copy, or give up all later writes with atoll check-aof --fix`;
+    return { offset, text };
+  }
+  if (!isContinuedByRedis(file, format, offset)) return undefined;
+  const text = `was continued by another server after reserved space at offset ${offset}. To keep those writes, start that server again and run BGREWRITEAOF`;
+  return { offset, text };
+}
+
+/**
+ * `redis-check-aof --fix` leaves a kilobyte of filler, after which Redis appends its own writes. Unlike the data after an
+ * unwritten sector, these begin in the middle of a sector.
+ */
+function isContinuedByRedis(file: ReadableFile, format: ReserveFormat, gap: number): boolean {
+  const bytes = file.read(gap, 4 * sectorBytes);
+  const filler = format.filler(gap, gap + bytes.length, gap);
+  const end = bytes.findIndex((byte, at) => byte !== filler[at]);
+  if (end < proofBytes || (gap + end) % sectorBytes === 0) return false;
+  return /^(?:\*2\r\n\$6\r\nSELECT|#TS:)/.test(latin1Text(bytes.subarray(end)));
 }
 
 /**
@@ -56,8 +88,11 @@ export function* refill(file: ReadableFile, length: number): Generator<Uint8Arra
 
 /** Returns where the filler begins in the first sector after `from` that ends in filler, or the file's length. */
 function firstGap(file: ReadableFile, format: ReserveFormat, from: number): number {
+  let rest: Uint8Array = new Uint8Array();
   for (let start = from - (from % sectorBytes); start < file.length; start += sectorBytes) {
-    const sector = file.read(start, sectorBytes);
+    if (rest.length < sectorBytes) rest = file.read(start, loadChunkBytes);
+    const sector = rest.subarray(0, sectorBytes);
+    rest = rest.subarray(sectorBytes);
     const end = start + sector.length;
     if (sector.at(-1) !== format.filler(end - 1, end)[0]) continue;
     const filler = format.filler(start, end);

@@ -13,8 +13,8 @@ import { failureOf, readText } from "../../io/files/disk.ts";
 import { pathBytes } from "../../io/files/path.ts";
 import { compileHostCode } from "../../io/process/compiler-policy.ts";
 import { AofScanner, beginsWithRdb } from "../../persistence/aof-scan.ts";
-import { isTorn } from "../../persistence/aof-tail.ts";
-import { findLogEnd, refill } from "../../persistence/log-end.ts";
+import { isTorn, scanUntil } from "../../persistence/aof-tail.ts";
+import { findLogEnd, findStrayFiller, refill } from "../../persistence/log-end.ts";
 import { type LogFolder, readLogFacts } from "../../persistence/log-facts.ts";
 import {
   type AofManifest,
@@ -190,7 +190,13 @@ async function checkPart(part: AofPart, request: Request): Promise<CheckResult> 
     const end = isLastWritten(part) ? findLogEnd(file) : undefined;
     file.length = end?.length ?? fileBytes;
     const scanner = new AofScanner(start, request.secondsMax);
-    for (const chunk of file.chunks(start)) if (!scanner.push(chunk)) break;
+    const stray = findStrayFiller(file);
+    if (stray === undefined) {
+      for (const chunk of file.chunks(start)) if (!scanner.push(chunk)) break;
+    } else {
+      scanUntil(file, scanner, { start, end: stray.offset });
+      scanner.fault ??= { offset: stray.offset, reason: `The file ${stray.text}` };
+    }
     if (scanner.isPastMax) return cutAtTimestamp(file, scanner, part, request);
     if (end === undefined || scanner.faultAtEnd() !== undefined)
       return judge(file, scanner, part, request);

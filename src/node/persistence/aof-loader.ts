@@ -4,7 +4,7 @@ import { beginsWithRdb } from "../../persistence/aof-scan.ts";
 import { isTorn } from "../../persistence/aof-tail.ts";
 import type { StartFault } from "../../persistence/fault.ts";
 import type { FileSum } from "../../persistence/file-sum.ts";
-import { findLogEnd, type LogEnd, refill } from "../../persistence/log-end.ts";
+import { findLogEnd, findStrayFiller, type LogEnd, refill } from "../../persistence/log-end.ts";
 import type { AofFileEntry, AofManifest } from "../../persistence/manifest.ts";
 import { commandWithHole } from "../../persistence/unverified-end.ts";
 import type { NodeModules } from "../modules.ts";
@@ -166,6 +166,13 @@ export class AofLoader {
       source.close();
       if (fault === undefined) this.loadShortened(file, end.length);
       else this.fail(fault);
+      return;
+    }
+    const stray = findStrayFiller(source);
+    if (stray !== undefined) {
+      source.close();
+      const lines = [`The append only file ${file.name} ${stray.text}.`];
+      this.fail({ lines, damaged: this.isAtLastFile ? "aof-end" : "aof" });
       return;
     }
     source.sum = file.sum;

@@ -123,6 +123,37 @@ unless(missingDisk, describe)("on ext4 or XFS", () => {
       expect(describedBytes()).toBeLessThan(atStop);
     }));
 
+  test("a single server refuses a log with a gap, and one that Redis has continued", () =>
+    withDirectory(async (directory) => {
+      const path = increment(directory);
+      let old: Buffer;
+      let length: number;
+      await runNode(directory, {}, async (client) => {
+        await serve(client);
+        await count(client);
+        old = readFileSync(path);
+        length = old.length - Number(await info(client, "aof_preallocated_bytes"));
+        await client.must("SET", "hidden", "v".repeat(2000));
+        await count(client);
+      });
+      const boundary = 512 * (Math.ceil(length / 512) + 1);
+      const select = Buffer.from("*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n");
+      for (const [parts, message] of [
+        [[old.subarray(0, boundary), readFileSync(path).subarray(boundary)], "has a gap at offset"],
+        [[old.subarray(0, boundary + 100), select], "run BGREWRITEAOF"],
+      ]) {
+        writeFileSync(path, Buffer.concat(parts));
+        const args = ["--appendonly", "yes", "--port", "0", "--unixsocket", "socket"];
+        for (const result of [
+          await check(directory),
+          await atoll("redis-server", args, directory),
+        ]) {
+          expect(result.code).toBe(1);
+          expect(JSON.stringify(result)).toContain(message);
+        }
+      }
+    }));
+
   testWithLater(
     ["redis8"],
     "CONFIG SET works in both directions, and Redis loads the files after an orderly stop",
