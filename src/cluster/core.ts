@@ -212,7 +212,7 @@ export class ClusterCore {
         context.state.shardId = event.shardId;
         return;
       case "site":
-        context.site = { isUnfit: event.isUnfit };
+        context.site = { isUnfit: event.isUnfit, isAlone: event.isAlone === true };
         setBoxVoters(context, event.voterIds, event.keepsVoters === true);
         // Recount the voters now. The lease and elections need the new count even during the startup delay, in which
         // `updateHealth` does not recount them.

@@ -7,6 +7,7 @@
  */
 import { clockToleranceMs, earliestTimeMs } from "./limits.ts";
 import type { BoxReport } from "./report.ts";
+import { soleVoterOf } from "./site.ts";
 import type { Survey } from "./survey.ts";
 
 export class SiteClock {
@@ -44,6 +45,13 @@ export class SiteClock {
     // A machine without a clock battery boots in 1970. Ignore such clocks, however many there are, as long as at least
     // one clock has been set.
     const isSet = (offset: number): boolean => nowMs + offset >= earliestTimeMs;
+    // A small site follows the box that votes, so that the time does not jump when another box comes or goes.
+    const voterOffsetMs = soleVoterOffsetMs(survey, wallOffsetMs, nowMs);
+    if (voterOffsetMs !== undefined && isSet(voterOffsetMs)) {
+      const isNear = Math.abs(wallOffsetMs - voterOffsetMs) <= clockToleranceMs;
+      this.offsetMs = isNear ? wallOffsetMs : voterOffsetMs;
+      return;
+    }
     const isAnySet = [...walls, ...kept].some(isSet);
     const usable = (offsets: number[]): number[] => (isAnySet ? offsets.filter(isSet) : offsets);
     // Boxes of release 0.1.0 report neither a release nor a clock, so they do not vote on the time. Newer boxes count
@@ -68,6 +76,14 @@ export class SiteClock {
     if (Math.abs(errorMs) <= clockToleranceMs) return undefined;
     return `has a clock that is ${roughly(Math.abs(errorMs))} ${errorMs > 0 ? "ahead" : "behind"}`;
   }
+}
+
+/** Returns the clock of the box that votes alone, if there is one and it has been read. */
+function soleVoterOffsetMs(survey: Survey, ownOffsetMs: number, nowMs: number): number | undefined {
+  const id = soleVoterOf(survey.site)?.id;
+  if (id === survey.own.id) return ownOffsetMs;
+  const box = survey.boxes.find(({ member }) => member.id === id);
+  return box?.report.clock && box.report.clock.wallMs - (box.receivedMs ?? nowMs);
 }
 
 /**

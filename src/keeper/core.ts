@@ -81,7 +81,8 @@ import { UplinkDuty } from "./uplink.ts";
 import { firstVoterId, ownVoterId, voterIdsOf } from "./voters.ts";
 import { Watch } from "./watch.ts";
 
-const FOUND_ALONE = "to begin a new site with this box alone, run atoll found";
+const FOUND_ALONE =
+  "if this box replaces one of an existing site, start the other boxes of that site; only to begin a new site with this box alone, run atoll found";
 const NOT_JOINED = "this box has not joined a site yet";
 
 export class Keeper {
@@ -363,6 +364,7 @@ export class Keeper {
       health: this.healthAt(nowMs),
       voterIds: (record && this.growth.voterIds(record.site)) ?? (survey && voterIdsOf(survey)),
       isSoleVoter: (record && soleVoterOf(record.site)?.id === record.id) || undefined,
+      isAlone: survey?.servesAlone || undefined,
       keepsVoters: survey?.site.reshaping && true,
       isUnfit: (seen.diskTrouble ?? this.clock.trouble(nowMs)) !== undefined,
       ip: calledIp,

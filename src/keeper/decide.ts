@@ -290,6 +290,7 @@ export function isWhole(survey: Survey): boolean {
  * has all its replicas.
  */
 export function restart(survey: Survey): Task | Wait | undefined {
+  if (survey.isSmall) return restartInSmallSite(survey);
   const box = survey.boxes.find(({ report }) => report.wantsRestart);
   if (box === undefined) return undefined;
   const isReady = isWhole(survey) && survey.nodes.every(({ isOk, isMoving }) => isOk && !isMoving);

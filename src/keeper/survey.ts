@@ -233,6 +233,13 @@ export class Survey {
     return soleVoterOf(this.site) !== undefined;
   }
 
+  /** True if this box has the only vote, and no other box with data answers. */
+  get servesAlone(): boolean {
+    const { site, own, boxes } = this;
+    if (soleVoterOf(site)?.id !== own.id) return false;
+    return boxes.every(({ member }) => member.id === own.id || member.isWitness);
+  }
+
   /** True if a recovery has removed boxes, and those that it has admitted in their place have not joined. */
   get lacksBoxes(): boolean {
     if (this.isSmall) return false;

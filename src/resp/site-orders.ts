@@ -44,6 +44,8 @@ export interface SiteOrders extends ShardOrders {
   readonly voterIds?: readonly string[] | undefined;
   /** True if the site cannot serve without this box, so that its primaries keep their slots when they stop. */
   readonly isSoleVoter?: boolean | undefined;
+  /** True if this box has the only vote, and no other box with data answers. */
+  readonly isAlone?: boolean | undefined;
   /** True once the site has been reshaped. The node then stores the voters. */
   readonly keepsVoters?: boolean | undefined;
   /** Another replica should be elected first. */
@@ -140,6 +142,7 @@ export function ordersOfWords(words: readonly string[]): SiteOrders | undefined 
     isUnfit: values.get("isUnfit") === "true",
     ip: values.get("ip"),
     isSoleVoter: values.get("isSoleVoter") === "true" || undefined,
+    isAlone: values.get("isAlone") === "true" || undefined,
     isEncrypted: values.get("isEncrypted") === "true" || undefined,
     isDurable: values.get("isDurable") === "true" || undefined,
     backup: readBackup((word) => values.get(`backup_${word}`)),

@@ -16,6 +16,7 @@ import type { Wish } from "../../keeper/effects.ts";
 import { outputColumns } from "../../terminal/status-line.ts";
 import { reportError } from "../shared/report-error.ts";
 import { findLayout } from "./layout.ts";
+import { Patience } from "./patience.ts";
 
 export const FOLLOW_EVERY_MS = 200;
 /** The code that a shell shows after Ctrl-C. */
@@ -51,19 +52,11 @@ export async function sendWish(
   return reportError(tool, `${reply.problem}. To start it, run:\n${startCommand(directory, file)}`);
 }
 
-/**
- * The slots of a box that has just fallen silent need a moment to reach its replicas, and the news to reach this box.
- * A box that has just started must listen for a while before it founds a site.
- */
 async function askPatiently(directory: string, wish: Wish): Promise<ControlReply | NoReply> {
-  const patienceMs = (reply: ControlReply | NoReply): number =>
-    (wish.kind === "dismiss" || wish.kind === "found") && "state" in reply && reply.refusal
-      ? (reply.state.settlesInMs ?? 0)
-      : 0;
-  let reply = await askBox(directory, wish);
-  const deadlineMs = performance.now() + patienceMs(reply);
+  const patience = new Patience(wish.kind);
   const progress = newProgress();
-  while (patienceMs(reply) > 0 && performance.now() < deadlineMs) {
+  let reply = await askBox(directory, wish);
+  while ("state" in reply && reply.refusal && patience.lasts(reply.state, performance.now())) {
     progress.show(
       wish.kind === "found"
         ? "listening for calls from an existing site"

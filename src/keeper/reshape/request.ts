@@ -3,10 +3,11 @@ import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { disagreement } from "../decide.ts";
 import { durableShapeProblem } from "../durable.ts";
 import { ailingBoxes } from "../fitness.ts";
+import { boxesMin } from "../limits.ts";
 import { staying } from "../membership.ts";
 import { shardOf } from "../placement.ts";
 import { bySlots, countOf } from "../ranges.ts";
-import { shapeProblem, sizeOf } from "../shape.ts";
+import { shapeFlaw, shapeProblem, sizeOf } from "../shape.ts";
 import type { Reshaping, Shape, Site } from "../site.ts";
 import type { Box, Survey } from "../survey.ts";
 import type { ReshapePreview, ReshapeProgress, SiteSize } from "./preview.ts";
@@ -26,7 +27,10 @@ export function requestReshape(survey: Survey, site: Site, wanted: Shape): Resha
   };
   const target = sizeIn(survey, shape);
   const { shards, replicas } = sizeIn(survey, last);
-  const isUnchanged = target.shards === shards && (wanted.replicas ?? target.replicas) === replicas;
+  const isUnchanged =
+    !survey.isSmall &&
+    target.shards === shards &&
+    (wanted.replicas ?? target.replicas) === replicas;
   const preview = {
     present: presentSize(survey),
     target,
@@ -37,8 +41,7 @@ export function requestReshape(survey: Survey, site: Site, wanted: Shape): Resha
     movedBytes: 0,
   };
   // A box that does not answer may know of a later target.
-  if (isUnchanged && survey.silent.length === 0 && !survey.isSmall)
-    return { kind: "granted", site, preview };
+  if (isUnchanged && survey.silent.length === 0) return { kind: "granted", site, preview };
   const reason = targetProblem(survey, site, shape) ?? boxProblem(survey) ?? nodeProblem(survey);
   if (reason !== undefined) return { kind: "refused", reason };
   const reshaping: Reshaping = {
@@ -49,10 +52,12 @@ export function requestReshape(survey: Survey, site: Site, wanted: Shape): Resha
     replicasMin: Math.min(target.replicas, sizeIn(survey, site.shape).replicas),
     voterlessIds:
       site.reshaping?.voterlessIds ??
-      survey.boxes.filter((box) => !hasVote(box)).map(({ member }) => member.id),
+      survey.boxes.filter((box) => !survey.isSmall && !hasVote(box)).map(({ member }) => member.id),
   };
   const proposed = { ...site, reshaping };
-  const result = rehearse(survey, proposed);
+  // A small site moves its slots only after it has grown.
+  const small = site.small && { ...site.small, hasGrown: true };
+  const result = rehearse(survey, { ...proposed, small });
   if (result.kind === "refused") return result;
   const outcome = { capacityAfterBytes: capacityOf(result.end), movedBytes: result.movedBytes };
   return { kind: "granted", site: proposed, preview: { ...preview, ...outcome } };
@@ -92,9 +97,16 @@ function hasVote({ report }: Box): boolean {
 
 function targetProblem(survey: Survey, site: Site, shape: Shape): string | undefined {
   if (!site.wasWhole) return "the site is still being created";
-  if (survey.isSmall) return "the site needs three current boxes first";
+  if (survey.isSmall && !isKeptSmall(survey, site))
+    return "the site needs three current boxes first";
   const misfit = site.isDurable ? durableShapeProblem(shape, false) : undefined;
   return misfit ? `this site is durable, and ${misfit}` : shapeProblem(shape, staying(survey));
+}
+
+/** Returns true if a small site has enough boxes, but a shape with which they could not all vote. */
+function isKeptSmall(survey: Survey, site: Site): boolean {
+  const members = staying(survey);
+  return members.length >= boxesMin && shapeFlaw(targetShape(site), members) !== undefined;
 }
 
 function boxProblem(survey: Survey): string | undefined {

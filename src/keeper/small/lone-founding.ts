@@ -61,6 +61,8 @@ export class LoneFounding {
       return "durable writes need three boxes; start this box without --durable, and run atoll durable when the site has grown";
     if ((own.shape.shards ?? 1) > 1)
       return "a site of one box has one shard; start this box without --shards, and run atoll reshape when the site has grown";
+    if (own.shape.replicas !== undefined)
+      return "a fixed number of replicas could keep the site from getting automatic failover; start this box without --replicas, and run atoll reshape when the site has grown";
     if (own.list.length >= boxesMin)
       return "three or more listed boxes create their site together; to begin with one, list only this box in --join";
     // If a script runs the command on both listed boxes at once, only one of them may accept it.

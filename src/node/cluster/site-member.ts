@@ -117,15 +117,21 @@ export class SiteMember {
 
   tell(orders: SiteOrders): void {
     const { node, orders: before } = this;
-    const { voterIds, keepsVoters, isUnfit, bootMs } = orders;
+    const { voterIds, keepsVoters, isUnfit, isAlone, bootMs } = orders;
     this.orders = orders;
     this.toldMs = node.clock.steadyMs();
     this.confirmedMs = this.toldMs;
     this.notePorts(orders);
     const hasOtherVoters =
       String(before?.voterIds) !== String(voterIds) || before?.keepsVoters !== keepsVoters;
-    if (before?.isUnfit !== isUnfit || hasOtherVoters) {
-      this.modules.dispatch({ kind: "site", voterIds: voterIds ?? null, keepsVoters, isUnfit });
+    if (before?.isUnfit !== isUnfit || before.isAlone !== isAlone || hasOtherVoters) {
+      this.modules.dispatch({
+        kind: "site",
+        voterIds: voterIds ?? null,
+        keepsVoters,
+        isUnfit,
+        isAlone,
+      });
     }
     if (hasAbsences(orders) || hasAbsences(before)) this.reportAbsences(orders, before);
     if (orders.isEncrypted && node.configuration.get("cluster-secret-tls") !== "yes")

@@ -8,6 +8,7 @@ import { referencePages } from "../../../build/reference/reference.ts";
 import { root } from "../../../build/tools.ts";
 import { originalRows } from "../../../src/commands/table.ts";
 import { directiveEntries } from "../../../src/config/directives.ts";
+import { siteCauses } from "../../../src/health/table/site-causes.ts";
 import { readPages } from "../../docs/markdown.ts";
 
 const pages = referencePages();
@@ -42,6 +43,10 @@ test("every command and every name of a directive is there", () => {
         ),
     ),
   ).toEqual([]);
+});
+
+test("every cause of a site has a row", () => {
+  expect(Object.keys(siteCauses).filter((code) => !lineWith("causes", `${code}\``))).toEqual([]);
 });
 
 test("a command has its syntax and its origin", () => {

@@ -13,7 +13,7 @@ test(
     for (const box of site.boxes) box.args = box.args.with(1, first.name);
     first.start();
     await untilStatus(first, /run atoll found/);
-    expect(await untilAccepted(first, "found")).toContain("has the only copy of the data");
+    expect(await first.must("found")).toContain("has the only copy of the data");
     expect((await first.run("found")).code).toBe(1);
     expect(await untilAccepted(first, "status", "--strict")).toMatch(/^healthy: small by choice/m);
     const [node] = first.nodes;

@@ -199,13 +199,14 @@ export class BoxNode extends SimNode {
       lastBytes: this.primaryId === undefined ? this.ceiling?.bytes : undefined,
       wasKept: this.ceiling?.isKept === true,
     });
-    const told = `${voterIds} ${orders.keepsVoters} ${isUnfit}`;
+    const told = `${voterIds} ${orders.keepsVoters} ${isUnfit} ${orders.isAlone}`;
     if (told === this.told) return;
     this.told = told;
     this.handle({
       kind: "site",
       voterIds: voterIds ?? null,
       keepsVoters: orders.keepsVoters,
+      isAlone: orders.isAlone,
       isUnfit,
     });
   }

@@ -63,3 +63,15 @@ test("the site follows when the majority is set, or the first clock leaves 1970"
   expect(compare(clock, unset, [behind, unset], [unset, unset])[0]).toBe(behind);
   expect(compare(clock, behind, [right, behind], [right, behind])[0]).toBe(right);
 });
+
+test.each([
+  ["its own clock on the box that votes", "a", right, behind],
+  ["that clock on the other box", "b", behind, right],
+  ["the other clock if the voter's is not set", "a", unset, right],
+])("a small site takes %s", (_, boxId, own, wallMs) => {
+  const clock = new SiteClock();
+  const details = { site: { small: { boxId, shards: 1 } }, boxes: { b: { clock: { wallMs } } } };
+  clock.setWall(own);
+  clock.compare(surveyOf({ a: "X", b: "x" }, details), 0);
+  expect(clock.offsetMs).toBe(right);
+});

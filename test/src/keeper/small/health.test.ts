@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { judgeSite } from "../../../../src/deployment/sites/row.ts";
 import { healthOf } from "../../../../src/keeper/health.ts";
+import { Judge } from "../../../../src/keeper/judge.ts";
 import { planMemory } from "../../../../src/keeper/memory-plan.ts";
 import { megabyte, next, surveyOf } from "../sites.ts";
 
@@ -27,6 +28,14 @@ test.each([
   [{ a: "X", b: "leaving -" }, "let b leave"],
 ])("the next step of %j is to %s", (boxes, step) => {
   expect(next(boxes, small)).toBe(step);
+});
+
+test("a paused keeper restarts the first box while the second is off", () => {
+  const nodes = { "a:7000": { isPaused: true } };
+  const survey = surveyOf({ a: "restart X", b: "silent x" }, { ...small, nodes });
+  const judge = new Judge(0);
+  expect(judge.judge(survey, healthOf(survey), 0).due?.text).toBe("restart a");
+  expect(judge.isPaused).toBe(true);
 });
 
 test("a smaller second box lowers the limit only if it can hold the data", () => {

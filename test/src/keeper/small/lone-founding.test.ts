@@ -18,6 +18,7 @@ test("a single box waits for the command, which works once", () => {
   const keeper = waiting();
   expect(keeper.record).toBeUndefined();
   expect(keeper.outlook.text).toEndWith("run atoll found");
+  expect(keeper.outlook.text).toContain("start the other boxes of that site");
   expect(keeper.wish(found).effects[0].record.site.shape).toEqual({ shards: 1 });
   expect(keeper.wish(found).refusal).toContain("already");
 });
@@ -30,6 +31,7 @@ test.each([
   ["hold the data of a site", { former: { siteId: "site", nodeCount: 1 } }, [], listeningMs],
   ["a witness", { isWitness: true }, [], listeningMs],
   ["without --durable", { wantsDurable: true }, [], listeningMs],
+  ["without --replicas", { shape: { replicas: 1 } }, [], listeningMs],
   ["without --shards", { shape: { shards: 3 } }, [], listeningMs],
 ])("it is refused: %s", (reason, changes, answers, forMs) => {
   expect(waiting(changes, answers, forMs).wish(found).refusal).toContain(reason);
