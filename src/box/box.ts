@@ -23,6 +23,7 @@ import { CANNOT_HELP } from "../keeper/judge.ts";
 import { ownUsersBytesMax } from "../keeper/limits.ts";
 import type { Look } from "../keeper/report.ts";
 import { outdatedOptionsText } from "../keeper/reshape/record.ts";
+import { reshapingLines } from "../keeper/reshape/texts.ts";
 import { type BoxRecord, soleVoterOf } from "../keeper/site.ts";
 import type { ShareRequest } from "../resp/site-orders.ts";
 import { guessableText, hex, randomBytes } from "../secret/secret.ts";
@@ -494,12 +495,9 @@ export class Box {
       settingsProblem(directory, options, site) ??
       (await this.nodes.databasesProblem()) ??
       (await this.executable.problem(
-        site?.isEncrypted === true,
-        site?.isDurable,
+        site,
         wordsOf(options),
         Object.keys(this.nodes.readOwn().values),
-        site !== undefined && soleVoterOf(site) !== undefined,
-        site?.reshaping !== undefined,
       ))
     );
   }
@@ -592,6 +590,7 @@ export class Box {
       protection: [
         ...protectionLines(this.start.options, keeper.record),
         `Copies           ${keeper.lastComparison()}`,
+        ...reshapingLines(keeper.shapeStatus?.reshaping),
         ...memoryLines(this.boxes),
         ...this.backups.lines,
         ...this.uplink.lines,

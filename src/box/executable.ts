@@ -6,6 +6,7 @@
 import { messageOf } from "../base/attempt.ts";
 import { atollVersion, releaseIn, versionNumber } from "../base/version.ts";
 import { calledPath, execAgain, ownCommand, RUNNING_PROGRAM } from "../io/process/own-program.ts";
+import { type Site, soleVoterOf } from "../keeper/site.ts";
 import { isSameFile } from "../supervisor/processes.ts";
 
 const CHECK_WITHIN_MS = 20_000;
@@ -36,12 +37,9 @@ export class Executable {
    * and the local settings in `directives`, or undefined if it can.
    */
   async problem(
-    isEncrypted: boolean,
-    isDurable = false,
+    site: Site | undefined,
     words: readonly string[] = [],
     directives: readonly string[] = [],
-    isSmall = false,
-    isReshaped = false,
   ): Promise<string | undefined> {
     try {
       const release = releaseIn(await this.outputOf("--version"));
@@ -50,15 +48,15 @@ export class Executable {
       // Newer releases keep all features, so only a downgrade needs checking. The older release's help text shows which
       // features it supports.
       const help = await this.outputOf("up", "--help");
-      if (isEncrypted && !help.includes("--require-tls"))
+      if (site?.isEncrypted && !help.includes("--require-tls"))
         return `${this.path} is a release without TLS, and this site is encrypted`;
-      if (isDurable && !help.includes("--durable"))
+      if (site?.isDurable && !help.includes("--durable"))
         return `${this.path} is a release without the durable mode, which this site uses`;
       if (!help.includes("--join")) return `${this.path} is a version without atoll up --join`;
       const isBefore050 = versionNumber(release ?? "0.0.0") < versionNumber("0.5.0");
-      if (isSmall && isBefore050)
+      if (site && soleVoterOf(site) && isBefore050)
         return `${this.path} is a release that cannot run a site of fewer than three boxes`;
-      if (isReshaped && isBefore050)
+      if (site?.reshaping && isBefore050)
         return `${this.path} is a release that cannot run a site which has been reshaped`;
       if (isBefore050 && directives.includes("aof-preallocate"))
         return `${this.path} is a release without aof-preallocate; remove that from the settings of this box`;

@@ -59,7 +59,7 @@ import {
 } from "./report.ts";
 import { ownHeldSlots } from "./reshape/pooled-memory.ts";
 import type { ReshapePreview } from "./reshape/preview.ts";
-import { isReshaping, isTooOldFor } from "./reshape/record.ts";
+import { isReshaping, isTooOldFor, knowsReshaping } from "./reshape/record.ts";
 import { requestReshape, shapeStatus } from "./reshape/request.ts";
 import { advanceReshaping } from "./reshape/stages.ts";
 import { type QuietRound, Rest } from "./rest.ts";
@@ -244,7 +244,6 @@ export class Keeper {
       databases: this.settings.databases,
       wantsDurable: this.settings.wantsDurable === true,
       lacksLog: this.settings.lacksLog,
-      mayBeSmall: true,
       proposal: stage instanceof Founding ? stage.proposal : undefined,
       site: record?.isApplicant ? undefined : record?.site,
       appliesTo: record?.isApplicant ? record.site.id : undefined,
@@ -303,7 +302,7 @@ export class Keeper {
     // This also applies to a member that has gone back to such a release. Without a majority, it takes no step.
     if (record !== undefined && isTooOldFor(record.site, caller)) return true;
     if (record === undefined || caller.site !== undefined) return false;
-    if (soleVoterOf(record.site) && !caller.mayBeSmall) return true;
+    if (soleVoterOf(record.site) && !knowsReshaping(caller)) return true;
     if (record.site.isDurable && caller.wantsDurable === undefined) return true;
     return (
       this.isListedBy(caller) && !(survey ? mayJoin(survey, caller.id) : !record.site.wasWhole)

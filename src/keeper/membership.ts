@@ -8,8 +8,8 @@ import { BACKS_UP_CONFIGURATION } from "./backup-plan.ts";
 import { recordedMemoryTolerance } from "./limits.ts";
 import { afterRecovery, isOutranked } from "./recovery.ts";
 import type { Answer, BoxReport } from "./report.ts";
-import { targetShape } from "./reshape/record.ts";
-import { shapeFlaw } from "./shape.ts";
+import { siteFlaw, targetShape } from "./reshape/record.ts";
+import { shapeFlaw, sizeOf } from "./shape.ts";
 import { isNewerText, learned, noText, type SharedText } from "./shared-state.ts";
 import {
   type BoxRecord,
@@ -187,7 +187,7 @@ export function staying({ site, boxes, awaited }: Survey): Member[] {
   for (const leaver of members.filter(({ state }) => state === "leaving")) {
     const rest = members.filter((member) => member !== leaver);
     const voter = soleVoterOf(site);
-    if (voter ? leaver !== voter : shapeFlaw(targetShape(site), rest) === undefined) members = rest;
+    if (voter ? leaver !== voter : siteFlaw(site, rest) === undefined) members = rest;
   }
   return members;
 }
@@ -199,17 +199,22 @@ export function removalProblem(survey: Survey, ...ids: readonly string[]): strin
     return ids.includes(voter.id)
       ? "let three other boxes join first: this small site depends on that box"
       : undefined;
-  const shape = targetShape(survey.site);
-  const { applicants } = survey;
+  const { site, applicants, boxes } = survey;
   const isReplaced = ({ name }: Member): boolean => applicants.some((each) => each.name === name);
   const rest = [
     ...staying(survey).filter((member) => !ids.includes(member.id) && !isReplaced(member)),
     ...applicants,
   ];
-  const flaw = shapeFlaw(shape, rest);
+  const target = targetShape(site);
+  const isReshaped = site.reshaping !== undefined;
+  // The operator cannot lower the number of replicas while a box is lost, so that number must not keep the box.
+  const areLost = !boxes.some(({ member }) => ids.includes(member.id));
+  const shape =
+    isReshaped && areLost ? { ...target, replicas: sizeOf(target, rest).replicas } : target;
+  const flaw = shapeFlaw(shape, rest, isReshaped);
   if (flaw === undefined) return undefined;
   // With a fixed number of shards and replicas, a further box with data adds no vote.
   const helps = (isWitness: boolean): boolean =>
-    shapeFlaw(shape, [...rest, { isWitness }]) === undefined;
+    shapeFlaw(shape, [...rest, { isWitness }], isReshaped) === undefined;
   return `let ${helps(true) && !helps(false) ? "a witness" : "another box"} join first: ${flaw}`;
 }

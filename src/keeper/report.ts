@@ -272,8 +272,6 @@ export interface BoxReport {
   /** Whether the box was started with `--durable`. Undefined if its release does not support durable mode. */
   readonly wantsDurable?: boolean | undefined;
   readonly lacksLog?: boolean | undefined;
-  /** True if the box's release supports small sites. */
-  readonly mayBeSmall?: boolean | undefined;
   /** The ID of the site that this box is ready to found. Set only while it has no site. */
   readonly proposal?: string | undefined;
   readonly site?: Site | undefined;

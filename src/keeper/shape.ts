@@ -35,9 +35,9 @@ export function usualNodeCount(site: Site): number {
 
 /**
  * Returns why these boxes cannot form a valid site with the given numbers of shards and replicas, or undefined if they
- * can.
+ * can. In a site that has been reshaped, each box has one vote whatever the shape is.
  */
-export function shapeFlaw(shape: Shape, boxes: Boxes): string | undefined {
+export function shapeFlaw(shape: Shape, boxes: Boxes, isReshaped = false): string | undefined {
   const { hosts, shards, replicas, nodesPerHost } = sizeOf(shape, boxes);
   const witnesses = boxes.length - hosts;
   if (boxes.length < boxesMin) return "a site needs three boxes, or two and a witness";
@@ -47,6 +47,7 @@ export function shapeFlaw(shape: Shape, boxes: Boxes): string | undefined {
     return `--replicas ${shape.replicas} needs ${shape.replicas + 1} boxes for data, not ${hosts}`;
   }
   if (nodesPerHost > nodesPerBoxMax) return `a box runs at most ${nodesPerBoxMax} nodes`;
+  if (isReshaped) return undefined;
   // A failover needs a majority of the votes, so a majority must remain when the box with the most votes fails.
   const votes = (shards === 1 ? 1 + replicas : shards) + witnesses;
   const mostOnOneBox = Math.ceil(shards / hosts);

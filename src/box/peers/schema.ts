@@ -286,7 +286,6 @@ export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
   databases: z.optional(count),
   wantsDurable: z.optional(flag),
   lacksLog: z.optional(flag),
-  mayBeSmall: z.optional(flag),
   proposal: z.optional(word),
   site: z.optional(siteSchema),
   appliesTo: z.optional(word),

@@ -46,7 +46,10 @@ export function canDoWithoutSilent(site: SiteState): boolean {
   if (isSmall(site) || goesAlone(site)) return answersInMajority(site);
   const answering = answeringBoxes(site);
   if (answering.length < boxesMin || !answersInMajority(site)) return false;
-  return awaitedBoxes(site).length === 0 || shapeFlaw(site.shape, answering) === undefined;
+  return (
+    awaitedBoxes(site).length === 0 ||
+    shapeFlaw(site.shape, answering, site.isReshaped) === undefined
+  );
 }
 
 /**

@@ -40,6 +40,7 @@ export interface SiteState {
   readonly boxes: readonly BoxLine[];
   readonly outlook: Outlook;
   readonly shape: Shape;
+  readonly isReshaped?: boolean;
   /** True while the keeper still expects an election. */
   readonly isSettling: boolean;
   /** True if the box is named by an IP address at which it does not listen. */

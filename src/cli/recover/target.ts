@@ -88,12 +88,14 @@ async function readBox(
     );
   const { isDurable } = file.record.site;
   const shape = targetShape(file.record.site);
+  const isReshaped = file.record.site.reshaping !== undefined;
   return {
     health: withCauses(health),
     site: {
       boxes,
       outlook,
       shape,
+      isReshaped,
       isDurable,
       isSettling: settlesInMs > 0,
       hasMoved: boxes.some(

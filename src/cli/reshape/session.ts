@@ -4,10 +4,11 @@ import type { BoxState, ControlReply, NoReply } from "../../box/control-socket.t
 import { healthLines, type Progress } from "../../box/output.ts";
 import type { BoxLine, Wish } from "../../keeper/effects.ts";
 import type { ReshapePreview, SiteSize } from "../../keeper/reshape/preview.ts";
+import { sizeText, WAY_BACK } from "../../keeper/reshape/texts.ts";
 import { suggest } from "../../supervisor/texts.ts";
 import { INTERRUPTED } from "../up/wishes.ts";
-import { type Change, consequencesOf, type Findings } from "./consequences.ts";
-import { planText, progressText, sizeText } from "./texts.ts";
+import { consequencesOf, type Findings } from "./consequences.ts";
+import { planText, progressText, unchangedText } from "./texts.ts";
 
 export interface ReshapeRequest {
   readonly directory: string;
@@ -22,7 +23,7 @@ export interface ReshapeModules {
   askBox(): Promise<ControlReply | NoReply>;
   /** If the box refuses, this prints the reason and returns the exit code. */
   sendWish(wish: Wish): Promise<ControlReply | number>;
-  inspect(boxes: readonly BoxLine[], change: Change): Promise<Findings>;
+  inspect(boxes: readonly BoxLine[], change: ReshapePreview): Promise<Findings>;
   askUser(question: string): Promise<string>;
   /** Prints an error, and returns the exit code. */
   fail(text: string): number;
@@ -62,7 +63,7 @@ export class ReshapeSession {
     if (typeof plan === "number") return plan;
     const { preview, warnings } = plan;
     if (preview.isUnchanged) {
-      modules.progress.print(`The site is already set to ${sizeText(preview.target)}.`);
+      modules.progress.print(unchangedText(preview));
       return 0;
     }
     modules.progress.print(planText(preview, warnings));
@@ -128,6 +129,7 @@ export class ReshapeSession {
   private async follow(target: SiteSize): Promise<number> {
     const { modules, request } = this;
     const isInterrupted = modules.watchInterrupt();
+    modules.progress.print(`If a step waits for room, delete keys or press Ctrl-C. ${WAY_BACK}.`);
     while (!isInterrupted()) {
       const reply = await modules.askBox();
       if ("state" in reply) {
@@ -141,7 +143,7 @@ export class ReshapeSession {
       await modules.pause();
     }
     modules.progress.print(
-      `The change continues; ${suggest("status", request.directory)} shows its progress. To take it back, run atoll reshape with the old numbers.`,
+      `The change continues; ${suggest("status", request.directory)} shows its progress. ${WAY_BACK}.`,
     );
     return INTERRUPTED;
   }

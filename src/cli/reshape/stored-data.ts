@@ -7,17 +7,19 @@ import { listRules, type SeriesRule } from "../../backup/series-rules.ts";
 import { splitAddress } from "../../base/net/address.ts";
 import { keyHashSlot } from "../../base/redis/hash-slot.ts";
 import type { BoxLine } from "../../keeper/effects.ts";
+import type { ReshapePreview } from "../../keeper/reshape/preview.ts";
 import { RespClient } from "../../remote/resp-client.ts";
 import { infoDatabases } from "../../resp/info-fields.ts";
 import type { Loss } from "../../resp/link.ts";
 import { fieldsOf, isError, type Reply } from "../../resp/reply.ts";
 import { siteAccess } from "../status/site-nodes.ts";
-import { type Change, type Findings, isSplitting } from "./consequences.ts";
+import { type Findings, isSplitting } from "./consequences.ts";
+import { type KeySize, largeSlotProblem } from "./large-slots.ts";
 
 const REPLY_MS_MAX = 30_000;
 /** The search ends when it has found this many rules. */
 const RULES_MAX = 20;
-/** This many series are queried before their replies are read. */
+/** This many keys are queried before their replies are read. */
 const PIPELINE = 100;
 
 /** For each job queue that needs one shard, a key that it leaves in its database even when it has no jobs. */
@@ -31,7 +33,7 @@ const QUEUE_KEYS = {
 export async function inspectSite(
   directory: string,
   boxes: readonly BoxLine[],
-  change: Change,
+  change: ReshapePreview,
 ): Promise<Findings> {
   const access = siteAccess(directory);
   const primaries: RespClient[] = [];
@@ -51,7 +53,7 @@ export async function inspectSite(
 
 export async function inspectPrimaries(
   primaries: readonly RespClient[],
-  change: Change,
+  change: ReshapePreview,
 ): Promise<Findings> {
   const { present, target } = change;
   const maySeparateKeys = target.shards > 1 && target.shards !== present.shards;
@@ -59,7 +61,11 @@ export async function inspectPrimaries(
     ...(maySeparateKeys ? await ruleObstacles(primaries) : []),
     ...(target.shards !== present.shards ? await libraryObstacles(primaries) : []),
   ];
-  return { obstacles, warnings: isSplitting(change) ? await queueWarnings(primaries) : [] };
+  const warnings = isSplitting(change) ? await queueWarnings(primaries) : [];
+  const largeSlot = await largeSlotProblem(change, askKeys(primaries, [], sizeOfKey));
+  // The way back must stay open, and the large slot may never have moved.
+  if (largeSlot !== undefined) (change.isUnderWay ? warnings : obstacles).push(largeSlot);
+  return { obstacles, warnings };
 }
 
 /** Selects each database that has keys, on each primary. */
@@ -77,7 +83,7 @@ async function* usedDatabases(
 /** Even two slots that would stay together now can be separated when the keeper next evens out the shards. */
 async function ruleObstacles(primaries: readonly RespClient[]): Promise<string[]> {
   const rules: SeriesRule[] = [];
-  for await (const rule of allRules(primaries)) {
+  for await (const rule of askKeys(primaries, ["TYPE", "TSDB-TYPE"], rulesOf)) {
     if (keyHashSlot(rule.source) !== keyHashSlot(rule.destination)) rules.push(rule);
     if (rules.length === RULES_MAX) break;
   }
@@ -90,32 +96,50 @@ async function ruleObstacles(primaries: readonly RespClient[]): Promise<string[]
   return [listRules(heading, rules)];
 }
 
-async function* allRules(primaries: readonly RespClient[]): AsyncGenerator<SeriesRule> {
+/** Yields what `ask` finds out about each key. `filter` holds options of SCAN. */
+async function* askKeys<Fact>(
+  primaries: readonly RespClient[],
+  filter: readonly string[],
+  ask: (primary: RespClient, key: string, database: number) => Promise<Fact[]>,
+): AsyncGenerator<Fact> {
   for await (const { primary, database } of usedDatabases(primaries)) {
     let cursor = "0";
     do {
-      const step = await primary.call("SCAN", cursor, "COUNT", "1000", "TYPE", "TSDB-TYPE");
+      const step = await primary.call("SCAN", cursor, "COUNT", "1000", ...filter);
       const keys = step.items[1]?.items ?? [];
       for (let at = 0; at < keys.length; at += PIPELINE) {
         const batch = keys.slice(at, at + PIPELINE);
-        const rules = await Promise.all(batch.map(({ text }) => rulesOf(primary, database, text)));
-        yield* rules.flat();
+        const facts = primary.together(() => batch.map(({ text }) => ask(primary, text, database)));
+        yield* (await Promise.all(facts)).flat();
       }
       cursor = step.items[0]?.text ?? "0";
     } while (cursor !== "0");
   }
 }
 
-/** `source` has one character for each byte, so it cannot go through `call`. */
+/** A key has one character for each byte, so it cannot go through `call`. */
+async function request(primary: RespClient, ...words: string[]): Promise<Reply> {
+  const reply = await new Promise<Reply | Loss>((resolve) =>
+    primary.request(words, resolve, REPLY_MS_MAX),
+  );
+  if (reply.type === "loss") throw new Error(`a primary did not answer ${words[0]}: ${reply.text}`);
+  return reply;
+}
+
+async function sizeOfKey(primary: RespClient, key: string): Promise<KeySize[]> {
+  const reply = await request(primary, "MEMORY", "USAGE", key);
+  // The key may have moved or been deleted since the scan.
+  if (isError(reply, /^(?:MOVED|ASK|TRYAGAIN) /)) return [];
+  if (reply.type === "error") throw new Error(`a primary replied to MEMORY USAGE: ${reply.text}`);
+  return [{ key, bytes: Number(reply.text) || 0 }];
+}
+
 async function rulesOf(
   primary: RespClient,
-  database: number,
   source: string,
+  database: number,
 ): Promise<SeriesRule[]> {
-  const info = await new Promise<Reply | Loss>((resolve) =>
-    primary.request(["TS.INFO", source], resolve, REPLY_MS_MAX),
-  );
-  if (info.type === "loss") throw new Error(`a primary did not answer TS.INFO: ${info.text}`);
+  const info = await request(primary, "TS.INFO", source);
   // The series may have been deleted or replaced since the scan.
   if (isError(info, /key does not exist|WRONGTYPE/)) return [];
   if (info.type === "error") throw new Error(`a primary replied to TS.INFO: ${info.text}`);

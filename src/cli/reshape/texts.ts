@@ -2,16 +2,25 @@
 import { megabytes } from "../../base/text/megabytes.ts";
 import { outlookText } from "../../box/output.ts";
 import type { Outlook } from "../../keeper/effects.ts";
-import type { ReshapePreview, ReshapeProgress, SiteSize } from "../../keeper/reshape/preview.ts";
+import type { ReshapePreview, ReshapeProgress } from "../../keeper/reshape/preview.ts";
+import { sizeText } from "../../keeper/reshape/texts.ts";
 
-export function sizeText({ shards, replicas }: SiteSize): string {
-  const primaries = shards === 1 ? "1 shard" : `${shards} shards`;
-  if (replicas === 0) return `${primaries} without replicas`;
-  const copies = replicas === 1 ? "1 replica" : `${replicas} replicas`;
-  return `${primaries} with ${copies}${shards === 1 ? "" : " each"}`;
+const OF_FIRST_CHANGE =
+  "No box of this site can run release 0.4.0 or earlier again, even if you take the change back.";
+const OF_FIXED_SHARDS =
+  "A new box will no longer get a shard of its own until you run atoll reshape again, even if you take this change back.";
+
+export function unchangedText({ target, replacesDefault }: ReshapePreview): string {
+  const more = replacesDefault ? " Nothing was changed, so each new box still adds a shard." : "";
+  return `The site is already set to ${sizeText(target)}.${more}`;
 }
 
-export function planText(preview: ReshapePreview, warnings: readonly string[]): string {
+export function planText(preview: ReshapePreview, findings: readonly string[]): string {
+  const warnings = [
+    ...findings,
+    ...(preview.replacesDefault ? [OF_FIXED_SHARDS] : []),
+    ...(preview.isFirst ? [OF_FIRST_CHANGE] : []),
+  ];
   const room = (bytes: number): string =>
     Number.isFinite(bytes) ? `, and room for ${megabytes(bytes)}` : "";
   return [

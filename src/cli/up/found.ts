@@ -1,4 +1,5 @@
 /** `atoll found`: tells a waiting box to create a site by itself. */
+import { resolve } from "node:path";
 import type { CommandTable } from "../../base/tools/option-rows.ts";
 import { askBox, type BoxState } from "../../box/control-socket.ts";
 import { isServed } from "../../box/output.ts";
@@ -6,7 +7,7 @@ import { poll } from "../../remote/poll.ts";
 import { suggest } from "../../supervisor/texts.ts";
 import { reportError } from "../shared/report-error.ts";
 import { causeLines } from "../status/causes.ts";
-import { directoryOption, readDirectoryCommand } from "./command.ts";
+import { defaultDirectory, directoryOption, readDirectoryCommand } from "./command.ts";
 import { FOLLOW_EVERY_MS, makeWish, newProgress } from "./wishes.ts";
 
 export const foundTable = {
@@ -26,19 +27,18 @@ const SERVED_WITHIN_MS = 60_000;
 
 /** Returns the exit code: 0 when the new site accepts writes. */
 export async function found(argv: readonly string[]): Promise<number> {
-  let command = readDirectoryCommand(foundTable, argv);
+  const command = readDirectoryCommand(foundTable, argv);
+  if (typeof command === "number") return command;
+  let { directory } = command;
   let state: BoxState | undefined;
   const reaches = async (isReached: (state: BoxState) => boolean): Promise<boolean> => {
     // The default directory depends on where a box runs.
-    if (typeof command !== "number") command = readDirectoryCommand(foundTable, argv);
-    if (typeof command === "number") return true;
-    const reply = await askBox(command.directory);
+    directory = resolve(command.values.dir ?? defaultDirectory());
+    const reply = await askBox(directory);
     state = "state" in reply ? reply.state : undefined;
     return state !== undefined && isReached(state);
   };
   await poll(() => reaches(({ phase }) => phase === "running"), STARTED_WITHIN_MS, FOLLOW_EVERY_MS);
-  if (typeof command === "number") return command;
-  const { directory } = command;
   if (state !== undefined && state.mayFound === undefined)
     return reportError("found", "this box runs an earlier release; start it with this one");
   const granted = await makeWish("found", directory, { kind: "found" });

@@ -21,7 +21,7 @@ import { type Task, task, type Wait, wait } from "../verdict.ts";
 import { PooledMemory } from "./pooled-memory.ts";
 
 /** One migration fills at most this part of the room in its target, because slots differ in size and clients write too. */
-const movedRoomPart = 0.5;
+export const movedRoomPart = 0.5;
 
 interface Bound {
   readonly bytes: number;

@@ -12,6 +12,12 @@ export interface ReshapePreview {
   readonly target: SiteSize;
   /** True if the site has this target already, so that the wish changes nothing. It may still be on its way there. */
   readonly isUnchanged: boolean;
+  /** True if the site has never been reshaped. */
+  readonly isFirst: boolean;
+  /** True if an earlier change has not finished. */
+  readonly isUnderWay: boolean;
+  /** True if the wish names a number of shards, while the site so far has one shard for each box. */
+  readonly replacesDefault: boolean;
   /** The size of the data, counted once. */
   readonly usedBytes: number;
   readonly capacityBeforeBytes: number;

@@ -1,8 +1,8 @@
 /** Reads the state of a change of shape from the site's record. `stages.ts` advances it. */
 
 import type { BoxReport } from "../report.ts";
-import { shapeText } from "../shape.ts";
-import type { Shape, Site } from "../site.ts";
+import { shapeFlaw, shapeText } from "../shape.ts";
+import type { Member, Shape, Site } from "../site.ts";
 
 export function isReshaping({ reshaping }: Site): boolean {
   return reshaping !== undefined && reshaping.stage !== "done";
@@ -13,6 +13,15 @@ export function targetShape({ reshaping, shape }: Site): Shape {
   return reshaping === undefined || reshaping.stage === "done" ? shape : reshaping.target;
 }
 
+/** Returns why an existing site could not carry on with just these boxes. */
+export function siteFlaw(
+  site: Site,
+  boxes: readonly Pick<Member, "isWitness">[],
+): string | undefined {
+  return shapeFlaw(targetShape(site), boxes, site.reshaping !== undefined);
+}
+
+/** The same releases also support small sites. */
 export function knowsReshaping({ nodeCountMax }: BoxReport): boolean {
   return nodeCountMax !== undefined;
 }

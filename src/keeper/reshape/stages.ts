@@ -53,6 +53,8 @@ function prepare(survey: Survey, reshaping: Reshaping): Site | undefined {
   // The votes of the boxes do not count in a small or a durable site, so they may all be given at once.
   if (survey.isSmall || survey.owners.some(({ durable }) => durable?.state === "confirming"))
     return withNextStage(site, { ...reshaping, voterlessIds: [] });
+  // While the durable mode begins, further voters could outvote its first members.
+  if (site.isDurable && voterlessIds.length > 0) return undefined;
   if (!areVotersStored(survey)) return undefined;
   if (voterlessIds.length === 0) return withNextStage(site, reshaping);
   // A new voter has no record of which replicas lag, so none may lag when it gets its vote.

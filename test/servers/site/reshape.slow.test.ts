@@ -30,7 +30,8 @@ test(
     await application.must(["RENAME", "hourly", "{temp}:hourly"]);
 
     await application.startWriting(200);
-    expect(await untilAccepted(other, ...split)).toMatch(/CROSSSLOT.*now has 3 shards/s);
+    expect(await untilAccepted(other, ...split, "--dry-run")).toContain("CROSSSLOT");
+    expect(await untilAccepted(other, ...split)).toMatch(/(now has|already set to) 3 shards/);
     expect(ownersOf(await site.untilHealthy())).toHaveLength(3);
     await application.expectIntact();
 

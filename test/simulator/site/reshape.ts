@@ -186,6 +186,10 @@ export function againstDurable(reshaper: Reshaper): void {
   reshaper.insist(oneShard);
   reshaper.finish(oneShard);
   const refusal = reshaper.anyBox.wish({ kind: "durable", isTrial: true });
+  if (members.length > 4 && members[0]?.record?.site.reshaping) {
+    demand(refusal !== undefined, () => "five voting boxes may become durable");
+    return;
+  }
   demand(refusal === undefined, () => `the site cannot become durable: ${refusal}`);
   reshaper.insist(threeShards);
   world.run(world.prng.below(150));
@@ -194,13 +198,16 @@ export function againstDurable(reshaper: Reshaper): void {
     reshaper.finish(threeShards);
     return;
   }
-  world.until("the change is given up", settlingMaxMs, () => reshaper.isDone);
-  demand(reshaper.target.shards === 1, () => "a durable site has several shards");
+  world.until("the change is given up", settlingMaxMs, () =>
+    members.every(({ record }) => record!.site.reshaping?.target.shards === 1),
+  );
   reshaper.checks.stop();
   // A simulated node enters the durable mode only when it starts.
   members.forEach(switchOff);
   for (const node of site.nodes) node.options = { ...node.options, isDurable: true };
   for (const box of members) box.start();
+  world.until("the change has ended", settlingMaxMs, () => reshaper.isDone);
+  demand(reshaper.target.shards === 1, () => "a durable site has several shards");
   settle(members, 0);
   switchOff(members.find(({ nodes }) => nodes.some(({ slotCount }) => slotCount > 0))!);
   world.until("a replica takes over", 15_000, () => site.nodes.some((node) => node.serves(100)));

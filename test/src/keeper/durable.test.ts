@@ -45,7 +45,7 @@ test.each([
   expect(searchSite(emptyReport("d", own), answersOf(three, { site })).text).toContain(text);
 });
 
-const able = { wantsDurable: false };
+const able = { wantsDurable: false, nodeCountMax: 10 };
 const ready = {
   site,
   boxes: { a: able, b: able, c: able },
@@ -64,6 +64,18 @@ test.each([
   expect(
     switchProblem(surveyOf({ ...three, ...boxes }, { ...ready, ...details })) ?? "granted",
   ).toContain(text);
+});
+
+test("a reshaped site is switched only while it has at most four boxes", () => {
+  const boxes = { ...ready.boxes, d: able, e: able };
+  const problem = (more, site) =>
+    switchProblem(surveyOf({ ...three, ...more }, { ...ready, boxes, site }));
+  const reshaped = { ...site, reshaping: { stage: "done", voterlessIds: [] } };
+  const five = { d: "-", e: "-" };
+  expect(problem(five, reshaped)).toContain("at most 4 boxes");
+  expect(problem(five, {})).toContain("at most 4 boxes");
+  expect(problem(five, site)).toBeUndefined();
+  expect(problem({ d: "-" }, reshaped)).toBeUndefined();
 });
 
 test("the primary is switched after two replicas", () => {

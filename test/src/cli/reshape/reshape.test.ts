@@ -11,6 +11,8 @@ const moving = state(three, { reshaping: { present: one, target: three, slotsLef
 const preview = {
   present: one,
   target: three,
+  isFirst: true,
+  replacesDefault: true,
   usedBytes: 100 << 20,
   capacityBeforeBytes: 300 << 20,
   capacityAfterBytes: 400 << 20,
@@ -54,7 +56,10 @@ test("the plan and its warnings come before the question, and the progress after
     "Afterwards +3 shards with 1 replica each, and room for 400.0 MB",
     "CROSSSLOT",
     "RQ seems",
+    "no longer get a shard",
+    "release 0.4.0",
     "type 'yes'",
+    "waits for room.*with the old numbers",
     "slots left to move: 9",
     "now has 3 shards",
   ];
@@ -71,6 +76,7 @@ test.each([
   ["a failed scan", { findings: [] }, 1, "could not be checked: no reply"],
   ["an earlier release", { states: [state(undefined)] }, 1, "atoll restart"],
   ["the present shape", { previews: [{ ...preview, isUnchanged: true }] }, 0, "already set"],
+  ["the default shape", { previews: [{ ...preview, isUnchanged: true }] }, 0, "still adds a shard"],
   ["a repeated command", { states: [moving, moving, state(three)] }, 0, "now has 3 shards"],
 ])("%s changes nothing", async (_, setup, code, text) => {
   expect(await run(setup)).toEqual({ code, changes: 0, text: expect.stringContaining(text) });

@@ -11,13 +11,13 @@ beforeEach(async () => {
     await client.pipeline([["FLUSHALL"], ["FUNCTION", "FLUSH"], ["SELECT", 5]]);
 });
 
-async function inspect(before: number, after: number) {
+async function inspect(before: number, after: number, more = {}) {
   const primaries = await Promise.all(
     shards
       .slice(0, before)
       .map(({ server }) => RespClient.connect({ host: "127.0.0.1", port: server.port })),
   );
-  const change = { present: { shards: before }, target: { shards: after } };
+  const change = { present: { shards: before }, target: { shards: after }, ...more };
   const findings = await inspectPrimaries(primaries, change);
   for (const primary of primaries) primary.close();
   return findings;
@@ -73,5 +73,19 @@ test("the keys of a job queue cause a warning", async () => {
   expect(await inspect(1, 3)).toEqual({
     obstacles: [],
     warnings: ["RQ seems to use this site: database 5 has the key rq:queues."],
+  });
+});
+
+test("a slot that is too large prevents a change, but not the way back", async () => {
+  const sizes = { usedBytes: 4e6, capacityAfterBytes: 16e6 };
+  await first.client.pipeline([..."abcd"].map((key) => ["SETRANGE", key, 900_000, "x"]));
+  expect((await inspect(1, 3, sizes)).obstacles).toEqual([]);
+  await first.client.pipeline([..."bcd"].map((key) => ["RENAME", key, `{a}${key}`]));
+  const found = [expect.stringContaining("Slot 15495 holds about")];
+  expect((await inspect(1, 3, sizes)).obstacles).toEqual(found);
+  expect((await inspect(1, 1, sizes)).obstacles).toEqual([]);
+  expect(await inspect(2, 1, { ...sizes, isUnderWay: true })).toEqual({
+    obstacles: [],
+    warnings: found,
   });
 });

@@ -2,11 +2,13 @@ import { expect, test } from "bun:test";
 import { Keeper } from "../../../../src/keeper/core.ts";
 import { decide } from "../../../../src/keeper/decide.ts";
 import { searchSite } from "../../../../src/keeper/founding.ts";
+import { removalProblem, staying } from "../../../../src/keeper/membership.ts";
 import { planMemory } from "../../../../src/keeper/memory-plan.ts";
 import { outdatedOptionsText } from "../../../../src/keeper/reshape/record.ts";
 import { rehearse } from "../../../../src/keeper/reshape/rehearsal.ts";
 import { requestReshape, shapeStatus } from "../../../../src/keeper/reshape/request.ts";
 import { advanceReshaping } from "../../../../src/keeper/reshape/stages.ts";
+import { reshapingLines } from "../../../../src/keeper/reshape/texts.ts";
 import { mergeSites } from "../../../../src/keeper/site.ts";
 import { answersOf, emptyReport, megabyte, siteOf, surveyOf, usual } from "../sites.ts";
 
@@ -112,6 +114,8 @@ const shrinking = { shape: { shards: 1, replicas: 1 }, reshaping: change("slots"
 test("the status counts the slots that are left", () => {
   const seen = survey({ a: "X z", b: "Y=100 x", c: "Z=200 y" }, 10, { site: shrinking });
   expect(shapeStatus(seen, seen.site).reshaping.slotsLeft).toBe(300);
+  const lines = reshapingLines(shapeStatus(seen, seen.site).reshaping);
+  expect(lines.join()).toMatch(/to 1 shard.*300.*old numbers/);
 });
 
 test("a silent box limits the shards that it has recorded", () => {
@@ -145,4 +149,32 @@ test("a box joins with the old options, but not with an earlier release", () => 
   const keeper = new Keeper(settings, "run", { id: "a", site, nodeCount: 1 });
   const shownTo = (more) => keeper.onCall(emptyReport("b", { site, ...more }), "10.0.0.2", 0).site;
   expect([shownTo({}), shownTo({ nodeCountMax: 10 })]).toEqual([undefined, site]);
+});
+
+test("the plan says what cannot be taken back", () => {
+  const planOf = (site) => ask(survey(usual, 10, { site }), { shards: 1 }).preview;
+  expect(planOf({})).toMatchObject({ isFirst: true, replacesDefault: true, isUnderWay: false });
+  expect(planOf(shrinking)).toMatchObject({
+    isFirst: false,
+    replacesDefault: false,
+    isUnderWay: true,
+  });
+});
+
+test("a reshaped site can do without its fourth box", () => {
+  const four = (d, shape) =>
+    survey({ ...usual, d }, 10, { site: { shape, reshaping: change("slots", shape) } });
+  expect(removalProblem(four("- silent", { shards: 4 }), "d")).toBeUndefined();
+  expect(removalProblem(four("- silent", { replicas: 3 }), "d")).toBeUndefined();
+  expect(removalProblem(four("-", { replicas: 3 }), "d")).toContain("needs 4 boxes");
+  expect(removalProblem(four("-", { shards: 4 }), "c", "d")).toContain("three boxes");
+  expect(staying(four("- leaving", { shards: 4 }))).toHaveLength(3);
+});
+
+test("no box gets a vote while the durable mode begins", () => {
+  const reshaping = change("proposed", { shards: 1 }, { voterlessIds: ["d"] });
+  const next = (isDurable) =>
+    advanceReshaping(survey({ ...single, d: "-" }, 10, { site: { reshaping, isDurable } }));
+  expect(next(false).reshaping.voterlessIds).toEqual([]);
+  expect(next(true)).toBeUndefined();
 });

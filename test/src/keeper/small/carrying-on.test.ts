@@ -7,7 +7,7 @@ import { surveyOf } from "../sites.ts";
 
 const last = { a: "X Z", b: "silent Y x", c: "silent z y" };
 const survey = (boxes, site = {}) =>
-  surveyOf(boxes, { site, boxes: { a: { mayBeSmall: true, applicants: [] } } });
+  surveyOf(boxes, { site, boxes: { a: { nodeCountMax: 10, applicants: [] } } });
 const carryOn = (from) =>
   dismissal(
     from,

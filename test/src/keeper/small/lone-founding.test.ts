@@ -49,5 +49,5 @@ test("a small site is hidden from empty boxes of earlier releases", () => {
   keeper.wish(found);
   const shownTo = (changes) => keeper.onCall(emptyReport("b", changes), "10.0.0.2", 0).site;
   expect(shownTo({})).toBeUndefined();
-  expect(shownTo({ mayBeSmall: true })).toBeDefined();
+  expect(shownTo({ nodeCountMax: 10 })).toBeDefined();
 });
