@@ -9,6 +9,7 @@ import { keyHashSlot } from "../../base/redis/hash-slot.ts";
 import type { BoxLine } from "../../keeper/effects.ts";
 import type { ReshapePreview } from "../../keeper/reshape/preview.ts";
 import { RespClient } from "../../remote/resp-client.ts";
+import { parseRedirect } from "../../remote/slot-map.ts";
 import { infoDatabases } from "../../resp/info-fields.ts";
 import type { Loss } from "../../resp/link.ts";
 import { fieldsOf, isError, type Reply } from "../../resp/reply.ts";
@@ -129,7 +130,7 @@ async function request(primary: RespClient, ...words: string[]): Promise<Reply> 
 async function sizeOfKey(primary: RespClient, key: string): Promise<KeySize[]> {
   const reply = await request(primary, "MEMORY", "USAGE", key);
   // The key may have moved or been deleted since the scan.
-  if (isError(reply, /^(?:MOVED|ASK|TRYAGAIN) /)) return [];
+  if (parseRedirect(reply) !== undefined) return [];
   if (reply.type === "error") throw new Error(`a primary replied to MEMORY USAGE: ${reply.text}`);
   return [{ key, bytes: Number(reply.text) || 0 }];
 }
