@@ -115,6 +115,7 @@ export async function detach(given: string, modules: UpModules): Promise<number>
       "the box exited and could not write its log; run it without --detach to see the error",
     );
   }
-  (child.exitCode === 0 ? modules.write : modules.writeError)(output);
+  modules.writeError(output);
+  if (child.exitCode === 0) return fail(modules, "the box does not run in the background");
   return child.exitCode ?? fail(modules, `the box was killed by ${child.signalCode}`);
 }

@@ -26,7 +26,10 @@ import { serveProbes } from "./probes.ts";
 import { earlierRefusal } from "./refusal.ts";
 import { settingsProblem } from "./settings.ts";
 
-/** Returns the exit code: 0 after the user has stopped the box or it has left its site, 1 after an error. */
+/**
+ * Returns the exit code: 0 after the user has stopped the box or it has left its site, 1 after an error. With
+ * `--detach`, it is 0 only if the box runs.
+ */
 export async function startBox(given: BoxOptions, modules: UpModules): Promise<number> {
   const directory = resolve(given.directory);
   // Check the directory before locking it, so that a refused directory gets no lock file.
@@ -125,6 +128,7 @@ async function endAgain(
   const places = placesOf(directory, options, record.nodeCount);
   const running = places.flatMap((place) => NodeProcess.search(place) ?? []);
   const isStopped = await new NodeStop(running, modules.write).run();
+  if (options.detach) return fail(modules, endedText(directory));
   modules.write(`${endedText(directory)}\n`);
   return isStopped ? 0 : 1;
 }

@@ -10,7 +10,7 @@
 import { assert } from "../base/assert.ts";
 import { mayJoin } from "./admission.ts";
 import { durableJoinProblem } from "./durable.ts";
-import { boxesMax, membersMax } from "./limits.ts";
+import { boxesMax, boxesMin, membersMax } from "./limits.ts";
 import { nextGeneration } from "./membership.ts";
 import type { Answer, BoxReport, FormerBox } from "./report.ts";
 import { shapeProblem, shapeText, sizeOf } from "./shape.ts";
@@ -144,7 +144,14 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
   const count = `${found.length} of ${own.list.length} boxes`;
   // All listed boxes must answer. A majority is not enough, because an unreachable box may still hold an existing site
   // and its data.
-  if (found.length < own.list.length) return { kind: "wait", text: [count, ...silent].join("; ") };
+  if (found.length < own.list.length) {
+    // A list that is too short to found a site may name only boxes that the site has lost.
+    const advice =
+      own.list.length < boxesMin
+        ? ["if the site runs on other boxes, list a running box in --join"]
+        : [];
+    return { kind: "wait", text: [count, ...silent, ...advice].join("; ") };
+  }
   const applicant = found.find(({ appliesTo }) => appliesTo !== undefined);
   if (applicant !== undefined) {
     const text = `${applicant.shown} waits to join an earlier site; if that site is lost, start that box with an empty folder`;

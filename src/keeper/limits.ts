@@ -155,8 +155,8 @@ export const rehearsedFullPart = 0.95;
 export const rehearsedWorkMax = 1_500_000;
 /** A shard up to this size counts as empty. During a change of shape, no shard has a lower limit. */
 export const emptyShardBytes = 8 * 2 ** 20;
-/** What one engine can address, however large its box is (`assembly/base/pages.ts`). */
-export const shardBytesMax = 3839 * 2 ** 20;
+/** The data that one engine can hold, however large its box is: its `dataMax`, rounded down. */
+export const shardBytesMax = 3570 * 2 ** 20;
 /** A box counts as larger than another if it has at least this multiple of its memory. */
 export const largerBoxFactor = 1.1;
 /** The site's record keeps a box's size to within this part of it, so that small changes cause no write to the disks. */

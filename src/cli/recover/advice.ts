@@ -109,6 +109,14 @@ export function forLostBoxes(site: SiteState, { causes }: Health): string {
   return `${first}${spareNote(site)}${instruction("replace-lost-boxes", { boxes: boxNames(awaited) })}${note} ${AGAIN}${offer}${salvageAdvice(site, causes)}`;
 }
 
+/** Returns what to do when `--alone` is refused. */
+export function insteadOfAlone(site: SiteState): string {
+  const again = "`atoll recover` without --alone.";
+  if (!site.isDurable || answersInMajority(site)) return `For other ways, run ${again}`;
+  const boxes = boxNames(awaitedBoxes(site));
+  return `${instruction("replace-lost-boxes", { boxes })} Then run ${again}`;
+}
+
 function spareNote(site: SiteState): string {
   const waiting = site.boxes.filter(({ isApplicant }) => isApplicant);
   if (waiting.length > 0)

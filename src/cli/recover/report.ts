@@ -11,6 +11,7 @@ import { goesAlone, isSmall } from "./boxes.ts";
 import { contains, copiesOf, type Succession, strayCopies } from "./copies.ts";
 import { ageText, comparisonText, heirText } from "./copy-texts.ts";
 import {
+  answeringBoxes,
   boxNames,
   type Difference,
   lostPrimaries,
@@ -61,6 +62,7 @@ function aloneLines({ site }: Situation): string[] {
       ? "The old first box still believes that it has the only vote."
       : "Together, the old boxes would still be a majority.",
     instruction("keep-old-boxes-off", { boxes: boxNames(silentBoxes(site)) }),
+    instruction("join-running-box", { box: boxNames(answeringBoxes(site).slice(0, 1)) }),
   ]);
 }
 

@@ -9,6 +9,7 @@ import { absenceTimeouts } from "../../keeper/limits.ts";
 import {
   CHOOSE_COPY,
   forRemainder,
+  insteadOfAlone,
   KEEP_VERSION,
   notesFor,
   RUN_AGAIN,
@@ -131,7 +132,8 @@ export class RecoverySession {
     const { site } = situation;
     // An interrupted run may have made the site small already.
     const obstacle = site?.wantsAlone && !isSmall(site) && aloneProblem(site);
-    if (obstacle) throw new Error(`--alone is not possible, because ${obstacle}`);
+    if (obstacle)
+      throw new Error(`--alone is not possible, because ${obstacle}.\n${insteadOfAlone(site)}`);
     if (this.keep === undefined) return;
     if (situation.health.level === "down") {
       this.keptNames = this.keep.split(",");

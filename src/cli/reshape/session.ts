@@ -4,7 +4,7 @@ import type { BoxState, ControlReply, NoReply } from "../../box/control-socket.t
 import { healthLines, type Progress } from "../../box/output.ts";
 import type { BoxLine, Wish } from "../../keeper/effects.ts";
 import type { ReshapePreview, SiteSize } from "../../keeper/reshape/preview.ts";
-import { sizeText, WAY_BACK } from "../../keeper/reshape/texts.ts";
+import { postponedText, sizeText, WAY_BACK } from "../../keeper/reshape/texts.ts";
 import { suggest } from "../../supervisor/texts.ts";
 import { INTERRUPTED } from "../up/wishes.ts";
 import { consequencesOf, type Findings } from "./consequences.ts";
@@ -55,6 +55,7 @@ export class ReshapeSession {
       if (size === undefined) return modules.fail(NOT_READY);
       // A repeated command only watches, so it also works while a box is missing.
       if (reshaping !== undefined && this.isRequested(reshaping.target)) {
+        if (reshaping.isPostponed) return modules.fail(postponedText(reshaping));
         modules.progress.print(`The site is already changing to ${sizeText(reshaping.target)}.`);
         return request.isDryRun ? 0 : this.follow(reshaping.target);
       }
@@ -156,6 +157,7 @@ export class ReshapeSession {
       modules.progress.show(`this box is ${phase}`);
       return undefined;
     }
+    if (reshaping?.isPostponed) return modules.fail(postponedText(reshaping));
     if (!isSameSize(size, target))
       return modules.fail(`another change has meanwhile set the site to ${sizeText(size)}`);
     if (reshaping !== undefined) {

@@ -22,7 +22,7 @@ export const smallCauses = {
   "failover-pending": {
     summary: "a small site has got its third box, but has no automatic failover yet",
     text: "automatic failover has not begun: {obstacle}",
-    remedies: [],
+    remedies: ["reshape-to-fit"],
     group: "few-votes",
   },
 } as const satisfies Record<string, ReportedRow<keyof typeof siteRemedies>>;

@@ -31,4 +31,6 @@ export interface ReshapeProgress {
   readonly present: SiteSize;
   readonly target: SiteSize;
   readonly slotsLeft: number;
+  /** True if a recovery has left the site with too few boxes for the target. Nothing moves until more have joined. */
+  readonly isPostponed: boolean;
 }

@@ -71,13 +71,25 @@ export function shapeStatus(
   survey: Survey,
   site: Site,
 ): { size: SiteSize; reshaping?: ReshapeProgress } {
-  const target = sizeIn(survey, targetShape(site));
-  if (!isReshaping(site)) return { size: target };
+  const shape = targetShape(site);
+  if (!isReshaping(site)) return { size: sizeIn(survey, shape) };
+  const isPostponed = survey.isSmall && shapeFlaw(shape, staying(survey)) !== undefined;
+  const target = isPostponed ? sizeWhenGrown(shape) : sizeIn(survey, shape);
   const share = Math.ceil(SLOT_COUNT / target.shards);
   const kept = survey.owners.toSorted(bySlots).slice(-target.shards);
   const placed = kept.reduce((sum, { slots }) => sum + Math.min(share, countOf(slots)), 0);
   const slotsLeft = site.reshaping?.stage === "copies" ? 0 : Math.max(0, SLOT_COUNT - placed);
-  return { size: target, reshaping: { present: presentSize(survey), target, slotsLeft } };
+  return {
+    size: target,
+    reshaping: { present: presentSize(survey), target, slotsLeft, isPostponed },
+  };
+}
+
+function sizeWhenGrown(shape: Shape): SiteSize {
+  const length = Math.max(boxesMin, 1 + (shape.replicas ?? 0));
+  const boxes = Array.from({ length }, () => ({ isWitness: false }));
+  const { shards, replicas } = sizeOf(shape, boxes);
+  return { shards, replicas };
 }
 
 function sizeIn(survey: Survey, shape: Shape): SiteSize {

@@ -10,8 +10,13 @@ export function sizeText({ shards, replicas }: SiteSize): string {
   return `${primaries} with ${copies}${shards === 1 ? "" : " each"}`;
 }
 
+export function postponedText({ target }: ReshapeProgress): string {
+  return `the change to ${sizeText(target)} is postponed until the site has enough boxes for it, and at least three; start empty boxes with a running box in --join`;
+}
+
 export function reshapingLines(progress: ReshapeProgress | undefined): string[] {
   if (progress === undefined) return [];
+  if (progress.isPostponed) return [`Reshaping        ${postponedText(progress)}`];
   return [
     `Reshaping        to ${sizeText(progress.target)}; slots left to move: ${progress.slotsLeft}`,
     `                 ${WAY_BACK}`,

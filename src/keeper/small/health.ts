@@ -2,21 +2,26 @@
  * What `health.ts` says about a small site. Its size is the operator's choice, so that is a note and not a risk. The site
  * is healthy when it has all the protection that its boxes can give.
  */
-import { type Cause, usualCause } from "../../health/cause.ts";
+import { type Cause, cause, usualCause } from "../../health/cause.ts";
+import { remedy } from "../../health/remedy.ts";
 import { boxesMin } from "../limits.ts";
 import { staying } from "../membership.ts";
-import { shapeFlaw } from "../shape.ts";
+import { targetShape } from "../reshape/record.ts";
+import { shapeFlaw, sizeOf } from "../shape.ts";
 import { shortName, soleVoterOf } from "../site.ts";
 import type { Survey } from "../survey.ts";
 
-export function sizeNotes({ site, own }: Survey): Cause[] {
+export function sizeNotes(survey: Survey): Cause[] {
+  const { site, own } = survey;
   const voter = soleVoterOf(site);
   if (voter === undefined) return [];
   const hasCopy = site.members.some(
     ({ name, isWitness, state }) => name !== voter.name && !isWitness && state === "member",
   );
   const facts = { subject: shortName(voter.name, own.port), box: voter.name };
-  return [usualCause(hasCopy && site.shape.replicas !== 0 ? "one-voter" : "one-box", facts)];
+  if (!hasCopy || site.shape.replicas === 0) return [usualCause("one-box", facts)];
+  const hasThirdBox = staying(survey).length >= boxesMin;
+  return [hasThirdBox ? cause("one-voter", facts) : usualCause("one-voter", facts)];
 }
 
 /** Takes the place of the check of the votes. It assumes that all boxes answer. */
@@ -26,6 +31,12 @@ export function smallWeaknesses(survey: Survey): Cause[] {
   if (away !== undefined) return [usualCause("primary-away", { subject: away.shown })];
   const members = staying(survey);
   if (members.length < boxesMin) return [];
-  const obstacle = shapeFlaw(site.shape, members) ?? "not all boxes are current";
-  return [usualCause("failover-pending", { obstacle })];
+  const shape = targetShape(site);
+  const obstacle = shapeFlaw(shape, members);
+  if (obstacle === undefined)
+    return [cause("failover-pending", { obstacle: "not all boxes are current" })];
+  const { shards, replicas } = sizeOf(shape.shards === 1 ? { shards: 1 } : {}, members);
+  const helps = shapeFlaw({ shards, replicas }, members) === undefined;
+  const remedies = helps ? [remedy("reshape-to-fit", { shards, replicas })] : [];
+  return [cause("failover-pending", { obstacle }, ...remedies)];
 }

@@ -33,7 +33,9 @@ test(
     await untilCause(second.nodes[0], "box-minority");
     const offer = await untilOutput(second, ["recover"], ({ text }) => text.includes("--alone"));
     const [command] = advised("carry-on-alone", offer.text);
-    expect(await follow(second, command, "--yes")).toContain("would still be a majority");
+    expect(await follow(second, command, "--yes")).toMatch(
+      /would still be a majority.*list a running box/s,
+    );
     await site.untilServed();
     expect(await second.nodes[0].must("INCR", "a")).toBe(2);
     expect(String(await second.nodes[0].must("ACL", "USERS"))).toContain("sensor");

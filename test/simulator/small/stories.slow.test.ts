@@ -2,6 +2,7 @@
 import { expect, test } from "bun:test";
 import { isReshaping } from "../../../src/keeper/reshape/record.ts";
 import { soleVoterOf } from "../../../src/keeper/site.ts";
+import { advised } from "../../support/health/remedies.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { Ledger } from "../operator/ledger.ts";
 import { Operator } from "../operator/operator.ts";
@@ -50,8 +51,11 @@ test(
 );
 
 test.each([
-  [{ shards: 4 }, { shards: 3 }],
-  [{ shards: 1, replicas: 3 }, { replicas: 2 }],
+  [{ shards: 4 }, { shards: 3, replicas: 1 }],
+  [
+    { shards: 1, replicas: 3 },
+    { shards: 1, replicas: 2 },
+  ],
 ])(
   "the last box of %j gets failover on three boxes with %j",
   async (shape, wanted) => {
@@ -72,6 +76,9 @@ test.each([
     join();
     join();
     until("the keeper is stuck", () => first.keeper.outlook.state === "idle");
+    expect(advised("reshape-to-fit", first.keeper.healthAt(world.nowMs).reason)).toEqual([
+      `atoll reshape --shards ${wanted.shards} --replicas ${wanted.replicas}`,
+    ]);
     expect(first.keeper.wish({ kind: "reshape", ...wanted, isTrial: true })).toMatchObject({
       reshape: { isUnchanged: false },
     });

@@ -29,8 +29,8 @@ async function run(...words: string[]): Promise<{ code: number; text: string }> 
   return { code, text };
 }
 
-const start = (directory: string) =>
-  run("--join", "a,b,c", "--secret-file", "f", "--dir", directory);
+const start = (directory: string, ...more: string[]) =>
+  run("--join", "a,b,c", "--secret-file", "f", "--dir", directory, ...more);
 
 test("a record is read as it was written, also with another list and address", () => {
   const directory = member(boxRecord({ shards: 3 }), "--shards", "3");
@@ -190,6 +190,13 @@ test("atoll up without --join names the box's command, but not its password", as
 test("a box that has left ends at once, with exit code 0", async () => {
   expect(await start(member({ ...boxRecord(), hasEnded: true }))).toEqual({
     code: 0,
+    text: expect.stringContaining("no longer a member"),
+  });
+});
+
+test("--detach fails for a box that has left", async () => {
+  expect(await start(member({ ...boxRecord(), hasEnded: true }), "--detach")).toEqual({
+    code: 1,
     text: expect.stringContaining("no longer a member"),
   });
 });

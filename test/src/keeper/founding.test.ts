@@ -154,3 +154,9 @@ test("only founders turn on reserved space, and an older box that drops the fiel
   for (const site of [join(undefined), join("0"), mergeSites(old, old)])
     expect(site.preallocates).toBeUndefined();
 });
+
+test("a box that lists only a silent box asks for a running one", () => {
+  const own = emptyReport("b", { list: ["a:7000"] });
+  const silent = { contact: "a:7000", silence: "refuses the connection" };
+  expect(searchSite(own, [silent]).text).toEndWith("list a running box in --join");
+});

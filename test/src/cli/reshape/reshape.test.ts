@@ -8,6 +8,7 @@ const state = (size, more = {}) => ({
   state: { phase: "running", size, boxes: [], outlook, ...more },
 });
 const moving = state(three, { reshaping: { present: one, target: three, slotsLeft: 9 } });
+const postponed = state(three, { reshaping: { target: three, isPostponed: true } });
 const preview = {
   present: one,
   target: three,
@@ -77,6 +78,7 @@ test.each([
   ["an earlier release", { states: [state(undefined)] }, 1, "atoll restart"],
   ["the present shape", { previews: [{ ...preview, isUnchanged: true }] }, 0, "already set"],
   ["the default shape", { previews: [{ ...preview, isUnchanged: true }] }, 0, "still adds a shard"],
+  ["a postponed change", { states: [postponed] }, 1, "is postponed"],
   ["a repeated command", { states: [moving, moving, state(three)] }, 0, "now has 3 shards"],
 ])("%s changes nothing", async (_, setup, code, text) => {
   expect(await run(setup)).toEqual({ code, changes: 0, text: expect.stringContaining(text) });
@@ -87,6 +89,7 @@ test.each([
   ["a stopped box", [{ problem: "is off", isDown: true }], 1, "repeat this command"],
   ["a busy box", [{ problem: "is slow", isDown: false }, state(three)], 0, "now has"],
   ["a starting box", [state(three, { phase: "starting" })], 130, "is starting"],
+  ["a recovery", [moving, postponed], 1, "is postponed"],
   ["another change", [state(one)], 1, "set the site to 1 shard"],
 ])("%s during the change", async (_, later, code, text) => {
   const setup = { request: { isConfirmed: true }, answer: "", states: [state(one), ...later] };

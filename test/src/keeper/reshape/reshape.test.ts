@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { nodeDataBytes } from "../../../../build/reference/limits.ts";
 import { Keeper } from "../../../../src/keeper/core.ts";
 import { decide } from "../../../../src/keeper/decide.ts";
 import { searchSite } from "../../../../src/keeper/founding.ts";
@@ -177,4 +178,20 @@ test("no box gets a vote while the durable mode begins", () => {
     advanceReshaping(survey({ ...single, d: "-" }, 10, { site: { reshaping, isDurable } }));
   expect(next(false).reshaping.voterlessIds).toEqual([]);
   expect(next(true)).toBeUndefined();
+});
+
+test("a last box reports its change as postponed, with the target that was chosen", () => {
+  const seen = survey({ a: "X Y" }, 10, {
+    site: { ...shrinking, small: { boxId: "a", shards: 2 } },
+  });
+  expect(reshapingLines(shapeStatus(seen, seen.site).reshaping)).toEqual([
+    expect.stringContaining("1 shard with 2 replicas is postponed"),
+  ]);
+});
+
+test("on large boxes, the plan promises what a node can hold", () => {
+  const seen = survey(usual, 10);
+  for (const { report } of seen.boxes) report.memory.totalBytes = 2 ** 36;
+  const { capacityAfterBytes } = ask(seen, { shards: 1 }).preview;
+  expect(capacityAfterBytes).toBeWithin(nodeDataBytes() - 2 * megabyte, nodeDataBytes());
 });

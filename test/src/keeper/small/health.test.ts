@@ -58,3 +58,9 @@ test("a centre lists a small site as ok, and says that it is small", () => {
     text: expect.stringContaining("small by choice"),
   });
 });
+
+test("the note asks for a third box only until one joins", () => {
+  const remediesOf = (boxes) => healthOf(surveyOf(boxes, small)).notes[0].remedies;
+  expect(remediesOf({ a: "X", b: "x" })).toMatchObject([{ code: "join-third-box" }]);
+  expect(remediesOf({ a: "X", b: "x", c: "-" })).toEqual([]);
+});
