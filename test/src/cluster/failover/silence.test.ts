@@ -11,7 +11,7 @@ function voter({ site = {}, isDurable = true, nodeIds = ["p"] } = {}) {
     site,
     myself: { primary },
     options: { nodeTimeoutMs: 5000 },
-    state: { durable: isDurable ? { core: { memberIds: ["p"] } } : null },
+    state: { activeDurableCore: isDurable ? { memberIds: ["p"] } : null },
     silentBoxes: { nodeIds, toldMs: 0, rationedUntilMs: 0 },
     log() {},
   };
