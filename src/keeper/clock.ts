@@ -45,9 +45,9 @@ export class SiteClock {
     // A machine without a clock battery boots in 1970. Ignore such clocks, however many there are, as long as at least
     // one clock has been set.
     const isSet = (offset: number): boolean => nowMs + offset >= earliestTimeMs;
-    // A small site follows the box that votes, so that the time does not jump when another box comes or goes.
+    // A small site begins with the clock of the box that votes. Once it has a time, one wrong clock cannot change that.
     const voterOffsetMs = soleVoterOffsetMs(survey, wallOffsetMs, nowMs);
-    if (voterOffsetMs !== undefined && isSet(voterOffsetMs)) {
+    if (voterOffsetMs !== undefined && isSet(voterOffsetMs) && !kept.some(isSet)) {
       const isNear = Math.abs(wallOffsetMs - voterOffsetMs) <= clockToleranceMs;
       this.offsetMs = isNear ? wallOffsetMs : voterOffsetMs;
       return;

@@ -75,3 +75,17 @@ test.each([
   clock.compare(surveyOf({ a: "X", b: "x" }, details), 0);
   expect(clock.offsetMs).toBe(right);
 });
+
+test("a small site keeps its time when only the clock of the box that votes jumps", () => {
+  const clock = new SiteClock();
+  const boxes = { b: { clock: { wallMs: right, siteMs: right } } };
+  const survey = surveyOf(
+    { a: "X", b: "x" },
+    { site: { small: { boxId: "a", shards: 1 } }, boxes },
+  );
+  for (const wallMs of [right, right + 86_400_000]) {
+    clock.setWall(wallMs);
+    clock.compare(survey, 0);
+    expect(clock.offsetMs).toBe(right);
+  }
+});
