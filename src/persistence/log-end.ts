@@ -47,6 +47,8 @@ export interface StrayFiller {
   readonly offset: number;
   /** Completes a sentence that begins with the file's name. */
   readonly text: string;
+  /** True if the writes after the filler are intact, so that cutting them off must not be advised. */
+  readonly isContinued: boolean;
 }
 
 export function findStrayFiller(file: ReadableFile): StrayFiller | undefined {
@@ -55,11 +57,11 @@ export function findStrayFiller(file: ReadableFile): StrayFiller | undefined {
   const offset = firstGap(file, format, 0);
   if (offset < (format.lastSyncMark(file)?.syncedBytes ?? 0)) {
     const text = `has a gap at offset ${offset}. It was copied while the server was writing, or the disk has lost a write. Use another copy, or give up all later writes with atoll check-aof --fix`;
-    return { offset, text };
+    return { offset, text, isContinued: false };
   }
   if (!isContinuedByRedis(file, format, offset)) return undefined;
   const text = `was continued by another server after reserved space at offset ${offset}. To keep those writes, start that server again and run BGREWRITEAOF`;
-  return { offset, text };
+  return { offset, text, isContinued: true };
 }
 
 /**
@@ -68,8 +70,8 @@ export function findStrayFiller(file: ReadableFile): StrayFiller | undefined {
  */
 function isContinuedByRedis(file: ReadableFile, format: ReserveFormat, gap: number): boolean {
   const bytes = file.read(gap, 4 * sectorBytes);
-  const filler = format.filler(gap, gap + bytes.length, gap);
-  const end = bytes.findIndex((byte, at) => byte !== filler[at]);
+  const filler = format.filler(gap, gap + bytes.length);
+  const end = bytes.findIndex((byte, at) => at > 0 && byte !== filler[at]);
   if (end < proofBytes || (gap + end) % sectorBytes === 0) return false;
   return /^(?:\*2\r\n\$6\r\nSELECT|#TS:)/.test(latin1Text(bytes.subarray(end)));
 }

@@ -172,7 +172,7 @@ export class AofLoader {
     if (stray !== undefined) {
       source.close();
       const lines = [`The append only file ${file.name} ${stray.text}.`];
-      this.fail({ lines, damaged: this.isAtLastFile ? "aof-end" : "aof" });
+      this.fail({ lines, damaged: this.isAtLastFile && !stray.isContinued ? "aof-end" : "aof" });
       return;
     }
     source.sum = file.sum;
