@@ -44,8 +44,6 @@ interface BoxFacts {
   readonly usualCount: number;
   /** The number of copies that it is meant to hold. That is higher while it takes over from a box that is leaving. */
   readonly plannedCount: number;
-  /** The memory of idle nodes that the box cannot stop. */
-  readonly idleBytes?: number;
   /** The `maxmemory` of the box's nodes, or 0. */
   readonly configuredBytes: number;
 }
@@ -64,13 +62,12 @@ export class BoxMemory {
   /** The size that each of the usual copies may reach without `maxmemory`. */
   readonly shareBytes: number;
 
-  constructor(protected readonly facts: BoxFacts) {
-    const { member, report, usualCount, idleBytes = 0 } = facts;
+  constructor(private readonly facts: BoxFacts) {
+    const { member, report, usualCount } = facts;
     this.member = member;
     this.shown = facts.shown;
     this.copies = facts.copies;
-    const sizeBytes = (report ? report.memory?.totalBytes : member.memoryBytes) ?? Infinity;
-    this.totalBytes = sizeBytes - idleBytes;
+    this.totalBytes = (report ? report.memory?.totalBytes : member.memoryBytes) ?? Infinity;
     const ownLimits = report?.memory ? [] : (report?.nodes ?? []).map(ownLimitOf);
     this.shareBytes =
       ownLimits.length > 0

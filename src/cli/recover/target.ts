@@ -9,7 +9,6 @@ import type { ListeningSource } from "../../deployment/collect/entry.ts";
 import { withCauses } from "../../health/earlier-site.ts";
 import type { Health } from "../../health/site.ts";
 import type { Wish } from "../../keeper/effects.ts";
-import { targetShape } from "../../keeper/reshape/record.ts";
 import { connectLikeCollector, RemoteSource } from "../../remote/deployment.ts";
 import type { Access } from "../../remote/login.ts";
 import { siteAccess } from "../status/site-nodes.ts";
@@ -86,17 +85,13 @@ async function readBox(
     throw new Error(
       "the running box is too old for this command; stop it, and start it with this release",
     );
-  const { isDurable } = file.record.site;
-  const shape = targetShape(file.record.site);
-  const isReshaped = file.record.site.reshaping !== undefined;
+  const { shape } = file.record.site;
   return {
     health: withCauses(health),
     site: {
       boxes,
       outlook,
       shape,
-      isReshaped,
-      isDurable,
       isSettling: settlesInMs > 0,
       hasMoved: boxes.some(
         ({ isOwn, name }) => isOwn && hasMoved(splitAddress(name).host, ownHost),

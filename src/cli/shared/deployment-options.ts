@@ -1,5 +1,7 @@
 /** The options with which `atoll status` and `atoll sentinel check` reach all nodes of a deployment. */
-
+import type { DeploymentAccess } from "../../remote/deployment.ts";
+import { clientVariable } from "../../terminal/environment.ts";
+import { loginOf, loginOptions, withAskedPassword } from "./login-options.ts";
 import {
   BadArgument,
   duration,
@@ -8,10 +10,7 @@ import {
   text,
   type ValuesOf,
   withDefault,
-} from "../../base/tools/option-rows.ts";
-import type { DeploymentAccess } from "../../remote/deployment.ts";
-import { clientVariable } from "../../terminal/environment.ts";
-import { loginOf, loginOptions, withAskedPassword } from "./login-options.ts";
+} from "./option-rows.ts";
 
 export const deploymentOptions = {
   timeout: withDefault(

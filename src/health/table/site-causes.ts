@@ -2,9 +2,8 @@
 import { boxCauses } from "./box-causes.ts";
 import { nodeCauses } from "./node-causes.ts";
 import { outageCauses } from "./outage-causes.ts";
-import { smallCauses } from "./small-causes.ts";
 
-export const siteCauses = { ...outageCauses, ...boxCauses, ...nodeCauses, ...smallCauses };
+export const siteCauses = { ...outageCauses, ...boxCauses, ...nodeCauses };
 
 /** The summaries of those groups that are not also the code of a finding. */
 export const siteGroups = {

@@ -45,7 +45,6 @@ interface SocketLoop {
  */
 export class PolledSocket implements AcceptedSocket {
   activeIn = 0;
-  canPostpone = false;
   private events: ClientSocketEvents | undefined;
   private paused = false;
   /** True if there may be input that the system does not report again. */

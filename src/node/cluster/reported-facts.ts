@@ -27,8 +27,7 @@ export function reportedFacts(cluster: ClusterRuntime, secretState: () => string
   cluster.layoutChanging.add(() => layoutChanges++);
   return () => {
     const nowMs = node.clock.steadyMs();
-    const { hasVote, keepsVoters, voterCount, forcedCount, currentIds, unansweredIds } =
-      queries.siteFacts;
+    const { hasVote, voterCount, forcedCount, currentIds, unansweredIds } = queries.siteFacts;
     const isLoading = node.gates.has(Gate.Loading | Gate.AsyncLoading);
     const facts: Fact[] = [
       configuration.changeCount,
@@ -37,7 +36,6 @@ export function reportedFacts(cluster: ClusterRuntime, secretState: () => string
       queries.peerStates,
       queries.hasOpenSlots,
       hasVote,
-      keepsVoters,
       voterCount,
       forcedCount,
       currentIds.join(),

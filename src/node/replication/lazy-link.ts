@@ -2,7 +2,6 @@
  * Connects the lazy replica protocol (`src/replication/lazy-rules.ts`) to a node's clients and its link to the primary.
  * A lazy replica executes the replication stream in batches instead of waking up for every write.
  */
-import { latin1 } from "../../base/bytes/bytes.ts";
 import type { ReplicationCore } from "../../replication/core.ts";
 import type { ReplicationEvent } from "../../replication/events.ts";
 import {
@@ -11,8 +10,6 @@ import {
   type LazyFacts,
   type LazyHost,
   mayBeLazy,
-  WAKE_MARK,
-  WAKE_OPTION,
 } from "../../replication/lazy-rules.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { Client } from "../clients/client.ts";
@@ -27,9 +24,19 @@ interface Replication {
   handle(event: ReplicationEvent): void;
 }
 
+interface ClusterSide {
+  nodeId(): string;
+  /**
+   * Called when the engine's current command is a pub/sub message that arrived over the replication link (see
+   * `stream-publisher.ts`).
+   */
+  onPublication(type: "publish" | "publishShard"): void;
+}
+
 export class LazyLink implements LazyReading {
   readonly bytesMax = LAZY_BYTES_MAX;
-  readonly wakeMark = latin1(WAKE_MARK);
+  /** Undefined outside a cluster. */
+  cluster: ClusterSide | undefined;
 
   constructor(
     private readonly node: BareNode,
@@ -39,6 +46,7 @@ export class LazyLink implements LazyReading {
   newHost(): LazyHost {
     return {
       name: this.node.system.randomHex(12),
+      nodeId: () => this.cluster?.nodeId() ?? "",
       facts: () => this.facts(),
     };
   }
@@ -51,7 +59,7 @@ export class LazyLink implements LazyReading {
 
   /**
    * Fast path for the REPLCONF that the engine is executing, if it is an acknowledgement, a grant of lazy reading or a
-   * wake signal. A quiet link carries nothing else, so these bypass the general dispatch of host commands. Returns
+   * pub/sub message. A quiet link carries nothing else, so these bypass the general dispatch of host commands. Returns
    * false for any other REPLCONF.
    */
   runReplconf(client: Client): boolean {
@@ -65,14 +73,16 @@ export class LazyLink implements LazyReading {
       replication.handle({ kind: "replconf", clientId: client.id, args: given.texts().slice(1) });
       return true;
     }
-    if (given.count < 3 || !replication.upstream.isStreamClient(client)) return false;
+    if (given.count !== 5 || !replication.upstream.isStreamClient(client)) return false;
     const word = given.latin1(1);
-    if (word === "GETACK" && given.count === 5 && given.latin1(3) === LAZY_CAPABILITY) {
+    if (word === "GETACK" && given.latin1(3) === LAZY_CAPABILITY) {
       replication.handle({ kind: "lazyGranted", tickets: given.latin1(4) });
       return true;
     }
-    if (word !== WAKE_OPTION || !replication.core.lazy.wasGranted) return false;
+    if (word !== "publish" && word !== "publishShard") return false;
+    if (!replication.core.lazy.wasGranted) return false;
     replication.upstream.skipCurrent(commandBytes(given.count, (index) => given.lengthOf(index)));
+    this.cluster?.onPublication(word);
     return true;
   }
 
@@ -80,7 +90,8 @@ export class LazyLink implements LazyReading {
     const { publisher, monitors, tracking, clients, configuration, pauses } = this.node;
     const { core, upstream } = this.replication;
     return {
-      // A paused replica stops executing the stream at the first write.
+      // A paused replica must not be lazy: it stops executing the stream at the first write, and pub/sub messages would
+      // be stuck behind that write.
       canCatchUp: upstream.canReadLazily && !pauses.isInForce,
       listenerCount:
         publisher.subscribers.size +

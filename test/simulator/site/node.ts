@@ -199,16 +199,10 @@ export class BoxNode extends SimNode {
       lastBytes: this.primaryId === undefined ? this.ceiling?.bytes : undefined,
       wasKept: this.ceiling?.isKept === true,
     });
-    const told = `${voterIds} ${orders.keepsVoters} ${isUnfit} ${orders.isAlone}`;
+    const told = `${voterIds} ${isUnfit}`;
     if (told === this.told) return;
     this.told = told;
-    this.handle({
-      kind: "site",
-      voterIds: voterIds ?? null,
-      keepsVoters: orders.keepsVoters,
-      isAlone: orders.isAlone,
-      isUnfit,
-    });
+    this.handle({ kind: "site", voterIds: voterIds ?? null, isUnfit });
   }
 
   /** A cron round, as far as it concerns the box. */
@@ -246,7 +240,6 @@ export class BoxNode extends SimNode {
         refusal: this.box.diskTrouble ? "disk" : this.lacksLease ? "majority" : undefined,
       },
       durable: this.durableFacts,
-      mayBeDurable: true,
       view,
     };
   }

@@ -15,7 +15,6 @@ import {
   wishes,
 } from "./faults.ts";
 import { fullSite } from "./full.ts";
-import { reshape } from "./reshape.ts";
 import { resting } from "./resting.ts";
 import { copiesOf, demand, wantedReplicas } from "./rules.ts";
 import { longQuietMs, running, settlingMaxMs } from "./settling.ts";
@@ -220,6 +219,5 @@ export const stories: readonly (readonly [weight: number, name: string, (site: S
   [1, "neighbours", neighbours],
   [0, "resting", resting],
   [0, "full", fullSite],
-  [0, "reshape", reshape],
   [0, "texts", texts],
 ];
