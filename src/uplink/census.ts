@@ -2,10 +2,10 @@
  * Lets the centre notice that keys may have disappeared unseen. Their checkpoints vanish with them, so nobody can count
  * what they held.
  *
- * The status record holds a census, which is a digest of the site's keys. Each report replaces it, and names the
- * censuses that this process can account for: that of the keys which had checkpoints at its start, or the one that it
- * has written last. Any other value means that the keys changed while no uplink was watching, or that the centre has
- * fallen back to a time with other keys. The site then has a warning for a day.
+ * The status record holds a census, which is a digest of the site's keys. Each report replaces the census, and says
+ * which old values it expects. A new process expects the digest of the keys that already had checkpoints. Later it
+ * expects the census that it wrote last. Any other value means that the keys changed while no uplink was watching, or
+ * that the centre has fallen back to a time with other keys. The site then has a warning for a day.
  */
 import { latin1 } from "../base/bytes/bytes.ts";
 import { crc32 } from "../base/hashes/crc32.ts";
