@@ -3,6 +3,7 @@ FROM node:24-trixie-slim AS build
 RUN apt-get update && apt-get install -y --no-install-recommends git
 WORKDIR /atoll
 COPY package.json package-lock.json .npmrc ./
+COPY build/shipped/package.json build/shipped/
 RUN npm ci --ignore-scripts
 COPY . .
 # Only needed if the context has no .git.

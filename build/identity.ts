@@ -5,6 +5,7 @@
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { commitName, findCommit } from "./commit.ts";
+import { ownerContact } from "./contact.ts";
 import { noticesText } from "./notices/notices.ts";
 import { root } from "./tools.ts";
 
@@ -16,7 +17,7 @@ export function prepareIdentity(): string[] {
   const commit = findCommit();
   const name = commit === undefined ? "unknown" : commitName(commit);
   const path = join(root, NOTICES_FILE);
-  const text = noticesText(name);
+  const text = noticesText(name, ownerContact());
   if (!existsSync(path) || readFileSync(path, "utf8") !== text) {
     const fresh = `${path}.${process.pid}.tmp`;
     mkdirSync(dirname(path), { recursive: true });

@@ -157,7 +157,7 @@ function checkHost() {
 
 /**
  * Returns true when the installed packages (node_modules/.package-lock.json, written by npm) match the lock file.
- * Packages for other platforms are only in the lock file.
+ * Packages for other platforms are only in the lock file. The project and its workspace need no installation.
  */
 function isInstalled() {
   const wanted = packagesOf(join(root, "package-lock.json"));
@@ -168,7 +168,8 @@ function isInstalled() {
     wanted[path]?.version === present[path]?.version &&
     wanted[path]?.integrity === present[path]?.integrity;
   const complete = Object.entries(wanted).every(
-    ([path, { optional }]) => path === "" || same(path) || (optional && !(path in present)),
+    ([path, { optional, link }]) =>
+      link || !path.includes("node_modules/") || same(path) || (optional && !(path in present)),
   );
   return complete && Object.keys(present).every(same) && bunPath() !== undefined;
 }

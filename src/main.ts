@@ -20,7 +20,9 @@ const tools: Readonly<Record<(typeof toolNames)[number], Subcommand>> = {
   status: async (words) => (await import("./cli/status/status.ts")).status(words),
   down: async (words) => (await import("./cli/up/control.ts")).down(words),
   restart: async (words) => (await import("./cli/up/restart.ts")).restart(words),
+  found: async (words) => (await import("./cli/up/found.ts")).found(words),
   durable: async (words) => (await import("./cli/up/durable.ts")).durable(words),
+  reshape: async (words) => (await import("./cli/reshape/reshape.ts")).reshape(words),
   leave: async (words) => (await import("./cli/up/leave.ts")).leave(words),
   config: async (words) => (await import("./cli/up/config.ts")).config(words),
   recover: async (words) => (await import("./cli/recover/recover.ts")).recover(words),
@@ -95,12 +97,18 @@ async function frugally(run: () => Promise<Outcome>): Promise<Outcome> {
   return run();
 }
 
+/** Starts a long-running process again, at most once, if its runtime needs other variables. */
+async function prepareRuntime(quietVariables?: Readonly<Record<string, string>>): Promise<void> {
+  const { quietenRuntime } = await import("./io/process/quiet-runtime.ts");
+  const { missingReservationVariables } = await import("./io/process/reservations.ts");
+  quietenRuntime(quietVariables, missingReservationVariables());
+}
+
 async function runUp(words: readonly string[]): Promise<Outcome> {
   // Of the forms of `atoll up`, only a box collects its own garbage, which a quiet runtime requires.
-  if (words.some((word) => /^--join(?:=|$)/.test(word))) {
-    const { quietBoxVariables, quietenRuntime } = await import("./io/process/quiet-runtime.ts");
-    quietenRuntime(quietBoxVariables);
-  }
+  const isBox = words.some((word) => /^--join(?:=|$)/.test(word));
+  const { quietBoxVariables } = await import("./io/process/quiet-runtime.ts");
+  await prepareRuntime(isBox ? quietBoxVariables : {});
   return (await import("./cli/up/up.ts")).up(words);
 }
 
@@ -120,7 +128,7 @@ async function runSentinel(words: readonly string[], name: string): Promise<Outc
 async function startWith(
   start: (engineModule: Promise<WebAssembly.Module>) => Promise<Outcome>,
 ): Promise<Outcome> {
-  (await import("./io/process/quiet-runtime.ts")).quietenRuntime();
+  await prepareRuntime();
   return start((await import("./io/wasm/engine-module.ts")).engineModule());
 }
 

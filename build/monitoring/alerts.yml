@@ -170,7 +170,7 @@ groups:
 
   - name: atoll-replication
     rules:
-      # A server that never had replicas raises no alert, and neither does a cluster without replicas.
+      # A server that never had replicas raises no alert, and neither does a cluster without replicas or a site of one box.
       - alert: AtollPrimaryWithoutReplica
         expr: |
           redis_connected_slaves == 0
@@ -181,6 +181,7 @@ groups:
             or last_over_time(redis_slave_info[1d])
             or (redis_cluster_known_nodes > redis_cluster_size and on (job, instance) redis_db_keys > 0)
           )
+          unless on (job, instance) atoll_site_note{code="one-box"}
         for: 5m
         labels: { severity: warning }
         annotations:

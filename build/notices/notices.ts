@@ -19,25 +19,30 @@ export const BUNDLED_PACKAGES: Readonly<Record<string, readonly string[]>> = {
   zod: ["LICENSE"],
 };
 
-export function noticesText(commitName: string): string {
-  const runtimeParts = [...RUNTIME_PARTS, ...FURTHER_PARTS, ...polyfills()];
-  const licenses = new Set([...LUA_PARTS, ...runtimeParts].flatMap(([, , ids]) => ids));
+export function runtimeParts(): Part[] {
+  return [...RUNTIME_PARTS, ...FURTHER_PARTS, ...polyfills()];
+}
+
+export function noticesText(commitName: string, contact: string | undefined): string {
+  const inRuntime = runtimeParts();
+  const contactLine = contact === undefined ? "" : `Contact: ${contact}\n\n`;
+  const licenses = new Set([...LUA_PARTS, ...inRuntime].flatMap(([, , ids]) => ids));
   return [
     section(
       `Atoll ${atollVersion}, commit ${commitName}`,
-      readFileSync(join(root, "LICENSE"), "utf8"),
+      contactLine + readFileSync(join(root, "LICENSE"), "utf8"),
     ),
     ...Object.entries(BUNDLED_PACKAGES).map(([name, files]) => packageSection(name, files)),
     section("Inside wasmoon-lua5.1", LUA_PARTS.map(partText).join("\n")),
     section(
       `The runtime: Bun ${Bun.version}`,
-      [preface(), ...runtimeParts.map(partText)].join("\n"),
+      [preface(contact), ...inRuntime.map(partText)].join("\n"),
     ),
     ...[...licenses].sort().map(licenseSection),
   ].join("\n");
 }
 
-function preface(): string {
+function preface(contact: string | undefined): string {
   return `The texts of the licenses follow this list. Where a text has a blank for the copyright notice,
 the notice in the list applies.
 
@@ -53,7 +58,7 @@ Their complete source code is at these addresses:
   https://github.com/oven-sh/tinycc/tree/${process.versions["tinycc"]}
 
 For three years after you received this program, the makers of Atoll will also give anyone who asks
-a copy of that source code, for no more than the cost of sending it. Ask where you got Atoll.
+a copy of that source code, for no more than the cost of sending it. Ask ${contact ?? "where you got Atoll"}.
 
 You may change them and link them again. To do so, build Bun with your version of them, as
 https://bun.com/docs/project/license describes. Then, in Atoll's sources, run "npm ci", and
@@ -96,7 +101,7 @@ function licenseSection(id: string): string {
   return section(`The license ${id}`, licenseText);
 }
 
-function packageFile(name: string, file: string): string {
+export function packageFile(name: string, file: string): string {
   return readFileSync(join(root, "node_modules", name, file), "utf8");
 }
 

@@ -12,6 +12,7 @@ import { outageCauses } from "../../src/health/table/outage-causes.ts";
 import { recoverSituations } from "../../src/health/table/recover-causes.ts";
 import type { ReportedRow, Row } from "../../src/health/table/row.ts";
 import { siteCauses, siteGroups } from "../../src/health/table/site-causes.ts";
+import { smallCauses } from "../../src/health/table/small-causes.ts";
 import { uplinkCauses } from "../../src/health/table/uplink-causes.ts";
 import { remedyTemplates } from "../../src/health/table.ts";
 import { fill, namesIn } from "../../src/health/template.ts";
@@ -20,7 +21,7 @@ import { code, type Parts, table } from "./markdown.ts";
 export function causeParts(): Parts {
   return {
     outages: reportedTable(outageCauses),
-    boxes: reportedTable(boxCauses),
+    boxes: reportedTable({ ...boxCauses, ...smallCauses }),
     nodes: reportedTable(nodeCauses),
     uplink: reportedTable(uplinkCauses),
     servers: findingTable(serverFindings),

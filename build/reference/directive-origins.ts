@@ -5,6 +5,7 @@
 
 /** Neither Redis nor Valkey has these. */
 export const ownDirectives: ReadonlySet<string> = new Set([
+  "aof-preallocate",
   "cluster-bus-accept-open",
   "cluster-bus-secret-file",
   "cluster-bus-site",

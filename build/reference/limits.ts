@@ -31,7 +31,7 @@ function nodeLimits(): Parts {
 }
 
 /** Follows `dataMax` of the engine: all pages, less their metadata and the part that is kept free. */
-function nodeDataBytes(): number {
+export function nodeDataBytes(): number {
   const pages = (name: string): number => constantIn("assembly/base/pages.ts", name);
   const wasmPageBytes = constantIn("src/engine/instantiate.ts", "pageBytes");
   const addressable = (pages("WASM_PAGES_MAX") - pages("SPARE_PAGES")) * wasmPageBytes;

@@ -1,6 +1,7 @@
 /** Generates the lists in docs/reference/only-in-atoll.md: everything in Atoll's tables that Redis and Valkey lack. */
+
+import type { CommandTable } from "../../src/base/tools/option-rows.ts";
 import { boxSettingNames } from "../../src/box/share/box-settings.ts";
-import type { CommandTable } from "../../src/cli/shared/option-rows.ts";
 import { ownArgumentsTable, ownCommandsTable } from "./commands.ts";
 import { ownDirectivesTable } from "./directives.ts";
 import { code, type Parts, table } from "./markdown.ts";

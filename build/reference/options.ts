@@ -1,5 +1,6 @@
 /** Generates docs/reference/options.md from the option tables of Atoll's subcommands. */
 
+import type { CommandTable, OptionRows } from "../../src/base/tools/option-rows.ts";
 import { commands } from "../../src/cli/cluster/commands.ts";
 import { clusterTables } from "../../src/cli/cluster/help.ts";
 import { loginOptions } from "../../src/cli/shared/login-options.ts";
@@ -9,7 +10,6 @@ import {
   synopsisOf,
   usageLines,
 } from "../../src/cli/shared/option-help.ts";
-import type { CommandTable, OptionRows } from "../../src/cli/shared/option-rows.ts";
 import { anchor, code, generatedNote, sections, table } from "./markdown.ts";
 
 /** One line for each table, in the order of the page. */
@@ -18,6 +18,8 @@ export const commandTables: readonly CommandTable[] = [
   (await import("../../src/cli/status/status.ts")).statusTable,
   (await import("../../src/cli/up/control.ts")).downTable,
   (await import("../../src/cli/up/restart.ts")).restartTable,
+  (await import("../../src/cli/reshape/reshape.ts")).reshapeTable,
+  (await import("../../src/cli/up/found.ts")).foundTable,
   (await import("../../src/cli/up/durable.ts")).durableTable,
   (await import("../../src/cli/up/leave.ts")).leaveTable,
   (await import("../../src/cli/recover/recover.ts")).recoverTable,

@@ -28,18 +28,32 @@ export function referencePages(): Record<string, string> {
   const pages = new Map(explaining.map((path) => [path, readFileSync(join(docs, path), "utf8")]));
   const filled = (name: string, parts: Parts): string =>
     withParts(readFileSync(join(docs, "reference", name), "utf8"), parts);
+  const limits = limitParts();
   return {
+    ...pagesQuoting(limits, ["README.md", ...explaining.map((path) => `docs/${path}`)]),
     "docs/reference/causes.md": filled("causes.md", causeParts()),
     "docs/reference/commands.md": commandsPage(),
     "docs/reference/directives.md": filled("directives.md", {
       ...directiveParts(pages),
       ...otherDirectiveParts(),
     }),
-    "docs/reference/limits.md": filled("limits.md", limitParts()),
+    "docs/reference/limits.md": filled("limits.md", limits),
     "docs/reference/metrics.md": filled("metrics.md", metricParts()),
     "docs/reference/only-in-atoll.md": filled("only-in-atoll.md", onlyInAtollParts()),
     "docs/reference/options.md": optionsPage(),
   };
+}
+
+/** Fills in those of the pages that quote limits, which they do with the markers of limits.md. */
+function pagesQuoting(limits: Parts, paths: readonly string[]): Record<string, string> {
+  const entries = paths.flatMap((path) => {
+    const page = readFileSync(join(root, path), "utf8");
+    const quoted = Object.entries(limits).filter(([name]) =>
+      page.includes(`<!--generated:${name}-->`),
+    );
+    return quoted.length === 0 ? [] : [[path, withParts(page, Object.fromEntries(quoted))]];
+  });
+  return Object.fromEntries(entries);
 }
 
 if (import.meta.main) {

@@ -1,11 +1,12 @@
 /** Builds a Debian package with `dpkg-deb`. Its control file and scripts are in `debian/`. */
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { ownerContact } from "../contact.ts";
 import { root, runProgram } from "../tools.ts";
 import { filledIn, gzip, writeContents, writeFiles } from "./contents.ts";
 
-/** Debian's format needs an address. The domain is reserved, so no mail reaches a stranger. */
-const MAINTAINER = "The Atoll authors <atoll@example.org>";
+/** Debian's format needs an address even without a contact. The domain is reserved, so no mail reaches a stranger. */
+const PLACEHOLDER = "The Atoll authors <atoll@example.org>";
 
 export async function buildDebianPackage(
   facts: { executable: string; version: string; seconds: number; architecture: string },
@@ -16,7 +17,7 @@ export async function buildDebianPackage(
   const tree = join(work, name);
   const fill = (file: string, more = {}): string =>
     filledIn(`debian/${file}`, {
-      MAINTAINER,
+      MAINTAINER: ownerContact() ?? PLACEHOLDER,
       VERSION: facts.version,
       ARCHITECTURE: facts.architecture,
       ...more,

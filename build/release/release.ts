@@ -1,6 +1,6 @@
 /**
- * `npm run release`: writes an archive and a Debian package for x64 and for arm64, and their checksums, to
- * build/out/release. It needs `tar`, `gzip` and `dpkg-deb`.
+ * `npm run release`: writes an archive and a Debian package for x64 and for arm64, a bill of materials, and their
+ * checksums to build/out/release. It needs `tar`, `gzip` and `dpkg-deb`.
  */
 import {
   mkdirSync,
@@ -14,7 +14,9 @@ import {
 import { join, relative } from "node:path";
 import { atollVersion } from "../../src/base/version.ts";
 import { type Commit, findCommit } from "../commit.ts";
+import { NO_CONTACT_WARNING, ownerContact } from "../contact.ts";
 import { buildExecutable } from "../executable.ts";
+import { sbomText } from "../notices/sbom.ts";
 import { hostTarget, type Target } from "../targets.ts";
 import { root, runProgram } from "../tools.ts";
 import { outputDirectory, type Say } from "../wasm.ts";
@@ -43,6 +45,11 @@ async function buildRelease(say: Say): Promise<string> {
   }
   const commit = { seconds: Math.floor(Date.now() / 1000), ...found };
   if (commit.isDirty) say("the sources differ from their commit; the version says so");
+  const facts = {
+    version: releaseVersion(commit),
+    seconds: commit.seconds,
+    contact: ownerContact(),
+  };
 
   mkdirSync(outputDirectory, { recursive: true });
   const work = mkdtempSync(join(outputDirectory, "release-"));
@@ -52,19 +59,21 @@ async function buildRelease(say: Say): Promise<string> {
     mkdirSync(fresh);
     for (const { target, architecture } of SYSTEMS) {
       const executable = await buildExecutable(target === hostTarget() ? undefined : target, say);
-      const shared = { executable, version: releaseVersion(commit), seconds: commit.seconds };
+      const shared = { ...facts, executable };
       say(`packing ${target}...`);
       await Promise.all([
         buildArchive({ ...shared, target }, work, fresh),
         buildDebianPackage({ ...shared, architecture }, work, fresh),
       ]);
     }
+    writeFileSync(join(fresh, `atoll-${facts.version}.cdx.json`), sbomText(facts));
     writeChecksums(fresh);
     rmSync(output, { recursive: true, force: true });
     renameSync(fresh, output);
   } finally {
     rmSync(work, { recursive: true, force: true });
   }
+  if (facts.contact === undefined) say(NO_CONTACT_WARNING);
   return output;
 }
 

@@ -307,6 +307,8 @@ export const loadStepBytes = 64 * 1024;
 export const aofSyncPeriodMs = 1000;
 export const aofDelayMsMax = 2000;
 export const aofHeldBytesMax = 64 * 1024 * 1024;
+/** With `aof-preallocate`, the current incremental file is at most this much longer than its log. */
+export const aofReserveBytesMax = 128 * 1024;
 /** A rewrite leaves so much of the disk free: a box takes a disk with less than 4 MB for full. */
 export const rewriteSpareBytes = 5 * 1024 * 1024;
 /** A rewrite for lack of room must free at least so much. */

@@ -5,24 +5,19 @@
 import { toByteText } from "../base/bytes/bytes.ts";
 import { type DirectiveName, defaultText } from "../config/directives.ts";
 import { fieldsOf, type Reply } from "../resp/reply.ts";
+import { boxRows } from "./option-table.ts";
 import type { BoxOptions } from "./options.ts";
 
 /** An undefined value stands for the directive's default. */
 export type AccessDirectives = { readonly [Name in DirectiveName]?: string | undefined };
 
 function startOnlyDirectives(options: BoxOptions, port: number): AccessDirectives {
-  // The first node is the only one that a box always has, so it serves the socket and the Sentinel port.
-  const first = port === options.port ? options : undefined;
-  const socket = first?.plainSocket;
-  return {
-    "cluster-sentinel-port": first?.sentinelPort?.toString(),
-    "cluster-sentinel-name": first?.sentinelName,
-    "cluster-plain-socket": socket?.path,
-    "cluster-plain-socket-permissions": socket?.permissions.toString(8),
-    "cluster-plain-socket-group": socket?.group,
-    "cluster-plain-socket-user": socket?.user,
-    "cluster-plain-loopback-user": options.loopbackUser,
-  };
+  const entries = boxRows.flatMap(([, { directive, valueIn }]) => {
+    if (directive?.passedTo === undefined) return [];
+    const applies = directive.passedTo === "all-nodes" || port === options.port;
+    return [[directive.name, applies ? valueIn(options)?.toString() : undefined]];
+  });
+  return Object.fromEntries(entries);
 }
 
 /**

@@ -22,7 +22,9 @@ import type { BoxLine, KeeperEffect, Outlook, Step, Wish } from "../keeper/effec
 import { CANNOT_HELP } from "../keeper/judge.ts";
 import { ownUsersBytesMax } from "../keeper/limits.ts";
 import type { Look } from "../keeper/report.ts";
-import type { BoxRecord } from "../keeper/site.ts";
+import { outdatedOptionsText } from "../keeper/reshape/record.ts";
+import { reshapingLines } from "../keeper/reshape/texts.ts";
+import { type BoxRecord, soleVoterOf } from "../keeper/site.ts";
 import type { ShareRequest } from "../resp/site-orders.ts";
 import { guessableText, hex, randomBytes } from "../secret/secret.ts";
 import { readSecrets, type SecretWatcher } from "../secret/secret-file.ts";
@@ -34,15 +36,17 @@ import { type BoxState, type ControlReply, serveControl } from "./control-socket
 import { wantedDatabases } from "./databases.ts";
 import { Executable } from "./executable.ts";
 import { findTwin, hearMajority, type Twin, twinAmong } from "./first-calls.ts";
-import { RecordStore, rejoinText, wordsOf } from "./folder.ts";
+import { RecordStore, rejoinText } from "./folder.ts";
 import { LogTrimmer } from "./logs.ts";
 import { memoryLines } from "./memory.ts";
 import { BoxNodes } from "./nodes.ts";
+import { wordsOf } from "./option-table.ts";
 import type { BoxOptions } from "./options.ts";
 import { adviceOf, BoxOutput, protectionLines } from "./output.ts";
 import { BOX_LOG } from "./paths.ts";
-import { isOwnAddress } from "./peers/addresses.ts";
+import { firstOuterIp, isOwnAddress } from "./peers/addresses.ts";
 import { Peers } from "./peers/peers.ts";
+import { nodeCountMaxOf } from "./port-clashes.ts";
 import { refuseTwin } from "./refusal.ts";
 import { startHeartbeats } from "./resting.ts";
 import { hasOwnPassword, ownSettings, settingsProblem, settingsWarnings } from "./settings.ts";
@@ -96,6 +100,7 @@ export class Box {
   private hasLooked = false;
   /** For each box that did not answer in the last round, the reason why. */
   private silences: readonly string[] | undefined;
+  private outdatedOptions: string | undefined;
   private restartProblem: string | undefined;
   private news = Promise.withResolvers<void>();
   /** Resolves when the next round to start has ended, or when the box stops. */
@@ -122,6 +127,7 @@ export class Box {
         hasOwnPassword: hasOwnPassword(options),
         ownSettings: reportedSettings(settings, options),
         lacksLog: own["appendonly"] === "no" || undefined,
+        nodeCountMax: nodeCountMaxOf(options),
         machineName: hostname(),
         bootId: bootId(),
         release: RELEASE,
@@ -224,6 +230,9 @@ export class Box {
    * change works with a current list of them.
    */
   private follow(record: BoxRecord): void {
+    const outdated = outdatedOptionsText(record.site, this.start.options.shape);
+    if (outdated !== undefined && outdated !== this.outdatedOptions) this.output.log(outdated);
+    this.outdatedOptions = outdated;
     this.nodes.follow(record);
     this.backups.follow(record);
     this.uplink.follow(record.shared?.text ?? "");
@@ -353,7 +362,11 @@ export class Box {
     const { ip, ...orders } = keeper.orders(nowMs);
     // Announce the address at which the other boxes last called us only if this machine still has it. A new DHCP lease,
     // for example, may have replaced it.
-    const own = { health: this.health, bootMs, ip: ip && isOwnAddress(ip) ? ip : undefined };
+    const own = {
+      health: this.health,
+      bootMs,
+      ip: ip && (ip === this.start.options.bind || isOwnAddress(ip)) ? ip : undefined,
+    };
     this.nodes.tell(this.outlook, { ...orders, ...own }, nodes, keeper.memory);
   }
 
@@ -363,7 +376,9 @@ export class Box {
     const seen = await this.nodes.look();
     const wallOffsetMs = Date.now() - performance.now();
     const memory = this.nodes.memory.look(["healthy", "idle"].includes(keeper.outlook.state));
-    keeper.look({ ...seen, ...memory, wallOffsetMs, ended });
+    const isSmall = keeper.record && soleVoterOf(keeper.record.site);
+    const outerIp = isSmall && firstOuterIp();
+    keeper.look({ ...seen, outerIp, ...memory, wallOffsetMs, ended });
     if (this.freshLook !== undefined) keeper.rest.onFirstLook(performance.now());
     this.freshLook?.resolve();
     this.freshLook = undefined;
@@ -479,7 +494,11 @@ export class Box {
       directoryProblem(options.directory) ??
       settingsProblem(directory, options, site) ??
       (await this.nodes.databasesProblem()) ??
-      (await this.executable.problem(site?.isEncrypted === true, site?.isDurable, wordsOf(options)))
+      (await this.executable.problem(
+        site,
+        wordsOf(options),
+        Object.keys(this.nodes.readOwn().values),
+      ))
     );
   }
 
@@ -519,30 +538,31 @@ export class Box {
   private async answer(wish: Wish | undefined, request?: ShareRequest): Promise<ControlReply> {
     if (this.keeper.rest.isResting) this.news.resolve();
     if (this.freshRound !== undefined) await atMost(this.freshRound, FRESH_ROUND_MS_MAX);
-    const refusal = wish && (await this.grant(wish));
+    const outcome = wish && (await this.grant(wish));
     const share = request && (await this.desk.answer(request));
     const overview =
       request?.kind === "show" ? (this.desk.overview(this.start.options) ?? null) : undefined;
-    return { refusal, share, overview, state: this.state() };
+    return { ...outcome, share, overview, state: this.state() };
   }
 
-  private async grant(wish: Wish): Promise<string | undefined> {
-    if (wish.kind === "leave" || wish.kind === "dismiss" || wish.kind === "durable") {
+  private async grant(wish: Wish): Promise<Pick<ControlReply, "refusal" | "reshape">> {
+    if (wish.kind !== "stay" && wish.kind !== "restart") {
       // Run a fresh round before deciding, because the operator may have stopped or started a box since the last one.
       this.news.resolve();
       await this.nextRound.promise;
     }
     const obstacle = wish.kind === "restart" ? await this.restartObstacle() : undefined;
-    if (obstacle !== undefined) return `${obstacle}\nThe box keeps running, and was not restarted.`;
-    if (this.ending === "restart") return "the box is restarting";
-    if (this.ending !== undefined) return "the box is stopping";
-    if (this.obstacle !== undefined) return this.obstacle;
+    if (obstacle !== undefined)
+      return { refusal: `${obstacle}\nThe box keeps running, and was not restarted.` };
+    if (this.ending === "restart") return { refusal: "the box is restarting" };
+    if (this.ending !== undefined) return { refusal: "the box is stopping" };
+    if (this.obstacle !== undefined) return { refusal: this.obstacle };
     const result = this.keeper.wish(wish);
-    if ("refusal" in result) return result.refusal;
+    if ("refusal" in result) return result;
     this.restartProblem = undefined;
     this.perform(result.effects);
     this.news.resolve();
-    return undefined;
+    return { reshape: result.reshape };
   }
 
   private state(): BoxState {
@@ -563,11 +583,14 @@ export class Box {
       wantsRestart: keeper.report().wantsRestart,
       restartProblem,
       isDurable: keeper.record?.site.isDurable === true,
+      mayFound: keeper.mayFound,
+      ...keeper.shapeStatus,
       nodePids: nodes.running.map(({ pid }) => pid),
       advice: this.advice,
       protection: [
         ...protectionLines(this.start.options, keeper.record),
         `Copies           ${keeper.lastComparison()}`,
+        ...reshapingLines(keeper.shapeStatus?.reshaping),
         ...memoryLines(this.boxes),
         ...this.backups.lines,
         ...this.uplink.lines,

@@ -21,6 +21,7 @@ import {
 } from "../io/net/box-socket.ts";
 import { codeOf } from "../io/system-error.ts";
 import type { BoxLine, Outlook, Wish } from "../keeper/effects.ts";
+import type { ReshapePreview, ReshapeProgress, SiteSize } from "../keeper/reshape/preview.ts";
 import type { ShareReply, ShareRequest } from "../resp/site-orders.ts";
 import { deniedText } from "./paths.ts";
 import type { SiteOverview } from "./share/overview.ts";
@@ -47,9 +48,15 @@ export interface BoxState {
   readonly settlesInMs?: number | undefined;
   /** Whether the site is durable. Undefined for a release without durable mode. */
   readonly isDurable?: boolean | undefined;
+  /** The size that the site should have. Undefined before the box has joined, and for a release that cannot reshape. */
+  readonly size?: SiteSize | undefined;
+  /** Set from a granted "reshape" wish until the site has its new shape. */
+  readonly reshaping?: ReshapeProgress | undefined;
   readonly wantsRestart: boolean;
   /** Why the last restart did not take place. */
   readonly restartProblem?: string | undefined;
+  /** True if the box waits for `atoll found`. Undefined for a release without that command. */
+  readonly mayFound?: boolean | undefined;
   readonly nodePids: readonly number[];
   /** Lines of text that tell the operator how to connect, and which firewall ports to open. */
   readonly advice: readonly string[];
@@ -64,6 +71,8 @@ export interface BoxState {
 export interface ControlReply {
   readonly state: BoxState;
   readonly refusal?: string | undefined;
+  /** The plan of a "reshape" wish that was not refused. */
+  readonly reshape?: ReshapePreview | undefined;
   readonly share?: ShareReply | undefined;
   /**
    * The site's settings, included in the reply to a "show" request since release 0.4.0. Null while the box does not
@@ -112,13 +121,20 @@ const requestSchema = z.object({
   ),
   wish: z.optional(
     z.union([
-      z.object({ kind: z.enum(["leave", "stay", "restart"]) }),
+      z.object({ kind: z.enum(["leave", "stay", "restart", "found"]) }),
       z.object({ kind: z.literal("durable"), isTrial: z.boolean() }),
+      z.object({
+        kind: z.literal("reshape"),
+        shards: z.optional(z.int().check(z.gte(1))),
+        replicas: z.optional(z.int().check(z.gte(0))),
+        isTrial: z.boolean(),
+      }),
       z.object({
         kind: z.literal("dismiss"),
         name: z.string(),
         others: z.optional(words),
         losesData: z.boolean(),
+        isAlone: z.optional(z.boolean()),
       }),
     ]),
   ),

@@ -38,10 +38,16 @@ export function withLateLog(directory: string, modules: UpModules): UpModules {
  * time, because a slow one needs more than one round for its handshakes.
  */
 export function isWorthWaiting(
-  { outlook, boxes, isAnswered }: Pick<BoxState, "outlook" | "boxes" | "isAnswered">,
+  {
+    outlook,
+    boxes,
+    isAnswered,
+    mayFound,
+  }: Pick<BoxState, "mayFound" | "outlook" | "boxes" | "isAnswered">,
   waitedMs: number,
   lateMs = Infinity,
 ): boolean {
+  if (mayFound) return false;
   const mayAnswer = lateMs < boxLinkTimes.proofMs && waitedMs < SERVED_WITHIN_MS;
   if (mayAnswer && outlook.state === "forming") return true;
   if (boxes.length === 0) return isAnswered === true && waitedMs < FOUNDED_WITHIN_MS;
@@ -109,6 +115,7 @@ export async function detach(given: string, modules: UpModules): Promise<number>
       "the box exited and could not write its log; run it without --detach to see the error",
     );
   }
-  (child.exitCode === 0 ? modules.write : modules.writeError)(output);
+  modules.writeError(output);
+  if (child.exitCode === 0) return fail(modules, "the box does not run in the background");
   return child.exitCode ?? fail(modules, `the box was killed by ${child.signalCode}`);
 }

@@ -3,9 +3,10 @@
  * failing.
  */
 
-import { accessSync, constants } from "node:fs";
+import { accessSync, constants, statfsSync, statSync } from "node:fs";
 import { access, open, unlink } from "node:fs/promises";
 import { join } from "node:path";
+import { attempt } from "../base/attempt.ts";
 import { FULL_DISK } from "../health/box-phrases.ts";
 import { freeRoom } from "../io/files/disk.ts";
 import { codeOf, isShortage } from "../io/system-error.ts";
@@ -23,6 +24,16 @@ export const ROOM_BYTES_MIN = 4 * 1024 * 1024;
 const PROBE_EVERY_MS = 60_000;
 const SUSPECT_PROBE_EVERY_MS = 2_000;
 const CALL_WITHIN_MS = 2_000;
+/** A routine probe that is due waits until no node has synced new data for this long. */
+const SYNC_COUNTS_MS = 15_000;
+/** Syncs into reserved space succeed even if a quota forbids new files, so they cannot replace all probes. */
+const PROBE_EVERY_MS_MAX = 600_000;
+
+/** The last successful sync of new data in a node's append-only file. */
+export interface NodeSync {
+  readonly folder: string;
+  readonly ageMs: number;
+}
 
 /** One system call of a probe. */
 interface Call {
@@ -36,16 +47,23 @@ interface Call {
 }
 
 export class DiskWatch {
+  /** The free space at the last check, in coarse steps so that reports rarely change. Undefined if it is unknown. */
+  freeBytes: number | undefined;
   private isFull = false;
   /** A suspicion lasts until a probe has begun, because the node that raised it may die before one is due. */
   private isSuspect = false;
   private probedMs = Number.NEGATIVE_INFINITY;
+  /** Until this time, the sync of a node counts as proof that the disk works. */
+  private provenUntilMs = Number.NEGATIVE_INFINITY;
   /** The disk problem that the last probe found, if any. */
   private finding: string | undefined;
   /** The system call that the running probe is waiting for. Undefined between probes. */
   private call: Call | undefined;
 
-  constructor(private readonly directory: string) {}
+  constructor(
+    private readonly directory: string,
+    private readonly lastSyncs: () => readonly NodeSync[] = () => [],
+  ) {}
 
   /**
    * Returns the disk's problem as a phrase to print after the box's name, such as "has a full disk", or undefined if
@@ -54,7 +72,9 @@ export class DiskWatch {
    */
   trouble(nowMs: number, isSuspect: boolean): string | undefined {
     if (this.isReadOnly()) return READ_ONLY;
-    this.isFull = freeRoom(this.directory) < ROOM_BYTES_MIN * (this.isFull ? 2 : 1);
+    const roomBytes = freeRoom(this.directory);
+    this.freeBytes = roomBytes === Infinity ? undefined : roomBytes - (roomBytes % ROOM_BYTES_MIN);
+    this.isFull = roomBytes < ROOM_BYTES_MIN * (this.isFull ? 2 : 1);
     const { call } = this;
     if (call?.hasThread) {
       call.sinceMs ??= nowMs;
@@ -64,13 +84,38 @@ export class DiskWatch {
     // A full disk is judged by its free space alone, so it needs no probe.
     if (this.isFull) return FULL_DISK;
     this.isSuspect ||= isSuspect;
-    const everyMs = this.isSuspect || this.finding ? SUSPECT_PROBE_EVERY_MS : PROBE_EVERY_MS;
-    if (call === undefined && nowMs - this.probedMs >= everyMs) {
+    if (call === undefined && this.needsProbe(nowMs)) {
       this.probedMs = nowMs;
       this.isSuspect = false;
       void this.probe();
     }
     return this.finding;
+  }
+
+  private needsProbe(nowMs: number): boolean {
+    const ageMs = nowMs - this.probedMs;
+    if (this.isSuspect || this.finding) return ageMs >= SUSPECT_PROBE_EVERY_MS;
+    if (ageMs < PROBE_EVERY_MS) return false;
+    if (ageMs >= PROBE_EVERY_MS_MAX) return true;
+    if (nowMs >= this.provenUntilMs)
+      this.provenUntilMs = nowMs + (attempt(() => this.proofLeftMs()) ?? 0);
+    return nowMs >= this.provenUntilMs;
+  }
+
+  /**
+   * Returns for how much longer the nodes' syncs can stand in for a probe. A sync does not show that files can be
+   * created, so this also checks the permissions and the free inodes. Throws the file system's errors.
+   */
+  private proofLeftMs(): number {
+    const { directory } = this;
+    const recent = this.lastSyncs().filter(({ ageMs }) => ageMs < SYNC_COUNTS_MS);
+    if (recent.length === 0) return 0;
+    accessSync(directory, constants.W_OK);
+    const { files, ffree } = statfsSync(directory);
+    if (files > 0 && ffree === 0) return 0;
+    const { dev } = statSync(directory);
+    const onThisDisk = recent.filter(({ folder }) => statSync(folder).dev === dev);
+    return Math.max(0, ...onThisDisk.map(({ ageMs }) => SYNC_COUNTS_MS - ageMs));
   }
 
   private isReadOnly(): boolean {

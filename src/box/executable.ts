@@ -3,23 +3,19 @@
  * file, or a symbolic link to it, while the box is running.
  */
 
-import { resolve } from "node:path";
 import { messageOf } from "../base/attempt.ts";
 import { atollVersion, releaseIn, versionNumber } from "../base/version.ts";
-import { execAgain, ownCommand, RUNNING_PROGRAM } from "../io/process/own-program.ts";
+import { calledPath, execAgain, ownCommand, RUNNING_PROGRAM } from "../io/process/own-program.ts";
+import { type Site, soleVoterOf } from "../keeper/site.ts";
 import { isSameFile } from "../supervisor/processes.ts";
 
 const CHECK_WITHIN_MS = 20_000;
 
 export class Executable {
   /** The path by which the user started the program. Links are not resolved, so a restart follows a changed link. */
-  readonly path: string;
+  readonly path: string = calledPath();
 
-  constructor(private readonly serverCommand: readonly string[] = []) {
-    const { argv0, execPath } = process;
-    const called = argv0.includes("/") ? resolve(argv0) : Bun.which(argv0);
-    this.path = called !== null && isSameFile(called, RUNNING_PROGRAM) ? called : execPath;
-  }
+  constructor(private readonly serverCommand: readonly string[] = []) {}
 
   /**
    * The command that starts a node. If the executable was replaced on disk, it uses the image of the running process
@@ -37,13 +33,13 @@ export class Executable {
   }
 
   /**
-   * Test-runs the executable that is now at `path`. Returns why it could not run this box with the options in `words`,
-   * or undefined if it can.
+   * Test-runs the executable that is now at `path`. Returns why it could not run this box with the options in `words`
+   * and the local settings in `directives`, or undefined if it can.
    */
   async problem(
-    isEncrypted: boolean,
-    isDurable = false,
+    site: Site | undefined,
     words: readonly string[] = [],
+    directives: readonly string[] = [],
   ): Promise<string | undefined> {
     try {
       const release = releaseIn(await this.outputOf("--version"));
@@ -52,11 +48,18 @@ export class Executable {
       // Newer releases keep all features, so only a downgrade needs checking. The older release's help text shows which
       // features it supports.
       const help = await this.outputOf("up", "--help");
-      if (isEncrypted && !help.includes("--require-tls"))
+      if (site?.isEncrypted && !help.includes("--require-tls"))
         return `${this.path} is a release without TLS, and this site is encrypted`;
-      if (isDurable && !help.includes("--durable"))
+      if (site?.isDurable && !help.includes("--durable"))
         return `${this.path} is a release without the durable mode, which this site uses`;
       if (!help.includes("--join")) return `${this.path} is a version without atoll up --join`;
+      const isBefore050 = versionNumber(release ?? "0.0.0") < versionNumber("0.5.0");
+      if (site && soleVoterOf(site) && isBefore050)
+        return `${this.path} is a release that cannot run a site of fewer than three boxes`;
+      if (site?.reshaping && isBefore050)
+        return `${this.path} is a release that cannot run a site which has been reshaped`;
+      if (isBefore050 && directives.includes("aof-preallocate"))
+        return `${this.path} is a release without aof-preallocate; remove that from the settings of this box`;
       const unknown = words.find((word) => word.startsWith("--") && !help.includes(word));
       return unknown && `${this.path} is a release without ${unknown}, which this box uses`;
     } catch (error) {

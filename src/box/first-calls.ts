@@ -5,6 +5,7 @@
 import { silences } from "../health/box-phrases.ts";
 import type { Keeper } from "../keeper/core.ts";
 import type { Answer, BoxReport } from "../keeper/report.ts";
+import { soleVoterOf } from "../keeper/site.ts";
 import { poll } from "../remote/poll.ts";
 import type { Peers } from "./peers/peers.ts";
 
@@ -84,7 +85,11 @@ export async function hearMajority(
         heard.set(answer.report.id, answer);
     }
     const count = members.filter(({ id }) => id === own.id || heard.has(id)).length;
-    return count * 2 >= members.length || !answers.some(isMute) || isEnding();
+    const voter = own.site && soleVoterOf(own.site);
+    const isInformed = voter
+      ? voter.id === own.id || heard.has(voter.id)
+      : count * 2 >= members.length;
+    return isInformed || !answers.some(isMute) || isEnding();
   };
   await poll(isEnough, MAJORITY_WITHIN_MS, POLL_MS);
   return [...heard.values()];

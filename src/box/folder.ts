@@ -3,7 +3,15 @@
  * whether a directory may be used for a box.
  */
 
-import { chmodSync, copyFileSync, existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import {
+  chmodSync,
+  copyFileSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+} from "node:fs";
 import { join, resolve } from "node:path";
 import * as z from "zod/mini";
 import { attempt, messageOf } from "../base/attempt.ts";
@@ -14,24 +22,25 @@ import { failureOf } from "../io/files/disk.ts";
 import { withUmask } from "../io/files/umask.ts";
 import { codeOf } from "../io/system-error.ts";
 import { notDurableText } from "../keeper/durable.ts";
-import { type BoxRecord, shortName } from "../keeper/site.ts";
+import { type BoxRecord, soleVoterOf } from "../keeper/site.ts";
 import { writeIfChanged } from "../supervisor/config-file.ts";
 import { NODES_MAX, RECORD } from "../supervisor/directory.ts";
 import { suggest } from "../supervisor/texts.ts";
 import { readTraces } from "./former.ts";
+import { wordsOf } from "./option-table.ts";
 import type { BoxOptions } from "./options.ts";
-import { BOX_FILE } from "./paths.ts";
+import { BOX_FILE, SPARE_BOX_FILE } from "./paths.ts";
 import { sharedSchema, siteSchema } from "./peers/schema.ts";
 import { roleChangeAdvice } from "./role-change.ts";
 
 /**
- * The newest format number of `atoll-box.json`. Only durable sites write it; other encrypted sites write 2, and the
- * rest write 1. Raise it only for a change that earlier releases must refuse to read.
+ * The newest format number of `atoll-box.json`. Small and reshaped sites write it, durable sites 3, other encrypted
+ * sites 2, and the rest 1. Raise it only for a change that earlier releases must refuse to read.
  */
-const FORMAT = 3;
+const FORMAT = 4;
 
 const fileSchema = z.object({
-  format: z.literal([1, 2, FORMAT]),
+  format: z.literal([1, 2, 3, FORMAT]),
   record: z.object({
     id: z.string().check(z.regex(/^[0-9a-f]{32}$/)),
     site: siteSchema,
@@ -57,7 +66,13 @@ export type BoxFile = z.infer<typeof fileSchema>;
 
 /** Reads `atoll-box.json`. Returns undefined if the file does not exist, or an error text if it cannot be used. */
 export function readBoxFile(directory: string): BoxFile | string | undefined {
-  const path = join(directory, BOX_FILE);
+  const file = readCopy(directory, BOX_FILE);
+  if (file !== damageText(directory)) return file;
+  return readCopy(directory, SPARE_BOX_FILE) ?? file;
+}
+
+function readCopy(directory: string, name: string): BoxFile | string | undefined {
+  const path = join(directory, name);
   let text: string;
   try {
     text = readFileSync(path, "utf8");
@@ -96,11 +111,16 @@ export function keepDamaged(directory: string): string {
   return `${path} is damaged${kept}. The box joins its site again, and keeps the data of its nodes.`;
 }
 
+function formatOf({ site }: BoxRecord): number {
+  if (soleVoterOf(site) || site.reshaping !== undefined) return FORMAT;
+  return site.isDurable ? 3 : site.isEncrypted ? 2 : 1;
+}
+
 /** The file is on disk when this returns. Throws the file system's errors. */
 export function writeBoxFile(directory: string, options: BoxOptions, record: BoxRecord): void {
   const { port, isWitness, bind, serverArguments } = options;
   const file = {
-    format: record.site.isDurable ? FORMAT : record.site.isEncrypted ? 2 : 1,
+    format: formatOf(record),
     record,
     port,
     isWitness,
@@ -115,6 +135,10 @@ export function writeBoxFile(directory: string, options: BoxOptions, record: Box
   // first, because the file that replaces it inherits them.
   if (record.shared !== undefined) attempt(() => chmodSync(path, 0o600));
   const mask = record.shared === undefined ? process.umask() : 0o077;
+  // The spare copy changes first, so it never brings back a vote that the box has given up.
+  const spare = join(directory, SPARE_BOX_FILE);
+  if (soleVoterOf(record.site)) withUmask(0o077, () => writeIfChanged(spare, text));
+  else if (existsSync(spare)) rmSync(spare);
   withUmask(mask, () => writeIfChanged(path, text));
 }
 
@@ -158,39 +182,7 @@ export class RecordStore {
 
 function ownPart({ id, site, hasEnded }: BoxRecord): string {
   const own = site.members.find((member) => member.id === id);
-  return [own?.version, own?.state, hasEnded].join();
-}
-
-/** Returns the options as they are written on the command line. */
-export function wordsOf(options: BoxOptions): string[] {
-  const { list, port, shape, nodeTimeoutMs } = options;
-  const values = {
-    join: list.map((name) => shortName(name, port)).join(),
-    "secret-file": resolve(options.secretFile),
-    ...shape,
-    port: port === 7000 ? undefined : port,
-    "plain-port": options.plainPort,
-    "plain-socket": options.plainSocket?.path,
-    "socket-permissions": options.plainSocket?.permissions.toString(8),
-    "socket-group": options.plainSocket?.group,
-    "socket-user": options.plainSocket?.user,
-    "loopback-user": options.loopbackUser,
-    "dashboard-port": options.dashboardPort,
-    "probe-port": options.probePort,
-    "sentinel-port": options.sentinelPort,
-    "sentinel-name": options.sentinelName,
-    bind: options.bind,
-    "node-timeout": options.hasDefaultTimeout ? undefined : nodeTimeoutMs,
-  };
-  const words = Object.entries(values).flatMap(([name, value]) =>
-    value === undefined ? [] : [`--${name}`, String(value)],
-  );
-  return [
-    ...words,
-    ...(options.isWitness ? ["--witness"] : []),
-    ...(options.wantsDurable ? ["--durable"] : []),
-    ...(options.requiresTls ? ["--require-tls"] : []),
-  ];
+  return [own?.version, own?.state, hasEnded, soleVoterOf(site)?.id === id].join();
 }
 
 /** Returns the command that starts the box again. */
@@ -251,12 +243,14 @@ function mismatch(
     const advice = record === undefined ? "" : `. ${roleChangeAdvice(record, file.isWitness)}`;
     return `${contains} that ${remedy}${advice}`;
   }
+  // A service keeps its options when its site is reshaped, and must still start.
+  if (record?.site.reshaping !== undefined) return undefined;
   for (const name of ["shards", "replicas"] as const) {
     const was = shape[name];
     const wanted = options.shape[name];
     if (wanted === undefined || wanted === was) continue;
     const created = was === undefined ? `without --${name}` : `with --${name} ${was}`;
-    return `${contains} of a cluster that was created ${created}, which cannot change; omit --${name} ${wanted}`;
+    return `${contains} of a cluster that was created ${created}, which only atoll reshape can change; omit --${name} ${wanted}`;
   }
   return undefined;
 }

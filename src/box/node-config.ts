@@ -38,6 +38,12 @@ const GIVEN_MARK = "# Set for the whole box:";
  */
 const KEEPS_REPLICA = "replica-ignore-disk-write-errors yes";
 
+/**
+ * Release 0.4.0 does not know this directive, but it drops the lines of all directives that `GIVEN_MARK` lists. So the
+ * list always includes it, in case CONFIG REWRITE stores it, and a box can go back to that release.
+ */
+const PREALLOCATE = "aof-preallocate";
+
 /** The last directive that the box writes. A file without it is truncated. */
 const LAST_DIRECTIVE = "cluster-secret-users";
 const DAMAGED_COPY = "redis.conf.damaged";
@@ -100,6 +106,7 @@ export function writeNodeConfig(
     ...new Set([
       ...givenDirectives(join(place.directory, ".."), options),
       ...shared.map(directiveOf),
+      PREALLOCATE,
       ...earlier,
     ]),
   ];
@@ -131,7 +138,7 @@ export function writeNodeConfig(
     "cluster-enabled yes",
     `cluster-node-timeout ${nodeTimeoutMs}`,
     "cluster-allow-replica-migration no",
-    ...(site.shape.shards === 1 ? ["cluster-replicas-vote yes"] : []),
+    ...(site.shape.shards === 1 || site.reshaping ? ["cluster-replicas-vote yes"] : []),
     ...(site.isDurable ? ["cluster-durable yes"] : []),
     ...(isWitness ? ["cluster-witness yes"] : []),
     `cluster-bus-secret-file ${quote(toByteText(resolve(secretFile)))}`,
@@ -186,8 +193,11 @@ export function usableDatabases(place: NodePlace, site: Site): number | undefine
   return raisedFrom(lines) && databasesBefore(lines, site);
 }
 
-function siteDefaults({ sharesUsers }: Site): string[] {
-  return sharesUsers ? ["cluster-shared-users yes"] : [];
+function siteDefaults({ sharesUsers, preallocates }: Site): string[] {
+  return [
+    ...(sharesUsers ? ["cluster-shared-users yes"] : []),
+    ...(preallocates ? [`${PREALLOCATE} yes`] : []),
+  ];
 }
 
 /**

@@ -12,15 +12,18 @@ import { ASIDE_VARIABLE } from "../io/files/aside-folder.ts";
 import type { Outlook } from "../keeper/effects.ts";
 import { type MemoryPlan, shardIdOf } from "../keeper/memory-plan.ts";
 import type { AbsentNode, Look, NodeReport, OwnNode } from "../keeper/report.ts";
+import { isReshaping } from "../keeper/reshape/record.ts";
 import { usualNodeCount } from "../keeper/shape.ts";
 import type { BoxRecord, Site } from "../keeper/site.ts";
+import { startingVoterOf } from "../keeper/small/growth.ts";
 import type { Login } from "../remote/login.ts";
 import { DAMAGES_FILES } from "../resp/file-check-info.ts";
-import type { NodeShare } from "../resp/site-orders.ts";
 import {
   BOX_DATABASES_VARIABLE,
   BOX_HOSTS_VARIABLE,
   BOX_VARIABLE,
+  BOX_VOTER_VARIABLE,
+  type NodeShare,
   type SiteOrders,
 } from "../resp/site-orders.ts";
 import type { Secrets } from "../secret/secret.ts";
@@ -28,7 +31,6 @@ import { readSecrets } from "../secret/secret-file.ts";
 import { UpDashboard } from "../supervisor/dashboard.ts";
 import { type NodePlace, NodeProcess } from "../supervisor/node.ts";
 import type { PortRanges } from "../supervisor/port-ranges.ts";
-import { addedPortsProblem } from "../supervisor/port-ranges.ts";
 import { plainPortProblem, portProblem } from "../supervisor/ports.ts";
 import { suspension } from "../supervisor/processes.ts";
 import { NodeRestarter } from "../supervisor/restarter.ts";
@@ -38,7 +40,7 @@ import { AsideWatch } from "./aside-watch.ts";
 import { damageOf, markTooLarge, setAside } from "./damage.ts";
 import { lostDatabaseProblem } from "./databases.ts";
 import { digestsOf, secretsDigest } from "./digests.ts";
-import { DiskWatch } from "./disk.ts";
+import { DiskWatch, type NodeSync } from "./disk.ts";
 import { isDamaged, readBoxFile } from "./folder.ts";
 import { readTraces } from "./former.ts";
 import { takenSocketProblem } from "./local-access.ts";
@@ -46,6 +48,7 @@ import { loginOf, NodeLink } from "./look.ts";
 import { MemoryGauge } from "./memory.ts";
 import { defaultLines, storedUserNames, usableDatabases, writeNodeConfig } from "./node-config.ts";
 import type { BoxOptions, PlainSocket } from "./options.ts";
+import { rangesProblem } from "./port-clashes.ts";
 import { argumentsOf, type OwnSettings, ownSettings, siteConfigLines } from "./settings.ts";
 import { nodeShareOf } from "./share/node-share.ts";
 import { Teller } from "./tell.ts";
@@ -111,7 +114,7 @@ export function listenProblem(
   );
 }
 
-export function portsOf({ port, plainPort, dashboardPort }: BoxOptions, nodes: number): PortRanges {
+function portsOf({ port, plainPort, dashboardPort }: BoxOptions, nodes: number): PortRanges {
   return { nodes, port, plainPort, dashboardPort };
 }
 
@@ -162,7 +165,7 @@ export class BoxNodes {
     private readonly modules: NodesModules,
   ) {
     this.aside = new AsideWatch(directory, modules.print);
-    this.disk = new DiskWatch(directory);
+    this.disk = new DiskWatch(directory, () => this.lastSyncs());
     this.memory = new MemoryGauge(options.nodeTimeoutMs);
   }
 
@@ -193,6 +196,7 @@ export class BoxNodes {
     const isChanged =
       record.shared?.version !== this.record?.shared?.version ||
       record.site.isDurable !== this.record?.site.isDurable ||
+      record.site.preallocates !== this.record?.site.preallocates ||
       record.site.isEncrypted !== this.record?.site.isEncrypted;
     this.record = record;
     if (isChanged) this.renewShare();
@@ -257,7 +261,7 @@ export class BoxNodes {
   }
 
   async look(): Promise<
-    Pick<Look, "nodes" | "absent" | "diskTrouble" | "asideFolder" | "changeCount">
+    Pick<Look, "nodes" | "absent" | "diskTrouble" | "diskFreeBytes" | "asideFolder" | "changeCount">
   > {
     const nodes: OwnNode[] = [];
     const absent: AbsentNode[] = [];
@@ -300,6 +304,7 @@ export class BoxNodes {
       absent,
       asideFolder,
       diskTrouble: this.lookAtDisk(nodes, hasNewSilence),
+      diskFreeBytes: this.disk.freeBytes,
       changeCount: this.changeCount,
     };
   }
@@ -314,6 +319,14 @@ export class BoxNodes {
       links.some(({ page }) => page === undefined) ||
       this.running.some((process) => this.adopted.has(process));
     return needsRounds ? undefined : links.reduce((sum, link) => sum + link.changeCount, 0);
+  }
+
+  private lastSyncs(): NodeSync[] {
+    const name = this.own.values["appenddirname"] ?? "appendonlydir";
+    return this.answering.map(({ place, page }) => ({
+      folder: join(place.directory, name),
+      ageMs: page?.syncAgeMs ?? Number.POSITIVE_INFINITY,
+    }));
   }
 
   /** Checks the disk between two rounds. */
@@ -488,7 +501,7 @@ export class BoxNodes {
   private start(place: NodePlace): NodeProcess {
     const { options, site } = this;
     const problem =
-      addedPortsProblem(portsOf(options, place.port - options.port + 1)) ??
+      rangesProblem(options, place.port - options.port + 1) ??
       listenProblem([place], true, options.bind);
     if (problem !== undefined) throw new Error(problem);
     this.renewShare();
@@ -501,13 +514,16 @@ export class BoxNodes {
       [ASIDE_VARIABLE]: this.aside.folder,
       [BOX_DATABASES_VARIABLE]: `${usableDatabases(place, site) ?? ""}`,
       [BOX_HOSTS_VARIABLE]: hosts,
+      [BOX_VOTER_VARIABLE]: (this.record && startingVoterOf(this.record)) ?? "",
     };
     const command = this.modules.serverCommand();
     const words = argumentsOf(this.directory, options, place.port);
     // Pass this directive as an argument, because an earlier release would refuse to start if it found it in
     // redis.conf.
     if (!site.isEncrypted) words.push("--cluster-secret-tls", "accept");
-    return NodeProcess.start(place, command, words, this.usualCount, variables);
+    // During a change of shape, one node may have most of the box's data.
+    const shares = isReshaping(site) ? 1 : this.usualCount;
+    return NodeProcess.start(place, command, words, shares, variables);
   }
 
   private watch(node: NodeProcess): NodeProcess {

@@ -2,6 +2,7 @@
 import { busPortIncrement } from "../cluster/limits.ts";
 import type { BoxSettings } from "../keeper/report.ts";
 
+export const DEFAULT_PORT = 7000;
 /**
  * The offset from a box's first client port to the port on which boxes talk to each other. That port is just below the
  * first cluster bus port.

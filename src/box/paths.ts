@@ -9,6 +9,8 @@ import { codeOf } from "../io/system-error.ts";
 import { BOX_SOCKET } from "../resp/site-orders.ts";
 
 export const BOX_FILE = "atoll-box.json";
+/** A second copy of `BOX_FILE` in a small site, where no majority could replace a damaged one. */
+export const SPARE_BOX_FILE = "atoll-box.spare.json";
 /** The log file of a box that runs in the background. */
 export const BOX_LOG = "atoll-box.log";
 /** Exists in the directory of a box that was refused as a clone (`refusal.ts`). */

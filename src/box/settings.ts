@@ -9,9 +9,7 @@ import { dirname, join, resolve } from "node:path";
 import { parseAclFile } from "../acl/files.ts";
 import { attempt } from "../base/attempt.ts";
 import { fromByteText, toByteText } from "../base/bytes/bytes.ts";
-import { PORT_MAX } from "../base/net/ip.ts";
 import { cleanText } from "../base/text/saved-text.ts";
-import { busPortIncrement } from "../cluster/limits.ts";
 import { parseCommandLine } from "../config/command-line.ts";
 import { Configuration } from "../config/configuration.ts";
 import { type ConfigEnvironment, success } from "../config/directive.ts";
@@ -28,8 +26,10 @@ import { lineThatExplains } from "../supervisor/node.ts";
 import { accessArguments } from "./access-directives.ts";
 import { ignoredSettings } from "./ignored-settings.ts";
 import { plainSocketProblem } from "./local-access.ts";
-import { BOX_PORT_DISTANCE, type BoxOptions, PORTS_PER_BOX } from "./options.ts";
+import { boxRows } from "./option-table.ts";
+import type { BoxOptions } from "./options.ts";
 import { SITE_CONFIG } from "./paths.ts";
+import { reservedPortsProblem } from "./port-clashes.ts";
 import { parseText } from "./share/text.ts";
 
 const ITS_OWN = "the box sets it automatically";
@@ -46,21 +46,10 @@ export const NO_PEER_CHECKS =
  * use instead.
  */
 const RESERVED: ReadonlyMap<string, string> = new Map([
-  ["port", "use --port of atoll up for a new box"],
-  ["dir", "use --dir of atoll up"],
-  ...reserve("use --bind of atoll up", "bind bind-source-addr"),
-  ["cluster-plain-port", "use --plain-port of atoll up"],
-  ["cluster-plain-socket", "use --plain-socket of atoll up"],
-  ...["socket-permissions", "socket-group", "socket-user", "loopback-user"].map(
-    (name) => [`cluster-plain-${name}`, `use --${name} of atoll up`] as const,
+  ...boxRows.flatMap(([option, { directive }]) =>
+    directive ? reserve(directive.advice ?? `use --${option} of atoll up`, directive.name) : [],
   ),
-  ["cluster-sentinel-port", "use --sentinel-port of atoll up"],
-  ["cluster-sentinel-name", "use --sentinel-name of atoll up"],
-  ["cluster-node-timeout", "use --node-timeout of atoll up"],
-  ["cluster-witness", "use --witness of atoll up for a new box"],
-  ["cluster-require-tls", "use --require-tls of atoll up"],
-  ["cluster-durable", "use atoll durable, or --durable of atoll up for a new site"],
-  ["daemonize", "use --detach of atoll up"],
+  ["bind-source-addr", "use --bind of atoll up"],
   ...reserve(FROM_SECRET, "cluster-bus-secret-file cluster-secret-users"),
   ...reserve(FROM_SECRET, "masterauth masteruser primaryauth primaryuser"),
   ...reserve(SAME_FOR_ALL, "cluster-port cluster-announce-port cluster-announce-bus-port"),
@@ -228,8 +217,7 @@ export function settingsProblem(
   const read = readSettings(directory, { ...options, wantsDurable });
   return typeof read === "string"
     ? read
-    : (httpPortsProblem(read.settings.get("http-port"), options) ??
-        sentinelPortClash(read.settings.get("http-port"), options) ??
+    : (reservedPortsProblem(options, read.settings.get("http-port")) ??
         plainSocketProblem(options.plainSocket) ??
         tlsProblem(read, resolve(directory, String(options.port))));
 }
@@ -246,35 +234,6 @@ function tlsProblem({ settings, names }: Settings, nodeDirectory: string): strin
     notice: () => undefined,
   });
   return tls.load() ? undefined : `the nodes would not start: ${fromByteText(lines.join(" "))}`;
-}
-
-function httpPortsProblem(first: number, options: BoxOptions): string | undefined {
-  if (first === 0) return undefined;
-  const { port, plainPort, dashboardPort } = options;
-  const last = first + PORTS_PER_BOX - 1;
-  const others = [
-    port,
-    port + BOX_PORT_DISTANCE,
-    port + busPortIncrement,
-    plainPort,
-    dashboardPort,
-  ];
-  const isTaken = others.some((other) => other && Math.abs(other - first) < PORTS_PER_BOX);
-  if (last <= PORT_MAX && !isTaken) return undefined;
-  const reason = isTaken
-    ? "the box needs some of those ports for other purposes"
-    : `the highest possible port is ${PORT_MAX}`;
-  return `http-port counts up from ${first} to ${last} for the nodes, but ${reason}`;
-}
-
-function sentinelPortClash(httpPort: number, options: BoxOptions): string | undefined {
-  const { port, plainPort, dashboardPort, probePort, sentinelPort } = options;
-  if (sentinelPort === undefined) return undefined;
-  const isInRange = [port, port + busPortIncrement, plainPort, dashboardPort, httpPort].some(
-    (first) => first && sentinelPort >= first && sentinelPort < first + PORTS_PER_BOX,
-  );
-  if (!isInRange && ![port + BOX_PORT_DISTANCE, probePort].includes(sentinelPort)) return undefined;
-  return `the box needs port ${sentinelPort} for something else; choose another --sentinel-port`;
 }
 
 /**

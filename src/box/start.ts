@@ -4,7 +4,6 @@
  */
 import { resolve } from "node:path";
 import { attempt, messageOf } from "../base/attempt.ts";
-import { PORT_MAX } from "../base/net/ip.ts";
 import { compileHotCode } from "../io/process/compiler-policy.ts";
 import { sizeOf } from "../keeper/shape.ts";
 import type { BoxRecord } from "../keeper/site.ts";
@@ -13,7 +12,6 @@ import { probeDisk } from "../supervisor/directory.ts";
 import { lockDirectory, lockedText } from "../supervisor/lock.ts";
 import { fail, type UpModules } from "../supervisor/modules.ts";
 import { NodeProcess } from "../supervisor/node.ts";
-import { addedPortsProblem, busPortsProblem } from "../supervisor/port-ranges.ts";
 import { boxPortProblem } from "../supervisor/ports.ts";
 import { NodeStop } from "../supervisor/stop.ts";
 import { Box } from "./box.ts";
@@ -21,13 +19,17 @@ import { detach, withLateLog } from "./detach.ts";
 import { endedText, isDamaged, keepDamaged, matchFolder, writeBoxFile } from "./folder.ts";
 import { readTraces } from "./former.ts";
 import { ensureSiteConfig } from "./node-config.ts";
-import { listenProblem, placesOf, portsOf } from "./nodes.ts";
+import { listenProblem, placesOf } from "./nodes.ts";
 import { BOX_PORT_DISTANCE, type BoxOptions } from "./options.ts";
+import { nodePortsProblem } from "./port-clashes.ts";
 import { serveProbes } from "./probes.ts";
 import { earlierRefusal } from "./refusal.ts";
 import { settingsProblem } from "./settings.ts";
 
-/** Returns the exit code: 0 after the user has stopped the box or it has left its site, 1 after an error. */
+/**
+ * Returns the exit code: 0 after the user has stopped the box or it has left its site, 1 after an error. With
+ * `--detach`, it is 0 only if the box runs.
+ */
 export async function startBox(given: BoxOptions, modules: UpModules): Promise<number> {
   const directory = resolve(given.directory);
   // Check the directory before locking it, so that a refused directory gets no lock file.
@@ -104,20 +106,12 @@ function portsProblem(
   }));
   const known = record ?? options.former;
   const count = known?.nodeCount || (isWitness ? 1 : sizeOf(shape, boxes).nodesPerHost);
-  const ports = portsOf(options, count);
-  const boxPort = port + BOX_PORT_DISTANCE;
-  for (const use of ["plain", "dashboard"] as const) {
-    const first = options[`${use}Port`] || PORT_MAX + 1;
-    if (first > boxPort || boxPort >= first + count) continue;
-    return `port ${boxPort} is reserved for connections between boxes; choose another --${use}-port`;
-  }
   const isMember = known !== undefined;
   const idle = placesOf(directory, options, count).filter((place) => !NodeProcess.search(place));
   return (
-    busPortsProblem(ports) ??
-    addedPortsProblem(ports) ??
+    nodePortsProblem(options, count) ??
     listenProblem(idle, isMember, bind) ??
-    boxPortProblem(bind ?? "0.0.0.0", boxPort, isMember)
+    boxPortProblem(bind ?? "0.0.0.0", port + BOX_PORT_DISTANCE, isMember)
   );
 }
 
@@ -134,6 +128,7 @@ async function endAgain(
   const places = placesOf(directory, options, record.nodeCount);
   const running = places.flatMap((place) => NodeProcess.search(place) ?? []);
   const isStopped = await new NodeStop(running, modules.write).run();
+  if (options.detach) return fail(modules, endedText(directory));
   modules.write(`${endedText(directory)}\n`);
   return isStopped ? 0 : 1;
 }

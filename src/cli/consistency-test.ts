@@ -5,6 +5,7 @@
 
 import { messageOf } from "../base/attempt.ts";
 import type { Address } from "../base/net/address.ts";
+import type { CommandTable } from "../base/tools/option-rows.ts";
 import { ClientPool } from "../remote/client-pool.ts";
 import { ClusterClient } from "../remote/cluster-client.ts";
 import { authCommand, type Login } from "../remote/login.ts";
@@ -13,7 +14,6 @@ import type { TlsOptions } from "../remote/tls-options.ts";
 import { writeText } from "../terminal/visible.ts";
 import { parseAddress } from "./cluster/manager/addresses.ts";
 import { loginOptions, readLogin } from "./shared/login-options.ts";
-import type { CommandTable } from "./shared/option-rows.ts";
 import { readArguments } from "./shared/option-table.ts";
 import { reportError } from "./shared/report-error.ts";
 

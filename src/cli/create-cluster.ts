@@ -5,13 +5,13 @@
 
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { didYouMean } from "../base/text/spelling.ts";
+import { type CommandTable, flag } from "../base/tools/option-rows.ts";
 import { sharingMemory } from "../io/process/machine-memory.ts";
 import { ownCommand } from "../io/process/own-program.ts";
 import { poll } from "../remote/poll.ts";
 import { currentDirectory } from "../terminal/environment.ts";
 import { cli } from "./client/client.ts";
 import { helpText } from "./shared/option-help.ts";
-import { type CommandTable, flag } from "./shared/option-rows.ts";
 import { readArguments } from "./shared/option-table.ts";
 import { reportError } from "./shared/report-error.ts";
 

@@ -20,6 +20,8 @@ A cluster on several machines (boxes), with the same command on each:
                     start this box; status and down work as above
   restart           restart this box when that is safe, for example after an upgrade
   config            show or change the users and settings of all boxes
+  reshape           change the numbers of shards and replicas while the site serves
+  found             create a site on one box, which others can join later
   durable           switch a site of one shard to durable writes
   leave             move this box's data to the others, and take it out
 
@@ -27,6 +29,7 @@ Servers and clusters anywhere:
   server            run one server, as redis-server does; this is the default subcommand
   sentinel          watch primaries and replace those that fail, as redis-sentinel does
   sentinel check    say whether a failover would succeed
+  status HOST:PORT  say whether a server, its cluster or its site is healthy, and if not, why
   cli               send commands, as redis-cli does
   cluster           create, check and change a cluster of running nodes
   recover           bring back a site or a cluster that is down

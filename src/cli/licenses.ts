@@ -1,7 +1,7 @@
 /** `atoll licenses`: prints Atoll's license, and the notices of the third-party software in the executable. */
 import { readFileSync } from "node:fs";
 import noticesPath from "../../build/out/notices.txt" with { type: "file" };
-import type { CommandTable } from "./shared/option-rows.ts";
+import type { CommandTable } from "../base/tools/option-rows.ts";
 import { readArguments } from "./shared/option-table.ts";
 
 export const licensesTable = {

@@ -4,11 +4,11 @@ import { writeSync } from "node:fs";
 import { messageOf } from "../base/attempt.ts";
 import { fromByteText } from "../base/bytes/bytes.ts";
 import { PORT_MAX } from "../base/net/ip.ts";
+import { type CommandTable, text, withDefault } from "../base/tools/option-rows.ts";
 import { withOptionalPassword } from "../remote/login.ts";
 import { RespClient } from "../remote/resp-client.ts";
 import { isStatus } from "../resp/reply.ts";
 import { loginOptions, readLogin } from "./shared/login-options.ts";
-import { type CommandTable, text, withDefault } from "./shared/option-rows.ts";
 import { readArguments } from "./shared/option-table.ts";
 import { reportError } from "./shared/report-error.ts";
 

@@ -7,11 +7,11 @@ import { createPrivateKey } from "node:crypto";
 import { fchmodSync, fstatSync, writeSync } from "node:fs";
 import { p256 } from "@noble/curves/nist.js";
 import { attempt, messageOf } from "../base/attempt.ts";
+import { type CommandTable, text } from "../base/tools/option-rows.ts";
 import { authorityOf } from "../secret/authority.ts";
 import { clientsPassword } from "../secret/derived.ts";
 import { newSecretText, type Secret } from "../secret/secret.ts";
 import { readSecrets } from "../secret/secret-file.ts";
-import { type CommandTable, text } from "./shared/option-rows.ts";
 import { readArguments } from "./shared/option-table.ts";
 import { reportError } from "./shared/report-error.ts";
 

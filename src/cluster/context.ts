@@ -156,9 +156,9 @@ export class ClusterContext {
   replicatedAddress: { readonly ip: string; readonly port: number } | null = null;
   /**
    * What the box that manages this node has told it; null if no box has sent orders. `isUnfit` means that the box has
-   * disk or clock trouble, so other replicas should be elected first.
+   * disk or clock trouble, so other replicas should be elected first. For `isAlone`, see the "site" event.
    */
-  site: { readonly isUnfit: boolean } | null = null;
+  site: { readonly isUnfit: boolean; readonly isAlone: boolean } | null = null;
   /**
    * The nodes on silent boxes, when our box named them, and when the past failures of such primaries stop counting
    * against the limit (`failover/silence.ts`).
@@ -376,7 +376,7 @@ export class ClusterContext {
     if (this.facts.shortfall === undefined) this.promisedData = heldData;
     const { promisedData } = this;
     const voters = config.voterList && voterListText(config.voterList);
-    const votes = [currentEpoch, lastVoteEpoch, voters];
+    const votes = [currentEpoch, lastVoteEpoch, voters, config.boxVoterIds];
     const promises = [...votes, promisedData, sharedHistory, ...epochs].join();
     const { slotCount } = this.myself;
     const isFileBehind = this.savedFileFollows && !this.state.fileFollows;

@@ -13,7 +13,7 @@ import { keepDurable } from "./durable/mode.ts";
 import { Durable } from "./durable/state.ts";
 import { newHardState } from "./durable/status.ts";
 import type { ClusterEffect, LinkId } from "./effects.ts";
-import { chooseElectorate } from "./electorate/choose.ts";
+import { chooseElectorate, setBoxVoters } from "./electorate/choose.ts";
 import { type ClusterEvent, isPublication } from "./events.ts";
 import { noteDeaths } from "./failover/death.ts";
 import { advanceElection } from "./failover/election.ts";
@@ -212,8 +212,8 @@ export class ClusterCore {
         context.state.shardId = event.shardId;
         return;
       case "site":
-        context.site = { isUnfit: event.isUnfit };
-        context.state.boxVoterIds = event.voterIds;
+        context.site = { isUnfit: event.isUnfit, isAlone: event.isAlone === true };
+        setBoxVoters(context, event.voterIds, event.keepsVoters === true);
         // Recount the voters now. The lease and elections need the new count even during the startup delay, in which
         // `updateHealth` does not recount them.
         chooseElectorate(context);

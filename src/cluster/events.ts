@@ -169,7 +169,11 @@ export type ClusterEvent =
   | {
       readonly kind: "site";
       readonly voterIds: readonly string[] | null;
+      /** True if the voters stay in force, also across a restart, until the box names others. */
+      readonly keepsVoters?: boolean | undefined;
       readonly isUnfit: boolean;
+      /** True if our box has the only vote, and no other box with data answers. */
+      readonly isAlone?: boolean | undefined;
     }
   /**
    * What the boxes of a site know about missing nodes: the primaries whose processes have ended (`failover/death.ts`),

@@ -9,6 +9,7 @@ import {
   type BusMessage,
   frameCount,
   isPing,
+  isPublish,
   MessageFlag,
   MessageType,
   NodeFlag,
@@ -109,7 +110,10 @@ export function onMessage(context: ClusterContext, linkId: LinkId, message: BusM
 /** Stores what the header of every member's message contains: its epochs and its offset, and that it is alive. */
 function noteHeader(context: ClusterContext, sender: ClusterNode, message: BusMessage): void {
   const { state, myself } = context;
-  sender.dataReceivedMs = context.nowMs;
+  // A settled replica may be lazy, and handle a published message a second after its arrival. Taking that as a sign of
+  // life would delay a failover, and its old offset would displace the sample of the next ping.
+  const isTimely = !(isPublish(message.body) && myself.isReplica && context.isSettled);
+  if (isTimely) sender.dataReceivedMs = context.nowMs;
   if (sender.inHandshake || sender === myself) return;
   state.forgotten.delete(sender.id);
   state.currentEpoch = Math.max(state.currentEpoch, message.currentEpoch);
@@ -122,7 +126,7 @@ function noteHeader(context: ClusterContext, sender: ClusterNode, message: BusMe
   sender.replicationOffset = message.replicationOffset;
   sender.historyTag = message.historyTag;
   if (message.primaryId !== "") sender.offsetAsReplica = message.replicationOffset;
-  noteOffset(context, sender, message.replicationOffset, message.state === "ok");
+  if (isTimely) noteOffset(context, sender, message.replicationOffset, message.state === "ok");
   noteStance(context, sender, message);
   notePausedOffset(context, sender, message);
 }

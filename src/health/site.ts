@@ -100,3 +100,8 @@ export function backupText({ ageSeconds, number, note }: BackupStanding): string
       : `number ${number} holds the data as of ${durationText(ageSeconds)} ago`;
   return note === "" ? last : `${last}; ${note}`;
 }
+
+/** Returns the note that says what a small site survives, or undefined if the site is not small. */
+export function sizeNoteOf(health: Health | undefined): Cause | undefined {
+  return health?.notes?.find(({ code }) => code === "one-box" || code === "one-voter");
+}

@@ -44,6 +44,8 @@ interface BoxFacts {
   readonly usualCount: number;
   /** The number of copies that it is meant to hold. That is higher while it takes over from a box that is leaving. */
   readonly plannedCount: number;
+  /** The memory of idle nodes that the box cannot stop. */
+  readonly idleBytes?: number;
   /** The `maxmemory` of the box's nodes, or 0. */
   readonly configuredBytes: number;
 }
@@ -62,12 +64,13 @@ export class BoxMemory {
   /** The size that each of the usual copies may reach without `maxmemory`. */
   readonly shareBytes: number;
 
-  constructor(private readonly facts: BoxFacts) {
-    const { member, report, usualCount } = facts;
+  constructor(protected readonly facts: BoxFacts) {
+    const { member, report, usualCount, idleBytes = 0 } = facts;
     this.member = member;
     this.shown = facts.shown;
     this.copies = facts.copies;
-    this.totalBytes = (report ? report.memory?.totalBytes : member.memoryBytes) ?? Infinity;
+    const sizeBytes = (report ? report.memory?.totalBytes : member.memoryBytes) ?? Infinity;
+    this.totalBytes = sizeBytes - idleBytes;
     const ownLimits = report?.memory ? [] : (report?.nodes ?? []).map(ownLimitOf);
     this.shareBytes =
       ownLimits.length > 0

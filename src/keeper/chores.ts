@@ -8,7 +8,8 @@ import type { KeeperEffect } from "./effects.ts";
 import { common, countOf } from "./ranges.ts";
 import type { OwnNode } from "./report.ts";
 import { sizeOf } from "./shape.ts";
-import type { Survey } from "./survey.ts";
+import { presentShape } from "./site.ts";
+import type { Box, Survey } from "./survey.ts";
 
 export function isFailing({ flags }: NodeLine): boolean {
   return flags.includes("fail") || flags.includes("fail?");
@@ -26,6 +27,7 @@ export function isReached(line: NodeLine): boolean {
  * Returns CLUSTER MEET commands that introduce this box's nodes to new nodes, and to nodes whose address has changed.
  */
 export function meetings(survey: Survey, own: readonly OwnNode[]): KeeperEffect[] {
+  if (isUnheardOf(survey)) return [];
   return own.flatMap(({ port, view }) =>
     survey.nodes.flatMap((other): KeeperEffect[] => {
       const { ip } = other.box;
@@ -37,6 +39,16 @@ export function meetings(survey: Survey, own: readonly OwnNode[]): KeeperEffect[
       return [{ kind: "command", port, words: ["CLUSTER", "MEET", ip, String(other.port)] }];
     }),
   );
+}
+
+/**
+ * Returns true for a new box that the voting box of a small site has not recorded yet. If its nodes introduced themselves
+ * and then fell silent, they would be forgotten as belonging to no box, and shut out for a minute.
+ */
+function isUnheardOf(survey: Survey): boolean {
+  const knowsUs = ({ report }: Box): boolean =>
+    report.site?.members.some(({ id }) => id === survey.own.id) === true;
+  return survey.isSmall && survey.isMajority(survey.boxes.filter((box) => !knowsUs(box)));
 }
 
 /**
@@ -87,7 +99,7 @@ export function areSeatsClaiming({ site }: Survey): boolean {
 export function firstSlots(survey: Survey): KeeperEffect[] {
   if (!survey.isComplete || !areSeatsClaiming(survey)) return [];
   const { site, own, unowned } = survey;
-  const { shards } = sizeOf(site.shape, site.seats);
+  const { shards } = sizeOf(presentShape(site), site.seats);
   const hosts = site.seats
     .filter(({ isWitness }) => !isWitness)
     .map(({ name }) => name)

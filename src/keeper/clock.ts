@@ -7,6 +7,7 @@
  */
 import { clockToleranceMs, earliestTimeMs } from "./limits.ts";
 import type { BoxReport } from "./report.ts";
+import { soleVoterOf } from "./site.ts";
 import type { Survey } from "./survey.ts";
 
 export class SiteClock {
@@ -44,13 +45,22 @@ export class SiteClock {
     // A machine without a clock battery boots in 1970. Ignore such clocks, however many there are, as long as at least
     // one clock has been set.
     const isSet = (offset: number): boolean => nowMs + offset >= earliestTimeMs;
+    // A small site begins with the clock of the box that votes. Once it has a time, one wrong clock cannot change that.
+    const voterOffsetMs = soleVoterOffsetMs(survey, wallOffsetMs, nowMs);
+    if (voterOffsetMs !== undefined && isSet(voterOffsetMs) && !kept.some(isSet)) {
+      const isNear = Math.abs(wallOffsetMs - voterOffsetMs) <= clockToleranceMs;
+      this.offsetMs = isNear ? wallOffsetMs : voterOffsetMs;
+      return;
+    }
     const isAnySet = [...walls, ...kept].some(isSet);
     const usable = (offsets: number[]): number[] => (isAnySet ? offsets.filter(isSet) : offsets);
     // Boxes of release 0.1.0 report neither a release nor a clock, so they do not vote on the time. Newer boxes count
     // as voters even if their reading is missing.
-    const unread = others.filter(({ report }) => report.release && !report.clock).length;
-    const voters = walls.length + unread + survey.awaited.length;
-    const isMajority = survey.isMajority(survey.boxes.length - unread);
+    const unread = others.filter(({ report }) => report.release && !report.clock);
+    // The voting box of a small site follows its own clock while the others are off, as a single box does.
+    const absentCount = survey.isSmall && survey.isMajority() ? 0 : survey.awaited.length;
+    const voters = walls.length + unread.length + absentCount;
+    const isMajority = survey.isMajority(survey.boxes.filter((box) => !unread.includes(box)));
     this.offsetMs = choose(usable(walls), usable(kept), voters, isMajority);
   }
 
@@ -66,6 +76,14 @@ export class SiteClock {
     if (Math.abs(errorMs) <= clockToleranceMs) return undefined;
     return `has a clock that is ${roughly(Math.abs(errorMs))} ${errorMs > 0 ? "ahead" : "behind"}`;
   }
+}
+
+/** Returns the clock of the box that votes alone, if there is one and it has been read. */
+function soleVoterOffsetMs(survey: Survey, ownOffsetMs: number, nowMs: number): number | undefined {
+  const id = soleVoterOf(survey.site)?.id;
+  if (id === survey.own.id) return ownOffsetMs;
+  const box = survey.boxes.find(({ member }) => member.id === id);
+  return box?.report.clock && box.report.clock.wallMs - (box.receivedMs ?? nowMs);
 }
 
 /**

@@ -8,6 +8,7 @@ import { isLoopback } from "../base/net/ip.ts";
 import { boxesMax, callBackMs, calledMs, staleNamesMs } from "./limits.ts";
 import type { Answer, BoxReport, BoxSettings } from "./report.ts";
 import type { Member } from "./site.ts";
+import type { Survey } from "./survey.ts";
 
 export class Contacts {
   /**
@@ -96,4 +97,18 @@ export class Contacts {
       port === ownPort && machineName !== undefined && firstLabel(host) === firstLabel(machineName)
     );
   }
+}
+
+/**
+ * Returns the address that the nodes of a single box announce, because no other node tells them theirs. On Debian, a
+ * machine's own name leads to a loopback address. That is of no use to other machines, so `outerIp` replaces it.
+ */
+export function loneIpOf(
+  { isSmall, boxes, silent }: Survey,
+  outerIp: string | undefined,
+): string | undefined {
+  const [box] = boxes;
+  if (!isSmall || boxes.length + silent.length > 1 || box?.ip === undefined) return undefined;
+  const isMeant = [box.ip, "localhost"].includes(splitAddress(box.member.name).host);
+  return isMeant || !isLoopback(box.ip) ? box.ip : outerIp;
 }

@@ -18,30 +18,31 @@ import { comparisonText } from "../resp/comparison-info.ts";
 import type { SiteOrders } from "../resp/site-orders.ts";
 import { mayJoin, withRecovery } from "./admission.ts";
 import { BackupSchedule } from "./backups.ts";
-import { farewells, firstSlots, isFailing, isReached, meetings } from "./chores.ts";
+import { farewells, firstSlots, meetings } from "./chores.ts";
 import { SiteClock } from "./clock.ts";
-import { Contacts } from "./contacts.ts";
+import { Contacts, loneIpOf } from "./contacts.ts";
 import { commonDatabases } from "./databases.ts";
 import { isWhole } from "./decide.ts";
 import { dismissal } from "./dismissal.ts";
 import { mayTellMode, switchProblem } from "./durable.ts";
 import type { BoxLine, KeeperEffect, Outlook, Wish } from "./effects.ts";
-import { Founding, firstRecord, isSameList } from "./founding.ts";
+import { Founding, firstRecord, isSameList, loneRecord } from "./founding.ts";
 import { healthOf } from "./health.ts";
 import { Judge } from "./judge.ts";
 import {
   busyPauseMs,
   idlePauseMs,
-  retryDoublingsMax,
+  nodesPerBoxMax,
   staleMs,
-  steadyTimeouts,
   turnMsMin,
   turnTimeouts,
   urgentPauseMs,
 } from "./limits.ts";
 import { canEncrypt, Membership, removalProblem } from "./membership.ts";
 import { type MemoryPlan, planMemory } from "./memory-plan.ts";
+import { type Opinions, opinionsOf } from "./opinions.ts";
 import { Outranking } from "./outranking.ts";
+import { OwnSteps } from "./own-steps.ts";
 import { Readiness } from "./readiness.ts";
 import { ForcedFailovers } from "./recovery.ts";
 import {
@@ -56,6 +57,11 @@ import {
   type NodeReport,
   reportOf,
 } from "./report.ts";
+import { ownHeldSlots } from "./reshape/pooled-memory.ts";
+import type { ReshapePreview } from "./reshape/preview.ts";
+import { isReshaping, isTooOldFor, knowsReshaping } from "./reshape/record.ts";
+import { requestReshape, shapeStatus } from "./reshape/request.ts";
+import { advanceReshaping } from "./reshape/stages.ts";
 import { type QuietRound, Rest } from "./rest.ts";
 import {
   compareVersions,
@@ -66,22 +72,17 @@ import {
 } from "./shared-state.ts";
 import { type TextChange, TextEditor } from "./shared-text.ts";
 import { SilentBoxes } from "./silent-boxes.ts";
-import type { BoxRecord } from "./site.ts";
+import { type BoxRecord, soleVoterOf } from "./site.ts";
+import { Growth } from "./small/growth.ts";
+import { LoneFounding } from "./small/lone-founding.ts";
 import { Survey } from "./survey.ts";
 import { Backing } from "./turn.ts";
 import { UplinkDuty } from "./uplink.ts";
-import { keyOf, type Task } from "./verdict.ts";
 import { firstVoterId, ownVoterId, voterIdsOf } from "./voters.ts";
 import { Watch } from "./watch.ts";
 
-/** The step that failed last, how many times in a row it has failed, and when it may be retried. */
-interface Failure {
-  readonly key: string;
-  readonly text: string;
-  readonly count: number;
-  readonly retryMs: number;
-}
-
+const FOUND_ALONE =
+  "if this box replaces one of an existing site, start the other boxes of that site; only to begin a new site with this box alone, run atoll found";
 const NOT_JOINED = "this box has not joined a site yet";
 
 export class Keeper {
@@ -109,25 +110,18 @@ export class Keeper {
   private readonly book: Contacts;
   private readonly backing: Backing;
   private readonly judge: Judge;
+  private readonly steps: OwnSteps;
+  private readonly lone: LoneFounding;
+  private readonly growth = new Growth();
   private readonly outranking = new Outranking();
   private readonly forced = new ForcedFailovers();
   private readonly silentBoxes = new SilentBoxes();
   private seen: Look = { nodes: [], absent: [], freeBytes: 0 };
   private nodes: readonly NodeReport[] = [];
-  /**
-   * The cluster as this box's nodes see it: which nodes own slots, which of those are reachable, and which nodes seem
-   * to have failed.
-   */
-  private opinions: Pick<BoxReport, "ownerIds" | "reachedIds" | "suspectedIds"> = {};
-  private failedPrimaryIds: readonly string[] = [];
+  private opinions: Opinions = { reported: {}, failedPrimaryIds: [] };
   private survey: Survey | undefined;
   readonly readiness = new Readiness();
   private name: string | undefined;
-  private wantsRestart = false;
-  /** The key of the step for which this box is requesting the turn (the site-wide lock). */
-  private asked: string | undefined;
-  private doing: Task | undefined;
-  private failure: Failure | undefined;
 
   constructor(
     private readonly settings: BoxSettings,
@@ -137,8 +131,10 @@ export class Keeper {
     this.editor = new TextEditor(runId);
     this.rest = new Rest(Math.min(idlePauseMs, settings.nodeTimeoutMs / 5));
     this.book = new Contacts(settings);
+    this.lone = new LoneFounding(settings);
     this.backing = new Backing(Math.max(turnMsMin, turnTimeouts * settings.nodeTimeoutMs));
     this.judge = new Judge(settings.nodeTimeoutMs);
+    this.steps = new OwnSteps(runId, settings.nodeTimeoutMs);
     this.watch = new Watch(settings.nodeTimeoutMs);
     const founding = new Founding(settings.nodeTimeoutMs, settings.former, settings.requiresTls);
     const membership = record && new Membership(record);
@@ -216,28 +212,18 @@ export class Keeper {
     const isCalm = this.outlook.state === "healthy";
     this.nodes = nodes.map((node) => reportOf(isCalm ? calmed(node, this.nodes) : node));
     this.clock.setWall(look.wallOffsetMs);
-    const lines = nodes.flatMap(({ view }) => view);
-    const idsOf = (some: typeof lines): string[] => [...new Set(some.map(({ id }) => id))];
-    const owners = lines.filter(({ slots }) => slots.length > 0);
-    const failing = lines.filter(isFailing);
-    const unansweredIds = nodes.flatMap(({ site }) => site?.unansweredIds ?? []);
-    this.opinions = {
-      ownerIds: idsOf(owners),
-      reachedIds: idsOf(owners.filter(isReached)),
-      suspectedIds: [...new Set([...idsOf(failing), ...unansweredIds])],
-    };
-    this.failedPrimaryIds = idsOf(failing.filter(({ isPrimary }) => isPrimary));
+    this.opinions = opinionsOf(nodes);
   }
 
   contacts(): string[] {
     const members = this.record?.site.members ?? [];
-    return this.book.all(
-      members.filter(({ id, state }) => state !== "gone" && id !== this.record?.id),
-    );
+    // A box of a small site also calls itself, because no other box may be there to tell it its address.
+    const skippedId = this.survey?.isSmall ? undefined : this.record?.id;
+    return this.book.all(members.filter(({ id, state }) => state !== "gone" && id !== skippedId));
   }
 
   report(): BoxReport {
-    const { runId, name, stage, nodes, wantsRestart, doing, record, seen } = this;
+    const { runId, name, stage, nodes, record, seen } = this;
     const { port, isWitness, list, shape, nodeTimeoutMs, hasOwnPassword, release } = this.settings;
     // Nodes may have been added to the record since the last poll. Report those as starting.
     const absent: AbsentNode[] = [];
@@ -267,7 +253,9 @@ export class Keeper {
       absent,
       freeBytes: seen.freeBytes,
       memory: seen.memory,
-      ...this.opinions,
+      diskFreeBytes: seen.diskFreeBytes,
+      nodeCountMax: this.settings.nodeCountMax ?? nodesPerBoxMax,
+      ...this.opinions.reported,
       silentIds: this.survey?.silent.map(({ member }) => member.id),
       doubtedIds: this.watch.doubtedIds,
       diskTrouble: seen.diskTrouble,
@@ -283,11 +271,8 @@ export class Keeper {
       backup: this.backups.report,
       uplink: this.uplink.report,
       hasHeartbeats: seen.changeCount !== undefined,
-      wantsRestart,
-      wantsTurn: (this.asked ?? doing) !== undefined,
       backs: this.backing.runId,
-      doing: doing?.text,
-      problem: this.failure?.text,
+      ...this.steps.report,
     };
   }
 
@@ -314,7 +299,10 @@ export class Keeper {
   /** An empty box of an earlier release joins any site that it sees, so it sees ours only if it may join. */
   private hidesSiteFrom(caller: BoxReport): boolean {
     const { record, survey } = this;
+    // This also applies to a member that has gone back to such a release. Without a majority, it takes no step.
+    if (record !== undefined && isTooOldFor(record.site, caller)) return true;
     if (record === undefined || caller.site !== undefined) return false;
+    if (soleVoterOf(record.site) && !knowsReshaping(caller)) return true;
     if (record.site.isDurable && caller.wantsDurable === undefined) return true;
     return (
       this.isListedBy(caller) && !(survey ? mayJoin(survey, caller.id) : !record.site.wasWhole)
@@ -370,10 +358,13 @@ export class Keeper {
 
   /** Returns the keeper's part of the instructions that the box sends to its nodes with CLUSTER KEEPER. */
   orders(nowMs: number): SiteOrders {
-    const { survey, seen, calledIp } = this;
+    const { survey, seen, calledIp, record } = this;
     return {
       health: this.healthAt(nowMs),
-      voterIds: survey && voterIdsOf(survey),
+      voterIds: (record && this.growth.voterIds(record.site)) ?? (survey && voterIdsOf(survey)),
+      isSoleVoter: (record && soleVoterOf(record.site)?.id === record.id) || undefined,
+      isAlone: survey?.servesAlone || undefined,
+      keepsVoters: survey?.site.reshaping && true,
       isUnfit: (seen.diskTrouble ?? this.clock.trouble(nowMs)) !== undefined,
       ip: calledIp,
       backup: this.backups.standing,
@@ -389,13 +380,15 @@ export class Keeper {
     const { record, runId, settings } = this;
     if (caller.runId === runId) return;
     this.silentBoxes.hear(caller.runId, nowMs);
+    if (record === undefined) this.lone.onCall(caller, ip, nowMs);
     const isApplicant = record && (caller.appliesTo === record.site.id || this.isListedBy(caller));
     if (isApplicant && !this.survey?.isMajority()) this.book.onCall(caller, ip, nowMs);
     if (caller.site === undefined) return;
     const isMember = caller.site.id === record?.site.id;
     // A box without a record also calls back any member that has the same `--join` list. All boxes in that list may
     // have lost their disks, so that only a box which joined later still knows the site.
-    const isGuide = record === undefined && isSameList(caller.list, settings.list);
+    const isGuide =
+      record === undefined && (isSameList(caller.list, settings.list) || this.lone.isGuide(caller));
     if (isMember || isGuide) this.book.onCall(caller, ip, nowMs);
     if (isMember) this.backing.hear(caller, nowMs);
     if (isMember && ownIp !== undefined) this.book.onCalledAt(ownIp, nowMs);
@@ -426,7 +419,7 @@ export class Keeper {
     const isWaiting =
       this.outlook.state !== "healthy" ||
       this.isUnsaved ||
-      this.wantsRestart ||
+      this.steps.wantsRestart ||
       this.editor.isBusy ||
       this.watch.isWaiting ||
       this.memory.followsData ||
@@ -440,17 +433,36 @@ export class Keeper {
     return { own: this.report(), look: this.seen, answers, siteOffsetMs: offsetMs, dueMs };
   }
 
-  wish(wish: Wish): { refusal: string } | { effects: KeeperEffect[] } {
+  wish(
+    wish: Wish,
+  ): { refusal: string } | { effects: KeeperEffect[]; reshape?: ReshapePreview | undefined } {
+    if (wish.kind === "found") return this.foundAlone();
     const { survey, stage, record: before } = this;
     if (survey === undefined || stage instanceof Founding) return { refusal: NOT_JOINED };
     if (stage.record.isApplicant && wish.kind !== "dismiss") return { refusal: NOT_JOINED };
     const { id, state } = stage.own;
     if (state === "gone") return { refusal: "this box has left its site" };
+    let reshape: ReshapePreview | undefined;
     if (wish.kind === "dismiss") {
-      const result = dismissal(survey, wish.name, wish.losesData, wish.others, this.wallMs);
+      const result = dismissal(
+        survey,
+        wish.name,
+        wish.losesData,
+        wish.others,
+        this.wallMs,
+        wish.isAlone,
+      );
       if (result.kind === "refused") return { refusal: result.reason };
       stage.merge(result.site);
+    } else if (wish.kind === "reshape") {
+      const result = requestReshape(survey, stage.site, wish);
+      if (result.kind === "refused") return { refusal: result.reason };
+      reshape = result.preview;
+      if (wish.isTrial) return { effects: [], reshape };
+      stage.merge(result.site);
     } else if (wish.kind === "durable") {
+      if (isReshaping(stage.site) && !stage.site.isDurable)
+        return { refusal: "the site is changing its shape; wait until that has finished" };
       const refusal = stage.site.isDurable ? undefined : switchProblem(survey);
       if (refusal !== undefined) return { refusal };
       if (wish.isTrial) return { effects: [] };
@@ -464,20 +476,41 @@ export class Keeper {
       }
       stage.setState(id, "leaving");
     } else {
-      this.wantsRestart = wish.kind === "restart";
+      this.steps.wantsRestart = wish.kind === "restart";
       if (wish.kind === "stay" && state === "leaving") stage.setState(id, "member");
     }
     this.rest.end();
     this.outlook = { state: "working", text: "checking the site again" };
-    return { effects: this.saving(before) };
+    return { effects: this.saving(before), reshape };
+  }
+
+  get shapeStatus(): ReturnType<typeof shapeStatus> | undefined {
+    return this.survey && this.record && shapeStatus(this.survey, this.record.site);
+  }
+
+  /** True if the box waits for `atoll found`. */
+  get mayFound(): boolean {
+    return this.record === undefined && this.lone.problem(this.report()) === undefined;
+  }
+
+  private foundAlone(): { refusal: string } | { effects: KeeperEffect[] } {
+    if (this.record !== undefined)
+      return { refusal: "this box has a site already; atoll status shows it" };
+    const refusal = this.lone.problem(this.report());
+    if (refusal !== undefined) return { refusal };
+    if (this.lone.listensForMs > 0)
+      return { refusal: "this box is still listening for an existing site; try again shortly" };
+    const effects = this.join(loneRecord(this.report()), [], true);
+    this.outlook = { state: "forming", text: "the nodes are starting" };
+    return { effects: [...this.saving(undefined), ...effects] };
   }
 
   /**
    * How much longer a failover may still be in progress. During this time, a refused request to remove an unreachable
-   * box may succeed if it is retried.
+   * box may succeed if it is retried. Before `atoll found`, it is the time for which the box must still listen.
    */
   get settlesInMs(): number {
-    return this.judge.settlesInMs;
+    return this.mayFound ? this.lone.listensForMs : this.judge.settlesInMs;
   }
 
   /** Returns a status text that says when the data of primaries and replicas was last compared. */
@@ -519,7 +552,10 @@ export class Keeper {
     this.name = this.book.ownName(this.report(), answers);
     this.pauseMs = answers.every((answer) => "report" in answer) ? urgentPauseMs : busyPauseMs;
     const found = founding.round(this.report(), answers, nowMs);
-    this.outlook = { state: "forming", text: found ? "the nodes are starting" : founding.text };
+    this.lone.onRound(answers, nowMs);
+    if (this.mayFound) this.pauseMs = busyPauseMs;
+    const text = this.mayFound ? `${founding.text}; ${FOUND_ALONE}` : founding.text;
+    this.outlook = { state: "forming", text: found ? "the nodes are starting" : text };
     if (found === undefined) return [];
     const { record, isNew } = found;
     if (!record.isApplicant) return this.join(record, answers, isNew);
@@ -563,11 +599,15 @@ export class Keeper {
     this.name = this.book.ownName(this.report(), answers);
     assert(this.name !== undefined, "a member never loses its name");
     membership.takeName(this.name, this.runId, this.settings.list);
-    const effects = this.finishStep(membership, nowMs);
+    const effects = this.steps.finish(membership, this.seen.ended, nowMs);
     const { version } = membership.shared;
     membership.learnText(answers);
     this.calledIp = this.book.calledIp(answers, this.runId);
     const survey = this.takeSurvey(membership, answers, nowMs);
+    this.calledIp ??= loneIpOf(survey, this.seen.outerIp);
+    // The rest of this round would still count the old majority.
+    if (this.growth.round(membership, survey))
+      return [...effects, { kind: "log", text: "All boxes vote now, so failover is automatic." }];
     if (this.forced.admit(survey))
       membership.merge(withRecovery(membership.site, survey, this.wallMs));
     effects.push(...this.outranking.round(membership, survey, this.seen.nodes));
@@ -582,24 +622,28 @@ export class Keeper {
     if (this.seen.diskTrouble === undefined) {
       membership.setVoter(ownVoterId(survey, this.seen.nodes));
       membership.setMemory(survey.own);
+      membership.setHeldSlots(ownHeldSlots(survey, membership.own));
     }
+    const reshaped = advanceReshaping(survey);
+    if (reshaped !== undefined) membership.merge(reshaped);
     if (!site.wasWhole && isWhole(survey)) membership.merge({ ...membership.site, wasWhole: true });
     effects.push(...this.share(membership, survey, nowMs));
     const { outlook, due } = this.judge.judge(survey, this.health, nowMs);
     this.outlook = outlook;
-    if (outlook.state === "healthy") this.failure = undefined;
+    if (outlook.state === "healthy") this.steps.forgetFailure();
     if (survey.twins === undefined) effects.push(...meetings(survey, this.seen.nodes));
     if (survey.twins === undefined && !this.judge.isPaused) {
       effects.push(...farewells(survey, this.seen.nodes), ...firstSlots(survey));
     }
-    effects.push(...this.take(membership, due, survey, nowMs));
+    effects.push(...this.steps.take(membership, due, survey, nowMs));
     const idleMs = Math.min(this.rest.periodMs, this.silentBoxes.pauseMsMax(nowMs));
     const isFounding = survey.isUnused && survey.awaited.length === 0;
     // Decide whether the next round should follow quickly. A change of health is one reason, because the other boxes
     // learn of it with our next call.
     const isUrgent =
-      this.asked !== undefined ||
+      this.steps.isAsking ||
       isFounding ||
+      membership.site.reshaping !== site.reshaping ||
       this.health.level !== before ||
       this.editor.isBusy ||
       membership.shared.version !== version;
@@ -628,7 +672,7 @@ export class Keeper {
     this.survey = new Survey(site, this.report(), answers, watch.overdue);
     this.memory = planMemory(this.survey);
     clock.compare(this.survey, nowMs);
-    watch.observe(this.survey, this.failedPrimaryIds, nowMs);
+    watch.observe(this.survey, this.opinions.failedPrimaryIds, nowMs);
     this.readiness.observe(this.survey, nowMs);
     if (site.isDurable && this.settings.hasDefaultTimeout)
       this.silentBoxes.observe(this.survey, nowMs);
@@ -647,75 +691,10 @@ export class Keeper {
     const isKnown = copies.some(({ members }) =>
       members.some((each) => each.id === id && each.state === "gone"),
     );
-    this.asked = undefined;
+    this.steps.stopAsking();
     this.outlook = { state: "working", text: "telling the other boxes that this one has left" };
     if (!isKnown && !hasEnded) return [];
     membership.end();
     return [{ kind: "end", text: "This box is no longer a member of its site." }];
-  }
-
-  private finishStep(membership: Membership, nowMs: number): KeeperEffect[] {
-    const { doing, seen, failure } = this;
-    if (doing === undefined || seen.ended === undefined) return [];
-    const { problem } = seen.ended;
-    if (doing.action.kind === "restart") this.wantsRestart = false;
-    this.doing = undefined;
-    this.failure = undefined;
-    if (problem === undefined) {
-      if (doing.action.kind === "removeNode") membership.addNodes(-1);
-      return [];
-    }
-    const count = failure?.count ?? 0;
-    const waitMs = membership.site.wasWhole
-      ? this.settings.nodeTimeoutMs * steadyTimeouts
-      : busyPauseMs;
-    const text = `could not ${doing.text}: ${problem}`;
-    this.failure = {
-      key: keyOf(doing),
-      text,
-      count: count + 1,
-      retryMs: nowMs + waitMs * 2 ** Math.min(count, retryDoublingsMax),
-    };
-    return [{ kind: "log", text: `The keeper ${text}` }];
-  }
-
-  /**
-   * If this box must perform the task, requests the turn (the site-wide lock). Starts the task once a majority of the
-   * boxes has granted the request made in the previous round.
-   */
-  private take(
-    membership: Membership,
-    task: Task | undefined,
-    survey: Survey,
-    nowMs: number,
-  ): KeeperEffect[] {
-    const { runId, asked } = this;
-    this.asked = undefined;
-    if (task === undefined) return [];
-    assert(this.doing === undefined, "no step is due while one runs");
-    const { action, text, box } = task;
-    const key = keyOf(task);
-    // The retry delay applies only to the step that failed. A different step may be urgent, and does not wait for it.
-    if (key !== this.failure?.key) this.failure = undefined;
-    if (box.report.runId !== runId || nowMs < (this.failure?.retryMs ?? 0)) return [];
-    const backers = survey.boxes.filter(({ report }) => report.backs === runId);
-    // Act only if two consecutive rounds choose the same step. That confirms the step against reports made after this
-    // box requested the site-wide lock.
-    if (key !== asked || !survey.isMajority(backers.length)) {
-      // Boxes that request the site-wide lock at the same time could split the votes for ever, so each yields to a box
-      // with a lower run ID.
-      const yields = survey.boxes.some(({ report }) => report.wantsTurn && report.runId < runId);
-      if (!yields) this.asked = key;
-      return [];
-    }
-    const log = { kind: "log", text: `Keeper: ${text}.` } as const;
-    if (action.kind === "addNode") membership.addNodes(1);
-    else if (action.kind === "dismiss") membership.setState(action.memberId, "gone");
-    else if (action.kind === "depart") membership.setState(membership.own.id, "gone");
-    else {
-      this.doing = task;
-      return [log, { kind: "begin", step: action }];
-    }
-    return [log];
   }
 }

@@ -15,8 +15,11 @@ import { nextMove } from "./moves.ts";
 import { shardOf } from "./placement.ts";
 import { isEmptyBox, type Plan, planOf } from "./plan.ts";
 import { knowsAdmission } from "./report.ts";
+import { beginCompaction, finishCompaction } from "./reshape/compaction.ts";
+import { nextPartialMove } from "./reshape/moves.ts";
+import { isReshaping } from "./reshape/record.ts";
 import { sizeOf } from "./shape.ts";
-import { succeeds } from "./site.ts";
+import { presentShape, succeeds } from "./site.ts";
 import type { Box, Survey } from "./survey.ts";
 import {
   type Action,
@@ -67,6 +70,8 @@ const siteRules: readonly Rule<Survey>[] = [
   { name: "replace a box", apply: replaceBox },
   // The operator may put the old card back after its replacement has joined. That replacement is then the one to go.
   { name: "take a replacement back", apply: takeBackReplacement },
+  // No replica takes over in a small site, so a restart has nothing to wait for.
+  { name: "restart a box of a small site", apply: restartInSmallSite },
 ];
 
 /** Frees memory before anything else is done, because primaries may be holding their writes back for it. */
@@ -142,6 +147,14 @@ const safetyRules: readonly Rule<Plan>[] = [
   // Wait while a primary and its replicas hold different data, because any of them may have the only correct version.
   // Moving data would preserve only the primary's version.
   { name: "await equal copies", apply: awaitEqualCopies },
+  // The shape in the record may be about to be replaced, so do not work towards it.
+  {
+    name: "await the new shape",
+    apply: ({ survey }) =>
+      survey.site.reshaping?.stage === "proposed"
+        ? wait("the boxes prepare the change of shape")
+        : undefined,
+  },
 ];
 
 /**
@@ -168,7 +181,8 @@ const dissolveRules: readonly Rule<Plan>[] = [
   // its keys.
   {
     name: "empty a surplus shard",
-    apply: ({ shards, memory, size }) => nextMove(shards, memory, shards.length - size.shards),
+    apply: ({ survey, shards, memory, size }) =>
+      moverOf(survey)(shards, memory, shards.length - size.shards),
   },
 ];
 
@@ -176,6 +190,8 @@ const dissolveRules: readonly Rule<Plan>[] = [
 const arrangeRules: readonly Rule<Plan>[] = [
   ...safetyRules,
   strayRule,
+  // A second copy on one box would be released by the next rule before it could replace the first.
+  { name: "finish moving a copy to a lower port", apply: finishCompaction },
   // Move copies to their planned boxes, always creating the new copy before dropping the old one. A new shard also gets
   // its nodes here, before it gets any slots.
   { name: "relocate a copy", apply: ({ arrangement }) => arrangement.relocate() },
@@ -184,13 +200,19 @@ const arrangeRules: readonly Rule<Plan>[] = [
   // the boxes that will really hold the data.
   {
     name: "even out the slots",
-    apply: ({ arrangement, memory }) => nextMove(arrangement.shards, memory),
+    apply: ({ survey, arrangement, memory }) => moverOf(survey)(arrangement.shards, memory),
   },
   // Stop an unused node only when no earlier rule needs it, so that it will not have to be started again.
   {
     name: "stop a spare node",
     apply: ({ arrangement, size }) => arrangement.shrink(size.nodesPerHost),
   },
+  // This comes after stopping the spare nodes, because it may need their memory.
+  { name: "move a copy to a lower port", apply: beginCompaction },
+];
+
+/** These rules follow `arrangeRules`, when all data is where it should be. */
+const closingRules: readonly Rule<Plan>[] = [
   // Leaving the site cannot be undone, so a box leaves only after the earlier rules have moved all data off it.
   { name: "let a box leave", apply: depart },
   // This rule blocks no step. It only tells the operator that a new box has too little memory to get a shard.
@@ -203,7 +225,7 @@ const arrangeRules: readonly Rule<Plan>[] = [
 const rulesByAim: Readonly<Record<Plan["aim"], readonly Rule<Plan>[]>> = {
   repair: repairRules,
   dissolve: dissolveRules,
-  arrange: arrangeRules,
+  arrange: [...arrangeRules, ...closingRules],
 };
 
 export function decide(survey: Survey): Decision {
@@ -214,6 +236,17 @@ export function decide(survey: Survey): Decision {
   const reader = survey.boxes.find(({ report }) => report.backup?.isReading);
   const mustWait = reader !== undefined && decision.action.kind === "move";
   return mustWait ? wait(`${reader.shown} is reading the data for a backup`) : decision;
+}
+
+/** Returns true if the site has the shape that its record names, and no data is left to move. */
+export function isArranged(survey: Survey): boolean {
+  if (firstOf(siteRules, survey) !== undefined || !survey.isServed) return false;
+  const plan = planOf(survey);
+  return plan.aim === "arrange" && firstOf(arrangeRules, plan) === undefined;
+}
+
+function moverOf({ site }: Survey): typeof nextMove {
+  return isReshaping(site) ? nextPartialMove : nextMove;
 }
 
 function keepShards(survey: Survey): Decision | undefined {
@@ -229,6 +262,7 @@ function checkStep(survey: Survey, action: Action): void {
   const { kind } = action;
   assert(survey.isMajority(), "a step needs the majority");
   if (kind === "replicate" || kind === "addNode" || kind === "dismiss") return;
+  if (kind === "restart" && survey.isSmall) return;
   if (kind === "setAside") {
     assert(survey.isServed, "damaged files may be the last copy");
     return;
@@ -244,7 +278,7 @@ function checkStep(survey: Survey, action: Action): void {
 /** Returns true if all nodes answer, and every slot has a primary with the full number of synchronized replicas. */
 export function isWhole(survey: Survey): boolean {
   if (!survey.isComplete || !survey.isServed) return false;
-  const { replicas } = sizeOf(survey.site.shape, staying(survey));
+  const { replicas } = sizeOf(presentShape(survey.site), staying(survey));
   return survey.owners.every((owner) => {
     const copies = [...shardOf(survey, owner).copies.values()];
     return copies.filter((node) => node === owner || node.isSynchronized).length > replicas;
@@ -256,6 +290,7 @@ export function isWhole(survey: Survey): boolean {
  * has all its replicas.
  */
 export function restart(survey: Survey): Task | Wait | undefined {
+  if (survey.isSmall) return restartInSmallSite(survey);
   const box = survey.boxes.find(({ report }) => report.wantsRestart);
   if (box === undefined) return undefined;
   const isReady = isWhole(survey) && survey.nodes.every(({ isOk, isMoving }) => isOk && !isMoving);
@@ -286,6 +321,11 @@ function restartAiling({ survey }: Plan): Task | undefined {
  */
 function runningSynchronization({ survey, arrangement }: Plan): Wait | undefined {
   return stalledOwner(survey) ? undefined : arrangement.synchronization();
+}
+
+function restartInSmallSite({ isSmall, boxes }: Survey): Task | undefined {
+  const box = isSmall ? boxes.find(({ report }) => report.wantsRestart) : undefined;
+  return box && task(box, { kind: "restart" }, `restart ${box.shown}`);
 }
 
 function awaitMajority({ survey }: Plan): Wait | undefined {
@@ -413,7 +453,7 @@ function addReplica({ survey, arrangement }: Plan): Task | Wait | undefined {
   return survey.isAgreed ? arrangement.protect() : undefined;
 }
 
-function disagreement({ nodes, isAgreed }: Survey): Wait | undefined {
+export function disagreement({ nodes, isAgreed }: Survey): Wait | undefined {
   const open = nodes.find(({ hasOpenSlots }) => hasOpenSlots);
   if (open !== undefined) {
     return wait(`${open.shown} has an unfinished slot migration; run atoll cluster fix`);

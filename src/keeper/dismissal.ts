@@ -3,6 +3,7 @@ import { hasEnoughApplicants, withRecovery } from "./admission.ts";
 import { stalledOwner } from "./durable.ts";
 import { changeMember, removalProblem } from "./membership.ts";
 import type { Site } from "./site.ts";
+import { carryingOnProblem, smallnessAfterLoss } from "./small/carrying-on.ts";
 import type { SilentBox, Survey } from "./survey.ts";
 
 export type Dismissal =
@@ -16,6 +17,7 @@ export function dismissal(
   losesData: boolean,
   others: readonly string[] = [],
   wallMs = 0,
+  isAlone = false,
 ): Dismissal {
   const refuse = (reason: string): Dismissal => ({ kind: "refused", reason });
   const isMeant = ({ member, shown }: Pick<SilentBox, "member" | "shown">): boolean =>
@@ -38,7 +40,9 @@ export function dismissal(
   // Require a majority, or new boxes that make one. Otherwise each side of a network partition could remove the other
   // side, and become a majority itself.
   const isRecovery = !survey.isMajority();
-  if (isRecovery && !hasEnoughApplicants(survey)) {
+  if (isRecovery && !isAlone && survey.isSmall)
+    return refuse("the only box that votes does not answer; start it, or run atoll recover");
+  if (isRecovery && !isAlone && !hasEnoughApplicants(survey)) {
     return refuse(
       "this box does not reach the majority of the boxes; start the others, or repair the network. If they are lost, let more boxes join first",
     );
@@ -54,11 +58,13 @@ export function dismissal(
   const removed = silent.filter((each) => each === box || others.includes(each.member.name));
   const ids = removed.map(({ member }) => member.id);
   const isSmaller = removed.some(({ successor }) => successor === undefined);
-  const problem = isSmaller ? removalProblem(survey, ...ids) : undefined;
+  const shortage = isSmaller ? removalProblem(survey, ...ids) : undefined;
+  const problem = isAlone ? carryingOnProblem(survey, ids) : shortage;
   if (problem !== undefined) return refuse(problem);
+  const next = isAlone ? { ...site, wasWhole: true, small: smallnessAfterLoss(survey) } : site;
   const rest = ids.reduce(
     (record, id) => changeMember(record, id, { state: "gone" }),
-    isRecovery ? withRecovery(site, survey, wallMs) : site,
+    isRecovery ? withRecovery(next, survey, wallMs) : site,
   );
   if (stalledOwner(survey) && !losesData) {
     return refuse(

@@ -13,6 +13,15 @@ import type { Box, BoxNode, Survey } from "./survey.ts";
 import { repairOf } from "./survey.ts";
 
 export const NEEDS_LOG = "durable writes need appendonly yes";
+const RESHAPE = `atoll reshape --shards 1 --replicas ${durableReplicasMin}`;
+
+/**
+ * In a reshaped site, each node changes from the boxes' voters to the durable members when it gets their first list. A
+ * confirmed write means that two boxes have that list. Of four boxes, the other two are too few for a majority of the
+ * boxes, and for a second list. Of five, the other three would be enough for both.
+ */
+const RESHAPED_BOXES_MAX = 4;
+const FEWER_BOXES = `a reshaped site can become durable only while it has at most ${RESHAPED_BOXES_MAX} boxes; remove the others with atoll leave, and let them join again afterwards`;
 
 /** Returns why a cluster with these numbers of shards and replicas, or with a witness, cannot use durable mode. */
 export function durableShapeProblem(
@@ -34,9 +43,9 @@ export function notDurableText({ shape, members }: Site): string {
   const hasWitness = members.some(({ isWitness, state }) => isWitness && state !== "gone");
   const misfit = durableShapeProblem(shape, hasWitness);
   const refusal = "the site is not durable; start this box without --durable";
-  return misfit === undefined
-    ? `${refusal}, and switch the site with atoll durable`
-    : `${refusal}. The site cannot be switched, because ${misfit}`;
+  if (misfit === undefined) return `${refusal}, and switch the site with atoll durable`;
+  if (hasWitness) return `${refusal}. The site cannot be switched, because ${misfit}`;
+  return `${refusal}. To switch the site, run ${RESHAPE}, and then atoll durable`;
 }
 
 export function durableJoinProblem(own: BoxReport, site: Site): string | undefined {
@@ -53,10 +62,16 @@ export function switchProblem(survey: Survey): string | undefined {
   const { site, boxes, silent, nodes, owners } = survey;
   const hasWitness = [...boxes, ...silent].some(({ member }) => member.isWitness);
   const misfit = durableShapeProblem(site.shape, hasWitness);
-  if (misfit !== undefined)
-    return `this site's layout does not support the durable mode: ${misfit}`;
+  const isLarge = boxes.length + silent.length > RESHAPED_BOXES_MAX;
+  if (misfit !== undefined) {
+    const more = isLarge ? `. Also, ${FEWER_BOXES}` : "";
+    const advice = hasWitness ? "" : `. Run ${RESHAPE} first${more}`;
+    return `this site's layout does not support the durable mode: ${misfit}${advice}`;
+  }
   if (!survey.isComplete)
     return ["all boxes and nodes must answer", ...survey.absences()].join("; ");
+  if (survey.isSmall) return "the site needs three current boxes first";
+  if (isLarge && site.reshaping !== undefined) return FEWER_BOXES;
   const old =
     boxes.find(({ report }) => report.wantsDurable === undefined) ??
     nodes.find(({ mayBeDurable }) => !mayBeDurable);

@@ -73,11 +73,23 @@ export interface Outlook {
 /** An operator's request to a box, such as `atoll leave` or `atoll restart`. */
 export type Wish =
   | { readonly kind: "leave" }
+  /** Creates a site on this box alone. */
+  | { readonly kind: "found" }
   /** Cancels a pending "leave" or "restart" request. */
   | { readonly kind: "stay" }
   | { readonly kind: "restart" }
   /** Switches the site to durable mode. With `isTrial`, it only checks whether the switch would be refused. */
   | { readonly kind: "durable"; readonly isTrial: boolean }
+  /**
+   * Changes the numbers of shards and replicas. Without `shards`, that number stays. Without `replicas`, that number
+   * stays if it was ever chosen, and is otherwise the default for the shards. With `isTrial`, nothing is changed.
+   */
+  | {
+      readonly kind: "reshape";
+      readonly shards?: number | undefined;
+      readonly replicas?: number | undefined;
+      readonly isTrial: boolean;
+    }
   /**
    * Removes an unreachable box from the site. With `losesData`, it also gives up the data in slots of which no
    * reachable node has a copy. `others` are removed in the same change; releases before 0.5.0 ignore them.
@@ -87,6 +99,8 @@ export type Wish =
       readonly name: string;
       readonly others?: readonly string[] | undefined;
       readonly losesData: boolean;
+      /** True if a remaining box is to carry on as the only voter. */
+      readonly isAlone?: boolean | undefined;
     };
 
 /** The status of one box, as `atoll status` lists it. */
@@ -95,6 +109,8 @@ export interface BoxLine {
   readonly isOwn: boolean;
   readonly isWitness: boolean;
   readonly isLeaving: boolean;
+  /** True for the box that votes alone in a small site. */
+  readonly isSoleVoter?: boolean | undefined;
   /** True for an empty box that waits to join. Undefined for a silent box, or one of a release before 0.5.0. */
   readonly isApplicant?: boolean | undefined;
   readonly release?: string | undefined;

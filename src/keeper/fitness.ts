@@ -2,6 +2,8 @@
  * Assesses boxes that answer but may be unhealthy. The keeper's planning uses it to decide which boxes may hold a
  * replica or a primary, and which replicas count towards redundancy.
  */
+
+import { soleVoterOf } from "./site.ts";
 import type { Box, BoxNode, Survey } from "./survey.ts";
 
 /**
@@ -27,6 +29,8 @@ export function counts(survey: Survey, replica: BoxNode, primary: BoxNode): bool
  */
 export function handicapOf(survey: Survey, box: Box, hasIt: boolean): number {
   if (box.report.diskTrouble !== undefined) return 4;
+  // A primary on any other box would make a small site depend on two boxes.
+  if (survey.isSmall) return Number(box.member !== soleVoterOf(survey.site));
   // A wrong clock is harmless while the nodes use the site's agreed time. But they would not know that time if the box
   // started without the other boxes.
   if (box.report.clockTrouble !== undefined) return 3;

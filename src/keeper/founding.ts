@@ -10,13 +10,14 @@
 import { assert } from "../base/assert.ts";
 import { mayJoin } from "./admission.ts";
 import { durableJoinProblem } from "./durable.ts";
-import { boxesMax, membersMax } from "./limits.ts";
+import { boxesMax, boxesMin, membersMax } from "./limits.ts";
 import { nextGeneration } from "./membership.ts";
 import type { Answer, BoxReport, FormerBox } from "./report.ts";
 import { shapeProblem, shapeText, sizeOf } from "./shape.ts";
 import {
   type BoxRecord,
   mergeSites,
+  presentShape,
   recoveryRankOf,
   type Seat,
   type Site,
@@ -104,8 +105,14 @@ export function searchSite(own: BoxReport, answers: readonly Answer[]): Search {
     .map((each) => each.site)
     .filter((each) => recoveryRankOf(each) === rank)
     .reduce(mergeSites);
+  // Until its creation has finished, a site lets empty boxes replace its members, which would cost this one its voter.
+  if (site.small && !site.wasWhole)
+    return { kind: "wait", text: `${first.shown} is creating the site` };
   const text = durableJoinProblem(own, site) ?? joinProblem(own, site);
-  return text === undefined ? { kind: "found", site, isNew: false } : { kind: "wait", text };
+  if (text !== undefined) return { kind: "wait", text };
+  // A founder of an earlier release may have created the site a moment before this one, without the newer default.
+  const isFounder = own.proposal === site.id;
+  return { kind: "found", site: isFounder ? { ...site, preallocates: true } : site, isNew: false };
 }
 
 /**
@@ -137,7 +144,14 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
   const count = `${found.length} of ${own.list.length} boxes`;
   // All listed boxes must answer. A majority is not enough, because an unreachable box may still hold an existing site
   // and its data.
-  if (found.length < own.list.length) return { kind: "wait", text: [count, ...silent].join("; ") };
+  if (found.length < own.list.length) {
+    // A list that is too short to found a site may name only boxes that the site has lost.
+    const advice =
+      own.list.length < boxesMin
+        ? ["if the site runs on other boxes, list a running box in --join"]
+        : [];
+    return { kind: "wait", text: [count, ...silent, ...advice].join("; ") };
+  }
   const applicant = found.find(({ appliesTo }) => appliesTo !== undefined);
   if (applicant !== undefined) {
     const text = `${applicant.shown} waits to join an earlier site; if that site is lost, start that box with an empty folder`;
@@ -189,22 +203,35 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
     }
     seats.push({ name, isWitness });
   }
+  return { kind: "found", site: newSite(proposal, own, founders, seats), isNew: true };
+}
+
+/** Returns the first record of a box that founds a site by itself (`small/lone-founding.ts`). */
+export function loneRecord(own: BoxReport): BoxRecord {
+  const { id, name } = own;
+  assert(name !== undefined, "a box that has reached itself has a name");
+  const site = newSite(id, own, [own], [{ name, isWitness: false }]);
+  const shape = { ...own.shape, shards: 1 };
+  return firstRecord(own, name, { ...site, shape, small: { boxId: id, shards: 1 } });
+}
+
+function newSite(id: string, own: BoxReport, founders: readonly BoxReport[], seats: Seat[]): Site {
   const empty = { members: [], wasWhole: false, abandoned: [] };
   const abilities = founders.every(({ shared }) => shared) && {
     isEncrypted: true,
     sharesUsers: true,
     backsUpConfiguration: true,
   };
-  const site = {
-    id: proposal,
+  return {
+    id,
     ...abilities,
+    preallocates: true,
     ...(own.wantsDurable && { isDurable: true }),
     shape: own.shape,
     ...databasesOf(founders),
     seats,
     ...empty,
   };
-  return { kind: "found", site, isNew: true };
 }
 
 /**
@@ -235,7 +262,7 @@ export function firstRecord({ id, isWitness }: BoxReport, name: string, found: S
     ...(site.wasWhole ? [] : site.seats),
     ...site.members.filter(({ state }) => state === "member"),
   ];
-  const { nodesPerHost } = sizeOf(site.shape, [
+  const { nodesPerHost } = sizeOf(presentShape(site), [
     ...new Map(boxes.map((box) => [box.name, box])).values(),
   ]);
   return { id, site, nodeCount: isWitness ? 1 : nodesPerHost, hasEnded: false };
@@ -249,7 +276,8 @@ function joinProblem({ shape, name }: BoxReport, site: Site): string | undefined
   const differs = (["shards", "replicas"] as const).some(
     (option) => shape[option] !== undefined && shape[option] !== site.shape[option],
   );
-  if (differs) {
+  // The options of a box only describe how its site began.
+  if (differs && site.reshaping === undefined) {
     return `the site was created with ${shapeText(site.shape)}, but this box has ${shapeText(shape)}`;
   }
   const others = site.members.filter((each) => each.state !== "gone" && each.name !== name);

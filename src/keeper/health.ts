@@ -10,7 +10,7 @@ import { diskCause, silences } from "../health/box-phrases.ts";
 import { type Cause, cause, usualCause } from "../health/cause.ts";
 import { remedy } from "../health/remedy.ts";
 import { type Health, healthFrom } from "../health/site.ts";
-import type { Refusal } from "../resp/site-orders.ts";
+import type { WriteRefusal } from "../resp/site-orders.ts";
 import { hasEnoughApplicants } from "./admission.ts";
 import type { BackupSchedule } from "./backups.ts";
 import { isNeeded, stallCauses, stalledOwner, stallOf } from "./durable.ts";
@@ -22,13 +22,19 @@ import { shardOf } from "./placement.ts";
 import { SECRETS_DIGEST, secretNotes, secretRisks } from "./secret-health.ts";
 import { sizeOf } from "./shape.ts";
 import { versionName } from "./shared-state.ts";
-import { shortName } from "./site.ts";
+import { presentShape, shortName, soleVoterOf } from "./site.ts";
+import { sizeNotes, smallWeaknesses } from "./small/health.ts";
 import type { BoxNode, Survey } from "./survey.ts";
 
 type Backups = Pick<BackupSchedule, "standing" | "risks">;
 
 export function healthOf(survey: Survey, backups?: Backups): Health {
-  const notes = [...secretNotes(survey), ...machineNotes(survey), ...asideNotes(survey)];
+  const notes = [
+    ...sizeNotes(survey),
+    ...secretNotes(survey),
+    ...machineNotes(survey),
+    ...asideNotes(survey),
+  ];
   return { ...verdictOf(survey, backups), notes };
 }
 
@@ -86,7 +92,10 @@ function outageOf(survey: Survey): Cause[] {
   if (!survey.isMajority() && (isLost || stopped !== undefined)) {
     // Boxes with another secret are running. If they would restore the majority, nothing needs a start or a recovery.
     const running = survey.awaited.filter(({ silence }) => silence === silences.otherSecret);
-    const isShutOut = survey.isMajority(survey.boxes.length + running.length);
+    const isShutOut = survey.isMajority([...survey.boxes, ...running]);
+    const voter = soleVoterOf(survey.site);
+    if (voter !== undefined && !isShutOut)
+      return [usualCause("voter-missing", { subject: shortName(voter.name, survey.own.port) })];
     return [isShutOut ? cause("box-minority", {}) : usualCause("box-minority", {})];
   }
   if (isLost) return lossCauses(survey);
@@ -97,7 +106,7 @@ function outageOf(survey: Survey): Cause[] {
   return refusing?.site?.refusal ? [refusalCause(survey, refusing, refusing.site.refusal)] : [];
 }
 
-function refusalCause(survey: Survey, owner: BoxNode, refusal: Refusal): Cause {
+function refusalCause(survey: Survey, owner: BoxNode, refusal: WriteRefusal): Cause {
   const subject = owner.shown;
   if (refusal === "memory")
     return cause("refuses-memory", { subject }, ...roomRemedies(survey, owner));
@@ -135,11 +144,16 @@ function unfitness(survey: Survey): Cause[] {
  */
 function weaknesses(survey: Survey): Cause[] {
   if (!survey.isServed) return [usualCause("slots-moving", { slots: "some slots" })];
-  const { replicas } = sizeOf(survey.site.shape, staying(survey));
-  if (replicas === 0) return [usualCause("no-replicas-wanted", {})];
+  const { replicas } = sizeOf(presentShape(survey.site), staying(survey));
+  if (replicas === 0) {
+    if (survey.isSmall) return smallWeaknesses(survey);
+    const usual = sizeOf({ shards: survey.site.shape.shards }, staying(survey));
+    return [usualCause("no-replicas-wanted", { count: usual.replicas })];
+  }
   const ofShards = survey.owners.flatMap((owner) => shardWeakness(survey, owner, replicas) ?? []);
   const ofCopies = ofShards.length > 0 ? ofShards : memberWeakness(survey);
-  return [...ofCopies, ...busWeakness(survey), ...voteWeakness(survey)];
+  const ofVotes = survey.isSmall ? smallWeaknesses(survey) : voteWeakness(survey);
+  return [...ofCopies, ...busWeakness(survey), ...ofVotes];
 }
 
 function lackOfBackup(backups: Backups | undefined): readonly Cause[] {

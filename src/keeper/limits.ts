@@ -94,6 +94,12 @@ export const callBackMs = 60_000;
 /** This box's nodes stop announcing a local address once no member has called the box on it for this long. */
 export const calledMs = 10_000;
 
+/**
+ * A box founds a site alone only after it has listened this long for calls from an existing one. That covers a dial that
+ * times out, the longest pause before the next, and a round.
+ */
+export const listeningMs = 8000;
+
 export const boxesMin = 3;
 export const boxesMax = 32;
 /** How many of the boxes that recoveries have admitted stay in the record of the site. */
@@ -139,6 +145,18 @@ export const extraCopyEndPart = 0.95;
  * what the plan counts on. A box takes one only if it has this much to spare.
  */
 export const extraCopyFreeBytesMin = 48 * 2 ** 20;
+/** A change of shape fills a box only up to this part, so that clients can still write, and it can be taken back. */
+export const reshapeFullPart = 0.9;
+/** It leaves this much of each disk free. */
+export const reshapeDiskReserveBytes = 32 * 2 ** 20;
+/** It is refused if a shard would at any step be fuller than this. */
+export const rehearsedFullPart = 0.95;
+/** The rehearsal of a change blocks its box, so its work is limited (`reshape/rehearsal.ts`). */
+export const rehearsedWorkMax = 1_500_000;
+/** A shard up to this size counts as empty. During a change of shape, no shard has a lower limit. */
+export const emptyShardBytes = 8 * 2 ** 20;
+/** The data that one engine can hold, however large its box is: its `dataMax`, rounded down. */
+export const shardBytesMax = 3570 * 2 ** 20;
 /** A box counts as larger than another if it has at least this multiple of its memory. */
 export const largerBoxFactor = 1.1;
 /** The site's record keeps a box's size to within this part of it, so that small changes cause no write to the disks. */

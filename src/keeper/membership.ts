@@ -8,7 +8,8 @@ import { BACKS_UP_CONFIGURATION } from "./backup-plan.ts";
 import { recordedMemoryTolerance } from "./limits.ts";
 import { afterRecovery, isOutranked } from "./recovery.ts";
 import type { Answer, BoxReport } from "./report.ts";
-import { shapeFlaw } from "./shape.ts";
+import { siteFlaw, targetShape } from "./reshape/record.ts";
+import { shapeFlaw, sizeOf } from "./shape.ts";
 import { isNewerText, learned, noText, type SharedText } from "./shared-state.ts";
 import {
   type BoxRecord,
@@ -16,6 +17,7 @@ import {
   mergeSites,
   recoveryRankOf,
   type Site,
+  soleVoterOf,
   withMember,
 } from "./site.ts";
 import type { Survey } from "./survey.ts";
@@ -125,6 +127,11 @@ export class Membership {
       this.merge(changeMember(site, own.id, { memoryBytes, isEmpty }));
   }
 
+  setHeldSlots(heldSlots: Member["heldSlots"]): void {
+    if (String(heldSlots) !== String(this.own.heldSlots))
+      this.merge(changeMember(this.site, this.record.id, { heldSlots }));
+  }
+
   addNodes(count: 1 | -1): void {
     this.record = { ...this.record, nodeCount: this.record.nodeCount + count };
   }
@@ -179,24 +186,35 @@ export function staying({ site, boxes, awaited }: Survey): Member[] {
   let members = [...boxes, ...awaited].map(({ member }) => member);
   for (const leaver of members.filter(({ state }) => state === "leaving")) {
     const rest = members.filter((member) => member !== leaver);
-    if (shapeFlaw(site.shape, rest) === undefined) members = rest;
+    const voter = soleVoterOf(site);
+    if (voter ? leaver !== voter : siteFlaw(site, rest) === undefined) members = rest;
   }
   return members;
 }
 
 /** Returns why the site cannot do without these members, or undefined. Applicants count as members. */
 export function removalProblem(survey: Survey, ...ids: readonly string[]): string | undefined {
-  const { shape } = survey.site;
-  const { applicants } = survey;
+  const voter = soleVoterOf(survey.site);
+  if (voter !== undefined)
+    return ids.includes(voter.id)
+      ? "let three other boxes join first: this small site depends on that box"
+      : undefined;
+  const { site, applicants, boxes } = survey;
   const isReplaced = ({ name }: Member): boolean => applicants.some((each) => each.name === name);
   const rest = [
     ...staying(survey).filter((member) => !ids.includes(member.id) && !isReplaced(member)),
     ...applicants,
   ];
-  const flaw = shapeFlaw(shape, rest);
+  const target = targetShape(site);
+  const isReshaped = site.reshaping !== undefined;
+  // The operator cannot lower the number of replicas while a box is lost, so that number must not keep the box.
+  const areLost = !boxes.some(({ member }) => ids.includes(member.id));
+  const shape =
+    isReshaped && areLost ? { ...target, replicas: sizeOf(target, rest).replicas } : target;
+  const flaw = shapeFlaw(shape, rest, isReshaped);
   if (flaw === undefined) return undefined;
   // With a fixed number of shards and replicas, a further box with data adds no vote.
   const helps = (isWitness: boolean): boolean =>
-    shapeFlaw(shape, [...rest, { isWitness }]) === undefined;
+    shapeFlaw(shape, [...rest, { isWitness }], isReshaped) === undefined;
   return `let ${helps(true) && !helps(false) ? "a witness" : "another box"} join first: ${flaw}`;
 }

@@ -9,7 +9,9 @@ import { mayHoldCopy } from "./fitness.ts";
 import { staying } from "./membership.ts";
 import { heldBytes, type MemoryPlan, memoryOf, planMemory } from "./memory-plan.ts";
 import { shardOf } from "./placement.ts";
+import { isReshaping } from "./reshape/record.ts";
 import { sizeOf } from "./shape.ts";
+import { presentShape } from "./site.ts";
 import type { BoxNode, Survey } from "./survey.ts";
 
 export function memoryRisks(survey: Survey): Cause[] {
@@ -33,7 +35,7 @@ export function roomRemedies(survey: Survey, owner: BoxNode): RoomRemedy[] {
   // A box's own value overrides the shared one.
   const isSetByBox = owner.box.report.ownSettings?.some(({ name }) => name === "maxmemory");
   const ways: RoomRemedy[] = [remedy("delete-keys")];
-  if (survey.site.shape.shards === undefined) ways.push(remedy("add-box"));
+  if (presentShape(survey.site).shards === undefined) ways.push(remedy("add-box"));
   if (limitingBoxes.length > 0) ways.push(remedy("give-memory", { boxes: listed(limitingBoxes) }));
   else if (configuredBytes === owner.limitBytes && configuredBytes + 2 ** 20 <= fittingBytes)
     ways.push(
@@ -79,14 +81,14 @@ function maxmemoryRisk({ boxes }: MemoryPlan): Cause[] {
 /** Names the boxes that cannot hold a copy which they have, or which the site needs them to take. */
 function sizeRisks(survey: Survey, plan: MemoryPlan): Cause[] {
   const members = staying(survey);
-  const { shards, replicas } = sizeOf(survey.site.shape, members);
+  const { shards, replicas } = sizeOf(presentShape(survey.site), members);
   // An extra replica is no substitute, because it gives way as the data grows.
   const regular = plan.boxes.flatMap(({ copies }) => copies).filter(({ isExtra }) => !isExtra);
   const lacking = survey.owners.filter(
     ({ id }) => regular.filter(({ shardId }) => shardId === id).length <= replicas,
   );
   const totalBytes = survey.owners.reduce((sum, owner) => sum + heldBytes(owner), 0);
-  const isGrowing = survey.isServed && survey.owners.length < shards;
+  const isGrowing = survey.isServed && survey.owners.length < shards && !isReshaping(survey.site);
   const hosts = survey.boxes.filter(({ member }) => !member.isWitness && members.includes(member));
   return hosts.flatMap((host) => {
     const box = memoryOf(plan, host);
@@ -128,6 +130,6 @@ function extraReplicaRisk(survey: Survey, plan: MemoryPlan): Cause[] {
 }
 
 function unprotectedOwners(survey: Survey): BoxNode[] {
-  const { replicas } = sizeOf(survey.site.shape, staying(survey));
+  const { replicas } = sizeOf(presentShape(survey.site), staying(survey));
   return survey.owners.filter((owner) => shardOf(survey, owner).copies.size <= replicas);
 }

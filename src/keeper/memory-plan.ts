@@ -12,13 +12,19 @@
  * A limit may be below the present size of its shard. The primary then keeps its data, and only stops growing
  * (`src/node/stats/site-ceiling.ts`).
  */
+
 import { assert } from "../base/assert.ts";
+import { hostBytesKept } from "../base/limits.ts";
 import { fitTolerance } from "../base/memory-shares.ts";
 import type { ShardOrders } from "../resp/site-orders.ts";
 import { BoxMemory, type Copy } from "./box-memory.ts";
+import { boxesMin } from "./limits.ts";
 import { staying } from "./membership.ts";
 import type { NodeReport } from "./report.ts";
+import { PooledMemory } from "./reshape/pooled-memory.ts";
+import { isReshaping } from "./reshape/record.ts";
 import { sizeOf, usualNodeCount } from "./shape.ts";
+import { type Member, presentShape } from "./site.ts";
 import type { Box, BoxNode, Survey } from "./survey.ts";
 
 export interface MemoryPlan {
@@ -32,12 +38,14 @@ export interface MemoryPlan {
 
 export function planMemory(survey: Survey): MemoryPlan {
   const boxes = boxesOf(survey);
-  const { replicas } = sizeOf(survey.site.shape, staying(survey));
+  const { replicas } = sizeOf(presentShape(survey.site), staying(survey));
   const copies = boxes.flatMap((box) => box.copies);
   const sizes = new Map(copies.map(({ shardId, bytes }) => [shardId, bytes]));
   const shards = new Map(sizes.keys().map((id) => [id, limitsOf(id, sizes, boxes, 1 + replicas)]));
   const followsData =
-    copies.some(({ isExtra }) => isExtra) || boxes.some(({ isOverbooked }) => isOverbooked);
+    isReshaping(survey.site) ||
+    copies.some(({ isExtra }) => isExtra) ||
+    boxes.some(({ isOverbooked }) => isOverbooked);
   return { boxes, shards, followsData };
 }
 
@@ -104,9 +112,10 @@ function limitsOf(
 
 function boxesOf(survey: Survey): BoxMemory[] {
   const usualCount = usualNodeCount(survey.site);
-  const finalCount = sizeOf(survey.site.shape, staying(survey)).nodesPerHost;
+  const finalCount = sizeOf(presentShape(survey.site), staying(survey)).nodesPerHost;
   const plannedCount = Math.max(usualCount, finalCount);
-  const regularCount = Math.max(plannedCount, earlierCount(survey));
+  const isPooled = isReshaping(survey.site);
+  const regularCount = isPooled ? Infinity : Math.max(plannedCount, earlierCount(survey));
   const configuredOf = ({ report }: Box): number =>
     Math.max(0, ...report.nodes.map(({ site }) => site?.configuredBytes ?? 0));
   const hosts = survey.boxes.filter(({ member }) => !member.isWitness);
@@ -116,14 +125,38 @@ function boxesOf(survey: Survey): BoxMemory[] {
   const answering = hosts.map((box) => ({
     ...box,
     copies: copiesOn(survey, box, regularCount),
+    idleBytes: idleBytesOn(survey, box, plannedCount),
     configuredBytes: running.includes(box) ? configuredOf(box) : commonBytes,
   }));
   const silent = survey.awaited
     .filter(({ member }) => !member.isWitness)
     .map((box) => ({ ...box, report: undefined, copies: [], configuredBytes: commonBytes }));
-  return [...answering, ...silent].map(
-    (facts) => new BoxMemory({ ...facts, usualCount, plannedCount }),
-  );
+  return [...answering, ...silent].map((box) => {
+    const facts = { ...box, usualCount, plannedCount };
+    if (!isPooled) return new BoxMemory(facts);
+    const recorded = recordedCopies(survey, box.member);
+    const unseen = recorded
+      .filter((copy) => box.copies.every((it) => it.shardId !== copy.shardId))
+      .slice(0, box.report?.absent.length);
+    return new PooledMemory({ ...facts, copies: [...box.copies, ...unseen] });
+  });
+}
+
+/** Returns the copies that a box has recorded during a change of shape. Their primaries stand in for its nodes. */
+function recordedCopies({ owners }: Survey, { heldSlots = [] }: Member): Copy[] {
+  return owners
+    .filter(({ slots }) =>
+      slots.some(({ first, last }) => heldSlots.some((slot) => first <= slot && slot <= last)),
+    )
+    .map((node) => ({ node, shardId: node.id, bytes: heldBytes(node), isExtra: false }));
+}
+
+/** A change of shape may leave idle nodes below a copy. The box's reserve covers one of them, as in any site. */
+function idleBytesOn({ site }: Survey, { report }: Box, plannedCount: number): number {
+  if (site.reshaping?.stage !== "done") return 0;
+  const holders = report.nodes.filter(({ slots, primaryId }) => slots.length > 0 || primaryId);
+  const neededCount = Math.max(0, ...holders.map(({ port }) => port - report.port + 1));
+  return Math.max(0, neededCount - Math.max(plannedCount, holders.length) - 1) * hostBytesKept;
 }
 
 /** Returns the copies on a box, beginning with the one that the site would miss least. */
@@ -147,7 +180,10 @@ function copiesOn(survey: Survey, box: Box, regularCount: number): Copy[] {
     const shardId = shardIdOf(node);
     const primary = survey.nodes.find(({ id }) => id === shardId);
     const isExtra = at < extraCount && otherCopies(node) > 0;
-    return { node, shardId, bytes: heldBytes(primary ?? node), isExtra };
+    // Pooled limits follow the data, so a replica that is still empty must not set the size of a shard without a primary.
+    const copies = isReshaping(survey.site) ? survey.followersOf(shardId) : [node];
+    const bytes = primary ? heldBytes(primary) : Math.max(...copies.map(heldBytes));
+    return { node, shardId, bytes, isExtra };
   });
 }
 
@@ -158,5 +194,7 @@ function copiesOn(survey: Survey, box: Box, regularCount: number): Copy[] {
  */
 function earlierCount({ site, awaited }: Survey): number {
   const hasStandIns = awaited.some(({ member }) => !member.isWitness && !member.isEmpty);
-  return hasStandIns ? 0 : sizeOf(site.shape, site.seats).nodesPerHost;
+  // A site that began on one box has got its further shards only with three.
+  const seats = site.seats.length > 1 ? site.seats : Array(boxesMin).fill({ isWitness: false });
+  return hasStandIns ? 0 : sizeOf(presentShape(site), seats).nodesPerHost;
 }

@@ -2,12 +2,12 @@
 
 import { assert } from "../base/assert.ts";
 import { fitTolerance } from "../base/memory-shares.ts";
-import { sharesOf, transfersOf } from "../base/redis/slot-shares.ts";
+import { sharesOf, type Transfer, transfersOf } from "../base/redis/slot-shares.ts";
 import { megabytes } from "../base/text/megabytes.ts";
 import { bytesNeeded } from "./box-memory.ts";
 import { moveBytesMax, slotTolerance } from "./limits.ts";
 import type { MemoryPlan } from "./memory-plan.ts";
-import { isLive, type Shard } from "./placement.ts";
+import { isLive, type LiveShard, type Shard } from "./placement.ts";
 import { countOf, lastOf } from "./ranges.ts";
 import { type Task, task, type Wait, wait } from "./verdict.ts";
 
@@ -23,13 +23,7 @@ export function nextMove(
   memory: MemoryPlan,
   dissolved = 0,
 ): Task | Wait | undefined {
-  assert(shards.every(isLive), "a shard gets its primary before slots move");
-  const holders = shards.map((node, at) => ({
-    node,
-    slotCount: countOf(node.primary.slots),
-    weight: at < shards.length - dissolved ? 1 : 0,
-  }));
-  const [transfer] = transfersOf(sharesOf(holders, slotTolerance) ?? []);
+  const [transfer] = neededTransfers(shards, dissolved);
   if (transfer === undefined) return undefined;
   const source = transfer.source.primary;
   const target = transfer.target.primary;
@@ -64,4 +58,17 @@ export function nextMove(
   const slots = lastOf(source.slots, count);
   const action = { kind: "move", port: source.port, slots, targetId: target.id } as const;
   return task(source.box, action, `move ${what}`);
+}
+
+export function neededTransfers(
+  shards: readonly Shard[],
+  dissolved: number,
+): Transfer<LiveShard>[] {
+  assert(shards.every(isLive), "a shard gets its primary before slots move");
+  const holders = shards.map((node, at) => ({
+    node,
+    slotCount: countOf(node.primary.slots),
+    weight: at < shards.length - dissolved ? 1 : 0,
+  }));
+  return transfersOf(sharesOf(holders, slotTolerance) ?? []);
 }

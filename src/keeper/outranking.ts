@@ -55,7 +55,6 @@ export class Outranking {
 function isUndisputed(survey: Survey, id: string): boolean {
   const informed = survey.boxes.filter(({ report }) => report.ownerIds?.length);
   return (
-    survey.isMajority(informed.length) &&
-    informed.every(({ report }) => report.ownerIds?.includes(id))
+    survey.isMajority(informed) && informed.every(({ report }) => report.ownerIds?.includes(id))
   );
 }

@@ -6,6 +6,7 @@ import { counts, handicapOf, mayHoldCopy } from "./fitness.ts";
 import { largerBoxFactor } from "./limits.ts";
 import { heldBytes, type MemoryPlan, memoryOf } from "./memory-plan.ts";
 import { countOf } from "./ranges.ts";
+import { soleVoterOf } from "./site.ts";
 import type { Box, BoxNode, Survey } from "./survey.ts";
 
 export interface Shard {
@@ -135,11 +136,13 @@ export function place(shards: readonly Shard[], constraints: Constraints): Place
     );
   };
 
+  const voter = soleVoterOf(survey.site);
   const homes = assign({
     items: shards,
     places: hosts,
     countEach: 1,
-    crowding,
+    // A small site keeps all its primaries on the box that votes.
+    crowding: voter ? (box) => (box.member === voter ? 0 : forbiddenCost) : crowding,
     cost: (shard, box) => {
       const { primary, copies } = shard;
       if (primary?.box === box) return 0;

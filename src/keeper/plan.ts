@@ -11,7 +11,9 @@ import { staying } from "./membership.ts";
 import { type MemoryPlan, memoryOf, planMemory } from "./memory-plan.ts";
 import { type LiveShard, place, type Shard, shardOf } from "./placement.ts";
 import { bySlots } from "./ranges.ts";
+import { isReshaping } from "./reshape/record.ts";
 import { type Size, sizeOf } from "./shape.ts";
+import { presentShape } from "./site.ts";
 import type { Box, Survey } from "./survey.ts";
 import { type Wait, wait } from "./verdict.ts";
 
@@ -43,7 +45,7 @@ export function planOf(survey: Survey): Plan {
   const outset = {
     survey,
     memory: planMemory(survey),
-    size: sizeOf(survey.site.shape, members),
+    size: sizeOf(presentShape(survey.site), members),
     hosts: survey.boxes.filter(({ member }) => !member.isWitness),
     leaving: survey.boxes.filter(({ member }) => !members.includes(member)),
   };
@@ -55,8 +57,20 @@ export function planOf(survey: Survey): Plan {
   // Sort the shards to remove to the end: preferably those whose primary is on a leaving box, and otherwise those with
   // the fewest slots.
   const stays = ({ primary }: LiveShard): number => Number(!outset.leaving.includes(primary.box));
-  shards.sort((left, right) => stays(right) - stays(left) || bySlots(right.primary, left.primary));
+  // A change of shape keeps those on the lowest ports, because a box can stop only its last nodes.
+  const height = (shard: LiveShard): number =>
+    isReshaping(survey.site) ? lastNodeIndex(shard) : 0;
+  shards.sort(
+    (left, right) =>
+      stays(right) - stays(left) ||
+      height(left) - height(right) ||
+      bySlots(right.primary, left.primary),
+  );
   return placed("dissolve", outset, shards);
+}
+
+function lastNodeIndex({ copies }: Shard): number {
+  return Math.max(...copies.values().map(({ port, box }) => port - box.report.port));
 }
 
 export function isEmptyBox(survey: Survey, box: Box): boolean {
@@ -71,7 +85,7 @@ function grown(outset: Outset, present: readonly Shard[]): Plan {
   const { survey, memory, size, hosts, leaving } = outset;
   const totalBytes = present.reduce((sum, { bytes }) => sum + bytes, 0);
   const needed = bytesNeeded((totalBytes * (1 + size.replicas)) / size.hosts);
-  const growth = survey.site.shape.shards === undefined ? size.shards - present.length : 0;
+  const growth = presentShape(survey.site).shards === undefined ? size.shards - present.length : 0;
   const shardBytes = totalBytes / size.shards;
   const small = hosts
     .filter((box) => !leaving.includes(box) && isEmptyBox(survey, box))

@@ -11,6 +11,7 @@
  */
 import { common } from "./ranges.ts";
 import { sizeOf } from "./shape.ts";
+import { presentShape } from "./site.ts";
 import type { BoxNode, Survey } from "./survey.ts";
 
 /**
@@ -95,7 +96,7 @@ function serves({ isOk, durable }: BoxNode): boolean {
 function isOwedCopy({ box }: BoxNode, survey: Survey): boolean {
   if (box.member.isWitness) return false;
   const members = [...survey.boxes, ...survey.awaited].map(({ member }) => member);
-  const { replicas } = sizeOf(survey.site.shape, members);
+  const { replicas } = sizeOf(presentShape(survey.site), members);
   // Unlike `shardOf`, this counts unhealthy replicas too, because a problem on another box must not keep this box
   // unready.
   const lacksCopy = (owner: BoxNode): boolean => {

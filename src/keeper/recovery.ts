@@ -47,6 +47,8 @@ export class ForcedFailovers {
 
   /** Must be called in each round. Returns true once, when such commands have given all slots to the survivors. */
   admit(survey: Survey): boolean {
+    // New boxes bring a small site no majority. It needs a new voter, which only `atoll recover` chooses.
+    if (survey.isSmall) return false;
     const counts = survey.own.nodes.map(
       ({ port, site }) => [port, site?.forcedCount ?? 0] as const,
     );

@@ -49,6 +49,8 @@ export interface BoxSettings {
   readonly wantsDurable?: boolean | undefined;
   /** True if the box was started with `appendonly no` for its nodes. */
   readonly lacksLog?: boolean | undefined;
+  /** The number of nodes for which the box's ranges of ports have room. */
+  readonly nodeCountMax?: number | undefined;
   /** The box's version of Atoll, for example "0.2.0, commit 1a2b3c4d". */
   readonly release?: string | undefined;
 }
@@ -186,10 +188,14 @@ export interface Look {
   /** The memory that the box can still give to its nodes. */
   readonly freeBytes: number;
   readonly memory?: MemoryReport | undefined;
+  /** Undefined if the file system does not tell its size. */
+  readonly diskFreeBytes?: number | undefined;
   /** The disk's problem, as a phrase to print after the box's name, such as "has a full disk". */
   readonly diskTrouble?: string | undefined;
   /** The folder with the writes that the box's nodes have set aside, or undefined if there are none. */
   readonly asideFolder?: string | undefined;
+  /** For the only box of a site: the address at which other machines probably reach it. */
+  readonly outerIp?: string | undefined;
   /** The machine's wall-clock time minus the keeper's monotonic time (`nowMs`). */
   readonly wallOffsetMs?: number | undefined;
   /**
@@ -280,6 +286,9 @@ export interface BoxReport {
   readonly freeBytes: number;
   /** Releases before 0.5.0 do not send this field. */
   readonly memory?: MemoryReport | undefined;
+  readonly diskFreeBytes?: number | undefined;
+  /** See `BoxSettings`. Only releases that can reshape a site send it. */
+  readonly nodeCountMax?: number | undefined;
   /**
    * The IDs of all slot-owning primaries that this box's nodes know of. The nodes of a new box do not know of primaries
    * that were lost earlier.
@@ -390,6 +399,7 @@ export function calmed(node: OwnNode, before: readonly NodeReport[]): OwnNode {
 const driftingFields: ReadonlySet<string> = new Set([
   "clock",
   "freeBytes",
+  "diskFreeBytes",
   "usedBytes",
   "limitBytes",
   "offset",

@@ -3,7 +3,7 @@
  * of any one box.
  */
 import { boxesMax, boxesMin, nodesPerBoxMax } from "./limits.ts";
-import type { Shape, Site } from "./site.ts";
+import { presentShape, type Shape, type Site } from "./site.ts";
 
 type Boxes = readonly { readonly isWitness: boolean }[];
 
@@ -26,16 +26,18 @@ export function sizeOf(shape: Shape, boxes: Boxes): Size {
  * Returns how many nodes a box runs when no box is missing. Memory is divided by this number, because a new box gets its
  * nodes one by one, and the first must leave room for the others.
  */
-export function usualNodeCount({ shape, members, seats, wasWhole }: Site): number {
+export function usualNodeCount(site: Site): number {
+  const { members, seats, wasWhole } = site;
+  const shape = presentShape(site);
   const boxes = members.filter(({ state }) => state !== "gone");
   return sizeOf(shape, wasWhole || boxes.length > seats.length ? boxes : seats).nodesPerHost;
 }
 
 /**
  * Returns why these boxes cannot form a valid site with the given numbers of shards and replicas, or undefined if they
- * can.
+ * can. In a site that has been reshaped, each box has one vote whatever the shape is.
  */
-export function shapeFlaw(shape: Shape, boxes: Boxes): string | undefined {
+export function shapeFlaw(shape: Shape, boxes: Boxes, isReshaped = false): string | undefined {
   const { hosts, shards, replicas, nodesPerHost } = sizeOf(shape, boxes);
   const witnesses = boxes.length - hosts;
   if (boxes.length < boxesMin) return "a site needs three boxes, or two and a witness";
@@ -45,6 +47,7 @@ export function shapeFlaw(shape: Shape, boxes: Boxes): string | undefined {
     return `--replicas ${shape.replicas} needs ${shape.replicas + 1} boxes for data, not ${hosts}`;
   }
   if (nodesPerHost > nodesPerBoxMax) return `a box runs at most ${nodesPerBoxMax} nodes`;
+  if (isReshaped) return undefined;
   // A failover needs a majority of the votes, so a majority must remain when the box with the most votes fails.
   const votes = (shards === 1 ? 1 + replicas : shards) + witnesses;
   const mostOnOneBox = Math.ceil(shards / hosts);

@@ -79,7 +79,9 @@ export class TextEditor {
   advance(own: SharedText, survey: Survey, nowMs: number): SharedText {
     const { ballot } = this;
     const open = this.edits.filter(({ isConfirmed }) => !isConfirmed);
-    const reports = survey.boxes.flatMap(({ report }) => report.shared ?? []);
+    const reports = survey.boxes.flatMap(({ member, report }) =>
+      report.shared ? { ...report.shared, member } : [],
+    );
     if (open.length === 0) this.ballot = this.ticket = undefined;
     else if (ballot === undefined) return this.begin(own, survey, nowMs);
     else if (compareVersions(own.promised, ballot) > 0) {
@@ -91,13 +93,11 @@ export class TextEditor {
       const backers = reports.filter(
         ({ promised, isUnsaved }) => !isUnsaved && compareVersions(promised, ballot) === 0,
       );
-      const orders = backers.map(({ version }) => compareVersions(version, own.version));
+      const notNewer = backers.filter(({ version }) => compareVersions(version, own.version) <= 0);
+      const equal = backers.filter(({ version }) => compareVersions(version, own.version) === 0);
       if (compareVersions(own.version, ballot) < 0)
-        return survey.isMajority(orders.filter((order) => order <= 0).length)
-          ? written(own, open, nowMs)
-          : own;
-      if (survey.isMajority(orders.filter((order) => order === 0).length))
-        this.confirm(open, ballot, nowMs);
+        return survey.isMajority(notNewer) ? written(own, open, nowMs) : own;
+      if (survey.isMajority(equal)) this.confirm(open, ballot, nowMs);
     }
     return own;
   }

@@ -49,12 +49,16 @@ export interface Member {
   readonly memoryBytes?: number | undefined;
   /** True if the box holds no copy of any shard. Releases before 0.5.0 drop this field. */
   readonly isEmpty?: boolean | undefined;
+  /** During a change of shape: the first slot of each shard that the box holds, for when it does not answer. */
+  readonly heldSlots?: readonly number[] | undefined;
 }
 
 export interface Site {
   /** The site's ID, as 32 hexadecimal digits. Nodes with different site IDs refuse to talk to each other. */
   readonly id: string;
   readonly shape: Shape;
+  /** The latest change of `shape`. Releases before 0.5.0 cannot be members of a site that has one. */
+  readonly reshaping?: Reshaping | undefined;
   /**
    * The site's `cluster-databases`. It is set if the founders chose more than one database, or if the number has since
    * been raised on all nodes. Earlier releases drop this field.
@@ -73,6 +77,8 @@ export interface Site {
    * setting off. False is final. Earlier releases drop this field.
    */
   readonly backsUpConfiguration?: boolean | undefined;
+  /** The default of `aof-preallocate`. It is true in sites founded since release 0.5.0. Earlier releases drop it. */
+  readonly preallocates?: boolean | undefined;
   readonly seats: readonly Seat[];
   /** Sorted by ID. */
   readonly members: readonly Member[];
@@ -88,6 +94,72 @@ export interface Site {
   readonly abandoned: readonly string[];
   /** Undefined until an operator has recovered the site without a majority. Releases before 0.5.0 drop this field. */
   readonly recovery?: Recovery | undefined;
+  /** Set if the site was founded on one box, or one box has carried on alone. */
+  readonly small?: Smallness | undefined;
+}
+
+/** The time in which one box of a site votes alone (`small/growth.ts`). Only a recovery begins another such time. */
+export interface Smallness {
+  readonly boxId: string;
+  /** The number of shards, which does not change while the site is small. */
+  readonly shards: number;
+  /** True once the boxes vote as in any site. */
+  readonly hasGrown?: boolean | undefined;
+}
+
+/** Returns the box that votes alone, or undefined if the site is not small. */
+export function soleVoterOf({ small, members }: Site): Member | undefined {
+  return small && !small.hasGrown ? members.find(({ id }) => id === small.boxId) : undefined;
+}
+
+/** Returns the shape that the keeper aims for now. */
+export function presentShape({ shape, small }: Site): Shape {
+  return small && !small.hasGrown ? { ...shape, shards: small.shards } : shape;
+}
+
+/** The later recovery decides. Otherwise growth is final, and the ID settles two recoveries of the same rank. */
+function laterSmallness(own: Site, other: Site): Smallness | undefined {
+  const lead = recoveryRankOf(other) - recoveryRankOf(own);
+  const keyOf = ({ small }: Site): string =>
+    small ? `${Number(small.hasGrown === true)} ${small.boxId}` : "";
+  return lead > 0 || (lead === 0 && keyOf(other) > keyOf(own)) ? other.small : own.small;
+}
+
+export const reshapeStages = ["proposed", "slots", "copies", "done"] as const;
+
+/** A change of the numbers of shards and replicas (`reshape/stages.ts`). */
+export interface Reshaping {
+  readonly version: number;
+  /** The box that was asked for the change. It decides between two changes with the same version. */
+  readonly boxId: string;
+  readonly stage: (typeof reshapeStages)[number];
+  readonly target: Shape;
+  /** The number of replicas that each shard keeps throughout the change. */
+  readonly replicasMin: number;
+  /** The boxes that have no vote in failovers yet. This list only ever shrinks. */
+  readonly voterlessIds: readonly string[];
+}
+
+/** Returns a positive number if `left` supersedes `right`. */
+export function compareReshapings(left?: Reshaping, right?: Reshaping): number {
+  if (left === undefined || right === undefined)
+    return Number(left !== undefined) - Number(right !== undefined);
+  return (
+    left.version - right.version ||
+    Number(left.boxId > right.boxId) - Number(left.boxId < right.boxId) ||
+    reshapeStages.indexOf(left.stage) - reshapeStages.indexOf(right.stage)
+  );
+}
+
+function withLaterShape(own: Site, other: Site): Site {
+  const isLater = compareReshapings(other.reshaping, own.reshaping) > 0;
+  const { shape, reshaping } = isLater ? other : own;
+  if (reshaping === undefined) return own;
+  const voterlessIds = reshaping.voterlessIds.filter((id) =>
+    [own, other].every((site) => site.reshaping?.voterlessIds.includes(id) ?? true),
+  );
+  if (!isLater && voterlessIds.length === reshaping.voterlessIds.length) return own;
+  return { ...own, shape, reshaping: { ...reshaping, voterlessIds } };
 }
 
 /** The latest recovery without a majority (`recovery.ts`). */
@@ -129,11 +201,14 @@ export function mergeSites(own: Site, other: Site): Site {
   let base = databases > (own.databases ?? 1) ? { ...own, databases } : own;
   if (other.isEncrypted && !own.isEncrypted) base = { ...base, isEncrypted: true };
   if (other.isDurable && !own.isDurable) base = { ...base, isDurable: true };
+  if (other.preallocates && !own.preallocates) base = { ...base, preallocates: true };
   const { backsUpConfiguration = own.backsUpConfiguration } = other;
   if (own.backsUpConfiguration !== false && backsUpConfiguration !== own.backsUpConfiguration)
     base = { ...base, backsUpConfiguration };
   if (recoveryRankOf(other) > recoveryRankOf(own)) base = { ...base, recovery: other.recovery };
-  const site = other.members.reduce(withMember, base);
+  const small = laterSmallness(own, other);
+  if (small !== own.small) base = { ...base, small };
+  const site = other.members.reduce(withMember, withLaterShape(base, other));
   const wasWhole = own.wasWhole || other.wasWhole;
   const added = other.abandoned.filter((id) => !own.abandoned.includes(id));
   if (wasWhole === own.wasWhole && added.length === 0) return site;

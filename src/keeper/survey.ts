@@ -25,7 +25,8 @@ import {
   knowsAdmission,
   type NodeReport,
 } from "./report.ts";
-import { type Member, type Site, shortName, succeeds } from "./site.ts";
+import { isTooOldFor } from "./reshape/record.ts";
+import { type Member, type Site, shortName, soleVoterOf, succeeds } from "./site.ts";
 
 /** A member box that answered in this round, or this box itself. */
 export interface Box {
@@ -101,11 +102,12 @@ export class Survey {
         ? answer
         : [],
     );
+    const ownIp = others[0]?.ownIp ?? (this.isSmall ? ipOfName(own, answers) : undefined);
     const missing: Member[] = [];
     for (const member of site.members.filter(({ state }) => state !== "gone")) {
       const shown = shortName(member.name, own.port);
       const found = others.filter(({ report }) => report.id === member.id);
-      const self = { report: own, ip: others[0]?.ownIp, receivedMs: undefined };
+      const self = { report: own, ip: ownIp, receivedMs: undefined };
       const box = member.id === own.id ? self : found[0];
       if (box === undefined) missing.push(member);
       else
@@ -226,8 +228,21 @@ export class Survey {
     );
   }
 
+  /** True while one box votes alone. */
+  get isSmall(): boolean {
+    return soleVoterOf(this.site) !== undefined;
+  }
+
+  /** True if this box has the only vote, and no other box with data answers. */
+  get servesAlone(): boolean {
+    const { site, own, boxes } = this;
+    if (soleVoterOf(site)?.id !== own.id) return false;
+    return boxes.every(({ member }) => member.id === own.id || member.isWitness);
+  }
+
   /** True if a recovery has removed boxes, and those that it has admitted in their place have not joined. */
   get lacksBoxes(): boolean {
+    if (this.isSmall) return false;
     return this.site.recovery !== undefined && this.boxes.length + this.silent.length < boxesMin;
   }
 
@@ -239,11 +254,13 @@ export class Survey {
   }
 
   /**
-   * Returns true if `count` boxes are a majority of the site. An unreachable member counts towards the total until it
-   * is removed, or replaced by a box with an empty disk.
+   * Returns true if these boxes are a majority of the site. An unreachable member counts towards the total until it
+   * is removed, or replaced by a box with an empty disk. In a small site, the box that votes is the majority.
    */
-  isMajority(count = this.boxes.length): boolean {
-    return count * 2 > this.boxes.length + this.awaited.length + this.emptySeats.length;
+  isMajority(boxes: readonly Pick<Box, "member">[] = this.boxes): boolean {
+    const voter = soleVoterOf(this.site);
+    if (voter !== undefined) return boxes.some(({ member }) => member === voter);
+    return boxes.length * 2 > this.boxes.length + this.awaited.length + this.emptySeats.length;
   }
 
   /**
@@ -370,6 +387,7 @@ export class Survey {
         isOwn,
         isWitness,
         isLeaving,
+        ...(id === soleVoterOf(this.site)?.id && { isSoleVoter: true }),
         isApplicant: box && knowsAdmission(box.report) ? false : undefined,
         release,
         troubles,
@@ -449,9 +467,18 @@ export class Survey {
   }
 }
 
+/** Returns the address at which a box reaches itself under its name. */
+function ipOfName({ name, runId }: BoxReport, answers: readonly Answer[]): string | undefined {
+  const answer = answers.find(({ contact }) => contact === name);
+  return answer && "report" in answer && answer.report.runId === runId ? answer.ip : undefined;
+}
+
 function applicantOf(report: BoxReport, site: Site): Applicant[] {
   const { id, name, isWitness, appliesTo, wantsDurable } = report;
-  const isFit = !site.isDurable || wantsDurable !== undefined;
+  const isFit =
+    (!site.isDurable || wantsDurable !== undefined) &&
+    !soleVoterOf(site) &&
+    !isTooOldFor(site, report);
   const applies = appliesTo === site.id || (joinsUnasked(report) && isFit);
   return applies && name !== undefined ? [{ id, name, isWitness }] : [];
 }

@@ -19,7 +19,13 @@
 import { backOff } from "../base/backoff.ts";
 import { type Cause, cause } from "../health/cause.ts";
 import { remedy } from "../health/remedy.ts";
-import { agedUplink, figuresOf, type UplinkStanding, withWarning } from "../health/uplink.ts";
+import {
+  agedUplink,
+  figuresOf,
+  isSending,
+  type UplinkStanding,
+  withWarning,
+} from "../health/uplink.ts";
 import { explainedBy } from "../health/uplink-text.ts";
 import {
   retryDoublingsMax,
@@ -77,6 +83,8 @@ export class UplinkDuty {
    */
   private inherited: Heard | undefined;
   private vacantMs: number | undefined;
+  /** When the box that sent `latest` fell silent or lost its claim. The next status from any box clears it. */
+  private orphanedMs: number | undefined;
   private outage: Outage | undefined;
   private retry = noRetry;
 
@@ -93,6 +101,11 @@ export class UplinkDuty {
 
   standingAt(nowMs: number): UplinkStanding | undefined {
     const standing = this.latest && agedUplink(this.latest.standing, nowMs - this.latest.atMs);
+    if (standing !== undefined && isSending(standing) && this.orphanedMs !== undefined) {
+      const state_seconds = Math.max(0, Math.floor((nowMs - this.orphanedMs) / 1000));
+      const explanation = explainedBy([cause("uplink-silent", {})]);
+      return { ...standing, ...explanation, state: "stopped", state_seconds };
+    }
     if (standing === undefined || !this.isRunnerOutdated) return standing;
     const error = this.outage?.checkFailure;
     const advice = error ? remedy("repair-centre-test", { error }) : remedy("upgrade-uplink-box");
@@ -122,6 +135,7 @@ export class UplinkDuty {
     this.runner = winner?.shown;
     this.isRunnerOutdated = hasOutdatedUplink(winner?.report.release);
     this.vacantMs = winner === undefined ? (this.vacantMs ?? nowMs) : undefined;
+    if (boxes.every((box) => termOf(box) < 0)) this.orphanedMs ??= nowMs;
     if (winner === undefined) {
       const isDue = nowMs - (this.vacantMs ?? nowMs) >= uplinkVacancyMs;
       if (isDue && able[0]?.member.id === own.id) this.claim(0);
@@ -185,6 +199,7 @@ export class UplinkDuty {
    * when the status changes.
    */
   private note(standing: UplinkStanding | undefined, nowMs: number): void {
+    if (standing) this.orphanedMs = undefined;
     if (standing && JSON.stringify(standing) !== JSON.stringify(this.latest?.standing))
       this.latest = { standing, atMs: nowMs };
   }

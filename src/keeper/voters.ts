@@ -12,17 +12,20 @@ import type { Survey } from "./survey.ts";
 
 /**
  * Returns the IDs of the voting nodes, one per box. Returns undefined while the ordinary cluster voting rules apply: in
- * a site with one shard, or until all boxes run a release that supports one vote per box.
+ * a site with one shard that was never reshaped, or until all boxes run a release that supports one vote per box.
  */
 export function voterIdsOf({ site, nodes }: Survey): string[] | undefined {
-  if (!site.wasWhole || site.shape.shards === 1) return undefined;
-  const members = site.members.filter(({ state }) => state !== "gone");
+  const { reshaping } = site;
+  if (!site.wasWhole || (site.shape.shards === 1 && reshaping === undefined)) return undefined;
+  const members = site.members.filter(
+    ({ id, state }) => state !== "gone" && !reshaping?.voterlessIds.includes(id),
+  );
   const ids = members
     .filter((old) => !members.some((next) => next.voterId && succeeds(next, old)))
     .map(({ voterId }) => voterId);
   if (ids.includes(undefined) || nodes.some((node) => node.site === undefined)) return undefined;
   const known = [...new Set(ids.flatMap((id) => id || []))];
-  return known.length > 1 ? known : undefined;
+  return known.length > (reshaping === undefined ? 1 : 0) ? known : undefined;
 }
 
 /**

@@ -33,6 +33,7 @@ import { loadChunkBytes } from "../base/limits.ts";
 import { type Descent, descentText, parseDescent } from "../base/redis/lineage.ts";
 import type { ReadableFile } from "./aof-marks.ts";
 import { type Annotation, AofScanner } from "./aof-scan.ts";
+import { hasFiller } from "./reserve-format.ts";
 
 export interface CheckMark {
   readonly offset: number;
@@ -127,7 +128,9 @@ export function* itemsOf(file: ReadableFile, start: number): Generator<Item, voi
     for (const annotation of annotations.splice(0)) {
       if (annotation.start > position) yield commandsUntil(annotation.start);
       position = annotation.end;
-      if (annotation.text.startsWith("#CHECK:")) {
+      // A sector that has fallen back to filler can hide whole spans, together with their checksums.
+      if (hasFiller(annotation.text)) yield { kind: "changed" };
+      else if (annotation.text.startsWith("#CHECK:")) {
         isAfterCheck = true;
         yield parseCheck(annotation);
       } else if (annotation.text.startsWith("#REPL:")) {

@@ -9,6 +9,8 @@ import type { ReadableFile } from "./aof-marks.ts";
 export class FileSum {
   length = 0;
   crc = 0;
+  /** Where the reserved space of the file ends, or 0 if it has none. The checksum does not cover that space. */
+  reservedEnd = 0;
 
   constructor(content?: Uint8Array) {
     if (content !== undefined) this.add(content, 0);

@@ -6,6 +6,7 @@ import { crc32 } from "../base/hashes/crc32.ts";
 import { commonOffset, type Lineage } from "../base/redis/lineage.ts";
 import { markDistanceBytes, type ReadableFile } from "./aof-marks.ts";
 import { type CheckMark, itemsOf } from "./check-marks.ts";
+import { ReserveFormat } from "./reserve-format.ts";
 import type { UnverifiedEnd } from "./unverified-end.ts";
 
 /** The location of a check mark, where reading of a file can start. */
@@ -175,6 +176,7 @@ export class StreamIndex {
   *read(name: string, file: ReadableFile, unverified?: UnverifiedEnd): Generator<void, boolean> {
     let isIntact = true;
     let hasMark = false;
+    const selectEnd = (ReserveFormat.of(file)?.header.length ?? 0) + selectBytesMax;
     for (const item of itemsOf(file, 0)) {
       unverified?.add(item, hasMark ? this.tail?.offset : undefined);
       if (item.kind === "sum" || item.kind === "unverified") continue;
@@ -189,7 +191,7 @@ export class StreamIndex {
         isIntact &&= item.kind === "end";
         this.end();
       } else if (hasMark) this.addCommands(item.bytes);
-      else if (item.position + item.bytes.length > selectBytesMax) this.end();
+      else if (item.position + item.bytes.length > selectEnd) this.end();
       yield;
     }
     // A file without a check mark cannot continue the stream, because only a mark guarantees that the right database is

@@ -15,7 +15,7 @@ const refusals = [
   ["has-no-password", /without any password/],
 ] as const;
 
-export type Refusal = (typeof refusals)[number][0];
+export type KnownErrorReply = (typeof refusals)[number][0];
 
 export class CallFailure extends Error {
   constructor(
@@ -31,7 +31,7 @@ export class CallFailure extends Error {
     return error instanceof CallFailure ? error : new CallFailure("lost", messageOf(error));
   }
 
-  get refusal(): Refusal | undefined {
+  get refusal(): KnownErrorReply | undefined {
     if (this.code !== "refused") return undefined;
     return refusals.find(([, pattern]) => pattern.test(this.detail))?.[0];
   }

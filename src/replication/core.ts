@@ -78,7 +78,7 @@ type FailoverEvent = Extract<ReplicationEvent, { kind: "failover" }>;
 export class ReplicationCore {
   readonly history: Readonly<Pick<StreamHistory, "replid" | "offset">>;
   readonly lazy: Readonly<Pick<LazyReplica, "isLazy" | "wasGranted">>;
-  readonly grants: Pick<LazyGrants, "grantCount" | "wake" | "areAllLazy">;
+  readonly grants: Pick<LazyGrants, "hasGrants" | "wake" | "noteWork" | "takeSignals">;
   private readonly context: ReplicationContext;
   private readonly primarySide: PrimarySide;
   private readonly replicaSide: ReplicaSide;
@@ -222,9 +222,7 @@ export class ReplicationCore {
     this.replicaSide.readOffset += byteCount;
   }
 
-  /**
-   * Reports that this many received bytes were a pub/sub message, which does not count towards any replication offset.
-   */
+  /** Reports that this many received bytes were a wake signal, which counts in no replication offset. */
   streamSkipped(byteCount: number): void {
     this.replicaSide.readOffset -= byteCount;
   }
@@ -242,13 +240,7 @@ export class ReplicationCore {
     this.nextCronMs = 0;
   }
 
-  /** True if the socket of every replica has taken the whole stream. */
-  get isAllSent(): boolean {
-    const { offset } = this.context.history;
-    for (const link of this.primarySide.links.values()) if (link.position !== offset) return false;
-    return true;
-  }
-
+  /** Returns true if the socket of this replica has taken the whole stream. */
   isAllSentTo(clientId: number): boolean {
     return this.primarySide.links.get(clientId)?.position === this.context.history.offset;
   }

@@ -11,27 +11,36 @@ const getAck = ["REPLCONF", "GETACK", "*"];
 const ticketPattern = /^[\w:]{1,128}$/;
 
 /**
- * The smallest backlog with which lazy reading is granted. In a smaller one, the padding that wakes replicas would push
- * out writes that a disconnected replica needs.
+ * Lazy replicas get the signal once their waiting writes have taken this long on the primary. The count restarts after a
+ * second or `LAZY_BYTES_MAX`, because they wake that often anyway. They do so at other moments, so up to twice as much
+ * work may wait.
  */
-const backlogBytesMin = 32 * LAZY_BYTES_MAX;
-
-/** A replica acknowledges once a second. After a longer silence than this, its link may be broken. */
-const silenceMsMax = 1500;
+const workMsMax = 3;
+/** If the writes need more signals than this, the replicas become eager. That limits the traffic on a slow line. */
+const signalsPerSecondMax = 4;
 
 export class LazyGrants {
-  grantCount = 0;
   /**
    * The tickets (request IDs) of replicas that have asked to read lazily and are waiting for permission, by client ID.
    */
   private readonly asked = new Map<number, string>();
   /** The tickets of replicas that have permission to read lazily and so may be asleep, by client ID. */
   private readonly granted = new Map<number, string>();
+  /** The client IDs of the replicas that must get `WAKE_SIGNAL`. */
+  private readonly owedSignal = new Set<number>();
+  /** How long the writes after `workOffset` have taken. */
+  private workMs = 0;
+  private workOffset = 0;
+  private signalsInSecond = 0;
 
   constructor(
     private readonly context: ReplicationContext,
     private readonly links: ReadonlyMap<number, ReplicaLink>,
   ) {}
+
+  get hasGrants(): boolean {
+    return this.granted.size > 0;
+  }
 
   /**
    * Records a replica's request to read lazily, or withdraws it if `ticket` is undefined. Called for each
@@ -50,32 +59,61 @@ export class LazyGrants {
    */
   grant(): void {
     const { asked } = this;
-    const { history, options, termState } = this.context;
-    if (asked.size === 0 || termState !== null || options.backlogBytes < backlogBytesMin) return;
+    const { history, termState } = this.context;
+    if (asked.size === 0 || termState !== null) return;
     history.append(encodeCommand([...getAck, LAZY_CAPABILITY, [...asked.values()].join()]));
     for (const [clientId, ticket] of asked) this.granted.set(clientId, ticket);
     asked.clear();
-    this.grantCount++;
+  }
+
+  /** Wakes all lazy replicas and revokes their grants. */
+  wake(): void {
+    if (!this.hasGrants) return;
+    this.context.history.append(encodeCommand(getAck));
+    this.signalAll();
+    this.granted.clear();
   }
 
   /**
-   * Wakes all lazy replicas and revokes their grants. The GETACK request must precede the padding, or a replica that
-   * happened to read in the middle of the padding would go back to sleep.
+   * Counts the time that the latest writes in the stream have taken. Returns true if the replicas should become eager,
+   * for which the caller must request acknowledgements.
    */
-  wake(): void {
-    if (this.granted.size === 0) return;
-    this.granted.clear();
-    const { history } = this.context;
-    history.append(encodeCommand(getAck));
-    history.append(encodeCommand([...getAck, "padding", " ".repeat(LAZY_BYTES_MAX)]));
+  noteWork(milliseconds: number): boolean {
+    this.workMs += milliseconds;
+    if (this.workMs >= workMsMax) {
+      this.signalAll();
+      return ++this.signalsInSecond > signalsPerSecondMax;
+    }
+    if (this.context.history.offset - this.workOffset >= LAZY_BYTES_MAX) this.restartCount();
+    return false;
   }
 
-  /** Returns true if our replicas are exactly these nodes, and each has just confirmed that it is lazy. */
-  areAllLazy(nodes: readonly { readonly id: string }[], nowMs: number): boolean {
-    const { granted, links } = this;
-    if (granted.size !== nodes.length || links.size !== nodes.length) return false;
-    for (const link of links.values()) if (nowMs - link.ackTimeMs > silenceMsMax) return false;
-    const tickets = [...granted.values()];
-    return nodes.every(({ id }) => tickets.some((ticket) => ticket.startsWith(id)));
+  beginSecond(): void {
+    this.signalsInSecond = 0;
+    this.restartCount();
+  }
+
+  /**
+   * Calls `send` for each replica that must get `WAKE_SIGNAL` now. A signal waits until the replica's socket has taken the
+   * whole stream, because it must not overtake a write or end up inside a command.
+   */
+  takeSignals(send: (clientId: number) => void): void {
+    if (this.owedSignal.size === 0) return;
+    for (const clientId of this.owedSignal) {
+      const link = this.links.get(clientId);
+      if (link !== undefined && link.position !== this.context.history.offset) continue;
+      this.owedSignal.delete(clientId);
+      if (link !== undefined) send(clientId);
+    }
+  }
+
+  private signalAll(): void {
+    for (const clientId of this.granted.keys()) this.owedSignal.add(clientId);
+    this.restartCount();
+  }
+
+  private restartCount(): void {
+    this.workMs = 0;
+    this.workOffset = this.context.history.offset;
   }
 }

@@ -8,7 +8,7 @@ import { type LazyHost, mayBeLazy } from "./lazy-rules.ts";
 
 /**
  * Bounds for the delay before a replica asks to be lazy again. The delay doubles each time it has to stop being lazy,
- * so an application that occasionally uses WAIT rarely pays for the padding that wakes the replica.
+ * so an application that occasionally uses WAIT rarely pays for the signal that wakes the replica.
  */
 const waitMsMin = 1000;
 const waitMsMax = 10 * 60_000;
@@ -26,10 +26,7 @@ export class LazyReplica {
    * granted.
    */
   ticket: string | undefined;
-  /**
-   * True once the primary has granted lazy reading on this link. From then on, it may also send pub/sub messages over
-   * the link.
-   */
+  /** True once the primary has granted lazy reading on this link. From then on, it may send `WAKE_SIGNAL`. */
   wasGranted = false;
   /**
    * The common prefix of all tickets on this link. Undefined unless the stream is running and the primary supports lazy
@@ -50,7 +47,7 @@ export class LazyReplica {
   /** Called when the stream starts, if the primary supports lazy replicas. */
   begin(linkId: number): void {
     const { host } = this;
-    this.prefix = host && `${host.nodeId()}:${host.name}:${linkId}:`;
+    this.prefix = host && `${host.name}:${linkId}:`;
     this.waitMs = waitMsMin;
     this.lastOffset = this.context.history.offset;
   }

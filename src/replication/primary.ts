@@ -325,6 +325,7 @@ export class PrimarySide implements SnapshotReplicas {
     const { options, nowMs } = this.context;
     const pingDue = loop % Math.max(1, options.pingPeriodSeconds) === 0;
     if (pingDue && this.links.size > 0 && this.ping()) this.grants.grant();
+    this.grants.beginSecond();
     this.snapshots.keepAlive();
     for (const link of [...this.links.values()]) this.dropIfTimedOut(link);
     for (const link of this.links.values()) this.warnIfItLacksData(link);

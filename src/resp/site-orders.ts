@@ -21,6 +21,8 @@ export const STAGING_PREFIX = "atoll-restoring:";
 export const BOX_SOCKET = "atoll-box.sock";
 /** For a node that has more databases than the site: how many of them its clients may use, until the orders name more. */
 export const BOX_DATABASES_VARIABLE = "ATOLL_BOX_DATABASES";
+/** In a small site: the ID of the only voter, which applies until the first orders arrive. */
+export const BOX_VOTER_VARIABLE = "ATOLL_BOX_VOTER";
 /** The hosts of `--join`, for the node's certificate. */
 export const BOX_HOSTS_VARIABLE = "ATOLL_BOX_HOSTS";
 
@@ -40,6 +42,12 @@ export interface SiteOrders extends ShardOrders {
   readonly health: Health;
   /** One node of each box. Undefined: the nodes vote as in any cluster. */
   readonly voterIds?: readonly string[] | undefined;
+  /** True if the site cannot serve without this box, so that its primaries keep their slots when they stop. */
+  readonly isSoleVoter?: boolean | undefined;
+  /** True if this box has the only vote, and no other box with data answers. */
+  readonly isAlone?: boolean | undefined;
+  /** True once the site has been reshaped. The node then stores the voters. */
+  readonly keepsVoters?: boolean | undefined;
   /** Another replica should be elected first. */
   readonly isUnfit: boolean;
   /** The site's time at which this machine has started. Unlike the present time, it stays true while it waits in a socket. */
@@ -130,8 +138,11 @@ export function ordersOfWords(words: readonly string[]): SiteOrders | undefined 
   return {
     health: readHealth(level, values.get("reason") ?? "", (name) => values.get(name)),
     voterIds: values.get("voterIds")?.split(","),
+    keepsVoters: values.get("keepsVoters") === "true" || undefined,
     isUnfit: values.get("isUnfit") === "true",
     ip: values.get("ip"),
+    isSoleVoter: values.get("isSoleVoter") === "true" || undefined,
+    isAlone: values.get("isAlone") === "true" || undefined,
     isEncrypted: values.get("isEncrypted") === "true" || undefined,
     isDurable: values.get("isDurable") === "true" || undefined,
     backup: readBackup((word) => values.get(`backup_${word}`)),
@@ -146,12 +157,14 @@ export function ordersOfWords(words: readonly string[]): SiteOrders | undefined 
 
 /** Why a primary takes no writes although the cluster is ok. */
 export const refusals = ["disk", "memory", "replicas", "majority", "time", "pause"] as const;
-export type Refusal = (typeof refusals)[number];
+export type WriteRefusal = (typeof refusals)[number];
 
 /** What a node knows about its part in the site. */
 export interface SiteFacts extends LimitFacts {
   readonly hasVote: boolean;
   readonly voterCount: number;
+  /** Whether the node has stored its voters. Undefined for a release that cannot reshape a site. */
+  readonly keepsVoters?: boolean | undefined;
   /** The replicas that have all but the last moments of this primary's writes. */
   readonly currentIds: readonly string[];
   /** The nodes that have not answered this node's ping in time. Releases before 0.5.0 do not report them. */
@@ -171,15 +184,17 @@ export interface SiteFacts extends LimitFacts {
   /** `cluster-databases`. Releases before 0.4.0 do not report it. */
   readonly databases?: number | undefined;
   /** For a replica, "disk" and "memory" say what it would do as a primary. */
-  readonly refusal?: Refusal | undefined;
+  readonly refusal?: WriteRefusal | undefined;
 }
 
 /** Returns undefined for a node of release 0.1.0. */
 export function readSiteFacts(info: string): SiteFacts | undefined {
   const voterCount = infoNumber(info, "cluster_site_voters");
   if (voterCount === undefined) return undefined;
+  const keepsVoters = infoNumber(info, "cluster_site_keeps_voters");
   return {
     ...readLimitFacts(info),
+    keepsVoters: keepsVoters === undefined ? undefined : keepsVoters === 1,
     hasVote: infoNumber(info, "cluster_site_has_vote") === 1,
     voterCount,
     currentIds: infoText(info, "cluster_site_current_replicas")?.match(/\w+/g) ?? [],

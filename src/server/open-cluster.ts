@@ -14,7 +14,12 @@ import { ClusterRuntime } from "../node/cluster/cluster.ts";
 import { guardConfirmedWrites } from "../node/cluster/confirmed-writes.ts";
 import { clusterOptions, durableObstacle, tlsProblem } from "../node/cluster/options.ts";
 import { reportedFacts } from "../node/cluster/reported-facts.ts";
-import { BOX_DATABASES_VARIABLE, BOX_VARIABLE, SHARE_FILE } from "../resp/site-orders.ts";
+import {
+  BOX_DATABASES_VARIABLE,
+  BOX_VARIABLE,
+  BOX_VOTER_VARIABLE,
+  SHARE_FILE,
+} from "../resp/site-orders.ts";
 import { ClusterSecret } from "./cluster-secret.ts";
 import { reportFault } from "./damage.ts";
 import type { DataServices } from "./data-services.ts";
@@ -84,6 +89,7 @@ export function openCluster(
     exit,
     secretInfo,
     usableDatabases: Number(process.env[BOX_DATABASES_VARIABLE]) || undefined,
+    startingVoterId: process.env[BOX_VOTER_VARIABLE] || undefined,
     isStartedByBox: process.env[BOX_VARIABLE] === "1",
     askBox: async (request) => (await import("../io/net/box-socket.ts")).askForShare("..", request),
   });
@@ -107,7 +113,9 @@ export function openCluster(
   const page = isInSite ? HeartbeatPage.create() : undefined;
   if (page !== undefined) {
     const readFacts = reportedFacts(cluster, () => secret.state());
-    cluster.site.useHeartbeat(new BoxHeartbeat(page, node.clock, readFacts));
+    cluster.site.useHeartbeat(
+      new BoxHeartbeat(page, node.clock, readFacts, node.diagnostics.diskWrites),
+    );
   }
   if (isInSite) guardConfirmedWrites(cluster, page, unsentBytes);
   cluster.start();

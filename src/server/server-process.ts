@@ -39,6 +39,7 @@ import { CronTimer } from "./cron-timer.ts";
 import { nodeClients, type OtherConnections } from "./node-clients.ts";
 import { setTitle, writePid } from "./pid-and-title.ts";
 import { type StartConfiguration, startLogger } from "./start-configuration.ts";
+import { workCounts } from "./work-counts.ts";
 
 export interface ServerOptions {
   /** The same arguments as for `redis-server`, without the program's name. */
@@ -67,8 +68,15 @@ export class ServerProcess {
   /** The same loop, unless that is the runtime's. */
   readonly polledLoop: PolledLoop | undefined;
   readonly tls: ServerTls;
-  private readonly compiler = new CompilerPolicy(() =>
-    this.node.engine.counters.stat(Stat.Commands),
+  /** Returns the number of commands that the plain port has sent to other nodes. */
+  forwardedCount = (): number => 0;
+  private readonly compiler = new CompilerPolicy(
+    () => this.node.engine.counters.stat(Stat.Commands),
+    () =>
+      workCounts(this.node, {
+        http: this.http?.requestCount ?? 0,
+        forwarded: this.forwardedCount(),
+      }),
   );
   private readonly timer: CronTimer;
   private http: HttpPort | undefined;

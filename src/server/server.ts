@@ -2,7 +2,6 @@ import { watchIgnoredDirectives } from "../config/unsupported-settings.ts";
 import type { Listener } from "../io/net/listener.ts";
 import { startDaemon } from "../io/process/daemon.ts";
 import { OomScore } from "../io/process/oom-score.ts";
-import { reserveFewerAddresses } from "../io/process/reservations.ts";
 import type { Client } from "../node/clients/client.ts";
 import { sections } from "../node/info/sections.ts";
 import { assembleNode } from "./assemble.ts";
@@ -23,7 +22,6 @@ import { loadStart } from "./start-configuration.ts";
  * returns undefined, and the server runs until it is stopped.
  */
 export async function serve(options: ServerOptions): Promise<number | undefined> {
-  reserveFewerAddresses(options.words);
   const loaded = loadStart(options.words);
   if (typeof loaded === "number") return loaded;
   if (needsDaemon(loaded.configuration)) return startDaemon(loaded.input);
@@ -79,6 +77,7 @@ function start(server: ServerProcess): number | undefined {
   plainPort.watchConfiguration();
   logCrashes(node, sections);
   const oomScore = new OomScore(node);
+  server.forwardedCount = () => node.plain.spreadCounts.forwarded;
   server.runCron(
     () => oomScore.followRole(),
     () =>

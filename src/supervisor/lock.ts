@@ -14,7 +14,7 @@ import { join } from "node:path";
 import { attempt } from "../base/attempt.ts";
 import { lockFile } from "../io/files/file-lock.ts";
 import { codeOf } from "../io/system-error.ts";
-import { descriptorsOf, findProcess, holdsLock } from "./processes.ts";
+import { descriptorsOf, findProcess, holdsLock, isListedWithLock } from "./processes.ts";
 import { suggest } from "./texts.ts";
 
 const LOCK = "atoll-up.lock";
@@ -65,7 +65,9 @@ function holderOf(path: string): number | undefined {
   const written = attempt(() => Number(readFileSync(path, "utf8")));
   // Not every kernel lists locks. The process with that number has no other reason to have the file open.
   const isHolder = (pid: number): boolean =>
-    pid === written ? descriptorsOf(pid, path).length > 0 : holdsLock(pid, path);
+    pid === written
+      ? descriptorsOf(pid, path).length > 0 || isListedWithLock(pid, path)
+      : holdsLock(pid, path);
   return findProcess(isHolder, written);
 }
 

@@ -21,24 +21,26 @@ export function busPortsProblem({ nodes, port }: PortRanges): string | undefined
   return nodes > busPortIncrement ? "too many nodes" : undefined;
 }
 
-/** Returns why the plain ports or those of the dashboard do not go with the other ports, or undefined. */
+/** The first port of each further range, by the name of its option. Undefined or 0: the range is not used. */
+type AddedRanges = Readonly<Record<string, number | undefined>>;
+
+/** Returns why the further ranges, such as the plain ports, do not go with the other ports, or undefined. */
 export function addedPortsProblem(
   shape: PortRanges & { readonly sentinel?: true },
+  added: AddedRanges = { "plain-port": shape.plainPort, "dashboard-port": shape.dashboardPort },
 ): string | undefined {
-  const { nodes, port, plainPort, dashboardPort, sentinel } = shape;
+  const { nodes, port, sentinel } = shape;
   const range = (first: number): string => `${first} to ${first + nodes - 1}`;
   const taken = new Map([["ports", port]]);
   if (!sentinel) taken.set("bus ports", port + busPortIncrement);
-  for (const [use, wanted] of [
-    ["plain", plainPort],
-    ["dashboard", dashboardPort],
-  ] as const) {
+  for (const [option, wanted] of Object.entries(added)) {
     if (!wanted) continue;
+    const use = option.replace(/-port$/, "");
     const need = `${nodes} nodes need the ${use} ports ${range(wanted)}`;
     if (wanted + nodes - 1 > PORT_MAX) return `${need}; the highest possible port is ${PORT_MAX}`;
     for (const [name, first] of taken) {
       if (Math.abs(first - wanted) >= nodes) continue;
-      return `${need}, but their ${name} are ${range(first)}; choose another --${use}-port`;
+      return `${need}, but their ${name} are ${range(first)}; choose another --${option}`;
     }
     taken.set(`${use} ports`, wanted);
   }

@@ -40,6 +40,16 @@ export function holdsLock(pid: number, path: string): boolean {
   );
 }
 
+/**
+ * Like `holdsLock`, for a process of this user whose descriptors are hidden because it has more capabilities than this one.
+ * The device in proc_locks(5) is not compared, because some file systems report a different one to `stat`.
+ */
+export function isListedWithLock(pid: number, path: string): boolean {
+  const inode = attempt(() => statSync(path, { bigint: true }).ino);
+  const entry = new RegExp(`^\\d+: FLOCK +ADVISORY +WRITE +${pid} \\w+:\\w+:${inode} `, "m");
+  return pid > 0 && entry.test(readProc("locks")) && attempt(() => process.kill(pid, 0)) === true;
+}
+
 /** 127.0.0.1, as the kernel's tables show it. */
 export const LOOPBACK = "0100007F";
 

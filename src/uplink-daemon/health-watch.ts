@@ -9,6 +9,7 @@ import { keepingOf } from "../deployment/keeper.ts";
 import { isProblem } from "../deployment/problem.ts";
 import { causesMax, type SiteHealth } from "../deployment/sites/record.ts";
 import { groupOf } from "../health/cause.ts";
+import { sizeNoteOf } from "../health/site.ts";
 import type { DeploymentAccess } from "../remote/deployment.ts";
 import type { Servers } from "./servers.ts";
 
@@ -72,6 +73,7 @@ export async function judgeOwnSite(
   return {
     verdict,
     causes: codesOf(findings),
+    small: isProblem(fleet) ? undefined : sizeNoteOf(keepingOf(fleet)?.health)?.code,
     release: atollVersion,
     backupAgeSeconds: isProblem(fleet) ? undefined : keepingOf(fleet)?.backup?.ageSeconds,
   };

@@ -40,11 +40,11 @@ export interface Jump {
 }
 
 /** A refusal without a cause means that the key has changed since it was read. */
-type Refusal = { readonly kind: "refused"; readonly cause?: Cause };
+type JumpRefusal = { readonly kind: "refused"; readonly cause?: Cause };
 export type JumpPlan = { readonly kind: "jump"; readonly jump: Jump } | { readonly kind: "none" };
 export type JumpStamp =
   | { readonly kind: "stamped"; readonly branch: string; readonly cursor: string }
-  | Refusal;
+  | JumpRefusal;
 
 export function readKey(source: Source, wanted?: Wanted): SiteSteps<Reading> {
   return source.read(wanted, (stored) => stored);
@@ -65,7 +65,7 @@ export function* planSkip(
   source: Source,
   look: Look,
   cursors: Cursors,
-): SiteSteps<JumpPlan | Refusal> {
+): SiteSteps<JumpPlan | JumpRefusal> {
   const start = startIn(source, look, cursors);
   const oneItem = { bytes: 1, entryBytes: 0, withLabels: false, lateSince: undefined };
   const reading = yield* readKey(source, { ...start.mark, ...oneItem });
@@ -128,6 +128,6 @@ function stillHolds(source: Source, { look, start, skipped }: Jump, now: Look): 
   return skipped === undefined || (was?.from === is?.from && was?.to === is?.to);
 }
 
-function refusalOf(reading: Reading): Refusal {
+function refusalOf(reading: Reading): JumpRefusal {
   return reading.kind === "refused" ? reading : { kind: "refused" };
 }

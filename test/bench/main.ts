@@ -23,6 +23,7 @@ import { fill } from "./load.ts";
 import { measureLongArguments } from "./long-arguments.ts";
 import { measureMigration } from "./migration.ts";
 import { type Programs, progress, SIDES, type Side, say, startPair, stopPair } from "./pair.ts";
+import { measureChangingLoad } from "./peers/changing-load.ts";
 import { measureCost } from "./peers/cost.ts";
 import { measureEveryCommand } from "./peers/every-command.ts";
 import { measureFiles } from "./peers/files.ts";
@@ -61,8 +62,9 @@ const HELP = `usage: npm run bench -- [options]
   --tests LIST       (default light,cost,files,items,start)
                      beside Redis 8.8 and Valkey 9.1: light, cost, commands (each one), files, items;
                      beside Redis 8.8: start, memory, values, sync, rdb, turns, saving, arguments, failover, stops, json, series,
-                     migration, sentinel, rest (with webdis), forwarding (with nutcracker), durable (with etcd);
-                     alone: replies, growth, rest-memory, closed-bus, dashboard (needs chromium), site, capacity, wear, backup, uplink;
+                     migration, sentinel, rest (with webdis), forwarding (with nutcracker), durable (with etcd), wear (needs root);
+                     alone: replies, growth, rest-memory, closed-bus, dashboard (needs chromium), site, capacity, backup, uplink;
+                     beside a steady load: changing-load (takes half an hour);
                      beside etcd: outage (needs root);
                      beside --release: site-memory (takes two hours)
   --profile FOLDER   for light and cost: leaves a profile of Atoll's processes for each row there (needs perf)
@@ -73,6 +75,7 @@ const HELP = `usage: npm run bench -- [options]
                      for outage such names as "crash, one shard", "crash, 1.5 million keys" and "power cut, durable";
                      for uplink: "backlog" and "idle" (these need vde-switch and vde-wirefilter), "outage" and "cost";
                      for durable: "writes", "reads", "ratios" and "pauses";
+                     for wear also "latency";
                      for site-memory: "idle" sends no requests
   --keys N           keys for memory, items, saving and migration; members of the set for turns (default 5000000);
                      keys for dashboard (default 10000000)
@@ -82,7 +85,7 @@ const HELP = `usage: npm run bench -- [options]
   --megabytes N      the data for "fourth", "restarts", "consumers" and "checks" of site (default 1024)
   --box-memory LIST  the megabytes of each of three equal boxes, for capacity (default 512,1024,2048)
   --minutes N        the length of site-memory (default 120)
-  --release PATH     the executable of the last release, for light, cost, forwarding, durable, json, series and site-memory
+  --release PATH     the executable of the last release, for light, changing-load, cost, forwarding, durable, json, series and site-memory
 `;
 
 interface Plan {
@@ -115,6 +118,7 @@ function inModes(
 
 const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ["light", measureLight],
+  ["changing-load", measureChangingLoad],
   ["cost", measureCost],
   ["files", measureFiles],
   ["start", inModes(measureStart)],

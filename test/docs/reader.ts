@@ -7,12 +7,13 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
+import { scaled } from "../support/run/machine-speed.ts";
 import type { Needs } from "../support/run/needs.ts";
 import { pythonWithRedis } from "../support/workloads/writers.ts";
 import { type Example, root } from "./markdown.ts";
 
 /** For a page that hangs. */
-export const PAGE_MS_MAX = 90_000;
+export const PAGE_MS_MAX = scaled(180_000);
 
 const ISOLATED = "unshare --map-root-user --net --pid --mount-proc --kill-child".split(" ");
 /** A daemon without `pidfile` writes to /run. */

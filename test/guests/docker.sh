@@ -140,6 +140,26 @@ compose rm -f box
 systemctl stop atoll-site third fourth
 ok "atoll leave, after which Docker starts the box again until stop box"
 
+rm -r /var/lib/atoll/site
+printf 'ATOLL_JOIN=192.0.2.11\nATOLL_OPTIONS=--bind 192.0.2.11 --plain-port 6379\n' >/etc/default/atoll-site
+systemctl start atoll-site
+soon says '.*run atoll found.*' journalctl -u atoll-site -o cat
+atoll found
+soon says OK redis-cli -h 192.0.2.11 -a "$password" set hello alone
+systemctl restart atoll-site
+soon says alone redis-cli -h 192.0.2.11 -a "$password" get hello
+systemctl stop atoll-site
+docker volume rm atoll_box
+export ATOLL_JOIN=192.0.2.10
+compose up -d box
+soon says '.*run atoll found.*' docker logs atoll-box-1
+compose exec -T box atoll found
+soon says OK redis-cli -h 192.0.2.10 -p 7000 -a "$newer" set hello alone
+compose restart box
+soon says alone redis-cli -h 192.0.2.10 -p 7000 -a "$newer" get hello
+compose rm -sf box
+ok "atoll found for the unit atoll-site and for the service box; each site of one box survives a restart"
+
 page
 page
 page OK

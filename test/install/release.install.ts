@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { NO_CONTACT_WARNING, ownerContact } from "../../build/contact.ts";
 import { root } from "../../build/tools.ts";
 import { orSoak } from "../support/run/effort.ts";
 import { describeWith } from "../support/run/needs.ts";
@@ -24,8 +25,10 @@ function fileEndingWith(end: string): string {
 afterAll(() => rmSync(work, { recursive: true }));
 
 describeWith({ programs: ["dpkg-deb"] }, "npm run release", () => {
+  let printed: string;
+
   beforeAll(async () => {
-    await outputOf(["sh", "-c", "umask 077; npm run release"], { cwd: root });
+    printed = await outputOf(["sh", "-c", "umask 077; npm run release"], { cwd: root });
     for (const name of ["x64", "arm64"]) {
       mkdirSync(join(work, name));
       const archive = fileEndingWith(`-linux-${name}.tar.gz`);
@@ -33,13 +36,26 @@ describeWith({ programs: ["dpkg-deb"] }, "npm run release", () => {
     }
   }, SLOW_MS);
 
-  test("two archives and two packages have their checksums", async () => {
+  test("the package names the owner's contact, or the release warns that there is none", async () => {
+    const contact = ownerContact();
+    const field = await outputOf([
+      "dpkg-deb",
+      "--field",
+      fileEndingWith("_amd64.deb"),
+      "Maintainer",
+    ]);
+    expect(field).toEndWith(contact ?? "@example.org>");
+    expect(printed.includes(NO_CONTACT_WARNING)).toBe(contact === undefined);
+  });
+
+  test("two archives, two packages and the bill of materials have their checksums", async () => {
     const lines = (await outputOf(["sha256sum", "--check", "SHA256SUMS"], { cwd: release })).split(
       "\n",
     );
     expect(lines.map((line) => line.replace(/\d.*\.g[0-9a-f]{8}(?:\.dirty)?/, "V"))).toEqual([
       "atoll-V-linux-arm64.tar.gz: OK",
       "atoll-V-linux-x64.tar.gz: OK",
+      "atoll-V.cdx.json: OK",
       "atoll_V_amd64.deb: OK",
       "atoll_V_arm64.deb: OK",
     ]);

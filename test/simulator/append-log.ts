@@ -36,6 +36,8 @@ export interface LogOwner {
   core(): ReplicationCore | null;
   readonly name: string;
   readonly isInSite: boolean;
+  /** Directives that keep this value in all starts. */
+  readonly settings?: Partial<Record<DirectiveName, unknown>>;
 }
 
 const diskMaxMs = 50;
@@ -108,6 +110,7 @@ export class AppendLog {
   stop(losesPower: boolean): void {
     this.log = null;
     this.sink = null;
+    this.disk.onProcessEnded();
     if (losesPower) this.disk.losePower(this.owner.luck);
   }
 
@@ -153,10 +156,15 @@ export class AppendLog {
     const { nowMs, note, core, isInSite, name: ownName } = this.owner;
     // Half of the machines rewrite every ten seconds or so. The others keep more for replicas that return.
     const rewriteBytes = ownName.charCodeAt(0) % 2 === this.starts++ % 2 ? 40_000n : 3000n;
+    // The directive changes between starts, so that each kind of process meets each kind of file.
+    const preallocates = (ownName.charCodeAt(0) + this.starts) % 4 !== 0;
     return {
       configuration: {
         get: (name: DirectiveName) => {
+          const fixed = this.owner.settings?.[name];
+          if (fixed !== undefined) return fixed;
           if (name === "auto-aof-rewrite-min-size") return rewriteBytes;
+          if (name === "aof-preallocate") return preallocates;
           if (name === "cluster-bus-site") return isInSite ? "site" : "";
           return name === "cluster-durable"
             ? this.log?.positions !== undefined
@@ -168,7 +176,12 @@ export class AppendLog {
       clock: { nowMs, steadyMs: nowMs, monotonicMs: nowMs },
       // The machine's cron is never late, so the file needs no timer of its own.
       cron: { sleepEndMs: Number.POSITIVE_INFINITY },
-      system: { pid: 0, soon: (action: () => void) => this.later(action), after: ignore },
+      system: {
+        pid: 0,
+        randomHex: (length: number) => String(this.starts).padStart(length, "a"),
+        soon: (action: () => void) => this.later(action),
+        after: ignore,
+      },
       engine: {
         usedMemory: 1,
         memoryBesideReplies: 1,
@@ -200,7 +213,7 @@ export class AppendLog {
       libraries: { codes: [] },
       clients: { call: {} },
       diagnostics: {
-        diskWrites: { add: ignore },
+        diskWrites: { add: ignore, noteAofSync: ignore },
         latencyMonitor: { add: ignore },
         memoryWatch: { budgetBytes: Infinity },
       },

@@ -21,7 +21,7 @@ import type {
   ReplicationEvent,
   ReplicationHistory,
 } from "../../src/replication/events.ts";
-import { LAZY_CAPABILITY, type LazyHost } from "../../src/replication/lazy-rules.ts";
+import { LAZY_CAPABILITY, type LazyHost, WAKE_SIGNAL } from "../../src/replication/lazy-rules.ts";
 import type { StreamLog } from "../../src/replication/stream-log.ts";
 import { encodeCommand } from "../../src/resp/command.ts";
 import { defaultReplicationOptions } from "../support/replication/options.ts";
@@ -48,6 +48,8 @@ export interface DataWorld {
   readonly writes: Writes;
   /** True: machines have append-only files. False: they save a snapshot every second. */
   readonly appendOnly: boolean;
+  /** Most starts of a node have `aof-preallocate yes`. */
+  readonly preallocates?: boolean;
   /** True: replicas become lazy, because primaries ping often and clients rarely use WAIT. */
   readonly hasLazyReplicas?: boolean;
   /** Counts how replicas have got their data. */
@@ -155,6 +157,7 @@ export class Dataset implements Host {
       core: () => this.core,
       name: owner.name,
       isInSite: owner.machine !== undefined,
+      settings: world.preallocates ? {} : { "aof-preallocate": false },
     });
   }
 
@@ -244,7 +247,6 @@ export class Dataset implements Host {
   private newLazyHost(): LazyHost {
     return {
       name: this.world.prng.hex(12),
-      nodeId: () => this.owner.id,
       facts: () => ({
         canCatchUp: true,
         listenerCount: 0,
@@ -573,6 +575,7 @@ export class Dataset implements Host {
         core.sent(clientId, view.length);
       }
     }
+    core.grants.takeSignals((clientId) => this.clients.get(clientId)?.socket.send(WAKE_SIGNAL));
   }
 
   private perform(effect: ReplicationEffect): void {

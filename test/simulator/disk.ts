@@ -8,12 +8,18 @@ import type {
   SnapshotSource,
 } from "../../src/node/persistence/files.ts";
 
+const sectorBytes = 512;
+
 type Done = (failure: string | undefined) => void;
 /** Runs an action after the time that the disk needs, unless the process ends before. */
 type Later = (action: () => void) => void;
 
 class File implements AppendFile, SnapshotSource {
   readonly lacksRoom = false;
+  /** The end of `text` that the running process uses as reserved space. */
+  reservedBytes = 0;
+  /** The content at the start of the last completed sync. */
+  syncedText: string;
   syncedBytes: number;
   modifiedMs: number;
 
@@ -24,10 +30,11 @@ class File implements AppendFile, SnapshotSource {
   ) {
     this.modifiedMs = nowMs();
     this.syncedBytes = text.length;
+    this.syncedText = text;
   }
 
   get length(): number {
-    return this.text.length;
+    return this.text.length - this.reservedBytes;
   }
 
   read(position: number, max: number): Uint8Array {
@@ -39,17 +46,39 @@ class File implements AppendFile, SnapshotSource {
   }
 
   append(bytes: Uint8Array): undefined {
-    this.text += latin1Text(bytes);
+    if (this.reservedBytes === 0) this.text += latin1Text(bytes);
+    else {
+      const { text, length } = this;
+      this.reservedBytes = Math.max(0, this.reservedBytes - bytes.length);
+      const rest = this.reservedBytes > 0 ? `#${text.slice(length + bytes.length + 1)}` : "";
+      this.text = text.slice(0, length) + latin1Text(bytes) + rest;
+    }
     this.modifiedMs = this.nowMs();
+  }
+
+  /** Takes only a few sectors, which keeps the simulation fast, and lets writes run past the space. */
+  reserve(filler: Uint8Array): boolean {
+    if (this.reservedBytes > 2 * sectorBytes) return true;
+    const count = 4 * sectorBytes - (this.text.length % sectorBytes);
+    this.text += latin1Text(filler.subarray(0, count));
+    this.reservedBytes += count;
+    return true;
+  }
+
+  trim(): void {
+    this.text = this.text.slice(0, this.length);
+    this.reservedBytes = 0;
   }
 
   syncNow(): undefined {
     this.syncedBytes = this.length;
+    this.syncedText = this.text;
   }
 
   sync(done: Done): void {
-    const { length } = this;
+    const { length, text } = this;
     this.later(() => {
+      if (length >= this.syncedBytes) this.syncedText = text;
       this.syncedBytes = Math.max(this.syncedBytes, length);
       done(undefined);
     });
@@ -58,6 +87,17 @@ class File implements AppendFile, SnapshotSource {
   close(): void {
     // There is no descriptor.
   }
+}
+
+/** Returns a file with reserved space of which each overwritten sector may or may not have reached the disk. */
+function mixSectors(synced: string, current: string, luck: Prng): string {
+  let text = "";
+  for (let at = 0; at < synced.length; at += sectorBytes) {
+    const old = synced.slice(at, at + sectorBytes);
+    const next = current.slice(at, at + old.length).padEnd(old.length, "\0");
+    text += old === next || luck.chance(0.5) ? old : next;
+  }
+  return luck.chance(0.5) ? text : text + current.slice(text.length);
 }
 
 export class Disk implements AppendFiles, SnapshotFiles {
@@ -74,11 +114,17 @@ export class Disk implements AppendFiles, SnapshotFiles {
   damage(path: string, text: string): void {
     const file = this.openAppend(path, false);
     file.text = text;
+    file.reservedBytes = 0;
     file.syncNow();
   }
 
   losePower(luck: Prng): void {
-    for (const [path, { text, length, syncedBytes }] of this.files) {
+    for (const [path, { text, syncedText, syncedBytes }] of this.files) {
+      if (syncedText.length > syncedBytes) {
+        this.damage(path, mixSectors(syncedText, text, luck));
+        continue;
+      }
+      const { length } = text;
       const kept = text.slice(0, syncedBytes + luck.below(length - syncedBytes + 1));
       // The file may have got its length before its data.
       this.damage(path, luck.chance(0.2) ? kept.padEnd(length, "\0") : kept);
@@ -95,6 +141,15 @@ export class Disk implements AppendFiles, SnapshotFiles {
 
   room(): number {
     return Number.POSITIVE_INFINITY;
+  }
+
+  overwritesInPlace(): boolean {
+    return true;
+  }
+
+  /** The next process finds the reserved space as a part of the file. */
+  onProcessEnded(): void {
+    for (const file of this.files.values()) file.reservedBytes = 0;
   }
 
   exists(path: string): boolean {

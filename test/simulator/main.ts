@@ -13,6 +13,7 @@
  *   --sentinel   sentinels and their servers instead of a cluster (`sentinel/schedules.ts`)
  *   --site       boxes that found and keep a cluster by themselves (`site/schedules.ts`)
  *   --operator   an outage of a site, and an operator who runs `atoll recover` (`operator/schedules.ts`)
+ *   --small      a site of one or two boxes that grows, or loses its first box (`small/schedules.ts`)
  *   --failover   how soon a site replaces a primary, and what that loses (`failover/schedules.ts`)
  *   --story S    with --site: only schedules of this kind (`site/stories.ts`)
  *
@@ -31,6 +32,7 @@ import { runRecoverySeed } from "./recovery/schedules.ts";
 import { LargeCluster } from "./scale.ts";
 import { runSentinelSeed } from "./sentinel/schedules.ts";
 import { runSiteSeed } from "./site/schedules.ts";
+import { runSmallSeed } from "./small/schedules.ts";
 
 const progressEveryMs = 10_000;
 const hourMs = 3_600_000;
@@ -39,6 +41,7 @@ const modeRuns = {
   terms: runTermsSeed,
   recovery: runRecoverySeed,
   operator: runOperatorSeed,
+  small: runSmallSeed,
   failover: runFailoverSeed,
 };
 const seedMax = 2 ** 32 - 1;
@@ -73,6 +76,7 @@ function readOptions(args: readonly string[]): Options {
       terms: { type: "boolean" },
       recovery: { type: "boolean" },
       operator: { type: "boolean" },
+      small: { type: "boolean" },
       failover: { type: "boolean" },
       site: { type: "boolean" },
       story: text,

@@ -479,6 +479,9 @@ export class SimNode implements Host, Owner {
   private checkPromotion(epoch: number, slots: Uint8Array, isForced: boolean): void {
     const { world, data, core } = this;
     if (!slots.some(Boolean)) return;
+    // The only voter of a small site elects itself without sending a vote.
+    if (!isForced && String(core["context"].state.boxVoterIds) === core.queries.myId)
+      world.invariants.noteVote(core.queries.myId, epoch, core.queries.myId);
     world.invariants.notePromotion(core.queries.myId, epoch, !isForced);
     for (const slot of watchedSlots) {
       if (!hasSlot(slots, slot)) continue;

@@ -49,6 +49,7 @@ export class Simulation extends Timeline implements World {
   readonly seed: number;
   readonly losesUnsynced: boolean;
   readonly appendOnly: boolean;
+  readonly preallocates: boolean;
   readonly hasLazyReplicas: boolean;
   readonly clocksJump: boolean;
   readonly readsFresh: boolean;
@@ -65,6 +66,7 @@ export class Simulation extends Timeline implements World {
     this.invariants = new Invariants();
     this.losesUnsynced = options.losesUnsynced ?? false;
     this.appendOnly = options.appendOnly ?? false;
+    this.preallocates = [4, 8, 9].includes(options.seed % 13);
     this.hasLazyReplicas = options.hasLazyReplicas ?? false;
     this.clocksJump = options.clocksJump ?? false;
     this.readsFresh = options.readsFresh ?? false;

@@ -3,10 +3,12 @@
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { Prng } from "../../src/base/prng.ts";
 import { soakSite } from "../servers/site/bad-days.ts";
 import { type FaultName, faultNames } from "../servers/site/faults.ts";
 import { changeSecret, replaceAndRestart, underLoad } from "../servers/site/scenarios.ts";
 import { useExecutable } from "../support/cluster/cluster.ts";
+import { TornLogs } from "../support/faults/torn-logs.ts";
 import { soakSeed } from "../support/run/seed.ts";
 import { until } from "../support/servers/server.ts";
 import { TestSite, type TestSiteOptions } from "../support/site/site.ts";
@@ -27,6 +29,7 @@ const usage = `npm run bad-days -- [options]
   --only A,B           only these faults: ${faultNames.join(", ")}
   --durable            a durable site, which must lose nothing; adds ${durableFaultNames.slice(faultNames.length).join(", ")}
   --without-mode       with that: the same faults and checks on a usual site of one shard, which must fail
+  --no-verify          skip atoll status and atoll verify, with its writes; the clients still audit theirs
   --keep-going         after a breach, continue with a new site
   --upgrade-from FILE  no faults: found a site with this executable, and under load upgrade it and change its secret;
                        with --durable: upgrade it box by box, with power cuts while the releases are mixed
@@ -79,6 +82,7 @@ const { values } = parseArgs({
     only: { type: "string" },
     durable: { type: "boolean", default: false },
     "without-mode": { type: "boolean", default: false },
+    "no-verify": { type: "boolean", default: false },
     "keep-going": { type: "boolean", default: false },
     "upgrade-from": { type: "string" },
     "in-1970": { type: "boolean", default: false },
@@ -123,13 +127,15 @@ if (values["upgrade-from"] !== undefined) {
 const interruption = new AbortController();
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => interruption.abort());
 console.log(`seed ${seed}`);
+const tornLogs = new TornLogs(new Prng(seed));
 const breaches = await (values.durable ? soakDurableSite : soakSite)({
   seed,
   count: number(values.faults),
   site: { ...site, memory },
   names,
   hasMode: !values["without-mode"],
-  verifies: true,
+  verifies: !values["no-verify"],
+  tornLogs,
   calmMs: 1000 * number(values.calm),
   keepsGoing: values["keep-going"],
   signal: interruption.signal,
@@ -139,4 +145,6 @@ const breaches = await (values.durable ? soakDurableSite : soakSite)({
   console.log(`BREACH while a site was founded and filled: ${reason}`);
   return 1;
 });
+const { kept, lost } = tornLogs.sectors;
+console.log(`power cuts kept ${kept} and lost ${lost} unsynced sectors in reserved space`);
 process.exit(breaches > 0 || interruption.signal.aborted ? 1 : 0);

@@ -17,12 +17,14 @@ import { ownersOf, type TestSite, type TestSiteOptions } from "../support/site/s
 import type { BoxNode, TestBox } from "../support/site/site-box.ts";
 import { Verdicts } from "../support/site/verdicts.ts";
 import type { Machine } from "../support/site/weather.ts";
+import { connect } from "../support/workloads/confirmed-writes.ts";
 import { LEDGER_ARGS, Ledger } from "../support/workloads/ledger.ts";
 import { VerifiedLoad } from "../support/workloads/verified-load.ts";
 
 const BOOT_MS_MAX = 700;
 /** For the writes that are under way. */
 const SETTLE_MS = 150;
+const TORN_BYTES_MAX = 20_000;
 
 /** Their nodes stop at the same moment, so that none has time to sync what another has sent. */
 export async function stopNodes(machines: readonly Machine[]): Promise<void> {
@@ -34,6 +36,23 @@ export async function stopNodes(machines: readonly Machine[]): Promise<void> {
 async function cutPower(machines: readonly Machine[]): Promise<void> {
   await stopNodes(machines);
   await Promise.all(machines.map((machine) => machine.losePower()));
+}
+
+/** These disks sync so fast that a cut at a random moment rarely finds unsynced sectors. This one nearly always does. */
+async function cutDuringSync(
+  { site }: BadDays,
+  machines: readonly Machine[],
+  random: Prng,
+): Promise<void> {
+  const [{ node }] = ownersOf(await site.untilServed());
+  const client = await connect(node);
+  // Zeros in a value must not be mistaken for sectors that were never written.
+  const value = random.pick(["x", "x", "\0"]).repeat(random.below(TORN_BYTES_MAX));
+  for (const machine of machines) machine.stallSyncs();
+  client.call("SET", "torn", value).catch(() => {});
+  await elapse(SETTLE_MS);
+  await Promise.all(machines.map((machine) => machine.losePower()));
+  client.close();
 }
 
 function emptyDisk({ box: { directory } }: Machine): void {
@@ -48,6 +67,16 @@ const moreFaults: Record<
 > = {
   "power-all": async ({ machines }) => {
     await cutPower(machines);
+    return "down";
+  },
+  "power-in-sync": async (days, victim, random) => {
+    await cutDuringSync(days, [victim], random);
+    await randomMoment(random, BOOT_MS_MAX);
+    victim.box.start();
+    return passing(victim);
+  },
+  "power-all-in-sync": async (days, _, random) => {
+    await cutDuringSync(days, days.machines, random);
     return "down";
   },
   "power-all-two-back": async (days, victim) => {
@@ -186,6 +215,7 @@ export async function soakDurableSite(options: DurableOptions): Promise<number> 
   while (!isOver()) {
     await using days = await BadDays.create(random.uint32(), { ...options.site, args });
     const { site } = days;
+    for (const machine of days.machines) machine.tornLogs = options.tornLogs;
     await days.found();
     await using ledger = new Ledger(
       site,

@@ -37,6 +37,7 @@ describe("help", () => {
   test("the overview names each subcommand", async () => {
     const { output } = await atoll("help");
     for (const name of names) expect(output).toMatch(new RegExp(`^  ${name} +\\w`, "m"));
+    expect(output).toContain("\n  status HOST:PORT ");
     expect((await atoll("--help")).output).toBe(output);
   });
 

@@ -49,3 +49,9 @@ export function isOwnAddress(ip: string): boolean {
     list?.some(({ address }) => plainIp(address) === ip),
   );
 }
+
+/** Returns the machine's first IPv4 address that is not a loopback address. */
+export function firstOuterIp(): string | undefined {
+  const addresses = Object.values(attempt(networkInterfaces) ?? {}).flat();
+  return addresses.find((each) => each?.family === "IPv4" && !each.internal)?.address;
+}

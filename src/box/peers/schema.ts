@@ -27,7 +27,16 @@ import type {
   UplinkReport,
 } from "../../keeper/report.ts";
 import type { SharedReport, SharedText, TextVersion } from "../../keeper/shared-state.ts";
-import type { Member, Recovery, Seat, Shape, Site } from "../../keeper/site.ts";
+import {
+  type Member,
+  type Recovery,
+  type Reshaping,
+  reshapeStages,
+  type Seat,
+  type Shape,
+  type Site,
+  type Smallness,
+} from "../../keeper/site.ts";
 import type { ComparisonReport } from "../../resp/comparison-info.ts";
 import { durableStates } from "../../resp/durable-info.ts";
 import { refusals, type SiteFacts } from "../../resp/site-orders.ts";
@@ -81,20 +90,35 @@ const member = fields<Member>({
   voterId: z.optional(word),
   memoryBytes: z.optional(count),
   isEmpty: z.optional(flag),
+  heldSlots: z.optional(listOf(slot)),
+});
+
+const reshaping = fields<Reshaping>({
+  version: count,
+  boxId: word,
+  stage: z.enum(reshapeStages),
+  target: shape,
+  replicasMin: count,
+  voterlessIds: listOf(word),
 });
 
 export const siteSchema: z.ZodMiniType<Site> = fields<Site>({
   id: word,
   shape,
+  reshaping: z.optional(reshaping),
   databases: z.optional(count),
   isEncrypted: z.optional(flag),
   isDurable: z.optional(flag),
   sharesUsers: z.optional(flag),
   backsUpConfiguration: z.optional(flag),
+  preallocates: z.optional(flag),
   seats: listOf(fields<Seat>({ name: word, isWitness: flag })),
   members: listOf(member),
   wasWhole: flag,
   abandoned: listOf(word),
+  small: z.optional(
+    fields<Smallness>({ boxId: word, shards: count.check(z.gte(1)), hasGrown: z.optional(flag) }),
+  ),
   recovery: z.optional(
     fields<Recovery>({ rank: count, presentIds: listOf(word), admittedIds: listOf(word) }),
   ),
@@ -121,6 +145,7 @@ const sharedReport = fields<SharedReport>({
 const siteFacts = fields<SiteFacts>({
   hasVote: flag,
   voterCount: count,
+  keepsVoters: z.optional(flag),
   currentIds: listOf(word),
   unansweredIds: z.optional(listOf(word)),
   forcedCount: z.optional(count),
@@ -270,6 +295,8 @@ export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
   absent: listOf(absentNode),
   freeBytes: bytes,
   memory: z.optional(memory),
+  diskFreeBytes: z.optional(bytes),
+  nodeCountMax: z.optional(count),
   ownerIds: z.optional(listOf(word)),
   reachedIds: z.optional(listOf(word)),
   suspectedIds: z.optional(listOf(word)),

@@ -11,14 +11,14 @@ import { boxSettingNames } from "./box-settings.ts";
 import { checkText } from "./check.ts";
 import { formatText, linesOf, rulesOf, type SiteText } from "./text.ts";
 
-export interface Refusal {
+export interface EditRefusal {
   readonly kind: "refused";
   readonly reason: string;
 }
 
 export type LineEdit =
   | { readonly kind: "edited"; readonly text: SiteText; readonly warnings: readonly string[] }
-  | Refusal;
+  | EditRefusal;
 
 /**
  * Setting this directive changes only the client classes that the new line names, so its old value must not be
@@ -29,7 +29,7 @@ const OUTPUT_LIMITS = "client-output-buffer-limit";
 /** In a site, `nopass` gives the user `default` the password that is derived from the secret. */
 const KEEP_RULES = "send ACL SETUSER default nopass";
 
-function refused(reason: string): Refusal {
+function refused(reason: string): EditRefusal {
   return { kind: "refused", reason };
 }
 
@@ -37,7 +37,7 @@ function refused(reason: string): Refusal {
  * Returns the canonical name under which the shared configuration stores a setting. `word` may be an alias, and may be
  * in any case.
  */
-export function findSetting(word: string): { kind: "found"; name: string } | Refusal {
+export function findSetting(word: string): { kind: "found"; name: string } | EditRefusal {
   const others = ["user", ...boxSettingNames];
   const name = findDirective(word)?.name ?? others.find((each) => each === word.toLowerCase());
   if (name !== undefined) return { kind: "found", name };

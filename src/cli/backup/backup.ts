@@ -13,9 +13,9 @@ import { findSurvivors } from "../../backup/survivors.ts";
 import { unpackBackup } from "../../backup/unpack.ts";
 import { alignColumns } from "../../base/text/columns.ts";
 import { megabytes } from "../../base/text/megabytes.ts";
+import { type CommandTable, duration, flag } from "../../base/tools/option-rows.ts";
 import { configurationToSave, savedAsFile } from "../../box/share/saved.ts";
 import { commandLine } from "../../supervisor/texts.ts";
-import { type CommandTable, duration, flag } from "../shared/option-rows.ts";
 import { commonOptions, type Job, runJob, wholeNumber } from "./job.ts";
 import { findLocalSite, UnreadConfiguration } from "./site-configuration.ts";
 

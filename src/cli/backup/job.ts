@@ -13,6 +13,16 @@ import { BackupFault, requestMs, type Store } from "../../backup/store.ts";
 import type { BackupTool } from "../../backup/tool.ts";
 import { fromByteText, toByteText } from "../../base/bytes/bytes.ts";
 import type { Address } from "../../base/net/address.ts";
+import {
+  BadArgument,
+  type CommandTable,
+  duration,
+  flag,
+  type OptionRow,
+  parsed,
+  type ValuesOf,
+  withDefault,
+} from "../../base/tools/option-rows.ts";
 import { countOf, targetProblem } from "../../keeper/backup-plan.ts";
 import type { Secrets } from "../../secret/secret.ts";
 import { readSecrets } from "../../secret/secret-file.ts";
@@ -25,16 +35,6 @@ import { parseAddress } from "../cluster/manager/addresses.ts";
 import { ClusterManager } from "../cluster/manager/manager.ts";
 import { ProgressLines } from "../cluster/manager/progress-lines.ts";
 import { loginOptions, tlsOf } from "../shared/login-options.ts";
-import {
-  BadArgument,
-  type CommandTable,
-  duration,
-  flag,
-  type OptionRow,
-  parsed,
-  type ValuesOf,
-  withDefault,
-} from "../shared/option-rows.ts";
 import { type Arguments, parseArguments, readArguments } from "../shared/option-table.ts";
 import { reportError } from "../shared/report-error.ts";
 import { directoryOption } from "../up/command.ts";

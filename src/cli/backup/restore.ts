@@ -10,7 +10,7 @@ import { restoreParts, unchanged } from "../../backup/restore.ts";
 import { findShards } from "../../backup/shards.ts";
 import { BackupFault } from "../../backup/store.ts";
 import { toByteText } from "../../base/bytes/bytes.ts";
-import { type CommandTable, flag, repeated } from "../shared/option-rows.ts";
+import { type CommandTable, flag, repeated } from "../../base/tools/option-rows.ts";
 import { commonOptions, type Job, runJob } from "./job.ts";
 import {
   type ConfigurationRestore,

@@ -6,12 +6,15 @@
 import { readSync, utimesSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { latin1Text, toByteText } from "../../base/bytes/bytes.ts";
+import { type CommandTable, flag, text } from "../../base/tools/option-rows.ts";
+import { cutFile, diskAppendFiles, overwrite } from "../../io/files/append-files.ts";
 import { CheckedFile } from "../../io/files/checked-file.ts";
 import { failureOf, readText } from "../../io/files/disk.ts";
 import { pathBytes } from "../../io/files/path.ts";
 import { compileHostCode } from "../../io/process/compiler-policy.ts";
 import { AofScanner, beginsWithRdb } from "../../persistence/aof-scan.ts";
-import { isTorn } from "../../persistence/aof-tail.ts";
+import { isTorn, scanUntil } from "../../persistence/aof-tail.ts";
+import { findLogEnd, findStrayFiller, refill } from "../../persistence/log-end.ts";
 import { type LogFolder, readLogFacts } from "../../persistence/log-facts.ts";
 import {
   type AofManifest,
@@ -22,7 +25,6 @@ import {
 import { lastPosition, positionLine, voidMark } from "../../persistence/position-marks.ts";
 import { judgeFiles } from "../../persistence/recovery.ts";
 import { StreamIndex } from "../../persistence/stream-index.ts";
-import { type CommandTable, flag, text } from "../shared/option-rows.ts";
 import { answerOptions, printLine } from "./options.ts";
 import { checkRdbFile } from "./rdb.ts";
 
@@ -122,7 +124,9 @@ async function checkPath(request: Request): Promise<CheckResult> {
 function checkSums({ path }: Request, files: Omit<LogFolder, "open">): CheckResult | undefined {
   const open: LogFolder["open"] = ({ name }) => {
     const file = CheckedFile.open(join(dirname(path), name));
-    return typeof file === "string" ? undefined : file;
+    if (typeof file === "string") return undefined;
+    file.length = findLogEnd(file)?.length ?? file.length;
+    return file;
   };
   const steps = readLogFacts({ ...files, open }, new StreamIndex(), true);
   let step = steps.next();
@@ -182,13 +186,58 @@ async function checkPart(part: AofPart, request: Request): Promise<CheckResult> 
     const start = hasRdb ? await checkRdbFile(file) : 0;
     if (start === undefined) return failed("RDB preamble of AOF file is not sane, aborting.");
     if (hasRdb) printLine("RDB preamble is OK, proceeding with AOF tail...");
+    const fileBytes = file.length;
+    const end = isLastWritten(part) ? findLogEnd(file) : undefined;
+    file.length = end?.length ?? fileBytes;
     const scanner = new AofScanner(start, request.secondsMax);
-    for (const chunk of file.chunks(start)) if (!scanner.push(chunk)) break;
+    const stray = findStrayFiller(file);
+    if (stray === undefined) {
+      for (const chunk of file.chunks(start)) if (!scanner.push(chunk)) break;
+    } else {
+      scanUntil(file, scanner, { start, end: stray.offset });
+      scanner.fault ??= { offset: stray.offset, reason: `The file ${stray.text}` };
+    }
     if (scanner.isPastMax) return cutAtTimestamp(file, scanner, part, request);
-    return judge(file, scanner, part, request);
+    if (end === undefined || scanner.faultAtEnd() !== undefined)
+      return judge(file, scanner, part, request);
+    return judgeReserved(file, { fileBytes, isTorn: end.isTorn }, part, request);
   } finally {
     file.close();
   }
+}
+
+/** Returns true if all later files are empty, as after a crash at the beginning of a rewrite. */
+function isLastWritten({ path, siblings }: AofPart): boolean {
+  return siblings
+    .slice(siblings.indexOf(path) + 1)
+    .every((each) => diskAppendFiles.size(each) === 0);
+}
+
+/** Reports on a valid log that is followed by reserved space. Removing that space never loses a synced write. */
+function judgeReserved(
+  file: CheckedFile,
+  { fileBytes, isTorn }: { readonly fileBytes: number; readonly isTorn: boolean },
+  { name, title }: AofPart,
+  { fix }: Request,
+): CheckResult {
+  const rest = isTorn
+    ? "reserved space with parts of writes whose sync did not complete"
+    : "unused reserved space";
+  printLine(
+    `The log in ${name} ends at offset ${file.length}, followed by ${fileBytes - file.length} bytes of ${rest}. Atoll removes them when it starts. For Redis, stop the server and remove them with --fix.`,
+  );
+  if (!fix && isTorn)
+    return failed(`AOF ${name} is not valid. Use the --fix option to try fixing it.`);
+  if (!fix) return passed(`${title} ${name} is valid`);
+  if (!confirm()) return failed("Aborting...");
+  const { path, length } = file;
+  file.length = fileBytes;
+  const failure = failureOf(() => {
+    if (isTorn) overwrite(path, length, refill(file, length));
+    cutFile(path, length);
+  });
+  if (failure !== undefined) return failed(`Failed to truncate AOF ${name}: ${failure}`);
+  return passed(`Successfully truncated AOF ${name}`);
 }
 
 function cutAtTimestamp(

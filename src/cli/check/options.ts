@@ -1,10 +1,10 @@
 /** The options and the output that `atoll check-rdb` and `atoll check-aof` share. */
 import { existsSync } from "node:fs";
 import { didYouMean } from "../../base/text/spelling.ts";
+import type { CommandTable } from "../../base/tools/option-rows.ts";
 import { redisVersion } from "../../base/version.ts";
 import { writeBytes, writeText } from "../../terminal/visible.ts";
 import { optionsHelp } from "../shared/option-help.ts";
-import type { CommandTable } from "../shared/option-rows.ts";
 
 /**
  * Answers --help, --version and unknown options, and returns the exit code. Returns undefined for all else.

@@ -9,13 +9,13 @@ import { FileWalk, LoadFault, type StoredKey } from "../../backup/file-walk.ts";
 import { SIGNATURE_BYTES } from "../../backup/rdb/format.ts";
 import { RdbInput } from "../../backup/rdb/input.ts";
 import { latin1Text, toByteText } from "../../base/bytes/bytes.ts";
+import type { CommandTable } from "../../base/tools/option-rows.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { loadFailure } from "../../engine/load-failure.ts";
 import { CheckedFile } from "../../io/files/checked-file.ts";
 import { compileHostCode } from "../../io/process/compiler-policy.ts";
 import { engineModule } from "../../io/wasm/engine-module.ts";
 import { startEngine } from "../../io/wasm/start-engine.ts";
-import type { CommandTable } from "../shared/option-rows.ts";
 import { answerOptions, printLine } from "./options.ts";
 import { RepeatedKeys } from "./repeated-keys.ts";
 

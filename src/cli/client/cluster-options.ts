@@ -2,7 +2,13 @@
  * The options of the cluster manager, by their names in redis-cli without `--cluster-`. The aliases are Valkey's names.
  * `parse-options.ts` reads them by the rules of redis-cli, and `atoll cluster help` describes them.
  */
-import { duration, flag, type OptionRows, text, withDefault } from "../shared/option-rows.ts";
+import {
+  duration,
+  flag,
+  type OptionRows,
+  text,
+  withDefault,
+} from "../../base/tools/option-rows.ts";
 
 export const clusterRows: OptionRows = {
   replicas: text("N", "the number of replicas for each primary (default 0)"),

@@ -3,11 +3,17 @@
  * `commands.ts`.
  */
 
+import {
+  type CommandTable,
+  flag,
+  grouped,
+  type OptionRows,
+  text,
+} from "../../base/tools/option-rows.ts";
 import { clusterRows } from "../client/cluster-options.ts";
 import type { ClusterOptions } from "../client/options.ts";
 import { loginOptions } from "../shared/login-options.ts";
 import { helpText } from "../shared/option-help.ts";
-import { type CommandTable, flag, grouped, type OptionRows, text } from "../shared/option-rows.ts";
 
 export interface CommandFacts {
   readonly args: string;

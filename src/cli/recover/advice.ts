@@ -6,7 +6,7 @@ import type { FleetNode } from "../../deployment/fleet.ts";
 import type { CauseCode } from "../../health/cause.ts";
 import { instruction } from "../../health/remedy.ts";
 import { adviceLines, type Health, isShutOut } from "../../health/site.ts";
-import { answersInMajority, canDoWithoutSilent } from "./boxes.ts";
+import { aloneProblem, answersInMajority, canDoWithoutSilent, isSmall } from "./boxes.ts";
 import { salvageAdvice } from "./salvage-advice.ts";
 import {
   absentNodes,
@@ -101,10 +101,20 @@ export function forLostBoxes(site: SiteState, { causes }: Health): string {
     .map((line) => `${line}. `)
     .join("");
   if (isShutOut(causes)) return first + AGAIN;
+  if (isSmall(site) && !answersInMajority(site)) return NO_MEMBER;
+  const offer = aloneProblem(site) === undefined ? ` ${instruction("carry-on-alone")}` : "";
   const awaited = awaitedBoxes(site);
   const witnesses = awaited.filter(({ isWitness }) => isWitness);
   const note = witnesses.length > 0 ? ` For ${boxNames(witnesses)}, that includes --witness.` : "";
-  return `${first}${spareNote(site)}${instruction("replace-lost-boxes", { boxes: boxNames(awaited) })}${note} ${AGAIN}${salvageAdvice(site, causes)}`;
+  return `${first}${spareNote(site)}${instruction("replace-lost-boxes", { boxes: boxNames(awaited) })}${note} ${AGAIN}${offer}${salvageAdvice(site, causes)}`;
+}
+
+/** Returns what to do when `--alone` is refused. */
+export function insteadOfAlone(site: SiteState): string {
+  const again = "`atoll recover` without --alone.";
+  if (!site.isDurable || answersInMajority(site)) return `For other ways, run ${again}`;
+  const boxes = boxNames(awaitedBoxes(site));
+  return `${instruction("replace-lost-boxes", { boxes })} Then run ${again}`;
 }
 
 function spareNote(site: SiteState): string {

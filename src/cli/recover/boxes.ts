@@ -5,21 +5,51 @@ import { answeringBoxes, awaitedBoxes, type SiteState, silentBoxes } from "./sit
 
 /** Returns true if a majority answers even without the empty boxes that wait to join. */
 export function hasMemberMajority(site: SiteState): boolean {
-  return answersInMajority({
+  return isMajority({
     ...site,
     boxes: site.boxes.filter(({ isApplicant }) => !isApplicant),
   });
 }
 
+export function isSmall({ boxes }: SiteState): boolean {
+  return boxes.some(({ isSoleVoter }) => isSoleVoter);
+}
+
+/** Returns why no box can become the only voter of this site, or undefined if one can. */
+export function aloneProblem(site: SiteState): string | undefined {
+  const members = answeringBoxes(site).filter(({ isApplicant }) => !isApplicant);
+  if (site.isDurable) return "a durable site never confirms a write with only one copy";
+  if (hasMemberMajority(site) || (members.length > 1 && !isSmall(site)))
+    return "more than one box answers";
+  if (members.every(({ isWitness }) => isWitness)) return "no box with data answers";
+  const isEarlier = members.some(({ isApplicant }) => isApplicant === undefined);
+  return isEarlier ? "the last box runs an earlier release; start it with this one" : undefined;
+}
+
+/** Returns true if the recovery makes one box the only voter. A site that is small already needs no `--alone` for that. */
+export function goesAlone(site: SiteState): boolean {
+  return (site.wantsAlone === true || isSmall(site)) && aloneProblem(site) === undefined;
+}
+
+/** Returns true if the boxes that answer are a majority, or will be one after the recovery. */
 export function answersInMajority(site: SiteState): boolean {
+  return isMajority(site) || goesAlone(site);
+}
+
+function isMajority(site: SiteState): boolean {
+  if (isSmall(site)) return answeringBoxes(site).some(({ isSoleVoter }) => isSoleVoter);
   return answeringBoxes(site).length > awaitedBoxes(site).length;
 }
 
 /** Returns true if the boxes that answer make a site without the silent ones. */
 export function canDoWithoutSilent(site: SiteState): boolean {
+  if (isSmall(site) || goesAlone(site)) return answersInMajority(site);
   const answering = answeringBoxes(site);
   if (answering.length < boxesMin || !answersInMajority(site)) return false;
-  return awaitedBoxes(site).length === 0 || shapeFlaw(site.shape, answering) === undefined;
+  return (
+    awaitedBoxes(site).length === 0 ||
+    shapeFlaw(site.shape, answering, site.isReshaped) === undefined
+  );
 }
 
 /**

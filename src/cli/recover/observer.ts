@@ -38,7 +38,10 @@ export class Observer {
   private steady: { readonly presence: string; readonly sinceMs: number } | undefined;
   private verdict: { readonly text: string; readonly sinceMs: number } | undefined;
 
-  constructor(private readonly target: Target) {}
+  constructor(
+    private readonly target: Target,
+    private readonly wantsAlone = false,
+  ) {}
 
   /** Rejects with an instruction if the box or the node cannot be asked. */
   async look(): Promise<Situation> {
@@ -58,6 +61,7 @@ export class Observer {
     );
     return {
       ...state,
+      ...(state.site && this.wantsAlone && { site: { ...state.site, wantsAlone: true } }),
       fleet,
       moves: isShortByHand ? await strandedMoves(source, fleet) : [],
       cannotOutrank: isShortByHand && !(await canOutrank(source, present)),

@@ -4,12 +4,13 @@
  */
 import { majorityOf } from "../../base/redis/votes.ts";
 import { votersOf } from "../../deployment/findings/votes.ts";
-import { hasMemberMajority } from "./boxes.ts";
+import { hasMemberMajority, isSmall } from "./boxes.ts";
 import { isPresent, missingNodes, type Situation, silentBoxes } from "./situation.ts";
 import type { Step } from "./steps.ts";
 
 function lacksMajority({ fleet, site }: Situation): boolean {
   if (site !== undefined) {
+    if (isSmall(site)) return !hasMemberMajority(site);
     // A box of an earlier release becomes a member as soon as it takes a lost box's name, but knows nothing of the past.
     const names = new Set(site.boxes.map(({ name }) => name));
     return !hasMemberMajority(site) || 2 * silentBoxes(site).length >= names.size;

@@ -12,6 +12,7 @@ import { type NodeLine, parseClusterNodes, type SlotRange } from "../../resp/nod
 import { compareShard } from "../verify/compare.ts";
 import { keepVersion } from "../verify/keep.ts";
 import { type Nodes, nameOf } from "../verify/nodes.ts";
+import { goesAlone } from "./boxes.ts";
 import { isPresent, type Situation } from "./situation.ts";
 import type { Step } from "./steps.ts";
 import type { Target } from "./target.ts";
@@ -58,6 +59,7 @@ export async function perform(
         name,
         others: step.boxes,
         losesData: true,
+        ...(site && goesAlone(site) && { isAlone: true }),
       });
       if (refusal !== undefined) throw new Error(refusal);
       break;

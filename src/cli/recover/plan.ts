@@ -22,6 +22,7 @@ import {
   answersInMajority,
   boxesToRemove,
   canDoWithoutSilent,
+  goesAlone,
   hasMemberMajority,
 } from "./boxes.ts";
 import { expulsionAfter, withOutranking } from "./outrank.ts";
@@ -155,8 +156,14 @@ function needsMoreBoxes(site: SiteState, steps: readonly Step[]): boolean {
 }
 
 /** A promotion may end the outage before the lost boxes have been removed, and the new ones admitted. */
-function planRemoval({ site, health }: Situation, { consent }: Choices): Plan | undefined {
+function planRemoval(situation: Situation, { consent }: Choices): Plan | undefined {
+  const { site, health, fleet } = situation;
   if (site === undefined || health.level === "down" || !answersInMajority(site)) return undefined;
+  if (goesAlone(site)) {
+    // The other boxes may have fallen silent only a moment ago, or their nodes may still be running.
+    const obstacle = runningNode(situation);
+    if (obstacle !== undefined || lostPrimaries(fleet).length > 0) return obstacle;
+  }
   const confirmed = consent?.steps.flatMap((step) => (step.kind === "abandon" ? step.boxes : []));
   const boxes = boxesToRemove(site, true).filter(
     (name) => confirmed?.includes(name) || !hasMemberMajority(site),

@@ -2,13 +2,13 @@
 
 import { isatty } from "node:tty";
 import { messageOf } from "../../base/attempt.ts";
+import { type CommandTable, flag, text } from "../../base/tools/option-rows.ts";
 import { holdsBox } from "../../box/paths.ts";
 import { suggest } from "../../supervisor/texts.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { readLine } from "../client/input.ts";
 import { parseAddress } from "../cluster/manager/addresses.ts";
 import { type LoginValues, loginOptions, readLogin } from "../shared/login-options.ts";
-import { type CommandTable, flag, text } from "../shared/option-rows.ts";
 import { readArguments } from "../shared/option-table.ts";
 import { reportError } from "../shared/report-error.ts";
 import { directoryOption, readDirectoryCommand } from "../up/command.ts";
@@ -21,7 +21,7 @@ import { type Target, targetAt, targetIn } from "./target.ts";
 
 export const recoverTable = {
   name: "recover",
-  usage: ["[--dir PATH | HOST:PORT] [--dry-run] [--yes] [--keep HOST:PORT]"],
+  usage: ["[--dir PATH | HOST:PORT] [--dry-run] [--yes] [--alone] [--keep HOST:PORT]"],
   about: `Brings back a site or a cluster that is down. It says what is wrong, and first names the way that
 loses nothing. Then it shows which data it would give up, asks, and performs the steps. It also lets
 you choose between copies that differ. An interrupted run can be repeated.
@@ -30,6 +30,7 @@ For a site, run it on a box, without an address. For another cluster, name any n
   options: {
     "dry-run": flag("show the loss and the steps, but change nothing"),
     yes: flag("accept the loss without asking; required when not run in a terminal"),
+    alone: flag("on the last box of a site: continue as a site of one box"),
     keep: text(
       "HOST:PORT",
       "the node whose version stays; in an outage, one for each shard, with commas",
@@ -52,6 +53,8 @@ export async function recover(argv: readonly string[]): Promise<number> {
     if (options.isDryRun && options.isConfirmed)
       throw new Error("--dry-run changes nothing, so it cannot be used with --yes");
     if (words[0] !== undefined) {
+      if (values.alone)
+        throw new Error("--alone is for a site; run it on the last box, without HOST:PORT");
       if (given.has("dir")) throw new Error("give either --dir or HOST:PORT, not both");
       return await run(await nodeTarget(words[0], values), options);
     }
@@ -59,7 +62,9 @@ export async function recover(argv: readonly string[]): Promise<number> {
     if (unused !== undefined)
       throw new Error(`--${unused} needs HOST:PORT; on a box, the command logs in by itself`);
     const local = readDirectoryCommand(recoverTable, argv);
-    return typeof local === "number" ? local : await run(boxTarget(local.directory), options);
+    return typeof local === "number"
+      ? local
+      : await run(boxTarget(local.directory), options, values.alone);
   } catch (error) {
     return reportError("recover", messageOf(error));
   }
@@ -81,8 +86,8 @@ function boxTarget(directory: string): Target {
   return targetIn(directory);
 }
 
-function run(target: Target, options: SessionOptions): Promise<number> {
-  const observer = new Observer(target);
+function run(target: Target, options: SessionOptions, wantsAlone = false): Promise<number> {
+  const observer = new Observer(target, wantsAlone);
   const progress = newProgress();
   const session = new RecoverySession(options, {
     look: () => observer.look(),

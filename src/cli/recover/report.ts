@@ -4,17 +4,22 @@ import { unreachable } from "../../base/assert.ts";
 import { counted } from "../../base/text/format.ts";
 import { LEAP } from "../../cluster/slots/leap.ts";
 import { type FleetNode, keyCountOf, rangesText, slotCountOf } from "../../deployment/fleet.ts";
+import { instruction } from "../../health/remedy.ts";
 import { slotRanges } from "../../remote/managed-node.ts";
 import { losslessWays, MERGE_VERSIONS, SAVE_BACKUPS } from "./advice.ts";
+import { goesAlone, isSmall } from "./boxes.ts";
 import { contains, copiesOf, type Succession, strayCopies } from "./copies.ts";
 import { ageText, comparisonText, heirText } from "./copy-texts.ts";
 import {
+  answeringBoxes,
+  boxNames,
   type Difference,
   lostPrimaries,
   missingNodes,
   nodeName,
   nodeNames,
   type Situation,
+  silentBoxes,
 } from "./situation.ts";
 import { leavesNoKeys, rivalsOf, type Step } from "./steps.ts";
 
@@ -44,8 +49,21 @@ export function lossLines(situation: Situation, steps: readonly Step[]): string[
     ...section("Otherwise, the following will be lost:", losses),
     ...(steps.some(leavesNoKeys) ? ["", SAVE_BACKUPS] : []),
     ...warningLines(situation, steps),
+    ...aloneLines(situation),
     ...steps.flatMap((step) => rivalLines(situation, rivalsOf(step))),
   ];
+}
+
+function aloneLines({ site }: Situation): string[] {
+  if (site === undefined || !goesAlone(site)) return [];
+  return section("The site will continue with one box that votes alone.", [
+    "It has no second copy until another box has joined, and no automatic failover until there are three.",
+    isSmall(site)
+      ? "The old first box still believes that it has the only vote."
+      : "Together, the old boxes would still be a majority.",
+    instruction("keep-old-boxes-off", { boxes: boxNames(silentBoxes(site)) }),
+    instruction("join-running-box", { box: boxNames(answeringBoxes(site).slice(0, 1)) }),
+  ]);
 }
 
 /** A raised epoch shows that there was a recovery, but not whether it was in this outage. */

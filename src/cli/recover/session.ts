@@ -9,11 +9,13 @@ import { absenceTimeouts } from "../../keeper/limits.ts";
 import {
   CHOOSE_COPY,
   forRemainder,
+  insteadOfAlone,
   KEEP_VERSION,
   notesFor,
   RUN_AGAIN,
   TRY_LATER,
 } from "./advice.ts";
+import { aloneProblem, isSmall } from "./boxes.ts";
 import { isNamed, keptNamesProblem } from "./copies.ts";
 import { breachOf, type Consent, keepStep, type Plan, planOf } from "./plan.ts";
 import { differenceLines, lossLines, stepLines, stepText, verdictLine } from "./report.ts";
@@ -127,6 +129,11 @@ export class RecoverySession {
   }
 
   private checkChoice(situation: Situation): void {
+    const { site } = situation;
+    // An interrupted run may have made the site small already.
+    const obstacle = site?.wantsAlone && !isSmall(site) && aloneProblem(site);
+    if (obstacle)
+      throw new Error(`--alone is not possible, because ${obstacle}.\n${insteadOfAlone(site)}`);
     if (this.keep === undefined) return;
     if (situation.health.level === "down") {
       this.keptNames = this.keep.split(",");

@@ -40,10 +40,14 @@ export interface SiteState {
   readonly boxes: readonly BoxLine[];
   readonly outlook: Outlook;
   readonly shape: Shape;
+  readonly isReshaped?: boolean;
   /** True while the keeper still expects an election. */
   readonly isSettling: boolean;
   /** True if the box is named by an IP address at which it does not listen. */
   readonly hasMoved: boolean;
+  readonly isDurable?: boolean | undefined;
+  /** True with `--alone`. */
+  readonly wantsAlone?: boolean | undefined;
 }
 
 /** A shard whose copies differ in a way that the nodes do not settle themselves. */

@@ -14,7 +14,7 @@ import {
   replicasOf,
   slotCountOf,
 } from "../../deployment/fleet.ts";
-import { boxesToRemove, canDoWithoutSilent, hasMemberMajority } from "./boxes.ts";
+import { boxesToRemove, canDoWithoutSilent, hasMemberMajority, isSmall } from "./boxes.ts";
 import { copiesOf, type Succession, shortfallOf, successionOf } from "./copies.ts";
 import {
   announcedAddress,
@@ -86,7 +86,8 @@ export function stepsOf(situation: Situation, keptNames: readonly string[] = [])
 function withRemoval(site: SiteState, fleet: Fleet, steps: Step[], lost: FleetNode[]): Step[] {
   const needsOnlyPromotions = steps[0]?.kind === "takeOver" && lost.length === 0;
   const boxes = boxesToRemove(site, needsOnlyPromotions);
-  const lacksVotes = steps.length === 0 && fleet.cluster?.isDown && canDoWithoutSilent(site);
+  const lacksVotes =
+    steps.length === 0 && fleet.cluster?.isDown && !isSmall(site) && canDoWithoutSilent(site);
   const isNeeded = boxes.length > 0 && (lacksVotes || !hasMemberMajority(site));
   return lost.length > 0 || isNeeded ? [...steps, { kind: "abandon", lost, boxes }] : steps;
 }

@@ -9,6 +9,7 @@ import type { ListeningSource } from "../../deployment/collect/entry.ts";
 import { withCauses } from "../../health/earlier-site.ts";
 import type { Health } from "../../health/site.ts";
 import type { Wish } from "../../keeper/effects.ts";
+import { targetShape } from "../../keeper/reshape/record.ts";
 import { connectLikeCollector, RemoteSource } from "../../remote/deployment.ts";
 import type { Access } from "../../remote/login.ts";
 import { siteAccess } from "../status/site-nodes.ts";
@@ -85,13 +86,17 @@ async function readBox(
     throw new Error(
       "the running box is too old for this command; stop it, and start it with this release",
     );
-  const { shape } = file.record.site;
+  const { isDurable } = file.record.site;
+  const shape = targetShape(file.record.site);
+  const isReshaped = file.record.site.reshaping !== undefined;
   return {
     health: withCauses(health),
     site: {
       boxes,
       outlook,
       shape,
+      isReshaped,
+      isDurable,
       isSettling: settlesInMs > 0,
       hasMoved: boxes.some(
         ({ isOwn, name }) => isOwn && hasMoved(splitAddress(name).host, ownHost),

@@ -3,6 +3,7 @@
 import { messageOf } from "../../base/attempt.ts";
 import { addressText } from "../../base/net/address.ts";
 import { PORT_MAX } from "../../base/net/ip.ts";
+import type { CommandTable } from "../../base/tools/option-rows.ts";
 import { collect } from "../../deployment/collect/collect.ts";
 import { roleIn } from "../../deployment/collect/facts.ts";
 import { isAnswer } from "../../deployment/collect/source.ts";
@@ -13,7 +14,6 @@ import { RemoteSource } from "../../remote/deployment.ts";
 import { oneLine, writeText } from "../../terminal/visible.ts";
 import { parseAddress } from "../cluster/manager/addresses.ts";
 import { deploymentOptions, readAccess } from "../shared/deployment-options.ts";
-import type { CommandTable } from "../shared/option-rows.ts";
 import { readArguments } from "../shared/option-table.ts";
 import { reportError } from "../shared/report-error.ts";
 import { describeOutlook } from "./report.ts";

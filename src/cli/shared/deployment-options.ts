@@ -1,7 +1,5 @@
 /** The options with which `atoll status` and `atoll sentinel check` reach all nodes of a deployment. */
-import type { DeploymentAccess } from "../../remote/deployment.ts";
-import { clientVariable } from "../../terminal/environment.ts";
-import { loginOf, loginOptions, withAskedPassword } from "./login-options.ts";
+
 import {
   BadArgument,
   duration,
@@ -10,7 +8,10 @@ import {
   text,
   type ValuesOf,
   withDefault,
-} from "./option-rows.ts";
+} from "../../base/tools/option-rows.ts";
+import type { DeploymentAccess } from "../../remote/deployment.ts";
+import { clientVariable } from "../../terminal/environment.ts";
+import { loginOf, loginOptions, withAskedPassword } from "./login-options.ts";
 
 export const deploymentOptions = {
   timeout: withDefault(

@@ -1,8 +1,9 @@
 /** The login and TLS options that are shared by all subcommands that connect to a server. */
+
+import { flag, grouped, text, type ValuesOf } from "../../base/tools/option-rows.ts";
 import type { Login } from "../../remote/login.ts";
 import { TlsOptions } from "../../remote/tls-options.ts";
 import { clientVariable } from "../../terminal/environment.ts";
-import { flag, grouped, text, type ValuesOf } from "./option-rows.ts";
 
 const anyText = { mayBeginWithDash: true };
 

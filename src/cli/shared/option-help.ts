@@ -1,5 +1,10 @@
 /** Writes the help of a subcommand from its table of options. */
-import { type CommandTable, type OptionRow, type OptionRows, spellingsOf } from "./option-rows.ts";
+import {
+  type CommandTable,
+  type OptionRow,
+  type OptionRows,
+  spellingsOf,
+} from "../../base/tools/option-rows.ts";
 
 const LINE_LENGTH_MAX = 100;
 const ABOUT_COLUMN = 27;

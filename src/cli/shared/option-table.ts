@@ -1,12 +1,10 @@
 /**
  * A subcommand describes its options once, in a `CommandTable`. This file parses arguments by such a table,
  * `option-help.ts` prints its help, and `build/reference/options.ts` lists it in the manual. The rows are made by
- * `option-rows.ts` and `login-options.ts`. `src/cli/ping.ts` is a short example.
+ * `src/base/tools/option-rows.ts` and `login-options.ts`. `src/cli/ping.ts` is a short example.
  */
 import { type ParseArgsOptionsConfig, parseArgs } from "node:util";
 import { didYouMean } from "../../base/text/spelling.ts";
-import { writeText } from "../../terminal/visible.ts";
-import { helpText } from "./option-help.ts";
 import {
   BadArgument,
   type CommandTable,
@@ -15,7 +13,9 @@ import {
   type OptionRows,
   spellingsOf,
   type ValuesOf,
-} from "./option-rows.ts";
+} from "../../base/tools/option-rows.ts";
+import { writeText } from "../../terminal/visible.ts";
+import { helpText } from "./option-help.ts";
 import { reportError } from "./report-error.ts";
 
 export interface Arguments<Rows extends OptionRows> {

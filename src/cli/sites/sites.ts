@@ -1,6 +1,7 @@
 /** `atoll sites`: lists the sites whose uplinks send to a centre. */
 import { messageOf } from "../../base/attempt.ts";
 import { addressText } from "../../base/net/address.ts";
+import { type CommandTable, flag, repeated } from "../../base/tools/option-rows.ts";
 import { isPrefixList, prefixesIn, sitesMax } from "../../config/site-prefixes.ts";
 import { collectFrom } from "../../deployment/collect/entry.ts";
 import { firstReply } from "../../deployment/collect/source.ts";
@@ -17,7 +18,6 @@ import { type DeploymentAccess, RemoteSource } from "../../remote/deployment.ts"
 import { writeText } from "../../terminal/visible.ts";
 import { type Centre, parseCentre } from "../../uplink/settings.ts";
 import { deploymentOptions, readAccess } from "../shared/deployment-options.ts";
-import { type CommandTable, flag, repeated } from "../shared/option-rows.ts";
 import { readArguments } from "../shared/option-table.ts";
 import { reportError } from "../shared/report-error.ts";
 import { isAllWell, listJson, listLines } from "./report.ts";

@@ -16,8 +16,9 @@ import type { Fleet } from "../../deployment/fleet.ts";
 import { type Judgement, judgeBoxAlone } from "../../deployment/judge.ts";
 import { isProblem } from "../../deployment/problem.ts";
 import { isRecoverable } from "../../deployment/recoverable.ts";
+import { causeText } from "../../health/cause.ts";
 import { withCauses } from "../../health/earlier-site.ts";
-import { advisesRecovery, type Health } from "../../health/site.ts";
+import { advisesRecovery, type Health, sizeNoteOf } from "../../health/site.ts";
 import type { BoxLine } from "../../keeper/effects.ts";
 import { countOf } from "../../keeper/ranges.ts";
 import { type AbsentNode, type NodeReport, reportOf } from "../../keeper/report.ts";
@@ -103,6 +104,8 @@ async function askNodes(directory: string, boxes: readonly BoxLine[]): Promise<F
 }
 
 function siteLine(health: Health): string {
+  const size = sizeNoteOf(health);
+  if (size && health.level === "healthy") return `healthy: small by choice; ${causeText(size)}`;
   return (
     healthLines(health)[0] ??
     "healthy: the site accepts writes, and would survive the loss of any one box"
@@ -193,6 +196,7 @@ export function boxLines(boxes: readonly BoxLine[], ownText: string): string[] {
       box.isOwn ? `this box (${ownText})` : box.release ? `(Atoll ${box.release})` : [],
       box.troubles ?? [],
       box.isLeaving ? "is leaving" : [],
+      box.isSoleVoter ? "has the only vote" : [],
       box.isApplicant ? "is empty, and waits to join" : [],
       box.silence ?? [],
     ].flat();

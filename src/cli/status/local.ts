@@ -5,7 +5,7 @@ import { judgeFailover } from "../../deployment/findings/single-shard.ts";
 import { keyCountOf } from "../../deployment/fleet.ts";
 import { isLinked, type Watch, watchOf } from "../../deployment/roster.ts";
 import { uplinkAmong, uplinkText } from "../../health/uplink.ts";
-import type { CallFailure, Refusal } from "../../remote/call-failure.ts";
+import type { CallFailure, KnownErrorReply } from "../../remote/call-failure.ts";
 import { comparisonReport, comparisonText, readComparison } from "../../resp/comparison-info.ts";
 import { hiddenSamplesText } from "../../resp/hidden-info.ts";
 import { addressLines, servedPorts } from "../../supervisor/dashboard.ts";
@@ -104,7 +104,7 @@ function describeWatch(watch: Watch | undefined): string {
   return `primary ${watch.address}${watch.state === "ok" ? "" : ` (${watch.state})`}`;
 }
 
-const REFUSAL_TEXTS: Readonly<Record<Refusal, string>> = {
+const REFUSAL_TEXTS: Readonly<Record<KnownErrorReply, string>> = {
   "needs-password": "needs a password; set REDISCLI_AUTH",
   "wrong-password": "refuses the password of REDISCLI_AUTH",
   "has-no-password": "has no password; unset REDISCLI_AUTH",

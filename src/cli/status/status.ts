@@ -2,11 +2,11 @@
 import { messageOf } from "../../base/attempt.ts";
 import { addressText } from "../../base/net/address.ts";
 import { PORT_MAX } from "../../base/net/ip.ts";
+import { type CommandTable, flag } from "../../base/tools/option-rows.ts";
 import { collectDeployment } from "../../remote/deployment.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { parseAddress } from "../cluster/manager/addresses.ts";
 import { deploymentOptions, readAccess } from "../shared/deployment-options.ts";
-import { type CommandTable, flag } from "../shared/option-rows.ts";
 import { type Arguments, readArguments } from "../shared/option-table.ts";
 import { reportError } from "../shared/report-error.ts";
 import { directoryOption, readDirectoryCommand } from "../up/command.ts";

@@ -3,9 +3,9 @@
 import { isIP } from "node:net";
 import { addressText, isWellFormedName } from "../../base/net/address.ts";
 import { normalIp, PORT_MAX } from "../../base/net/ip.ts";
-import type { BoxOptions } from "../../box/options.ts";
+import { BadArgument } from "../../base/tools/option-rows.ts";
+import { type BoxOptions, DEFAULT_PORT } from "../../box/options.ts";
 import { busPortIncrement } from "../../cluster/limits.ts";
-import { BadArgument } from "../shared/option-rows.ts";
 import { parseLocalAccess } from "./local-access.ts";
 import {
   checkDurable,
@@ -36,7 +36,7 @@ export function boxOptionsOf(
   }
   const { shards, replicas, plainPort, ...shared } = parseShared(values);
   checkDurable(values, { shards, replicas });
-  const port = parsePort("--port", values.port, FIRST_PORT_MAX) ?? 7000;
+  const port = parsePort("--port", values.port, FIRST_PORT_MAX) ?? DEFAULT_PORT;
   const list = parseList(values.join, port);
   const secretFile = values["secret-file"];
   if (!secretFile) {

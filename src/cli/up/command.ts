@@ -1,10 +1,10 @@
 /** Reads the arguments of the commands that act on a directory of `atoll up`: status, down, restart, leave and config. */
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
+import { type CommandTable, text } from "../../base/tools/option-rows.ts";
 import { accessProblem, holdsBox, SERVICE_DIRECTORY } from "../../box/paths.ts";
 import { DIRECTORY } from "../../supervisor/directory.ts";
 import { directoryProblem } from "../../supervisor/texts.ts";
-import { type CommandTable, text } from "../shared/option-rows.ts";
 import { type Arguments, readArguments } from "../shared/option-table.ts";
 import { reportError } from "../shared/report-error.ts";
 

@@ -5,16 +5,16 @@ import { isatty } from "node:tty";
 import { messageOf } from "../../base/attempt.ts";
 import { fromByteText, toByteText } from "../../base/bytes/bytes.ts";
 import { cleanText } from "../../base/text/saved-text.ts";
+import { type CommandTable, flag } from "../../base/tools/option-rows.ts";
 import { askForOverview } from "../../box/control-socket.ts";
 import { holdsBox } from "../../box/paths.ts";
-import { findSetting, type Refusal } from "../../box/share/line-edits.ts";
+import { type EditRefusal, findSetting } from "../../box/share/line-edits.ts";
 import { splitArguments } from "../../config/quoting.ts";
 import { askForShare } from "../../io/net/box-socket.ts";
 import { sharedTextBytesMax } from "../../keeper/limits.ts";
 import type { ShareReply, ShareRequest } from "../../resp/site-orders.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { readLine } from "../client/input.ts";
-import { type CommandTable, flag } from "../shared/option-rows.ts";
 import { reportError } from "../shared/report-error.ts";
 import { directoryOption, readDirectoryCommand } from "./command.ts";
 import { type Subject, valueLines } from "./config-get.ts";
@@ -54,7 +54,7 @@ type Action =
   | Change
   | { readonly kind: "show" }
   | { readonly kind: "get"; readonly subject: Subject }
-  | Refusal;
+  | EditRefusal;
 
 /** Comments are not stored, so a file may be longer than the text. */
 const fileBytesMax = 4 * sharedTextBytesMax;
@@ -142,7 +142,7 @@ function withInput(change: Extract<Change, { words: unknown }>, read: typeof rea
   return { ...change, words: [...names, ...values] };
 }
 
-function readSource(file: string): { readonly kind: "read"; readonly text: string } | Refusal {
+function readSource(file: string): { readonly kind: "read"; readonly text: string } | EditRefusal {
   if (file === "-" && isatty(0)) writeText(2, "Type the text, then press Enter and Ctrl-D.\n");
   try {
     const text = readStart(file, fileBytesMax + 1);
@@ -165,7 +165,7 @@ function getActionOf([word = "", ...rest]: readonly string[]): Action {
   return { kind: "get", subject };
 }
 
-function refused(reason: string): Refusal {
+function refused(reason: string): EditRefusal {
   return { kind: "refused", reason };
 }
 

@@ -1,6 +1,7 @@
 /** `atoll down`: finds a cluster of `atoll up` from another terminal, and stops it. */
 
 import { messageOf } from "../../base/attempt.ts";
+import type { CommandTable } from "../../base/tools/option-rows.ts";
 import { holdsBox } from "../../box/paths.ts";
 import { stoppedPrimariesText } from "../../box/stored-role.ts";
 import { codeOf } from "../../io/system-error.ts";
@@ -12,7 +13,6 @@ import { suspension } from "../../supervisor/processes.ts";
 import { NodeStop } from "../../supervisor/stop.ts";
 import { clientVariable } from "../../terminal/environment.ts";
 import { writeText } from "../../terminal/visible.ts";
-import type { CommandTable } from "../shared/option-rows.ts";
 import { reportError } from "../shared/report-error.ts";
 import { directoryOption, readDirectoryCommand } from "./command.ts";
 import { findLayout, type Layout, placesOf } from "./layout.ts";

@@ -1,10 +1,10 @@
 /** `atoll durable`: switches a running site of one shard to durable writes. */
 import { VOTERS_MIN } from "../../base/redis/votes.ts";
+import { type CommandTable, flag } from "../../base/tools/option-rows.ts";
 import { askBox, type BoxState } from "../../box/control-socket.ts";
 import { suggest } from "../../supervisor/texts.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { readLine } from "../client/input.ts";
-import { type CommandTable, flag } from "../shared/option-rows.ts";
 import { reportError } from "../shared/report-error.ts";
 import { directoryOption, readDirectoryCommand } from "./command.ts";
 import { FOLLOW_EVERY_MS, INTERRUPTED, makeWish, newProgress, watchInterrupt } from "./wishes.ts";

@@ -3,11 +3,11 @@
  * responds.
  */
 
+import { type CommandTable, flag, text } from "../../base/tools/option-rows.ts";
 import { askBox } from "../../box/control-socket.ts";
 import { readBoxFile } from "../../box/folder.ts";
 import { outlookText } from "../../box/output.ts";
 import { suggest } from "../../supervisor/texts.ts";
-import { type CommandTable, flag, text } from "../shared/option-rows.ts";
 import { reportError } from "../shared/report-error.ts";
 import { directoryOption, readDirectoryCommand } from "./command.ts";
 import { FOLLOW_EVERY_MS, INTERRUPTED, makeWish, newProgress, watchInterrupt } from "./wishes.ts";

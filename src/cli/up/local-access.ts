@@ -1,10 +1,10 @@
 /** Parses the options of `atoll up --join` for programs on the box itself: the plain socket, and logins without a password. */
 import { resolve } from "node:path";
 import { isLoopback, normalIp } from "../../base/net/ip.ts";
+import { BadArgument } from "../../base/tools/option-rows.ts";
 import type { BoxOptions, PlainSocket } from "../../box/options.ts";
 import { defaultText } from "../../config/directives.ts";
 import { localUserProblem } from "../../config/local-access.ts";
-import { BadArgument } from "../shared/option-rows.ts";
 import type { OptionValues } from "./option-values.ts";
 
 const SOCKET_OPTIONS = ["socket-permissions", "socket-group", "socket-user"] as const;

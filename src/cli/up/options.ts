@@ -1,14 +1,14 @@
 /** Parses the arguments of `atoll up`. */
 import { PORT_MAX } from "../../base/net/ip.ts";
-import type { BoxOptions } from "../../box/options.ts";
+import { BadArgument } from "../../base/tools/option-rows.ts";
+import { siteOptions } from "../../box/option-table.ts";
+import { type BoxOptions, DEFAULT_PORT } from "../../box/options.ts";
 import { busPortIncrement } from "../../cluster/limits.ts";
 import { NODES_MAX } from "../../supervisor/directory.ts";
 import { PRIMARIES_MIN } from "../cluster/members/formation.ts";
-import { BadArgument } from "../shared/option-rows.ts";
 import { type BadArguments, parseArguments } from "../shared/option-table.ts";
 import { boxOptionsOf } from "./box-options.ts";
 import {
-  boxOptions,
   checkDurable,
   type OptionValues,
   parseAddress,
@@ -98,7 +98,7 @@ function localOptionsOf(
   serverArguments: readonly string[],
 ): UpArguments {
   const { sentinel, nodes } = values;
-  const forBox = Object.keys(boxOptions).find((name) => given.has(name));
+  const forBox = Object.keys(siteOptions).find((name) => given.has(name));
   if (forBox !== undefined) {
     const hint = forBox === "bind" ? "; on a single machine, --host sets the address" : "";
     return failure(`--${forBox} needs --join with the list of the boxes${hint}`);
@@ -112,7 +112,7 @@ function localOptionsOf(
     return failure("--shards and --plain-port are for a cluster, not for --sentinel");
   }
   if (sentinel && values.durable) return failure("--durable is for a cluster, not for --sentinel");
-  const preset = sentinel ? SENTINEL_SETUP : { nodes: 6, replicas: 1, port: 7000 };
+  const preset = sentinel ? SENTINEL_SETUP : { nodes: 6, replicas: 1, port: DEFAULT_PORT };
   const portMax = sentinel ? PORT_MAX - preset.nodes + 1 : PORT_MAX - busPortIncrement;
   const { shards, replicas, ...shared } = parseShared(values);
   const size =

@@ -4,10 +4,10 @@
  */
 import { readFileSync } from "node:fs";
 import { attempt } from "../../base/attempt.ts";
+import type { CommandTable } from "../../base/tools/option-rows.ts";
 import { askBox, type BoxState } from "../../box/control-socket.ts";
 import { healthLines, isWell, outlookText, type Progress } from "../../box/output.ts";
 import { suggest } from "../../supervisor/texts.ts";
-import type { CommandTable } from "../shared/option-rows.ts";
 import { reportError } from "../shared/report-error.ts";
 import { directoryOption, readDirectoryCommand } from "./command.ts";
 import { FOLLOW_EVERY_MS, INTERRUPTED, makeWish, newProgress, watchInterrupt } from "./wishes.ts";
@@ -36,7 +36,12 @@ export async function restart(argv: readonly string[]): Promise<number> {
   const before = await makeWish("restart", directory, { kind: "restart" });
   if (typeof before === "number") return before;
   const progress = newProgress();
-  progress.print("This box restarts as soon as the others can do without it.");
+  const isNeeded = before.boxes.some(({ isOwn, isSoleVoter }) => isOwn && isSoleVoter);
+  progress.print(
+    isNeeded
+      ? "This box restarts now. The site is small, so it serves no clients until the box is back."
+      : "This box restarts as soon as the others can do without it.",
+  );
   const fail = (text: string): number => {
     progress.clear();
     return reportError("restart", text);
@@ -74,6 +79,9 @@ export async function restart(argv: readonly string[]): Promise<number> {
 }
 
 function isSettled({ outlook, boxes }: BoxState): boolean {
+  // The voting box of a small site does not wait for a second box that is off or cannot hold its copy.
+  const voter = boxes.find(({ isOwn, isSoleVoter }) => isOwn && isSoleVoter);
+  if (voter !== undefined) return isWell([voter]);
   const isInSync = boxes.every(({ nodes }) =>
     nodes.every(({ primaryId, isSynchronized }) => primaryId === undefined || isSynchronized),
   );

@@ -9,7 +9,6 @@ import { attempt, messageOf } from "../../base/attempt.ts";
 import { BOX_FILE } from "../../box/paths.ts";
 import { Orphans } from "../../io/process/orphans.ts";
 import { ownCommand } from "../../io/process/own-program.ts";
-import { reserveFewerAddresses } from "../../io/process/reservations.ts";
 import { lockDirectory, lockedText } from "../../supervisor/lock.ts";
 import { fail, type UpModules } from "../../supervisor/modules.ts";
 import { NodeProcess } from "../../supervisor/node.ts";
@@ -39,7 +38,6 @@ import { UpRun } from "./run.ts";
  * cluster was running.
  */
 export async function up(argv: readonly string[], given?: UpModules): Promise<number> {
-  if (given === undefined) reserveFewerAddresses(argv);
   const orphans = Orphans.ofThisProcess();
   if (orphans !== undefined) setInterval(() => orphans.check(performance.now()), 1000).unref();
   const parsed = parseUpArguments(argv);

@@ -1,6 +1,6 @@
 /**
- * The code that `atoll leave`, `restart` and `durable` share. Each sends a request (a `Wish`) to the running box
- * process, and shows the progress until the request is carried out.
+ * The code that `atoll leave`, `restart`, `reshape` and `durable` share. Each sends a request (a `Wish`) to the
+ * running box process, and shows the progress until the request is carried out.
  */
 
 import {
@@ -16,6 +16,7 @@ import type { Wish } from "../../keeper/effects.ts";
 import { outputColumns } from "../../terminal/status-line.ts";
 import { reportError } from "../shared/report-error.ts";
 import { findLayout } from "./layout.ts";
+import { Patience } from "./patience.ts";
 
 export const FOLLOW_EVERY_MS = 200;
 /** The code that a shell shows after Ctrl-C. */
@@ -27,6 +28,16 @@ export async function makeWish(
   directory: string,
   wish: Wish,
 ): Promise<BoxState | number> {
+  const reply = await sendWish(tool, directory, wish);
+  return typeof reply === "number" ? reply : reply.state;
+}
+
+/** Like `makeWish`, but returns the whole reply. */
+export async function sendWish(
+  tool: string,
+  directory: string,
+  wish: Wish,
+): Promise<ControlReply | number> {
   if (!holdsBox(directory)) {
     const reason = findLayout(directory)
       ? `${directory} was created by atoll up without --join, and this command is for a box of a cluster on several machines`
@@ -34,24 +45,23 @@ export async function makeWish(
     return reportError(tool, reason);
   }
   const reply = await askPatiently(directory, wish);
-  if ("state" in reply) return reply.refusal ? reportError(tool, reply.refusal) : reply.state;
+  if ("state" in reply) return reply.refusal ? reportError(tool, reply.refusal) : reply;
   const file = reply.isDown ? readBoxFile(directory) : undefined;
   if (typeof file !== "object") return reportError(tool, reply.problem);
   if (file.record.hasEnded) return reportError(tool, endedText(directory));
   return reportError(tool, `${reply.problem}. To start it, run:\n${startCommand(directory, file)}`);
 }
 
-/** The slots of a box that has just fallen silent need a moment to reach its replicas, and the news to reach this box. */
 async function askPatiently(directory: string, wish: Wish): Promise<ControlReply | NoReply> {
-  const patienceMs = (reply: ControlReply | NoReply): number =>
-    wish.kind === "dismiss" && "state" in reply && reply.refusal
-      ? (reply.state.settlesInMs ?? 0)
-      : 0;
-  let reply = await askBox(directory, wish);
-  const deadlineMs = performance.now() + patienceMs(reply);
+  const patience = new Patience(wish.kind);
   const progress = newProgress();
-  while (patienceMs(reply) > 0 && performance.now() < deadlineMs) {
-    progress.show("waiting until all slots have a primary again");
+  let reply = await askBox(directory, wish);
+  while ("state" in reply && reply.refusal && patience.lasts(reply.state, performance.now())) {
+    progress.show(
+      wish.kind === "found"
+        ? "listening for calls from an existing site"
+        : "waiting until all slots have a primary again",
+    );
     await Bun.sleep(FOLLOW_EVERY_MS);
     reply = await askBox(directory, wish);
   }

@@ -3,6 +3,16 @@
 import { toByteText } from "../../base/bytes/bytes.ts";
 import { type Address, isIpAddress } from "../../base/net/address.ts";
 import { cleanText } from "../../base/text/saved-text.ts";
+import {
+  type CommandTable,
+  duration,
+  flag,
+  grouped,
+  repeated,
+  text,
+  type ValuesOf,
+  withDefault,
+} from "../../base/tools/option-rows.ts";
 import { prefixProblem } from "../../config/site-prefixes.ts";
 import { hardwareId } from "../../io/process/hardware-id.ts";
 import { authCommand, withOptionalPassword } from "../../remote/login.ts";
@@ -31,16 +41,6 @@ import type { UplinkOptions } from "../../uplink-daemon/options.ts";
 import type { Access } from "../../uplink-daemon/peer.ts";
 import { parseAddress } from "../cluster/manager/addresses.ts";
 import { loginOf, loginOptions, tlsOf } from "../shared/login-options.ts";
-import {
-  type CommandTable,
-  duration,
-  flag,
-  grouped,
-  repeated,
-  text,
-  type ValuesOf,
-  withDefault,
-} from "../shared/option-rows.ts";
 
 /**
  * The uplink's name for CLIENT SETNAME. At the site, the prefix is appended, so that `atoll uplink remove` can tell

@@ -3,6 +3,7 @@
  * otherwise run in the background.
  */
 import { messageOf } from "../../base/attempt.ts";
+import { type CommandTable, flag, text } from "../../base/tools/option-rows.ts";
 import { readBoxFile } from "../../box/folder.ts";
 import { leftNodes } from "../../box/nodes.ts";
 import type { Access } from "../../remote/login.ts";
@@ -10,7 +11,6 @@ import { TlsOptions } from "../../remote/tls-options.ts";
 import { suggest } from "../../supervisor/texts.ts";
 import { parseAddress } from "../cluster/manager/addresses.ts";
 import { loginOptions, readLogin } from "../shared/login-options.ts";
-import { type CommandTable, flag, text } from "../shared/option-rows.ts";
 import { reportError } from "../shared/report-error.ts";
 import { directoryOption, readDirectoryCommand } from "../up/command.ts";
 import { findLayout, placesOf } from "../up/layout.ts";

@@ -38,10 +38,10 @@ export function offersCompact(frame: Uint8Array): boolean {
   return ((frame[STANCE_OFFSET] ?? 0) & COMPACT_BIT) !== 0 && hasSignature(frame, 0, SIGNATURE);
 }
 
-/** Returns a copy of a full message which tells the other end that it may send compact frames. */
-export function withOffer(message: Uint8Array): Uint8Array {
+/** Returns a copy of a full message with the bit that offers to accept another kind of frame. */
+export function withOffer(message: Uint8Array, bit: number): Uint8Array {
   const copy = new Uint8Array(message);
-  copy[STANCE_OFFSET] = (copy[STANCE_OFFSET] ?? 0) | COMPACT_BIT;
+  copy[STANCE_OFFSET] = (copy[STANCE_OFFSET] ?? 0) | bit;
   return copy;
 }
 

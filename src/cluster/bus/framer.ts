@@ -2,11 +2,18 @@
  * Splits the bytes that arrive on one bus link into complete messages.
  *
  * The first 8 bytes of a message are checked as in Redis's clusterReadHandler: a wrong signature, or a length less than
- * the header's, ends the link. Short pings are the only exception.
+ * the header's, ends the link. Short pings and batch frames are the only exceptions.
  * Memory is allocated for the bytes that have arrived, not for the announced length.
  */
 import { uint32At } from "../../base/bytes/bytes.ts";
-import { HEADER_BYTES, Header, SHORT_BYTES, SIGNATURE } from "./layout.ts";
+import {
+  BATCH_BYTES,
+  BATCH_SIGNATURE,
+  HEADER_BYTES,
+  Header,
+  SHORT_BYTES,
+  SIGNATURE,
+} from "./layout.ts";
 import { startsShortPing } from "./short-ping.ts";
 
 /**
@@ -99,9 +106,11 @@ export class BusFramer {
 
   private messageLength(bytes: Uint8Array, at: number): number | string {
     if (startsShortPing(bytes, at)) return SHORT_BYTES;
-    if (!hasSignature(bytes, at, SIGNATURE)) return "no RCmb signature";
+    const isFull = hasSignature(bytes, at, SIGNATURE);
+    if (!isFull && !hasSignature(bytes, at, BATCH_SIGNATURE)) return "no RCmb signature";
     const length = frameBytes(bytes, at);
-    if (length < HEADER_BYTES) return `a message length of ${length} is below the header's size`;
+    if (length < (isFull ? HEADER_BYTES : BATCH_BYTES))
+      return `a message length of ${length} is below the header's size`;
     if (length > this.messageBytesMax) {
       return `a message length of ${length} is above ${this.messageBytesMax}`;
     }

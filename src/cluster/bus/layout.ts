@@ -138,6 +138,19 @@ export const Short = layout(SHORT_BYTES, {
   type: { offset: 16, bytes: 1 },
 });
 
+/** A bit at `STANCE_OFFSET`: the sender accepts batch frames on this link (`batch.ts`). */
+export const BATCH_BIT = 0x08;
+export const BATCH_SIGNATURE = "RCmp";
+/** The header of a batch frame. The bodies of one or more PUBLISH messages follow it. */
+export const BATCH_BYTES = 17;
+export const Batch = layout(BATCH_BYTES, {
+  signature: Header.signature,
+  totalLength: Header.totalLength,
+  replicationOffset: { offset: 8, bytes: 8 },
+  /** A `MessageType`. */
+  type: { offset: 16, bytes: 1 },
+});
+
 /** The body of FAIL is one node ID. */
 export const FAIL_BYTES = NODE_ID_BYTES;
 

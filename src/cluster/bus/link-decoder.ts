@@ -1,11 +1,12 @@
 /** Turns the frames that arrive on one bus link into messages, for `src/io/net/bus-link.ts`. */
 import { equal } from "../../base/bytes/bytes.ts";
+import { decodeBatch, isBatch, offersBatches } from "./batch.ts";
 import { expand, isCompact, offersCompact } from "./compact.ts";
 import { decodeMessage } from "./decode.ts";
 import { frameBytes } from "./framer.ts";
 import { HEADER_BYTES, Header, PUBLISH_HEADER_BYTES, SIGNATURE } from "./layout.ts";
 import { type BusMessage, isPublish, type MessageHeader, type PublishBody } from "./message.ts";
-import { itemBytes, PublicationRun } from "./publications.ts";
+import { countItems, itemBytes, PublicationRun } from "./publications.ts";
 
 /**
  * Buffer for the current batch of published messages. All links can share it, because only one is decoded at a time,
@@ -20,11 +21,13 @@ export class LinkDecoder {
   /**
    * If true, a frame may consist of published messages without a bus header; the header of the last published message
    * then applies. Such a frame starts with a channel length, which is never large enough to be mistaken for the bus
-   * signature.
+   * signature. Only releases before 0.5.0 send such frames.
    */
   takesBareItems = false;
   /** True once the other end has offered compact frames, or has sent one. */
   peerAcceptsCompact = false;
+  /** True once the other end has offered to accept batch frames. */
+  peerAcceptsBatches = false;
   /** The header of the last published message, both decoded and as the raw bytes that follow its length field. */
   private known:
     | { header: MessageHeader; type: PublishBody["type"]; bytes: Uint8Array }
@@ -34,6 +37,14 @@ export class LinkDecoder {
   decode(frames: readonly Uint8Array[], onSkipped: (reason: string) => void): BusMessage[] {
     const messages: BusMessage[] = [];
     for (const received of frames) {
+      if (isBatch(received)) {
+        this.endRun(messages);
+        const message = this.known && decodeBatch(received, this.known.header);
+        if (message === undefined)
+          onSkipped("a batch of published messages is malformed, or follows no full one");
+        else messages.push(message);
+        continue;
+      }
       this.peerAcceptsCompact ||= isCompact(received) || offersCompact(received);
       const frame = isCompact(received) ? expand(received) : received;
       if (frame === undefined) {
@@ -54,6 +65,7 @@ export class LinkDecoder {
       const decoded = decodeMessage(frame);
       if ("reason" in decoded) onSkipped(decoded.reason);
       else {
+        this.peerAcceptsBatches ||= offersBatches(frame);
         messages.push(decoded.message);
         this.remember(decoded.message, frame);
       }
@@ -63,10 +75,8 @@ export class LinkDecoder {
   }
 
   private addItems(items: Uint8Array): boolean {
-    let at = 0;
-    let count = 0;
-    for (; at + PUBLISH_HEADER_BYTES <= items.length; at += itemBytes(items, at)) count++;
-    if (this.known === undefined || at !== items.length) return false;
+    const count = countItems(items);
+    if (this.known === undefined || count === 0) return false;
     run.append(items);
     run.count += count;
     return true;

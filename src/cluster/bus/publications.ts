@@ -2,7 +2,8 @@
  * Builds and reads batches ("runs") of published messages, for the router and the bus decoder.
  *
  * Every bus message has a header of 2256 bytes. With batches, that header is built, checked and decoded only once for
- * many messages. On the wire, a batch is a sequence of ordinary messages whose headers differ only in the length field.
+ * many messages. On the wire, a batch is either one frame (`batch.ts`), or a sequence of ordinary messages whose
+ * headers differ only in the length field.
  */
 import { ByteSink } from "../../base/bytes/byte-sink.ts";
 import { uint32At, writeUint32 } from "../../base/bytes/bytes.ts";
@@ -38,6 +39,14 @@ export function readPublications({ items }: PublishBody, read: PublicationReader
 export function itemBytes(bytes: Uint8Array, at: number): number {
   const channelLength = uint32At(bytes, at + Publish.channelLength.offset);
   return PUBLISH_HEADER_BYTES + channelLength + uint32At(bytes, at + Publish.messageLength.offset);
+}
+
+/** Returns the number of published messages in `items`, or 0 if their lengths do not add up. */
+export function countItems(items: Uint8Array): number {
+  let at = 0;
+  let count = 0;
+  for (; at + PUBLISH_HEADER_BYTES <= items.length; at += itemBytes(items, at)) count++;
+  return at === items.length ? count : 0;
 }
 
 /** Collects published messages into a batch. */

@@ -140,6 +140,7 @@ export class ClusterQueries {
     return {
       hasVote: electorate.hasVote(myself),
       voterCount: electorate.voterCount,
+      keepsVoters: this.context.state.keepsBoxVoters,
       currentIds,
       unansweredIds: unansweredIds(this.context),
       forcedCount: this.context.forcedCount || undefined,
@@ -205,13 +206,6 @@ export class ClusterQueries {
   /** The number of our replicas, including failed ones. */
   get replicaCount(): number {
     return this.context.myself.replicas.length;
-  }
-
-  /** Our replicas, if the cluster is up and has no other nodes. Otherwise the list is empty. */
-  get replicasOfSolePrimary(): readonly { readonly id: string }[] {
-    const { state, myself } = this.context;
-    const isSole = state.state === "ok" && state.nodes.size === myself.replicas.length + 1;
-    return isSole ? myself.replicas : [];
   }
 
   /** Returns where to connect to our replicas that have not failed. */

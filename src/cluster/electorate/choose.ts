@@ -7,7 +7,8 @@
  *
  * In a site with several shards, the boxes name the voters, one node per box, and the chosen electorate supplies only
  * the other rules. Without that, a box that has taken over a second primary would hold the majority, and its primaries
- * could never be replaced. The boxes change the voters one at a time (`src/keeper/voters.ts`).
+ * could never be replaced. The boxes change the voters one at a time (`src/keeper/voters.ts`). Once a site has been
+ * reshaped, they also name the voters of a single shard, unless it is durable.
  */
 import { doReplicasVote } from "../../base/redis/votes.ts";
 import { NodeFlag } from "../bus/message.ts";
@@ -35,10 +36,23 @@ export function chooseElectorate(context: ClusterContext): void {
   const core = state.activeDurableCore;
   const listedIds = core?.memberIds ?? list?.ids;
   const voters = {
-    ids: state.boxVoterIds ?? listedIds,
+    ids: core !== null && state.keepsBoxVoters ? listedIds : (state.boxVoterIds ?? listedIds),
     replicasVote: doReplicasVote(shards, hasWitness, listedIds !== undefined),
   };
   if (core !== null) context.electorate = new MemberElectorate(context, voters, core);
   else if (list !== null) context.electorate = new ListElectorate(context, voters, list);
   else context.electorate = new RoleElectorate(context, voters);
+}
+
+/** Adopts the voters that the box has named. The caller must then choose the electorate again. */
+export function setBoxVoters(
+  { state, due }: ClusterContext,
+  ids: readonly string[] | null,
+  areKept: boolean,
+): void {
+  // A box that has just started names no voters yet.
+  if (ids === null && (areKept || state.keepsBoxVoters)) return;
+  state.keepsBoxVoters ||= areKept;
+  state.boxVoterIds = ids;
+  if (state.keepsBoxVoters) due.save = true;
 }

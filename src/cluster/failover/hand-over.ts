@@ -61,11 +61,14 @@ export function awaitsReplicas({
   handOver,
   health,
   myself,
+  site,
   state,
   nowMs,
 }: ClusterContext): boolean {
   if (!electorate.yieldsToReplicaAhead) return false;
   if (!handOver.isPossible || myself.isReplica || state.sharedHistory === "") return false;
+  // A second box that is off must not delay the first. Intact files lack no more writes than those of a single box.
+  if (site?.isAlone && !handOver.hasLostData && !state.wasSetBack) return false;
   // If we know or suspect that we have lost data, wait even for replicas that are marked as failed. Their boxes may
   // just be slower to start.
   const excluded = NodeFlag.noFailover | (handOver.hasLostData ? 0 : NodeFlag.fail);

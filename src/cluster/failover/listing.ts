@@ -151,9 +151,10 @@ function isWanted(state: ClusterState, ids: readonly string[]): boolean {
   const { myself } = state;
   const asks = (node: ClusterNode | null): boolean => node?.stance === "asks";
   if (myself.slotCount === 0) return false;
-  if (!asks(myself) && !myself.replicas.some(asks) && !ids.some((id) => asks(state.find(id)))) {
-    return false;
-  }
+  const isAsked =
+    asks(myself) || myself.replicas.some(asks) || ids.some((id) => asks(state.find(id)));
+  // In a reshaped site the boxes vote, but a list also selects the rules for voters that compete (`by-list.ts`).
+  if (!isAsked && !state.keepsBoxVoters) return false;
   return state.nodeList.every((node) => node === myself || node.slotCount === 0);
 }
 

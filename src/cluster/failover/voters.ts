@@ -40,6 +40,7 @@ export function reachableVoters({ state, electorate }: Cluster): ClusterNode[] {
  * are at risk while the first cannot reach a majority of its list.
  */
 export function mayBeOutvoted({ state, electorate }: Cluster): boolean {
+  if (state.keepsBoxVoters) return false;
   if (electorate.replicasVote || state.myself.slotCount === 0) return false;
   const list = shardList(state);
   if (list === null) {

@@ -71,6 +71,7 @@ class ConfigParser {
   private copiedSlots: (readonly [number, number])[] = [];
   private witnesses: readonly string[] = [];
   private voterList: VoterList | undefined;
+  private boxVoterIds: readonly string[] | undefined;
   private hardState: HardState | undefined;
   private fileVariables: ClusterConfig["fileVariables"];
 
@@ -114,6 +115,7 @@ class ConfigParser {
     if (this.repairedMs !== 0) config.repairedMs = this.repairedMs;
     if (this.wonEpoch !== 0) config.wonEpoch = this.wonEpoch;
     if (this.voterList !== undefined) config.voterList = this.voterList;
+    if (this.boxVoterIds !== undefined) config.boxVoterIds = this.boxVoterIds;
     if (this.copiedSlots.length > 0) config.copiedSlots = this.copiedSlots;
     if (this.hardState !== undefined) config.hardState = this.hardState;
     if (this.fileVariables !== undefined) config.fileVariables = this.fileVariables;
@@ -216,6 +218,10 @@ class ConfigParser {
       if (name === "durable") {
         this.hardState = parseHardState(text);
         if (this.hardState === undefined) return "a malformed record of the durable mode";
+      }
+      if (name === "boxvoters") {
+        this.boxVoterIds = text.split(",");
+        if (!this.boxVoterIds.every(isNodeId)) return "a malformed list of voters";
       }
       if (name === "voters") {
         this.voterList = parseVoterList(text);

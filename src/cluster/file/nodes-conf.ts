@@ -46,6 +46,8 @@ export interface ClusterConfig {
   wonEpoch?: number;
   /** Who votes in a cluster of one shard (`listing.ts`). */
   voterList?: VoterList;
+  /** Who votes in a site that has been reshaped. */
+  boxVoterIds?: readonly string[];
   /** The node's Raft term, vote and member list. Present only in durable mode. */
   hardState?: HardState;
   /**
@@ -88,6 +90,7 @@ export function serializeClusterConfig(config: ClusterConfig): Uint8Array {
   if (config.currentMs) text += ` currentAt ${config.currentMs}`;
   if (config.wonEpoch) text += ` wonEpoch ${config.wonEpoch}`;
   if (config.voterList) text += ` voters ${voterListText(config.voterList)}`;
+  if (config.boxVoterIds) text += ` boxVoters ${config.boxVoterIds.join(",")}`;
   if (config.hardState) text += ` durable ${hardStateText(config.hardState)}`;
   if (config.copiedSlots?.length) {
     text += ` copiedSlots ${config.copiedSlots.map((range) => range.join("-")).join(",")}`;

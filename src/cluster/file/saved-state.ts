@@ -35,6 +35,7 @@ export function toConfig(source: Source): ClusterConfig {
   const lagging = state.nodeList.filter(({ lag }) => lag.neededOffset > 0);
   if (lagging.length > 0) config.lagging = lagging.map(({ id, lag }) => [id, lag.neededOffset]);
   if (state.voterList !== null) config.voterList = state.voterList;
+  if (state.keepsBoxVoters && state.boxVoterIds !== null) config.boxVoterIds = state.boxVoterIds;
   if (state.durable !== null) config.hardState = state.durable.core.hardState;
   return config;
 }
@@ -90,6 +91,8 @@ export function fromConfig(config: ClusterConfig, nowMs: number): ClusterState {
   state.sharedOffset = config.sharedOffset ?? 0;
   state.sharedHistory = config.sharedHistory ?? "";
   state.voterList = config.voterList ?? null;
+  state.boxVoterIds = config.boxVoterIds ?? null;
+  state.keepsBoxVoters = config.boxVoterIds !== undefined;
   if (config.hardState !== undefined) state.durable = new Durable(own.id, config.hardState);
   // Assume that the nodes on the saved voter list still want to vote, until their messages say otherwise.
   const { primaryId = "", ids = [] } = config.voterList ?? {};

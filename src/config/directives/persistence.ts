@@ -88,6 +88,8 @@ export const persistenceDirectives = {
   "aof-load-truncated": yesOrNo(true),
   /** The largest damaged end of the append-only file that the server may cut off in order to start. */
   "aof-load-corrupt-tail-max-size": plainBytes(0),
+  /** Makes a node of a site or a durable node write its append-only file into reserved space, to spare SD cards. */
+  "aof-preallocate": yesOrNo(false),
   /** Writes the base of the append-only files in the RDB format instead of as commands. */
   "aof-use-rdb-preamble": yesOrNo(true),
   /** Adds timestamps to the append-only file, so that `atoll check-aof` can truncate it to a point in time. */

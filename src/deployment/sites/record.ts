@@ -32,6 +32,8 @@ export interface SiteHealth {
   readonly verdict: Health["level"];
   /** Codes for the reasons of the verdict, or for the warnings of a healthy site. */
   readonly causes: readonly string[];
+  /** The code of the note of a site that is small by choice. Centres before 0.5.0 ignore it. */
+  readonly small?: string | undefined;
   readonly release: string;
   readonly backupAgeSeconds?: number | undefined;
 }
@@ -90,12 +92,13 @@ function isReport(value: unknown): value is SiteReport {
 }
 
 function isHealth(value: unknown): value is SiteHealth {
-  const { verdict, causes, release, backupAgeSeconds } = propertiesOf(value);
+  const { verdict, causes, small, release, backupAgeSeconds } = propertiesOf(value);
   return (
     healthLevels.some((each) => each === verdict) &&
     Array.isArray(causes) &&
     causes.length <= causesMax &&
     causes.every(isCode) &&
+    (small === undefined || isCode(small)) &&
     typeof release === "string" &&
     /^\d[\w.+-]{0,23}$/.test(release) &&
     (backupAgeSeconds === undefined || isCount(backupAgeSeconds))

@@ -46,6 +46,8 @@ export interface SiteRow {
   /** Also null for a silent or stopped site, whose last verdict says nothing about the present. */
   readonly verdict: SiteHealth["verdict"] | null;
   readonly causes: readonly string[];
+  /** Present only for a site that is small by choice. */
+  readonly small?: string | undefined;
   readonly release: string | null;
   readonly backupAgeSeconds: number | null;
 }
@@ -72,6 +74,7 @@ export function judgeSite(prefix: string, record: SiteRecord, nowMs: number): Si
     found.failing = [found.failing, reasonText("record-contested")].filter(Boolean).join("; ");
   const conditions = siteConditions.filter((each) => each in found);
   const texts = conditions.map((each) => found[each]);
+  if (health?.small !== undefined) texts.push(reasonText(health.small));
   const backupAge = report.health?.backupAgeSeconds;
   return {
     prefix,
@@ -89,6 +92,7 @@ export function judgeSite(prefix: string, record: SiteRecord, nowMs: number): Si
     lossAgeSeconds,
     verdict: health?.verdict ?? null,
     causes: health?.causes ?? [],
+    ...(health?.small !== undefined && { small: health.small }),
     release: report.health?.release ?? null,
     backupAgeSeconds:
       backupAge === undefined || heardAgeSeconds === null ? null : backupAge + heardAgeSeconds,

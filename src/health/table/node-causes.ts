@@ -114,9 +114,9 @@ export const nodeCauses = {
     remedies: ["run-verify"],
   },
   "no-replicas-wanted": {
-    summary: "the site was created without replicas",
+    summary: "the site was created or reshaped without replicas",
     text: "the site was created with --replicas 0",
-    remedies: ["new-site"],
+    remedies: ["add-replicas"],
     isAdviceApart: true,
     group: "few-copies",
   },

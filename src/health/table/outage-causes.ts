@@ -26,6 +26,12 @@ export const outageCauses = {
     remedies: ["start-other-boxes", "recover-majority"],
     group: "box-missing",
   },
+  "voter-missing": {
+    summary: "the only box that votes in a small site does not answer",
+    text: "this small site takes no writes without {subject}",
+    remedies: ["bring-primary-back", "recover-majority"],
+    group: "box-missing",
+  },
   "boxes-absent": {
     summary: "no box process answers, and not all slots are served",
     text: "no box process answers, and not all slots are served",

@@ -18,6 +18,11 @@ export const recoverRemedies = {
     "If the old folder of a lost box still exists, start that box with it instead of the empty one.",
   "replace-lost-boxes":
     "Bring back {boxes}. If a box is lost for good, make sure that it stays off, and start an empty box with the `atoll up` command that the lost box had, preferably under its name or address.",
+  "carry-on-alone":
+    "If you have no spare, `atoll recover --alone` continues as a site of one box, which can grow again.",
+  "join-running-box": "To add an empty box, list a running box in its --join, such as {box}.",
+  "keep-old-boxes-off":
+    "Keep {boxes} switched off until you have emptied the folders there. With the old files and no contact to this box, that would be a second site, whose writes are lost later.",
   "remove-lost-box":
     "Bring back {boxes}. If {box} is lost for good, remove it with `atoll leave --box {box}`.",
   "start-listed-boxes": "Start all boxes that the site is being created from.",
@@ -61,6 +66,10 @@ export const recoverSituations = [
   },
   { summary: "addresses have changed", remedies: ["use-new-addresses", "meet-moved-node"] },
   { summary: "too few boxes answer", remedies: ["replace-lost-boxes", "recover-again"] },
+  {
+    summary: "only one box is left",
+    remedies: ["carry-on-alone", "keep-old-boxes-off", "join-running-box"],
+  },
   { summary: "a box is missing, but enough others answer", remedies: ["remove-lost-box"] },
   { summary: "the site has not been created", remedies: ["start-listed-boxes"] },
   { summary: "the remaining boxes have the last copies", remedies: ["salvage-data"] },

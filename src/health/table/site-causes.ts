@@ -2,8 +2,9 @@
 import { boxCauses } from "./box-causes.ts";
 import { nodeCauses } from "./node-causes.ts";
 import { outageCauses } from "./outage-causes.ts";
+import { smallCauses } from "./small-causes.ts";
 
-export const siteCauses = { ...outageCauses, ...boxCauses, ...nodeCauses };
+export const siteCauses = { ...outageCauses, ...boxCauses, ...nodeCauses, ...smallCauses };
 
 /** The summaries of those groups that are not also the code of a finding. */
 export const siteGroups = {

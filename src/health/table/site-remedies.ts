@@ -3,6 +3,9 @@
 export const siteRemedies = {
   // Boxes and links
   "start-box": "start that box, or check its power and its network",
+  "join-second-box": "for a second copy, start another box with --join {box}",
+  "join-third-box": "automatic failover needs a third box or a witness",
+  "reshape-to-fit": "add boxes, or run `atoll reshape --shards {shards} --replicas {replicas}`",
   "start-founders": "start all boxes that the site is being created from",
   "start-other-boxes": "start the other boxes, or repair the network",
   "copy-secret":
@@ -28,7 +31,7 @@ export const siteRemedies = {
   "read-node-log": "if that lasts, read the log of that node",
   "check-replica": "check its log, and that no firewall closes that port",
   "set-clock": "set the clock, and keep it right with NTP",
-  "new-site": "restore a backup into a new site that has replicas",
+  "add-replicas": "add replicas with `atoll reshape --replicas {count}`",
 
   // Disks and files
   "free-disk": "free some space there",

@@ -44,6 +44,11 @@ export const ownMetrics = {
     "code",
     "subject",
   ),
+  atoll_site_note: gauge(
+    "1 for each note about the site, which does not affect its health. The codes one-box and one-voter mean that it is small by choice.",
+    "code",
+    "subject",
+  ),
   atoll_keeper_state: gauge(
     `${stateHelp("state of the site's keeper", keeperStates)} Idle means that it has no step to take although the site is not healthy, and absent that the box process is silent.`,
     "state",

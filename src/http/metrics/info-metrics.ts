@@ -118,11 +118,12 @@ function addKeeper(output: Exposition, fields: Fields): void {
 function addSite(output: Exposition, fields: Fields): void {
   addState(output, "atoll_site_health", healthLevels, fields.get("cluster_site_health"));
   addCauses(output, "atoll_site_cause", decodeCauses(fields.get("cluster_site_causes")) ?? []);
+  addCauses(output, "atoll_site_note", decodeCauses(fields.get("cluster_site_notes")) ?? []);
 }
 
 function addCauses(
   output: Exposition,
-  name: "atoll_site_cause" | "atoll_uplink_cause",
+  name: "atoll_site_cause" | "atoll_site_note" | "atoll_uplink_cause",
   causes: readonly Cause[],
 ): void {
   if (causes.length === 0) return;

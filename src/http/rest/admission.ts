@@ -16,7 +16,7 @@ import {
 } from "../access.ts";
 import { attemptsOf, networkOf, tooManyAttemptsText } from "../attempts.ts";
 import { refusalOfBasic, refusalWithoutSecret } from "./browsers.ts";
-import { Refusal } from "./refusal.ts";
+import { RestRefusal } from "./refusal.ts";
 
 export interface Caller {
   readonly login: Login;
@@ -29,7 +29,7 @@ export interface Caller {
   isCurrent?(): boolean;
 }
 
-export const revoked = new Refusal(401, "WRONGPASS the credentials are no longer valid.");
+export const revoked = new RestRefusal(401, "WRONGPASS the credentials are no longer valid.");
 
 type TokenName = "http-rest-token" | "http-rest-read-only-token";
 
@@ -43,14 +43,14 @@ export class Admission {
   constructor(private readonly node: BareNode) {}
 
   /** `token` is `_token` of the query. */
-  admit(headers: Headers, token: string | undefined, peer: HttpPeer): Caller | Refusal {
+  admit(headers: Headers, token: string | undefined, peer: HttpPeer): Caller | RestRefusal {
     const header = headers.get("authorization");
     const shown = token === undefined ? (header ?? "") : `Bearer ${token}`;
     const caller = this.judge(shown, peer);
-    if (caller instanceof Refusal || caller.proof === "token") return caller;
+    if (caller instanceof RestRefusal || caller.proof === "token") return caller;
     if (isProtected(this.node) && !isLoopback(peer.remoteIp)) {
       const advice = "Set a password for the default user, or use http-rest-token.";
-      return new Refusal(403, `DENIED Protected mode admits only local clients. ${advice}`);
+      return new RestRefusal(403, `DENIED Protected mode admits only local clients. ${advice}`);
     }
     const refusal = /^basic /i.test(shown) ? refusalOfBasic(headers) : undefined;
     if (refusal !== undefined || caller.proof !== "none") return refusal ?? caller;
@@ -58,7 +58,7 @@ export class Admission {
   }
 
   /** Guesses of passwords have the limit of the other routes. Anyone can make a user's token from a guess, so those count. */
-  private judge(shown: string, peer: HttpPeer): Caller | Refusal {
+  private judge(shown: string, peer: HttpPeer): Caller | RestRefusal {
     const { node, judged } = this;
     const known = this.remembered(shown);
     if (known !== undefined && known.proof !== "password") return known;
@@ -69,9 +69,9 @@ export class Admission {
     const nowMs = node.clock.steadyMs();
     const isFamiliar = attempts.isProven(remoteIp);
     const seconds = Math.ceil(attempts.waitMs(remoteIp, isFamiliar, nowMs) / 1000);
-    if (seconds > 0) return new Refusal(429, `ERR ${tooManyAttemptsText(seconds)}`);
+    if (seconds > 0) return new RestRefusal(429, `ERR ${tooManyAttemptsText(seconds)}`);
     const caller = known ?? this.check(shown, peer);
-    if (caller instanceof Refusal) attempts.addFailure(remoteIp, isFamiliar, nowMs);
+    if (caller instanceof RestRefusal) attempts.addFailure(remoteIp, isFamiliar, nowMs);
     else if (caller.proof === "password") attempts.addSuccess(remoteIp);
     if (judged.size >= restCallersMax) judged.clear();
     judged.add(guess);
@@ -86,7 +86,7 @@ export class Admission {
     return (caller?.isCurrent?.() ?? caller?.holds()) ? caller : undefined;
   }
 
-  private check(shown: string, peer: HttpPeer): Caller | Refusal {
+  private check(shown: string, peer: HttpPeer): Caller | RestRefusal {
     const { name, caller } = this.identify(shown);
     if (caller?.holds()) {
       if (this.callers.size >= restCallersMax) this.callers.clear();
@@ -95,9 +95,9 @@ export class Admission {
     }
     this.callers.delete(shown);
     if (shown === "")
-      return new Refusal(401, "NOAUTH Send a token, or the name and password of a user.");
+      return new RestRefusal(401, "NOAUTH Send a token, or the name and password of a user.");
     logWrongPassword(this.node, name, peer);
-    return new Refusal(401, "WRONGPASS invalid token or password, or the user is disabled.");
+    return new RestRefusal(401, "WRONGPASS invalid token or password, or the user is disabled.");
   }
 
   /** Returns the user that the credentials claim, and the caller if they may be right. */

@@ -2,7 +2,7 @@
 import { decode } from "@msgpack/msgpack";
 import { checkMessagePack } from "../../base/bytes/message-pack.ts";
 import { restArgumentsMax } from "../../base/limits.ts";
-import { badRequest, Refusal } from "./refusal.ts";
+import { badRequest, RestRefusal } from "./refusal.ts";
 import { type Words, wordOf } from "./words.ts";
 
 type Argument = Parameters<typeof wordOf>[0];
@@ -30,13 +30,13 @@ export function refusalOfSize(
   body: Uint8Array,
   { commands, elements }: Counts,
   { commandsMax, freeBytes }: BodyLimits,
-): Refusal | undefined {
+): RestRefusal | undefined {
   if (commands > commandsMax) {
     const cause = `the request has ${commands} commands, and http-rest-max-commands is ${commandsMax}`;
-    return new Refusal(413, `ERR ${cause}`);
+    return new RestRefusal(413, `ERR ${cause}`);
   }
   if (passingCopies * decodedBytes(body.length, elements) <= freeBytes) return undefined;
-  return new Refusal(
+  return new RestRefusal(
     503,
     "OOM the node currently has too little memory for a request of this size",
   );
@@ -48,12 +48,12 @@ export function commandsInBody(
   isMessagePack: boolean,
   isBatch: boolean,
   limits: BodyLimits,
-): Words[] | Refusal {
+): Words[] | RestRefusal {
   if (body.length === 0) return badRequest("the body is empty");
   const value =
     refusalOfSize(body, { commands: 1, elements: 1 }, limits) ??
     (isMessagePack ? fromMessagePack : fromJson)(body, isBatch ? 2 : 1, limits);
-  if (value instanceof Refusal) return value;
+  if (value instanceof RestRefusal) return value;
   const commands: unknown = isBatch ? value : [value];
   return (
     refusalOfShape(commands, isBatch) ?? (commands as Argument[][]).map((it) => it.map(wordOf))
@@ -61,10 +61,10 @@ export function commandsInBody(
 }
 
 /** Stops at the first fault. A schema would describe each of a million. */
-function refusalOfShape(commands: unknown, isBatch: boolean): Refusal | undefined {
+function refusalOfShape(commands: unknown, isBatch: boolean): RestRefusal | undefined {
   if (!Array.isArray(commands)) return badRequest("the body must be an array of commands");
   if (commands.length === 0) return badRequest("the body has no command");
-  const refuse = (cause: string, ...path: number[]): Refusal => {
+  const refuse = (cause: string, ...path: number[]): RestRefusal => {
     const place = path.slice(isBatch ? 0 : 1).join("][");
     return badRequest(place === "" ? cause : `${cause}: see [${place}] of the body`);
   };
@@ -88,7 +88,10 @@ const tooDeep = badRequest(
   "the body is nested too deeply: arguments must not be arrays or objects, and several commands go to /pipeline",
 );
 const hasObject = badRequest("the body must not contain an object: send it as a string");
-const tooMany = new Refusal(413, `ERR a request can have ${restArgumentsMax} arguments at most`);
+const tooMany = new RestRefusal(
+  413,
+  `ERR a request can have ${restArgumentsMax} arguments at most`,
+);
 
 /** It also skips a byte-order mark. */
 const strictUtf8 = new TextDecoder("utf-8", { fatal: true });
@@ -101,7 +104,7 @@ function fromJson(body: Uint8Array, depthMax: number, limits: BodyLimits): unkno
     return badRequest("the body is not UTF-8: send binary values as application/msgpack");
   }
   const found = checkJson(text, depthMax);
-  if (found instanceof Refusal) return found;
+  if (found instanceof RestRefusal) return found;
   try {
     return (
       refusalOfSize(body, found, limits) ??
@@ -124,7 +127,7 @@ function keepDigits(_key: string, value: unknown, context?: { source?: string })
 function checkJson(
   text: string,
   depthMax: number,
-): (Counts & { hasOddNumbers: boolean }) | Refusal {
+): (Counts & { hasOddNumbers: boolean }) | RestRefusal {
   let commands = 0;
   let depth = 0;
   let commas = 0;

@@ -5,7 +5,7 @@
 import { corsHeaders } from "../../base/net/http-messages.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { hostOf, isNobodysName } from "../access.ts";
-import { Refusal } from "./refusal.ts";
+import { RestRefusal } from "./refusal.ts";
 
 /**
  * Browsers send no `Origin` for an image, and no `Sec-Fetch-Site` if they are old or the address is not secure. But a
@@ -20,26 +20,35 @@ function isFromBrowser(headers: Headers, hasBearer: boolean): boolean {
 
 const useToken = "Use http-rest-token or a token of ACL RESTTOKEN.";
 
-export function refusalOfBasic(headers: Headers): Refusal | undefined {
+export function refusalOfBasic(headers: Headers): RestRefusal | undefined {
   if (!isFromBrowser(headers, false)) return undefined;
-  return new Refusal(403, `DENIED Basic authentication is not accepted from browsers. ${useToken}`);
+  return new RestRefusal(
+    403,
+    `DENIED Basic authentication is not accepted from browsers. ${useToken}`,
+  );
 }
 
 /** Checks a request that has shown no secret. */
-export function refusalWithoutSecret(headers: Headers, hasBearer: boolean): Refusal | undefined {
+export function refusalWithoutSecret(
+  headers: Headers,
+  hasBearer: boolean,
+): RestRefusal | undefined {
   if (!isNobodysName(hostOf(headers))) {
     const rule = "Without a password, the host in the URL must be an IP address or localhost.";
-    return new Refusal(403, `DENIED ${rule} ${useToken}`);
+    return new RestRefusal(403, `DENIED ${rule} ${useToken}`);
   }
   if (!isFromBrowser(headers, hasBearer)) return undefined;
-  return new Refusal(403, `DENIED A web page must not use a node without a password. ${useToken}`);
+  return new RestRefusal(
+    403,
+    `DENIED A web page must not use a node without a password. ${useToken}`,
+  );
 }
 
 /** Answers a browser's question whether a page may send a request. Cached credentials are never allowed. */
-export function preflight(headers: Headers, configuration: Configuration): Response | Refusal {
+export function preflight(headers: Headers, configuration: Configuration): Response | RestRefusal {
   const cors = corsHeaders(headers, configuration.get("http-rest-origins"));
   if (cors === undefined)
-    return new Refusal(403, "DENIED This origin is not in http-rest-origins.");
+    return new RestRefusal(403, "DENIED This origin is not in http-rest-origins.");
   const allowed = {
     ...cors,
     "Access-Control-Allow-Methods": "GET, HEAD, POST, PUT",

@@ -14,10 +14,10 @@ import type { Reply } from "../../resp/reply.ts";
 import type { Caller } from "./admission.ts";
 import type { Backlogs } from "./backlogs.ts";
 import { notServed, RestLink } from "./link.ts";
-import { Refusal } from "./refusal.ts";
+import { RestRefusal } from "./refusal.ts";
 import { unicode, type Words } from "./words.ts";
 
-type Start = ReadableStream<Uint8Array> | Refusal;
+type Start = ReadableStream<Uint8Array> | RestRefusal;
 
 /** The connection gets events in portions of about this size. What it has cannot be taken back when memory is short. */
 const portionBytesMax = 64 * 1024;
@@ -39,7 +39,7 @@ class Listener extends RestLink {
     super(node, peer);
   }
 
-  start(caller: Caller, words: Words): Refusal | undefined {
+  start(caller: Caller, words: Words): RestRefusal | undefined {
     const refusal = this.open(caller);
     if (refusal === undefined) this.writeCommands([words]);
     return refusal;
@@ -132,14 +132,14 @@ export class EventStream {
   onReply(reply: Reply): void {
     if (!this.isAllowed) this.end();
     else if (reply.type === "error")
-      this.onRefused(notServed(reply.text) ?? new Refusal(400, reply.text));
+      this.onRefused(notServed(reply.text) ?? new RestRefusal(400, reply.text));
     else {
       this.add(`data: ${eventText(reply)}\n\n`);
       if (this.onStart !== undefined) this.begin(this.body());
     }
   }
 
-  private onRefused(refusal: Refusal): void {
+  private onRefused(refusal: RestRefusal): void {
     if (this.onStart === undefined && refusal.status === 503) this.listener?.destroy();
     else this.end(refusal);
   }
@@ -238,7 +238,7 @@ export class EventStream {
     this.node.system.after(restKeepAliveSeconds * 1000, () => this.keepAlive(next));
   }
 
-  end(cause = new Refusal(503, "ERR the client was closed before the stream began")): void {
+  end(cause = new RestRefusal(503, "ERR the client was closed before the stream began")): void {
     this.hasEnded = true;
     this.begin(cause);
     this.listener?.destroy();

@@ -1,5 +1,5 @@
 /** The formats of a response: JSON with or without base64, MessagePack, or RESP2. */
-import { badRequest, type Refusal } from "./refusal.ts";
+import { badRequest, type RestRefusal } from "./refusal.ts";
 
 export type Format = "json" | "base64" | "msgpack" | "resp2";
 
@@ -17,7 +17,7 @@ export function isMessagePack(type: string | null): boolean {
 }
 
 /** Without a wish in `Accept`, a request in MessagePack is answered in MessagePack. */
-export function formatOf(headers: Headers): Format | Refusal {
+export function formatOf(headers: Headers): Format | RestRefusal {
   const encoding = headers.get("upstash-encoding")?.toLowerCase();
   const format = headers.get("upstash-response-format")?.toLowerCase();
   if (encoding && encoding !== "base64") return badRequest("Upstash-Encoding must be base64");

@@ -3,14 +3,14 @@ import { type TurningAway, whyTurnedAway } from "../../proxy/turning-away.ts";
 import { encodeCommands } from "../../resp/command.ts";
 import { HttpLink } from "../http-link.ts";
 import type { Caller } from "./admission.ts";
-import { Refusal } from "./refusal.ts";
+import { RestRefusal } from "./refusal.ts";
 import type { Words } from "./words.ts";
 
 /** The internal connection on which REST commands run. The node treats it like a client of the plain port. */
 export abstract class RestLink extends HttpLink<Node> {
-  open({ login }: Caller): Refusal | undefined {
+  open({ login }: Caller): RestRefusal | undefined {
     const error = this.admit(() => this.node.plain.open(this, login));
-    return error === undefined ? undefined : new Refusal(503, error);
+    return error === undefined ? undefined : new RestRefusal(503, error);
   }
 
   protected writeCommands(commands: readonly Words[]): void {
@@ -18,7 +18,7 @@ export abstract class RestLink extends HttpLink<Node> {
   }
 }
 
-const statuses: Readonly<Record<TurningAway, Refusal["status"]>> = {
+const statuses: Readonly<Record<TurningAway, RestRefusal["status"]>> = {
   wrongPassword: 401,
   cannotVouch: 403,
   noPrimary: 503,
@@ -29,7 +29,7 @@ const statuses: Readonly<Record<TurningAway, Refusal["status"]>> = {
 };
 
 /** `error` is the first reply of a client that was closed. Returns undefined if its commands may have run. */
-export function notServed(error = ""): Refusal | undefined {
+export function notServed(error = ""): RestRefusal | undefined {
   const cause = whyTurnedAway(error);
-  return cause && new Refusal(statuses[cause], error);
+  return cause && new RestRefusal(statuses[cause], error);
 }

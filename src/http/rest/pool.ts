@@ -3,7 +3,7 @@ import type { HttpPeer } from "../../base/net/http-peer.ts";
 import type { Node } from "../../node/node.ts";
 import { freePlaces } from "../http-link.ts";
 import type { Caller } from "./admission.ts";
-import type { Refusal } from "./refusal.ts";
+import type { RestRefusal } from "./refusal.ts";
 import { RequestLink } from "./request-link.ts";
 
 /**
@@ -18,7 +18,7 @@ export class LinkPool {
 
   constructor(private readonly node: Node) {}
 
-  take(caller: Caller, peer: HttpPeer): RequestLink | Refusal {
+  take(caller: Caller, peer: HttpPeer): RequestLink | RestRefusal {
     let link = this.takeIdle(caller, peer);
     if (link === undefined) {
       link = new RequestLink(this.node, peer);
@@ -36,6 +36,8 @@ export class LinkPool {
     const links = this.idle.get(caller)?.get(remoteIp);
     for (let link = links?.pop(); link !== undefined; link = links?.pop()) {
       this.idleCount--;
+      // Under steady load, a client would keep the limits of several shards long after the cluster has shrunk to one.
+      if (link.way === "spread" && this.node.plain.way !== "spread") link.close();
       if (!link.isClosed) return link;
     }
     return undefined;

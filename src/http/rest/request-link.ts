@@ -6,25 +6,25 @@ import { Allowance } from "../allowance.ts";
 import { passBarrier } from "../http-link.ts";
 import { notServed, RestLink } from "./link.ts";
 import { errorIn, errorReply, type RawReply } from "./raw-reply.ts";
-import { Refusal } from "./refusal.ts";
+import { RestRefusal } from "./refusal.ts";
 import type { Words } from "./words.ts";
 
-export type Answer = RawReply[] | Refusal;
+export type Answer = RawReply[] | RestRefusal;
 
 /**
  * Returns the error for commands that may or may not have run. It uses status 500 to avoid a retry: proxies often retry
  * after 502 to 504, and Upstash's SDK retries only if it gets no response at all.
  */
-function unknownFate(cause: string): Refusal {
-  return new Refusal(500, `ERR ${cause}. It is unknown whether the commands have run.`);
+function unknownFate(cause: string): RestRefusal {
+  return new RestRefusal(500, `ERR ${cause}. It is unknown whether the commands have run.`);
 }
 
 export const lost = unknownFate("the client was closed before the reply");
 const late = unknownFate(`no reply in ${restWaitSecondsMax} seconds`);
 
 /** Elsewhere, 413 means that a request was refused, so a client may think that it can repeat this one. */
-function repliesLost(cause: string): Refusal {
-  return new Refusal(
+function repliesLost(cause: string): RestRefusal {
+  return new RestRefusal(
     413,
     `ERR ${cause}. The command has run, and is not undone: only its reply is lost. Of several commands, all may have run.`,
   );
@@ -36,7 +36,11 @@ export const noRoom = repliesLost(
 );
 
 /** Returns the answer to `count` commands, of which the first are `done`. Its status must not say that nothing has run. */
-export function afterRefusal(done: readonly RawReply[], refusal: Refusal, count: number): Answer {
+export function afterRefusal(
+  done: readonly RawReply[],
+  refusal: RestRefusal,
+  count: number,
+): Answer {
   if (done.length === 0 || refusal.status === 413 || refusal.status === 500) return refusal;
   return Array.from({ length: count }, (_, at) => done[at] ?? errorReply(refusal.text));
 }
@@ -58,7 +62,7 @@ export class RequestLink extends RestLink {
   private isServed = false;
   private hasGreeting = false;
   private expectedCount = 0;
-  private failure: Refusal | undefined;
+  private failure: RestRefusal | undefined;
   private wake: (() => void) | undefined;
 
   /**
@@ -149,7 +153,7 @@ export class RequestLink extends RestLink {
     this.fail(late);
   }
 
-  private fail(failure: Refusal): void {
+  private fail(failure: RestRefusal): void {
     this.failure ??= failure;
     this.replies = [];
     this.begun = "";

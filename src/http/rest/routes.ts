@@ -18,7 +18,7 @@ import { EventStream } from "./events.ts";
 import { contentTypes, type Format, formatOf, isMessagePack } from "./formats.ts";
 import { readOnlyError } from "./policy.ts";
 import { errorIn, errorReply, type RawReply } from "./raw-reply.ts";
-import { badRequest, Refusal } from "./refusal.ts";
+import { badRequest, RestRefusal } from "./refusal.ts";
 import { type Answer, noRoom } from "./request-link.ts";
 import { Runner } from "./runner.ts";
 import { type Target, targetOf, type Words, wordsInUrl } from "./words.ts";
@@ -82,15 +82,15 @@ class Rest {
   serve(route: Route, request: Request, peer: HttpPeer): Response | Promise<Response> {
     const { headers, method } = request;
     const format = formatOf(headers);
-    if (format instanceof Refusal) return this.respond(request, "json", format);
+    if (format instanceof RestRefusal) return this.respond(request, "json", format);
     const respond = (outcome: Outcome): Response => this.respond(request, format, outcome);
     if (method === "OPTIONS" && headers.has("access-control-request-method"))
       return respond(preflight(headers, this.node.configuration));
     if (!methods.includes(method))
-      return respond(new Refusal(405, `ERR the method must be one of ${methods.join(", ")}`));
+      return respond(new RestRefusal(405, `ERR the method must be one of ${methods.join(", ")}`));
     const target = targetOf(request.url);
     const caller = this.admission.admit(headers, target.token, peer);
-    if (caller instanceof Refusal) return respond(caller);
+    if (caller instanceof RestRefusal) return respond(caller);
     const call = { request, peer, target, caller, format };
     if (route === "stream") return this.stream(call).then(respond);
     if (route === "transaction" && format === "resp2")
@@ -108,7 +108,7 @@ class Rest {
     const { memory } = this;
     // The upload may have taken long.
     const commands = caller.holds() ? this.commandsOf(route, call, body) : revoked;
-    if (commands instanceof Refusal) return this.respond(request, format, commands);
+    if (commands instanceof RestRefusal) return this.respond(request, format, commands);
     const isAtomic = route === "transaction";
     const allowance = new Allowance(restReplyBytesMax, memory);
     const answer = this.runner.run(commands, { caller, peer, isAtomic, allowance });
@@ -132,7 +132,11 @@ class Rest {
     });
   }
 
-  private commandsOf(route: Route, { request, target }: Call, body: Uint8Array): Words[] | Refusal {
+  private commandsOf(
+    route: Route,
+    { request, target }: Call,
+    body: Uint8Array,
+  ): Words[] | RestRefusal {
     const commandsMax = this.node.configuration.get("http-rest-max-commands");
     const limits = { commandsMax, freeBytes: Math.max(this.memory.freeBytes, modestClientBytes) };
     if (route !== "url") {
@@ -142,17 +146,17 @@ class Rest {
     const words =
       refusalOfSize(body, { commands: 1, elements: 1 }, limits) ??
       wordsInUrl(target, latin1Text(body));
-    return words instanceof Refusal ? words : [words];
+    return words instanceof RestRefusal ? words : [words];
   }
 
   private async stream({ request, peer, target, caller }: Call): Promise<Outcome> {
     const words = wordsInUrl(target);
-    if (words instanceof Refusal) return words;
+    if (words instanceof RestRefusal) return words;
     if (request.method === "HEAD") return badRequest("an event stream needs GET or POST");
     if (caller.isReadOnly && words[0]?.toLowerCase() === "monitor")
-      return new Refusal(400, readOnlyError("the 'monitor'"));
+      return new RestRefusal(400, readOnlyError("the 'monitor'"));
     const events = await new EventStream(this.node, peer, caller, words, this.backlogs).start();
-    if (events instanceof Refusal) return events;
+    if (events instanceof RestRefusal) return events;
     const headers = this.headersFor(request, "text/event-stream");
     // nginx would collect the events.
     return new Response(events, { headers: { ...headers, "X-Accel-Buffering": "no" } });
@@ -161,7 +165,7 @@ class Rest {
   /** `replyBytes` is the memory that the outcome itself takes. */
   private respond(request: Request, format: Format, outcome: Outcome, replyBytes = 0): Response {
     if (outcome instanceof Response) return outcome;
-    const isRefusal = outcome instanceof Refusal;
+    const isRefusal = outcome instanceof RestRefusal;
     const bytesMax =
       replyBytes > modestClientBytes ? this.makeRoom(replyBytes) : Number.POSITIVE_INFINITY;
     const content = contentOf(
@@ -205,7 +209,7 @@ class Rest {
 type Outcome = RawReply | Answer | Response;
 
 function onlyReply(answer: Answer): Outcome {
-  if (answer instanceof Refusal) return answer;
+  if (answer instanceof RestRefusal) return answer;
   const error = errorIn(answer[0]);
-  return error === undefined ? (answer[0] as RawReply) : new Refusal(400, error);
+  return error === undefined ? (answer[0] as RawReply) : new RestRefusal(400, error);
 }

@@ -8,7 +8,7 @@ import { type Caller, revoked } from "./admission.ts";
 import { judge } from "./policy.ts";
 import { LinkPool } from "./pool.ts";
 import { errorIn, errorReply, type RawReply, ReplyCursor } from "./raw-reply.ts";
-import { badRequest, Refusal } from "./refusal.ts";
+import { badRequest, RestRefusal } from "./refusal.ts";
 import { type Answer, afterRefusal, lost, type RequestLink } from "./request-link.ts";
 import { isTypedScan, runWithTypedScans } from "./typed-scan.ts";
 import type { Words } from "./words.ts";
@@ -22,7 +22,7 @@ export interface RunOptions {
   readonly allowance: Allowance;
 }
 
-const dismissed = new Refusal(
+const dismissed = new RestRefusal(
   503,
   "ERR the primary keeps closing the client before the command runs",
 );
@@ -52,7 +52,7 @@ export class Runner {
       judge(this.node.commands, words, caller.isReadOnly),
     );
     const error = permissions.find((permission) => permission.error !== undefined)?.error;
-    if (isAtomic && error !== undefined) return new Refusal(400, error);
+    if (isAtomic && error !== undefined) return new RestRefusal(400, error);
     const admitted = commands.filter((_, at) => permissions[at]?.error === undefined);
     const complete = (replies: RawReply[]): Answer | Promise<Answer> => {
       if (replies.length === commands.length) return replies;
@@ -68,10 +68,10 @@ export class Runner {
     };
     if (admitted.length === 0) return complete([]);
     const link = this.pool.take(caller, peer);
-    if (link instanceof Refusal) return link;
+    if (link instanceof RestRefusal) return link;
     link.allowance = options.allowance;
     const finish = (answer: Answer): Answer | Promise<Answer> => {
-      const hasFailed = answer instanceof Refusal;
+      const hasFailed = answer instanceof RestRefusal;
       this.pool.release(link, caller, !hasFailed && !permissions.some((it) => it.mayLeaveState));
       return hasFailed ? answer : complete(answer);
     };
@@ -92,7 +92,7 @@ export class Runner {
     if (!options.caller.holds()) answer = revoked;
     else if (count < restResendsMax)
       answer = await this.judgeAndSend(commands.slice(done.length), options, count + 1);
-    return answer instanceof Refusal
+    return answer instanceof RestRefusal
       ? afterRefusal(done, answer, commands.length)
       : [...done, ...answer];
   }
@@ -102,11 +102,11 @@ export class Runner {
 async function transact(link: RequestLink, commands: readonly Words[]): Promise<Answer> {
   // If MULTI is refused, commands that were sent with it would run one by one.
   const begun = await link.run([["MULTI"]]);
-  if (begun instanceof Refusal) return begun;
+  if (begun instanceof RestRefusal) return begun;
   const error = errorIn(begun[0]);
-  if (error !== undefined) return new Refusal(400, error);
+  if (error !== undefined) return new RestRefusal(400, error);
   const replies = await link.run([...commands, ["EXEC"]]);
-  if (replies instanceof Refusal) return replies;
+  if (replies instanceof RestRefusal) return replies;
   const results = replies[commands.length];
   if (results !== undefined) {
     const cursor = new ReplyCursor(results);
@@ -116,5 +116,5 @@ async function transact(link: RequestLink, commands: readonly Words[]): Promise<
   // The first error is the cause of EXECABORT.
   const cause = errorIn(replies.find(errorIn));
   if (cause === undefined && results === undefined) return [];
-  return new Refusal(400, cause ?? "EXECABORT Transaction discarded");
+  return new RestRefusal(400, cause ?? "EXECABORT Transaction discarded");
 }

@@ -3,7 +3,7 @@
  * TYPE, because every node that may own the keys supports those commands.
  */
 import { errorIn, type RawReply, ReplyCursor } from "./raw-reply.ts";
-import { Refusal } from "./refusal.ts";
+import { RestRefusal } from "./refusal.ts";
 import { type Answer, afterRefusal } from "./request-link.ts";
 import type { Words } from "./words.ts";
 
@@ -31,7 +31,7 @@ export async function runWithTypedScans(commands: readonly Words[], run: Run): P
     const answer = await (end > start
       ? run(commands.slice(start, end))
       : scan(commands[start] as Words, run));
-    if (answer instanceof Refusal) return afterRefusal(done, answer, commands.length);
+    if (answer instanceof RestRefusal) return afterRefusal(done, answer, commands.length);
     for (const reply of answer) done.push(reply);
   }
   return done;
@@ -39,7 +39,7 @@ export async function runWithTypedScans(commands: readonly Words[], run: Run): P
 
 async function scan(words: Words, run: Run): Promise<Answer> {
   const page = await run([words.toSpliced(optionIndex(words), 1)]);
-  if (page instanceof Refusal || errorIn(page[0]) !== undefined) return page;
+  if (page instanceof RestRefusal || errorIn(page[0]) !== undefined) return page;
   const cursor = new ReplyCursor(page[0] as RawReply);
   cursor.next();
   const position = cursor.take();
@@ -52,7 +52,7 @@ async function scan(words: Words, run: Run): Promise<Answer> {
       return cursor.text;
     });
     const types = await run(keys.map((key) => ["TYPE", key]));
-    if (types instanceof Refusal) return types;
+    if (types instanceof RestRefusal) return types;
     // SCAN also lists keys that the user may not read, and a key may be gone by now.
     const error = types.find((type) => /^-(?!NOPERM .*\bkeys?\b)/.test(type));
     if (error !== undefined) return [error];

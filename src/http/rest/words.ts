@@ -3,7 +3,7 @@
  * this folder.
  */
 import { latin1Text, toByteText } from "../../base/bytes/bytes.ts";
-import { badRequest, type Refusal } from "./refusal.ts";
+import { badRequest, type RestRefusal } from "./refusal.ts";
 
 /** A command and its arguments, with one character for each byte. */
 export type Words = readonly string[];
@@ -50,7 +50,7 @@ export function targetOf(url: string): Target {
 }
 
 /** Returns the segments of the path, then the body unless it is empty, then the names and values of the query. */
-export function wordsInUrl({ path, parameters }: Target, body = ""): Words | Refusal {
+export function wordsInUrl({ path, parameters }: Target, body = ""): Words | RestRefusal {
   if ([path, ...parameters].some((part) => /%(?![\da-f]{2})/i.test(part)))
     return badRequest(
       "a '%' in the URL needs two hexadecimal digits: write %25 for a literal percent sign",

@@ -82,7 +82,11 @@ function readLazily(
   usesTls: boolean,
 ): void {
   if (socket.isClosed) return;
-  loop.lazy = reading && new LazyInput(loop.system, socket, reading, usesTls);
+  loop.lazy =
+    reading &&
+    new LazyInput(loop.system, socket, reading, usesTls, (descriptor) =>
+      loop.readAsleep(descriptor, reading.bytesMax),
+    );
   if (reading !== undefined) return;
   loop.system.setLowWater(socket.fd, 1);
   // Older kernels do not report the input that was below the mark.

@@ -5,7 +5,8 @@ import type { TCPSocketListener } from "bun";
 import type { EventLoop } from "../event-loop.ts";
 import { descriptorOf } from "../net/socket.ts";
 import { descriptorTargets } from "../process/open-files.ts";
-import type { LazyInput } from "./lazy-input.ts";
+import type { LazyInput, ReadAsleep } from "./lazy-input.ts";
+import { PostponedInput } from "./postponed-input.ts";
 import { Outbox, type PolledSocket } from "./socket.ts";
 import { descriptorWord, EpollEvent, eventWords, SystemCalls } from "./system-calls.ts";
 import { WaitPolicy } from "./wait-policy.ts";
@@ -36,6 +37,8 @@ const servedPerFlush = 32;
 const passMs = 4;
 
 export interface Polled {
+  /** True if its owner uses `PostponedInput`, so that a lazy replica may read it between turns. */
+  readonly canPostpone?: boolean;
   /** Number of the last time window in which it received input: see `WaitPolicy`. */
   activeIn: number;
   /** Called with the events that its descriptor is ready for. Returns how many bytes of input it has read. */
@@ -73,6 +76,7 @@ export class PolledLoop implements EventLoop {
   readonly unread = new Set<PolledSocket>();
   /** Set while this process is a lazy replica. */
   lazy: LazyInput | undefined;
+  readonly postponed = new PostponedInput();
   /** True within `serveNow`. */
   isDuringScript = false;
   readonly counts = { turns: 0, busyMs: 0 };
@@ -215,6 +219,19 @@ export class PolledLoop implements EventLoop {
     this.runtimeWaits = true;
   }
 
+  /** Implements `ReadAsleep` for `LazyInput`. */
+  readAsleep(descriptor: number, bytesMax: number): ReturnType<ReadAsleep> {
+    const { postponed } = this;
+    const polled = this.polled[descriptor];
+    if (polled?.canPostpone !== true) return "unread";
+    const bytesBefore = postponed.bytes;
+    postponed.isActive = true;
+    polled.onReady(EpollEvent.In | EpollEvent.Out);
+    // If nothing was added, the built-in TLS library may need a turn to pass on its plaintext.
+    const canWait = postponed.bytes > bytesBefore && postponed.bytes < bytesMax;
+    return canWait && this.actions.length === 0 ? "postponed" : "urgent";
+  }
+
   /** Runs turns until the runtime's loop must run. */
   private run(): void {
     if (this.closed) return;
@@ -228,6 +245,7 @@ export class PolledLoop implements EventLoop {
       outbox.isOpen = true;
       try {
         this.lazy?.catchUp();
+        if (this.postponed.isActive) this.postponed.run();
         this.serve();
         if (outbox.barrier?.log !== undefined) this.serveLateWriters();
       } finally {

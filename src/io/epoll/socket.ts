@@ -45,6 +45,7 @@ interface SocketLoop {
  */
 export class PolledSocket implements AcceptedSocket {
   activeIn = 0;
+  canPostpone = false;
   private events: ClientSocketEvents | undefined;
   private paused = false;
   /** True if there may be input that the system does not report again. */

@@ -18,6 +18,7 @@ export class StandIn<Data> {
   private readonly sockets = new Map<Socket<Data>, SocketHandler<Data>>();
   /** The socket whose input is being handled. That input may be what has started the script. */
   private current: Socket<Data> | undefined;
+  private readonly accepted = new WeakMap<Socket<Data>, PolledSocket>();
   private buffer: Buffer<ArrayBuffer> | undefined;
 
   constructor(private readonly loop: PolledLoop) {}
@@ -45,6 +46,12 @@ export class StandIn<Data> {
     this.current = outer;
   }
 
+  /** Lets a lazy replica read, between its turns, the inbound socket whose input is being handled. */
+  allowPostponing(): void {
+    const polled = this.current && this.accepted.get(this.current);
+    if (polled !== undefined) polled.canPostpone = true;
+  }
+
   /** Passes on the input that has arrived. The end of a connection is left for the runtime to find. */
   read(): void {
     this.buffer ??= Buffer.alloc(readBytesMax);
@@ -64,6 +71,7 @@ export class StandIn<Data> {
         const socket = this.asRuntimeSocket(polled, remote.address, local.address, () =>
           handler.timeout?.(socket),
         );
+        this.accepted.set(socket, polled);
         polled.open({
           acceptsInput: () => socket !== this.current,
           onData: (bytes) => this.onData(handler, socket, bytes as Buffer),

@@ -1,8 +1,6 @@
 import {
   closeSync,
   existsSync,
-  fdatasync,
-  fdatasyncSync,
   fstatSync,
   fsyncSync,
   ftruncateSync,
@@ -11,19 +9,26 @@ import {
   readSync,
   renameSync,
   rmdirSync,
+  statfsSync,
   statSync,
 } from "node:fs";
 import { dirname } from "node:path";
 import { attempt } from "../../base/attempt.ts";
 import { latin1 } from "../../base/bytes/bytes.ts";
 import { loadChunkBytes } from "../../base/limits.ts";
-import type { AppendFile, AppendFiles } from "../../node/persistence/append-files.ts";
-import type { FileSum } from "../../persistence/file-sum.ts";
+import type { AppendFiles } from "../../node/persistence/append-files.ts";
 import { codeOf, systemErrorText } from "../system-error.ts";
+import { DiskAppendFile } from "./append-file.ts";
 import { failureOf, freeRoom, inBackground, replaceFile, syncDirectory } from "./disk.ts";
 import { closeLater, removeFile, withFile, writeAll } from "./disk-steps.ts";
 import { absolutePath, pathBytes } from "./path.ts";
 import { createSuccessor, replaceContent } from "./replace-file.ts";
+
+/**
+ * The types that statfs(2) reports for ext4, with its predecessors, and for XFS. File systems that copy on write change
+ * their metadata for every write, so reserved space would only add to their wear.
+ */
+const inPlaceTypes: ReadonlySet<number> = new Set([0xef53, 0x58465342]);
 
 /** Implements the file operations for append-only files on the real file system. */
 export const diskAppendFiles: AppendFiles = {
@@ -43,6 +48,9 @@ export const diskAppendFiles: AppendFiles = {
   size: (path) => attempt(() => statSync(pathBytes(path)).size) ?? -1,
 
   room: (directory) => freeRoom(pathBytes(directory)),
+
+  overwritesInPlace: (directory) =>
+    inPlaceTypes.has(attempt(() => statfsSync(pathBytes(directory)).type) ?? 0),
 
   openAppend(path, empty) {
     let descriptor: number | undefined;
@@ -82,9 +90,14 @@ export const diskAppendFiles: AppendFiles = {
       if (dirname(from) !== dirname(to)) syncParent(from);
     }),
 
-  cut: (path, length, kept) =>
+  cut: (path, length, kept, refill) =>
     failureOf(() => {
-      copyEnd(path, length, kept);
+      if (refill === undefined) copyEnd(path, length, kept);
+      else {
+        // These writes were never synced, so a disk that is too full for their copy must not prevent the start.
+        attempt(() => copyEnd(path, length, kept));
+        overwrite(path, length, refill);
+      }
       cutFile(path, length);
     }),
 
@@ -103,90 +116,6 @@ export const diskAppendFiles: AppendFiles = {
   },
 };
 
-/**
- * Linux reports a failed write to the disk once for each time that the file was opened, to whichever sync asks first.
- * Another sync on that descriptor succeeds, though the bytes are lost. So syncs that may overlap never share one.
- */
-class DiskAppendFile implements AppendFile {
-  /** The `sync` calls that have not ended. The first one is running. */
-  private readonly syncs: ((failure: string | undefined) => void)[] = [];
-  lacksRoom = false;
-  sum: FileSum | undefined;
-  private syncFailure: string | undefined;
-  private closed = false;
-  /** True while a part of a failed write is in the file. It would hide all commands that follow. */
-  private isTorn = false;
-
-  constructor(
-    private readonly descriptor: number,
-    public length: number,
-    private readonly backgroundDescriptor: number,
-    private readonly place: { readonly path: Buffer; readonly inode: number },
-  ) {}
-
-  isInPlace(): boolean {
-    const found = attempt(() => statSync(this.place.path));
-    return found?.ino === this.place.inode && found.size >= this.length;
-  }
-
-  append(bytes: Uint8Array): string | undefined {
-    try {
-      if (this.isTorn) this.cutFailedWrite();
-      writeAll(this.descriptor, bytes, this.length);
-      this.sum?.add(bytes, this.length);
-      this.length += bytes.length;
-      return undefined;
-    } catch (reason) {
-      this.isTorn = true;
-      failureOf(() => this.cutFailedWrite());
-      return this.noteFailure(reason);
-    }
-  }
-
-  private noteFailure(reason: unknown): string {
-    this.lacksRoom = ["ENOSPC", "EDQUOT", "EFBIG"].includes(codeOf(reason));
-    return systemErrorText(reason);
-  }
-
-  private cutFailedWrite(): void {
-    ftruncateSync(this.descriptor, this.length);
-    this.isTorn = false;
-  }
-
-  syncNow(): string | undefined {
-    try {
-      if (this.syncFailure === undefined) fdatasyncSync(this.descriptor);
-    } catch (reason) {
-      this.syncFailure = this.noteFailure(reason);
-    }
-    return this.syncFailure;
-  }
-
-  sync(done: (failure: string | undefined) => void): void {
-    if (this.syncs.push(done) === 1) this.runSync();
-  }
-
-  private runSync(): void {
-    fdatasync(this.backgroundDescriptor, (reason) => {
-      if (reason) this.syncFailure ??= this.noteFailure(reason);
-      const done = this.syncs.shift();
-      if (this.syncs.length > 0) this.runSync();
-      else if (this.closed) this.closeDescriptors();
-      done?.(this.syncFailure);
-    });
-  }
-
-  close(): void {
-    if (!this.closed && this.syncs.length === 0) this.closeDescriptors();
-    this.closed = true;
-  }
-
-  private closeDescriptors(): void {
-    closeLater(this.descriptor);
-    closeLater(this.backgroundDescriptor);
-  }
-}
-
 /** Cuts a file durably, and ends it with `line`. Throws the system's errors. */
 export function cutFile(path: string, length: number, line: Uint8Array = new Uint8Array()): void {
   withFile(path, "r+", (file) => {
@@ -196,6 +125,18 @@ export function cutFile(path: string, length: number, line: Uint8Array = new Uin
       fsyncSync(file);
     }
     ftruncateSync(file, length + line.length);
+    fsyncSync(file);
+  });
+}
+
+/** Overwrites a part of a file durably. Throws the system's errors. */
+export function overwrite(path: string, start: number, chunks: Iterable<Uint8Array>): void {
+  withFile(path, "r+", (file) => {
+    let position = start;
+    for (const chunk of chunks) {
+      writeAll(file, chunk, position);
+      position += chunk.length;
+    }
     fsyncSync(file);
   });
 }

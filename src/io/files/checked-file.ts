@@ -15,7 +15,8 @@ export class CheckedFile {
     readonly name: string,
     readonly path: string,
     private readonly descriptor: number,
-    readonly length: number,
+    /** A caller may lower the length, to hide the rest of the file. */
+    public length: number,
   ) {}
 
   /** Returns the reason if the file cannot be opened. */
@@ -35,7 +36,13 @@ export class CheckedFile {
   /** Returns the content from `start` on in pieces. Each is valid until the next one is read. */
   *chunks(start = 0): Generator<Uint8Array, void> {
     for (let at = start; at < this.length; ) {
-      const count = readSync(this.descriptor, this.buffer, 0, chunkBytes, at);
+      const count = readSync(
+        this.descriptor,
+        this.buffer,
+        0,
+        Math.min(chunkBytes, this.length - at),
+        at,
+      );
       if (count === 0) return;
       yield this.buffer.subarray(0, count);
       at += count;
@@ -43,8 +50,8 @@ export class CheckedFile {
   }
 
   read(position: number, max: number): Uint8Array {
-    const bytes = new Uint8Array(max);
-    return bytes.subarray(0, readSync(this.descriptor, bytes, 0, max, position));
+    const bytes = new Uint8Array(Math.max(0, Math.min(max, this.length - position)));
+    return bytes.subarray(0, readSync(this.descriptor, bytes, 0, bytes.length, position));
   }
 
   /** Returns at most one chunk from the beginning. */

@@ -19,6 +19,7 @@ import { manifestName, parseManifest } from "../../persistence/manifest.ts";
 import type { DataPrint } from "../../persistence/recovery.ts";
 import { duplicate, failureOf, freeRoom, syncDirectory } from "./disk.ts";
 import { withFile } from "./disk-steps.ts";
+import { logLengthOf } from "./log-length.ts";
 import { pathBytes } from "./path.ts";
 import type { SetAside } from "./set-aside.ts";
 
@@ -68,12 +69,16 @@ export class DiskDataFiles implements DataFiles {
     return attempt(() => {
       const name = this.configuration.get("appenddirname");
       const folder = statSync(pathBytes(name));
-      const files = this.listedIn(name).map((path) => statSync(pathBytes(path)));
+      const files = this.listedIn(name).map((path) => ({ path, stats: statSync(pathBytes(path)) }));
       if (files.length === 0) return undefined;
       return {
         modifiedMs: Math.floor(folder.mtimeMs),
-        changedMs: Math.floor(Math.max(folder.ctimeMs, files[1]?.ctimeMs ?? 0)),
-        files: files.map(({ size, mtimeMs }) => ({ bytes: size, modifiedMs: Math.floor(mtimeMs) })),
+        changedMs: Math.floor(Math.max(folder.ctimeMs, files[1]?.stats.ctimeMs ?? 0)),
+        // With its reserved space, an earlier state of the log would seem larger, and so count as a restore.
+        files: files.map(({ path, stats }) => ({
+          bytes: logLengthOf(path),
+          modifiedMs: Math.floor(stats.mtimeMs),
+        })),
       };
     });
   }

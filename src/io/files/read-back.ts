@@ -38,9 +38,11 @@ export async function readBack({ path, sum }: StoredFile): Promise<Reading> {
 }
 
 async function compare(file: promises.FileHandle, sum: FileSum): Promise<Reading> {
-  const { length, crc } = sum;
+  const { length, crc, reservedEnd } = sum;
   const { size } = await file.stat();
-  if (size > sum.length) return { kind: "damaged", reason: "is longer than when it was written" };
+  // The node may add or remove reserved space while the size is being read.
+  if (size > Math.max(sum.length, reservedEnd, sum.reservedEnd))
+    return { kind: "damaged", reason: "is longer than when it was written" };
   // Pages that are not written yet cannot be dropped.
   let isFromDisk = await file.datasync().then(
     () => true,

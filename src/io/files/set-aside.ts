@@ -35,6 +35,7 @@ import {
   withFile,
   writeAll,
 } from "./disk-steps.ts";
+import { logLengthOf } from "./log-length.ts";
 import { pathBytes } from "./path.ts";
 
 /** One incident often causes several synchronizations, so the entries of this many hours count as one generation. */
@@ -85,7 +86,7 @@ export class SetAside {
   /** Keeps these files as hard links. `log` is the last append-only file, and `isGrowing` says that it stays in use. */
   keepFiles(why: string, paths: readonly string[], log?: string, isGrowing = false): void {
     const growing = isGrowing ? log : undefined;
-    const length = log === undefined ? 0 : sizeOf(log);
+    const length = log === undefined ? 0 : logLengthOf(log);
     const hasThem = (entry: AsideEntry): boolean =>
       entry.isComplete &&
       (endOf(entry)?.length ?? 0) === length &&

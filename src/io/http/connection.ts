@@ -6,7 +6,7 @@ import type { HttpPeer } from "../../base/net/http-peer.ts";
 import type { ClientSocket, ClientSocketEvents } from "../net/client-socket.ts";
 import { HttpInput } from "./input.ts";
 import { HttpOutput } from "./output.ts";
-import type { IncomingRequest, Refusal } from "./request.ts";
+import type { HttpRefusal, IncomingRequest } from "./request.ts";
 import { busyResponse, hasBody, headLines, refusalResponse } from "./response.ts";
 
 /** The interface through which an HTTP connection calls its server. */
@@ -15,7 +15,7 @@ export interface ConnectionHost {
   /** The value of the header Date. */
   readonly date: string;
   /** Returns the limit that the request exceeds. Called again whenever its body has grown. */
-  admit(connection: HttpConnection, request: IncomingRequest): Refusal | undefined;
+  admit(connection: HttpConnection, request: IncomingRequest): HttpRefusal | undefined;
   /** Returns the headers that let a web page read why its request is refused. */
   refusalHeaders(request: IncomingRequest): Record<string, string> | undefined;
   /** The host must soon pass `takeRequest` to the routes, or call `answerBusy`. */
@@ -168,7 +168,7 @@ export class HttpConnection implements ClientSocketEvents {
       this.giveUp({ status: 500, cause: "Internal error." });
   }
 
-  private refuse(refusal: Refusal): void {
+  private refuse(refusal: HttpRefusal): void {
     this.sendOwn(refusalResponse(refusal, this.input.current?.target ?? ""));
   }
 
@@ -265,7 +265,7 @@ export class HttpConnection implements ClientSocketEvents {
   }
 
   /** Closes now. Tells the peer why, unless a response has begun. */
-  giveUp(refusal: Refusal): void {
+  giveUp(refusal: HttpRefusal): void {
     if (this.phase === "reading" || this.phase === "ready" || this.phase === "routed")
       this.refuse(refusal);
     this.destroy();

@@ -1,6 +1,6 @@
 import { httpHeadBytesMax } from "../../base/limits.ts";
 import { createParser, methodNames, type Parser } from "./llhttp.ts";
-import { IncomingRequest, type Refusal } from "./request.ts";
+import { type HttpRefusal, IncomingRequest } from "./request.ts";
 
 /**
  * Parses the input of one HTTP connection into requests. Malformed input produces one final request, which carries the
@@ -62,7 +62,7 @@ export class RequestReader {
     this.open = undefined;
   }
 
-  private fail(refusal: Refusal): void {
+  private fail(refusal: HttpRefusal): void {
     this.hasFailed = true;
     const request = this.open ?? new IncomingRequest("GET", false, false);
     request.refusal ??= refusal;
@@ -70,7 +70,7 @@ export class RequestReader {
   }
 }
 
-function refusalOf(code: string, reason = code): Refusal {
+function refusalOf(code: string, reason = code): HttpRefusal {
   if (code === "HPE_HEADER_OVERFLOW") {
     const cause = `The URL and the headers are longer than ${httpHeadBytesMax} bytes.`;
     return { status: 431, cause };

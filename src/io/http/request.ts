@@ -5,7 +5,7 @@
 import type { HttpRequest } from "../../base/net/http-messages.ts";
 
 /** Why the port itself answers a request. */
-export interface Refusal {
+export interface HttpRefusal {
   readonly status: number;
   readonly cause: string;
 }
@@ -20,7 +20,7 @@ export class IncomingRequest implements HttpRequest {
   /** Undefined for a chunked body. */
   declaredBytes: number | undefined = 0;
   expectsContinue = false;
-  refusal: Refusal | undefined;
+  refusal: HttpRefusal | undefined;
   isComplete = false;
   /** The body so far is the start of this. */
   buffer: Uint8Array = noBytes;
@@ -36,7 +36,7 @@ export class IncomingRequest implements HttpRequest {
   ) {}
 
   /** `fields` has names and values in turn. Returns what is wrong with them or with the target. */
-  setHead(scheme: string, target: string, fields: readonly string[]): Refusal | undefined {
+  setHead(scheme: string, target: string, fields: readonly string[]): HttpRefusal | undefined {
     const absolute = target.startsWith("/") ? null : /^https?:\/\/([^/?#]*)\/?(.*)/i.exec(target);
     if (absolute !== null) this.target = `/${absolute[2]}`;
     else if (target.startsWith("/")) this.target = target;
@@ -56,7 +56,7 @@ export class IncomingRequest implements HttpRequest {
   }
 
   /** The parser has refused lengths that are repeated, malformed, or given beside Transfer-Encoding. */
-  private addField(name: string, value: string): Refusal | undefined {
+  private addField(name: string, value: string): HttpRefusal | undefined {
     if (name === "host") {
       if (this.host !== undefined) return bad("The header Host is repeated.");
       this.host = value;
@@ -127,6 +127,6 @@ class Fields {
   }
 }
 
-function bad(cause: string): Refusal {
+function bad(cause: string): HttpRefusal {
   return { status: 400, cause };
 }

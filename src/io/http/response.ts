@@ -1,6 +1,6 @@
 /** Formats HTTP responses, and builds those that the server sends without calling a route, such as refusals. */
 import { WholeResponse } from "../../base/net/http-messages.ts";
-import type { Refusal } from "./request.ts";
+import type { HttpRefusal } from "./request.ts";
 
 /** The reason is optional (RFC 9112, section 4), but some health checks compare the whole line. */
 const reasons: Readonly<Record<number, string>> = {
@@ -27,7 +27,7 @@ const reasons: Readonly<Record<number, string>> = {
 
 const textType = { "content-type": "text/plain;charset=utf-8" };
 
-export const busy: Refusal = { status: 503, cause: "busy running a script" };
+export const busy: HttpRefusal = { status: 503, cause: "busy running a script" };
 
 export function hasBody(status: number): boolean {
   return status !== 204 && status !== 304;
@@ -63,7 +63,7 @@ export function isMonitoring(target: string): boolean {
 }
 
 /** REST clients look for the cause in JSON. */
-export function refusalResponse({ status, cause }: Refusal, target: string): WholeResponse {
+export function refusalResponse({ status, cause }: HttpRefusal, target: string): WholeResponse {
   if (isMonitoring(target)) return new WholeResponse(status, textType, `${cause}\n`);
   const text = JSON.stringify({ error: `ERR ${cause}` });
   return new WholeResponse(status, { "content-type": "application/json" }, text);

@@ -24,7 +24,7 @@ import type { NodeSystem } from "../../node/system.ts";
 import type { EventLoop } from "../event-loop.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
 import { type ConnectionHost, HttpConnection } from "./connection.ts";
-import type { IncomingRequest, Refusal } from "./request.ts";
+import type { HttpRefusal, IncomingRequest } from "./request.ts";
 import { busy, isMonitoring, withContent } from "./response.ts";
 
 /** Garbage, as a number of connections: see `GarbageWatch`. A page of metrics leaves much more than its length. */
@@ -51,6 +51,7 @@ export interface HttpServerModules {
 
 export class HttpServer implements ConnectionHost {
   garbage = 0;
+  requestCount = 0;
   date = new Date().toUTCString();
   private readonly connections = new Set<HttpConnection>();
   /**
@@ -109,7 +110,7 @@ export class HttpServer implements ConnectionHost {
     chosen?.giveUp(this.isInScript ? busy : this.tooMany());
   }
 
-  private tooMany(): Refusal {
+  private tooMany(): HttpRefusal {
     const { configuration, log } = this.modules;
     const cause = `Too many HTTP connections: http-max-connections is ${configuration.get("http-max-connections")}.`;
     if (performance.now() >= this.nextFullWarningMs) {
@@ -141,7 +142,7 @@ export class HttpServer implements ConnectionHost {
 
   // Requests.
 
-  admit(connection: HttpConnection, request: IncomingRequest): Refusal | undefined {
+  admit(connection: HttpConnection, request: IncomingRequest): HttpRefusal | undefined {
     if (connection.isSpare && this.hasRoom) {
       connection.isSpare = false;
       this.spares.delete(connection);
@@ -212,6 +213,7 @@ export class HttpServer implements ConnectionHost {
     try {
       const request = connection.takeRequest();
       if (request === undefined) return;
+      this.requestCount++;
       // The types of hono demand a whole `Request`.
       const answer = routes.fetch(request as HttpRequest as Request, connection.peer);
       let response: Response | WholeResponse = answer instanceof Promise ? await answer : answer;
@@ -241,6 +243,6 @@ export class HttpServer implements ConnectionHost {
   }
 }
 
-function tooLarge(bytesMax: number, limit: string): Refusal {
+function tooLarge(bytesMax: number, limit: string): HttpRefusal {
   return { status: 413, cause: `The body is larger than ${bytesMax} bytes, ${limit}.` };
 }

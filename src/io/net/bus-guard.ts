@@ -21,10 +21,10 @@ export interface BusRules {
   readonly needsTls?: boolean;
 }
 
-export type Refusal = SealFault | "no-answer" | "no-own-secret" | "no-tls";
+export type BusRefusal = SealFault | "no-answer" | "no-own-secret" | "no-tls";
 
 const sameFile = "All nodes need the same cluster-bus-secret-file";
-const refusalTexts: Readonly<Record<Refusal, string>> = {
+const refusalTexts: Readonly<Record<BusRefusal, string>> = {
   "no-secret": `${faultTexts["no-secret"]}. ${sameFile}`,
   "no-answer": `closed the link before proving that it knows the secret, so it ${faultTexts["no-secret"]} or is stopping`,
   "no-own-secret": "asks for a secret, but this node has no cluster-bus-secret-file",
@@ -98,7 +98,7 @@ export class BusGuard {
   }
 
   /** Counts and logs a refusal. Returns the reason for the core. */
-  refuse(ip: string, refusal: Refusal): string {
+  refuse(ip: string, refusal: BusRefusal): string {
     const reason = `it ${refusalTexts[refusal]}`;
     this.refusedCount++;
     // A node without a secret causes both: one on its links, and one on ours.

@@ -1,10 +1,12 @@
 /** The state and the output of a single cluster bus connection. `cluster-bus.ts` manages these links. */
-import { equal } from "../../base/bytes/bytes.ts";
+
 import { SendQueue } from "../../base/bytes/send-queue.ts";
+import { sharesHeader } from "../../cluster/bus/batch.ts";
 import { compact, expandedBytesMax, withOffer } from "../../cluster/bus/compact.ts";
 import { BusFramer, frameBytes } from "../../cluster/bus/framer.ts";
-import { HEADER_BYTES, Header } from "../../cluster/bus/layout.ts";
+import { BATCH_BIT, COMPACT_BIT, HEADER_BYTES } from "../../cluster/bus/layout.ts";
 import { LinkDecoder } from "../../cluster/bus/link-decoder.ts";
+import type { BusMessage, MessageHeader } from "../../cluster/bus/message.ts";
 import type { LinkId } from "../../cluster/effects.ts";
 import { sealedCopyBytesMax } from "../../secret/limits.ts";
 import { SEAL_BYTES, type SealedLink } from "../../secret/sealed.ts";
@@ -26,8 +28,9 @@ export class BusLink {
   seal: SealedLink | undefined;
   /** Set if the records of the seal pass inside TLS. */
   tls: TlsStream | undefined;
-  /** On such a link: the header of the last published message, after its length. */
-  private publishHeader: Uint8Array | undefined;
+  /** The header of the last published message that was sent in full, if the other end accepts batch frames. */
+  private publishHeader: MessageHeader | undefined;
+  private hasOfferedBatches = false;
   /** True once messages may pass: the link is connected, and the other end has proved the secret if it must. */
   isReady = false;
   /** True if the other end did not answer a hello, so that this link is an open one. */
@@ -59,37 +62,38 @@ export class BusLink {
     tls.begin();
   }
 
-  /** Sends whole messages. Unless they are `isLent`, their bytes must not change afterwards. Published ones have `items`. */
-  send(bytes: Uint8Array, isLent = false, items?: Uint8Array): void {
-    const { seal, socket, unsent } = this;
-    if (!this.isReady) this.early.send(undefined, isLent ? bytes.slice() : bytes);
-    else if (seal && this.tls && items) this.sendRun(seal, bytes, isLent, items);
-    else if (seal) this.sendSealed(seal, items ? bytes : this.shortened(bytes), isLent);
-    else if (isLent) unsent.sendCopy(socket, bytes, 0, bytes.length);
-    else this.write(bytes);
+  /** Returns true if these published messages may be sent as a batch frame. Otherwise they must be sent in full. */
+  choosesBatch(message: BusMessage): boolean {
+    if (!this.decoder.peerAcceptsBatches) return false;
+    if (this.publishHeader !== undefined && sharesHeader(this.publishHeader, message)) return true;
+    const { body: _body, ...header } = message;
+    this.publishHeader = header;
+    return false;
   }
 
-  /** Returns a single full message in its compact form, or with the offer of that form until the other end has made it, too. */
-  private shortened(bytes: Uint8Array): Uint8Array {
-    const { length } = bytes;
-    if (length < HEADER_BYTES || length > expandedBytesMax || length !== frameBytes(bytes, 0))
-      return bytes;
-    return this.decoder.peerAcceptsCompact ? compact(bytes) : withOffer(bytes);
-  }
-
-  /** Leaves out a header that the other end has just got: to sign and encrypt it would be most of the work. */
-  private sendRun(seal: SealedLink, bytes: Uint8Array, isLent: boolean, items: Uint8Array): void {
-    const header = bytes.subarray(Header.version.offset, HEADER_BYTES);
-    let rest = items;
-    if (!isLent || this.publishHeader === undefined || !equal(this.publishHeader, header)) {
-      this.publishHeader ??= new Uint8Array(header.length);
-      this.publishHeader.set(header);
-      this.sendSealed(seal, bytes.subarray(0, frameBytes(bytes, 0)), isLent);
-      rest = items.subarray(frameBytes(bytes, 0) - HEADER_BYTES);
+  /** Sends whole messages. Unless they are `isLent`, their bytes must not change afterwards. */
+  send(bytes: Uint8Array, isLent = false, arePublished = false): void {
+    if (!this.isReady) {
+      this.early.send(undefined, isLent ? bytes.slice() : bytes);
+      return;
     }
-    if (rest.length + SEAL_BYTES > records.length) this.write(seal.seal(rest));
-    else if (rest.length > 0)
-      this.unsent.sendCopy(this.socket, records, 0, seal.sealInto(rest, records, 0));
+    const frames = arePublished ? bytes : this.adapted(bytes);
+    if (this.seal) this.sendSealed(this.seal, frames, isLent);
+    else if (isLent) this.unsent.sendCopy(this.socket, frames, 0, frames.length);
+    else this.write(frames);
+  }
+
+  /**
+   * Adapts a single full message to this link. The first one offers batch frames. On a closed bus, each one offers the
+   * compact form until the other end has done so too, and from then on has that form.
+   */
+  private adapted(bytes: Uint8Array): Uint8Array {
+    const { length } = bytes;
+    if (length < HEADER_BYTES || length !== frameBytes(bytes, 0)) return bytes;
+    const message = this.hasOfferedBatches ? bytes : withOffer(bytes, BATCH_BIT);
+    this.hasOfferedBatches = true;
+    if (this.seal === undefined || length > expandedBytesMax) return message;
+    return this.decoder.peerAcceptsCompact ? compact(message) : withOffer(message, COMPACT_BIT);
   }
 
   /** Each message is one record. */

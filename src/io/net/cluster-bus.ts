@@ -1,5 +1,7 @@
 import type { SocketHandler } from "bun";
+import { lengthOf } from "../../base/bytes/bytes.ts";
 import { SendQueue } from "../../base/bytes/send-queue.ts";
+import { encodeBatch, isBatch } from "../../cluster/bus/batch.ts";
 import { encodeMessage } from "../../cluster/bus/encode.ts";
 import { type BusMessage, isPublish } from "../../cluster/bus/message.ts";
 import {
@@ -32,7 +34,9 @@ export class TcpClusterBus implements ClusterBus {
   private readonly links = new Map<LinkId, BusLink>();
   private listeners: Listening[] = [];
   private nextInbound = -1;
-  private encoded: { readonly message: BusMessage; readonly bytes: Uint8Array } | undefined;
+  private encoded:
+    | { readonly message: BusMessage; readonly asBatch: boolean; readonly bytes: Uint8Array }
+    | undefined;
   private readonly space = new Uint8Array(spaceBytes);
   private readonly shortFrame = newShortFrame();
   private events: BusEvents | undefined;
@@ -166,19 +170,22 @@ export class TcpClusterBus implements ClusterBus {
     this.queue = [];
     for (const { link, message } of queue) {
       if (link.closed) continue;
-      const encoded = this.encode(message);
-      const { body } = message;
-      link.send(encoded, encoded.length <= spaceBytes, isPublish(body) ? body.items : undefined);
+      const encoded = this.encode(link, message);
+      link.send(encoded, encoded.length <= spaceBytes, isPublish(message.body));
       this.checkSendBuffer(link);
     }
   }
 
-  /** Encodes a message. A broadcast is sent on each link but encoded only once. */
-  private encode(message: BusMessage): Uint8Array {
-    const { encoded } = this;
-    if (encoded?.message === message) return encoded.bytes;
-    const bytes = encodeMessage(message, this.space);
-    this.encoded = { message, bytes };
+  /** Encodes a message for a link. A broadcast is encoded only once for consecutive links that take the same form. */
+  private encode(link: BusLink, message: BusMessage): Uint8Array {
+    const { encoded, space } = this;
+    const { body } = message;
+    const asBatch = isPublish(body) && link.choosesBatch(message);
+    if (encoded?.message === message && encoded.asBatch === asBatch) return encoded.bytes;
+    const bytes = asBatch
+      ? encodeBatch(body, message.replicationOffset, space)
+      : encodeMessage(message, space);
+    this.encoded = { message, asBatch, bytes };
     return bytes;
   }
 
@@ -302,6 +309,13 @@ export class TcpClusterBus implements ClusterBus {
 
   /** Passes on the frames in their order: each short ping by itself, and the full messages between them together. */
   private onFrames(link: BusLink, frames: readonly Uint8Array[]): void {
+    const postponed = this.polledLoop?.postponed;
+    if (postponed?.isActive) {
+      const copies = frames.map((frame) => new Uint8Array(frame));
+      const bytes = frames.every(isBatch) ? lengthOf(frames) : undefined;
+      postponed.add(() => this.onFrames(link, copies), bytes);
+      return;
+    }
     let start = 0;
     for (let at = 0; at < frames.length; at++) {
       const ping = decodeShortPing(frames[at] as Uint8Array);
@@ -315,6 +329,8 @@ export class TcpClusterBus implements ClusterBus {
 
   private onFullFrames(link: BusLink, frames: readonly Uint8Array[]): void {
     if (link.closed) return;
+    if (this.polledLoop?.lazy !== undefined && frames.some(isBatch))
+      this.standIn?.allowPostponing();
     const messages = link.decoder.decode(frames, (reason) =>
       this.events?.onBadMessage(link.id, reason),
     );
@@ -344,6 +360,11 @@ export class TcpClusterBus implements ClusterBus {
 
   private onEnded(link: BusLink | undefined, reason: string): void {
     if (link === undefined || link.closed) return;
+    const postponed = this.polledLoop?.postponed;
+    if (postponed?.isActive) {
+      postponed.add(() => this.onEnded(link, reason));
+      return;
+    }
     this.drop(link);
     if (this.links.delete(link.id)) this.events?.onLinkClosed(link.id, reason);
   }

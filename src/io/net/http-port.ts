@@ -58,6 +58,10 @@ export class HttpPort {
     return this.server?.garbage ?? 0;
   }
 
+  get requestCount(): number {
+    return this.server?.requestCount ?? 0;
+  }
+
   /**
    * Closes all connections, and changes to the configured port and addresses. Returns false if that fails; the reason is
    * in the log.

@@ -1,4 +1,5 @@
 /** Controls the runtime's JIT compiler, so that it runs only when the load justifies its cost. */
+import { LoadMix, type WorkCounts } from "./load-mix.ts";
 
 /** Commands per millisecond at which JIT compilation quickly saves more time than it costs. */
 const heavyPerMs = 0.5;
@@ -6,8 +7,9 @@ const heavyPerMs = 0.5;
 const lightPerMs = 0.05;
 const lightLastsMs = 10_000;
 /**
- * After so much light load in one role, its usual way is compiled. Going on would compile rare code for hours, and each piece
- * takes memory. From then on only a heavy load counts, or other work that takes this share of a core.
+ * After this much light load in one role, its code is compiled. Continuing would compile rare code for hours, and each
+ * piece takes memory. From then on the compiler runs only for a new kind of work (`LoadMix`), for a heavy load, or for
+ * other work that takes this share of a core. Compiled code survives a pause because of `quietVariables`.
  */
 const lightMsMax = 45_000;
 const heavyShareMin = 0.2;
@@ -53,13 +55,17 @@ export class CompilerPolicy {
   private checks = 0;
   private scale = reluctant;
   private loadedMs = 0;
+  private readonly mix: LoadMix;
 
   /** `commandCount` returns the number of all commands so far. */
   constructor(
     private readonly commandCount: () => number,
+    workCounts: () => WorkCounts,
     private readonly processorMs = usedProcessorMs,
     private readonly nowMs: () => number = () => performance.now(),
-  ) {}
+  ) {
+    this.mix = new LoadMix(workCounts, lightPerMs);
+  }
 
   /** Call this regularly. */
   check(isReplica = false): void {
@@ -84,7 +90,9 @@ export class CompilerPolicy {
     this.checkedMs = nowMs;
     if (perMs < lightPerMs || isSettled) this.lightSinceMs = nowMs;
     const checksMin = ++this.checks <= startChecks ? busyChecksAtStartMin : busyChecksMin;
+    this.mix.check(nowMs, count, this.scale === normal);
     const isLoaded =
+      (isSettled && this.mix.hasNewWork) ||
       this.heavyChecks >= (isSettled ? heavyChecksMin : 1) ||
       nowMs - this.lightSinceMs >= lightLastsMs ||
       this.busyChecks >= checksMin;

@@ -17,10 +17,10 @@ import { systemFunctionsOnDemand } from "../system-library.ts";
 
 /** A box may take over the nodes of another release, so the layout may only grow under this name. */
 const NAME = "atoll-heartbeat-1";
-const Word = { changeCount: 0, nodeTime: 1, boxTime: 2, historyTag: 3 } as const;
+const Word = { changeCount: 0, nodeTime: 1, boxTime: 2, historyTag: 3, syncTime: 6 } as const;
 /** The index of the confirmed offset among the page's doubles. The page of release 0.4.0 ends before the tag. */
 const OFFSET_INDEX = 2;
-const PAGE_BYTES = 24;
+const PAGE_BYTES = 28;
 const MFD_CLOEXEC = 1;
 /** Nobody can set this clock, all processes read the same, and it goes on while the machine is suspended. */
 const CLOCK_BOOTTIME = 7;
@@ -78,6 +78,17 @@ export class HeartbeatPage {
 
   get changeCount(): number {
     return Atomics.load(this.words, Word.changeCount);
+  }
+
+  /** Says that the node has just synced new data, which spares the box a test of its disk. */
+  noteSync(): void {
+    Atomics.store(this.words, Word.syncTime, this.nowMs());
+  }
+
+  /** Undefined if the node has not synced yet, or runs an earlier release. */
+  get syncAgeMs(): number | undefined {
+    const time = this.words[Word.syncTime];
+    return time ? this.ageOf(time) : undefined;
   }
 
   /** Says that the box's last orders were still right `ageMs` ago. */

@@ -1,6 +1,6 @@
 /**
  * Re-executes this process with additional environment variables, without its parent noticing. The runtime's
- * `process.execve` is not suitable: it closes inherited descriptors, such as the pipe in `redis-server <(make-config)`,
+ * `process.execve` is only the last resort: it closes inherited descriptors, such as the pipe in `redis-server <(make-config)`,
  * corrupts arguments and variables that are not UTF-8, and prints a warning when it fails.
  */
 import { CString, FFIType, ptr } from "bun:ffi";
@@ -8,6 +8,7 @@ import { readFileSync, statSync } from "node:fs";
 import { attempt } from "../../base/attempt.ts";
 import { systemFunctions } from "../system-library.ts";
 import { descriptorTargets } from "./open-files.ts";
+import { execAgain, ownWords } from "./own-program.ts";
 
 /** getauxval(3): the path by which the program was started. The kernel derives the name of the process from it. */
 const AT_EXECFN = 31;
@@ -21,8 +22,21 @@ const runtimeTargets = /^(?:anon_inode:|\/proc\/|\/sys\/|\/dev\/urandom$)/;
 /**
  * Returns only if the start cannot be repeated, and leaves the process as it was. That happens without /proc or the C
  * library, in an emulator, after the executable was replaced or deleted, and if the system refuses the call.
+ *
+ * If the variables are essential, the runtime's function is tried as well. Under a low limit of addresses the runtime cannot
+ * call the C library, and that is when the variables matter most.
  */
-export function repeatStart(variables: Readonly<Record<string, string>>): void {
+export function repeatStart(
+  variables: Readonly<Record<string, string>>,
+  isEssential = false,
+): void {
+  execThroughLibrary(variables);
+  // The runtime shows bytes that are not UTF-8 as this character.
+  if (isEssential && !ownWords().some((word) => word.includes("\ufffd")))
+    attempt(() => execAgain({ ...process.env, ...variables }));
+}
+
+function execThroughLibrary(variables: Readonly<Record<string, string>>): void {
   const library = systemFunctions({
     getauxval: { args: [FFIType.u64], returns: FFIType.ptr },
     fcntl: { args: [FFIType.i32, FFIType.i32, FFIType.i32], returns: FFIType.i32 },

@@ -4,7 +4,6 @@
  */
 import type { MemoryBound } from "../../node/stats/memory-limit.ts";
 import { addressLimit, committedBytes, isCommitStrict } from "./machine-memory.ts";
-import { execAgain } from "./own-program.ts";
 
 /** Above this limit, the runtime has room for its compiler on x64, which reserves 1 GiB. */
 const compilerLimitBytes = 3 * 2 ** 30;
@@ -30,10 +29,10 @@ export function preventsCompiling({ bytes }: MemoryBound): boolean {
 }
 
 /**
- * Where addresses are short, starts the program anew with smaller reservations, which only the environment at the start can
- * choose. Call this before any input is read.
+ * Returns the variables that make the reservations smaller, where addresses are short and the environment lacks them. They
+ * take effect only at the start of a process, so `quietenRuntime` adds them to its second start.
  */
-export function reserveFewerAddresses(words: readonly string[]): void {
+export function missingReservationVariables(): Record<string, string> {
   const limit = addressLimit();
   const wanted = {
     // glibc reserves 64 MiB for a thread that allocates (mallopt(3)). That may leave none for the stack of the next thread.
@@ -47,8 +46,5 @@ export function reserveFewerAddresses(words: readonly string[]): void {
       BUN_JSC_structureHeapSizeInKB: `${64 << 10}`,
     }),
   };
-  const isSet = Object.keys(wanted).every((name) => name in process.env);
-  // Arguments that are no UTF-8 would not arrive as they were.
-  if (!isSet && !words.some((word) => word.includes("\ufffd")))
-    execAgain({ ...wanted, ...process.env });
+  return Object.fromEntries(Object.entries(wanted).filter(([name]) => !(name in process.env)));
 }

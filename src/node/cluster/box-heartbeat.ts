@@ -5,11 +5,13 @@
 import type { Client } from "../clients/client.ts";
 import type { Clock } from "../clock.ts";
 import { Observers } from "../observers.ts";
+import type { DiskWrites } from "../stats/disk-writes.ts";
 
 /** The node's access to the shared page through which it exchanges heartbeats with its box. See `HeartbeatPage`. */
 export interface NodePage {
   readonly descriptor: number;
   beatAsNode(changeCount: number): void;
+  noteSync(): void;
   takeBoxAgeMs(): number | undefined;
   confirm(historyTag: number, offset: number): void;
 }
@@ -25,12 +27,14 @@ export class BoxHeartbeat {
    */
   readonly confirmed = new Observers<number>();
   private changeCount = 0;
+  private syncedAofBytes = 0;
   private facts: readonly Fact[] = [];
 
   constructor(
     readonly page: NodePage,
     private readonly clock: Pick<Clock, "steadyMs" | "monotonicMs">,
     private readonly readFacts: () => Fact[],
+    private readonly diskWrites: Pick<DiskWrites, "syncedAofBytes">,
   ) {}
 
   /**
@@ -55,6 +59,9 @@ export class BoxHeartbeat {
       this.changeCount++;
     }
     page.beatAsNode(this.changeCount);
+    const { syncedAofBytes } = this.diskWrites;
+    if (syncedAofBytes > this.syncedAofBytes) page.noteSync();
+    this.syncedAofBytes = syncedAofBytes;
     const ageMs = page.takeBoxAgeMs();
     if (ageMs !== undefined) {
       this.confirmed.notify(clock.steadyMs() - ageMs);

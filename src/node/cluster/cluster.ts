@@ -50,6 +50,7 @@ export interface ClusterModules extends FileCheckModules {
   readonly secretInfo?: () => string;
   readonly isStartedByBox?: boolean;
   readonly usableDatabases?: number | undefined;
+  readonly startingVoterId?: string | undefined;
   readonly askBox?: (request: ShareRequest) => Promise<ShareReply>;
   /** Ends the process with this exit code. */
   readonly exit: (code: number) => never;
@@ -138,6 +139,7 @@ export class ClusterRuntime implements BusEvents {
       dispatch,
       isStartedByBox: this.isInSite,
       usableDatabases: modules.usableDatabases,
+      startingVoterId: modules.startingVoterId,
       stepDown: (occasion, done) => stepDown(this, modules.connect, occasion, done),
     });
     this.tellEvents = eventSharing(node, this.core.queries, modules.connect);
@@ -503,7 +505,6 @@ export class ClusterRuntime implements BusEvents {
       case "deliverModule":
         if (effect.moduleId === SETUP_MODULE_ID && effect.type === SETUP_FORMAT)
           this.setup?.onMessage(effect.senderId, effect.payload);
-        else this.router.onModuleMessage(effect);
         return;
       case "reply":
         this.adminReply = effect.reply;
@@ -607,6 +608,7 @@ export class ClusterRuntime implements BusEvents {
   }
 
   stepDown(done: () => void): boolean {
+    if (this.site.isSoleVoter) return false;
     return stepDown(this, this.modules.connect, "before this master stops", done);
   }
 

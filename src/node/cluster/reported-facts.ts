@@ -27,7 +27,8 @@ export function reportedFacts(cluster: ClusterRuntime, secretState: () => string
   cluster.layoutChanging.add(() => layoutChanges++);
   return () => {
     const nowMs = node.clock.steadyMs();
-    const { hasVote, voterCount, forcedCount, currentIds, unansweredIds } = queries.siteFacts;
+    const { hasVote, keepsVoters, voterCount, forcedCount, currentIds, unansweredIds } =
+      queries.siteFacts;
     const isLoading = node.gates.has(Gate.Loading | Gate.AsyncLoading);
     const facts: Fact[] = [
       configuration.changeCount,
@@ -36,6 +37,7 @@ export function reportedFacts(cluster: ClusterRuntime, secretState: () => string
       queries.peerStates,
       queries.hasOpenSlots,
       hasVote,
+      keepsVoters,
       voterCount,
       forcedCount,
       currentIds.join(),

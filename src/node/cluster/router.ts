@@ -1,11 +1,9 @@
 /** The `Router` that command execution uses in cluster mode, for MOVED and ASK replies and for Pub/Sub. */
 import { RedirectKind } from "../../../assembly/abi.ts";
-import { latin1Text } from "../../base/bytes/bytes.ts";
 import { HEADER_BYTES } from "../../cluster/bus/layout.ts";
 import type { PublishBody } from "../../cluster/bus/message.ts";
 import { PublicationRun, readPublications } from "../../cluster/bus/publications.ts";
 import type { ClusterCore } from "../../cluster/core.ts";
-import type { ClusterEffect } from "../../cluster/effects.ts";
 import type { ClusterEvent } from "../../cluster/events.ts";
 import { offsetSamplePeriodMs, tickMs } from "../../cluster/limits.ts";
 import type { BareNode } from "../bare-node.ts";
@@ -15,9 +13,7 @@ import type { Router } from "../execution/parts.ts";
 import { noteGarbage } from "../system.ts";
 import { originOf } from "./origin.ts";
 import type { ClusterBus } from "./ports.ts";
-import { PublicationOrder } from "./publication-order.ts";
 import { redirectBlocked } from "./slots.ts";
-import { ROUTE_MODULE_ID, Route, StreamPublisher } from "./stream-publisher.ts";
 
 /**
  * Redirects clients to other nodes, forwards published messages, and detects when this node has stalled or lost its
@@ -36,8 +32,6 @@ export class ClusterRouter implements Router {
    */
   private readonly run = new PublicationRun();
   private runType: PublishBody["type"] = "publish";
-  private readonly stream: StreamPublisher;
-  private readonly order: PublicationOrder;
   private isSendDue = false;
   private readonly sendAtTurnEnd = (): void => {
     this.isSendDue = false;
@@ -49,22 +43,7 @@ export class ClusterRouter implements Router {
     private readonly core: ClusterCore,
     private readonly dispatch: (event: ClusterEvent) => void,
     private readonly bus: ClusterBus,
-  ) {
-    const { replication, system } = node;
-    this.stream = new StreamPublisher(node, core.queries, dispatch);
-    this.order = new PublicationOrder({
-      deliver: (body) => this.deliverNow(body),
-      warn: (text) => node.log.warning(text),
-      after: (milliseconds, action) => system.after(milliseconds, action),
-    });
-    replication.lazyLink.cluster = {
-      nodeId: () => core.queries.myId,
-      onPublication: (type) => this.onStreamed(type),
-    };
-    replication.performing.add(({ kind }) => {
-      if (kind === "streamEnd") this.order.onStreamLost();
-    });
-  }
+  ) {}
 
   /** Number of connections with known nodes. */
   get linkCount(): number {
@@ -91,7 +70,6 @@ export class ClusterRouter implements Router {
     const { run, node } = this;
     const { arguments: given, memory } = node.engine;
     const type = isSharded ? "publishShard" : "publish";
-    if (this.stream.publish(type)) return;
     const bytes =
       HEADER_BYTES * (run.count + 1) + run.length + given.lengthOf(1) + given.lengthOf(2);
     if (type !== this.runType || bytes > runBytesMax) this.sendPublished();
@@ -126,40 +104,6 @@ export class ClusterRouter implements Router {
 
   /** Gives the messages of another node to this node's subscribers. */
   deliver(body: PublishBody): void {
-    this.order.fromBus(body);
-  }
-
-  /**
-   * Handles our primary's announcement that its published messages switch from the bus to the replication stream, or
-   * back.
-   */
-  onModuleMessage(message: Extract<ClusterEffect, { kind: "deliverModule" }>): void {
-    const { moduleId, senderId, type, payload } = message;
-    const { linkUp } = this.node.replication;
-    if (moduleId !== ROUTE_MODULE_ID || senderId !== this.core.queries.primaryId || !linkUp) return;
-    if (type === Route.Stream) this.order.onStreamChosen();
-    else this.order.onBusChosen(Number(latin1Text(payload)));
-  }
-
-  private onStreamed(type: PublishBody["type"]): void {
-    const { publisher, engine } = this.node;
-    const { arguments: given, memory } = engine;
-    const serial = Number(given.latin1(2));
-    if (publisher.subscribers.size > 0) {
-      const run = new PublicationRun();
-      run.add(
-        memory.bytes,
-        given.addressOf(3),
-        given.lengthOf(3),
-        given.addressOf(4),
-        given.lengthOf(4),
-      );
-      this.order.fromStream(run.take(type), serial);
-    }
-    this.order.onSerial(serial);
-  }
-
-  private deliverNow(body: PublishBody): void {
     const { publisher, system } = this.node;
     noteGarbage(system, body.items.length);
     const isSharded = body.type === "publishShard";

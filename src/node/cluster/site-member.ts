@@ -20,9 +20,9 @@ import { type BackupStanding, type Health, healthFrom } from "../../health/site.
 import type { NodePorts } from "../../resp/node-ports.ts";
 import {
   hasAbsences,
-  type Refusal,
   type SiteFacts,
   type SiteOrders,
+  type WriteRefusal,
 } from "../../resp/site-orders.ts";
 import type { DataNode } from "../data-node.ts";
 import type { BoxHeartbeat } from "./box-heartbeat.ts";
@@ -33,6 +33,8 @@ import { WriteHold } from "./write-hold.ts";
 interface SiteModules {
   readonly dispatch: (event: ClusterEvent) => void;
   readonly isStartedByBox: boolean;
+  /** See `BOX_VOTER_VARIABLE`. */
+  readonly startingVoterId: string | undefined;
   /**
    * If this node has more databases than the rest of the site: how many of them clients may use at first. See
    * `BOX_DATABASES_VARIABLE`.
@@ -102,6 +104,9 @@ export class SiteMember {
     if (!this.modules.isStartedByBox) return;
     this.setAwaitsTime(true);
     this.withholdDatabases();
+    const { startingVoterId } = this.modules;
+    if (startingVoterId !== undefined)
+      this.modules.dispatch({ kind: "site", voterIds: [startingVoterId], isUnfit: false });
     const { configuration } = this.node;
     configuration.onChange(["cluster-secret-tls"], () =>
       configuration.get("cluster-secret-tls") === "yes" && this.orders?.isEncrypted
@@ -112,13 +117,21 @@ export class SiteMember {
 
   tell(orders: SiteOrders): void {
     const { node, orders: before } = this;
-    const { voterIds, isUnfit, bootMs } = orders;
+    const { voterIds, keepsVoters, isUnfit, isAlone, bootMs } = orders;
     this.orders = orders;
     this.toldMs = node.clock.steadyMs();
     this.confirmedMs = this.toldMs;
     this.notePorts(orders);
-    if (before?.isUnfit !== isUnfit || String(before.voterIds) !== String(voterIds)) {
-      this.modules.dispatch({ kind: "site", voterIds: voterIds ?? null, isUnfit });
+    const hasOtherVoters =
+      String(before?.voterIds) !== String(voterIds) || before?.keepsVoters !== keepsVoters;
+    if (before?.isUnfit !== isUnfit || before.isAlone !== isAlone || hasOtherVoters) {
+      this.modules.dispatch({
+        kind: "site",
+        voterIds: voterIds ?? null,
+        keepsVoters,
+        isUnfit,
+        isAlone,
+      });
     }
     if (hasAbsences(orders) || hasAbsences(before)) this.reportAbsences(orders, before);
     if (orders.isEncrypted && node.configuration.get("cluster-secret-tls") !== "yes")
@@ -178,6 +191,11 @@ export class SiteMember {
     const holdBytes = this.core.queries.isPrimary ? orders?.holdBytes : undefined;
     hold.check(node.engine.usedMemory, holdBytes, nowMs);
     if (hold.hasRunOut !== hasRunOut) this.shareMemory();
+  }
+
+  /** See `SiteOrders`. */
+  get isSoleVoter(): boolean {
+    return this.orders?.isSoleVoter === true;
   }
 
   /** See `ShardOrders`. */
@@ -330,7 +348,7 @@ export class SiteMember {
     return { ...told, reason: shown(told.reason) };
   }
 
-  get refusal(): Refusal | undefined {
+  get refusal(): WriteRefusal | undefined {
     const { gates, pauses, diagnostics, clients } = this.node;
     if (gates.has(Gate.DiskError | Gate.AofError)) return "disk";
     const isReplica = !this.core.queries.isPrimary;

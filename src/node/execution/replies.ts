@@ -50,6 +50,7 @@ export class Replies {
     const { node } = this;
     const { memory } = this.engine;
     if (memory.frame[Frame.JournalLength] !== 0) node.journal.schedule(client);
+    node.journal.onCommandsRun?.();
     if (memory.frame[Frame.EventsLength] !== 0) this.takeEvents(client);
     if (memory.frame[Frame.ReplyLength] !== 0) this.sendReplies(client);
     if (node.publisher.holdsMessages && node.publisher.isReleaseDue) node.publisher.release(client);

@@ -31,6 +31,8 @@ function appendOnlyFields(file: AppendOnlyFacts): string {
     aof_buffer_length:${file.bufferBytes}
     aof_pending_bio_fsync:${file.pendingSyncs}
     aof_delayed_fsync:${file.delayedSyncs}
+    aof_preallocation:${file.preallocation}
+    aof_preallocated_bytes:${file.reservedBytes}
   `;
 }
 

@@ -284,6 +284,7 @@ function site(node: Node): string {
     cluster_site_notes:${encodeCauses(facts.health.notes ?? [])}
     cluster_site_boxes_vote:${Number(facts.doBoxesVote)}
     cluster_site_voters:${facts.voterCount}
+    cluster_site_keeps_voters:${Number(facts.keepsVoters)}
     cluster_site_has_vote:${Number(facts.hasVote)}
     cluster_site_current_replicas:${facts.currentIds.join(" ")}
     cluster_site_unanswered_nodes:${facts.unansweredIds?.join(" ") ?? ""}

@@ -70,6 +70,8 @@ export class Journal {
   feedsReplicas = false;
   /** Only in the durable mode: called when writes have been passed to the readers. */
   onTaken: (() => void) | undefined;
+  /** Only while replicas are lazy: called after commands of a client have run, whether or not they wrote. */
+  onCommandsRun: (() => void) | undefined;
   /** Only `streamTo` changes it. */
   stream = noStream;
   private file: FileReader | undefined;

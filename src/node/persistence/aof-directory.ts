@@ -361,6 +361,10 @@ export class AofDirectory {
     if (failure !== undefined) log.warning(`Cannot write ${this.voidPath}: ${failure}`);
   }
 
+  overwritesInPlace(): boolean {
+    return this.modules.appendFiles.overwritesInPlace(this.path);
+  }
+
   room(): number {
     return this.modules.appendFiles.room(this.path);
   }

@@ -4,6 +4,7 @@ import { beginsWithRdb } from "../../persistence/aof-scan.ts";
 import { isTorn } from "../../persistence/aof-tail.ts";
 import type { StartFault } from "../../persistence/fault.ts";
 import type { FileSum } from "../../persistence/file-sum.ts";
+import { findLogEnd, findStrayFiller, type LogEnd, refill } from "../../persistence/log-end.ts";
 import type { AofFileEntry, AofManifest } from "../../persistence/manifest.ts";
 import { commandWithHole } from "../../persistence/unverified-end.ts";
 import type { NodeModules } from "../modules.ts";
@@ -159,9 +160,51 @@ export class AofLoader {
       });
       return;
     }
+    const end = this.isAtLastFile ? findLogEnd(source) : undefined;
+    if (end !== undefined) {
+      const fault = this.removeReserved(file, source, end);
+      source.close();
+      if (fault === undefined) this.loadShortened(file, end.length);
+      else this.fail(fault);
+      return;
+    }
+    const stray = findStrayFiller(source);
+    if (stray !== undefined) {
+      source.close();
+      const lines = [`The append only file ${file.name} ${stray.text}.`];
+      this.fail({ lines, damaged: this.isAtLastFile && !stray.isContinued ? "aof-end" : "aof" });
+      return;
+    }
     source.sum = file.sum;
     if (beginsWithRdb(source.read(0, 6))) this.loadSnapshot(file, source);
     else this.loadCommands(file, source);
+  }
+
+  /** Truncates a file that a crash has left with reserved space to the end of its log. */
+  private removeReserved(
+    file: LoadedFile,
+    source: SnapshotSource,
+    { length, isTorn }: LogEnd,
+  ): StartFault | undefined {
+    if (isTorn) {
+      const fault = this.cut(file, length, refill(source, length));
+      if (fault !== undefined) return fault;
+      this.node.log.warning(
+        `The last sync of the append only file ${file.name} did not complete, probably because of a power cut. The incomplete writes after offset ${length} were removed, and are kept in ${keptPath(file, length)} if the disk had room.`,
+      );
+      return undefined;
+    }
+    const failure = this.modules.appendFiles.replaceEnd(file.path, length, new Uint8Array());
+    if (failure !== undefined)
+      return { lines: [`Error truncating the AOF file ${file.name}: ${failure}`] };
+    this.node.log.notice(`Removed the reserved space of ${file.name} after offset ${length}.`);
+    this.totalBytes -= file.bytes - length;
+    return undefined;
+  }
+
+  private loadShortened(file: LoadedFile, bytes: number): void {
+    this.remaining.unshift({ ...file, bytes });
+    this.loadNext();
   }
 
   /** True if all files after the one being loaded are empty. */
@@ -192,8 +235,7 @@ export class AofLoader {
       return;
     }
     log.warning(`The damaged write and all later ones were moved to ${keptPath(file, offset)}.`);
-    this.remaining.unshift({ ...file, bytes: offset });
-    this.loadNext();
+    this.loadShortened(file, offset);
   }
 
   /**
@@ -317,7 +359,11 @@ export class AofLoader {
     return undefined;
   }
 
-  private cut(file: LoadedFile, offset: number): StartFault | undefined {
+  private cut(
+    file: LoadedFile,
+    offset: number,
+    filler?: Iterable<Uint8Array>,
+  ): StartFault | undefined {
     const cutBytes = file.bytes - offset;
     if (!this.node.configuration.get("aof-load-truncated")) {
       const lines = [
@@ -326,7 +372,7 @@ export class AofLoader {
       ];
       return { lines, damaged: "aof-end" };
     }
-    const failure = this.modules.appendFiles.cut(file.path, offset, keptPath(file, offset));
+    const failure = this.modules.appendFiles.cut(file.path, offset, keptPath(file, offset), filler);
     if (failure !== undefined) {
       return { lines: [`Error truncating the AOF file ${file.name}: ${failure}`] };
     }

@@ -20,6 +20,7 @@ import type { AppendFile } from "./append-files.ts";
 import type { SnapshotFile, SnapshotFiles } from "./files.ts";
 import type { DatasetLoader } from "./loader.ts";
 import type { PositionLog } from "./position-log.ts";
+import type { ReservedSpace } from "./reserved-space.ts";
 import { RoomGuard } from "./room-guard.ts";
 import type { SnapshotSink, Snapshots } from "./snapshots.ts";
 
@@ -54,6 +55,7 @@ export interface RewrittenLog {
   readonly isLost: boolean;
   readonly currentBytes: number;
   readonly positions: PositionLog | undefined;
+  readonly space: Pick<ReservedSpace, "state">;
   /** Switches the log to this file, which receives all writes from now on. */
   continueIn(file: AppendFile, name: string): void;
   /**
@@ -204,6 +206,8 @@ export class AofRewriter {
     const smallest = configuration.get("auto-aof-rewrite-min-size");
     if (!log.isOn || percentage === 0 || !this.hasGrown) return false;
     if (this.room.isDue) return true;
+    // Only a new file can get the header that reserved space needs.
+    if (log.space.state === "after-rewrite" && this.room.missingBytes === 0) return true;
     if (currentBytes <= smallest) return false;
     const growth = Math.max(1, engine.usedMemory / Math.max(1, this.rewrittenMemory));
     const expectedBytes = Math.max(1, this.rewrittenBytes) * growth;

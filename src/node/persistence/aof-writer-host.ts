@@ -51,6 +51,7 @@ export function writerHost(
     onSynced: (offset, waitedMs) => {
       const isAlways = configuration.get("appendfsync") === "always";
       if (isAlways) node.diagnostics.latencyMonitor.add("aof-fsync-always", waitedMs);
+      node.diagnostics.diskWrites.noteAofSync();
       events.onSynced(offset);
     },
     onFailure: (reason) => {

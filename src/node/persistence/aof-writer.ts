@@ -1,5 +1,5 @@
 /** Buffers, writes and syncs the current incremental file. Used by `AppendOnly`. */
-import { freeBuffer } from "../../base/bytes/bytes.ts";
+import { concat, freeBuffer } from "../../base/bytes/bytes.ts";
 import { aofDelayMsMax, aofHeldBytesMax, aofSyncPeriodMs } from "../../base/limits.ts";
 import type { RunningSum } from "../../persistence/position-sums.ts";
 import type { AppendFile } from "./append-files.ts";
@@ -60,6 +60,10 @@ export interface AofWriterHost {
 export class AofWriter {
   /** Running checksum of everything that is appended. Set only in durable mode. */
   sum: RunningSum | undefined;
+  /** The first line of a new file. It is written with the first appended bytes, so that an unused file stays empty. */
+  header: Uint8Array | undefined;
+  /** The length of the current file that is known to be on disk. */
+  syncedBytes: number;
   /**
    * Buffered bytes that are not in the file yet. Each block contains whole commands and is written with a single call.
    */
@@ -83,16 +87,39 @@ export class AofWriter {
   private lost = false;
   private closed = false;
 
+  /** Whatever the file already contains must be on disk. */
   constructor(
     private file: AppendFile,
     private readonly host: AofWriterHost,
   ) {
     this.lastSyncMs = host.monotonicMs();
+    this.syncedBytes = file.length;
   }
 
   /** Bytes in the current file. */
   get fileBytes(): number {
     return this.file.length;
+  }
+
+  get reservedBytes(): number {
+    return this.file.reservedBytes;
+  }
+
+  /** Adds this filler to the reserved space. Returns false if the disk has not taken all of it. */
+  reserve(filler: Uint8Array): boolean {
+    return this.file.reserve(filler);
+  }
+
+  /** Durably removes the reserved space, if there is any. Blocks. */
+  trim(): void {
+    if (this.trimFile()) this.hasSynced(this.file.syncNow());
+  }
+
+  /** Returns true if the file had reserved space, and now needs a sync. */
+  private trimFile(): boolean {
+    if (!this.file.reservedBytes) return false;
+    this.file.trim();
+    return true;
   }
 
   get lacksRoom(): boolean {
@@ -109,7 +136,7 @@ export class AofWriter {
 
   /** The position in the current file at which the next appended bytes will land, counting buffered bytes. */
   get endBytes(): number {
-    return this.file.length + this.heldBytes;
+    return this.file.length + this.heldBytes + (this.header?.length ?? 0);
   }
 
   /** True if a sync that covers everything appended so far can start immediately. */
@@ -143,9 +170,11 @@ export class AofWriter {
   }
 
   /** Appends whole commands. The bytes are valid only during the call. */
-  append(bytes: Uint8Array): void {
+  append(commands: Uint8Array): void {
     if (this.lost) return;
-    this.sum?.add(bytes);
+    this.sum?.add(commands);
+    const bytes = this.header === undefined ? commands : concat([this.header, commands]);
+    this.header = undefined;
     const mustWait = this.isSyncing && this.host.policy !== "no";
     if (mustWait || this.previous !== undefined || this.heldBytes > 0) this.hold(bytes);
     else if (!this.write(bytes)) this.hold(bytes);
@@ -213,6 +242,7 @@ export class AofWriter {
     const startedMs = this.host.monotonicMs();
     if (!this.hasSynced(this.file.syncNow())) return false;
     this.syncedChanges = this.changes;
+    this.syncedBytes = this.file.length;
     this.lastSyncMs = this.host.monotonicMs();
     this.host.onSynced(offset, this.lastSyncMs - startedMs);
     return true;
@@ -263,13 +293,14 @@ export class AofWriter {
     const offset = this.host.takeOffset();
     // After a failed write, the offset covers bytes that are not in the file, so it must not be reported as synced.
     if (this.hasFailed) return;
-    const { changes } = this;
+    const { changes, file, fileBytes } = this;
     this.isSyncing = true;
     this.syncingChanges = changes;
     this.lastSyncMs = this.host.monotonicMs();
-    this.file.sync((failure) => {
+    file.sync((failure) => {
       this.isSyncing = false;
       if (this.closed || !this.hasSynced(failure)) return;
+      if (file === this.file) this.syncedBytes = Math.max(this.syncedBytes, fileBytes);
       if (this.heldBytes > 0) this.writeHeld();
       // A blocking `syncNow` may have completed in the meantime and already reported a later offset.
       if (changes > this.syncedChanges) {
@@ -288,8 +319,12 @@ export class AofWriter {
   switchTo(next: AppendFile): number {
     // Buffered bytes that cannot be written to the old file go to the start of the new file instead.
     if (this.heldBytes > 0 || this.previous !== undefined) this.writeHeld();
+    // Only the last file may end in reserved space.
+    if (this.trimFile()) this.changes++;
     const { file, changes } = this;
     this.file = next;
+    this.header = undefined;
+    this.syncedBytes = 0;
     this.changesBeforeFile = changes;
     if (this.lost || changes === this.syncedChanges) {
       file.close();
@@ -314,6 +349,7 @@ export class AofWriter {
   /** Makes everything durable if that is possible, and closes the file. */
   close(): void {
     this.syncNow();
+    this.trim();
     this.closed = true;
     this.closePrevious();
     this.file.close();

@@ -1,5 +1,8 @@
 import type { FileSum } from "../../persistence/file-sum.ts";
 
+/** The usual size of a page of the cache, and of a block of the file system. */
+export const pageBytes = 4096;
+
 /**
  * The file system operations that the append-only log needs, implemented in `src/io/files/append-files.ts`. Paths are
  * relative to the working directory. Functions that can fail return the reason as a string.
@@ -12,6 +15,8 @@ export interface AppendFiles {
   size(path: string): number;
   /** Returns the free bytes on the disk of this directory. */
   room(directory: string): number;
+  /** Returns true if the file system of this directory is known to sync overwritten data without any metadata. */
+  overwritesInPlace(directory: string): boolean;
   /**
    * Opens a file for appending, and creates it if necessary. With `empty`, the file is truncated first. A new file's
    * directory entry becomes durable only at the next `replace` in that directory, which happens when the manifest that
@@ -25,8 +30,16 @@ export interface AppendFiles {
   syncAll(paths: readonly string[]): string | undefined;
   /** Moves a file durably, also to another file system. */
   rename(from: string, to: string): string | undefined;
-  /** Truncates a file to `length`, after saving the removed tail in the file `kept`. */
-  cut(path: string, length: number, kept: string): string | undefined;
+  /**
+   * Truncates a file to `length`, after saving the removed tail in the file `kept`, and durably overwriting that tail
+   * with the chunks of `refill`.
+   */
+  cut(
+    path: string,
+    length: number,
+    kept: string,
+    refill?: Iterable<Uint8Array>,
+  ): string | undefined;
   /**
    * Durably replaces everything from position `length` onward with `line`. If this is interrupted, the file is either
    * unchanged or invalid. The old tail is saved in the file `kept`, if one is named and the disk has room.
@@ -40,8 +53,14 @@ export interface AppendFiles {
 export interface AppendFile {
   /** An optional running checksum, which is updated with every appended byte. */
   sum?: FileSum | undefined;
-  /** Bytes in the file. */
+  /** Bytes in the file, without the reserved space. */
   readonly length: number;
+  /** Bytes of reserved space after `length`, which `append` overwrites. */
+  readonly reservedBytes: number;
+  /** Adds this filler to the reserved space. Returns false if the disk has not taken all of it. */
+  reserve(filler: Uint8Array): boolean;
+  /** Removes the reserved space. The next sync makes that durable, or reports that it has failed. */
+  trim(): void;
   /** True if the last failed write or sync ran out of space: a full disk, an exceeded quota, or the file size limit. */
   readonly lacksRoom: boolean;
   /**

@@ -14,6 +14,7 @@ import type { AppendFile } from "./append-files.ts";
 import type { AppendOnlyFacts } from "./facts.ts";
 import { FileStream } from "./file-stream.ts";
 import { PositionLog, type PositionOwner } from "./position-log.ts";
+import { ReservedSpace } from "./reserved-space.ts";
 import type { Snapshots } from "./snapshots.ts";
 import { StreamMarks } from "./stream-marks.ts";
 import { SyncTimer } from "./sync-timer.ts";
@@ -78,6 +79,7 @@ export class AppendOnly implements StartedLog {
   private lastTimestamp = 0;
   readonly marks: StreamMarks;
   readonly stream: FileStream;
+  readonly space: ReservedSpace;
   /** Writes and syncs the position marks. Set only in durable mode. */
   positions: PositionLog | undefined;
   /**
@@ -94,6 +96,7 @@ export class AppendOnly implements StartedLog {
     this.marks = new StreamMarks(node);
     this.syncTimer = new SyncTimer(node, this);
     this.directory = new AofDirectory(configuration, { ...modules, log });
+    this.space = new ReservedSpace(node, this.directory, this);
     this.stream = new FileStream({
       log,
       journal: node.journal,
@@ -170,6 +173,8 @@ export class AppendOnly implements StartedLog {
       bufferBytes: writer?.bufferBytes ?? 0,
       pendingSyncs: writer?.hasPendingSync === true ? 1 : 0,
       delayedSyncs: this.delayedSyncs,
+      preallocation: this.space.state,
+      reservedBytes: writer?.reservedBytes ?? 0,
       load: this.start.loading?.progress,
     };
   }
@@ -190,6 +195,7 @@ export class AppendOnly implements StartedLog {
     if (current !== undefined) node.journal.barrier.noteWriter(current);
     if (this.writer === undefined) return;
     this.marks.append(this.writer, bytes, isStream);
+    this.space.hasNewCommands = true;
     this.rewriter.onWritten();
     if (!this.syncTimer.isPlanned) this.syncTimer.plan(this.writer);
   }
@@ -342,7 +348,7 @@ export class AppendOnly implements StartedLog {
     if (lacksRoom !== undefined) node.engine.setSetting(Setting.AofIoError, lacksRoom ? 0 : 1);
   }
 
-  private openWriter(file: AppendFile): void {
+  private openWriter(file: AppendFile, name: string): void {
     const { node } = this;
     const host = writerHost(node, this.modules.snapshots, {
       onSynced: (offset) => {
@@ -357,7 +363,9 @@ export class AppendOnly implements StartedLog {
       // Append a checksum mark before each sync, except in durable mode, whose position marks carry their own
       // checksums.
       beforeSync: () => {
-        if (this.positions === undefined) this.marks.closeSpan(this.writer);
+        if (this.positions !== undefined) return;
+        this.space.beforeSync();
+        this.marks.closeSpan(this.writer);
       },
       onFree: () => {
         if (this.positions === undefined) this.followOffset();
@@ -367,6 +375,7 @@ export class AppendOnly implements StartedLog {
       onDelayed: () => this.delayedSyncs++,
     });
     this.writer = new AofWriter(file, host);
+    this.space.onFile(this.writer, name);
     this.positions?.onNewFile();
     node.journal.setFile(this);
     this.applyGate();
@@ -414,8 +423,11 @@ export class AppendOnly implements StartedLog {
     if (writer === undefined) {
       this.olderBytes = 0;
       this.marks.index.end();
-      this.openWriter(file);
-    } else this.olderBytes += writer.switchTo(file);
+      this.openWriter(file, name);
+    } else {
+      this.olderBytes += writer.switchTo(file);
+      this.space.onFile(writer, name);
+    }
     this.positions?.onNewFile();
     this.marks.onFile(this.writer, name, true);
     // Repeat the replication mark in the new file, because the rewrite will delete the files with the earlier marks.
@@ -536,10 +548,12 @@ export class AppendOnly implements StartedLog {
     // Never rewrite the files during a load, because the data in memory is incomplete.
     const mustRenew = (this.isLost || this.abandonChangedFiles()) && !node.gates.has(Gate.Loading);
     if (mustRenew ? !this.renewNow() : !isSynced) return "Error writing the AOF file, can't exit";
+    this.space.coverAll();
     // Record the final offset, or the pings since the last write would look like lost writes after a restart. A failure
     // here does not prevent the exit.
     this.marks.write(this.writer, true);
     this.writer?.syncNow();
+    this.writer?.trim();
     return undefined;
   }
 
@@ -571,7 +585,7 @@ export class AppendOnly implements StartedLog {
     this.olderBytes = olderBytes;
     node.journal.take();
     node.engine.journal.forgetDatabase();
-    this.openWriter(file);
+    this.openWriter(file, name);
     this.marks.onFile(this.writer, name, file.length === 0);
     this.baseSequence = this.directory.manifest.base?.sequence ?? 0;
     this.resetMarks();

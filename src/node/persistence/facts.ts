@@ -1,4 +1,5 @@
 import type { LoadProgress } from "./loader.ts";
+import type { ReserveState } from "./reserved-space.ts";
 
 /** The RDB and loading statistics that INFO persistence reports. */
 export interface PersistenceFacts {
@@ -37,6 +38,8 @@ export interface AppendOnlyFacts {
   readonly bufferBytes: number;
   readonly pendingSyncs: number;
   readonly delayedSyncs: number;
+  readonly preallocation: ReserveState;
+  readonly reservedBytes: number;
   /** Progress of loading the append-only file at startup. */
   readonly load: LoadProgress | undefined;
 }

@@ -6,6 +6,7 @@ import type { PositionMark } from "../../persistence/position-marks.ts";
 import { RunningSum } from "../../persistence/position-sums.ts";
 import type { AofWriter } from "./aof-writer.ts";
 import type { AppendFile } from "./append-files.ts";
+import type { ReservedSpace } from "./reserved-space.ts";
 
 /** The callbacks through which the append-only file talks to durable mode. */
 export interface PositionOwner {
@@ -20,6 +21,7 @@ export interface PositionOwner {
 interface Log {
   readonly writer: AofWriter | undefined;
   readonly isCurrent: boolean;
+  readonly space: Pick<ReservedSpace, "beforeSync" | "newFormat">;
   annotate(line: Uint8Array): void;
 }
 
@@ -117,7 +119,9 @@ export class PositionLog {
 
   /** Does the same as `secure` with a file that has no writer yet. Returns the reason if that fails. */
   secureNew(file: AppendFile): string | undefined {
-    return file.append(this.lineAt(file.length)) ?? file.syncNow();
+    const header = this.log.space.newFormat()?.header;
+    const failure = header && file.append(header);
+    return failure ?? file.append(this.lineAt(file.length)) ?? file.syncNow();
   }
 
   /**
@@ -129,6 +133,7 @@ export class PositionLog {
     if (this.endMark?.term === position.term) return position;
     // The checksum is missing if durable mode was turned on after the file was opened.
     writer.sum ??= new RunningSum(writer.endBytes);
+    this.log.space.beforeSync();
     this.log.annotate(writer.sum.line(position));
     this.last = { ...position, end: writer.endBytes };
     return position;

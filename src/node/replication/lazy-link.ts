@@ -2,6 +2,7 @@
  * Connects the lazy replica protocol (`src/replication/lazy-rules.ts`) to a node's clients and its link to the primary.
  * A lazy replica executes the replication stream in batches instead of waking up for every write.
  */
+import { latin1 } from "../../base/bytes/bytes.ts";
 import type { ReplicationCore } from "../../replication/core.ts";
 import type { ReplicationEvent } from "../../replication/events.ts";
 import {
@@ -10,6 +11,8 @@ import {
   type LazyFacts,
   type LazyHost,
   mayBeLazy,
+  WAKE_MARK,
+  WAKE_OPTION,
 } from "../../replication/lazy-rules.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { Client } from "../clients/client.ts";
@@ -24,19 +27,9 @@ interface Replication {
   handle(event: ReplicationEvent): void;
 }
 
-interface ClusterSide {
-  nodeId(): string;
-  /**
-   * Called when the engine's current command is a pub/sub message that arrived over the replication link (see
-   * `stream-publisher.ts`).
-   */
-  onPublication(type: "publish" | "publishShard"): void;
-}
-
 export class LazyLink implements LazyReading {
   readonly bytesMax = LAZY_BYTES_MAX;
-  /** Undefined outside a cluster. */
-  cluster: ClusterSide | undefined;
+  readonly wakeMark = latin1(WAKE_MARK);
 
   constructor(
     private readonly node: BareNode,
@@ -46,7 +39,6 @@ export class LazyLink implements LazyReading {
   newHost(): LazyHost {
     return {
       name: this.node.system.randomHex(12),
-      nodeId: () => this.cluster?.nodeId() ?? "",
       facts: () => this.facts(),
     };
   }
@@ -59,7 +51,7 @@ export class LazyLink implements LazyReading {
 
   /**
    * Fast path for the REPLCONF that the engine is executing, if it is an acknowledgement, a grant of lazy reading or a
-   * pub/sub message. A quiet link carries nothing else, so these bypass the general dispatch of host commands. Returns
+   * wake signal. A quiet link carries nothing else, so these bypass the general dispatch of host commands. Returns
    * false for any other REPLCONF.
    */
   runReplconf(client: Client): boolean {
@@ -73,16 +65,14 @@ export class LazyLink implements LazyReading {
       replication.handle({ kind: "replconf", clientId: client.id, args: given.texts().slice(1) });
       return true;
     }
-    if (given.count !== 5 || !replication.upstream.isStreamClient(client)) return false;
+    if (given.count < 3 || !replication.upstream.isStreamClient(client)) return false;
     const word = given.latin1(1);
-    if (word === "GETACK" && given.latin1(3) === LAZY_CAPABILITY) {
+    if (word === "GETACK" && given.count === 5 && given.latin1(3) === LAZY_CAPABILITY) {
       replication.handle({ kind: "lazyGranted", tickets: given.latin1(4) });
       return true;
     }
-    if (word !== "publish" && word !== "publishShard") return false;
-    if (!replication.core.lazy.wasGranted) return false;
+    if (word !== WAKE_OPTION || !replication.core.lazy.wasGranted) return false;
     replication.upstream.skipCurrent(commandBytes(given.count, (index) => given.lengthOf(index)));
-    this.cluster?.onPublication(word);
     return true;
   }
 
@@ -90,8 +80,7 @@ export class LazyLink implements LazyReading {
     const { publisher, monitors, tracking, clients, configuration, pauses } = this.node;
     const { core, upstream } = this.replication;
     return {
-      // A paused replica must not be lazy: it stops executing the stream at the first write, and pub/sub messages would
-      // be stuck behind that write.
+      // A paused replica stops executing the stream at the first write.
       canCatchUp: upstream.canReadLazily && !pauses.isInForce,
       listenerCount:
         publisher.subscribers.size +

@@ -31,6 +31,8 @@ export interface PrimarySocket extends LinkSocket {
 export interface LazyReading {
   /** The event loop must wake up once this many unread bytes have arrived. */
   readonly bytesMax: number;
+  /** It must also wake up when these bytes arrive. With TLS, they are part of the encrypted input. */
+  readonly wakeMark: Uint8Array;
   /**
    * Called each time before the event loop sleeps. If lazy reading is no longer allowed, turns it off and returns
    * false.

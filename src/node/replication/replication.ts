@@ -14,6 +14,7 @@ import type {
   ReplicationEvent,
   SyncRequest,
 } from "../../replication/events.ts";
+import { WAKE_SIGNAL } from "../../replication/lazy-rules.ts";
 import type { ReplicaLag } from "../../replication/replica-link.ts";
 import { clientWritesText, leftOutText } from "../../replication/shortfall.ts";
 import { encodeCommand } from "../../resp/command.ts";
@@ -37,6 +38,7 @@ import { Restart } from "./restart.ts";
 import { applyGates, applyRole, roleReply } from "./role.ts";
 import { StreamFiles } from "./stream-files.ts";
 import { Upstream } from "./upstream.ts";
+import { WriteTimer } from "./write-timer.ts";
 
 /** The purposes of a snapshot, other than synchronizing replicas. */
 type SnapshotPurpose = "save" | "rewrite" | "migration";
@@ -90,6 +92,7 @@ export class NodeReplication implements ReplicationStream {
   readonly restart: Restart;
   readonly lazyLink: LazyLink;
   private readonly outputs: ReplicaOutputs;
+  private readonly writeTimer: WriteTimer;
   readonly upstream: Upstream;
   readonly downstream: Downstream;
   /** True once the data set has been loaded at startup. No replication link is opened before that. */
@@ -120,6 +123,10 @@ export class NodeReplication implements ReplicationStream {
   private readonly checkWaits = (): void =>
     this.node.clients.waits.check(this.node.clock.steadyMs());
   private readonly flushNow = (): void => this.flushReplicas();
+  private readonly sendWakeSignal = (clientId: number): void => {
+    const client = this.outputs.streaming.find(({ id }) => id === clientId);
+    if (client !== undefined) this.outputs.send(client, WAKE_SIGNAL);
+  };
   /** The `bufferShareBytes` that the core knows. */
   private shareBytes = Number.POSITIVE_INFINITY;
 
@@ -128,6 +135,7 @@ export class NodeReplication implements ReplicationStream {
     private readonly modules: ReplicationModules,
   ) {
     this.primaryAtStart = node.configuration.get("replicaof") ?? null;
+    this.writeTimer = new WriteTimer(node);
     this.lazyLink = new LazyLink(node, this);
     node.execution.runReplconfWith((client) => this.lazyLink.runReplconf(client));
     this.core = this.newCore();
@@ -441,24 +449,6 @@ export class NodeReplication implements ReplicationStream {
       .map(({ link }) => link.fileDescriptor);
   }
 
-  /** Sends all writes so far. Returns true if every replica's socket has taken them, so that `sendUncounted` may follow. */
-  flushWholeStream(): boolean {
-    const { core, outputs, node } = this;
-    node.journal.take();
-    // A pub/sub message may reveal a write, so like a reply it must wait until the append-only file has that write.
-    node.journal.barrier.pass();
-    if (!core.isAllSent) outputs.flush(core);
-    return core.isAllSent && outputs.heldBytes === 0;
-  }
-
-  /**
-   * Sends the replicas a command that does not count towards the offset and is not stored in the backlog. The replicas
-   * must be expecting such commands (see `stream-publisher.ts`).
-   */
-  sendUncounted(command: Uint8Array): void {
-    for (const client of this.outputs.streaming) this.outputs.send(client, command);
-  }
-
   requestAcknowledgements(): void {
     this.ackRequestDue = true;
     this.flushSoon();
@@ -653,6 +643,9 @@ export class NodeReplication implements ReplicationStream {
     this.node.journal.take();
     this.reportRepair();
     this.flushPending = false;
+    const { grants } = this.core;
+    const workMs = this.writeTimer.take(grants.hasGrants);
+    if (workMs > 0 && grants.noteWork(workMs)) this.ackRequestDue = true;
     // REPLCONF GETACK is part of the stream, which must not grow while writes are paused. It must also not be inserted
     // ahead of a running script's writes, because held replies are already waiting for the offsets of those writes.
     const { pauses, engine } = this.node;
@@ -664,5 +657,6 @@ export class NodeReplication implements ReplicationStream {
     }
     if (this.ping === "unsent") this.ping = "none";
     this.outputs.flush(this.core);
+    grants.takeSignals(this.sendWakeSignal);
   }
 }

@@ -17,6 +17,8 @@ export class DiskWrites {
     diskUses.map((use) => [use, { total: 0, hourly: new Float64Array(hoursKept) }]),
   );
   private hour = 0;
+  /** The total of "aof" when a sync last succeeded. It grows only while the disk accepts data. */
+  syncedAofBytes = 0;
 
   constructor(private readonly clock: Clock) {}
 
@@ -25,6 +27,10 @@ export class DiskWrites {
     const tally = this.tallies.get(use)!;
     tally.total += bytes;
     tally.hourly[this.hour % hoursKept]! += bytes;
+  }
+
+  noteAofSync(): void {
+    this.syncedAofBytes = this.total("aof");
   }
 
   /** Bytes since the start. */

@@ -11,7 +11,6 @@ import { lineFailure } from "../../config/load.ts";
 import { startDaemon } from "../../io/process/daemon.ts";
 import { OomScore } from "../../io/process/oom-score.ts";
 import { isExecutable } from "../../io/process/programs.ts";
-import { reserveFewerAddresses } from "../../io/process/reservations.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import { addHandlers } from "../../node/commands/host-call.ts";
 import { SentinelEvents } from "../../node/history/sentinel-events.ts";
@@ -28,7 +27,6 @@ import { ProcessHost } from "./host.ts";
 
 /** Returns an exit code if the sentinel does not run in this process: after an error, or as a daemon. */
 export async function serveSentinel(options: ServerOptions): Promise<number | undefined> {
-  reserveFewerAddresses(options.words);
   const line = parseCommandLine(options.words);
   if (line.readsStandardInput) {
     return refuseFor(

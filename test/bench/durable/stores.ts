@@ -36,6 +36,7 @@ export async function startShard(
     | "redis, pipelined",
   command: readonly string[],
   nodeTimeoutMs = 5000,
+  extras: { readonly directives?: readonly string[]; newDirectory?(): string } = {},
 ): Promise<Shard> {
   // Waiting for the disk would hide the difference between two releases.
   const policy = name === "mode off" || name === "release" ? "everysec" : "always";
@@ -45,12 +46,21 @@ export async function startShard(
     ...["--cluster-node-timeout", String(nodeTimeoutMs)],
     ...(isDurable ? ["--cluster-durable", "yes"] : []),
     ...(name === "stale reads" ? ["--cluster-durable-stale-reads", "yes"] : []),
+    ...(extras.directives ?? []),
   ];
   const open = async ({ port }: BenchServer) =>
     stack.adopt(await RespClient.connect({ port }), (client) => client.close());
   const servers: BenchServer[] = [];
   while (servers.length < 3) {
-    const options = { name, command, directives, mode: "cluster", isJoining: true } as const;
+    const directory = extras.newDirectory?.();
+    const options = {
+      name,
+      command,
+      directives,
+      directory,
+      mode: "cluster",
+      isJoining: true,
+    } as const;
     servers.push(stack.adopt(await BenchServer.start(options), (server) => server.stop()));
   }
   const clients = await Promise.all(servers.map(open));

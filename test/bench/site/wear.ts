@@ -1,54 +1,152 @@
-/** Measures how many bytes each box of a site writes to its disk in a day, including the journal of ext4. */
-import { TestDisk } from "../../support/faults/disk.ts";
-import { elapse, pace } from "../../support/run/time.ts";
+/**
+ * Measures what each box of a site writes to its block device, including the journal of ext4, beside one Redis with the
+ * same syncs. All rows run at once, each box and server on a disk of its own.
+ */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { missingDisks, TestDisk } from "../../support/faults/disk.ts";
+import { pace } from "../../support/run/time.ts";
 import { ownersOf, TestSite } from "../../support/site/site.ts";
-import { type Programs, say } from "../pair.ts";
+import { measureSyncLatency } from "../durable/sync-latency.ts";
+import { type Programs, progress, say } from "../pair.ts";
+import { table, times, verdict } from "../report.ts";
+import { BenchServer } from "../server.ts";
 
-const ROWS = [
-  { name: "idle", args: [], writesPerSecond: 0 },
-  { name: "1 SET a second", args: [], writesPerSecond: 1 },
-  { name: "10 SETs a second", args: [], writesPerSecond: 10 },
-  { name: "durable, 1 SET a second", args: ["--durable"], writesPerSecond: 1 },
-  { name: "durable, 10 SETs a second", args: ["--durable"], writesPerSecond: 10 },
+interface Row {
+  readonly name: string;
+  readonly args: readonly string[];
+  readonly perSecond: number;
+  /** The goal for the bytes, relative to Redis. */
+  readonly ratioMax?: number;
+}
+
+const ONE_SHARD = ["--shards", "1"];
+const DURABLE = ["--durable"];
+const APPENDING = [...DURABLE, "--", "--aof-preallocate", "no"];
+const ROWS: readonly Row[] = [
+  { name: "idle", args: ONE_SHARD, perSecond: 0 },
+  { name: "one shard, 1 SET a second", args: ONE_SHARD, perSecond: 1, ratioMax: 0.5 },
+  { name: "one shard, 10 SETs a second", args: ONE_SHARD, perSecond: 10, ratioMax: 0.5 },
+  { name: "durable, 1 SET a second", args: DURABLE, perSecond: 1, ratioMax: 0.5 },
+  { name: "durable, 10 SETs a second", args: DURABLE, perSecond: 10, ratioMax: 0.35 },
+  { name: "three shards, 10 SETs a second", args: [], perSecond: 10, ratioMax: 1 },
+  { name: "appending, durable, 10 SETs a second", args: APPENDING, perSecond: 10 },
 ];
 const BLOCK_BYTES = 4096;
 /** The kernel writes back what the start has left within 35 seconds. */
-const SETTLE_MS = 40_000;
-const MEASURED_MS = 120_000;
-const DAY_MS = 86_400_000;
+const SETTLE_SECONDS = 40;
+/** Long enough for a test of the disk and a renewal of the reserved space in each row that has them. */
+const MEASURED_SECONDS = 600;
+const DAY_SECONDS = 86_400;
 const VALUE = "x".repeat(100);
+/** The slots of these hash tags lie in the first, second and last third of all slots. */
+const TAGS = ["b", "c", "a"];
 
-async function gigabytesPerDay({ args, writesPerSecond }, executable: string): Promise<number[]> {
-  await using site = await TestSite.create({
-    executable,
-    args: ["--shards", "1", ...args],
-    nodeTimeoutMs: "default",
-  });
-  await using stack = new AsyncDisposableStack();
-  const disks = site.boxes.map((box) =>
-    stack.adopt(new TestDisk(box.directory, BLOCK_BYTES), async (disk) => {
-      await box.kill();
-      disk.close();
-    }),
-  );
-  await site.found();
-  await elapse(SETTLE_MS);
-  const [{ node }] = ownersOf(await site.look());
-  const before = disks.map((disk) => disk.writtenBytes);
-  const startedMs = performance.now();
-  const until = (offsetMs: number) => pace(Math.max(0, startedMs + offsetMs - performance.now()));
-  for (let count = 0; count < (writesPerSecond * MEASURED_MS) / 1000; count++) {
-    await until((1000 * count) / writesPerSecond);
-    await node.must("SET", `key:${count}`, VALUE);
-  }
-  await until(MEASURED_MS);
-  return disks.map((disk, at) => ((disk.writtenBytes - before[at]) * DAY_MS) / MEASURED_MS / 1e9);
+interface Subject {
+  readonly disks: readonly TestDisk[];
+  /** One for each shard, in the order of their slots. */
+  readonly writers: readonly ((key: string) => Promise<unknown>)[];
 }
 
-export async function measureWear({ only }: { readonly only: RegExp }, programs: Programs) {
-  say("\nGB that each box of a site with one shard writes in a day\n");
-  for (const row of ROWS.filter(({ name }) => only.test(name))) {
-    const figures = await gigabytesPerDay(row, programs.atoll[0]);
-    say(`${row.name}: ${figures.map((each) => each.toFixed(2)).join(", ")}\n`);
+async function startSite(
+  stack: AsyncDisposableStack,
+  { args }: Row,
+  programs: Programs,
+): Promise<Subject> {
+  const [executable] = programs.atoll;
+  const site = stack.use(await TestSite.create({ executable, args, nodeTimeoutMs: "default" }));
+  for (const box of site.boxes) site.disks.push(new TestDisk(box.directory, BLOCK_BYTES));
+  await site.found();
+  const owners = ownersOf(await site.look()).sort(
+    (left, right) => left.slots[0].first - right.slots[0].first,
+  );
+  return {
+    disks: site.disks,
+    writers: owners.map(
+      ({ node }) =>
+        (key) =>
+          node.must("SET", key, VALUE),
+    ),
+  };
+}
+
+async function startRedis(
+  stack: AsyncDisposableStack,
+  { args }: Row,
+  programs: Programs,
+): Promise<Subject> {
+  const home = mkdtempSync(join(tmpdir(), "atoll-wear-"));
+  stack.defer(() => rmSync(home, { recursive: true }));
+  const disk = stack.adopt(new TestDisk(join(home, "disk"), BLOCK_BYTES), (each) => each.close());
+  const policy = args.includes("--durable") ? "always" : "everysec";
+  const server = await BenchServer.start({
+    name: "redis",
+    command: programs.redis,
+    mode: "standalone",
+    directory: mkdtempSync(join(home, "disk", "redis-")),
+    directives: ["--appendonly", "yes", "--appendfsync", policy],
+  });
+  stack.defer(() => server.stop());
+  const client = stack.adopt(await server.connect(), (each) => each.close());
+  return { disks: [disk], writers: [(key) => client.call("SET", key, VALUE)] };
+}
+
+async function writeFor(seconds: number, { writers }: Subject, { perSecond }: Row): Promise<void> {
+  const startedMs = performance.now();
+  const reach = (second: number) =>
+    pace(Math.max(0, startedMs + 1000 * second - performance.now()));
+  for (let count = 0; count < perSecond * seconds; count++) {
+    await reach(count / perSecond);
+    const shard = count % writers.length;
+    await writers[shard](`{${TAGS[shard]}}${count}`);
   }
+  await reach(seconds);
+}
+
+/** Returns the gigabytes a day and the flushes a second, each for the disk that has the most. */
+async function wearOf(subject: Subject, row: Row) {
+  await writeFor(SETTLE_SECONDS, subject, row);
+  const before = subject.disks.map((disk) => disk.written);
+  await writeFor(MEASURED_SECONDS, subject, row);
+  const rate = (name: "bytes" | "flushes"): number =>
+    Math.max(...subject.disks.map((disk, at) => disk.written[name] - before[at][name])) /
+    MEASURED_SECONDS;
+  return { gigabytes: (rate("bytes") * DAY_SECONDS) / 1e9, flushes: rate("flushes") };
+}
+
+async function measureRows(rows: readonly Row[], programs: Programs): Promise<void> {
+  await using stack = new AsyncDisposableStack();
+  const pairs: Subject[][] = [];
+  for (const row of rows) {
+    progress(`wear: starting ${row.name}`);
+    pairs.push([await startSite(stack, row, programs), await startRedis(stack, row, programs)]);
+  }
+  progress("wear: writing");
+  const measured = rows.map(async (row, at) => {
+    const [atoll, redis] = await Promise.all(pairs[at].map((subject) => wearOf(subject, row)));
+    const ratio = row.perSecond === 0 ? Number.NaN : atoll.gigabytes / redis.gigabytes;
+    return [
+      row.name,
+      ...[atoll, redis].map(({ gigabytes }) => gigabytes.toFixed(2)),
+      times(ratio),
+      row.ratioMax === undefined ? "" : verdict(ratio <= row.ratioMax, `<= ${row.ratioMax}`),
+      ...[atoll, redis].map(({ flushes }) => flushes.toFixed(2)),
+    ];
+  });
+  const lines = await Promise.all(measured);
+  progress("");
+  say("\nWrites to the block device of a site's busiest box, and of one Redis\n");
+  say(table([["", "GB a day", "redis", "ratio", "bar", "flushes a second", "redis"], ...lines]));
+}
+
+export async function measureWear(
+  plan: { readonly only: RegExp; readonly rounds: number },
+  programs: Programs,
+) {
+  const missing = missingDisks();
+  if (missing !== undefined) throw new Error(missing);
+  const rows = ROWS.filter(({ name }) => plan.only.test(name));
+  if (rows.length > 0) await measureRows(rows, programs);
+  if (plan.only.test("latency")) await measureSyncLatency(plan.rounds, programs);
 }

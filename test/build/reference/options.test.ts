@@ -1,9 +1,9 @@
 /** Rules for the tables of all subcommands. `reference.test.ts` checks that their page is current. */
 import { expect, test } from "bun:test";
 import { commandTables } from "../../../build/reference/options.ts";
+import { spellingsOf } from "../../../src/base/tools/option-rows.ts";
 import { toolNames } from "../../../src/base/tools/tool-names.ts";
 import { loginOptions } from "../../../src/cli/shared/login-options.ts";
-import { spellingsOf } from "../../../src/cli/shared/option-rows.ts";
 import { parseArguments } from "../../../src/cli/shared/option-table.ts";
 
 const tables = new Map(commandTables.map((table) => [table.name, table]));

@@ -3,10 +3,13 @@ import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { ownDirectives } from "../../../build/reference/directive-origins.ts";
+import { limitParts } from "../../../build/reference/limits.ts";
 import { referencePages } from "../../../build/reference/reference.ts";
 import { root } from "../../../build/tools.ts";
 import { originalRows } from "../../../src/commands/table.ts";
 import { directiveEntries } from "../../../src/config/directives.ts";
+import { siteCauses } from "../../../src/health/table/site-causes.ts";
+import { readPages } from "../../docs/markdown.ts";
 
 const pages = referencePages();
 const lineWith = (page: string, start: string) =>
@@ -14,6 +17,14 @@ const lineWith = (page: string, start: string) =>
 
 test.each(Object.keys(pages))("%s is current; if not: npm run reference", (path) => {
   expect(readFileSync(join(root, path), "utf8")).toBe(pages[path]!);
+});
+
+test("wherever a page quotes the limit of a node's data, it is generated", () => {
+  const { nodeData } = limitParts();
+  const typed = readPages("README.md", "docs/**/*.md").filter(({ path, text }) =>
+    (pages[path]?.replaceAll(`-->${nodeData}<!--`, "") ?? text).includes(nodeData),
+  );
+  expect(typed.map(({ path }) => path)).toEqual([]);
 });
 
 test("every command and every name of a directive is there", () => {
@@ -32,6 +43,10 @@ test("every command and every name of a directive is there", () => {
         ),
     ),
   ).toEqual([]);
+});
+
+test("every cause of a site has a row", () => {
+  expect(Object.keys(siteCauses).filter((code) => !lineWith("causes", `${code}\``))).toEqual([]);
 });
 
 test("a command has its syntax and its origin", () => {

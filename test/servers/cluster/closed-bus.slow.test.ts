@@ -80,7 +80,7 @@ async function startRelay(busPort: number) {
   const relay = {
     port: freePort(),
     recorded: [] as Buffer[][],
-    change: (chunk: Buffer, _index: number, _back: Socket): Buffer[] => [chunk],
+    change: (chunk: Buffer, _index: number, _back: Socket): Uint8Array[] => [chunk],
     cutAll() {
       for (const socket of sockets) socket.destroy();
     },
@@ -127,9 +127,9 @@ test("recorded, altered, repeated, reordered, cut and reflected messages change 
 
   let held: Buffer | undefined;
   const changes: Record<string, typeof relay.change> = {
-    // The sender claims every slot, with a high epoch.
+    // In a full message, the sender then claims every slot, with a high epoch.
     altered: (chunk) => [
-      Buffer.from(chunk)
+      Uint8Array.from(chunk)
         .fill(1, 4 + 26, 4 + 32)
         .fill(255, 4 + 80, 4 + 2128),
     ],
@@ -155,8 +155,8 @@ test("recorded, altered, repeated, reordered, cut and reflected messages change 
       return index < 2 || back !== target ? [chunk] : change(chunk, index, back);
     };
     await until(async () => {
-      // These keep messages coming while a ping has no answer.
-      await sender.must("PUBLISH", "channel", name);
+      // These keep messages coming while a ping has no answer. They are long enough for each of the changes.
+      await sender.must("PUBLISH", "channel", name.padEnd(2200));
       return Number(await busField(victim, "links_refused")) > count;
     }, 20_000);
     relay.change = (chunk) => [chunk];

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { wholenessOf, withChecksum, withJsonChecksum } from "../../../src/base/hashes/checksums.ts";
 import { BUS_PORT_OFFSET } from "../../support/run/ports.ts";
 
-export const RELEASES = ["fff0257", "b6f76dc", "969dec3a", "cbae3cab", "b9b582d1"];
+export const RELEASES = ["fff0257", "b6f76dc", "969dec3a", "cbae3cab", "b9b582d1", "576804e8"];
 
 /** Stands for the folder in which the files were written. */
 const HOME = "/recorded";

@@ -6,6 +6,7 @@
 import { expect } from "bun:test";
 import { readdirSync, rmSync, truncateSync } from "node:fs";
 import { join } from "node:path";
+import { aofReserveBytesMax } from "../../../src/base/limits.ts";
 import { infoText } from "../../../src/resp/info-fields.ts";
 import { hashSlot } from "../../support/clients/hash-slot.ts";
 import { orSoak } from "../../support/run/effort.ts";
@@ -125,6 +126,12 @@ testDisks("a primary leaves a full disk although its box's process is dead", asy
   const machine = days.machines[0]!;
   await machine.box.killAlone();
   machine.disk.fill();
+  // A primary rightly serves until its reserved space is used up. One of these keys lies in each shard.
+  const value = "x".repeat(2 * aofReserveBytesMax);
+  for (const node of machine.box.nodes)
+    await Promise.allSettled(
+      ["a", "b", "c"].map((tag) => node.must("SET", `{${tag}}large`, value)),
+    );
   await days.untilServed([machine]);
   machine.disk.makeRoom();
   await days.recover();

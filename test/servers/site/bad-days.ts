@@ -8,6 +8,7 @@
  */
 
 import { Prng } from "../../../src/base/prng.ts";
+import type { TornLogs } from "../../support/faults/torn-logs.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { elapse, pace } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
@@ -274,6 +275,7 @@ export interface SoakOptions {
   readonly keepsGoing?: boolean;
   /** Adds writes of all types, checks `atoll status` in each fault, and runs `atoll verify` after it. */
   readonly verifies?: boolean;
+  readonly tornLogs?: TornLogs;
   /** See `calmDown`. */
   readonly calmMs?: number;
   readonly signal?: AbortSignal;
@@ -309,6 +311,7 @@ export async function soakSite(options: SoakOptions): Promise<number> {
   while (!isOver()) {
     await using days = await BadDays.create(random.uint32(), site);
     days.checksStatus = options.verifies === true;
+    for (const machine of days.machines) machine.tornLogs = options.tornLogs;
     await days.found();
     await using load = options.verifies ? new VerifiedLoad(days.site, seed) : undefined;
     let name = "";

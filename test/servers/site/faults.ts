@@ -5,7 +5,6 @@ import {
   existsSync,
   openSync,
   readFileSync,
-  statSync,
   truncateSync,
   writeFileSync,
   writeSync,
@@ -13,6 +12,7 @@ import {
 import { join } from "node:path";
 import type { Prng } from "../../../src/base/prng.ts";
 import { randomMoment } from "../../support/run/time.ts";
+import { usedBytes } from "../../support/servers/append-only.ts";
 import { until } from "../../support/servers/server.ts";
 import { type Expectation, lasting, passing } from "../../support/site/expected-causes.ts";
 import { ownersOf, type TestSite } from "../../support/site/site.ts";
@@ -104,7 +104,7 @@ export function folderOf({ box, port }: BoxNode): string {
 
 /** Leaves the second half, because a node may cut off a damaged end by itself. */
 function writeZeros(path: string, random: Prng): void {
-  const { size } = statSync(path);
+  const size = usedBytes(path);
   const start = random.below(size >> 2);
   const length = Math.min(ZEROS, (size >> 1) - start);
   const descriptor = openSync(path, "r+");
@@ -124,9 +124,9 @@ function spoil(path: string, random: Prng): void {
 function largeAppendOnlyFile({ node, random }: Scene): string {
   const files = new Bun.Glob("appendonlydir/*.{aof,rdb}");
   const paths = [...files.scanSync({ cwd: folderOf(node), absolute: true })];
-  const large = paths.filter((path) => statSync(path).size >= LARGE_FILE_BYTES);
+  const large = paths.filter((path) => usedBytes(path) >= LARGE_FILE_BYTES);
   if (large.length > 1) return random.pick(large.sort());
-  return paths.sort((left, right) => statSync(right).size - statSync(left).size)[0]!;
+  return paths.sort((left, right) => usedBytes(right) - usedBytes(left))[0]!;
 }
 
 export function halveLastFile(node: BoxNode): void {
@@ -135,7 +135,7 @@ export function halveLastFile(node: BoxNode): void {
   const last = paths
     .sort((left, right) => left.localeCompare(right, "en", { numeric: true }))
     .at(-1)!;
-  truncateSync(last, statSync(last).size >> 1);
+  truncateSync(last, usedBytes(last) >> 1);
 }
 
 export const faults = {

@@ -3,6 +3,7 @@ import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Prng } from "../../../src/base/prng.ts";
+import { withoutDetach } from "../../../src/box/detach.ts";
 import { RespClient } from "../../support/clients/resp-client.ts";
 import { testWithNetwork } from "../../support/faults/network.ts";
 import { orSoak } from "../../support/run/effort.ts";
@@ -11,7 +12,7 @@ import { randomMoment } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import { SECRET_FILE, type TestBox } from "../../support/site/site-box.ts";
-import { inAnyOrder, interruptFounding } from "./scenarios.ts";
+import { inAnyOrder, interruptFounding, untilStatus } from "./scenarios.ts";
 
 function untilSaid(box: TestBox, text: string): Promise<void> {
   return until(
@@ -37,23 +38,37 @@ test.each(orSoak([2], [0, 1, 2, 3]))(
   SITE_TIMEOUT_MS,
 );
 
+test(
+  "two of three listed boxes name the one that they wait for",
+  async () => {
+    await using site = await TestSite.create();
+    for (const box of site.boxes.slice(0, 2)) box.start();
+    await untilSaid(site.box(0), `2 of 3 boxes; ${site.box(2).name} refuses the connection`);
+  },
+  SITE_TIMEOUT_MS,
+);
+
 testWithNetwork(
-  "the two commands of the README",
+  "the commands of the README",
   async () => {
     const readme = readFileSync(join(import.meta.dir, "../../../README.md"), "utf8");
-    const [, file, options] = /^atoll secret > (\S+).*\natoll up ([^#\n]+)/m.exec(readme)!;
+    const [, file, options, command] =
+      /^atoll secret > (\S+).*\natoll up ([^#\n]+).*\natoll (\w+)/m.exec(readme)!;
     await using site = await TestSite.create();
     const secret = await site.box(0).must("secret");
     for (const [index, box] of site.boxes.entries()) {
       site.network!.addAddress(index, `192.0.2.${10 + index}/24`);
       await Bun.write(join(box.setup.home, file!), secret);
-      box.args = options!.trim().split(" ");
+      // The test watches the process of each box, so that must stay in the foreground.
+      box.args = withoutDetach(options!.trim().split(" "));
     }
     const [first, second, third] = site.boxes as [TestBox, TestBox, TestBox];
     first.start();
+    await untilSaid(first, `run atoll ${command}`);
+    expect(await first.must(command!)).toContain("atoll secret --password");
     second.start();
-    await untilSaid(first, "2 of 3 boxes; 192.0.2.12 refuses the connection");
     third.start();
+    await untilStatus(third, /would survive the loss of any one box/);
     const states = await site.untilHealthy();
     expect(new Set(states[0]!.view.map(({ host }) => host))).toEqual(
       new Set(["192.0.2.10", "192.0.2.11", "192.0.2.12"]),
@@ -78,7 +93,7 @@ testWithNetwork(
         ...words,
       );
     for (const key of ["a", "b", "c"]) expect(await cli("SET", key, "1")).toContain("OK");
-    expect(await third.must("status")).toContain("nothing to do");
+    await untilStatus(third, /nothing to do/);
     const shown = [
       first.history,
       readFileSync(`/proc/${first.pid}/cmdline`),

@@ -11,7 +11,7 @@ import { send, statusOf, untilReported } from "../../support/health/operator.ts"
 import { advised } from "../../support/health/remedies.ts";
 import { elapse } from "../../support/run/time.ts";
 import { startServer, until } from "../../support/servers/server.ts";
-import { follow, untilCause } from "../../support/site/advice.ts";
+import { follow, untilAccepted, untilCause } from "../../support/site/advice.ts";
 import { sharedSite } from "../../support/site/shared-site.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import { connect } from "../../support/workloads/confirmed-writes.ts";
@@ -277,7 +277,7 @@ test(
     );
     const [node, other] = owners.map((owner) => owner.node);
     await other.must("SET", "c", "kept");
-    await untilCause(node, "no-replicas-wanted");
+    const [reshape] = advised("add-replicas", await untilCause(node, "no-replicas-wanted"));
     for (const key of ["kept", "spoiled", "later"])
       await node.mustAll([
         ["SET", `{b}${key}`, key],
@@ -313,6 +313,12 @@ test(
     await box.run(...advised("recover-empty", loss)[0].split(" ").slice(1), "--yes");
     await site.untilServed();
     expect(await other.must("GET", "c")).toBe("kept");
+
+    await untilAccepted(box, ...reshape.split(" ").slice(1), "--yes");
+    await site.untilHealthy();
+    expect(await follow(box, `atoll cli -c -h ${box.host} -p ${site.port} get c`)).toContain(
+      "kept",
+    );
   },
   SITE_TIMEOUT_MS,
 );

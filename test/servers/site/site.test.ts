@@ -1,7 +1,10 @@
 /** One run of each kind of site with real boxes. The slow files beside this one have all other cases. */
 import { expect, test } from "bun:test";
+import { HeartbeatPage } from "../../../src/io/process/heartbeat-page.ts";
+import { infoNumber } from "../../../src/resp/info-fields.ts";
 import { RespClient } from "../../support/clients/resp-client.ts";
 import { freePorts } from "../../support/run/ports.ts";
+import { until } from "../../support/servers/server.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import { underLoad } from "./scenarios.ts";
 
@@ -36,6 +39,18 @@ test(
     };
     expect(await ask(["MSET", "a", "1", "b", "2"], ["WAIT", 2, 0])).toEqual(["OK", 2]);
     expect(await ask(["SELECT", 15], ["INCR", "a"], ["WAIT", 2, 0])).toEqual(["OK", 1, 2]);
+    for (const node of site.members)
+      expect(await node.must("CONFIG", "GET", "aof-preallocate")).toEqual([
+        "aof-preallocate",
+        "yes",
+      ]);
+    // The box can see that its node has synced these writes.
+    const info = String(await primary.node.must("INFO", "cluster"));
+    const page = HeartbeatPage.open(
+      await primary.node.pid(),
+      infoNumber(info, "cluster_site_heartbeat_fd"),
+    );
+    await until(() => page.syncAgeMs !== undefined, site.waitMs);
     await primary.node.box.kill();
     await site.untilServed();
     expect(await ask(["SELECT", 15], ["INCR", "a"])).toEqual(["OK", 2]);

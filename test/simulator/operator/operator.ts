@@ -14,6 +14,8 @@ import { afterRound, targetOn } from "./target.ts";
 
 interface Mood {
   readonly confirms: boolean;
+  /** `--alone`. */
+  readonly isAlone?: boolean;
   /** The command is interrupted after this many steps, or after this time. */
   readonly stepsMax?: number;
   readonly patienceMs?: number;
@@ -32,12 +34,12 @@ export class Operator {
 
   /** Returns the output of one run. Its last line is "healthy", unless more must be done. */
   async recover(
-    { confirms, stepsMax = Infinity, patienceMs = Infinity }: Mood,
+    { confirms, isAlone, stepsMax = Infinity, patienceMs = Infinity }: Mood,
     box = this.anyBox(),
   ): Promise<string> {
     const { world } = this;
     const target = targetOn(box);
-    const observer = new Observer(target);
+    const observer = new Observer(target, isAlone);
     const endMs = world.nowMs + patienceMs;
     const ended = Promise.withResolvers();
     // The command catches errors, so both Ctrl-C and a broken rule end it by never letting it continue.

@@ -68,6 +68,7 @@ function stateOf({ keeper, clockMs }: SimBox) {
       shape: keeper.record.site.shape,
       isSettling: keeper.settlesInMs > 0,
       hasMoved: false,
+      isDurable: keeper.record.site.isDurable,
     },
   };
 }

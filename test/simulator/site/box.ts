@@ -6,6 +6,7 @@ import type { KeeperEffect, Step, Wish } from "../../../src/keeper/effects.ts";
 import type { AbsentNode, Answer, BoxSettings, Look } from "../../../src/keeper/report.ts";
 import type { EditEnd } from "../../../src/keeper/shared-text.ts";
 import type { BoxRecord } from "../../../src/keeper/site.ts";
+import { startingVoterOf } from "../../../src/keeper/small/growth.ts";
 import type { Machine } from "../network.ts";
 import { call } from "./calls.ts";
 import { Heartbeats } from "./heartbeats.ts";
@@ -203,7 +204,10 @@ export class SimBox implements Box {
         const known = nodes.find((node) => node.port === port);
         const node = known ?? world.newNode(this, port);
         if (known === undefined) nodes.push(node);
-        if (!node.isDamaged) node.start();
+        if (node.isDamaged) return;
+        node.start();
+        const voterId = startingVoterOf(this.record);
+        if (voterId !== undefined) node.tell({ voterIds: [voterId], isUnfit: false });
       });
     }
   }

@@ -199,10 +199,16 @@ export class BoxNode extends SimNode {
       lastBytes: this.primaryId === undefined ? this.ceiling?.bytes : undefined,
       wasKept: this.ceiling?.isKept === true,
     });
-    const told = `${voterIds} ${isUnfit}`;
+    const told = `${voterIds} ${orders.keepsVoters} ${isUnfit} ${orders.isAlone}`;
     if (told === this.told) return;
     this.told = told;
-    this.handle({ kind: "site", voterIds: voterIds ?? null, isUnfit });
+    this.handle({
+      kind: "site",
+      voterIds: voterIds ?? null,
+      keepsVoters: orders.keepsVoters,
+      isAlone: orders.isAlone,
+      isUnfit,
+    });
   }
 
   /** A cron round, as far as it concerns the box. */
@@ -240,6 +246,7 @@ export class BoxNode extends SimNode {
         refusal: this.box.diskTrouble ? "disk" : this.lacksLease ? "majority" : undefined,
       },
       durable: this.durableFacts,
+      mayBeDurable: true,
       view,
     };
   }

@@ -9,7 +9,7 @@ import type { Step, Wish } from "../../../src/keeper/effects.ts";
 import { turnMsMin } from "../../../src/keeper/limits.ts";
 import { countOf } from "../../../src/keeper/ranges.ts";
 import { sizeOf, usualNodeCount } from "../../../src/keeper/shape.ts";
-import type { BoxRecord, Member } from "../../../src/keeper/site.ts";
+import { type BoxRecord, type Member, soleVoterOf } from "../../../src/keeper/site.ts";
 import { BrokenInvariant } from "../checks.ts";
 import type { Network } from "../network.ts";
 import type { Box, BoxNode } from "./node.ts";
@@ -166,7 +166,9 @@ export class Rules {
     const twin = node.box.nodes.find(
       (other) => other !== node && [other.id, other.primaryId].includes(primaryId),
     );
-    demand(twin === undefined, () => `${node.name} joins the shard of ${twin?.name}`);
+    const isLower =
+      node.box.record?.site.reshaping?.stage === "copies" && node.port < (twin?.port ?? 0);
+    demand(twin === undefined || isLower, () => `${node.name} joins the shard of ${twin?.name}`);
     const bytes = (this.world.nodeOf(primaryId)?.slotCount ?? 0) * this.world.slotBytes;
     demand(bytes <= node.box.freeBytes, () => `${node.name} has no memory for its copy`);
   }
@@ -187,7 +189,9 @@ export class Rules {
     const isJustLost = this.world.nowMs - this.world.lastFaultMs <= newsMs;
     demand(!slots.some(isLast) || isJustLost, () => `${node.name} gives up the last copy`);
     if (primary === undefined || primary.slotCount === 0 || !node.isSynchronized) return;
-    const isEnough = copiesOf(primary, node).size > wantedReplicas(node.box);
+    const { reshaping } = (node.box.record as BoxRecord).site;
+    const wanted = reshaping?.stage === "copies" ? reshaping.replicasMin : wantedReplicas(node.box);
+    const isEnough = copiesOf(primary, node).size > wanted;
     const holders = node.box.nodes.filter(({ isEmptyPrimary }) => !isEmptyPrimary);
     const isExtra = holders.length > usualNodeCount((node.box.record as BoxRecord).site);
     const givesWay = isExtra && loadOf(holders) > node.box.memoryBytes * 0.65;
@@ -260,6 +264,8 @@ function hearsMajority({ record, answers }: Box): boolean {
   if (record === undefined) return false;
   const ids = [record.id, ...answers.flatMap((each) => ("report" in each ? each.report.id : []))];
   const members = record.site.members.filter(({ state }) => state !== "gone");
+  const voter = soleVoterOf(record.site);
+  if (voter !== undefined) return ids.includes(voter.id);
   const heard = members.filter(({ id }) => ids.includes(id));
   const silent = members.filter(
     (member) => !heard.includes(member) && !heard.some((next) => hasTakenPlace(next, member)),

@@ -1,6 +1,8 @@
 /** One random schedule for each seed. Most are short, and all begin with the founding. */
+
 import type { Shape } from "../../../src/keeper/site.ts";
 import type { SeedResult } from "../random.ts";
+import { reshapeLayouts } from "./reshape.ts";
 import { Site } from "./site.ts";
 import { stories } from "./stories.ts";
 import { type SiteOptions, SiteWorld } from "./world.ts";
@@ -40,7 +42,10 @@ export interface SiteSeedOptions extends Pick<SiteOptions, "sabotage"> {
 export function runSiteSeed(seed: number, options: SiteSeedOptions = {}): SeedResult {
   const world = new SiteWorld({ ...options, seed, isQuick: seed % encodedSeedPeriod !== 0 });
   const startMs = world.nowMs;
-  const [, hosts, witnesses, shape] = draw(world, layouts);
+  const [, hosts, witnesses, shape] = draw(
+    world,
+    options.story === "reshape" ? reshapeLayouts : layouts,
+  );
   const drawn = draw(world, stories);
   const [, name, tell] = stories.find(([, each]) => each === options.story) ?? drawn;
   if (options.story !== undefined && name !== options.story) {

@@ -15,6 +15,7 @@ import {
   wishes,
 } from "./faults.ts";
 import { fullSite } from "./full.ts";
+import { reshape } from "./reshape.ts";
 import { resting } from "./resting.ts";
 import { copiesOf, demand, wantedReplicas } from "./rules.ts";
 import { longQuietMs, running, settlingMaxMs } from "./settling.ts";
@@ -219,5 +220,6 @@ export const stories: readonly (readonly [weight: number, name: string, (site: S
   [1, "neighbours", neighbours],
   [0, "resting", resting],
   [0, "full", fullSite],
+  [0, "reshape", reshape],
   [0, "texts", texts],
 ];

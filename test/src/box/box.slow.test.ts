@@ -320,8 +320,8 @@ describe("the life of a site", () => {
     expect([code, output]).toEqual([0, expect.stringContaining("This box has left")]);
     expect(isRunning(node)).toBe(false);
     expect(await site.up(3)).toMatchObject({
-      code: 0,
-      output: expect.stringContaining("no longer"),
+      code: 1,
+      errors: expect.stringContaining("no longer"),
     });
     await site.healthy(0);
     await site.expectKeys();

@@ -34,6 +34,60 @@ test("a disk is probed once a minute, and every 2 s while it is suspect or fails
   expect(await settled(watch, 64_000)).toBe(fails);
 });
 
+const FAILS = "has a failing disk (EISDIR)";
+
+/** Returns a watch whose node has just synced, and whose probes fail after the first one, which makes them visible. */
+async function watchWithSyncs() {
+  const directory = newFolder();
+  const sync = { folder: directory, ageMs: 0 };
+  const watch = new DiskWatch(directory, () => [sync]);
+  await settled(watch, 0);
+  mkdirSync(join(directory, PROBE_FILE));
+  return { watch, sync };
+}
+
+test("a probe waits while a node syncs, and follows 15 s after the last sync", async () => {
+  const { watch, sync } = await watchWithSyncs();
+  expect(await settled(watch, 60_000)).toBeUndefined();
+  sync.ageMs = 14_000;
+  expect(await settled(watch, 200_000)).toBeUndefined();
+  sync.ageMs = 15_000;
+  expect(await settled(watch, 201_000)).toBe(FAILS);
+});
+
+test("syncs delay no probe of a suspect disk, and none beyond ten minutes", async () => {
+  for (const [nowMs, isSuspect] of [
+    [61_000, true],
+    [600_000, false],
+  ]) {
+    const { watch } = await watchWithSyncs();
+    expect(await settled(watch, nowMs - 1000)).toBeUndefined();
+    expect(await settled(watch, nowMs, isSuspect)).toBe(FAILS);
+  }
+});
+
+test.each(["/proc", "/missing"])(
+  "a sync in %s proves nothing about the box's disk",
+  async (folder) => {
+    const { watch, sync } = await watchWithSyncs();
+    sync.folder = folder;
+    expect(await settled(watch, 60_000)).toBe(FAILS);
+  },
+);
+
+unless(missingMount, test)("syncs do not hide that a disk has run out of inodes", async () => {
+  const directory = mountDisk(3 * ROOM_BYTES_MIN);
+  try {
+    const watch = new DiskWatch(directory, () => [{ folder: directory, ageMs: 0 }]);
+    await settled(watch, 0);
+    remount(directory, "nr_inodes=2");
+    writeFileSync(join(directory, "last"), "");
+    expect(await settled(watch, 60_000)).toBe("has a full disk");
+  } finally {
+    unmount(directory);
+  }
+});
+
 test("a call that has not returned after 2 s is trouble, and blocks no round", async () => {
   const directory = newFolder();
   const watch = new DiskWatch(directory);

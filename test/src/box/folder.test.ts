@@ -29,14 +29,28 @@ async function run(...words: string[]): Promise<{ code: number; text: string }> 
   return { code, text };
 }
 
-const start = (directory: string) =>
-  run("--join", "a,b,c", "--secret-file", "f", "--dir", directory);
+const start = (directory: string, ...more: string[]) =>
+  run("--join", "a,b,c", "--secret-file", "f", "--dir", directory, ...more);
 
 test("a record is read as it was written, also with another list and address", () => {
   const directory = member(boxRecord({ shards: 3 }), "--shards", "3");
   const options = boxOptions("--join", "d", "--bind", "::1", "--plain-port", "6379");
   expect(matchFolder(directory, options)).toEqual(boxRecord({ shards: 3 }));
   expect(matchFolder(join(directory, "new"), options)).toBeUndefined();
+});
+
+test("a small site has a format that earlier releases refuse, and a spare record until it has grown", () => {
+  const usual = boxRecord();
+  const recordOf = (hasGrown) => ({
+    ...usual,
+    site: { ...usual.site, small: { boxId: usual.id, shards: 1, hasGrown } },
+  });
+  const directory = member(recordOf(false));
+  writeFileSync(join(directory, "atoll-box.json"), "");
+  expect(readBoxFile(directory)).toMatchObject({ format: 4, record: recordOf(false) });
+  writeBoxFile(directory, boxOptions(), recordOf(true));
+  expect(readBoxFile(directory).format).toBe(1);
+  expect(readdirSync(directory)).toEqual(["atoll-box.json"]);
 });
 
 test("on a bad disk, news of other boxes is written later, but a box's own change fails", () => {
@@ -68,11 +82,27 @@ test("the stored command has the same list, also with IPv6 addresses", () => {
 test.each([
   ["--port 7100", "with --port 7000, not 7100"],
   ["--witness", "holds data; omit --witness"],
-  ["--shards 4", "created with --shards 3, which cannot change; omit --shards 4"],
+  ["--shards 4", "created with --shards 3, which only atoll reshape can change; omit --shards 4"],
   ["--replicas 2", "created without --replicas"],
 ])("an existing box refuses %s", (words, reason) => {
   const directory = member(boxRecord({ shards: 3 }));
   expect(matchFolder(directory, boxOptions(...words.split(" ")))).toContain(reason);
+});
+
+test("a reshaped box starts with its old options, and has a record that earlier releases refuse", () => {
+  const first = boxRecord({ shards: 1 });
+  const reshaping = {
+    version: 1,
+    boxId: first.id,
+    stage: "done",
+    target: { shards: 1 },
+    replicasMin: 1,
+    voterlessIds: [],
+  };
+  const record = { ...first, site: { ...first.site, reshaping } };
+  const directory = member(record);
+  expect(matchFolder(directory, boxOptions("--shards", "3"))).toEqual(record);
+  expect(readBoxFile(directory).format).toBe(4);
 });
 
 test("a damaged record is not used, and one of a later version stops the start", () => {
@@ -86,7 +116,7 @@ test("a damaged record is not used, and one of a later version stops the start",
     expect(matchFolder(directory, boxOptions())).toBeUndefined();
   }
   const { checksum: _, ...content } = JSON.parse(text);
-  writeFileSync(path, JSON.stringify(withJsonChecksum({ ...content, format: 4 })));
+  writeFileSync(path, JSON.stringify(withJsonChecksum({ ...content, format: 5 })));
   expect(matchFolder(directory, boxOptions())).toContain("from a later version");
 });
 
@@ -164,6 +194,13 @@ test("a box that has left ends at once, with exit code 0", async () => {
   });
 });
 
+test("--detach fails for a box that has left", async () => {
+  expect(await start(member({ ...boxRecord(), hasEnded: true }), "--detach")).toEqual({
+    code: 1,
+    text: expect.stringContaining("no longer a member"),
+  });
+});
+
 test("commands use the service's directory only if it has a box and there is no local one", () => {
   const service = member();
   const local = newFolder();
@@ -187,7 +224,7 @@ test("a refusal advises no command that this box's site would refuse", () => {
   const record = boxRecord({ shards: 1 });
   const durable = { ...record, site: { ...record.site, isDurable: true } };
   expect(refusal(record, "--durable")).toEndWith("switch the site with atoll durable");
-  expect(refusal(boxRecord(), "--durable")).toEndWith("because durable writes need --shards 1");
+  expect(refusal(boxRecord(), "--durable")).toEndWith("--replicas 2, and then atoll durable");
   expect(refusal(durable, "--witness")).toEndWith("A durable site cannot have a witness");
   expect(refusal({ ...record, hasEnded: true }, "--witness")).toContain("To join as a new box");
 });

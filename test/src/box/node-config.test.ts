@@ -169,3 +169,23 @@ test("databases raises the number of databases, and only cluster-databases lower
     if (count === 64) site.databases = 64;
   }
 });
+
+test.each([
+  [true, undefined, ["yes"]],
+  [true, "no", ["yes", "no"]],
+  [undefined, undefined, []],
+  [undefined, "yes", ["yes"]],
+])(
+  "aof-preallocate with the site's default %p and the shared value %p",
+  (preallocates, shared, values) => {
+    const options = boxOptions();
+    const [place] = placesOf(newFolder(), options, 1);
+    const settings = shared ? { "aof-preallocate": shared } : {};
+    writeNodeConfig(place, options, { ...boxRecord().site, preallocates }, { settings });
+    const text = readFileSync(join(place.directory, "redis.conf"), "utf8");
+    const [overridable] = text.split("include ../site.conf");
+    expect(overridable.match(/(?<=^aof-preallocate ).*/gm) ?? []).toEqual(values);
+    // This makes release 0.4.0 drop the lines, which it could not read.
+    expect(text).toMatch(/^# Set for the whole box:.* aof-preallocate/m);
+  },
+);

@@ -8,6 +8,7 @@ import {
   line,
   member,
   reportsOf,
+  siteOf,
   surveyOf,
   usual,
   viewOf,
@@ -117,4 +118,14 @@ describe("the first slots", () => {
     expect(claims(empty, { members: [...members, member("d", { state: "gone" })] })).toEqual([]);
     expect(claims(empty, { wasWhole: true })).toEqual([]);
   });
+});
+
+test("a new box of a small site meets no node until the voting box has recorded it", () => {
+  const site = { small: { boxId: "a", shards: 1 } };
+  const commands = (a) =>
+    meetings(surveyOf({ b: "-", a: "X" }, { site, boxes: { a } }), [
+      { port: 7000, view: [line("b0")] },
+    ]);
+  expect(commands({ site: siteOf({ a: "X" }, site) })).toEqual([]);
+  expect(commands({})).toHaveLength(1);
 });

@@ -63,3 +63,29 @@ test("the site follows when the majority is set, or the first clock leaves 1970"
   expect(compare(clock, unset, [behind, unset], [unset, unset])[0]).toBe(behind);
   expect(compare(clock, behind, [right, behind], [right, behind])[0]).toBe(right);
 });
+
+test.each([
+  ["its own clock on the box that votes", "a", right, behind],
+  ["that clock on the other box", "b", behind, right],
+  ["the other clock if the voter's is not set", "a", unset, right],
+])("a small site takes %s", (_, boxId, own, wallMs) => {
+  const clock = new SiteClock();
+  const details = { site: { small: { boxId, shards: 1 } }, boxes: { b: { clock: { wallMs } } } };
+  clock.setWall(own);
+  clock.compare(surveyOf({ a: "X", b: "x" }, details), 0);
+  expect(clock.offsetMs).toBe(right);
+});
+
+test("a small site keeps its time when only the clock of the box that votes jumps", () => {
+  const clock = new SiteClock();
+  const boxes = { b: { clock: { wallMs: right, siteMs: right } } };
+  const survey = surveyOf(
+    { a: "X", b: "x" },
+    { site: { small: { boxId: "a", shards: 1 } }, boxes },
+  );
+  for (const wallMs of [right, right + 86_400_000]) {
+    clock.setWall(wallMs);
+    clock.compare(survey, 0);
+    expect(clock.offsetMs).toBe(right);
+  }
+});

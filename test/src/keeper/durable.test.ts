@@ -40,12 +40,12 @@ test.each([
   [{ isWitness: true }, site, "a witness cannot join"],
   [{ lacksLog: true }, site, "appendonly"],
   [{ wantsDurable: true }, { shape: { shards: 1 } }, "atoll durable"],
-  [{ wantsDurable: true }, {}, "without --durable. The site cannot be switched"],
+  [{ wantsDurable: true }, {}, "without --durable. To switch the site, run atoll reshape"],
 ])("a box with %j does not join", (own, site, text) => {
   expect(searchSite(emptyReport("d", own), answersOf(three, { site })).text).toContain(text);
 });
 
-const able = { wantsDurable: false };
+const able = { wantsDurable: false, nodeCountMax: 10 };
 const ready = {
   site,
   boxes: { a: able, b: able, c: able },
@@ -53,7 +53,7 @@ const ready = {
 };
 test.each([
   ["granted", {}, {}],
-  ["--shards 1", {}, { site: {} }],
+  ["--shards 1. Run atoll reshape --shards 1 --replicas 2 first", {}, { site: {} }],
   ["a witness", { c: "- witness" }, {}],
   ["c does not answer", { c: "x silent" }, {}],
   ["c runs a release", {}, { boxes: { a: able, b: able } }],
@@ -64,6 +64,18 @@ test.each([
   expect(
     switchProblem(surveyOf({ ...three, ...boxes }, { ...ready, ...details })) ?? "granted",
   ).toContain(text);
+});
+
+test("a reshaped site is switched only while it has at most four boxes", () => {
+  const boxes = { ...ready.boxes, d: able, e: able };
+  const problem = (more, site) =>
+    switchProblem(surveyOf({ ...three, ...more }, { ...ready, boxes, site }));
+  const reshaped = { ...site, reshaping: { stage: "done", voterlessIds: [] } };
+  const five = { d: "-", e: "-" };
+  expect(problem(five, reshaped)).toContain("at most 4 boxes");
+  expect(problem(five, {})).toContain("at most 4 boxes");
+  expect(problem(five, site)).toBeUndefined();
+  expect(problem({ d: "-" }, reshaped)).toBeUndefined();
 });
 
 test("the primary is switched after two replicas", () => {

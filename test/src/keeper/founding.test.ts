@@ -18,7 +18,15 @@ test("all boxes of the list found the site when all propose it", () => {
   const seats = [..."abc"].map((id) => ({ name: `${id}:7000`, isWitness: id === "c" }));
   expect(search({ c: { isWitness: true } })).toEqual({
     kind: "found",
-    site: { id: "d", shape: {}, seats, members: [], wasWhole: false, abandoned: [] },
+    site: {
+      id: "d",
+      preallocates: true,
+      shape: {},
+      seats,
+      members: [],
+      wasWhole: false,
+      abandoned: [],
+    },
     isNew: true,
   });
 });
@@ -134,4 +142,21 @@ test("a site gets more databases if a founder wants them, and none is of an earl
   // A box of an earlier release passes the site on without the number.
   const [whole, dropped] = sites;
   expect([mergeSites(whole, dropped), mergeSites(dropped, whole)]).toEqual([whole, whole]);
+});
+
+test("only founders turn on reserved space, and an older box that drops the field does not turn it off", () => {
+  const old = siteOf(usual);
+  const answers = [answer(emptyReport("b", { site: old }))];
+  const join = (proposal) => searchSite(emptyReport("e", { proposal }), answers).site;
+  const founded = join(old.id);
+  for (const site of [founded, mergeSites(old, founded), mergeSites(founded, old)])
+    expect(site.preallocates).toBe(true);
+  for (const site of [join(undefined), join("0"), mergeSites(old, old)])
+    expect(site.preallocates).toBeUndefined();
+});
+
+test("a box that lists only a silent box asks for a running one", () => {
+  const own = emptyReport("b", { list: ["a:7000"] });
+  const silent = { contact: "a:7000", silence: "refuses the connection" };
+  expect(searchSite(own, [silent]).text).toEndWith("list a running box in --join");
 });

@@ -7,7 +7,7 @@ import { TextEditor } from "../../../src/keeper/shared-text.ts";
 /** What the answering boxes of a site of three report. */
 function surveyOf(...texts) {
   const boxes = texts.map((shared) => ({ report: { shared } }));
-  return { boxes, cuts: [], nodes: [], isMajority: (count = boxes.length) => count >= 2 };
+  return { boxes, cuts: [], nodes: [], isMajority: (some = boxes) => some.length >= 2 };
 }
 
 function promisedEdit() {

@@ -208,3 +208,15 @@ test("a new tool continues the ages of an outage, until it sends", () => {
   b.onStanding(told("behind", { sent: 1, lag_seconds: 2 }), 32_000);
   expect(b.standingAt(32_000)).toMatchObject({ state_seconds: 0, lag_seconds: 2 });
 });
+
+test("the uplink of a silent box counts as stopped until that box or its successor reports", () => {
+  const { round, b } = siteWith("current");
+  const stateAt = (second, changes) => {
+    round(second, changes);
+    return b.standingAt(second * 1000).state;
+  };
+  expect([stateAt(11, gone), stateAt(12, {})]).toEqual(["stopped", "current"]);
+  for (const second of [13, 18, 19]) expect(stateAt(second, gone)).toBe("stopped");
+  b.onStanding(standingOf("current"), 20_000);
+  expect(stateAt(20, gone)).toBe("current");
+});

@@ -10,6 +10,7 @@ import {
   rmdirSync,
   rmSync,
   statfsSync,
+  statSync,
   writeFileSync,
 } from "node:fs";
 import { basename, join } from "node:path";
@@ -25,6 +26,9 @@ const FILL_PASSES_MAX = 10;
 const BLOCK_BYTES = 1024;
 /** EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH: nothing more is written, not even the journal. */
 const SHUTDOWN = { request: 0x8004587d, flags: 2 };
+const LOOP_MAJOR = 7;
+/** Positions in the statistics of a block device. */
+const STAT = { writtenSectors: 6, flushes: 15 };
 
 function must(...command: string[]): string {
   const run = Bun.spawnSync(command);
@@ -42,7 +46,7 @@ let disks = 0;
 
 export class TestDisk {
   private isFilled = false;
-  private readonly image = join(IMAGES, `atoll-disk-${process.pid}-${disks++}`);
+  private readonly image: string;
   private readonly filler: string;
 
   /** Creates the folder. */
@@ -50,19 +54,26 @@ export class TestDisk {
     private readonly directory: string,
     blockBytes = BLOCK_BYTES,
     private readonly megabytes = MEGABYTES,
+    imageFolder = IMAGES,
   ) {
-    removeLeftovers();
+    removeLeftovers(imageFolder);
+    this.image = join(imageFolder, `atoll-disk-${process.pid}-${disks++}`);
     this.filler = join(directory, ".filler");
-    must("mkfs.ext4", "-q", "-m", "0", "-b", String(blockBytes), this.image, `${megabytes}M`);
+    // Otherwise the kernel clears the inode tables in the background, which would count as the test's writes.
+    const options = ["-q", "-m", "0", "-E", "lazy_itable_init=0"];
+    must("mkfs.ext4", ...options, "-b", String(blockBytes), this.image, `${megabytes}M`);
     this.mount();
     rmdirSync(join(directory, "lost+found"));
     must("sync", "--file-system", directory);
   }
 
-  /** The bytes that the file system has written to the device, including its journal. */
-  get writtenBytes(): number {
-    const path = `/sys/fs/ext4/${basename(deviceOf(this.image))}/session_write_kbytes`;
-    return 1024 * Number(readFileSync(path, "utf8"));
+  /** The counters of the block device, which include the journal. They do not begin at zero. */
+  get written(): { bytes: number; flushes: number } {
+    const { dev } = statSync(this.directory);
+    const minor = (dev & 0xff) | ((dev >>> 12) & 0xfff00);
+    const line = readFileSync(`/sys/dev/block/${LOOP_MAJOR}:${minor}/stat`, "utf8");
+    const fields = line.trim().split(/\s+/).map(Number);
+    return { bytes: 512 * fields[STAT.writtenSectors], flushes: fields[STAT.flushes] };
   }
 
   /** Allocates the whole image now, so that its memory is not charged to the processes that write to the disk. */
@@ -179,9 +190,9 @@ function remove(image: string): void {
 }
 
 /** Removes the disks of test processes that were killed. */
-function removeLeftovers(): void {
-  for (const name of readdirSync(IMAGES)) {
+function removeLeftovers(imageFolder: string): void {
+  for (const name of readdirSync(imageFolder)) {
     const pid = /^atoll-disk-(\d+)-\d+$/.exec(name)?.[1];
-    if (pid !== undefined && !existsSync(`/proc/${pid}`)) remove(join(IMAGES, name));
+    if (pid !== undefined && !existsSync(`/proc/${pid}`)) remove(join(imageFolder, name));
   }
 }

@@ -14,7 +14,7 @@ export function mountDisk(bytes: number): string | undefined {
 }
 
 /** "ro" fails while a file is open for writing. */
-export function remount(directory: string, option: "ro" | "rw"): void {
+export function remount(directory: string, option: "ro" | "rw" | `nr_inodes=${number}`): void {
   const { success, stderr } = Bun.spawnSync(["mount", "-o", `remount,${option}`, directory]);
   if (!success) throw new Error(String(stderr));
 }

@@ -1,7 +1,8 @@
 /** Helpers of the tests that run a server with an append-only file. */
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { findLogEnd } from "../../../src/persistence/log-end.ts";
 import {
   type Argument,
   type Caller,
@@ -51,6 +52,13 @@ export const filesOf = (directory: string): string[] =>
 
 export const increment = (directory: string, sequence = 1): string =>
   join(directory, "appendonlydir", `appendonly.aof.${sequence}.incr.aof`);
+
+/** Returns the size of a file without the reserved space at its end. */
+export function usedBytes(path: string): number {
+  const bytes = readFileSync(path);
+  const read = (at: number, max: number) => bytes.subarray(at, at + max);
+  return findLogEnd({ length: bytes.length, read })?.length ?? bytes.length;
+}
 
 export const digest = (client: RespClient): Promise<unknown> => client.must("DEBUG", "DIGEST");
 

@@ -1,5 +1,6 @@
 /** Waits until a site reports a cause, and runs the commands that it advises. */
 import { readKeeperInfo } from "../../../src/resp/keeper-info.ts";
+import { pace } from "../run/time.ts";
 import { until } from "../servers/server.ts";
 import type { BoxNode, TestBox } from "./site-box.ts";
 
@@ -18,4 +19,20 @@ export function follow(box: TestBox, command: string, ...more: string[]): Promis
   const [, tool, ...words] = command.split(" ");
   const login = tool === "cli" ? ["-a", box.password] : [];
   return box.must(tool, ...login, ...words, ...more);
+}
+
+/** Repeats a command until its output matches. On a busy machine, a box can refuse it because another answers late. */
+export async function untilOutput(box: TestBox, words: string[], isWanted) {
+  let result = { code: -1, text: "" };
+  const isDone = async () => {
+    result = await box.run(...words);
+    return isWanted(result) || pace(1000).then(() => false);
+  };
+  await until(isDone, 120_000, () => `atoll ${words.join(" ")}: ${result.text}\n${box.history}`);
+  return result;
+}
+
+/** Repeats a command until it succeeds, and returns its output. */
+export async function untilAccepted(box: TestBox, ...words: string[]): Promise<string> {
+  return (await untilOutput(box, words, ({ code }) => code === 0)).text;
 }

@@ -7,6 +7,7 @@ import { attempt } from "../../../src/base/attempt.ts";
 import { missingDisks, TestDisk } from "../faults/disk.ts";
 import { type Hindrance, missingNetwork, type TestNetwork } from "../faults/network.ts";
 import { otherKernel } from "../faults/other-kernel.ts";
+import type { TornLogs } from "../faults/torn-logs.ts";
 import { missingProgram, standIn } from "../run/needs.ts";
 import type { TestSite } from "./site.ts";
 import type { TestBox } from "./site-box.ts";
@@ -37,6 +38,8 @@ function createDisk({ directory, memory }: TestBox): TestDisk {
 
 export class Machine {
   readonly disk: TestDisk;
+  /** If set, a power cut keeps some of what the nodes have not synced. */
+  tornLogs: TornLogs | undefined;
   private readonly network: TestNetwork;
   private readonly index: number;
   private readonly others: readonly number[];
@@ -70,7 +73,14 @@ export class Machine {
     this.box.setup.plug(false);
     this.disk.resume();
     await this.box.kill();
-    await this.disk.losePower(mode);
+    rmSync(join(this.controls, "stall"), { force: true });
+    const cut = () => this.disk.losePower(mode);
+    await (this.tornLogs && mode === "rw" ? this.tornLogs.tear(this.box.directory, cut) : cut());
+  }
+
+  /** No further sync of an append-only file ends before the next power cut. */
+  stallSyncs(): void {
+    writeFileSync(join(this.controls, "stall"), "0 *.incr.aof");
   }
 
   /** All that this box sends to the other is lost, until the network heals. */

@@ -354,6 +354,18 @@ describe("a session", () => {
     return { code: await session.run(), steps, text: lines.join("\n") };
   }
 
+  test("names the way out when a durable site refuses --alone", async () => {
+    const boxes = [
+      { name: "a", silence: "is off" },
+      { name: "b", silence: "is off" },
+      { name: "c" },
+    ];
+    const site = { boxes, isDurable: true, wantsAlone: true };
+    await expect(run([{ ...outage(), site }])).rejects.toThrow(
+      /only one copy.*a, b.*empty box.*without --alone/s,
+    );
+  });
+
   test("offers the lossless way, announces the loss, and collects before each step", async () => {
     const result = await run([outage(), outage(), outage(), outage(promoted), healthy], {
       answers: ["yes"],

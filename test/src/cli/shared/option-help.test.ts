@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
+import { flag, grouped, text } from "../../../../src/base/tools/option-rows.ts";
 import { helpText } from "../../../../src/cli/shared/option-help.ts";
-import { flag, grouped, text } from "../../../../src/cli/shared/option-rows.ts";
 
 test("the help has each form, each spelling, the groups and wrapped descriptions", () => {
   const options = {

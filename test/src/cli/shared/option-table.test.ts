@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { flag, text } from "../../../../src/cli/shared/option-rows.ts";
+import { flag, text } from "../../../../src/base/tools/option-rows.ts";
 import { parseArguments } from "../../../../src/cli/shared/option-table.ts";
 
 const options = {

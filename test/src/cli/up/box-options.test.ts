@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { wordsOf } from "../../../../src/box/folder.ts";
+import { wordsOf } from "../../../../src/box/option-table.ts";
 import { parseUpArguments } from "../../../../src/cli/up/options.ts";
 import { boxOptions } from "../../../support/site/box-folder.ts";
 

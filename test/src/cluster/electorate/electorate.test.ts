@@ -56,6 +56,9 @@ test("members come before a list, and the boxes name only the voters", () => {
   expect(look()).toEqual([members.ids, true, 4, 3]);
   state.boxVoterIds = [a];
   expect(look()).toEqual([members.ids, true, 1, 1]);
+  // The boxes of a reshaped site keep naming voters after it has become durable.
+  state.keepsBoxVoters = true;
+  expect(look()).toEqual([members.ids, true, 4, 3]);
 });
 
 test("members change one at a time, after their majority has saved the list", () => {

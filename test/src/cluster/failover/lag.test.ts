@@ -3,6 +3,7 @@ import { Prng } from "../../../../src/base/prng.ts";
 import { isTooFarBehind, noteOffset } from "../../../../src/cluster/failover/lag.ts";
 import { scenario } from "../../../simulator/scenario.ts";
 import { formBoxes, siteDirectives } from "../../../support/cluster/boxes.ts";
+import { runOf } from "../../../support/cluster/messages.ts";
 
 const options = { runs: 10, directives: siteDirectives, isQuick: true };
 
@@ -46,6 +47,26 @@ test.each([
       expect([isRefused(1800), isRefused(refusedMs)]).toEqual([false, true]);
   }
 });
+
+scenario(
+  "a settled replica takes neither a sample nor a sign of life from a published message",
+  { ...options, runs: 1 },
+  (simulation) => {
+    const [[a], [, d]] = formBoxes(simulation);
+    simulation.until("the replica is settled", 120_000, () => d.core.isSettled);
+    const { context } = d.core;
+    const { primary } = context.myself;
+    const messages = [a.core.context.message(runOf("publish", ["news", ""]))];
+    const nowMs = context.nowMs + 300;
+    const isNoted = () => {
+      d.core.handle({ kind: "messages", linkId: primary.link.id, messages }, nowMs);
+      return [primary.dataReceivedMs === nowMs, primary.offsetSamples.at(-1).atMs === nowMs];
+    };
+    expect(isNoted()).toEqual([false, false]);
+    context.unsettle();
+    expect(isNoted()).toEqual([true, true]);
+  },
+);
 
 function fallBehind(simulation) {
   const [[a], [b, d]] = formBoxes(simulation);

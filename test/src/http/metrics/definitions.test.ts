@@ -19,6 +19,7 @@ const output = new Exposition();
 addInfoMetrics(output, [
   ...[...plainFields, ...otherFields].map((field) => `${field}:1`),
   `cluster_site_causes:${encodeCauses([fullDisk, fullDisk])}`,
+  `cluster_site_notes:${encodeCauses([cause("one-box", { subject: "a" })])}`,
   "cluster_site_backup_state:failing",
   "cluster_site_backup_note:a has failed%3A full",
   "uplink_state:offline",

@@ -3,14 +3,14 @@ import { encode } from "@msgpack/msgpack";
 import { latin1, toByteText, utf8 } from "../../../../src/base/bytes/bytes.ts";
 import { restArgumentsMax } from "../../../../src/base/limits.ts";
 import { commandsInBody } from "../../../../src/http/rest/bodies.ts";
-import { Refusal } from "../../../../src/http/rest/refusal.ts";
+import { RestRefusal } from "../../../../src/http/rest/refusal.ts";
 
 function read(body: Uint8Array, isMessagePack: boolean, isBatch: boolean) {
   const commands = commandsInBody(body, isMessagePack, isBatch, {
     commandsMax: 100,
     freeBytes: 1e7,
   });
-  return commands instanceof Refusal ? `${commands.status} ${commands.text}` : commands;
+  return commands instanceof RestRefusal ? `${commands.status} ${commands.text}` : commands;
 }
 const json = (text: string, isBatch = false) => read(utf8(text), false, isBatch);
 const packed = (body: Uint8Array, isBatch = false) => read(body, true, isBatch);

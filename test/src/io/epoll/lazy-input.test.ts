@@ -6,6 +6,9 @@ import { LazyInput } from "../../../../src/io/epoll/lazy-input.ts";
 import { PolledLoop } from "../../../../src/io/epoll/loop.ts";
 import { descriptorWord, EpollEvent } from "../../../../src/io/epoll/system-calls.ts";
 import { ServerConnection } from "../../../../src/io/net/server-connection.ts";
+import { WAKE_MARK, WAKE_SIGNAL } from "../../../../src/replication/lazy-rules.ts";
+
+const reading = { bytesMax: 8192, wakeMark: latin1(WAKE_MARK), maySleep: () => true };
 
 test.each(["end", "reset", "reset that a write meets first"])(
   "bytes below the low-water mark are read before the %s",
@@ -31,7 +34,7 @@ test.each(["end", "reset", "reset that a write meets first"])(
       { soon: (action) => loop.soon(action), dial: dialIn(loop, true) },
     );
     const [primary] = await Promise.all([accepted.promise, opened.promise]);
-    connection.readLazily!({ bytesMax: 8192, maySleep: () => true });
+    connection.readLazily!(reading);
     primary.write("last write");
     if (ending === "end") primary.end();
     else primary.terminate();
@@ -64,11 +67,35 @@ test.each([
         return writesPerRead * writeBytes;
       },
     };
-    new LazyInput(system, socket, { bytesMax: 8192, maySleep: () => true }, usesTls).wait(
-      0,
-      60_000,
-    );
+    new LazyInput(system, socket, reading, usesTls).wait(0, 60_000);
     expect(writesPerRead).toBeWithin(2, 11);
     expect(readBytes).toBeWithin(7500, 8192 + writeBytes);
+  },
+);
+
+test.each([false, true])(
+  "TLS %p: the signal begins a turn wherever the reads divide it",
+  (usesTls) => {
+    const socket = { fd: 7, isFlowing: true };
+    const events = new Uint32Array(4);
+    events[0] = EpollEvent.In | EpollEvent.Out;
+    events[descriptorWord] = socket.fd;
+    for (let writeBytes = 0; writeBytes < 400; writeBytes++) {
+      let unread = Buffer.concat([Buffer.alloc(writeBytes), WAKE_SIGNAL]);
+      let lowWater = 0;
+      const system = {
+        events,
+        setLowWater(_: number, bytes: number) {
+          lowWater = bytes;
+        },
+        wait: () => Number(unread.length >= lowWater),
+        receive(_: number, target: Uint8Array, at: number) {
+          unread.copy(target, at, 0, lowWater);
+          unread = unread.subarray(lowWater);
+          return lowWater;
+        },
+      };
+      expect(new LazyInput(system, socket, reading, usesTls).wait(0, 60_000)).toBe(1);
+    }
   },
 );

@@ -10,6 +10,7 @@ test("the runtime compiles while there is load, and not before or after it", () 
     let nowMs = 0;
     const policy = new CompilerPolicy(
       () => commandCount,
+      () => new Map(),
       () => usedMs,
       () => nowMs,
     );
@@ -54,6 +55,7 @@ test("at the start, work without commands must last longer to count as load", ()
     let checks = 0;
     const policy = new CompilerPolicy(
       () => checks * commandsPerCheck,
+      () => new Map(),
       () => checks * 20,
     );
     setPolicy.mockClear();
@@ -63,11 +65,12 @@ test("at the start, work without commands must last longer to count as load", ()
   expect([0, 1000].map(checksUntilLoad)).toEqual([12, 1]);
 });
 
-test("a light load is compiled for 45 seconds in all, and a heavy one always", () => {
+test("a light load is compiled for 45 seconds and when it changes, and a heavy one always", () => {
   using setPolicy = spyOn(Bun.unsafe, "setJITPolicy").mockImplementation(() => undefined);
-  const now = { commands: 0, usedMs: 0, ms: 0 };
+  const now = { commands: 0, usedMs: 0, ms: 0, kind: "get" };
   const policy = new CompilerPolicy(
     () => now.commands,
+    () => new Map([[now.kind, now.commands]]),
     () => now.usedMs,
     () => now.ms,
   );
@@ -95,6 +98,9 @@ test("a light load is compiled for 45 seconds in all, and a heavy one always", (
   expect([run(9, 100), run(2, 1000), run(9, 100), run(3, 1000)]).toEqual([[never], [], [], [1]]);
   // The other role runs other code.
   expect(run(300, 100, 20, true)).toEqual([1000, 1, never]);
+  // So does another command.
+  now.kind = "publish";
+  expect(run(300, 100, 20, true)).toEqual([1, never]);
 });
 
 test("a box compiles only in its first minutes", () => {

@@ -129,3 +129,17 @@ test("the runtime's size of the heap grows with new objects, without a collectio
   await using child = Bun.spawn([process.execPath, "-e", script], { env: { BUN_JSC_useGC: "0" } });
   expect(Number(await child.stdout.text())).toBeGreaterThan(MB / 2);
 });
+
+test("the runtime collects at once when asked, either the young objects or all", async () => {
+  const script = `Bun.gc(true);
+    console.error("begin");
+    require("bun:jsc").edenGC();
+    console.error("between");
+    Bun.gc(true);
+    console.error("end");`;
+  const env = { BUN_JSC_logGC: "1" };
+  await using child = Bun.spawn([process.execPath, "-e", script], { env, stderr: "pipe" });
+  expect(await child.stderr.text()).toMatch(
+    /begin\n.*EdenCollection.*between\n.*FullCollection.*end\n/s,
+  );
+});

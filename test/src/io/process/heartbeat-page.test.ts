@@ -15,6 +15,9 @@ test("each side reads the other's heartbeat, also after a garbage collection", a
   expect(box.changeCount).toBe(7);
   const { nodeAgeMs } = box;
   await until(() => box.nodeAgeMs > nodeAgeMs);
+  expect(box.syncAgeMs).toBeUndefined();
+  node.noteSync();
+  expect(box.syncAgeMs).toBeLessThanOrEqual(box.nodeAgeMs);
 
   expect(node.takeBoxAgeMs()).toBeUndefined();
   // This goes back to before the start of most machines, so the stored time wraps around.
@@ -47,5 +50,5 @@ test("the shorter page of release 0.4.0 has heartbeats, but no confirmed offset"
   ftruncateSync(node.descriptor, 12);
   const box = HeartbeatPage.open(process.pid, node.descriptor);
   node.beatAsNode(3);
-  expect([box.changeCount, box.confirmed]).toEqual([3, undefined]);
+  expect([box.changeCount, box.confirmed, box.syncAgeMs]).toEqual([3, undefined, undefined]);
 });

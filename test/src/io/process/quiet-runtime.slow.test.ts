@@ -10,9 +10,9 @@ import { SITE_TIMEOUT_MS, TestSite } from "../../../support/site/site.ts";
 
 const PRELUDE = `
   import { readdirSync, readFileSync } from "node:fs";
-  import { quietBoxVariables, quietenRuntime } from ${JSON.stringify(join(root, "src/io/process/quiet-runtime.ts"))};
+  import { quietBoxVariables, quietenRuntime, quietVariables } from ${JSON.stringify(join(root, "src/io/process/quiet-runtime.ts"))};
   import { elapse } from ${JSON.stringify(join(root, "test/support/run/time.ts"))};
-  quietenRuntime(quietBoxVariables);
+  quietenRuntime({ ...quietVariables, ...quietBoxVariables });
   const threads = () => readdirSync("/proc/self/task").map((id) => readFileSync("/proc/self/task/" + id + "/status", "latin1"));
   const allocate = (length) => (globalThis.kept = Array.from({ length }, (_, at) => ({ at })));
   const nap = async (count) => { while (count-- > 0) await elapse(10); };`;
@@ -37,7 +37,7 @@ const PROBES = {
   BUN_JSC_numberOfGCMarkers: {
     loudValue: "4",
     script: LIST_THREADS,
-    count: countOf(/HeapHelper/g),
+    count: countOf(/HeapHelper|HelperThread/g),
   },
   BUN_JSC_useConcurrentGC: {
     loudValue: "1",
@@ -59,9 +59,25 @@ const PROBES = {
       for (let at = 0; at < 40_000; at++) warm(at);`,
     count: countOf(/Optimized warm.* using FTL/g),
   },
+  BUN_JSC_codeBlockAgingLeaseMultiplier: {
+    loudValue: "3",
+    // With the first variable, code ages in milliseconds.
+    env: {
+      BUN_JSC_useEagerCodeBlockJettisonTiming: "1",
+      BUN_JSC_useConcurrentJIT: "0",
+      BUN_JSC_reportBaselineCompileTimes: "1",
+    },
+    script: `function warm(at) { return at + 1; }
+      const work = () => { for (let at = 0; at < 60; at++) warm(at); };
+      work();
+      for (let left = 6; left > 0; left--) { await nap(12); Bun.gc(true); }
+      console.error("after the pause");
+      work();`,
+    count: countOf(/after the pause.*Optimized warm/gs),
+  },
 };
 
-test.each(Object.keys(quietBoxVariables))(
+test.each(Object.keys({ ...quietVariables, ...quietBoxVariables }))(
   "%s has its effect, unless the user has set another value",
   async (name) => {
     const { loudValue, env, script, count } = PROBES[name];

@@ -1,6 +1,7 @@
 import { expect, mock, test } from "bun:test";
 import { BoxHeartbeat } from "../../../../src/node/cluster/box-heartbeat.ts";
 import { SiteMember } from "../../../../src/node/cluster/site-member.ts";
+import { DiskWrites } from "../../../../src/node/stats/disk-writes.ts";
 
 test("each heartbeat of the box renews the node's memory ceiling", () => {
   const share = mock();
@@ -10,7 +11,7 @@ test("each heartbeat of the box renews the node's memory ceiling", () => {
   const member = Object.assign(Object.create(SiteMember.prototype), { node, orders, core });
   const boxAges = [undefined, 10, 20];
   const page = { beatAsNode: () => {}, takeBoxAgeMs: () => boxAges.shift() };
-  const heartbeat = new BoxHeartbeat(page, { steadyMs: () => 1000 }, () => []);
+  const heartbeat = new BoxHeartbeat(page, { steadyMs: () => 1000 }, () => [], {});
   member.useHeartbeat(heartbeat);
   heartbeat.beat();
   expect(share).not.toHaveBeenCalled();
@@ -20,4 +21,18 @@ test("each heartbeat of the box renews the node's memory ceiling", () => {
     [orders, false],
     [orders, false],
   ]);
+});
+
+test("the box hears of a sync only if it has stored new bytes", () => {
+  const clock = { steadyMs: () => 0 };
+  const writes = new DiskWrites(clock);
+  const page = { beatAsNode: () => {}, takeBoxAgeMs: () => {}, noteSync: mock() };
+  const heartbeat = new BoxHeartbeat(page, clock, () => [], writes);
+  const sync = () => writes.noteAofSync();
+  const counts = [sync, () => writes.add("aof", 1), sync, sync].map((step) => {
+    step();
+    heartbeat.beat();
+    return page.noteSync.mock.calls.length;
+  });
+  expect(counts).toEqual([0, 0, 1, 1]);
 });

@@ -27,6 +27,7 @@ const fieldsByFact = {
   "access.changeCount": "cluster_plain_unusable_users",
   "layoutChanges,": "cluster_state role master_host master_port",
   "hasVote,": "cluster_site_has_vote",
+  "keepsVoters,": "cluster_site_keeps_voters",
   "voterCount,": "cluster_site_voters",
   "forcedCount,": "cluster_site_forced_failovers",
   "currentIds.join": "cluster_site_current_replicas",

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
-import { LAZY_BYTES_MAX } from "../../../../src/replication/lazy-rules.ts";
+import { WAKE_MARK, WAKE_SIGNAL } from "../../../../src/replication/lazy-rules.ts";
+import { startRelay } from "../../../support/faults/relay.ts";
 import { numberOf, startMember, untilLazy } from "../../../support/replication/lazy.ts";
 import { freePort } from "../../../support/run/ports.ts";
 import { elapse, pace } from "../../../support/run/time.ts";
@@ -7,6 +8,7 @@ import { until } from "../../../support/servers/server.ts";
 import { TestAuthority } from "../../../support/servers/tls.ts";
 
 const transports = ["clear", "default TLS", "built-in"];
+const slowWrite = "for i = 1, 3e6 do end redis.call('SET', 'key', ARGV[1])";
 
 /** On a busy machine even an eager replica may be behind. */
 async function expectInSomeAttempt(isCurrent: () => Promise<boolean>): Promise<void> {
@@ -15,7 +17,7 @@ async function expectInSomeAttempt(isCurrent: () => Promise<boolean>): Promise<v
   expect(left).toBeGreaterThan(0);
 }
 
-async function startPair(stack: AsyncDisposableStack, transport = "clear") {
+async function startPair(stack: AsyncDisposableStack, transport = "clear", isRelayed = false) {
   const authority =
     transport === "clear" ? undefined : stack.adopt(new TestAuthority(), (it) => it.remove());
   const tls = (port: number) =>
@@ -23,10 +25,14 @@ async function startPair(stack: AsyncDisposableStack, transport = "clear") {
       ? [...authority.serverArguments, "--tls-replication", "yes", "--tls-port", `${port}`]
       : [];
   const tlsPort = freePort();
-  const primary = await startMember(stack, { args: tls(tlsPort) });
+  const primary = await startMember(stack, {
+    args: tls(tlsPort),
+    env: isRelayed ? { ATOLL_TLS: transport } : {},
+  });
   const port = authority ? tlsPort : primary.server.port;
+  const relay = isRelayed ? stack.use(await startRelay(port)) : undefined;
   const replica = await startMember(stack, {
-    args: [...tls(freePort()), "--replicaof", "127.0.0.1", `${port}`],
+    args: [...tls(freePort()), "--replicaof", "127.0.0.1", `${relay?.port ?? port}`],
     env: { ATOLL_TLS: transport },
   });
   await untilLazy(replica);
@@ -36,7 +42,7 @@ async function startPair(stack: AsyncDisposableStack, transport = "clear") {
     await primary.client.must("PING");
     return reply;
   };
-  return { primary, replica, write };
+  return { primary, replica, write, relay };
 }
 
 test.concurrent.each(transports)(
@@ -67,29 +73,56 @@ test.concurrent.each(transports)(
 test.concurrent("a reader does not get in while the replica catches up with slow commands", async () => {
   await using stack = new AsyncDisposableStack();
   const { primary, replica, write } = await startPair(stack);
-  await write("SETBIT", "bits", 8_000_000, 1);
-  const slow = Array.from({ length: 60 }, () => [
+  // The value is large only on the replica, because the primary would wake it after slow commands of its own.
+  await primary.client.must("CONFIG", "SET", "repl-ping-replica-period", 3600);
+  await write("SETBIT", "bits", 0, 1);
+  await replica.client.must("CONFIG", "SET", "replica-read-only", "no");
+  await replica.client.must("SETBIT", "bits", 8_000_000, 1);
+  const slow = Array.from({ length: 30 }, () => [
     ["BITOP", "NOT", "bits", "bits"],
     ["PUBLISH", "a", "b"],
   ]).flat();
   await expectInSomeAttempt(async () => {
-    await elapse(200);
+    await elapse(1000);
     await primary.client.pipeline(slow);
     const count = await write("INCR", "n");
     return (await replica.client.must("GET", "n")) === String(count);
   });
 });
 
-test.concurrent("WAIT wakes a lazy replica", async () => {
-  await using stack = new AsyncDisposableStack();
-  const { primary, replica, write } = await startPair(stack);
-  await replica.client.must("DEBUG", "PAUSE-CRON", 1);
-  const before = await numberOf(primary, "master_repl_offset");
-  await write("SET", "key", "value");
-  expect(await primary.client.must("WAIT", 1, 0)).toBe(1);
-  expect(await numberOf(primary, "master_repl_offset")).toBeGreaterThan(before + LAZY_BYTES_MAX);
-  await replica.server.untilLogged("stream eagerly");
-});
+test.concurrent.each(transports)(
+  "%s: slow writes and WAIT wake a lazy replica, with few bytes",
+  async (transport) => {
+    await using stack = new AsyncDisposableStack();
+    const { primary, replica, write, relay } = await startPair(stack, transport, true);
+    await primary.client.must("CONFIG", "SET", "repl-ping-replica-period", 3600);
+    await replica.client.must("DEBUG", "PAUSE-CRON", 1);
+    const sentBytes = () => numberOf(primary, "total_net_repl_output_bytes");
+    const uncountedBytes = async () =>
+      (await sentBytes()) - (await numberOf(primary, "master_repl_offset"));
+
+    const beforeWrite = await uncountedBytes();
+    await write("DEBUG", "SLEEP", 0.005);
+    expect(await uncountedBytes()).toBe(beforeWrite);
+    relay.textToClient = "";
+    // DEBUG SLEEP sends the stream, so the socket gets three writes in one turn. The signal must keep its own TLS record.
+    await primary.client.pipeline([
+      ["INCR", "n"],
+      ["DEBUG", "SLEEP", 0],
+      ["EVAL", slowWrite, 0, "x".repeat(1000)],
+    ]);
+    await until(() => relay.textToClient.includes(WAKE_MARK));
+    await until(async () => (await uncountedBytes()) >= beforeWrite + WAKE_SIGNAL.length);
+
+    const beforeWait = await sentBytes();
+    expect(await primary.client.must("WAIT", 1, 0)).toBe(1);
+    expect((await sentBytes()) - beforeWait).toBeWithin(WAKE_SIGNAL.length, 700);
+    await replica.server.untilLogged("stream eagerly");
+    const offset = await numberOf(primary, "master_repl_offset");
+    for (const name of ["slave_repl_offset", "slave_read_repl_offset"])
+      await until(async () => (await numberOf(replica, name)) === offset);
+  },
+);
 
 test.concurrent("FAILOVER to a lazy replica needs no copy", async () => {
   await using stack = new AsyncDisposableStack();

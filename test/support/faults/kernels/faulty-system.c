@@ -40,6 +40,8 @@ static int sync_fails(int descriptor) {
   snprintf(link, sizeof link, "/proc/self/fd/%d", descriptor);
   if (readlink(link, path, sizeof path - 2) < 0) return 0;
   if (REAL(access)(strcat(link, "/."), F_OK) == 0) strcat(path, "/");
+  /* A sync waits for as long as the rule "stall" exists. */
+  while (has_rule("stall", "", path)) usleep(10000);
   return fails("sync", path);
 }
 

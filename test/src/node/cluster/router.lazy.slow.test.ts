@@ -1,11 +1,16 @@
+/** Tests published messages in a shard whose replica is lazy. */
+
 import { expect, test } from "bun:test";
 import { encodeCommand } from "../../../support/clients/resp-client.ts";
+import { startRelay } from "../../../support/faults/relay.ts";
 import {
   type Member,
   numberOf,
   startMember,
   untilLazy,
 } from "../../../support/replication/lazy.ts";
+import { BUS_PORT_OFFSET } from "../../../support/run/ports.ts";
+import { pace } from "../../../support/run/time.ts";
 import { until } from "../../../support/servers/server.ts";
 
 const options = { cluster: true, args: ["--appendonly", "yes"] };
@@ -21,9 +26,13 @@ async function addNode(stack: AsyncDisposableStack, primary: Member): Promise<Me
   return added;
 }
 
-/** Returns when the primary publishes in its stream. */
+/** Returns when the replica is lazy. Its replication link passes through the relay. */
 async function startShard(stack: AsyncDisposableStack) {
   const primary = await startMember(stack, options);
+  const relay = stack.use(await startRelay(primary.server.port));
+  const busPort = primary.server.port + BUS_PORT_OFFSET;
+  await primary.client.must("CONFIG", "SET", "cluster-announce-bus-port", busPort);
+  await primary.client.must("CONFIG", "SET", "cluster-announce-port", relay.port);
   await primary.client.must("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
   const replica = await addNode(stack, primary);
   await replica.client.must(
@@ -37,26 +46,20 @@ async function startShard(stack: AsyncDisposableStack) {
     await until(async () =>
       String(await client.must("CLUSTER", "INFO")).includes("cluster_state:ok"),
     );
-  await until(async () => {
-    const before = await countOnBus(primary);
-    await primary.client.must("PUBLISH", "probe", "");
-    return (await countOnBus(primary)) === before;
-  });
-  return { primary, replica };
-}
-
-function countOnBus(member: Member): Promise<number> {
-  return numberOf(member, "cluster_stats_messages_publish_sent", ["CLUSTER", "INFO"]);
+  return { primary, replica, relay };
 }
 
 test.concurrent.each(["", "S"])(
-  "%sPUBLISH: a new subscriber gets each later message once and in order, from stream and bus",
+  "%sPUBLISH: a new subscriber gets each later message once and in order, even if replication stalls",
   async (prefix) => {
     await using stack = new AsyncDisposableStack();
-    const { primary, replica } = await startShard(stack);
+    const { primary, replica, relay } = await startShard(stack);
     const publish = (text: string) => [`${prefix}PUBLISH`, "news", text];
     await primary.client.must(...publish("too early"));
-    await primary.client.must("PING");
+    const counter = `cluster_stats_messages_publish${prefix && "shard"}_received`;
+    await until(async () => (await numberOf(replica, counter, ["CLUSTER", "INFO"])) > 0);
+    expect(relay.bytesToServer).toBeGreaterThan(0);
+    relay.stall();
     // The primary reads these requests before it learns of the subscriber.
     primary.server.process.kill("SIGSTOP");
     const long = "x".repeat(40_000);
@@ -90,11 +93,23 @@ test.concurrent("a node that is no replica gets messages, and a lazy replica tak
   await until(async () => (await replica.client.call("GET", "key")) === "value");
 });
 
-test.concurrent("messages between writes count in no offset", async () => {
+test.concurrent("a lazy replica sleeps through messages, and they count in no offset", async () => {
   await using stack = new AsyncDisposableStack();
   const { primary, replica } = await startShard(stack);
   await primary.client.must("CONFIG", "SET", "repl-ping-replica-period", 3600);
-  await primary.client.must("INCR", "n");
+  await replica.client.must("DEBUG", "PAUSE-CRON", 1);
+  await until(async () => {
+    const before = await numberOf(replica, "eventloop_cycles");
+    for (let left = 60; left > 0; left--)
+      await Promise.all([primary.client.must("PUBLISH", "news", ""), pace(2)]);
+    return (await numberOf(replica, "eventloop_cycles")) - before < 20;
+  });
+  await replica.client.must("DEBUG", "PAUSE-CRON", 0);
+  // WAIT makes the replica eager. On a busy machine, slow writes could do that later, which would move the offset.
+  await primary.client.pipeline([
+    ["INCR", "n"],
+    ["WAIT", 1, 0],
+  ]);
   const offset = await numberOf(primary, "master_repl_offset");
   // The long message takes the replica more than one read.
   const lengths = [0, 1, 20_000, 9, 10, 100];
@@ -121,6 +136,8 @@ test.concurrent("a partial resynchronization replays no message", async () => {
     ["CLIENT", "KILL", "TYPE", "replica"],
   ]);
   await replica.server.untilLogged("Connection with master lost");
+  const counter = "cluster_stats_messages_publish_received";
+  await until(async () => (await numberOf(replica, counter, ["CLUSTER", "INFO"])) > 0);
   await replica.client.must("SUBSCRIBE", "news");
   await primary.client.must("PUBLISH", "news", "while disconnected");
   await primary.client.must("ACL", "SETUSER", "default", "+psync");
@@ -129,7 +146,6 @@ test.concurrent("a partial resynchronization replays no message", async () => {
     ["WAIT", 1, 0],
   ]);
   expect(await numberOf(primary, "sync_partial_ok")).toBe(1);
-  // The end of a link releases all messages that are held for their order.
   await primary.client.pipeline([
     ["CLIENT", "KILL", "TYPE", "replica"],
     ["DEL", "key"],

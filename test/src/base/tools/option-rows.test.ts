@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { count, duration, repeated, withDefault } from "../../../../src/cli/shared/option-rows.ts";
+import { count, duration, repeated, withDefault } from "../../../../src/base/tools/option-rows.ts";
 
 test("a count is a whole number within its bounds", () => {
   const { read } = count("N", "", 1, 9);

@@ -2,7 +2,7 @@
  * The types of a subcommand's option table, and a constructor for each kind of option, such as a flag, a count or a
  * duration.
  */
-import { type BareUnit, parseDuration, shortDuration } from "../../base/text/duration.ts";
+import { type BareUnit, parseDuration, shortDuration } from "../text/duration.ts";
 
 export interface CommandTable<Rows extends OptionRows = OptionRows> {
   /** The words after `atoll`, such as "sentinel check". */

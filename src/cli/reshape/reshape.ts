@@ -1,0 +1,66 @@
+/** `atoll reshape`: changes the numbers of shards and replicas of a running site. */
+import { type CommandTable, count, flag } from "../../base/tools/option-rows.ts";
+import { askBox } from "../../box/control-socket.ts";
+import { REPLICAS_MAX } from "../../box/option-table.ts";
+import { NODES_MAX } from "../../supervisor/directory.ts";
+import { writeText } from "../../terminal/visible.ts";
+import { readLine } from "../client/input.ts";
+import { reportError } from "../shared/report-error.ts";
+import { directoryOption, readDirectoryCommand } from "../up/command.ts";
+import { FOLLOW_EVERY_MS, newProgress, sendWish, watchInterrupt } from "../up/wishes.ts";
+import { ReshapeSession } from "./session.ts";
+import { inspectSite } from "./stored-data.ts";
+
+export const reshapeTable = {
+  name: "reshape",
+  usage: ["[--shards N] [--replicas N] [--dry-run] [--yes] [--dir PATH]"],
+  about: `Changes the numbers of shards and replicas of a running site. Run it on one box, while all boxes
+answer. It shows the plan and what will stop working, asks, and returns when the site has its new
+shape. The site keeps serving. The change continues after Ctrl-C or a power failure: repeat the
+command to watch it, or give the old numbers to take it back.`,
+  options: {
+    shards: count("N", "the number of primaries, which share the slots", 1, NODES_MAX),
+    replicas: count(
+      "N",
+      "the number of replicas for each primary; if you have never chosen it, one shard gets 2 and several get 1",
+      0,
+      REPLICAS_MAX,
+    ),
+    "dry-run": flag("run the checks and show the plan, but change nothing"),
+    yes: flag("do not ask for confirmation"),
+    ...directoryOption,
+  },
+  notes: `The exit code is 0 when the site has the new shape or a dry run finds no obstacle, 130 after Ctrl-C,
+and otherwise 1.`,
+} satisfies CommandTable;
+
+/** Returns the exit code. */
+export async function reshape(argv: readonly string[]): Promise<number> {
+  const command = readDirectoryCommand(reshapeTable, argv);
+  if (typeof command === "number") return command;
+  const { directory, values } = command;
+  const { shards, replicas } = values;
+  if (shards === undefined && replicas === undefined)
+    return reportError("reshape", "give the new shape with --shards, --replicas, or both");
+  const progress = newProgress();
+  const session = new ReshapeSession(
+    { directory, shards, replicas, isDryRun: values["dry-run"], isConfirmed: values.yes },
+    {
+      progress,
+      watchInterrupt,
+      askBox: () => askBox(directory),
+      sendWish: (wish) => sendWish("reshape", directory, wish),
+      inspect: (boxes, change) => inspectSite(directory, boxes, change),
+      pause: () => Bun.sleep(FOLLOW_EVERY_MS),
+      askUser: (question) => {
+        writeText(1, question);
+        return readLine();
+      },
+      fail: (text) => {
+        progress.clear();
+        return reportError("reshape", text);
+      },
+    },
+  );
+  return session.run();
+}

@@ -1,0 +1,69 @@
+/**
+ * Advances a change of shape through its stages, by changing the site's record. Any box may do so without the turn,
+ * because all derive the same next record, and only after every box has stored the present one.
+ *
+ *   proposed   Nothing moves. The boxes without a vote get one, one box at a time.
+ *   slots      The site gets its new number of shards, with the lower of both numbers of replicas.
+ *   copies     It gets its new number of replicas, and stops the nodes that it no longer needs.
+ */
+import { isArranged } from "../decide.ts";
+import { durableShapeProblem } from "../durable.ts";
+import { durableReplicasMin } from "../limits.ts";
+import { compareReshapings, type Reshaping, type Site } from "../site.ts";
+import type { Survey } from "../survey.ts";
+import { voterIdsOf } from "../voters.ts";
+
+/** Returns the site's next record, or undefined if the present stage has not ended. */
+export function advanceReshaping(survey: Survey): Site | undefined {
+  const { site, boxes } = survey;
+  const { reshaping } = site;
+  if (reshaping === undefined || reshaping.stage === "done" || !survey.isComplete) return undefined;
+  const isStored = boxes.every(
+    ({ report }) =>
+      compareReshapings(report.site?.reshaping, reshaping) === 0 && !report.shared?.isUnsaved,
+  );
+  if (!isStored) return undefined;
+  if (reshaping.stage === "proposed") return prepare(survey, reshaping);
+  // A last box that carries on alone keeps its shards. The change continues when the site has grown again.
+  if (survey.isSmall) return undefined;
+  const isBusy = boxes.some(({ report }) => report.doing !== undefined);
+  return !isBusy && isArranged(survey) ? withNextStage(site, reshaping) : undefined;
+}
+
+export function withNextStage(site: Site, reshaping: Reshaping): Site {
+  const { stage, target, replicasMin } = reshaping;
+  if (stage === "proposed") {
+    const shape = { ...target, replicas: replicasMin };
+    return { ...site, shape, reshaping: { ...reshaping, stage: "slots" } };
+  }
+  const next = stage === "slots" ? "copies" : "done";
+  return { ...site, shape: target, reshaping: { ...reshaping, stage: next } };
+}
+
+function prepare(survey: Survey, reshaping: Reshaping): Site | undefined {
+  const { site } = survey;
+  const { target, voterlessIds, version } = reshaping;
+  // A box that has the proposal refuses the durable mode. So if any box has granted that mode, we know it by now.
+  const isBarred = site.isDurable && durableShapeProblem(target, false) !== undefined;
+  if (isBarred) {
+    const { replicas = durableReplicasMin } = site.shape;
+    const back = { version: version + 1, target: site.shape, replicasMin: replicas };
+    return { ...site, reshaping: { ...reshaping, ...back } };
+  }
+  // The votes of the boxes do not count in a small or a durable site, so they may all be given at once.
+  if (survey.isSmall || survey.owners.some(({ durable }) => durable?.state === "confirming"))
+    return withNextStage(site, { ...reshaping, voterlessIds: [] });
+  // While the durable mode begins, further voters could outvote its first members.
+  if (site.isDurable && voterlessIds.length > 0) return undefined;
+  if (!areVotersStored(survey)) return undefined;
+  if (voterlessIds.length === 0) return withNextStage(site, reshaping);
+  // A new voter has no record of which replicas lag, so none may lag when it gets its vote.
+  if (!survey.replicas.every(({ isSynchronized }) => isSynchronized)) return undefined;
+  return { ...site, reshaping: { ...reshaping, voterlessIds: voterlessIds.slice(1) } };
+}
+
+/** Once all nodes have stored the present voters, one more may be added: the old and the new majorities then overlap. */
+function areVotersStored(survey: Survey): boolean {
+  const count = voterIdsOf(survey)?.length;
+  return survey.nodes.every(({ site }) => site?.keepsVoters && site.voterCount === count);
+}

@@ -1,0 +1,44 @@
+/** A site of real boxes begins with one, grows to three, and carries on with the last. The simulator has the faults. */
+import { expect, test } from "bun:test";
+import { advised } from "../../support/health/remedies.ts";
+import { follow, untilAccepted, untilCause, untilOutput } from "../../support/site/advice.ts";
+import { SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
+import { untilStatus } from "./scenarios.ts";
+
+test(
+  "a site keeps its data and users from its first box to its last",
+  async () => {
+    await using site = await TestSite.create();
+    const [first, second, third] = site.boxes;
+    for (const box of site.boxes) box.args = box.args.with(1, first.name);
+    first.start();
+    await untilStatus(first, /run atoll found/);
+    expect(await first.must("found")).toContain("has the only copy of the data");
+    expect((await first.run("found")).code).toBe(1);
+    expect(await untilAccepted(first, "status", "--strict")).toMatch(/^healthy: small by choice/m);
+    const [node] = first.nodes;
+    expect(String(await node.must("CLUSTER", "SLOTS"))).toContain(first.host);
+    await node.must("SET", "a", "1");
+    await node.must("ACL", "SETUSER", "sensor", "on", ">secret", "+get", "~*");
+
+    second.start();
+    await site.untilHealthy();
+    await first.must("restart");
+    await site.untilHealthy();
+    expect(first.history).not.toContain("Asking replica");
+
+    third.start();
+    await untilStatus(second, /would survive the loss of any one box/);
+    await Promise.all([third.losePower(), first.losePower()]);
+    await untilCause(second.nodes[0], "box-minority");
+    const offer = await untilOutput(second, ["recover"], ({ text }) => text.includes("--alone"));
+    const [command] = advised("carry-on-alone", offer.text);
+    expect(await follow(second, command, "--yes")).toMatch(
+      /would still be a majority.*list a running box/s,
+    );
+    await site.untilServed();
+    expect(await second.nodes[0].must("INCR", "a")).toBe(2);
+    expect(String(await second.nodes[0].must("ACL", "USERS"))).toContain("sensor");
+  },
+  SITE_TIMEOUT_MS,
+);

@@ -1,0 +1,74 @@
+/** What must hold at every moment while a site is reshaped. The checks read the nodes, not the keepers' opinions. */
+import { watchedSlots } from "../dataset.ts";
+import type { BoxNode } from "./node.ts";
+import { demand } from "./rules.ts";
+import type { Site } from "./site.ts";
+
+const periodMs = 50;
+
+export class ReshapeChecks {
+  /** No shard may have fewer copies. A copy on a box that is switched off counts. */
+  copiesMin = 1;
+  comparesVoters = true;
+  private isStopped = false;
+
+  constructor(private readonly site: Site) {
+    this.check();
+  }
+
+  stop(): void {
+    this.isStopped = true;
+  }
+
+  private check(): void {
+    if (this.isStopped) return;
+    const { nodes, members, world } = this.site;
+    const serving = watchedSlots.map((slot) => nodes.filter((node) => node.serves(slot)));
+    for (const [first, second] of serving)
+      demand(second === undefined, () => `${first?.name} and ${second?.name} both accept writes`);
+    const owners = new Set(serving.flat());
+    for (const owner of owners) this.checkShard(owner, nodes);
+    const isDurable = members.some(({ record }) => record?.site.isDurable);
+    demand(!isDurable || owners.size <= 1, () => "a durable site has several shards");
+    world.after(periodMs, () => this.check());
+  }
+
+  private checkShard(owner: BoxNode, nodes: readonly BoxNode[]): void {
+    const { name, usedBytes, limitBytes } = owner;
+    const { world } = this.site;
+    // A ceiling that only just covers the data would refuse the next writes.
+    const hasRoom = usedBytes + 2 ** 20 < limitBytes;
+    demand(hasRoom, () => `${name} is full\n${world.describe()}`);
+    const replicas = nodes.filter(({ primaryId }) => primaryId === owner.id);
+    for (const replica of replicas.filter(knowsVoters)) {
+      const isSafe =
+        !this.comparesVoters || !knowsVoters(owner) || doMajoritiesOverlap(owner, replica);
+      demand(isSafe, () => `${name} and ${replica.name} count majorities that need not overlap`);
+    }
+    // After a failover, the other copies may not have heard of their new primary yet.
+    const slot = watchedSlots.find((each) => owner.owns(each)) as number;
+    const holders = [owner, ...replicas, ...nodes.filter((node) => node.holds(slot))];
+    const count = new Set(holders.map(({ box }) => box)).size;
+    demand(count >= this.copiesMin, () => `${name} has only ${count} copies\n${world.describe()}`);
+  }
+}
+
+/** Until a site is reshaped, a node that has just started waits for its box to name the voters. */
+function knowsVoters({ up, core, box }: BoxNode): boolean {
+  const stage = box.record?.site.reshaping?.stage ?? "proposed";
+  return up && (core["context"].site !== null || stage !== "proposed");
+}
+
+function doMajoritiesOverlap(one: BoxNode, other: BoxNode): boolean {
+  const shared = votersOf(one).intersection(votersOf(other)).size;
+  const neededOfShared = ({ core }: BoxNode): number => {
+    const { quorum, voterCount } = core["context"].electorate;
+    return Math.max(0, quorum - (voterCount - shared));
+  };
+  return neededOfShared(one) + neededOfShared(other) > shared;
+}
+
+function votersOf({ core, state }: BoxNode): Set<string> {
+  const known = state.nodeList.filter((node) => core["context"].electorate.hasVote(node));
+  return new Set(state.boxVoterIds ?? known.map(({ id }) => id));
+}

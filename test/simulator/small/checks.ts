@@ -1,0 +1,61 @@
+/** The promises of a site of one or two boxes. They are checked against the actual nodes, not the keeper's view. */
+import { historyOf, type Ledger } from "../operator/ledger.ts";
+import type { SimBox } from "../site/box.ts";
+import { switchOff } from "../site/faults.ts";
+import { demand } from "../site/rules.ts";
+import type { SiteWorld } from "../site/world.ts";
+
+/** A restarted primary waits up to 30 seconds for a replica if its own files may be incomplete. */
+const servedWithinMs = 35_000;
+
+export function awaitWrites(world: SiteWorld, ledger: Ledger, what: string): void {
+  const sinceMs = world.nowMs;
+  world.until(what, servedWithinMs, () => ledger.lastWrites.every(({ atMs }) => atMs > sinceMs));
+}
+
+/** Returns all writes that the serving primaries have. */
+export function keptWrites(world: SiteWorld, ledger: Ledger) {
+  awaitWrites(world, ledger, "all slots take writes");
+  return new Set(ledger.lastWrites.flatMap((write) => [...historyOf(write)]));
+}
+
+/** The first box must serve without a pause when the others fail, and again after its own restart. */
+export function checkServesAlone(first: SimBox, others: readonly SimBox[], ledger: Ledger): void {
+  const { world } = first;
+  awaitWrites(world, ledger, "the small site serves");
+  others.forEach(switchOff);
+  for (let count = 0; count < 6; count++) {
+    world.run(500);
+    const isServing = ledger.lastWrites.every(({ atMs }) => world.nowMs - atMs < 300);
+    demand(isServing, () => `${first.name} does not serve alone\n${world.describe()}`);
+  }
+  if (world.prng.chance(0.5)) {
+    switchOff(first);
+    first.start();
+    awaitWrites(world, ledger, `${first.name} serves alone after its restart`);
+  }
+  for (const box of others) box.start();
+}
+
+/**
+ * While a primary needs no vote but its own box's, no node elsewhere may count a majority without that box. This finds
+ * the state from which a partition would make two primaries, even if none happens just then.
+ */
+export function checkOverlap(boxes: readonly SimBox[]): void {
+  const nodes = boxes.flatMap((box) => box.nodes).filter(({ up }) => up);
+  for (const primary of nodes) {
+    const ids = primary.state.boxVoterIds;
+    if (primary.slotCount === 0 || ids?.length !== 1) continue;
+    if (!primary.box.nodes.some(({ id }) => id === ids[0])) continue;
+    for (const node of nodes.filter(({ primaryId }) => primaryId === primary.id)) {
+      const { electorate } = node.core["context"];
+      const voters = node.state.nodeList.filter(
+        (each) => electorate.hasVote(each) && !primary.box.nodes.some(({ id }) => id === each.id),
+      );
+      demand(
+        voters.length < electorate.quorum,
+        () => `the majorities of ${primary.name} and ${node.name} do not overlap`,
+      );
+    }
+  }
+}

@@ -1,0 +1,96 @@
+/** Situations of a small site that the random schedules do not measure or reach. */
+import { expect, test } from "bun:test";
+import { isReshaping } from "../../../src/keeper/reshape/record.ts";
+import { soleVoterOf } from "../../../src/keeper/site.ts";
+import { advised } from "../../support/health/remedies.ts";
+import { scaled } from "../../support/run/machine-speed.ts";
+import { Ledger } from "../operator/ledger.ts";
+import { Operator } from "../operator/operator.ts";
+import { switchOff } from "../site/faults.ts";
+import { isHealthy, settlingMaxMs } from "../site/settling.ts";
+import { Site } from "../site/site.ts";
+import { nameOfBox, SiteWorld } from "../site/world.ts";
+import { awaitWrites, checkOverlap } from "./checks.ts";
+
+const timeoutMs = scaled(120_000);
+
+function begin(hosts, shape, options = {}) {
+  const ledger = new Ledger(false);
+  const world = new SiteWorld({ seed: 1, isQuick: true, writes: ledger, ...options });
+  const site = new Site(world, { hosts, witnesses: 0, shape });
+  const [first] = site.boxes;
+  const join = () => {
+    const box = site.add(false);
+    box.settings.list = [nameOfBox(site.hasNames ? first.name : first.ip)];
+    box.start();
+  };
+  const until = (what, isMet) => world.until(what, settlingMaxMs, isMet);
+  return { ledger, world, site, first, join, until };
+}
+
+test(
+  "a second box that is off does not prolong the restart of the first",
+  () => {
+    const { ledger, world, site, first, join, until } = begin(1, {}, { hasRealTiming: true });
+    const restartMs = () => {
+      until("the site is healthy", () => isHealthy(site.members));
+      world.run(2000);
+      site.members.forEach(switchOff);
+      const startMs = world.nowMs;
+      first.start();
+      awaitWrites(world, ledger, "the first box serves");
+      return world.nowMs - startMs;
+    };
+    first.start();
+    until("it is founded", () => first.wish({ kind: "found" }) === undefined);
+    const aloneMs = restartMs();
+    join();
+    expect(restartMs()).toBeLessThan(aloneMs + 1500);
+  },
+  timeoutMs,
+);
+
+test.each([
+  [{ shards: 4 }, { shards: 3, replicas: 1 }],
+  [
+    { shards: 1, replicas: 3 },
+    { shards: 1, replicas: 2 },
+  ],
+])(
+  "the last box of %j gets failover on three boxes with %j",
+  async (shape, wanted) => {
+    const { ledger, world, site, first, join, until } = begin(4, shape);
+    site.found();
+    world.run(1200);
+    for (const box of site.members.slice(1)) {
+      switchOff(box);
+      site.dead.set(box, box.name);
+      for (const { cluster, id } of box.nodes) cluster.invariants.dropClaims(id);
+    }
+    world.run(700);
+    const operator = new Operator(world, { running: [first] }, ledger);
+    await operator.recover({ confirms: true, isAlone: true, stepsMax: Infinity }, first);
+    until("the last box is healthy", () => isHealthy([first]));
+    const reshape = () => first.wish({ kind: "reshape", ...wanted });
+    expect(reshape()).toContain("three current boxes");
+    join();
+    join();
+    until("the keeper is stuck", () => first.keeper.outlook.state === "idle");
+    expect(advised("reshape-to-fit", first.keeper.healthAt(world.nowMs).reason)).toEqual([
+      `atoll reshape --shards ${wanted.shards} --replicas ${wanted.replicas}`,
+    ]);
+    expect(first.keeper.wish({ kind: "reshape", ...wanted, isTrial: true })).toMatchObject({
+      reshape: { isUnchanged: false },
+    });
+    expect(reshape()).toBeUndefined();
+    until("the site has grown", () => {
+      checkOverlap(site.members);
+      const { site: record } = first.record;
+      return !soleVoterOf(record) && !isReshaping(record) && isHealthy(site.members);
+    });
+    world.run(300);
+    switchOff(first);
+    awaitWrites(world, ledger, "the site fails over");
+  },
+  timeoutMs,
+);

@@ -1,0 +1,44 @@
+import { expect, test } from "bun:test";
+import { aloneProblem } from "../../../../src/cli/recover/boxes.ts";
+import { dismissal } from "../../../../src/keeper/dismissal.ts";
+import { removalProblem } from "../../../../src/keeper/membership.ts";
+import { mergeSites, soleVoterOf } from "../../../../src/keeper/site.ts";
+import { surveyOf } from "../sites.ts";
+
+const last = { a: "X Z", b: "silent Y x", c: "silent z y" };
+const survey = (boxes, site = {}) =>
+  surveyOf(boxes, { site, boxes: { a: { nodeCountMax: 10, applicants: [] } } });
+const carryOn = (from) =>
+  dismissal(
+    from,
+    "b",
+    true,
+    from.silent.map(({ member }) => member.name),
+    0,
+    true,
+  );
+
+test("the last box gets the only vote, whatever older records say", () => {
+  const before = survey(last, { small: { boxId: "b", shards: 1, hasGrown: true } });
+  const { site } = carryOn(before);
+  expect(site.small).toEqual({ boxId: "a", shards: 2 });
+  expect(soleVoterOf(mergeSites(site, before.site)).id).toBe("a");
+  expect(soleVoterOf(mergeSites(before.site, site)).id).toBe("a");
+});
+
+test.each([
+  ["a durable site", last, { isDurable: true }],
+  ["a witness", { a: "witness -", b: "silent X", c: "silent x" }, {}],
+  ["a majority", { a: "X", b: "silent x", c: "x" }, {}],
+  ["half of the boxes", { ...last, d: "-" }, {}],
+])("%s is not offered this, and the box refuses it", (_, boxes, site) => {
+  const from = survey(boxes, site);
+  expect(aloneProblem({ ...site, boxes: from.lines() })).toBeString();
+  expect(carryOn(from).kind).toBe("refused");
+});
+
+test("any box but the one that votes may leave a small site", () => {
+  const pair = survey({ a: "X", b: "x" }, { small: { boxId: "a", shards: 1 } });
+  expect(removalProblem(pair, "a")).toContain("depends on that box");
+  expect(removalProblem(pair, "b")).toBeUndefined();
+});
