@@ -23,6 +23,11 @@ export class SlotMap<Owner> {
     return new Set(this.bySlot.filter((owner) => owner !== undefined));
   }
 
+  /** The lowest slot of each owner. */
+  get firstSlots(): number[] {
+    return [...this.owners].map((owner) => this.bySlot.indexOf(owner));
+  }
+
   ownerOf(slot: number): Owner | undefined {
     return this.bySlot[slot];
   }

@@ -11,11 +11,12 @@ import type { Delivery } from "../uplink/track.ts";
 import type { Connection } from "./connection.ts";
 import type { Key } from "./key.ts";
 import type { Line } from "./line.ts";
+import type { Receipts } from "./receipts.ts";
 import type { Servers } from "./servers.ts";
 
 /**
  * A watch ends after this time, so that a user can clean up the centre. The items are on its disk by then, and
- * `census.ts` notices a restore.
+ * `receipts.ts` notices a restore.
  */
 const watchMs = 120_000;
 
@@ -35,10 +36,12 @@ export class DeletedKeys {
     private readonly centre: Servers,
     private readonly line: Line,
     private readonly ledger: Ledger,
+    readonly receipts: Receipts,
   ) {}
 
   add(key: Key, delivery: Delivery): void {
     const { peer, writtenMs, answeredOn } = key;
+    this.receipts.noteDeletion(key.centreSlot);
     const node = peer ? addressText(peer.address) : "";
     if (writtenMs >= (this.byNode.get(node)?.writtenMs ?? 0))
       this.byNode.set(node, {
@@ -50,22 +53,29 @@ export class DeletedKeys {
       });
   }
 
-  /** Counts what the centre has lost. Returns false unless all nodes answer within `waitMs`. */
-  async check(waitMs: number): Promise<boolean> {
-    if (this.byNode.size === 0) return true;
-    this.checking ??= this.checkAll();
+  /**
+   * Counts what the centre has lost. Returns false unless all nodes answer within `waitMs`. Only the owner of the
+   * status record keeps receipts.
+   */
+  async check(waitMs: number, isOwner: boolean): Promise<boolean> {
+    const hasReceipts = isOwner && this.receipts.areNeeded;
+    if (this.byNode.size === 0 && !hasReceipts) return true;
+    this.checking ??= this.checkAll(hasReceipts).finally(() => {
+      this.checking = undefined;
+    });
     return Promise.race([this.checking, Bun.sleep(waitMs).then(() => false)]);
   }
 
-  private async checkAll(): Promise<boolean> {
+  private async checkAll(hasReceipts: boolean): Promise<boolean> {
+    // The receipts come first, so that no loss can fall between the end of a watch and its receipt.
+    const mayEnd = !hasReceipts || (await this.receipts.update());
     const results = await Promise.all(
-      [...this.byNode].map(([node, watch]) => this.checkAt(node, watch)),
+      [...this.byNode].map(([node, watch]) => this.checkAt(node, watch, mayEnd)),
     );
-    this.checking = undefined;
-    return results.every(Boolean);
+    return mayEnd && results.every(Boolean);
   }
 
-  private async checkAt(node: string, watch: Watch): Promise<boolean> {
+  private async checkAt(node: string, watch: Watch, mayEnd: boolean): Promise<boolean> {
     const { track } = watch.key;
     const { stateKey } = track.copy;
     const { peer, reply } = await this.centre.callFor(
@@ -77,11 +87,11 @@ export class DeletedKeys {
     const { connection } = peer;
     const found = parseMark(reply.text);
     const missing = watch.count - (found?.count ?? 0);
-    // A hash that vanishes from a running server was deleted by its user. `census.ts` notices a FLUSHALL.
+    // A hash that vanishes from a running server was deleted by its user. `receipts.ts` notices a FLUSHALL.
     const isDeleted = found === undefined && connection === watch.connection;
     watch.connection = connection;
     if (missing > 0 && !isDeleted) this.ledger.lose(track.source.key, missing);
-    const hasEnded = missing > 0 || performance.now() >= watch.deletedMs + watchMs;
+    const hasEnded = missing > 0 || (mayEnd && performance.now() >= watch.deletedMs + watchMs);
     if (hasEnded && this.byNode.get(node) === watch) this.byNode.delete(node);
     return true;
   }

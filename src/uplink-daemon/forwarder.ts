@@ -26,6 +26,7 @@ import { keepsVanishing, lacksRoom, outranked } from "./key-causes.ts";
 import { LargeReads } from "./large-reads.ts";
 import { Line } from "./line.ts";
 import type { UplinkOptions } from "./options.ts";
+import { Receipts } from "./receipts.ts";
 import { Retries } from "./retries.ts";
 import type { Servers } from "./servers.ts";
 import { questionBytes, Verifier } from "./verifier.ts";
@@ -113,7 +114,8 @@ export class Forwarder {
     this.site = site;
     this.centre = centre;
     this.line = new Line(options.rate, () => this.pump());
-    this.deletedKeys = new DeletedKeys(centre, this.line, this.ledger);
+    const receipts = new Receipts(centre, this.line, options.prefix);
+    this.deletedKeys = new DeletedKeys(centre, this.line, this.ledger, receipts);
     this.retries = new Retries(this.roundMs);
     this.verifier = new Verifier(this.heartbeatMs, {
       keys: this.keys,

@@ -66,6 +66,11 @@ export abstract class Servers implements PeerOwner {
     return this.isKnown && this.usable.some((peer) => peer.isReached);
   }
 
+  /** One slot of each known primary of a cluster. */
+  get firstSlots(): number[] {
+    return this.slots.firstSlots;
+  }
+
   get openPeers(): Peer[] {
     return this.peers.filter((peer) => peer.connection !== undefined);
   }

@@ -131,7 +131,7 @@ export class StatusWriter {
     const role = this.updateRole(moment);
     const saving = this.store.sync(Infinity);
     if (peer !== undefined && (role?.kind === "owner" || role?.kind === "blind")) {
-      this.areDeletedKeysChecked = await this.forwarder.deletedKeys.check(lastCheckMsMax);
+      await this.checkDeletedKeys(role, lastCheckMsMax);
       await this.request(peer, { ...this.writeOf(moment, role), phase: "last" });
     }
     await saving;
@@ -172,10 +172,12 @@ export class StatusWriter {
     const isStarting = isSending(standing) && nowMs < this.startedMs + startMsMax;
     if (isStarting && !this.isCounted(moment, role)) return;
     const { ledger, deletedKeys } = this.forwarder;
-    if (ledger.census.isOutdated || !this.areDeletedKeysChecked) this.schedule.hasten(nowMs);
+    const needsReceipts = role.kind === "owner" && deletedKeys.receipts.areOutdated;
+    if (ledger.census.isOutdated || needsReceipts || !this.areDeletedKeysChecked)
+      this.schedule.hasten(nowMs);
     if (!this.maySend(peer, this.summaryOf(moment, role), nowMs)) return;
     this.schedule.noteAttempt(nowMs);
-    this.areDeletedKeysChecked = await deletedKeys.check(this.options.centre.timeoutMs / 2);
+    await this.checkDeletedKeys(role, this.options.centre.timeoutMs / 2);
     let summary = this.summaryOf(moment, role);
     for (;;) {
       const reply = await this.request(peer, this.writeOf(moment, role));
@@ -186,6 +188,10 @@ export class StatusWriter {
       summary = this.summaryOf(moment, role);
     }
     this.schedule.noteWritten(summary, this.schedule.periodAt(nowMs), nowMs);
+  }
+
+  private async checkDeletedKeys({ kind }: Role, waitMs: number): Promise<void> {
+    this.areDeletedKeysChecked = await this.forwarder.deletedKeys.check(waitMs, kind === "owner");
   }
 
   private isCounted({ evidence }: Moment, { kind }: Role): boolean {
@@ -262,7 +268,7 @@ export class StatusWriter {
 
   /** Runs the script, and remembers what it tells about the record. Returns undefined if it has failed. */
   private async request(peer: Peer, write: StatusWrite): Promise<StatusReply | undefined> {
-    const { line, centre, ledger } = this.forwarder;
+    const { line, centre, ledger, deletedKeys } = this.forwarder;
     const askedMs = performance.now();
     const words = statusWords(this.options.prefix, { ...write, expected: this.claims });
     const reply = await line.run(peer, statusScript, words);
@@ -275,6 +281,7 @@ export class StatusWriter {
     }
     const status = parseStatusReply(reply);
     this.clocks.noteCentre(status.timeMs, askedMs);
+    deletedKeys.receipts.adopt(status.receipt ?? "");
     this.claims = status.claims ?? write.claims;
     this.caughtUpMs = status.lagMs === undefined ? undefined : askedMs - status.lagMs;
     if (status.formerSum < this.lossSum) ledger.reportAgain();

@@ -12,6 +12,8 @@ import { crc32 } from "../base/hashes/crc32.ts";
 
 /** The census of a record that has just been created. A record of release 0.4.0 has none, and is not compared. */
 export const blankCensus = "-";
+/** No uplink expects this census, so storing it causes the warning. */
+export const voidCensus = "!";
 /** The number of unanswered writes that are remembered, because each may have reached the centre. */
 const attemptsMax = 4;
 

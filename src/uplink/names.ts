@@ -4,7 +4,7 @@
  */
 import { latin1 } from "../base/bytes/bytes.ts";
 import { crc32 } from "../base/hashes/crc32.ts";
-import { keyHashSlot } from "../base/redis/hash-slot.ts";
+import { keyHashSlot, SLOT_COUNT } from "../base/redis/hash-slot.ts";
 
 /** The name of every bookkeeping key of an uplink contains this string. */
 export const namePart = "atoll-uplink:";
@@ -24,6 +24,13 @@ export function stateKeyOf(prefix: string, key: string): string {
   const start = prefix + namePart;
   const usual = [`${start}:${key}`, `${start}{${prefix}${key}}`];
   return usual.find((name) => keyHashSlot(name) === slot) ?? `${start}#{${tagFor(slot)}}${key}`;
+}
+
+/** Returns the name of a receipt in a slot of the centre, or undefined if no key with this prefix can be there. */
+export function receiptKeyOf(prefix: string, slot: number): string | undefined {
+  if (!Number.isInteger(slot) || slot < 0 || slot >= SLOT_COUNT) return undefined;
+  const name = `${prefix}${namePart}receipt{${tagFor(slot)}}`;
+  return keyHashSlot(name) === slot ? name : undefined;
 }
 
 /** Returns the name of the hash at the site that holds the losses which a centre has not heard of. */
@@ -67,10 +74,7 @@ export function checksumOf(text: string): string {
   return crc32(latin1(text), 0).toString(16);
 }
 
-/**
- * Searches for a hash tag that maps to this slot. This is needed only for key names with braces that do not form a hash
- * tag.
- */
+/** Searches for a hash tag that maps to this slot. */
 function tagFor(slot: number): string {
   for (let tag = 0; ; tag++) {
     if (keyHashSlot(`{${tag}}`) === slot) return `${tag}`;

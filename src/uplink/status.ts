@@ -13,6 +13,7 @@
  *   lost_at    when a new loss was last reported
  *   census     a digest of the site's keys: see `census.ts`
  *   gap_at     when the census was last not what the uplink expected
+ *   receipt    the serial number and the slots of the receipts: see `src/uplink-daemon/receipts.ts`
  *   owner      the claim of the site that the record describes: see `claim.ts`
  *   rival      the claim of another site that has used the prefix
  *   writer     a random name of the process that wrote the report
@@ -30,6 +31,7 @@ import { blankCensus } from "./census.ts";
 import { type Loss, lossesText } from "./ledger.ts";
 import { namePart } from "./names.ts";
 
+export const receiptField = "receipt";
 const clockStreamsMax = 16;
 export const lossFieldsMax = 10_000;
 /**
@@ -115,16 +117,19 @@ export interface StatusReply {
   readonly sum: number;
   /** The record's claims if nothing was written, and otherwise undefined. */
   readonly claims: Claims | undefined;
+  /** The field `receipt`, under the same condition. */
+  readonly receipt: string | undefined;
 }
 
 export function parseStatusReply({ items }: Reply): StatusReply {
-  const [time, lag, formerSum, sum, owner, rival = ""] = items.map(({ text }) => text);
+  const [time, lag, formerSum, sum, owner, rival = "", receipt] = items.map(({ text }) => text);
   return {
     timeMs: Number(time),
     lagMs: Number(lag) >= 0 ? Number(lag) : undefined,
     formerSum: Number(formerSum),
     sum: Number(sum),
     claims: owner === undefined ? undefined : { owner, rival },
+    receipt,
   };
 }
 
@@ -171,7 +176,7 @@ if phase == 'last' then
   if not mayWrite then newOwner, newRival = '', rival end
   mayWrite = text('writer') == writer
 end
-if not mayWrite then return reply(owner, rival) end
+if not mayWrite then return reply(owner, rival, text('${receiptField}')) end
 put('rival', newRival)
 if phase == 'rival' then
   put('report', (text('report'):gsub('"reason":""', '"reason":"shared-prefix"')))
