@@ -29,7 +29,7 @@ export function findLogEnd(file: ReadableFile): LogEnd | undefined {
   const synced = format.lastSyncMark(file)?.syncedBytes ?? 0;
   // A cut may remove the last mark, so the part that only this mark covers is examined now, too.
   const start = format.lastSyncMark(file, 0, synced)?.syncedBytes ?? 0;
-  const gap = firstGap(file, format, start);
+  const gap = firstGap(file, format, start, file.length);
   if (gap < synced || isContinuedByRedis(file, format, gap)) return undefined;
   // A sync can end inside a transaction, and a scan from there fails at the EXEC.
   const length =
@@ -51,10 +51,15 @@ export interface StrayFiller {
   readonly isContinued: boolean;
 }
 
-export function findStrayFiller(file: ReadableFile): StrayFiller | undefined {
+/** Reads the whole file if it has a header. It yields after each chunk, so that a server can answer meanwhile. */
+export function* findStrayFiller(file: ReadableFile): Generator<void, StrayFiller | undefined> {
   const format = ReserveFormat.of(file);
   if (format === undefined) return undefined;
-  const offset = firstGap(file, format, 0);
+  let offset = file.length;
+  for (let start = 0; start < offset; start += loadChunkBytes) {
+    if (start > 0) yield;
+    offset = firstGap(file, format, start, Math.min(start + loadChunkBytes, file.length));
+  }
   if (offset < (format.lastSyncMark(file)?.syncedBytes ?? 0)) {
     const text = `has a gap at offset ${offset}. It was copied while the server was writing, or the disk has lost a write. Use another copy, or give up all later writes with atoll check-aof --fix`;
     return { offset, text, isContinued: false };
@@ -88,10 +93,10 @@ export function* refill(file: ReadableFile, length: number): Generator<Uint8Arra
     yield format.filler(at, Math.min(at + loadChunkBytes, file.length), length);
 }
 
-/** Returns where the filler begins in the first sector after `from` that ends in filler, or the file's length. */
-function firstGap(file: ReadableFile, format: ReserveFormat, from: number): number {
+/** Returns where the filler begins in the first sector of the range that ends in filler, or the file's length. */
+function firstGap(file: ReadableFile, format: ReserveFormat, from: number, to: number): number {
   let rest: Uint8Array = new Uint8Array();
-  for (let start = from - (from % sectorBytes); start < file.length; start += sectorBytes) {
+  for (let start = from - (from % sectorBytes); start < to; start += sectorBytes) {
     if (rest.length < sectorBytes) rest = file.read(start, loadChunkBytes);
     const sector = rest.subarray(0, sectorBytes);
     rest = rest.subarray(sectorBytes);

@@ -190,7 +190,10 @@ async function checkPart(part: AofPart, request: Request): Promise<CheckResult> 
     const end = isLastWritten(part) ? findLogEnd(file) : undefined;
     file.length = end?.length ?? fileBytes;
     const scanner = new AofScanner(start, request.secondsMax);
-    const stray = findStrayFiller(file);
+    const search = findStrayFiller(file);
+    let step = search.next();
+    while (!step.done) step = search.next();
+    const stray = step.value;
     if (stray === undefined) {
       for (const chunk of file.chunks(start)) if (!scanner.push(chunk)) break;
     } else {

@@ -168,7 +168,24 @@ export class AofLoader {
       else this.fail(fault);
       return;
     }
-    const stray = findStrayFiller(source);
+    this.checkFiller(file, source, findStrayFiller(source));
+  }
+
+  /** Continues the search for one time slice, and loads the file once it is known to have no stray filler. */
+  private checkFiller(
+    file: LoadedFile,
+    source: SnapshotSource,
+    search: ReturnType<typeof findStrayFiller>,
+  ): void {
+    const { clock, system } = this.node;
+    const endMs = clock.monotonicMs() + startLoadSliceMs;
+    let step = search.next();
+    while (!step.done && clock.monotonicMs() < endMs) step = search.next();
+    if (!step.done) {
+      system.soon(() => this.checkFiller(file, source, search));
+      return;
+    }
+    const stray = step.value;
     if (stray !== undefined) {
       source.close();
       const lines = [`The append only file ${file.name} ${stray.text}.`];
