@@ -138,13 +138,14 @@ async function backlog(rig: Rig, kind: Kind, keys: number, delayMs: number): Pro
   ];
 }
 
-async function idle(rig: Rig, ...args: string[]): Promise<Row[]> {
+async function idle(rig: Rig, args: string[] = [], deletesKey = false): Promise<Row[]> {
   const { line, site, centre, start } = await rig.farApart(300, ["--appendonly", "yes"]);
   await fill(site, "entries", 1000, 1);
   const { pid } = start(...args);
   await untilAllHave(centre, "entries", 1000, 1);
-  // The first heartbeat asks for each key that was written.
-  await elapse(130_000);
+  if (deletesKey) await site.must("DEL", "r:0");
+  // The first heartbeat asks for each key that was written, and a deleted key is watched until a later report.
+  await elapse(deletesKey ? 520_000 : 130_000);
   const before = await line.bytes();
   const beforeMs = cpuMsOf(pid);
   // This time has five heartbeats and two status records.
@@ -154,7 +155,8 @@ async function idle(rig: Rig, ...args: string[]): Promise<Row[]> {
   const kb =
     ((after.sent + after.received - before.sent - before.received) * DAY_SECONDS) / seconds / 1000;
   const figure = `${kb.toFixed(0)} KB a day in both directions; ${((cpuMsOf(pid) - beforeMs) / seconds / 10).toFixed(2)} % of a core`;
-  return [[["1000 idle streams", ...args].join(" "), figure, verdict(kb < 1000, "1 MB")]];
+  const name = deletesKey ? "1000 idle streams, one deleted" : "1000 idle streams";
+  return [[[name, ...args].join(" "), figure, verdict(kb < 1000, "1 MB")]];
 }
 
 /** Each reading is a batch of its own. The time includes one heartbeat. */
@@ -265,9 +267,10 @@ const MEASUREMENTS: Readonly<Record<string, (rig: Rig) => Promise<Row[]>>> = {
   "backlog: series": (rig) => backlog(rig, "samples", SENSORS, 300),
   "backlog: 600 ms each way": (rig) => backlog(rig, "entries", SENSORS, 600),
   "idle: plain": idle,
-  "idle: health": (rig) => idle(rig, "--send-health"),
-  "idle: outbox": (rig) => idle(rig, "--outbox", "--outbox-groups", "0"),
-  "idle: both": (rig) => idle(rig, "--outbox", "--outbox-groups", "0", "--send-health"),
+  "idle: health": (rig) => idle(rig, ["--send-health"]),
+  "idle: receipts": (rig) => idle(rig, ["--send-health"], true),
+  "idle: outbox": (rig) => idle(rig, ["--outbox", "--outbox-groups", "0"]),
+  "idle: both": (rig) => idle(rig, ["--outbox", "--outbox-groups", "0", "--send-health"]),
   "slow sensor": slowSensor,
   outage,
   "cost: site, entries": (rig) => cost(rig, "entries", true),
