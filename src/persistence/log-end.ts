@@ -60,6 +60,7 @@ export function* findStrayFiller(file: ReadableFile): Generator<void, StrayFille
     if (start > 0) yield;
     offset = firstGap(file, format, start, Math.min(start + loadChunkBytes, file.length));
   }
+  if (offset === file.length) return undefined;
   if (offset < (format.lastSyncMark(file)?.syncedBytes ?? 0)) {
     const text = `has a gap at offset ${offset}. It was copied while the server was writing, or the disk has lost a write. Use another copy, or give up all later writes with atoll check-aof --fix`;
     return { offset, text, isContinued: false };
