@@ -23,9 +23,12 @@ export class SlotMap<Owner> {
     return new Set(this.bySlot.filter((owner) => owner !== undefined));
   }
 
-  /** The lowest slot of each owner. */
-  get firstSlots(): number[] {
-    return [...this.owners].map((owner) => this.bySlot.indexOf(owner));
+  /** The last slot of each range that has one owner. */
+  get rangeEnds(): number[] {
+    const { bySlot } = this;
+    return [...bySlot.keys()].filter(
+      (slot) => bySlot[slot] !== undefined && bySlot[slot] !== bySlot[slot + 1],
+    );
   }
 
   ownerOf(slot: number): Owner | undefined {

@@ -66,9 +66,9 @@ export abstract class Servers implements PeerOwner {
     return this.isKnown && this.usable.some((peer) => peer.isReached);
   }
 
-  /** One slot of each known primary of a cluster. */
-  get firstSlots(): number[] {
-    return this.slots.firstSlots;
+  /** The last slot of each known range of a cluster. */
+  get rangeEnds(): number[] {
+    return this.slots.rangeEnds;
   }
 
   get openPeers(): Peer[] {

@@ -29,6 +29,8 @@ export function stateKeyOf(prefix: string, key: string): string {
 /** Returns the name of a receipt in a slot of the centre, or undefined if no key with this prefix can be there. */
 export function receiptKeyOf(prefix: string, slot: number): string | undefined {
   if (!Number.isInteger(slot) || slot < 0 || slot >= SLOT_COUNT) return undefined;
+  const fixesSlot = keyHashSlot(`${prefix}{0}`) === keyHashSlot(`${prefix}{1}`);
+  if (fixesSlot) return undefined;
   const name = `${prefix}${namePart}receipt{${tagFor(slot)}}`;
   return keyHashSlot(name) === slot ? name : undefined;
 }

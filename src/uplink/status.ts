@@ -27,7 +27,7 @@
 import { sha1Hex } from "../base/hashes/sha1.ts";
 import { dayMs } from "../base/text/duration.ts";
 import type { Reply } from "../resp/reply.ts";
-import { blankCensus } from "./census.ts";
+import { blankCensus, voidCensus } from "./census.ts";
 import { type Loss, lossesText } from "./ledger.ts";
 import { namePart } from "./names.ts";
 
@@ -197,7 +197,7 @@ for id, total in losses:gmatch('(%w+)=(%d+)') do
 end
 if sum > 0 then set('loss_sum', sum) set('loss_ids', ids) end
 set('lost', math.max(known, sum, lost + 0))
-if not get('heard_at') then put('census', '${blankCensus}') end
+if not get('heard_at') and text('census') ~= '${voidCensus}' then put('census', '${blankCensus}') end
 local heardAt, stored = get('heard_at') or now, text('census')
 local function date(field, isNew)
   local at = get(field)

@@ -39,21 +39,37 @@ test("a shard that falls back causes a warning, also across a restart of the upl
   await first.untilReported({ state: "current", keys: 2, waiting: 0 });
   await untilSite(port, { status: "ok" });
   const census = await field("census");
-  expect(await field("receipt")).toBeNull();
+  const receipt = await field("receipt");
+  // Receipts are renewed even at a full shard.
+  await other.must("CONFIG", "SET", "maxmemory", 1);
   await site.call("DEL", key);
-  await until(async () => (await field("receipt")) && (await field("census")) !== census);
+  await until(
+    async () => (await field("receipt")) !== receipt && (await field("census")) !== census,
+  );
   await untilSite(port, { status: "ok" });
   await first.kill();
 
+  await other.must("CONFIG", "SET", "maxmemory", 0);
   await other.must("FLUSHALL");
-  start();
+  const second = start();
   await dismissWarning();
 
   // An older receipt is what a restored backup has.
-  await other.must("HSET", receiptKeyOf(PREFIX, keyHashSlot(PREFIX + key)), "receipt", 1);
+  await other.must("HSET", receiptKeyOf(PREFIX, Number(receipt.split(" ")[1])), "receipt", 1);
   await dismissWarning();
   await cluster.callCluster("HDEL", record, "receipt");
   await dismissWarning();
+
+  // Only the receipts tell a new uplink that this site, which has no keys now, has ever sent any.
+  await site.call("DEL", kept);
+  await until(async () => (await field("census")) === "0");
+  await second.kill();
+  const writer = await field("writer");
+  start();
+  await until(async () => (await field("writer")) !== writer);
+  expect(await field("gap_at")).toBeNull();
+  await cluster.member(shardOf(record)).must("FLUSHALL");
+  await until(() => field("gap_at"));
 });
 
 test("a receipt has no name in a slot that the prefix rules out, or that does not exist", () => {

@@ -170,7 +170,7 @@ export class Removal {
     const pattern = `${prefix}${namePart}*`;
     const scanned = await session.scan("centre", pattern, "hash").catch(() => {
       this.notes.add(
-        `The centre could not be searched; its user needs +scan for that. The uplink's hashes for keys that the site has deleted stay at the centre; they match ${pattern}. The hash ${record} stays too, and keeps the site off the list of sites.`,
+        `The centre could not be searched; its user needs +scan for that. The uplink's receipts, and its hashes for keys that the site has deleted, stay at the centre; they match ${pattern}. The hash ${record} stays too, and keeps the site off the list of sites.`,
       );
       return undefined;
     });
