@@ -55,6 +55,10 @@ const tasks = {
     what: "archives and Debian packages, in build/out/release",
     run: (args) => bun("build/release/release.ts", ...args),
   },
+  "check-release": {
+    what: "the long runs that a release must pass; --help lists the options",
+    run: (args) => bun("build/release-check/release-check.ts", ...args),
+  },
   prepare: {
     what: "what npm runs before it packs: build/out/atoll",
     isWanted: () => isPackageWanted(root),
@@ -112,7 +116,7 @@ await main(process.argv[2], process.argv.slice(3));
 async function main(name, args) {
   const task = Object.hasOwn(tasks, name ?? "") ? tasks[name] : undefined;
   if (task === undefined) {
-    const list = Object.entries(tasks).map(([each, { what }]) => `  ${each.padEnd(9)}${what}`);
+    const list = Object.entries(tasks).map(([each, { what }]) => `  ${each.padEnd(15)}${what}`);
     fail(`which task? One of:\n${list.join("\n")}`);
   }
   try {

@@ -1,7 +1,7 @@
 /** Builds a Debian package with `dpkg-deb`. Its control file and scripts are in `debian/`. */
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { ownerContact } from "../contact.ts";
+import type { ReleaseFacts } from "../notices/sbom.ts";
 import { root, runProgram } from "../tools.ts";
 import { filledIn, gzip, writeContents, writeFiles } from "./contents.ts";
 
@@ -9,7 +9,7 @@ import { filledIn, gzip, writeContents, writeFiles } from "./contents.ts";
 const PLACEHOLDER = "The Atoll authors <atoll@example.org>";
 
 export async function buildDebianPackage(
-  facts: { executable: string; version: string; seconds: number; architecture: string },
+  facts: ReleaseFacts & { executable: string; architecture: string },
   work: string,
   output: string,
 ): Promise<void> {
@@ -17,7 +17,7 @@ export async function buildDebianPackage(
   const tree = join(work, name);
   const fill = (file: string, more = {}): string =>
     filledIn(`debian/${file}`, {
-      MAINTAINER: ownerContact() ?? PLACEHOLDER,
+      MAINTAINER: facts.contact ?? PLACEHOLDER,
       VERSION: facts.version,
       ARCHITECTURE: facts.architecture,
       ...more,

@@ -81,8 +81,8 @@ export const backupSettings: ReadonlyMap<string, (text: string) => string | unde
   /** The number of backups that are kept in the target. */
   ["backup-keep", (text) => (countOf(text) ? undefined : "needs a whole number of at least 1")],
   /**
-   * Whether backups include the shared settings and users, with their password hashes; a site created by release 0.3.0 or
-   * earlier defaults to `no`.
+   * Whether backups include the shared settings and users, with their password hashes; a site that is older than this
+   * directive defaults to `no`.
    */
   [BACKS_UP_CONFIGURATION, (text) => (/^(?:yes|no)$/.test(text) ? undefined : "needs yes or no")],
   /** The absolute path of the file with the key that encrypts the backups. */

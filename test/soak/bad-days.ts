@@ -14,6 +14,7 @@ import { until } from "../support/servers/server.ts";
 import { TestSite, type TestSiteOptions } from "../support/site/site.ts";
 import { Machine, missingWeather } from "../support/site/weather.ts";
 import { durableFaultNames, soakDurableSite, upgradeDurableSite } from "./durable-days.ts";
+import { upgradeAndGoBack } from "./upgrade-and-back.ts";
 import { whileForwarding } from "./upgrade-uplink.ts";
 import { checkMixedVerdicts } from "./upgrade-verdicts.ts";
 
@@ -36,6 +37,7 @@ const usage = `npm run bad-days -- [options]
   --in-1970            with that: one box has this year
   --uplink             with --upgrade-from, but not --durable: the site sends to a centre, which must get everything once
   --verdicts           with --upgrade-from alone: after each box, both releases must report the same troubles
+  --and-back           with --upgrade-from, and --shards or --durable: upgrade, go back, and upgrade again, under load
 ATOLL_BINARY names the executable to test. Without it, one is built.`;
 
 function fail(text: string): never {
@@ -88,6 +90,7 @@ const { values } = parseArgs({
     "in-1970": { type: "boolean", default: false },
     uplink: { type: "boolean", default: false },
     verdicts: { type: "boolean", default: false },
+    "and-back": { type: "boolean", default: false },
     help: { type: "boolean" },
   },
 });
@@ -103,6 +106,8 @@ if (values.uplink && (values.durable || values["upgrade-from"] === undefined)) f
 const isPlainUpgrade =
   values["upgrade-from"] && !values.durable && !values.uplink && !values["in-1970"];
 if (values.verdicts && !isPlainUpgrade) fail(usage);
+const hasVariant = values.uplink || values.verdicts || values["in-1970"];
+if (values["and-back"] && (hasVariant || !values["upgrade-from"])) fail(usage);
 const sizes = values.memory ?? "320,320,512";
 const memory = sizes === "none" ? undefined : sizes.split(",").map(number);
 if (memory !== undefined && (memory.length !== 3 || memory.includes(0))) fail(usage);
@@ -117,7 +122,10 @@ const site = {
 };
 if (values["upgrade-from"] !== undefined) {
   const old = { ...site, executable: resolve(values["upgrade-from"]) };
-  if (values.durable)
+  if (values["and-back"]) {
+    const args = values.durable ? ["--durable"] : site.args;
+    await upgradeAndGoBack({ ...old, args }, await useExecutable());
+  } else if (values.durable)
     await upgradeDurableSite(old, await useExecutable(), { seed, print: console.log });
   else await upgrade(old);
   process.exit(0);

@@ -4,17 +4,18 @@
  */
 
 import { execFileSync } from "node:child_process";
-import { copyFileSync, readdirSync, readlinkSync, renameSync, rmSync } from "node:fs";
+import { readdirSync, readlinkSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { Prng } from "../../src/base/prng.ts";
 import { readDurableFacts } from "../../src/resp/durable-info.ts";
 import { BadDays, calmDown, type Outcome, type SoakOptions } from "../servers/site/bad-days.ts";
 import { type FaultName, faultNames } from "../servers/site/faults.ts";
+import { install } from "../servers/site/scenarios.ts";
 import { elapse, randomMoment } from "../support/run/time.ts";
 import { until } from "../support/servers/server.ts";
 import { type Expectation, lasting, passing } from "../support/site/expected-causes.ts";
 import { ownersOf, type TestSite, type TestSiteOptions } from "../support/site/site.ts";
-import type { BoxNode, TestBox } from "../support/site/site-box.ts";
+import type { BoxNode } from "../support/site/site-box.ts";
 import { Verdicts } from "../support/site/verdicts.ts";
 import type { Machine } from "../support/site/weather.ts";
 import { connect } from "../support/workloads/confirmed-writes.ts";
@@ -264,11 +265,6 @@ export async function soakDurableSite(options: DurableOptions): Promise<number> 
       `longest outage ${seconds(longestMs)}; ${breaches} breaches`,
   );
   return breaches;
-}
-
-function install({ program }: TestBox, executable: string): void {
-  copyFileSync(executable, `${program}.new`);
-  renameSync(`${program}.new`, program!);
 }
 
 /** Upgrades box by box under load. After each box all lose power, and then one. Throws if anything confirmed is lost. */

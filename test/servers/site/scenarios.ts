@@ -76,6 +76,12 @@ export async function underLoad(
   return writes.values.size;
 }
 
+/** Replaces the executable of a box that has its own. */
+export function install({ program }: TestBox, executable: string): void {
+  copyFileSync(executable, `${program}.new`);
+  renameSync(`${program}.new`, program!);
+}
+
 /** Gives the site another executable, and runs `atoll restart` on one box after the other. */
 export async function replaceAndRestart(
   site: TestSite,

@@ -1,0 +1,145 @@
+/**
+ * `npm run check-release`: runs the parts of `parts.ts` that have not yet passed on this code, and says whether the
+ * release is checked. docs/contributing/releasing.md describes its use.
+ */
+import { createReadStream, mkdirSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { createInterface } from "node:readline";
+import { parseArgs } from "node:util";
+import { messageOf, say } from "../runner/results.ts";
+import { root } from "../tools.ts";
+import { type Checkout, readCheckout } from "./checkout.ts";
+import { runLogged } from "./logged-run.ts";
+import { MISSED_GOAL, type Part, PREVIOUS, partsNamed, releaseParts } from "./parts.ts";
+import { PREVIOUS_RELEASE, type PreviousRelease, previousExecutable } from "./previous.ts";
+import {
+  addResult,
+  CHECK_FOLDER,
+  objections,
+  type PartResult,
+  resultLine,
+  resultsOf,
+  stateOf,
+} from "./results.ts";
+
+const USAGE = `usage: npm run check-release -- [options] [name ...]
+
+  name             only this part, such as soak/json, or this group, such as soak
+  --status         run nothing, and list all parts with their results
+  --again          also run the parts that have passed on this code
+  --skip-outdated  leave out the parts that have passed on other code
+  --previous PATH  the executable of release ${PREVIOUS_RELEASE.version} (default: build it from its commit)
+
+The exit code is 0 only if all parts, named or not, have passed on this code.`;
+
+export interface Check {
+  /** The root of the checkout. */
+  readonly directory: string;
+  readonly parts: readonly Part[];
+  readonly previous: PreviousRelease;
+  readonly interruption: AbortSignal;
+  say(line: string): void;
+}
+
+/** Returns true if the release is checked. Throws an error if a part cannot start, or is interrupted. */
+export async function checkRelease(args: readonly string[], check: Check): Promise<boolean> {
+  const { values, positionals } = parseArgs({
+    args: [...args],
+    allowPositionals: true,
+    options: {
+      status: { type: "boolean" },
+      again: { type: "boolean" },
+      "skip-outdated": { type: "boolean" },
+      previous: { type: "string" },
+    },
+  });
+  const { directory } = check;
+  const previous = { ...check.previous, path: values.previous && resolve(values.previous) };
+  const named = partsNamed(positionals, check.parts);
+  const { code } = await readCheckout(directory);
+  for (const part of values.status ? [] : named) {
+    const checkout = await readCheckout(directory);
+    if (checkout.changes.length > 0)
+      throw new Error(`a result must belong to a commit, so commit ${checkout.changes[0]} first`);
+    // The table of parts may have changed, too.
+    if (checkout.code !== code) throw new Error("the code has changed; start the check again");
+    const state = stateOf(resultsOf(directory, part), checkout);
+    if (state === "passed" && !values.again) continue;
+    if (state === "outdated" && values["skip-outdated"]) continue;
+    addResult(directory, await runPart(part, checkout, { ...check, previous }));
+    check.say(resultLine(part, resultsOf(directory, part), checkout));
+  }
+  return await conclude(named, check);
+}
+
+async function runPart(part: Part, { commit, code }: Checkout, check: Check): Promise<PartResult> {
+  const { directory, interruption } = check;
+  const log = `${CHECK_FOLDER}/${part.name}/${new Date().toISOString().replaceAll(":", "")}.log`;
+  const setting = { directory, interruption, log: join(directory, log) };
+  mkdirSync(dirname(setting.log), { recursive: true });
+  check.say(`running  ${part.name}, with its output in ${log}`);
+  if ((await runLogged([process.execPath, "build/executable.ts"], setting)) !== undefined)
+    throw new Error(`the build has failed; see ${log}`);
+  const args = await Promise.all(
+    part.args.map((arg) => (arg === PREVIOUS ? previousExecutable(check.previous, setting) : arg)),
+  );
+
+  const startedMs = performance.now();
+  const env = { ...part.env, ATOLL_BINARY: join(directory, "build/out/atoll") };
+  let failure = await runLogged([process.execPath, ...args], setting, env);
+  const seconds = Math.round((performance.now() - startedMs) / 1000);
+  let missedGoals = 0;
+  for await (const line of createInterface({ input: createReadStream(setting.log) })) {
+    if (MISSED_GOAL.test(line)) missedGoals += 1;
+    if (part.failsOn?.test(line)) failure ??= `it printed "${line.trim()}"`;
+  }
+  const after = await readCheckout(directory);
+  if (after.code !== code || after.changes.length > 0) failure ??= "the code changed while it ran";
+  return { part: part.name, commit, code, failure, missedGoals, seconds, log };
+}
+
+/** Lists the named parts. The verdict is always about all parts. */
+async function conclude(named: readonly Part[], check: Check): Promise<boolean> {
+  const { directory, parts } = check;
+  const checkout = await readCheckout(directory);
+  check.say("");
+  for (const part of named) check.say(resultLine(part, resultsOf(directory, part), checkout));
+  const states = parts.map((part) => stateOf(resultsOf(directory, part), checkout));
+  const reasons = objections(states, checkout);
+  const verdict =
+    reasons.length === 0
+      ? `is checked: all ${parts.length} parts passed on its code`
+      : `is not checked: ${reasons.join("; ")}`;
+  check.say(`Commit ${checkout.commit.slice(0, 8)} ${verdict}.`);
+  return reasons.length === 0;
+}
+
+async function main(args: readonly string[]): Promise<number> {
+  if (args.includes("--help")) {
+    say(USAGE);
+    return 0;
+  }
+  // Debian installs HAProxy and collectd there.
+  process.env["PATH"] += ":/usr/sbin";
+  const controller = new AbortController();
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
+    process.on(signal, () => {
+      controller.abort(new Error(`${signal} has stopped the check; run it again to resume`));
+    });
+  }
+  try {
+    const isChecked = await checkRelease(args, {
+      directory: root,
+      parts: releaseParts(),
+      previous: PREVIOUS_RELEASE,
+      interruption: controller.signal,
+      say,
+    });
+    return isChecked ? 0 : 1;
+  } catch (error) {
+    process.stderr.write(`atoll: ${messageOf(error)}\n`);
+    return 1;
+  }
+}
+
+if (import.meta.main) process.exit(await main(process.argv.slice(2)));

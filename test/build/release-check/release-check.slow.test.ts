@@ -1,0 +1,131 @@
+/** Checks the release of a small repository, whose parts are scripts of one line. */
+import { afterEach, beforeEach, expect, test } from "bun:test";
+import { appendFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { writeFiles } from "../../../build/release/contents.ts";
+import { PREVIOUS, SKIPPED_TESTS } from "../../../build/release-check/parts.ts";
+import { checkRelease } from "../../../build/release-check/release-check.ts";
+import { attempt } from "../../../src/base/attempt.ts";
+import { describeWith } from "../../support/run/needs.ts";
+import { commitAll } from "../../support/run/programs.ts";
+import { until } from "../../support/servers/server.ts";
+
+let directory: string;
+let firstCommit: string;
+
+const write = (files) => writeFiles(directory, 0o755, files);
+const read = (path: string) => readFileSync(join(directory, path), "utf8");
+const script = (name: string, code = "0") => ({ name, args: ["-e", code] });
+const release = (version: string) => `#!/bin/sh\necho 'Redis server (Atoll ${version})'\n`;
+
+async function check(parts, args = [], interruption = new AbortController().signal) {
+  const lines: string[] = [];
+  const isChecked = await checkRelease(args, {
+    directory,
+    parts,
+    previous: { version: "1.0.0", commit: firstCommit },
+    interruption,
+    say: (line) => lines.push(line),
+  });
+  const text = lines.join("\n");
+  const ran = text.match(/(?<=^running +)\w[^,]*/gm) ?? [];
+  const logs = (text.match(/(?<=output in ).*/g) ?? []).map(read);
+  return { isChecked, text, ran, logs };
+}
+
+describeWith({ programs: ["git", "tar", "setsid"] }, "the check of a release", () => {
+  beforeEach(async () => {
+    directory = mkdtempSync(join(tmpdir(), "atoll-check-"));
+    write({
+      ".gitignore": "build/out",
+      "build/executable.ts": "",
+      "build/run.mjs": `import { cpSync } from "node:fs"; cpSync("atoll", "build/out/atoll");`,
+      atoll: release("1.0.0"),
+    });
+    firstCommit = await commitAll(directory);
+  });
+  afterEach(() => rmSync(directory, { recursive: true }));
+
+  test("resumes, and keeps its results until the code changes", async () => {
+    const parts = [script("a/1", "console.error(6 * 7)"), script("ab/1")];
+    const first = await check(parts, ["a"]);
+    expect(first).toMatchObject({ isChecked: false, ran: ["a/1"] });
+    expect(first.logs[0]).toEndWith("\n42\n");
+    write({ "README.md": "", "docs/page.md": "" });
+    await commitAll(directory);
+    write({ "docs/draft.md": "" });
+    expect(await check(parts)).toMatchObject({ isChecked: true, ran: ["ab/1"] });
+
+    write({ "src/new.ts": "" });
+    expect((await check(parts, ["--status"])).isChecked).toBe(false);
+    await expect(check(parts)).rejects.toThrow("commit src/new.ts first");
+    await commitAll(directory);
+    const later = await check(parts, ["--skip-outdated"]);
+    expect(later).toMatchObject({ isChecked: false, ran: [] });
+    expect(later.text).toMatch(new RegExp(`outdated a/1 +commit ${firstCommit.slice(0, 8)}`));
+    expect(await check(parts)).toMatchObject({ isChecked: true, ran: ["a/1", "ab/1"] });
+  });
+
+  test("counts the last run, and mentions earlier failures and missed goals", async () => {
+    const passing = [script("a", "console.log('<= 2', 'MISSED')")];
+    await check(passing);
+    expect((await check([script("a", "process.exit(3)")], ["--again"])).isChecked).toBe(false);
+    const { isChecked, text } = await check(passing);
+    expect(isChecked).toBe(true);
+    expect(text).toContain("missed goals: 1, earlier failures on the same code: 1");
+    appendFileSync(join(directory, "build/out/release-check/results.jsonl"), '{"part":"a"');
+    await expect(check(passing)).rejects.toThrow(/line 4 .* is damaged/);
+  });
+
+  test("fails a part that skips a test, or during which the code changes", async () => {
+    write({ "a.soak.ts": `import { test } from "bun:test"; test.skip("a", () => {});` });
+    await commitAll(directory);
+    const { text } = await check([
+      { name: "skips", args: ["test", "./a.soak.ts"], failsOn: SKIPPED_TESTS },
+      script("edits", "await Bun.write('atoll', '')"),
+    ]);
+    expect(text).toMatch(/^failed +skips .*"1 skip"/m);
+    expect(text).toMatch(/^failed +edits .*the code changed/m);
+  });
+
+  test("ignores a variable that would shorten a soak", async () => {
+    using stack = new DisposableStack();
+    process.env["SOAK_SHORTCUT"] = "1";
+    stack.defer(() => delete process.env["SOAK_SHORTCUT"]);
+    const { logs } = await check([script("a", "console.log(process.env.SOAK_SHORTCUT)")]);
+    expect(logs[0]).toEndWith("\nundefined\n");
+  });
+
+  test("builds the previous release once from its commit, and refuses another release", async () => {
+    write({ atoll: release("2.0.0"), "show.ts": "console.log(process.argv[2])" });
+    await commitAll(directory);
+    const parts = ["a", "b"].map((name) => ({ name, args: ["show.ts", PREVIOUS] }));
+    await expect(check(parts, ["--previous", join(directory, "atoll")])).rejects.toThrow(
+      "is not the previous release",
+    );
+    const { logs } = await check(parts);
+    expect(logs.map((log) => log.includes("git archive"))).toEqual([true, false]);
+    expect(logs[1]).toEndWith(`/atoll-${firstCommit}\n`);
+  });
+
+  test("an interruption ends the part and its daemons, and records nothing", async () => {
+    write({
+      "daemons.sh": `child='echo $$ >> build/out/pids; exec sleep 600'
+        setsid sh -c "$child" & env -i sh -c "$child" & wait`,
+    });
+    await commitAll(directory);
+    const code = "process.on('SIGTERM', () => process.exit(0)); Bun.spawn(['sh', 'daemons.sh'])";
+    const parts = [script("a", code), script("b")];
+    const controller = new AbortController();
+    const ended = check(parts, [], controller.signal).catch(String);
+    const pids = () => attempt(() => read("build/out/pids").match(/\d+/g)) ?? [];
+    await until(() => pids().length === 2);
+    controller.abort("interrupted");
+    expect(await ended).toBe("interrupted");
+    await until(
+      () => !pids().some((pid) => attempt(() => readFileSync(`/proc/${pid}/cmdline`, "utf8"))),
+    );
+    expect((await check(parts, ["--status"])).text).toContain("2 of 2 parts did not run");
+  });
+});
