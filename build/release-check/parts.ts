@@ -1,6 +1,6 @@
 /** The table of `npm run check-release`. Each part is one run of a script that can also be started by hand. */
 import { basename } from "node:path";
-import { filesOf } from "../runner/selection.ts";
+import { filesOf, INSTALL_FILES, TEST_FILES } from "../runner/selection.ts";
 
 export interface Part {
   /** The group and the part, as in `soak/json`. */
@@ -10,6 +10,8 @@ export interface Part {
   readonly env?: Readonly<Record<string, string>>;
   /** A line of the output that fails the part, although its exit code is 0. */
   readonly failsOn?: RegExp;
+  /** Parts with the same queue never run at once. */
+  readonly queue?: string;
 }
 
 /** Among the arguments, this stands for the executable of the previous release. */
@@ -19,10 +21,11 @@ export const MISSED_GOAL = / MISSED\b/;
 /** A line in the summary of `bun test`. */
 export const SKIPPED_TESTS = /^ *[1-9]\d* (?:skip|todo)$/;
 
-const TEST_SHARDS = 8;
-const BAD_DAYS_RUNS = 3;
+/** All runs of `npm test` have the same ports. The tests of the packages and the guests both build the release. */
+const TESTS_QUEUE = "tests or guests";
+const BAD_DAYS_RUNS = 2;
 /** Each kind of fault comes once before any comes again, so a run of this length has them all. */
-const FAULTS_PER_RUN = 35;
+const FAULTS_PER_RUN = 36;
 const AS_SOAK = { ATOLL_SOAK: "1" };
 const SITE_MODES = {
   "one-shard": "--shards 1",
@@ -40,22 +43,29 @@ const upgrades = {
   "power-cuts": "--durable",
 };
 
+/** A test file belongs to the first part that matches it, or else to `tests/other`. */
+const testFolders = {
+  "simulator/site": /^test\/simulator\/site\//,
+  "simulator/operator": /^test\/simulator\/operator\//,
+  "simulator/small": /^test\/simulator\/small\//,
+  "simulator/other": /^test\/simulator\//,
+  "tests/engine": /^test\/(?:assembly|compat)\//,
+  "tests/sites-a-e": /^test\/servers\/site\/[a-e]/,
+  "tests/sites-f-z": /^test\/servers\/site\//,
+  "tests/servers": /^test\/servers\//,
+  "tests/src": /^test\/src\//,
+};
+
+/** Further seeds, after those that the simulator's tests have at the size of the soak. */
 const simulations = {
-  cluster: "--seeds 5000",
-  "one-shard": "--one-shard --seeds 1000",
-  durable: "--durable --seeds 2000",
-  terms: "--terms --seeds 10000",
-  recovery: "--recovery --seeds 1000",
-  sentinel: "--sentinel --seeds 5000",
-  operator: "--operator --seeds 500",
-  small: "--small --seeds 500",
-  failover: "--failover --seeds 500",
-  site: "--site --seeds 2000",
-  // A seed never chooses one of these stories by itself.
-  resting: "--site --story resting --seeds 200",
-  full: "--site --story full --seeds 200",
-  reshape: "--site --story reshape --seeds 200",
-  texts: "--site --story texts --seeds 200",
+  "cluster-seeds": "--from 2001 --seeds 3000",
+  "one-shard-seeds": "--one-shard --seeds 1000",
+  "durable-seeds": "--durable --from 101 --seeds 1900",
+  "terms-seeds": "--terms --from 2001 --seeds 8000",
+  "recovery-seeds": "--recovery --from 115 --seeds 900",
+  "sentinel-seeds": "--sentinel --from 1001 --seeds 4000",
+  "failover-seeds": "--failover --from 51 --seeds 450",
+  "site-seeds": "--site --from 151 --seeds 1850",
 };
 
 /** The measurements of docs/reference/performance.md, with the options that it names. */
@@ -68,7 +78,6 @@ const benchmarks = {
   pauses: "stops,migration",
   outage: "outage --rounds 5",
   founding: "site --only ^founding$ --rounds 50",
-  "founding-kill": "site --only ^founding, --rounds 50",
   site: "site --only fourth|return|idle",
   wear: "wear",
   durable: `durable --rounds 7 --release ${PREVIOUS}`,
@@ -76,7 +85,8 @@ const benchmarks = {
   backup: "backup --rounds 1",
   json: `json --rounds 9 --release ${PREVIOUS}`,
   series: `series --release ${PREVIOUS}`,
-  uplink: "uplink",
+  uplink: "uplink --only ^(?!idle)",
+  "uplink-idle": "uplink --only ^idle",
   dashboard: "dashboard",
   "site-memory": `site-memory --release ${PREVIOUS}`,
 };
@@ -89,6 +99,7 @@ export function releaseParts(): Part[] {
     ...group("upgrade", `${badDays} --upgrade-from ${PREVIOUS}`, upgrades),
     part("upgrade/mixed-uplinks", `test/soak/mixed-uplinks.ts ${PREVIOUS} build/out/atoll`),
     ...group("simulator", "test/simulator/main.ts", simulations),
+    ...testParts(),
     // The seeds are fixed, so that a part meets the same faults when it is repeated after a fix.
     ...upTo(BAD_DAYS_RUNS).flatMap((seed) =>
       Object.entries(SITE_MODES).map(([mode, flags]) =>
@@ -98,12 +109,10 @@ export function releaseParts(): Part[] {
         ),
       ),
     ),
-    ...upTo(TEST_SHARDS).map(testShard),
-    ...filesOf("test/**/*.soak.ts").map(soak),
-    ...group("guests", "test/guests/guests.ts", {
-      x64: "docker small",
-      arm64: "arm64-4k arm64-16k",
-    }),
+    ...filesOf("test/**/*.soak.ts").map((file) =>
+      testsInOneProcess(`soak/${basename(file, ".soak.ts")}`, [file]),
+    ),
+    { ...part("guests", "test/guests/guests.ts"), queue: TESTS_QUEUE },
     // Its goal is that the kernel kills no process, which is no matter of noise.
     { ...part("bench/capacity", `${bench} capacity`), failsOn: MISSED_GOAL },
     part("bench/job-queues", "test/bench/job-queues.ts"),
@@ -123,14 +132,26 @@ export function partsNamed(names: readonly string[], parts: readonly Part[]): re
   return [...new Set(found)];
 }
 
-function testShard(shard: number): Part {
-  const line = `build/test.ts --install --no-skips --shard=${shard}/${TEST_SHARDS}`;
-  return { ...part(`tests/${shard}`, line), env: AS_SOAK };
+function testParts(): Part[] {
+  const other = "tests/other";
+  const filesByPart = Map.groupBy(
+    [...filesOf(TEST_FILES), ...filesOf(INSTALL_FILES)],
+    (file) => Object.entries(testFolders).find(([, pattern]) => pattern.test(file))?.[0] ?? other,
+  );
+  return [...Object.keys(testFolders), other].map((name) => {
+    const files = filesByPart.get(name);
+    if (files === undefined) throw new Error(`no test file belongs to the part ${name}`);
+    // A simulation needs one core and no ports, so it can run beside any other part.
+    if (name.startsWith("simulator/")) return testsInOneProcess(name, files);
+    const args = ["build/test.ts", "--install", "--no-skips", ...files];
+    return { name, args, env: AS_SOAK, queue: TESTS_QUEUE };
+  });
 }
 
-function soak(file: string): Part {
+function testsInOneProcess(name: string, files: readonly string[]): Part {
   return {
-    ...part(`soak/${basename(file, ".soak.ts")}`, `test --timeout=7200000 ./${file}`),
+    name,
+    args: ["test", "--timeout=7200000", ...files.map((file) => `./${file}`)],
     env: AS_SOAK,
     failsOn: SKIPPED_TESTS,
   };

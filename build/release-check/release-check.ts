@@ -6,10 +6,12 @@ import { createReadStream, mkdirSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
+import { WORKERS } from "../../test/support/run/ports.ts";
 import { messageOf, say } from "../runner/results.ts";
 import { root } from "../tools.ts";
 import { type Checkout, readCheckout } from "./checkout.ts";
-import { runLogged } from "./logged-run.ts";
+import { claim, untilClaimed } from "./claims.ts";
+import { type RunSetting, runLogged } from "./logged-run.ts";
 import { MISSED_GOAL, type Part, PREVIOUS, partsNamed, releaseParts } from "./parts.ts";
 import { PREVIOUS_RELEASE, type PreviousRelease, previousExecutable } from "./previous.ts";
 import {
@@ -30,7 +32,11 @@ const USAGE = `usage: npm run check-release -- [options] [name ...]
   --skip-outdated  leave out the parts that have passed on other code
   --previous PATH  the executable of release ${PREVIOUS_RELEASE.version} (default: build it from its commit)
 
+Several checks can run at once; each leaves out a part that another one is running.
 The exit code is 0 only if all parts, named or not, have passed on this code.`;
+
+/** Each number stands for a range of ports. The pools of tests count theirs from 1, so parts begin at the other end. */
+const WORKER_IDS = Array.from({ length: WORKERS }, (_, index) => String(WORKERS - index));
 
 export interface Check {
   /** The root of the checkout. */
@@ -58,6 +64,11 @@ export async function checkRelease(args: readonly string[], check: Check): Promi
   const named = partsNamed(positionals, check.parts);
   const { code } = await readCheckout(directory);
   for (const part of values.status ? [] : named) {
+    using claimed = claim(part.name, directory);
+    if (claimed === undefined) {
+      check.say(`left out ${part.name}, because another check is running it`);
+      continue;
+    }
     const checkout = await readCheckout(directory);
     if (checkout.changes.length > 0)
       throw new Error(`a result must belong to a commit, so commit ${checkout.changes[0]} first`);
@@ -74,18 +85,21 @@ export async function checkRelease(args: readonly string[], check: Check): Promi
 
 async function runPart(part: Part, { commit, code }: Checkout, check: Check): Promise<PartResult> {
   const { directory, interruption } = check;
-  const log = `${CHECK_FOLDER}/${part.name}/${new Date().toISOString().replaceAll(":", "")}.log`;
+  using _turn = part.queue === undefined ? undefined : await untilTurn(part.queue, check);
+  using worker = await untilClaimed(WORKER_IDS, check);
+  const startedAt = new Date().toISOString();
+  const log = `${CHECK_FOLDER}/${part.name}/${startedAt.replaceAll(":", "")}.log`;
   const setting = { directory, interruption, log: join(directory, log) };
   mkdirSync(dirname(setting.log), { recursive: true });
   check.say(`running  ${part.name}, with its output in ${log}`);
-  if ((await runLogged([process.execPath, "build/executable.ts"], setting)) !== undefined)
-    throw new Error(`the build has failed; see ${log}`);
-  const args = await Promise.all(
-    part.args.map((arg) => (arg === PREVIOUS ? previousExecutable(check.previous, setting) : arg)),
-  );
+  const args = await prepare(part, check.previous, setting);
 
   const startedMs = performance.now();
-  const env = { ...part.env, ATOLL_BINARY: join(directory, "build/out/atoll") };
+  const env = {
+    ...part.env,
+    ATOLL_BINARY: join(directory, "build/out/atoll"),
+    BUN_TEST_WORKER_ID: worker.name,
+  };
   let failure = await runLogged([process.execPath, ...args], setting, env);
   const seconds = Math.round((performance.now() - startedMs) / 1000);
   let missedGoals = 0;
@@ -95,7 +109,29 @@ async function runPart(part: Part, { commit, code }: Checkout, check: Check): Pr
   }
   const after = await readCheckout(directory);
   if (after.code !== code || after.changes.length > 0) failure ??= "the code changed while it ran";
-  return { part: part.name, commit, code, failure, missedGoals, seconds, log };
+  return { part: part.name, startedAt, commit, code, failure, missedGoals, seconds, log };
+}
+
+async function untilTurn(queue: string, check: Check): Promise<Disposable> {
+  const turn = claim(queue, check.directory);
+  if (turn !== undefined) return turn;
+  check.say(`waiting  for another check, which is running ${queue}`);
+  return await untilClaimed([queue], check);
+}
+
+/** Builds the executables, and returns the part's arguments. */
+async function prepare(
+  part: Part,
+  previous: PreviousRelease,
+  setting: RunSetting,
+): Promise<string[]> {
+  // The later of two builds would replace an executable that a part is already using.
+  using _build = await untilClaimed(["the build"], setting);
+  if ((await runLogged([process.execPath, "build/executable.ts"], setting)) !== undefined)
+    throw new Error(`the build has failed; see ${setting.log}`);
+  return await Promise.all(
+    part.args.map((arg) => (arg === PREVIOUS ? previousExecutable(previous, setting) : arg)),
+  );
 }
 
 /** Lists the named parts. The verdict is always about all parts. */

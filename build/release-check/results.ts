@@ -6,6 +6,8 @@ import type { Part } from "./parts.ts";
 
 export interface PartResult extends Pick<Checkout, "commit" | "code"> {
   readonly part: string;
+  /** When the run began, in the format of ISO 8601. */
+  readonly startedAt: string;
   /** Undefined if the part has passed. */
   readonly failure: string | undefined;
   readonly missedGoals: number;
@@ -19,29 +21,42 @@ export type PartState = "passed" | "outdated" | "failed" | "missing";
 
 export const CHECK_FOLDER = "build/out/release-check";
 const RESULTS_FILE = `${CHECK_FOLDER}/results.jsonl`;
+/** Lines of `RESULTS_FILE` from any machine, which are kept in the repository. */
+const COMMITTED_FILE = "test/release-results.jsonl";
 
 export function addResult(directory: string, result: PartResult): void {
   appendFileSync(join(directory, RESULTS_FILE), `${JSON.stringify(result)}\n`);
 }
 
-/** Returns the results of one part, oldest first. A damaged line is an error, because it could hide a failure. */
+/** Returns the results of one part, oldest first. The files may have them in any order, and more than once. */
 export function resultsOf(directory: string, { name }: Part): PartResult[] {
-  const path = join(directory, RESULTS_FILE);
+  const results = [COMMITTED_FILE, RESULTS_FILE]
+    .flatMap((file) => readResults(join(directory, file)))
+    .filter(({ part }) => part === name)
+    .sort((left, right) => Date.parse(left.startedAt) - Date.parse(right.startedAt));
+  return [...new Map(results.map((result) => [JSON.stringify(result), result])).values()];
+}
+
+/** A damaged line is an error, because it could hide a failure. */
+function readResults(path: string): PartResult[] {
   const lines = existsSync(path) ? readFileSync(path, "utf8").split("\n") : [];
   return lines.flatMap((line, index) => {
     if (line === "") return [];
     try {
-      const result: PartResult = JSON.parse(line);
-      return result.part === name ? [result] : [];
+      return [JSON.parse(line)];
     } catch {
       throw new Error(`line ${index + 1} of ${path} is damaged; delete it, and repeat its part`);
     }
   });
 }
 
-/** Only the last run of a part counts. */
+/** Returns the last run on this code, or else the last of all. Another machine may still be checking older code. */
+function decisiveOf(results: readonly PartResult[], code: string): PartResult | undefined {
+  return results.findLast((result) => result.code === code) ?? results.at(-1);
+}
+
 export function stateOf(results: readonly PartResult[], { code }: Checkout): PartState {
-  const last = results.at(-1);
+  const last = decisiveOf(results, code);
   if (last === undefined) return "missing";
   if (last.failure !== undefined) return "failed";
   return last.code === code ? "passed" : "outdated";
@@ -49,10 +64,10 @@ export function stateOf(results: readonly PartResult[], { code }: Checkout): Par
 
 export function resultLine(part: Part, results: readonly PartResult[], checkout: Checkout): string {
   const start = `${stateOf(results, checkout).padEnd(9)}${part.name}`;
-  const last = results.at(-1);
+  const last = decisiveOf(results, checkout.code);
   if (last === undefined) return start;
   const failedRuns = results
-    .slice(0, -1)
+    .slice(0, results.indexOf(last))
     .filter(({ code, failure }) => code === last.code && failure !== undefined).length;
   const notes = [
     `commit ${last.commit.slice(0, 8)}`,

@@ -4,8 +4,9 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { partsNamed, releaseParts } from "../../../build/release-check/parts.ts";
 import { PREVIOUS_RELEASE } from "../../../build/release-check/previous.ts";
+import { filesOf } from "../../../build/runner/selection.ts";
 import { root } from "../../../build/tools.ts";
-import { stories } from "../../simulator/site/stories.ts";
+import { durableFaultNames } from "../../soak/durable-days.ts";
 
 const parts = releaseParts();
 const textOf = (path: string) => readFileSync(join(root, path), "utf8");
@@ -26,16 +27,24 @@ test("an unknown name is refused", () => {
   expect(() => partsNamed(["soak/jso"], parts)).toThrow('"soak/jso"');
 });
 
-test("the simulator runs in each mode, and with each story that no seed chooses", () => {
-  const modes = textOf("test/simulator/main.ts").match(/--[a-z-]+(?= {2}.*\.ts`\))/g);
-  expectAmongArguments("simulator", modes);
-  const unchosen = stories.filter(([weight]) => weight === 0).map(([, name]) => name);
-  expectAmongArguments("simulator", unchosen);
+test("each file of tests runs exactly once", () => {
+  const named = parts.flatMap(({ args }) => args.slice(1).filter((arg) => arg.endsWith(".ts")));
+  expect(named.map((path) => path.replace("./", "")).sort()).toEqual(
+    filesOf("test/**/*.{test,soak,install}.ts"),
+  );
 });
 
-test("each guest of the manual runs", () => {
-  const guests = textOf("docs/contributing/testing.md").match(/[\w-]+(?=` \|.*\| \d\.\d+ \|)/g);
-  expectAmongArguments("guests", guests);
+test("each mode of the simulator has a part", () => {
+  const modes = textOf("test/simulator/main.ts").match(/(?<=--)[a-z-]+(?= {2}.*\.ts`\))/g);
+  const names = parts.map(({ name }) => name.replace(/-seeds$/, ""));
+  expect(modes.filter((mode) => !names.includes(`simulator/${mode}`))).toEqual([]);
+});
+
+test("each run of bad days is long enough for all kinds of faults", () => {
+  for (const { args } of partsNamed(["bad-days"], parts))
+    expect(Number(args[args.indexOf("--faults") + 1])).toBeGreaterThanOrEqual(
+      durableFaultNames.length,
+    );
 });
 
 test("each benchmark behind the published figures runs", () => {

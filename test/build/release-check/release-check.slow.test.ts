@@ -1,6 +1,6 @@
 /** Checks the release of a small repository, whose parts are scripts of one line. */
 import { afterEach, beforeEach, expect, test } from "bun:test";
-import { appendFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { writeFiles } from "../../../build/release/contents.ts";
@@ -19,8 +19,7 @@ const read = (path: string) => readFileSync(join(directory, path), "utf8");
 const script = (name: string, code = "0") => ({ name, args: ["-e", code] });
 const release = (version: string) => `#!/bin/sh\necho 'Redis server (Atoll ${version})'\n`;
 
-async function check(parts, args = [], interruption = new AbortController().signal) {
-  const lines: string[] = [];
+async function check(parts, args = [], interruption = new AbortController().signal, lines = []) {
   const isChecked = await checkRelease(args, {
     directory,
     parts,
@@ -76,6 +75,44 @@ describeWith({ programs: ["git", "tar", "setsid"] }, "the check of a release", (
     expect(text).toContain("missed goals: 1, earlier failures on the same code: 1");
     appendFileSync(join(directory, "build/out/release-check/results.jsonl"), '{"part":"a"');
     await expect(check(passing)).rejects.toThrow(/line 4 .* is damaged/);
+  });
+
+  test("committed results count on another machine, in any order and repeated", async () => {
+    const parts = [script("a")];
+    await check([script("a", "process.exit(3)")]);
+    await check(parts);
+    const [failed, passed] = read("build/out/release-check/results.jsonl").split("\n");
+    const onOtherCode = JSON.stringify({
+      ...JSON.parse(failed),
+      code: "",
+      startedAt: "2999-01-01",
+    });
+    write({ "test/release-results.jsonl": [passed, failed, failed, onOtherCode].join("\n") });
+    await commitAll(directory);
+    rmSync(join(directory, "build/out"), { recursive: true });
+    const { isChecked, ran, text } = await check(parts);
+    expect([isChecked, ran]).toEqual([true, []]);
+    expect(text).toContain("earlier failures on the same code: 1");
+  });
+
+  test("two checks share the parts, with different ports, and take turns in a queue", async () => {
+    const held = `await Bun.write("build/out/started", "");
+      while (!(await Bun.file("build/out/end").exists())) await Bun.sleep(20);`;
+    const parts = [
+      { ...script("a", held), queue: "q" },
+      script("b"),
+      { ...script("c"), queue: "q" },
+    ];
+    const first = check(parts, ["a"]);
+    await until(() => existsSync(join(directory, "build/out/started")));
+    const lines: string[] = [];
+    const second = check(parts, [], undefined, lines);
+    await until(() => lines.at(-1)?.startsWith("waiting")).finally(() =>
+      write({ "build/out/end": "" }),
+    );
+    const both = await Promise.all([first, second]);
+    expect(both).toMatchObject([{ ran: ["a"] }, { ran: ["b", "c"], isChecked: true }]);
+    expect(both.map(({ logs }) => /WORKER_ID=(\d+)/.exec(logs[0])[1])).toEqual(["8", "7"]);
   });
 
   test("fails a part that skips a test, or during which the code changes", async () => {
