@@ -51,7 +51,8 @@ describe("from the file of npm pack", () => {
     expect(await outputOf([join(work, "redis-cli"), "--version"])).toStartWith("redis-cli 7.0");
   });
 
-  test("a key survives its primary", () => expectKeyAfterKilledPrimary(atoll), SLOW_MS);
+  // CI has this failover below, with the executable that is installed from git.
+  if (isSoak) test("a key survives its primary", () => expectKeyAfterKilledPrimary(atoll), SLOW_MS);
 
   test(
     "atoll up has its own name, stops on a signal, and writes nothing to the prefix",

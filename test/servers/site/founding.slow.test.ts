@@ -38,16 +38,6 @@ test.each(orSoak([2], [0, 1, 2, 3]))(
   SITE_TIMEOUT_MS,
 );
 
-test(
-  "two of three listed boxes name the one that they wait for",
-  async () => {
-    await using site = await TestSite.create();
-    for (const box of site.boxes.slice(0, 2)) box.start();
-    await untilSaid(site.box(0), `2 of 3 boxes; ${site.box(2).name} refuses the connection`);
-  },
-  SITE_TIMEOUT_MS,
-);
-
 testWithNetwork(
   "the commands of the README",
   async () => {
@@ -105,14 +95,18 @@ testWithNetwork(
 );
 
 test(
-  "a box with another secret, or of another site, changes nothing",
+  "boxes name the one that they wait for, and a box with another secret or site changes nothing",
   async () => {
     await using site = await TestSite.create({ boxes: 6, args: ["--shards", "1"] });
     const ours = site.boxes.slice(0, 3);
     const theirs = site.boxes.slice(3);
     const listOf = (boxes: readonly TestBox[]): string => boxes.map(({ name }) => name).join();
     const stray = site.box(3);
-    await site.found();
+    for (const box of ours.slice(0, 2)) box.start();
+    await untilSaid(site.box(0), `2 of 3 boxes; ${site.box(2).name} refuses the connection`);
+    site.box(2).start();
+    await site.untilHealthy();
+
     stray.writeSecrets(site.newSecret());
     stray.start();
     await untilSaid(stray, "has another secret");

@@ -1,6 +1,7 @@
 /** The checks of memory in tests of sites must notice what they are meant to find. */
 import { expect, test } from "bun:test";
 import { infoText } from "../../../src/resp/info-fields.ts";
+import { orSoak } from "../run/effort.ts";
 import { MIB } from "../servers/peak-memory.ts";
 import { until } from "../servers/server.ts";
 import { Ballast } from "../workloads/ballast.ts";
@@ -30,7 +31,10 @@ test(
   SITE_TIMEOUT_MS,
 );
 
-test(
+// Only `npm run bad-days` uses the ballast. In CI, `full.slow.test.ts` shows that nodes see their limits.
+const testInSoak = orSoak(() => {}, test);
+
+testInSoak(
   "nodes see the limit of their box, and the ballast fills it and notices a refusal below it",
   async () => {
     await using site = await TestSite.create({ args: ["--shards", "1"], memory: [192, 192, 192] });

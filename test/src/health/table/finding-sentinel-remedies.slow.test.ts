@@ -5,6 +5,7 @@ import { forServers } from "../../../../src/cli/recover/advice.ts";
 import { judgedState } from "../../../../src/cli/recover/observer.ts";
 import { runAdvised, send, statusOf, untilReported } from "../../../support/health/operator.ts";
 import { advised } from "../../../support/health/remedies.ts";
+import { orSoak } from "../../../support/run/effort.ts";
 import { GROUP, PASSWORD, TestGroup } from "../../../support/sentinel/processes.ts";
 import { describeWithRedis } from "../../../support/servers/oracle.ts";
 import { startServer, until } from "../../../support/servers/server.ts";
@@ -191,13 +192,17 @@ async function loopbackAddresses({ primary, replica, first }) {
   expect(await replica.must("GET", "key")).toBe("stored");
 }
 
-function define(kind) {
-  test("sentinels with wrong settings", () => withGroup(kind, 3, wrongSentinels));
-  test("a copied sentinel, and a lost one", () => withGroup(kind, 3, lostSentinels));
-  test("servers with wrong settings", () => withGroup(kind, 1, wrongServers));
-  test("renamed commands, and a failover by hand", () => withGroup(kind, 1, renamedCommands));
-  test("loopback addresses", () => withGroup(kind, 1, loopbackAddresses));
+const stories = [
+  ["sentinels with wrong settings", 3, wrongSentinels],
+  ["servers with wrong settings", 1, wrongServers],
+  ["a copied sentinel, and a lost one", 3, lostSentinels],
+  ["renamed commands, and a failover by hand", 1, renamedCommands],
+  ["loopback addresses", 1, loopbackAddresses],
+];
+
+function define(kind, chosen) {
+  for (const [name, count, story] of chosen) test(name, () => withGroup(kind, count, story));
 }
 
-define("atoll");
-describeWithRedis("Redis 7.0", () => define("redis"));
+define("atoll", stories);
+describeWithRedis("Redis 7.0", () => define("redis", orSoak(stories.slice(0, 2), stories)));
