@@ -51,9 +51,9 @@ describeWith({ programs: ["git", "tar", "setsid"] }, "the check of a release", (
     const first = await check(parts, ["a"]);
     expect(first).toMatchObject({ isChecked: false, ran: ["a/1"] });
     expect(first.logs[0]).toEndWith("\n42\n");
-    write({ "README.md": "", "docs/page.md": "" });
+    write({ "README.md": "", "docs/page.txt": "" });
     await commitAll(directory);
-    write({ "docs/draft.md": "" });
+    write({ "docs/draft.txt": "" });
     expect(await check(parts)).toMatchObject({ isChecked: true, ran: ["ab/1"] });
 
     write({ "src/new.ts": "" });
@@ -96,8 +96,8 @@ describeWith({ programs: ["git", "tar", "setsid"] }, "the check of a release", (
   });
 
   test("two checks share the parts, with different ports, and take turns in a queue", async () => {
-    const held = `await Bun.write("build/out/started", "");
-      while (!(await Bun.file("build/out/end").exists())) await Bun.sleep(20);`;
+    const shell = "touch build/out/started; until [ -e build/out/end ]; do sleep 0.05; done";
+    const held = `Bun.spawnSync(["sh", "-c", "${shell}"])`;
     const parts = [
       { ...script("a", held), queue: "q" },
       script("b"),
