@@ -199,6 +199,7 @@ export class Dataset implements Host {
     if (core === null) return { offset: 0, lastContactMs: 0, linkUp: false, loading: true };
     const lastContactMs = core.isReplica ? Math.max(0, clockMs - core.dataAgeMs(clockMs)) : 0;
     const { offset, isCaughtUp: linkUp, shortfall, fileOffset } = core;
+    const file = this.log?.facts;
     return {
       offset,
       historyTag: historyTagOf(core.replid),
@@ -208,7 +209,8 @@ export class Dataset implements Host {
       shortfall,
       fileOffset,
       lastMark: this.log?.endMark,
-      ...this.log?.facts,
+      hasCurrentFile: file?.hasCurrentFile,
+      loadedOffset: file?.loadedOffset,
     };
   }
 

@@ -152,6 +152,7 @@ export class Network {
 
   isBlocked(source: Place, target: Place): boolean {
     if (source.machine?.isOff || target.machine?.isOff) return true;
+    if (this.blocked.size === 0) return false;
     return this.blocked.get(placeOf(source))?.has(placeOf(target)) ?? false;
   }
 

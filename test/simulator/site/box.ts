@@ -185,7 +185,9 @@ export class SimBox implements Box {
   }
 
   private get ports(): number[] {
-    return Array.from({ length: this.record?.nodeCount ?? 0 }, (_, i) => this.settings.port + i);
+    const ports: number[] = [];
+    for (let i = 0; i < (this.record?.nodeCount ?? 0); i++) ports.push(this.settings.port + i);
+    return ports;
   }
 
   private nodeAt(port: number): BoxNode | undefined {
