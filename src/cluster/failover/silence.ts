@@ -7,6 +7,8 @@
  *    too (`src/keeper/silent-boxes.ts`). A majority of the voters must still agree.
  * 3. When such failures repeat, the cause is probably a poor network or an overloaded machine, and elections only
  *    disconnect clients. So rule 2 applies `quickFailureBurst` times in a row, and then only after a time without them.
+ * 4. A site's primary that is cut off confirms writes until its lease ends. It is not suspected before that, however
+ *    short the node timeout is, so that a slot never has two primaries.
  */
 
 import { boxSilenceMs } from "../../base/limits.ts";
@@ -27,6 +29,8 @@ export function isOverdue(context: ClusterContext, node: ClusterNode): boolean {
   const { nowMs, myself, options } = context;
   const { pingSentMs, dataReceivedMs } = node;
   if (pingSentMs === 0 || awaitsRestart(context, node)) return false;
+  if (context.site !== null && node.slotCount > 0 && nowMs - dataReceivedMs <= leaseMs)
+    return false;
   const unansweredMs = nowMs - Math.max(pingSentMs, dataReceivedMs);
   if (unansweredMs > options.nodeTimeoutMs) return true;
   if (dataReceivedMs === 0 || !getsLeasePings(context, myself, node)) return false;

@@ -39,6 +39,15 @@ test.each([
   expect(voter(state).fail(times)).toBe(expectedMs);
 });
 
+test.each([
+  ["in a site, it waits for the end of the lease", {}, 1900],
+  ["elsewhere it applies", null, 600],
+])("a node timeout of half a second: %s", (_, site, expectedMs) => {
+  const { context, fail } = voter({ site, isDurable: false });
+  context.options.nodeTimeoutMs = 500;
+  expect(fail({ pingMs: 0 })).toBe(expectedMs);
+});
+
 test("repeated failures get the node timeout, until there has been none for up to an hour", () => {
   const { context, fail } = voter();
   expect([fail(), fail(), fail()]).toEqual([2500, 2500, 6100]);
