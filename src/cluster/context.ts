@@ -291,6 +291,8 @@ export class ClusterContext {
    */
   get hasMissedNothing(): boolean {
     const { state } = this;
+    // The primary had its lease from our own box, which has recorded any lag meanwhile (`saved-lag.ts`).
+    if (this.isAloneWithIntactFiles) return true;
     // All reachable voters must be Atoll nodes, because Redis nodes would not tell us that we have missed writes.
     return state.fileFollows && reachableVoters(this).every(({ stance }) => stance !== undefined);
   }
@@ -305,6 +307,14 @@ export class ClusterContext {
     // In a site, a primary that asks to be replaced has already compared our append-only file with its own
     // (`hand-over.ts`), so we may stand for election.
     return this.isAskedToTakeOver || this.hasMissedNothing;
+  }
+
+  /**
+   * True if our box has the only vote, no other box with data answers, and our files lack no more writes than those of
+   * a single box would. A second box must then not keep this node from serving.
+   */
+  get isAloneWithIntactFiles(): boolean {
+    return this.site?.isAlone === true && !this.handOver.hasLostData && !this.state.wasSetBack;
   }
 
   /** True in a site while our primary asks to be replaced. */

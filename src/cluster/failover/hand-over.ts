@@ -24,6 +24,7 @@ import {
   replicaWaitMsMax,
 } from "../limits.ts";
 import type { ClusterNode } from "../state.ts";
+import { isReachable } from "./voters.ts";
 
 /** Called when a replica asks to continue from a point that our data has not reached. */
 export function onReplicaAhead(context: ClusterContext): void {
@@ -56,19 +57,11 @@ export function countReplica(
 }
 
 /** Returns true after a restart, while a replica that may have more data than we has not asked to synchronize yet. */
-export function awaitsReplicas({
-  electorate,
-  handOver,
-  health,
-  myself,
-  site,
-  state,
-  nowMs,
-}: ClusterContext): boolean {
+export function awaitsReplicas(context: ClusterContext): boolean {
+  const { electorate, handOver, health, myself, state, nowMs } = context;
   if (!electorate.yieldsToReplicaAhead) return false;
   if (!handOver.isPossible || myself.isReplica || state.sharedHistory === "") return false;
-  // A second box that is off must not delay the first. Intact files lack no more writes than those of a single box.
-  if (site?.isAlone && !handOver.hasLostData && !state.wasSetBack) return false;
+  if (isLeftAlone(context)) return false;
   // If we know or suspect that we have lost data, wait even for replicas that are marked as failed. Their boxes may
   // just be slower to start.
   const excluded = NodeFlag.noFailover | (handOver.hasLostData ? 0 : NodeFlag.fail);
@@ -77,9 +70,18 @@ export function awaitsReplicas({
   return handOver.syncCount < expected.length && nowMs - health.firstLookMs < waitMs;
 }
 
+/**
+ * Returns true on the first box of a small site if neither the other boxes nor their replicas answer. They may never
+ * return, so waiting would make two boxes less available than one. A replica that does return sets its last writes aside.
+ */
+function isLeftAlone({ isAloneWithIntactFiles, myself, state }: ClusterContext): boolean {
+  return isAloneWithIntactFiles && !myself.replicas.some((replica) => isReachable(state, replica));
+}
+
 /** Called when the node begins to serve. From then on, it no longer gives way to a replica. */
 export function endReturn({ handOver, state, due }: ClusterContext): void {
   handOver.isPossible = false;
+  handOver.startMs = 0;
   if (state.wasSetBack) due.save = true;
   state.wasSetBack = false;
 }
@@ -98,7 +100,8 @@ export function isHandingOver(context: ClusterContext): boolean {
   const { myself, handOver, options, nowMs } = context;
   if (myself.isPrimary && context.state.durable?.stepsAside) return true;
   if (myself.isReplica || handOver.startMs === 0 || !hasSuccessor(context)) return false;
-  return nowMs - handOver.startMs < options.nodeTimeoutMs * handOverNodeTimeouts;
+  const timeouts = isLeftAlone(context) ? 1 : handOverNodeTimeouts;
+  return nowMs - handOver.startMs < options.nodeTimeoutMs * timeouts;
 }
 
 /**

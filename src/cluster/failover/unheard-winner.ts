@@ -43,7 +43,10 @@ function watchMissedElection(context: ClusterContext): void {
   if (site === null || epochAtStart === undefined || !isUndisputed(context)) return;
   context.epochAtStart = undefined;
   const rise = state.currentEpoch - epochAtStart;
-  if (myself.slotCount === 0 || rise === 0 || rise > missedEpochsMax) return;
+  // The only voter of a small site may have elected its replica just before it stopped, and nobody else can tell it.
+  const hasVotedAlone =
+    context.electorate.voterCount === 1 && state.lastVoteEpoch > myself.configEpoch;
+  if (myself.slotCount === 0 || (rise === 0 && !hasVotedAlone) || rise > missedEpochsMax) return;
   if (myself.replicas.some(({ dataReceivedMs }) => dataReceivedMs === 0))
     outbidUnheardClaim(context, "A replica that may have been elected during this node's restart");
 }

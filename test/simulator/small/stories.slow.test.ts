@@ -10,7 +10,7 @@ import { switchOff } from "../site/faults.ts";
 import { isHealthy, settlingMaxMs } from "../site/settling.ts";
 import { Site } from "../site/site.ts";
 import { nameOfBox, SiteWorld } from "../site/world.ts";
-import { awaitWrites, checkOverlap } from "./checks.ts";
+import { awaitWrites, checkOverlap, keptWrites } from "./checks.ts";
 
 const timeoutMs = scaled(120_000);
 
@@ -46,6 +46,56 @@ test(
     const aloneMs = restartMs();
     join();
     expect(restartMs()).toBeLessThan(aloneMs + 1500);
+  },
+  timeoutMs,
+);
+
+const handOverMoments = {
+  "is asked to take over": (own) => own.core.queries.isHandingOver,
+  "has won": (_, other) => other.slotCount > 0,
+  "is known to have won": (own) => own.slotCount === 0,
+  "has sent its writes": (own) => own.isSynchronized,
+};
+
+test.each(
+  Object.keys(handOverMoments).flatMap((moment) => [
+    ["stays on", moment],
+    ["restarts", moment],
+  ]),
+)(
+  "the first box %s, and needs no operator if the second dies when it %s",
+  (fate, moment) => {
+    const { ledger, world, site, first, join, until } = begin(1, {}, { losesUnsynced: true });
+    first.start();
+    until("it is founded", () => first.wish({ kind: "found" }) === undefined);
+    join();
+    until("the site is healthy", () => isHealthy(site.members));
+    const second = site.members[1];
+    const [own] = first.nodes;
+    // Power cuts are repeated until one takes writes that the second box has.
+    for (let count = 0; !handOverMoments[moment](own, second.nodes[0]); count++) {
+      if (count % 4321 === 4320 && own.serves(100)) {
+        switchOff(first);
+        first.start();
+      }
+      if (count > 100_000) throw new Error(`no hand-over\n${world.describe()}`);
+      world.run(1);
+    }
+    world.network.block(first, second);
+    switchOff(second);
+    if (fate === "restarts") {
+      switchOff(first);
+      first.start();
+    }
+    world.until("the first box serves", 4500, () => own.serves(100));
+    world.run(1000);
+    const written = ledger.lastWrites;
+    world.heal();
+    second.start();
+    until("the site is healthy again", () => isHealthy(site.members));
+    const kept = keptWrites(world, ledger);
+    expect(written.every((write) => kept.has(write))).toBe(true);
+    ledger.check(kept);
   },
   timeoutMs,
 );

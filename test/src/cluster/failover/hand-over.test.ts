@@ -21,3 +21,21 @@ test("a replica that synchronizes twice does not end the wait for another", () =
   };
   expect(["one:1", "one:1", "two:1"].map(stateAfter)).toEqual(["fail", "fail", "ok"]);
 });
+
+test.each([
+  ["does not wait for a silent replica", false, false, "ok"],
+  ["waits for a replica that answers without its box", true, false, "fail"],
+  ["waits if its own files are damaged", false, true, "fail"],
+])("the first of two boxes %s", (_, answers, hasLostData, state) => {
+  const nodes = [
+    record(me, { flags: NodeFlag.myself | NodeFlag.primary, slots: slotsOf([0, 16_383]) }),
+    record(replica, { flags: NodeFlag.replica, primaryId: me }),
+  ];
+  const config = { nodes, currentEpoch: 5, lastVoteEpoch: 0, sharedHistory: "a".repeat(40) };
+  const teller = new Teller(config, { nodeTimeoutMs: 5000 }).connect();
+  teller.handle({ kind: "site", voterIds: [me], isUnfit: false, isAlone: true });
+  teller.handle({ kind: "dataLoaded", slotsWithKeys: [], hasLostData });
+  if (answers) teller.pong(replica);
+  teller.wait(2500);
+  expect(teller.core.queries.state).toBe(state);
+});
