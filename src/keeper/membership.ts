@@ -9,7 +9,7 @@ import { recordedMemoryTolerance } from "./limits.ts";
 import { afterRecovery, isOutranked } from "./recovery.ts";
 import type { Answer, BoxReport } from "./report.ts";
 import { siteFlaw, targetShape } from "./reshape/record.ts";
-import { shapeFlaw, sizeOf } from "./shape.ts";
+import { shapeAfterLoss, shapeFlaw } from "./shape.ts";
 import { isNewerText, learned, noText, type SharedText } from "./shared-state.ts";
 import {
   type BoxRecord,
@@ -207,10 +207,8 @@ export function removalProblem(survey: Survey, ...ids: readonly string[]): strin
   ];
   const target = targetShape(site);
   const isReshaped = site.reshaping !== undefined;
-  // The operator cannot lower the number of replicas while a box is lost, so that number must not keep the box.
   const areLost = !boxes.some(({ member }) => ids.includes(member.id));
-  const shape =
-    isReshaped && areLost ? { ...target, replicas: sizeOf(target, rest).replicas } : target;
+  const shape = areLost ? shapeAfterLoss(target, rest, isReshaped) : target;
   const flaw = shapeFlaw(shape, rest, isReshaped);
   if (flaw === undefined) return undefined;
   // With a fixed number of shards and replicas, a further box with data adds no vote.

@@ -55,6 +55,14 @@ export function shapeFlaw(shape: Shape, boxes: Boxes, isReshaped = false): strin
   return `with ${shapeText(shape)}, one of ${boxes.length} boxes has ${mostOnOneBox} of ${votes} votes, so no failover could replace it`;
 }
 
+/**
+ * Returns the shape that the remaining boxes must support when the others are lost. `atoll reshape` cannot lower the
+ * number of replicas while a box is missing, so a number that it has chosen must not prevent that box's removal.
+ */
+export function shapeAfterLoss(shape: Shape, rest: Boxes, isReshaped = false): Shape {
+  return isReshaped ? { ...shape, replicas: sizeOf(shape, rest).replicas } : shape;
+}
+
 /** Like `shapeFlaw`, for a site that is not founded yet. It adds an option that would help, if there is one. */
 export function shapeProblem(shape: Shape, boxes: Boxes): string | undefined {
   const flaw = shapeFlaw(shape, boxes);

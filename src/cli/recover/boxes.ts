@@ -1,6 +1,6 @@
 /** Decides which silent boxes `atoll recover` removes from a site, and whether enough others answer for that. */
 import { boxesMin } from "../../keeper/limits.ts";
-import { shapeFlaw } from "../../keeper/shape.ts";
+import { shapeAfterLoss, shapeFlaw } from "../../keeper/shape.ts";
 import { answeringBoxes, awaitedBoxes, type SiteState, silentBoxes } from "./situation.ts";
 
 /** Returns true if a majority answers even without the empty boxes that wait to join. */
@@ -46,9 +46,9 @@ export function canDoWithoutSilent(site: SiteState): boolean {
   if (isSmall(site) || goesAlone(site)) return answersInMajority(site);
   const answering = answeringBoxes(site);
   if (answering.length < boxesMin || !answersInMajority(site)) return false;
+  const shape = shapeAfterLoss(site.shape, answering, site.isReshaped);
   return (
-    awaitedBoxes(site).length === 0 ||
-    shapeFlaw(site.shape, answering, site.isReshaped) === undefined
+    awaitedBoxes(site).length === 0 || shapeFlaw(shape, answering, site.isReshaped) === undefined
   );
 }
 

@@ -1,8 +1,10 @@
 /** Connects the real `atoll recover` to simulated boxes and nodes. The texts of INFO and CLUSTER come from the real cores. */
+
 import { addressText, splitAddress } from "../../../src/base/net/address.ts";
 import type { BoxTarget } from "../../../src/cli/recover/target.ts";
 import { silence } from "../../../src/deployment/collect/source.ts";
 import { encodeCauses } from "../../../src/health/wire.ts";
+import { targetShape } from "../../../src/keeper/reshape/record.ts";
 import { escapeSeparators } from "../../../src/resp/keeper-info.ts";
 import type { SimBox } from "../site/box.ts";
 import type { BoxNode } from "../site/node.ts";
@@ -65,7 +67,8 @@ function stateOf({ keeper, clockMs }: SimBox) {
     site: {
       boxes: keeper.lines(),
       outlook: keeper.outlook,
-      shape: keeper.record.site.shape,
+      shape: targetShape(keeper.record.site),
+      isReshaped: keeper.record.site.reshaping !== undefined,
       isSettling: keeper.settlesInMs > 0,
       hasMoved: false,
       isDurable: keeper.record.site.isDurable,
