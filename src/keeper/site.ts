@@ -134,6 +134,8 @@ export interface Reshaping {
   readonly boxId: string;
   readonly stage: (typeof reshapeStages)[number];
   readonly target: Shape;
+  /** The number of shards that the site had when no change was under way. */
+  readonly formerShards?: number | undefined;
   /** The number of replicas that each shard keeps throughout the change. */
   readonly replicasMin: number;
   /** The boxes that have no vote in failovers yet. This list only ever shrinks. */

@@ -98,6 +98,7 @@ const reshaping = fields<Reshaping>({
   boxId: word,
   stage: z.enum(reshapeStages),
   target: shape,
+  formerShards: z.optional(count),
   replicasMin: count,
   voterlessIds: listOf(word),
 });

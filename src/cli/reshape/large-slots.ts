@@ -6,36 +6,67 @@ import { keyHashSlot, SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { megabytes } from "../../base/text/megabytes.ts";
 import { movedRoomPart } from "../../keeper/reshape/moves.ts";
 import type { ReshapePreview } from "../../keeper/reshape/preview.ts";
+import type { Findings } from "./consequences.ts";
 
 /** The keeper's own margins cover a slot of this size. */
 const HARMLESS_BYTES = 2 ** 20;
+
+const REMEDY =
+  "Trim or split its large keys, spread its keys over several hash tags, or give the boxes more memory.";
 
 export interface KeySize {
   readonly key: string;
   readonly bytes: number;
 }
 
-/**
- * A slot moves as a whole, and any shard may get it. So it must fit into the part of a shard's free room that one
- * migration may use. `sizes` is read only if the site has enough data for a larger slot.
- */
-export async function largeSlotProblem(
-  { present, target, usedBytes, capacityAfterBytes }: ReshapePreview,
+/** Checks the change, and also its way back. `sizes` is read only if the site has enough data for too large a slot. */
+export async function largeSlotFindings(
+  change: ReshapePreview,
   sizes: AsyncIterable<KeySize>,
-): Promise<string | undefined> {
-  if (present.shards === target.shards || !Number.isFinite(capacityAfterBytes)) return undefined;
-  const roomBytes = (capacityAfterBytes - usedBytes) / Math.max(present.shards, target.shards);
-  const bytesMax = Math.max(HARMLESS_BYTES, roomBytes * movedRoomPart);
-  if (usedBytes <= bytesMax) return undefined;
+): Promise<Findings> {
+  const { present, target, usedBytes, isUnderWay } = change;
+  const none = { obstacles: [], warnings: [] };
+  if (present.shards === target.shards && (!isUnderWay || target.shards === 1)) return none;
+  const bytesMax = slotBytesMax(change, target.shards, change.capacityAfterBytes);
+  const backBytesMax = isUnderWay
+    ? Infinity
+    : slotBytesMax(change, present.shards, change.capacityBeforeBytes);
+  if (usedBytes <= Math.min(bytesMax, backBytesMax)) return none;
+  const { slot, bytes } = await largestSlot(sizes);
+  const found = `Slot ${slot} holds about ${megabytes(bytes)}`;
+  if (bytes > bytesMax) {
+    const text = `${found}, but this change has room for only ${megabytes(bytesMax)} in one slot. ${REMEDY}`;
+    // A change that is stuck must be able to return, and the large slot may never have moved.
+    return change.isWayBack ? { ...none, warnings: [text] } : { ...none, obstacles: [text] };
+  }
+  if (bytes <= backBytesMax) return none;
+  const warning = `${found}. Once this change has finished, you can take it back only if no slot exceeds about ${megabytes(backBytesMax)}.`;
+  return { ...none, warnings: [warning] };
+}
+
+/**
+ * A slot moves as a whole, so it must fit into the free room of the shard that gets it. One of several shards then keeps
+ * it on top of an equal share of the data, and must still have room for writes. A single shard needs no such margin,
+ * because its final size does not depend on the sizes of the slots.
+ */
+function slotBytesMax(
+  { present, target, usedBytes }: ReshapePreview,
+  shards: number,
+  capacityBytes: number,
+): number {
+  if (!Number.isFinite(capacityBytes)) return Infinity;
+  const roomBytes = (capacityBytes - usedBytes) / Math.max(present.shards, target.shards);
+  return Math.max(HARMLESS_BYTES, shards === 1 ? roomBytes : roomBytes * movedRoomPart);
+}
+
+async function largestSlot(
+  sizes: AsyncIterable<KeySize>,
+): Promise<{ slot: number; bytes: number }> {
   const slotBytes = new Float64Array(SLOT_COUNT);
   for await (const { key, bytes } of sizes) {
     const slot = keyHashSlot(key);
     slotBytes[slot] = (slotBytes[slot] ?? 0) + bytes;
   }
-  const largest = slotBytes.reduce((left, right) => Math.max(left, right));
-  if (largest <= bytesMax) return undefined;
-  return (
-    `Slot ${slotBytes.indexOf(largest)} holds about ${megabytes(largest)}, but this change has room for only ${megabytes(bytesMax)} in one slot. ` +
-    "Trim or split its large keys, spread its keys over several hash tags, or give the boxes more memory."
-  );
+  const bytes = slotBytes.reduce((left, right) => Math.max(left, right));
+  return { slot: slotBytes.indexOf(bytes), bytes };
 }

@@ -15,7 +15,7 @@ import type { Loss } from "../../resp/link.ts";
 import { fieldsOf, isError, type Reply } from "../../resp/reply.ts";
 import { siteAccess } from "../status/site-nodes.ts";
 import { type Findings, isSplitting } from "./consequences.ts";
-import { type KeySize, largeSlotProblem } from "./large-slots.ts";
+import { type KeySize, largeSlotFindings } from "./large-slots.ts";
 
 const REPLY_MS_MAX = 30_000;
 /** The search ends when it has found this many rules. */
@@ -63,10 +63,11 @@ export async function inspectPrimaries(
     ...(target.shards !== present.shards ? await libraryObstacles(primaries) : []),
   ];
   const warnings = isSplitting(change) ? await queueWarnings(primaries) : [];
-  const largeSlot = await largeSlotProblem(change, askKeys(primaries, [], sizeOfKey));
-  // The way back must stay open, and the large slot may never have moved.
-  if (largeSlot !== undefined) (change.isUnderWay ? warnings : obstacles).push(largeSlot);
-  return { obstacles, warnings };
+  const ofSlots = await largeSlotFindings(change, askKeys(primaries, [], sizeOfKey));
+  return {
+    obstacles: [...obstacles, ...ofSlots.obstacles],
+    warnings: [...warnings, ...ofSlots.warnings],
+  };
 }
 
 /** Selects each database that has keys, on each primary. */

@@ -16,6 +16,8 @@ export interface ReshapePreview {
   readonly isFirst: boolean;
   /** True if an earlier change has not finished. */
   readonly isUnderWay: boolean;
+  /** True if the wish returns to the number of shards from before that unfinished change. */
+  readonly isWayBack: boolean;
   /** True if the wish names a number of shards, while the site so far has one shard for each box. */
   readonly replacesDefault: boolean;
   /** The size of the data, counted once. */

@@ -31,12 +31,14 @@ export function requestReshape(survey: Survey, site: Site, wanted: Shape): Resha
     !survey.isSmall &&
     target.shards === shards &&
     (wanted.replicas ?? target.replicas) === replicas;
+  const formerShards = isReshaping(site) ? site.reshaping?.formerShards : survey.owners.length;
   const preview = {
     present: presentSize(survey),
     target,
     isUnchanged,
     isFirst: site.reshaping === undefined,
     isUnderWay: isReshaping(site),
+    isWayBack: isReshaping(site) && target.shards === formerShards,
     replacesDefault: last.shards === undefined && wanted.shards !== undefined,
     usedBytes: survey.owners.reduce((sum, { usedBytes }) => sum + usedBytes, 0),
     capacityBeforeBytes: capacityOf(survey),
@@ -52,6 +54,7 @@ export function requestReshape(survey: Survey, site: Site, wanted: Shape): Resha
     boxId: survey.own.id,
     stage: "proposed",
     target: shape,
+    formerShards,
     replicasMin: Math.min(target.replicas, sizeIn(survey, site.shape).replicas),
     voterlessIds:
       site.reshaping?.voterlessIds ??

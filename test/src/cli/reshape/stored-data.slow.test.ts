@@ -84,8 +84,16 @@ test("a slot that is too large prevents a change, but not the way back", async (
   const found = [expect.stringContaining("Slot 15495 holds about")];
   expect((await inspect(1, 3, sizes)).obstacles).toEqual(found);
   expect((await inspect(1, 1, sizes)).obstacles).toEqual([]);
-  expect(await inspect(2, 1, { ...sizes, isUnderWay: true })).toEqual({
+  expect(await inspect(2, 1, sizes)).toEqual({ obstacles: [], warnings: [] });
+  const tight = { usedBytes: 4e6, capacityAfterBytes: 8e6, isUnderWay: true };
+  for (const after of [1, 2, 3]) expect((await inspect(2, after, tight)).obstacles).toEqual(found);
+  expect(await inspect(2, 1, { ...tight, isWayBack: true })).toEqual({
     obstacles: [],
     warnings: found,
+  });
+  const roomy = { usedBytes: 4e6, capacityBeforeBytes: 8e6, capacityAfterBytes: 64e6 };
+  expect(await inspect(1, 2, roomy)).toEqual({
+    obstacles: [],
+    warnings: [expect.stringContaining("you can take it back only if")],
   });
 });

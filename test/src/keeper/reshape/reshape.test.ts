@@ -195,3 +195,10 @@ test("on large boxes, the plan promises what a node can hold", () => {
   const { capacityAfterBytes } = ask(seen, { shards: 1 }).preview;
   expect(capacityAfterBytes).toBeWithin(nodeDataBytes() - 2 * megabyte, nodeDataBytes());
 });
+
+test("only the number of shards from before an unfinished change is its way back", () => {
+  const { reshaping } = ask(survey(usual, 10), { shards: 1 }).site;
+  const again = (shards) => ask(survey(usual, 10, { site: { reshaping } }), { shards });
+  expect([3, 6].map((shards) => again(shards).preview.isWayBack)).toEqual([true, false]);
+  expect(again(6).site.reshaping.formerShards).toBe(3);
+});
