@@ -3,6 +3,7 @@ import { expect, test } from "bun:test";
 import { isReshaping } from "../../../src/keeper/reshape/record.ts";
 import { soleVoterOf } from "../../../src/keeper/site.ts";
 import { advised } from "../../support/health/remedies.ts";
+import { orSoak } from "../../support/run/effort.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { Ledger } from "../operator/ledger.ts";
 import { Operator } from "../operator/operator.ts";
@@ -46,6 +47,40 @@ test(
     const aloneMs = restartMs();
     join();
     expect(restartMs()).toBeLessThan(aloneMs + 1500);
+  },
+  timeoutMs,
+);
+
+test.each(Array.from({ length: orSoak(2, 200) }, (_, index) => index + 1))(
+  "two boxes join a single one at the same time, with seed %d",
+  (seed) => {
+    const { ledger, world, site, first, join, until } = begin(1, {}, { seed });
+    const { prng } = world;
+    first.start();
+    until("it is founded", () => first.wish({ kind: "found" }) === undefined);
+    awaitWrites(world, ledger, "the first box serves");
+    join();
+    world.run(prng.pick([0, 0, 20, 100]));
+    join();
+    // A link or a box fails while the records of the three boxes still differ.
+    world.run(prng.below(500));
+    const struck = site.members[seed % 3];
+    if (seed % 2 === 0) switchOff(struck);
+    else world.network.block(struck, site.members[(seed + 1) % 3]);
+    for (let count = prng.below(100); count > 0; count--) {
+      world.run(50);
+      checkOverlap(site.members);
+    }
+    world.heal();
+    struck.start();
+    // A node that was forgotten by mistake would be shut out for a minute.
+    world.until("the site has grown", 30_000, () => {
+      checkOverlap(site.members);
+      return isHealthy(site.members) && !soleVoterOf(first.record.site);
+    });
+    world.run(300);
+    switchOff(first);
+    ledger.check(keptWrites(world, ledger));
   },
   timeoutMs,
 );
