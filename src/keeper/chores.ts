@@ -9,7 +9,7 @@ import { common, countOf } from "./ranges.ts";
 import type { OwnNode } from "./report.ts";
 import { sizeOf } from "./shape.ts";
 import { presentShape } from "./site.ts";
-import type { Box, Survey } from "./survey.ts";
+import type { Survey } from "./survey.ts";
 
 export function isFailing({ flags }: NodeLine): boolean {
   return flags.includes("fail") || flags.includes("fail?");
@@ -46,9 +46,8 @@ export function meetings(survey: Survey, own: readonly OwnNode[]): KeeperEffect[
  * and then fell silent, they would be forgotten as belonging to no box, and shut out for a minute.
  */
 function isUnheardOf(survey: Survey): boolean {
-  const knowsUs = ({ report }: Box): boolean =>
-    report.site?.members.some(({ id }) => id === survey.own.id) === true;
-  return survey.isSmall && survey.isMajority(survey.boxes.filter((box) => !knowsUs(box)));
+  const unaware = survey.boxes.filter((box) => !survey.isRecordedBy(box));
+  return survey.isSmall && survey.isMajority(unaware);
 }
 
 /**

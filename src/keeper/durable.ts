@@ -8,6 +8,7 @@ import { type Cause, cause, usualCause } from "../health/cause.ts";
 import { causesIn } from "../health/earlier-site.ts";
 import { durableReplicasMax, durableReplicasMin } from "./limits.ts";
 import type { BoxReport } from "./report.ts";
+import { targetShape } from "./reshape/record.ts";
 import type { Shape, Site } from "./site.ts";
 import type { Box, BoxNode, Survey } from "./survey.ts";
 import { repairOf } from "./survey.ts";
@@ -84,6 +85,27 @@ export function switchProblem(survey: Survey): string | undefined {
   const isReady =
     owners.length === 1 && owners.every((it) => hasTwo(survey, it, (node) => node.isSynchronized));
   return isReady ? undefined : "the site needs one primary with two current replicas first";
+}
+
+/**
+ * Returns true if a new box must not take its vote yet, because that could exceed `RESHAPED_BOXES_MAX` during a switch
+ * to the durable mode. Any box may grant that switch until it has recorded a fifth box, so a fifth voter needs an answer
+ * from each of them. That answer either rules the switch out or announces it.
+ */
+export function mustDeferVote(survey: Survey): boolean {
+  const { site, own, boxes, awaited, nodes } = survey;
+  // The present shape counts too, because a proposed change yields to the durable mode.
+  const maySwitch = [site.shape, targetShape(site)].some((it) => !durableShapeProblem(it, false));
+  if (site.reshaping === undefined || !maySwitch) return false;
+  const voters = site.members.filter(({ voterId, state }) => voterId && state !== "gone");
+  if (voters.some(({ id }) => id === own.id)) return false;
+  // A box and its replacement have the same name, and share one vote.
+  if (new Set(voters.map(({ name }) => name)).size > RESHAPED_BOXES_MAX) return false;
+  // Of two boxes that join at the same time, at least one learns of the other in this way.
+  if (!survey.isMajority() || !boxes.every((box) => survey.isRecordedBy(box))) return true;
+  if (boxes.length + awaited.length <= RESHAPED_BOXES_MAX) return false;
+  if (!site.isDurable) return awaited.length > 0;
+  return !survey.isComplete || nodes.some(({ durable }) => !durable?.memberIds.length);
 }
 
 function hasTwo(survey: Survey, { id }: BoxNode, fits: (replica: BoxNode) => boolean): boolean {

@@ -188,6 +188,11 @@ export class Survey {
     );
   }
 
+  /** Returns true if that box has this one in its record of the site. */
+  isRecordedBy({ report }: Box): boolean {
+    return report.site?.members.some(({ id }) => id === this.own.id) === true;
+  }
+
   areCut(one: Box, other: Box): boolean {
     return (
       one !== other &&

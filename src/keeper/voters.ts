@@ -6,6 +6,7 @@
  * Only one entry changes when a box joins, leaves or gets a new first node. So any majority before the change overlaps
  * with any majority after it.
  */
+import { mustDeferVote } from "./durable.ts";
 import type { OwnNode } from "./report.ts";
 import { type Member, type Site, succeeds } from "./site.ts";
 import type { Survey } from "./survey.ts";
@@ -43,7 +44,7 @@ export function firstVoterId({ members, wasWhole }: Site, own: Member): string |
  */
 export function ownVoterId(survey: Survey, own: readonly OwnNode[]): string | undefined {
   const first = own.find(({ port }) => port === survey.own.port);
-  if (first?.site === undefined) return undefined;
+  if (first?.site === undefined || mustDeferVote(survey)) return undefined;
   const knowsAll = survey.nodes.every((node) => first.view.some(({ id }) => id === node.id));
   return knowsAll ? first.view.find(({ flags }) => flags.includes("myself"))?.id : undefined;
 }

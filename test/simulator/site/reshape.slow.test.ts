@@ -1,7 +1,7 @@
 /** A few seeds of the story "reshape", and faults planted into the keeper that its checks must find. */
 import { expect, test } from "bun:test";
 import { orSoak } from "../../support/run/effort.ts";
-import { againstDurable, outgrown, Reshaper } from "./reshape.ts";
+import { againstDurable, joinedWhileSwitching, outgrown, Reshaper } from "./reshape.ts";
 import { runSiteSeed } from "./schedules.ts";
 import { Site } from "./site.ts";
 import { SiteWorld } from "./world.ts";
@@ -37,6 +37,16 @@ test(
 );
 
 test("a default site can become durable", () => againstDurable(halfFull(3, {})), TIMEOUT_MS);
+
+test(
+  "a fifth box does not vote while a site becomes durable",
+  () => {
+    const reshaper = halfFull(4, { shards: 1 });
+    joinedWhileSwitching(reshaper);
+    expect(reshaper.anyBox.record.site.isDurable).toBe(true);
+  },
+  TIMEOUT_MS,
+);
 
 test(
   "five boxes get their votes one by one, and a node remembers them",

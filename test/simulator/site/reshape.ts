@@ -201,6 +201,35 @@ export function againstDurable(reshaper: Reshaper): void {
   world.until("the change is given up", settlingMaxMs, () =>
     members.every(({ record }) => record!.site.reshaping?.target.shards === 1),
   );
+  enterDurableMode(reshaper);
+}
+
+/** A fifth box joins at about the moment of `atoll durable`. It must not vote before the nodes are in that mode. */
+export function joinedWhileSwitching(reshaper: Reshaper): void {
+  const { site } = reshaper;
+  const { world } = site;
+  for (const shape of [{ shards: 1, replicas: 3 }, oneShard]) {
+    reshaper.insist(shape);
+    reshaper.finish(shape);
+  }
+  const asked = reshaper.anyBox;
+  const fifth = site.add();
+  fifth.memoryBytes = asked.memoryBytes;
+  fifth.start();
+  world.run(world.prng.pick([0, 0, 50, 150, 400]));
+  if (asked.wish({ kind: "durable", isTrial: false }) !== undefined) {
+    settle(site.members, 0);
+    return;
+  }
+  world.run(6000);
+  const hasFiveVoters = site.nodes.some(({ state }) => state.boxVoterIds?.length === 5);
+  demand(!hasFiveVoters, () => "five boxes vote while the durable mode begins");
+  enterDurableMode(reshaper);
+}
+
+function enterDurableMode(reshaper: Reshaper): void {
+  const { site } = reshaper;
+  const { world, members } = site;
   reshaper.checks.stop();
   // A simulated node enters the durable mode only when it starts.
   members.forEach(switchOff);
@@ -247,6 +276,7 @@ function growFromOne(site: Site): void {
 function reshapeSomehow(site: Site, ...more: ((reshaper: Reshaper) => void)[]): void {
   const plots = [disturbed, disturbed, disturbed, takenBack, twoAtOnce, undisturbed, ...more];
   if (site.layout.witnesses === 0) plots.push(againstDurable);
+  if (site.layout.hosts === 4) plots.push(joinedWhileSwitching);
   if (site.layout.shape.replicas !== 0) plots.push(boxReplaced);
   const plot = site.world.prng.pick(plots);
   site.world.note(`--- ${plot.name}`);
