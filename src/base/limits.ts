@@ -159,6 +159,11 @@ export const plainWaitingBytesMax = 64 * 1024;
 export const plainGiveUpMs = 250;
 /** A plain client whose input or whose way has ended has this long to get its last replies. */
 export const plainEndingMsMax = 30_000;
+/**
+ * A cluster must have had a single shard for this long before its spread clients are made to reconnect. So they are not
+ * closed between two attempts to move the first slots away.
+ */
+export const plainOneShardMs = 3000;
 /** A node that is no longer the only primary keeps its tunnels this long for the last replies. */
 export const tunnelRetireMsMax = 1000;
 /** A primary that has refused a tunnel is asked again after this long. */

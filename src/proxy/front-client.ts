@@ -74,6 +74,10 @@ export class FrontClient implements PlainClient {
     this.served?.renewLogin?.();
   }
 
+  retire(): void {
+    this.served?.retire?.();
+  }
+
   onDrained(): void {
     this.served?.onDrained();
   }

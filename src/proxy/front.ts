@@ -3,7 +3,7 @@
  * "way": served locally, tunnelled to the only primary, or spread over several shards command by command.
  */
 import { latin1 } from "../base/bytes/bytes.ts";
-import { plainWaitExtraMs } from "../base/limits.ts";
+import { plainOneShardMs, plainWaitExtraMs } from "../base/limits.ts";
 import { takesPlainClients } from "../config/local-access.ts";
 import type { BareNode } from "../node/bare-node.ts";
 import type { ClientLink } from "../node/clients/client.ts";
@@ -45,6 +45,8 @@ export class PlainFront implements Front {
   private isAdmissionDue = false;
   private loggedWay = "";
   private sweptMs = 0;
+  /** When the cron first saw the present period in which one primary serves all new clients. */
+  private oneShardSinceMs: number | undefined;
   private lastLeftMs = Number.NEGATIVE_INFINITY;
 
   /** `layout` is undefined without cluster mode. */
@@ -132,6 +134,7 @@ export class PlainFront implements Front {
     const before = this.route;
     const route = this.layout?.route() ?? alone;
     this.route = route;
+    if (route.way === "spread" || route.way === "waiting") this.oneShardSinceMs = undefined;
     if (before === undefined) this.layout?.watchFailovers(() => this.onFailover());
     const { dialer } = this;
     if (dialer !== undefined && (route.way !== "tunnel" || !isSameOwner(route, dialer))) {
@@ -211,12 +214,33 @@ export class PlainFront implements Front {
     this.spread?.cron(nowMs);
     // Only the deadlines of waiting clients must be precise. The other clients are checked once per `sweepEveryMs`.
     const sweeps = nowMs - this.sweptMs >= sweepEveryMs;
-    if (sweeps) this.sweptMs = nowMs;
+    if (sweeps) {
+      this.sweptMs = nowMs;
+      this.retireSpreadClients(nowMs);
+    }
     for (const client of sweeps ? this.clients : this.waiting) {
       if (sweeps) client.link.noteLasting?.();
       if (nowMs < client.deadlineMs) continue;
       if (client.way === "waiting" && !client.isRefused) this.giveUp(client, route);
       else client.destroy();
+    }
+  }
+
+  /**
+   * Makes spread clients reconnect once the cluster has a single shard, because they would keep the limits of several.
+   * The pool of REST replaces its own clients, between two requests.
+   */
+  private retireSpreadClients(nowMs: number): void {
+    if (this.spread === undefined || this.dialer?.outcome === "unsupported") return;
+    const route = this.follow();
+    if (route.way === "spread" || route.way === "waiting") return;
+    this.oneShardSinceMs ??= nowMs;
+    if (nowMs - this.oneShardSinceMs < plainOneShardMs) return;
+    for (const client of this.clients) {
+      if (client.way !== "spread" || client.link.awaitsFate) continue;
+      // If the primary refuses the tunnel, the client would only be spread again.
+      if (route.way === "tunnel" && typeof this.dialerOf(route)?.demand() !== "object") return;
+      client.retire();
     }
   }
 

@@ -43,7 +43,7 @@ export function layoutOf(cluster: ClusterRuntime): Layout {
     const id = queries.ownerOf(0);
     const primary = id === null ? null : queries.node(id);
     if (id === null || primary?.slotCount !== SLOT_COUNT) {
-      // A client never leaves spread mode. So while a single shard is still being assigned its slots, new clients wait.
+      // A spread client would soon have to reconnect. So while a single shard is being assigned its slots, it waits.
       return queries.size > 1 || (queries.size === 1 && isUp) ? spread : unassigned;
     }
     if (id === queries.myId) return isUp ? direct : down;

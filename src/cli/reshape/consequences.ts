@@ -19,7 +19,7 @@ const OF_SEVERAL_SHARDS = [
 ];
 
 const OF_ONE_SHARD =
-  "Open connections to the plain port keep the limits of several shards, and cannot share SCAN cursors with new ones. Let your applications reconnect afterwards.";
+  "Connections to the plain port are closed soon after the last slots have moved. Clients connect again with the same settings.";
 
 export function isSplitting({ present, target }: Change): boolean {
   return present.shards === 1 && target.shards > 1;

@@ -9,6 +9,8 @@ export interface PlainClient {
   receive(chunk: Uint8Array): void;
   /** Has the owners judge the login again, for subscriptions and the next commands. No command may be on its way. */
   renewLogin?(): void;
+  /** Closes the link between two commands, after the replies to all that have run, so that the peer connects again. */
+  retire?(): void;
   /** Called when the link has sent all pending bytes. */
   onDrained(): void;
   /** Called while reading is paused: the peer has stopped sending. */

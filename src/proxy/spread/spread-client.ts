@@ -35,6 +35,8 @@ export interface SharedParts extends SpreadParts {
 }
 
 const silent = ClientFlag.ReplyOff | ClientFlag.ReplySkip;
+/** A retired client may finish its transaction. One that can only listen would lose messages, and gain nothing. */
+const keptOpen = ClientFlag.Multi | ClientFlag.Subscribed;
 
 /**
  * A plain client of a cluster with several shards. Decides when the client's next command may start, and when to pause
@@ -69,6 +71,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
    * outstanding ones have been answered.
    */
   private mustLogInAgain = false;
+  private isRetired = false;
   private isClosed = false;
   /** Number of bytes that this client has added to the node's count of client memory. */
   private countedBytes = 0;
@@ -119,6 +122,12 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     if (this.isClosed) return;
     this.links.renewLogin(this.dispatch.transaction.isWatching);
     this.ownFeeds?.checkLogin();
+  }
+
+  retire(): void {
+    if (this.isRetired) return;
+    this.isRetired = true;
+    this.resumeSoon();
   }
 
   onDrained(): void {
@@ -300,7 +309,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
         continue;
       }
       if (this.isAlone && !this.endAlone()) return false;
-      if (this.mustLogInAgain) {
+      if (this.mustLogInAgain || (this.isRetired && (home.flags & keptOpen) === 0)) {
         if (pipeline.isEmpty) this.out.closeAfterSending();
         return false;
       }

@@ -1,6 +1,7 @@
 /** `atoll reshape` with real boxes. `test/soak/reshape.soak.ts` adds much data, power cuts, backups and an uplink. */
 import { expect, test } from "bun:test";
 import { scaled } from "../../support/run/machine-speed.ts";
+import { until } from "../../support/servers/server.ts";
 import { untilAccepted, untilOutput } from "../../support/site/advice.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import { Application, plainPortOf } from "./reshaping.ts";
@@ -37,7 +38,9 @@ test(
 
     const adviceIn = ({ text }) => /Run atoll (.*) first/.exec(text)?.[1];
     const advice = adviceIn(await untilOutput(box, ["durable", "--yes"], adviceIn));
+    const { connectionCount } = application;
     await untilAccepted(box, ...advice.split(" "), "--yes");
+    await until(() => application.connectionCount > connectionCount, site.waitMs);
     await untilAccepted(box, "durable", "--yes");
     await site.untilHealthy();
     await application.expectIntact();

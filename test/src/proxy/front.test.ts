@@ -2,6 +2,7 @@ import { expect, spyOn, test } from "bun:test";
 import {
   plainEndingMsMax,
   plainGiveUpMs,
+  plainOneShardMs,
   plainWaitExtraMs,
   plainWaitingBytesMax,
   tunnelRefusedMs,
@@ -31,7 +32,15 @@ class NamedWay {
     this.links.push(link);
     const ignore = (): void => undefined;
     const receive = (): void => link.send(Buffer.from(this.name), 0, this.name.length);
-    return { receive, onDrained: ignore, onPeerDone: ignore, onInputEnd: ignore, close: ignore };
+    const retire = (): void => link.closeAfterSending();
+    return {
+      receive,
+      retire,
+      onDrained: ignore,
+      onPeerDone: ignore,
+      onInputEnd: ignore,
+      close: ignore,
+    };
   }
 
   close(): void {
@@ -151,6 +160,34 @@ test("a primary without tunnels gets spread clients, which stay when the way cha
   expect(later.say("PING")).toBe("primary");
   rig.change({ way: "direct" });
   expect([first.say("PING"), later.isClosed]).toEqual(["spread", true]);
+});
+
+test("spread clients must reconnect once a single shard has lasted, except those of REST", () => {
+  const { rig } = rigWithWays({ way: "spread" });
+  const plain = rig.open();
+  const rest = Object.assign(rig.open(), { awaitsFate: true });
+  for (const way of ["direct", "spread", "direct"]) {
+    rig.change({ way });
+    rig.pass(plainOneShardMs);
+  }
+  expect(plain.isClosed).toBe(false);
+  rig.pass(plainOneShardMs);
+  expect([plain.isClosed, rest.isClosed]).toEqual([true, false]);
+});
+
+test.each([
+  ["onReady", true],
+  ["onUnsupported", false],
+  ["onLost", false],
+])("a spread client of a replica is closed only for a tunnel that works: %s", (event, isClosed) => {
+  const { rig, report } = rigWithWays({ way: "spread" });
+  const link = rig.open();
+  rig.change(tunnelTo("primary"));
+  rig.pass(plainOneShardMs);
+  rig.pass(plainOneShardMs);
+  report(event);
+  rig.pass(plainOneShardMs);
+  expect(link.isClosed).toBe(isClosed);
 });
 
 test("a client whose input has ended is closed after a limited time", () => {

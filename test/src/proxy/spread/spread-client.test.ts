@@ -20,6 +20,27 @@ test("a client is not read while its owner is slow, unless it may be waiting to 
   expect(client.isPaused).toBe(false);
 });
 
+test("a retired client gets the replies of the commands that have begun, and begins no other", async () => {
+  await rig.say(client, "INCR a");
+  client.client.retire();
+  await rig.say(client, "PING");
+  expect(client.isClosed).toBe(false);
+  await rig.answer("A", ":1\r\n");
+  expect([client.say(), client.isClosed]).toEqual([":1\r\n", true]);
+});
+
+test.each([
+  ["MULTI", "DISCARD"],
+  ["SUBSCRIBE news", "UNSUBSCRIBE"],
+])("a client that is retired after %s stays until %s", async (first, last) => {
+  await rig.say(client, first);
+  client.client.retire();
+  await rig.say(client, "PING");
+  expect(client.isClosed).toBe(false);
+  await rig.say(client, last);
+  expect(client.isClosed).toBe(true);
+});
+
 test("waiting input counts for maxmemory-clients", async () => {
   rig.admin("CONFIG SET maxmemory-clients 200kb");
   const other = rig.open();
