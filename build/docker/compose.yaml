@@ -8,6 +8,7 @@
 #   docker compose -f build/docker/compose.yaml exec box atoll status
 #
 # Name `box` in every command. ATOLL_OPTIONS takes further options of `atoll up`.
+# To begin with one box, list only its address, and run `exec box atoll found` once.
 #
 # On one machine, six nodes run on the ports 7000 to 7005: three primaries with one replica each.
 #

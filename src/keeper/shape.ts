@@ -40,7 +40,7 @@ export function usualNodeCount(site: Site): number {
 export function shapeFlaw(shape: Shape, boxes: Boxes, isReshaped = false): string | undefined {
   const { hosts, shards, replicas, nodesPerHost } = sizeOf(shape, boxes);
   const witnesses = boxes.length - hosts;
-  if (boxes.length < boxesMin) return "a site needs three boxes, or two and a witness";
+  if (boxes.length < boxesMin) return "automatic failover needs three boxes, or two and a witness";
   if (boxes.length > boxesMax) return `a site has at most ${boxesMax} boxes`;
   if (hosts < 2) return "a site needs two boxes that are not witnesses";
   if (shape.replicas !== undefined && replicas < shape.replicas) {

@@ -38,8 +38,9 @@ the data and stops all nodes. The next start with the same directory starts the 
 Nodes that are still running are kept.
 
 With --join, this machine is one box of a cluster on several machines. Run the same command on each
-box, in any order. They form the cluster, keep each shard on different boxes, and give slots to a
-box that comes later. The boxes talk to each other on --port + ${BOX_PORT_DISTANCE}.`,
+box, in any order. They form the cluster, keep each shard on different boxes, and take in a
+box that comes later. To begin with one box, list only that one, and run atoll found once.
+The boxes talk to each other on --port + ${BOX_PORT_DISTANCE}.`,
   options: { ...commonOptions, ...localOptions, ...siteOptions },
   notes: `Options after "--" are passed to every server: atoll up -- --maxmemory 100mb
 They apply to this start only. Permanent settings belong in <dir>/<port>/redis.conf, and those of a

@@ -72,7 +72,7 @@ export function awaitsReplicas(context: ClusterContext): boolean {
 
 /**
  * Returns true on the first box of a small site if neither the other boxes nor their replicas answer. They may never
- * return, so waiting would make two boxes less available than one. A replica that does return sets its last writes aside.
+ * return, so waiting would make two boxes less available than one. A late replica sets its last writes aside.
  */
 function isLeftAlone({ isAloneWithIntactFiles, myself, state }: ClusterContext): boolean {
   return isAloneWithIntactFiles && !myself.replicas.some((replica) => isReachable(state, replica));

@@ -115,7 +115,7 @@ export const nodeCauses = {
   },
   "no-replicas-wanted": {
     summary: "the site was created or reshaped without replicas",
-    text: "the site was created with --replicas 0",
+    text: "the site is set to --replicas 0",
     remedies: ["add-replicas"],
     isAdviceApart: true,
     group: "few-copies",

@@ -71,7 +71,7 @@ test("the founders need the same options, and must make a site", () => {
   });
   expect(search({ c: { id: "b" } })).toEqual({
     kind: "wait",
-    text: "3 of 3 boxes; a site needs three boxes, or two and a witness",
+    text: "3 of 3 boxes; automatic failover needs three boxes, or two and a witness",
   });
 });
 

@@ -72,7 +72,7 @@ test.each([
     { nodes: { ...boxVotes, "c:7000": site() } },
   ],
   [
-    "the site was created with --replicas 0",
+    "the site is set to --replicas 0",
     { a: "X", b: "Y", c: "Z" },
     { site: { shape: { replicas: 0 } } },
   ],

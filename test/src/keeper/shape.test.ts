@@ -21,7 +21,7 @@ test.each([
 );
 
 test.each([
-  [{}, 2, 0, "a site needs three boxes, or two and a witness"],
+  [{}, 2, 0, "automatic failover needs three boxes, or two and a witness"],
   [{}, 33, 0, "a site has at most 32 boxes"],
   [{}, 1, 2, "a site needs two boxes that are not witnesses"],
   [{ replicas: 2 }, 2, 1, "--replicas 2 needs 3 boxes for data, not 2"],
