@@ -168,6 +168,8 @@ export const plainOneShardMs = 3000;
 export const tunnelRetireMsMax = 1000;
 /** A primary that has refused a tunnel is asked again after this long. */
 export const tunnelRefusedMs = 1000;
+/** Without new clients, that primary is asked this often, for the sake of those that are spread. */
+export const tunnelProbeMs = 60_000;
 
 // Forwarding to several shards.
 

@@ -3,7 +3,7 @@
  * "way": served locally, tunnelled to the only primary, or spread over several shards command by command.
  */
 import { latin1 } from "../base/bytes/bytes.ts";
-import { plainOneShardMs, plainWaitExtraMs } from "../base/limits.ts";
+import { plainOneShardMs, plainWaitExtraMs, tunnelProbeMs } from "../base/limits.ts";
 import { takesPlainClients } from "../config/local-access.ts";
 import type { BareNode } from "../node/bare-node.ts";
 import type { ClientLink } from "../node/clients/client.ts";
@@ -45,8 +45,8 @@ export class PlainFront implements Front {
   private isAdmissionDue = false;
   private loggedWay = "";
   private sweptMs = 0;
-  /** When the cron first saw the present period in which one primary serves all new clients. */
-  private oneShardSinceMs: number | undefined;
+  /** When spread clients are to be retired. Undefined unless one primary has all slots. */
+  private retireAtMs: number | undefined;
   private lastLeftMs = Number.NEGATIVE_INFINITY;
 
   /** `layout` is undefined without cluster mode. */
@@ -134,7 +134,7 @@ export class PlainFront implements Front {
     const before = this.route;
     const route = this.layout?.route() ?? alone;
     this.route = route;
-    if (route.way === "spread" || route.way === "waiting") this.oneShardSinceMs = undefined;
+    if (route.way === "spread" || route.way === "waiting") this.retireAtMs = undefined;
     if (before === undefined) this.layout?.watchFailovers(() => this.onFailover());
     const { dialer } = this;
     if (dialer !== undefined && (route.way !== "tunnel" || !isSameOwner(route, dialer))) {
@@ -231,15 +231,18 @@ export class PlainFront implements Front {
    * The pool of REST replaces its own clients, between two requests.
    */
   private retireSpreadClients(nowMs: number): void {
-    if (this.spread === undefined || this.dialer?.outcome === "unsupported") return;
+    if (this.spread === undefined) return;
     const route = this.follow();
     if (route.way === "spread" || route.way === "waiting") return;
-    this.oneShardSinceMs ??= nowMs;
-    if (nowMs - this.oneShardSinceMs < plainOneShardMs) return;
+    this.retireAtMs ??= nowMs + plainOneShardMs;
+    if (nowMs < this.retireAtMs) return;
     for (const client of this.clients) {
       if (client.way !== "spread" || client.link.awaitsFate) continue;
       // If the primary refuses the tunnel, the client would only be spread again.
-      if (route.way === "tunnel" && typeof this.dialerOf(route)?.demand() !== "object") return;
+      if (route.way === "tunnel" && typeof this.dialerOf(route)?.demand() !== "object") {
+        if (this.dialer?.outcome === "unsupported") this.retireAtMs = nowMs + tunnelProbeMs;
+        return;
+      }
       client.retire();
     }
   }

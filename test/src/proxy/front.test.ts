@@ -5,6 +5,7 @@ import {
   plainOneShardMs,
   plainWaitExtraMs,
   plainWaitingBytesMax,
+  tunnelProbeMs,
   tunnelRefusedMs,
 } from "../../../src/base/limits.ts";
 import type { ClientLink } from "../../../src/node/clients/client.ts";
@@ -188,6 +189,9 @@ test.each([
   report(event);
   rig.pass(plainOneShardMs);
   expect(link.isClosed).toBe(isClosed);
+  report("onReady");
+  rig.pass(tunnelProbeMs);
+  expect(link.isClosed).toBe(true);
 });
 
 test("a client whose input has ended is closed after a limited time", () => {
