@@ -42,7 +42,8 @@ test("a founder that finds its name late takes its seat", () => {
 });
 
 test("a box may leave only if a site remains, without those that are leaving already", () => {
-  const refusal = "let another box join first: automatic failover needs three boxes, or two and a witness";
+  const refusal =
+    "let another box join first: automatic failover needs three boxes, or two and a witness";
   expect(removalProblem(surveyOf(usual), "a")).toBe(refusal);
   expect(removalProblem(surveyOf({ ...usual, d: "-" }), "a")).toBeUndefined();
   expect(removalProblem(surveyOf({ ...usual, d: "leaving -" }), "a")).toBe(refusal);

@@ -6,7 +6,7 @@ const strict = (replicasMin) => ({ site: { replicasMin } });
 
 test.each([
   [[1, 2], [3, 1], {}, /^$/, /CROSSSLOT.*Sidekiq.*closed.*backup.*Redisson/],
-  [[3, 1], [1, 2], {}, /^$/, /^Open connections/],
+  [[3, 1], [1, 2], {}, /^$/, /^Connections .* after the last slots/],
   [[3, 1], [3, 2], strict(2), /^$/, /^$/],
   [[3, 1], [3, 0], {}, /^$/, /no failover/],
   [[3, 2], [3, 1], strict(1), /^$/, /stop writes when a box fails/],
