@@ -69,7 +69,7 @@ export const WATCHED_FLAGS: u32 =
   ClientFlag.Dismissed |
   ClientFlag.Subscribed;
 
-/** The slots of keys do not matter for clients with one of these flags. */
+/** Clients with one of these flags may access any key, whichever node owns its slot. */
 export const ANY_SLOT_FLAGS: u32 = ClientFlag.Primary | ClientFlag.Internal | ClientFlag.AnySlots;
 
 /**
@@ -141,7 +141,7 @@ function checkConditions(row: CommandRow): Verdict {
     const refused = checkNode(row, flags, inMulti);
     if (refused != Verdict.Run) return refused;
   } else if (isScriptBusy()) {
-    // A stream of writes can neither be refused nor run in the middle of a script.
+    // Commands from the primary or from a file must not be rejected, and cannot run during a script, so they wait.
     return Verdict.Paused;
   }
   if ((clientFlags & ClientFlag.Replica) != 0) {
@@ -163,8 +163,9 @@ function checkConditions(row: CommandRow): Verdict {
     const runs = !inMulti || row.id == Command.Exec;
     changeFlags(0, ClientFlag.ExpectsFresh | (runs ? ClientFlag.NeedsFresh : 0));
   } else if ((clientFlags & ClientFlag.ExpectsFresh) != 0 && !asksPrimaries(row.id)) {
-    // A replica answers commands without keys, such as KEYS. This client may take it for the primary, also in the
-    // commands that it has already sent. A program that really wants the replica connects again.
+    // This client read from this node while it was the primary, and expects current data. A replica would answer
+    // keyless commands such as KEYS with stale data, so redirect those too, including any already pipelined. A client
+    // that really wants to read from the replica can reconnect.
     firstSlot = 0;
     return redirect(row, RedirectKind.MovedForGood);
   }
@@ -202,7 +203,8 @@ function checkNode(row: CommandRow, flags: u32, inMulti: bool): Verdict {
       );
     }
   }
-  // No key is evicted in the middle of a script. Before a repair, eviction could free the samples that it brings back.
+  // Do not evict in the middle of a script, or before a TS.ALTER that changes the retention: eviction could free the
+  // hidden samples that this command is meant to bring back.
   const evicts = (gates & Gate.MaxMemory) != 0 && !isBusy && !isRetentionChange(row);
   if (evicts && evict() == EvictionResult.Nothing) {
     // Queueing needs memory too, so before Redis 7.4 only commands that end the transaction may pass.
@@ -213,7 +215,7 @@ function checkNode(row: CommandRow, flags: u32, inMulti: bool): Verdict {
       row.id != Command.Discard &&
       row.id != Command.Quit &&
       row.id != Command.Reset;
-    // One that has begun is completed, as if it were not divided into slices.
+    // A RESTORE that runs in several slices is rejected for lack of memory only before its first slice.
     const begins = Restoring.client != client;
     if (queues || ((flags & CommandFlag.DenyOom) != 0 && begins)) {
       return reject(row, NO_MEMORY);
@@ -264,7 +266,8 @@ function rejectSubscribed(row: CommandRow): Verdict {
 /** Queues the command between MULTI and EXEC, and replies QUEUED. */
 function queue(row: CommandRow): Verdict {
   const state = ClientState.at(client);
-  // In EXEC, the commands after it would write to another database.
+  // A durable replica rejects an invalid SELECT while queueing. If it failed only during EXEC, the commands after it
+  // would write to the wrong database.
   if (row.id == Command.Select && followsDurably()) {
     const wanted = databaseOfArgument(1);
     if (wanted < 0 || (wanted > 0 && hasOneDatabase()))
@@ -313,8 +316,8 @@ let keysSeen: u32 = 0;
 let keysMissing: u32 = 0;
 let crossSlot: bool = false;
 /**
- * The keys are shard channels. They belong to slots as keys do, but cannot be missing in a slot. For EXEC: all keys
- * of the transaction are, from Redis 7.4 on.
+ * Whether the "keys" are really shard channels, which hash to slots but never count as missing during a migration. For
+ * EXEC, this is true from Redis 7.4 on if the transaction names no real keys.
  */
 let keysAreChannels: bool = false;
 /** The database in which the command will look for its keys; -1: not known yet. */
@@ -332,7 +335,10 @@ function addKeys(row: CommandRow): void {
   if (Keys.extra > 0) addKey(Keys.extra);
 }
 
-/** The cursor of CLUSTERSCAN counts as a key, which is missing in a moving slot when the walk has reached the target. */
+/**
+ * Routes the cursor of CLUSTERSCAN like a key. In a migrating slot it counts as missing once the scan has moved on to
+ * the target node, so that the client is redirected there.
+ */
 function addCursor(): void {
   if (ClusterCursor.isStart() || !ClusterCursor.parse()) return;
   const missing = keysMissing;
@@ -377,7 +383,7 @@ function forEachQueued(action: (row: CommandRow) => void): void {
   setArguments(count, pairs);
 }
 
-/** Returns the database that is selected after the current command, if `selected` is before it. */
+/** Returns the database that will be selected after the current command, given that `selected` is selected now. */
 function databaseAfter(row: CommandRow, selected: u32): u32 {
   if (row.id != Command.Select || hasOneDatabase()) return selected;
   const index = databaseOfArgument(1);

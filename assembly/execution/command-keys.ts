@@ -16,11 +16,11 @@ export function lastKeyOf(row: CommandRow): i32 {
 
 /** The keys of the current command: every `step`-th argument from `first` to `last`, and the one at `extra`. */
 export class Keys {
-  /** 0: no range. */
+  /** The index of the first key, or 0 if the range is empty. */
   static first: i32 = 0;
   static last: i32 = 0;
   static step: i32 = 1;
-  /** 0: no further key. */
+  /** The index of a key outside the range, such as the destination of SORT ... STORE, or 0 if there is none. */
   static extra: i32 = 0;
 
   static of(row: CommandRow): void {
@@ -100,7 +100,7 @@ export class Keys {
     Keys.step = step;
   }
 
-  /** Sets the range for MIGRATE: the arguments after KEYS if the one for a single key is empty. */
+  /** Sets the range for MIGRATE. The key is argument 3; if that argument is empty, the keys follow the KEYS option. */
   static migrated(): void {
     Keys.range(3, 3);
     if (argc <= 3 || Arg.length(3) != 0) return;

@@ -44,7 +44,7 @@ function reportSlotUse(row: CommandRow, requestBytes: u32, replyBytes: u32): voi
   writeEvent(KeyEvent.SlotUsed, slot, scratchPointer, 8);
 }
 
-/** Returns the length of a line of RESP with this number. */
+/** Returns the length of a RESP header such as `$12`, including its CRLF. */
 function headerBytes(value: u32): u32 {
   let bytes: u32 = 4;
   for (; value >= 10; value /= 10) bytes++;

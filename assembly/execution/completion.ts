@@ -89,8 +89,8 @@ export function completeFailure(): void {
 }
 
 /**
- * Replaces a reply that did not fit by an error, if the client gets replies. When even the error has no
- * space, marks the connection to be closed.
+ * Replaces a reply that did not fit in the buffer with an error, unless the client's replies are turned off. If the
+ * error does not fit either, marks the connection to be closed.
  */
 export function replaceLostReply(): void {
   const isCut = isReplyCut;
@@ -111,7 +111,7 @@ export function afterRefusal(state: ClientState): bool {
   const id = commandId;
   state.lastCommand = commandStat;
   if (state.ownedArguments != 0) freeOwnedArguments(state);
-  // A check may refuse a command that has run for some slices.
+  // A long command can be rejected between two of its slices, so free any partial work that it has left.
   if (Restoring.client == client) Restoring.drop();
   if (state.job != 0) dropJob(state);
   // The host may have changed the flags while it ran its command.
@@ -132,7 +132,11 @@ function isStreamError(flags: u32): bool {
   return (flags & ClientFlag.Primary) != 0 && replyAt > replyMark && load<u8>(replyMark) == minus;
 }
 
-/** A durable copy may be elected with what it had before a failed command of its primary. So its stream ends there, or with that transaction. */
+/**
+ * Returns whether this node is a durable replica that is applying its primary's stream. If a command fails there, the
+ * link is closed after that command or its transaction. The replica may be elected later, so it must not apply further
+ * writes to data that has diverged.
+ */
 export function followsDurably(): bool {
   return isFromPrimary() && (gates & Gate.Durable) != 0;
 }
@@ -164,7 +168,9 @@ function afterSpecial(state: ClientState, id: u32): bool {
  */
 let isNearlyFull: bool = false;
 
-/** Frees the tables and databases that have become empty, and updates the statistics. Ends a call of the host. */
+/**
+ * Frees empty tables and databases, and updates the statistics. This runs just before the engine returns to the host.
+ */
 export function settleMemory(): void {
   if (firstToRelease != 0) releaseUnused();
   refreshStats();

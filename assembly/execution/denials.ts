@@ -12,7 +12,7 @@ import { Redis } from "../settings";
 import { denialOf, deniedArgument, userNamePtr } from "./permissions";
 import { beginRejection, noteRejected } from "./refusals";
 
-/** Checks a command that a restricted client has sent. Returns true when it is refused; the reply is written then. */
+/** Checks a restricted client's command against its ACL rules. If it is denied, writes the error and returns true. */
 export function denyCommand(row: CommandRow): bool {
   const denial = denialOf(row);
   if (denial == Denial.None) return false;
@@ -31,7 +31,7 @@ export function denyCommand(row: CommandRow): bool {
   return true;
 }
 
-/** Does the same for a command inside EXEC. The rules may have changed since it was queued. */
+/** Like `denyCommand`, for a command inside EXEC. The rules may have changed since it was queued. */
 export function denyQueued(row: CommandRow): bool {
   const denial = denialOf(row);
   if (denial == Denial.None) return false;
@@ -47,7 +47,7 @@ export function denyQueued(row: CommandRow): bool {
   return true;
 }
 
-/** Does the same for a command that a script calls. */
+/** Like `denyCommand`, for a command that a script calls. */
 export function denyScriptCall(row: CommandRow): bool {
   const denial = denialOf(row);
   if (denial == Denial.None) return false;

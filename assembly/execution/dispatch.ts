@@ -105,7 +105,7 @@ export function execute(ptr: usize, length: u32, nowMs: f64): i32 {
   return finish(loop(state));
 }
 
-/** Continues after a yield. A command that the host has run is complete now. */
+/** Continues after the engine has yielded to the host. If the host was asked to run a command, it has now done so. */
 export function resume(ptr: usize, nowMs: f64): i32 {
   begin(ptr, nowMs);
   const state = ClientState.at(ptr);
@@ -150,7 +150,7 @@ export function serveBlocked(ptr: usize, nowMs: f64, argument: u32): i32 {
   return finish(outcome == Yield.Idle ? <i32>Yield.Flush : outcome);
 }
 
-/** Continues with the commands that follow a blocked command. The host has replied to that one. */
+/** Skips a blocked command that the host has answered itself, for example on a timeout, and runs those that follow. */
 export function skipBlocked(ptr: usize, nowMs: f64): i32 {
   begin(ptr, nowMs);
   const state = ClientState.at(ptr);
@@ -202,7 +202,7 @@ function loop(state: ClientState): i32 {
         LateBuckets.settle();
         if (!endOfExec(state)) return Yield.Close;
         if (readyReported) return yieldForReady();
-        // Invalidations and messages for this client have waited for the end of the reply.
+        // Invalidations and Pub/Sub messages for this client were held back during EXEC's reply, and can be sent now.
         if (Tracking.isDue || (clientFlags & ClientFlag.Subscribed) != 0) return Yield.Flush;
         if (TimeSlice.isOver(inputLeft(state) != 0)) return Yield.Slice;
         continue;
@@ -239,8 +239,8 @@ function loop(state: ClientState): i32 {
 }
 
 /**
- * Returns whether a line end follows each argument. Clients may send anything there, as in Redis. In a file, other bytes
- * mean that the argument's data is damaged, for example zeros after a power failure.
+ * Returns whether every argument is followed by CRLF. As in Redis, this is not checked for network clients. In a file,
+ * a missing CRLF reveals damage, such as zeros left by a power failure.
  */
 function argumentsEndLines(): bool {
   for (let index: u32 = 0; index < argc; index++) {
@@ -255,8 +255,9 @@ function isExecuting(state: ClientState): bool {
 }
 
 /**
- * Returns whether the client may receive notifications about its own commands. The host sends notifications before the
- * replies in the region, so the region must hold the reply of one command at most. Invalidations follow these replies.
+ * Returns whether the client may receive notifications or invalidations caused by its own commands. The host sends
+ * notifications before the buffered replies, and invalidations after them. To keep the order right, the replies must
+ * then be flushed after every command.
  */
 function receivesOwnEvents(): bool {
   if (Tracking.isDue) return (clientFlags & ClientFlag.Executing) == 0;
@@ -339,8 +340,8 @@ export function yieldToHost(row: CommandRow): i32 {
 }
 
 /**
- * Runs a command that clients in MONITOR mode are shown. Yields after it, so that each line has its own time, and comes
- * after the reply if the client monitors itself.
+ * Runs a command and records it for MONITOR. Yields afterwards, so that each MONITOR line gets its own timestamp, and
+ * follows the reply if the client is monitoring itself.
  */
 function runMonitored(state: ClientState, row: CommandRow): i32 {
   beginRecord(row, KeyEvent.Command);
@@ -385,8 +386,8 @@ function runCommand(state: ClientState, row: CommandRow): i32 {
 }
 
 /**
- * A primary may send a write that changes nothing, such as the DEL before a stored result. A replica journals it all the
- * same, because its file must have the bytes of the stream.
+ * Runs a write command. A replica journals its primary's write even if it changed nothing, such as a DEL of a missing
+ * key, because the replica's append-only file must match the replication stream byte for byte.
  */
 function runWrite(state: ClientState, row: CommandRow): void {
   const countBefore = journaledCount;

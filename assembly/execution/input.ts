@@ -98,14 +98,14 @@ export function parseNext(state: ClientState): Parse {
   markReply();
   const parsed = continueParsing(state);
   if (parsed == Parse.Incomplete && state.position == state.queryLength) {
-    // At most a large argument is still being received, and that has its own allocation, so the buffer is not needed.
+    // The query buffer is fully parsed. Free it unless a command is still partly received.
     if (state.argumentsLeft == 0 && state.largeArgument == 0) freeQueryBuffer(state);
   }
   return parsed;
 }
 
 /**
- * Parses the next command if it begins as the current one does, up to the end of the name, and is complete within
+ * Parses the next command if it has the same name and argument count as the current one, and is complete within
  * `lengthMax` bytes. Otherwise returns false and consumes nothing.
  */
 export function parseRepeated(lengthMax: u32): bool {

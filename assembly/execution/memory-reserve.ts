@@ -17,13 +17,15 @@ import { largestTable } from "../keyspace/slot-table";
 import { Setting } from "../settings";
 
 const MEMORY_MAX: u64 = 0xf0000000;
-/** For an entry that is rewritten, and a small string that becomes a raw one. */
+/** An allowance for rebuilding an entry, and for moving an inline string to an allocation of its own. */
 const ENTRY_BYTES: u64 = 16384;
 /** Strings of at least this length have their own allocation, which is not copied when the entry changes. */
 const LONG_VALUE: u32 = 32768;
-/** A replica holds a write this many more times until it has applied it: as input, in its journal, and for its file. */
+/**
+ * The extra copies of a write that a replica holds while applying it: in its input, its journal and its file buffer.
+ */
 const REPLICA_COPIES: f64 = 3;
-/** Smaller writes always fit into the room that the budget keeps free. */
+/** Writes below this size always fit in the headroom of a replica's memory budget, so they are not checked. */
 const LARGE_WRITE: usize = 1 << 20;
 
 /** Commands that only remove data. They must work when there is no memory left. */
@@ -57,9 +59,9 @@ function keepsValue(id: u32): bool {
 }
 
 /**
- * Checks the memory that a write may need without asking for it. For each argument: the argument itself, an entry and a
- * bucket. For each key: a block of slots. Once: a larger table. In the journal: the arguments, and a DEL for each key
- * that has expired.
+ * Returns whether there is room for everything that a write may allocate without checking. That is a copy, an entry and
+ * a bucket for each argument, a block of slots for each key, and one table resize. Also reserves journal space for the
+ * arguments, and for a DEL of each key in case it has expired.
  */
 function hasEnoughMemory(row: CommandRow): bool {
   let bytes: u64 = (<u64>argc) << 7;
@@ -70,10 +72,11 @@ function hasEnoughMemory(row: CommandRow): bool {
     if (length > longest) longest = length;
   }
   const isLongValue = longest > LONG_VALUE && Arg.length(1) <= LONG_VALUE;
-  // The value is in the journal once, since it needs no DEL, and it is not copied when its entry is rewritten.
+  // Each argument was counted twice above. A long value needs to count only once: it never appears in a DEL, and is not
+  // copied when its entry is rebuilt.
   if (isLongValue && row.firstKey == row.lastKey) bytes -= longest;
   if (bytes > MEMORY_MAX) return false;
-  // The journal may need as much again.
+  // Ask for twice the size, because the journal may need as much as the data.
   if (isMemoryTight || bytes > LONG_VALUE) recoverFor(<usize>min(bytes << 1, MEMORY_MAX));
   if (!Journal.reserve(<usize>bytes)) return false;
   if (isLongValue && keepsValue(row.id) && ClientState.at(client).ownedArguments != 0) {
@@ -106,7 +109,7 @@ export function reserveMemory(row: CommandRow): bool {
   if (mustCheck && !replicasHaveRoom(row, argumentBytes())) return false;
   for (let tries: u32 = 0; !hasEnoughMemory(row); tries++) {
     if (freeForAllocation(tries, argumentBytes())) continue;
-    // Data that our primary has stored must be stored here too, so another client may lose its connection for it.
+    // A replica must apply its primary's writes, so as a last resort it disconnects the client that uses most memory.
     if ((clientFlags & ClientFlag.Primary) == 0 || !closeLargestClient(ClientState.at(client))) {
       return hasEnoughMemory(row);
     }
@@ -115,8 +118,9 @@ export function reserveMemory(row: CommandRow): bool {
 }
 
 /**
- * Returns false if a write or a transaction of this size would take a replica beyond its budget. A replica cannot refuse
- * it, so the primary must. A cache evicts a limited number of keys for it, unless it is far too large.
+ * Returns false if a write or transaction of this size would push a replica over its memory budget, judging by this
+ * node's free memory. A replica cannot reject a write, so the primary must. With an eviction policy, a limited number
+ * of keys is evicted first, unless the write exceeds an eighth of the memory.
  */
 export function replicasHaveRoom(row: CommandRow, bytes: usize): bool {
   if (bytes < LARGE_WRITE || !Settings.isOn(Setting.SharesBudget)) return true;
@@ -136,7 +140,7 @@ export function replicasHaveRoom(row: CommandRow, bytes: usize): bool {
 export function yieldsForRecovery(row: CommandRow): bool {
   const mayWrite = (row.flags & (CommandFlag.Write | CommandFlag.MayReplicate)) != 0;
   if (!mayWrite && row.id != Command.Exec) return false;
-  // A command is parsed again after each step, which must not take longer than the step.
+  // The command is parsed again after each step. Adding `argc` to the step keeps that parsing from dominating the time.
   while (recoverBeforeWrite(STEP_WORK + argc)) {
     if ((clientFlags & ClientFlag.Internal) == 0) return true;
   }

@@ -14,8 +14,8 @@ import { CommandRow } from "../command-table";
 let lastRecord: i32 = -1;
 
 /**
- * Writes the current command. Must be called before it runs, because it may use up its arguments. `endRecord` completes
- * the record.
+ * Records the current command for MONITOR. Call this before the command runs, because it may take ownership of its
+ * arguments, and call `endRecord` afterwards.
  */
 export function beginRecord(row: CommandRow, kind: KeyEvent): void {
   lastRecord = -1;
@@ -24,7 +24,7 @@ export function beginRecord(row: CommandRow, kind: KeyEvent): void {
   let body: u64 = 0;
   for (let index: u32 = 0; index < argc; index++) body += 4 + <u64>Arg.length(index);
   const events = Streams.events;
-  // When memory is short, the data comes first: the command is not shown.
+  // When memory is short, the command still runs, but MONITOR does not show it.
   if (body > MAX_BYTES || !events.reserve(<usize>body + 12)) return;
   let at = events.spaceFor(<usize>body + 12);
   lastRecord = <i32>events.length;
@@ -43,7 +43,7 @@ export function beginRecord(row: CommandRow, kind: KeyEvent): void {
 
 const MAX_BYTES: u64 = 1 << 30;
 
-/** SELECT is shown with the database that it has selected. */
+/** Stores the client's database in the record. This is repeated after the command, so SELECT shows its new database. */
 function setDatabase(): void {
   store<u32>(Streams.events.base + lastRecord, ClientState.at(client).database, 4);
 }

@@ -79,7 +79,7 @@ export function permissionsFree(ptr: usize): void {
   free(ptr);
 }
 
-/** `permissions` 0: the client may do everything. */
+/** Assigns compiled ACL rules to a client. If `permissions` is 0, the client is unrestricted. */
 export function clientSetPermissions(ptr: usize, permissions: usize): void {
   const state = ClientState.at(ptr);
   state.permissions = permissions;
@@ -159,7 +159,10 @@ function mayUseKey(key: usize, length: u32): bool {
   return false;
 }
 
-/** Tries the selectors that have these `flags`. If all refuse, the one that has accepted most names the reason. */
+/**
+ * Allows the command if any selector with these `flags` allows it. Otherwise returns the denial of the selector that
+ * got furthest through the checks: database, then command, then keys or channels.
+ */
 function checkSelectors(permissions: usize, row: CommandRow, flags: u32, database: u32): Denial {
   let reason = Denial.Database;
   let farthest = 0;
@@ -183,7 +186,10 @@ function checkSelectors(permissions: usize, row: CommandRow, flags: u32, databas
   return reason;
 }
 
-/** Returns the index of the argument that names a forbidden database; 0 if no argument names it; -1 if there is none. */
+/**
+ * Returns -1 if the selector allows every database that the command uses. Otherwise returns the index of the argument
+ * that names the forbidden database, or 0 if the command uses it implicitly.
+ */
 function refusedDatabase(selector: Selector, row: CommandRow, selected: u32): i32 {
   const use = <i32>load<u8>(keyPermitsPointer + (row.stat << 2), 2);
   if (use == DatabaseUse.None) return -1;
@@ -195,7 +201,7 @@ function refusedDatabase(selector: Selector, row: CommandRow, selected: u32): i3
   }
   for (let i: u32 = 1; i < argc; i++) {
     if (use != DatabaseUse.Arguments && !isDestination(row, i)) continue;
-    // The command itself refuses an argument that is no database.
+    // An invalid database number is ignored here, because the command itself will reject it.
     const index = databaseOfArgument(i);
     if (index >= 0 && !hasDatabase(selector, index)) return i;
   }
@@ -300,7 +306,10 @@ function allowsName(selector: Selector, needed: u32, name: usize, length: u32): 
   return false;
 }
 
-/** A pattern of PSUBSCRIBE must equal one of the user: `a?` matches the text `a*`, which means far more channels. */
+/**
+ * Returns whether a PSUBSCRIBE pattern is literally one of the selector's patterns. Glob matching would be unsafe: the
+ * rule `a?` matches the string `a*`, which subscribes to far more channels.
+ */
 function hasChannelPattern(selector: Selector, index: u32): bool {
   for (let at = selector.rules; at < selector.end; at = Rule.at(at).end) {
     const rule = Rule.at(at);

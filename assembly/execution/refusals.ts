@@ -34,7 +34,10 @@ export enum Verdict {
   Monitored = 4,
 }
 
-/** Returns the command's flags; for EXEC also those of all queued commands, for a script those that it declares. */
+/**
+ * Returns the command's flags. For EXEC they include the flags of all queued commands, and for a script they reflect
+ * the flags that it declares.
+ */
 export function effectiveFlags(row: CommandRow): u32 {
   if (runsScript(row)) return scriptCommandFlags(row);
   if (row.id != Command.Exec) return flagsOfCall(row);
@@ -62,7 +65,7 @@ export function beginRejection(row: CommandRow): void {
   errorText("EXECABORT Transaction discarded because of: ");
 }
 
-/** Returns the error of commands that write while the disk cannot be written to, and of PING; empty: there is none. */
+/** Returns the error that writes and PING get after a disk failure, or an empty string if there is no failure. */
 export function diskRefusal(): string {
   if ((gates & Gate.DiskError) != 0) {
     return "MISCONF Redis is configured to save RDB snapshots, but it's currently unable to persist to disk. Commands that may modify the data set are disabled, because this instance is configured to report errors during writes if RDB snapshotting fails (stop-writes-on-bgsave-error option). Please check the Redis logs for details about the RDB error.";
@@ -74,7 +77,7 @@ export function diskRefusal(): string {
   return "MISCONF Errors writing to the AOF file: No space left on device";
 }
 
-/** Returns why the node does not run commands that write; empty: it does. */
+/** Returns the error with which this node currently rejects writes, or an empty string if it accepts them. */
 export function writeRefusal(): string {
   const disk = diskRefusal();
   if (disk.length > 0) return disk;

@@ -24,14 +24,14 @@ import { dropRegionOfOthers, parseRepeated } from "./input";
 const SPECIAL_FLAGS: u32 = WATCHED_FLAGS | AFTER_FLAGS | ClientFlag.Executing | ClientFlag.Internal;
 
 /**
- * Completes the host command that the client has yielded, and makes the next one current. That must have the same name
- * and number of arguments, at most `lengthMax` bytes, and need no checks. Otherwise returns false, and the host must
- * call `resume`. In both cases the arguments of the first command are gone.
+ * Completes the command that the host has just run, and makes the client's next command current. The next command must
+ * have the same name and argument count, fit in `lengthMax` bytes, and need no checks. Otherwise this returns false,
+ * and the host must call `resume`. Either way, the previous command's arguments are no longer valid.
  */
 export function repeat(ptr: usize, lengthMax: u32): bool {
   setClient(ptr);
   const state = ClientState.at(ptr);
-  // Only the channels of PUBLISH belong to no slot.
+  // In a cluster, only PUBLISH can take this path, because its channel needs no check of slot ownership.
   if (clusterEnabled && state.yieldedCommand != Command.Publish) return false;
   if (((clientFlags & SPECIAL_FLAGS) | gates) != 0) return false;
   if (readyReported || Tracking.isDue) return false;

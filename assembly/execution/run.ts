@@ -66,7 +66,7 @@ function runAndNoteKeys(row: CommandRow): void {
 }
 
 export function run(row: CommandRow): void {
-  // Tested here, because a function around this one would cost every command a call.
+  // This check is here rather than in a wrapper, which would add a function call to every command.
   const notesKeys = ((clientFlags & ClientFlag.Tracking) | sampledPercent) != 0;
   if (notesKeys && !isNotingKeys) return runAndNoteKeys(row);
   switch (row.id) {

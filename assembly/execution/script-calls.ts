@@ -93,7 +93,7 @@ import { run } from "./run";
 import { isCached, trackKeys } from "./used-keys";
 import { missesOtherShards } from "./whole-keyspace";
 
-/** Bytes after the arguments, because readers look ahead. */
+/** Padding after the arguments, because code that parses them may read past their end. */
 const SLACK: usize = 64;
 const KEEP_BYTES: usize = 1 << 20;
 
@@ -116,19 +116,22 @@ let ownsUnit: bool = false;
 let hasWritten: bool = false;
 let scriptNow: i64 = 0;
 let memoryIsFull: bool = false;
-/** The caller tracks keys, and those that it has passed to the script are not remembered yet. */
+/** Set if the caller uses CLIENT TRACKING and the script's declared keys are not in the tracking table yet. */
 let hasUntrackedKeys: bool = false;
 /** The slot of the keys that the script has named or used; -1: none yet. */
 let scriptSlot: i32 = -1;
 /** Length of `PrefetchedKey` if that is the script's first key, else -1. */
 let prefetchedLength: i32 = -1;
-/** Other clients clear `readyReported`, although no blocked one is served before the script ends. */
+/**
+ * Saves `readyReported` while other clients are served during a slow script. Their commands clear that flag, but
+ * blocked clients cannot be served until the script ends.
+ */
 let hasReadyKeys: bool = false;
 
 /** Returns the address for the arguments of a call, `bytes` in total; 0 when memory is short. */
 export function scriptReserve(bytes: u32): usize {
   if (<usize>bytes <= argumentsCapacity) return argumentsBase;
-  // Large arguments could take the memory that the postponed sums need.
+  // Finish deferred time series aggregations first, because large arguments could take the memory that they need.
   LateBuckets.settle();
   if (argumentsBase != 0) free(argumentsBase);
   argumentsBase = 0;
@@ -193,12 +196,15 @@ export function scriptBegin(callerPtr: usize, clientPtr: usize, flags: u32, nowM
   return true;
 }
 
-/** Whether the client's commands pass no gates: it is the link to our primary, or reads a file. */
+/** Returns whether the commands come from our primary or from a file, in which case no `Gate` may reject them. */
 function obeys(): bool {
   return (clientFlags & (ClientFlag.Primary | ClientFlag.Internal)) != 0;
 }
 
-/** Checks what a script with a shebang line declares. A script without one is checked with each command. */
+/**
+ * Checks the flags in a script's shebang line against the node's state. A script without a shebang is checked command
+ * by command instead.
+ */
 function mayBegin(flags: u32): bool {
   if ((flags & ScriptFlag.Declared) == 0) {
     if ((gates & Gate.MasterDown) == 0) return true;
@@ -308,7 +314,10 @@ function checkAndCall(): i32 {
   return Yield.Idle;
 }
 
-/** Slot and hash of the prefetched key are known, and found by its address. */
+/**
+ * Sets the current slot from the key at argument `index`. If that key was prefetched, the argument is pointed at the
+ * prefetched copy, because lookups reuse the known slot and hash only when the address matches.
+ */
 function setFirstKey(index: u32): void {
   Lookahead.isForScripts = true;
   const length = Arg.length(index);
@@ -335,7 +344,10 @@ function refuseCall(row: CommandRow, text: string): i32 {
   return Yield.Idle;
 }
 
-/** Checks the conditions of the node. A script that has written is not stopped half-way by them. */
+/**
+ * Returns whether the node's state allows the command. Once a script has written, its further writes are allowed, so
+ * that it is not left half applied.
+ */
 function checkGates(row: CommandRow): bool {
   const flags = flagsOfCall(row);
   if ((gates & Gate.MasterDown) != 0 && (flags & CommandFlag.Stale) == 0) {
@@ -403,10 +415,10 @@ export function scriptHasWritten(): i32 {
   return hasWritten ? 1 : 0;
 }
 
-/** Called after other clients were served. The host has taken the replies of the caller's earlier commands. */
+/** Resumes a slow script after other clients were served. The host has already taken the caller's earlier replies. */
 export function scriptContinue(): void {
   if (hasReadyKeys) setReadyReported(true);
-  // Input of other clients will take the place of the caller's arguments.
+  // The input of other clients overwrites the caller's arguments, so they can no longer be used.
   hasUntrackedKeys = false;
   prefetchedLength = -1;
   markReply();
@@ -452,8 +464,8 @@ export function scriptReplyRoom(): usize {
 }
 
 /**
- * Does what `scriptEnd` does, and returns the address for the script's reply; 0 if the caller does not get it. With
- * `isCut`, that reply has exceeded `scriptReplyRoom`.
+ * Like `scriptEnd`, but also returns the address at which to write the script's reply, or 0 if it is not to be written.
+ * `isCut` means that the reply has exceeded `scriptReplyRoom`.
  */
 export function scriptEndWithReply(bytes: usize, isCut: bool): usize {
   scriptEnd();

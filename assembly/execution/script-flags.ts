@@ -11,11 +11,14 @@ import { Command, CommandFlag } from "../command-ids";
 import { CommandRow } from "../command-table";
 import { dictFind, dictInsertSearched, dictNew, dictRemoveFound } from "../structures/dict/dict";
 
-/* A record: u32 length of the key, u32 flags, the key. A key: 1 for a function or 0, then the name in lower case. */
+/**
+ * A record holds the key's length (u32), the flags (u32) and the key. The key is one byte, 1 for a function and 0 for a
+ * script, followed by the name in lower case.
+ */
 const FLAGS_OFFSET: usize = 4;
 const KEY_OFFSET: u32 = 8;
 const KEY_BYTES_MAX: u32 = 256;
-/** More than a record and the growth of the table need. */
+/** An upper bound of the memory needed to insert one record, including any growth of the table. */
 const INSERT_BYTES: usize = 1 << 16;
 
 const keyPtr: usize = memory.data(KEY_BYTES_MAX + 16, 16);
@@ -24,7 +27,7 @@ let declarations: usize = 0;
 function findRecord(isFunction: bool, name: usize, length: u32): usize {
   if (declarations == 0 || length >= KEY_BYTES_MAX) return 0;
   store<u8>(keyPtr, isFunction ? 1 : 0);
-  // Names have only letters, digits and underscores, which stay distinct.
+  // Setting bit 5 converts letters to lower case. It causes no collisions among letters, digits and underscores.
   for (let i: u32 = 0; i < length; i++) store<u8>(keyPtr + i, load<u8>(name + i) | 32, 1);
   return dictFind(declarations, keyPtr, length + 1);
 }
@@ -45,7 +48,7 @@ export function scriptDeclare(isFunction: bool, name: usize, length: u32, flags:
   dictInsertSearched(declarations, record);
 }
 
-/** Finds the flags that concern the checks in a script's first line. The host refuses a line that is wrong. */
+/** Extracts the flags that the checks need from a script's shebang line. Validating that line is left to the host. */
 function shebangFlags(text: usize, length: u32): u32 {
   if (length < 2 || !equalsWord(text, 2, "#!")) return 0;
   let flags: u32 = ScriptFlag.Declared;

@@ -28,7 +28,7 @@ export function trackKeys(): void {
 
 /** Called after the engine has run a command. */
 export function noteUsedKeys(row: CommandRow): void {
-  // Its cursor is routed as a key, but is none.
+  // The cursor of CLUSTERSCAN is routed like a key, but is not a key.
   if (row.id == Command.ClusterScan) return;
   Keys.of(row);
   if (isCached(row)) trackKeys();

@@ -68,7 +68,7 @@ function wouldChange(row: CommandRow, database: Database): bool {
   if (removes && !MovingKeys.any) return false;
   Keys.of(row);
   if (Keys.extra > 0) return waitsFor(database, Keys.extra, false);
-  // These commands write only to the extra key, and they have none here.
+  // Without a STORE destination (`Keys.extra`), these commands write nothing.
   if (row.id == Command.Sort || row.id == Command.GeoRadius) return false;
   if (row.id == Command.GeoRadiusByMember) return false;
   for (let i = Keys.first; i > 0 && i <= Keys.last; i += Keys.step) {

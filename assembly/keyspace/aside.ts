@@ -15,7 +15,7 @@ import {
 import { flush, retire } from "./flush";
 import { moveWatchers, touchDatabase } from "./watch";
 
-/** The addresses of the databases, u32 each; 0: no key was loaded into it. */
+/** An array with the address (u32) of each database, or 0 for a database into which no key has been loaded. */
 let databases: usize = 0;
 
 /** Returns the database with that index, or 0 if it was not created yet. */
@@ -23,7 +23,7 @@ export function asideDatabase(index: u32): usize {
   return databases == 0 ? 0 : load<usize>(databases + ((<usize>index) << 2));
 }
 
-/** Creates the database with that index. It is small enough to need no check of the memory. */
+/** Creates the database with that index. The allocation is so small that it needs no `canAllocate` check. */
 export function createAside(index: u32): usize {
   const bytes = (<usize>countDatabases()) << 2;
   if (databases == 0) {

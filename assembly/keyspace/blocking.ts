@@ -75,13 +75,13 @@ function countWaiting(type: u32, change: i32): void {
   store<u32>(waitingByType + ((<usize>type) << 2), waitingFor(type) + change);
 }
 
-/** A key for which clients wait was reported as ready. The host must serve them before the next command. */
+/** Set when a key for which clients wait becomes ready. The host must serve those clients before the next command. */
 export let readyReported: bool = false;
-/** The current command blocks. */
+/** Set when the current command has called `blockOn`. */
 export let blocked: bool = false;
-/** The current command was blocked and runs again. */
+/** Set while a command that blocked earlier is being retried. */
 export let runsAgain: bool = false;
-/** Index of the argument that is examined then; 0: all keys. */
+/** During a retry, the index of the argument whose key became ready. 0 means that any key may be ready. */
 let onlyArgument: u32 = 0;
 
 export function setReadyReported(value: bool): void {
@@ -201,7 +201,7 @@ export function blockOn(type: ValueType, first: u32, count: u32, timeoutMs: f64)
   setFrameNumber(Frame.BlockedRetry, Infinity);
 }
 
-/** After `blockOn`: lets the command run again after a time, as if its keys were ready. */
+/** Makes the blocked command retry after `delayMs` even if no key becomes ready. Call it after `blockOn`. */
 export function retryBlockedIn(delayMs: f64): void {
   setFrameNumber(Frame.BlockedRetry, delayMs);
 }
@@ -299,7 +299,7 @@ export function blockedIds(count: u32): usize {
 
 // Timeouts.
 
-/** 2^63 ms. Timeouts from here on are refused. */
+/** 2^63 ms. A timeout of this length or more is rejected. */
 const TIMEOUT_MAX: f64 = 9223372036854775808.0;
 
 /**

@@ -30,7 +30,7 @@ import { KeyHash, nextBucket, SlotTable } from "./slot-table";
 import { valueCount } from "./value";
 import { SlotWalk } from "./walk";
 
-/** Checks a hash, and that slot and database know the earliest expiry time of its fields. */
+/** Checks a hash, and that neither its slot nor its database expects the next field to expire later than it does. */
 function checkHashEntry(database: Database, slot: u32, e: usize): bool {
   if (!checkHash(Entry.encoding(e), Entry.pointer(e))) return false;
   const at = hashNextExpiry(Entry.encoding(e), Entry.pointer(e));
@@ -68,7 +68,7 @@ function checkValue(database: Database, slot: u32, e: usize): bool {
   }
 }
 
-/** Per bucket of a row: number of entries that lie after it because it was full. */
+/** Scratch space for recounting the entries that overflowed from each bucket. Larger tables allocate their own. */
 const PASSED_MAX: u32 = 1024;
 const passedCounts: usize = memory.data(1024 * 4, 16);
 
@@ -85,8 +85,8 @@ function checkTable(table: SlotTable): bool {
 }
 
 /**
- * Checks the first `count` buckets of a row; there are no entries after them. The marks must show which entries expire,
- * and how many entries were moved on to later buckets.
+ * Checks the first `count` buckets of a bucket array; the remaining ones hold no entries. Each bucket's tags, expiry
+ * bits and overflow count must agree with the entries.
  */
 function checkBuckets(buckets: usize, bucketCount: u32, count: u32): bool {
   const bytes = (<usize>bucketCount) << 2;
@@ -110,7 +110,7 @@ function checkMarks(buckets: usize, bucketCount: u32, count: u32, passed: usize)
       const hash = KeyHash.ofEntry(e);
       if (KeyHash.tag(hash) != tag) return false;
       if (Entry.expires(e)) expiring |= 1 << at;
-      // The entry was moved on by all buckets from its home bucket up to its actual one.
+      // The entry counts as overflow in every bucket that was probed before the one that holds it.
       for (let home = KeyHash.home(hash, bucketCount); home != index; ) {
         const cell = passed + ((<usize>home) << 2);
         store<u32>(cell, load<u32>(cell) + 1);
@@ -170,7 +170,7 @@ function checkDatabase(database: Database): bool {
 
 let detours: u32 = 0;
 
-/** Returns how many full buckets a search for every key had to pass, at the last `checkDatabases`. */
+/** Returns the extra buckets that must be probed to find every key once, as counted by the last `checkDatabases`. */
 export function countDetours(): u32 {
   return detours;
 }

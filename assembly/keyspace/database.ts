@@ -37,9 +37,9 @@ export class Database extends SlotDirectory {
   expires: u32;
   /** Average time to live in milliseconds, calculated by the expiry cycle. */
   averageTtl: f64;
-  /** As in `SlotFacts`, for all slots. */
+  /** A lower bound of `SlotFacts.fieldExpiry` over all slots, or 0 if no hash field has an expiry time. */
   fieldExpiry: u32;
-  /** Position among the databases of the running snapshot, which holds this address; -1: not among them. */
+  /** The index of this database in the running snapshot's `SavedDatabases`, or -1 if no snapshot refers to it. */
   savedPosition: i32;
   /** Link in the list of flushed databases; see `flush.ts`. */
   nextFlushed: usize;
@@ -80,8 +80,8 @@ export function countDatabases(): u32 {
 }
 
 /**
- * Returns the database with that index, which the caller has checked. A missing one is created; it is small enough to
- * need no check of the memory. The address is valid until the next `releaseUnused`.
+ * Returns the database with that index, which must be in range. A missing database is created; it is so small that it
+ * needs no `canAllocate` check. The address is valid until the next `releaseUnused`.
  */
 export function databaseAt(index: u32): Database {
   return Database.at(index);
@@ -132,7 +132,7 @@ export function markTracked(database: Database): void {
   }
 }
 
-/** Returns whether the database is allocated. A database that is not is empty. */
+/** Returns whether the database is allocated. An unallocated database counts as empty. */
 export function databaseExists(index: u32): bool {
   return index < databaseCount && load<usize>(databases + ((<usize>index) << 2)) != 0;
 }
@@ -150,7 +150,7 @@ export function newDatabase(index: u32): Database {
   return database;
 }
 
-/** Puts a database in the place of the one with that index, which then belongs to the caller. */
+/** Installs `database` at that index. The caller becomes responsible for the database that was there before. */
 export function putDatabase(index: u32, database: Database): void {
   store<usize>(databases + ((<usize>index) << 2), changetype<usize>(database));
   releaseLater(database);
@@ -166,7 +166,7 @@ export function swapDatabases(a: u32, b: u32): void {
   putDatabase(b, first);
 }
 
-/** Replaces `database` by an empty one, and returns that. The old one then belongs to the caller. */
+/** Replaces `database` with a new, empty database, which it returns. The caller must free the old one. */
 export function replaceDatabase(database: Database): Database {
   const fresh = newDatabase(database.index);
   putDatabase(database.index, fresh);
@@ -181,8 +181,8 @@ export function freeDatabase(database: Database): void {
   free(changetype<usize>(database));
 }
 
-// Releasing memory. A command keeps using its database and tables after it has deleted their last key, so they are
-// only listed then, and freed between commands.
+// Releasing memory. A command may still use a database or a table after deleting its last key. Empty ones are therefore
+// only added to a list at first, and are freed between commands.
 
 /** Asks the next `releaseUnused` to examine the database. */
 export function releaseLater(database: Database): void {
@@ -236,7 +236,9 @@ let foundCell: usize = 0;
 let foundIndex: u32 = 0;
 let searchHash: u32 = 0;
 
-/** Slot and hash of the key at address `key`, when `prefetch.ts` has computed them; 0: of no key. */
+/**
+ * The slot and hash that `prefetch.ts` has already computed for the key at address `key`, which is 0 if there is none.
+ */
 export class PrefetchedKey {
   static key: usize = 0;
   static slot: u32 = 0;
@@ -244,8 +246,8 @@ export class PrefetchedKey {
 }
 
 /**
- * Returns the address of the hash's home bucket in the slot's table, or 0. While the table is being moved, this also
- * reads the state of the move.
+ * Returns the address of the hash's home bucket in the `SlotTable` at `ptr`, or 0 if the table has no buckets. During
+ * an incremental resize, this also loads the `TableMove` into the cache.
  */
 export function prefetchBucket(ptr: usize, hash: u32): usize {
   const table = changetype<SlotTable>(ptr);
@@ -276,7 +278,7 @@ export function find(database: Database, slot: u32, key: usize, length: u32): us
   const table = database.table(slot);
   let buckets = table.buckets;
   let bucketCount = table.bucketCount;
-  // One comparison detects both rare cases: no buckets, or two rows of them.
+  // Unsigned wraparound lets one comparison detect both rare cases: the table has no buckets, or is being resized.
   if (bucketCount - 1 >= MOVING - 1) {
     if (bucketCount == 0) return 0;
     const move = table.move;
@@ -338,8 +340,8 @@ export function insertSearched(database: Database, slot: u32, e: usize): void {
   const facts = database.factsOf(slot);
   const count = table.bucketCount;
   const used = facts.used;
-  // Tables grow when they are 7/8 full; a single bucket may become entirely full. A move ends long before the new
-  // buckets are full.
+  // A table grows when it is 7/8 full, except that a table of one bucket may fill up completely. An incremental resize
+  // finishes long before the new buckets are full.
   if (count >= MOVING) continueMove(table);
   else if (used * 8 >= count * WIDTH * 7 && (count != 1 || used == WIDTH)) {
     resizeTable(table, largerCount(count));
@@ -381,7 +383,8 @@ export function noteFieldExpiry(database: Database, slot: u32, at: i64): void {
   const facts = database.factsOf(slot);
   ExpiryWalks.fields.noteExpiry(changetype<usize>(facts), <f64>at);
   if (facts.fieldExpiry == 0 || tick < facts.fieldExpiry) facts.fieldExpiry = tick;
-  // A slot that was empty may still have an earlier time, which the database has forgotten.
+  // Use the slot's bound rather than `tick`. A slot that was empty may have kept an earlier bound, which was skipped
+  // when the database's bound was last recomputed.
   if (database.fieldExpiry == 0 || facts.fieldExpiry < database.fieldExpiry) {
     database.fieldExpiry = facts.fieldExpiry;
   }

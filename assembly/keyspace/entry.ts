@@ -78,8 +78,8 @@ export class Entry {
     return (word >> 8) & 0xfff;
   }
   /**
-   * Returns whether the entry has this key. All searches call this, so one load provides both the length and the
-   * position.
+   * Returns whether the entry has this key. Every lookup calls this, so it derives both the key's length and its offset
+   * from a single load.
    */
   @inline static hasKey(e: usize, key: usize, length: u32): bool {
     const word = load<u32>(e, 4);
@@ -232,7 +232,7 @@ export function withExpiry(e: usize, expireAt: i64): usize {
   return target;
 }
 
-/** Returns a second entry with any key and expiry time. When the value lies outside the entry, both share it. */
+/** Returns a shallow copy of the entry with the given key and expiry time. A value outside the entry is shared. */
 function copyEntry(e: usize, key: usize, keyLength: u32, expireAt: i64): usize {
   const encoding = Entry.encoding(e);
   const isInline = encoding == Encoding.Inline || encoding == Encoding.InlineRaw;

@@ -66,7 +66,7 @@ let poolCount: u32 = 0;
 let nextDatabase: u32 = 0;
 /** Flushed keys, or elements of large values, that are freed per step. */
 const GARBAGE_BUDGET: u32 = 1024;
-/** When memory is short, at most this many attempts evict keys, and each of them at most `SHORTAGE_KEYS`. */
+/** For one allocation that does not fit, eviction is retried this many times, with up to `SHORTAGE_KEYS` keys each. */
 const SHORTAGE_TRIES: u32 = 64;
 const SHORTAGE_KEYS: u32 = 16;
 /** Keys that are evicted in about 50 microseconds, which is one step of `maxmemory-eviction-tenacity`. */
@@ -82,7 +82,10 @@ enum Victim {
   Spared = 2,
 }
 
-/** The hidden samples of time series: see `types/series/hold-memory.ts`. */
+/**
+ * Hooks that free and measure hidden samples: those that a time series keeps beyond its retention so that a mistake can
+ * be undone. See `types/series/hold-memory.ts`.
+ */
 let freeHiddenSamples: () => bool = () => false;
 let hiddenBytes: () => f64 = () => 0;
 
@@ -117,7 +120,10 @@ function dataMaxAfterFreeing(bytes: f64): f64 {
   return ((most - kept) * max<f64>(left - least, 0)) / (kept - least);
 }
 
-/** Values that are kept only for the snapshot, and its output that waits to be written, do not count: they are freed soon. */
+/**
+ * Returns the used memory that counts towards the limits. Memory held by a snapshot or by an unfinished long command is
+ * left out, because it will be freed soon.
+ */
 function dataBytes(): f64 {
   return (
     <f64>usedMemory() -
@@ -127,7 +133,7 @@ function dataBytes(): f64 {
   );
 }
 
-/** Returns the engine's memory for input and replies, beyond what is ordinary. */
+/** Returns how far the engine's input and reply buffers exceed `ORDINARY_BUFFER_BYTES`. */
 function largeBufferBytes(): f64 {
   // A reply region of up to `KEEP_BYTES` is never released.
   const replies = max(<f64>usedMemory() - memoryBesideReplies() - <f64>KEEP_BYTES, 0);
@@ -148,7 +154,7 @@ function overLimit(freedBytes: f64 = 0): bool {
 function exceedsLimit(used: f64, hostBytes: f64, freedBytes: f64): bool {
   if (memoryNearlyFull()) {
     if (used > dataMaxAfterFreeing(freedBytes)) return true;
-    // A file that is larger than the ceiling loses no key before the first write.
+    // If the data loaded from a file already exceeds the ceiling, eviction does not start until the first write.
     if (exceedsCeiling(used) && (!isAsLoaded() || !hasEvictionPolicy())) return true;
   }
   const limit = Settings.value(Setting.MaxMemory);
@@ -202,7 +208,8 @@ export function freeForAllocation(tries: u32, bytes: usize): bool {
   if (client != 0 && (clientFlags & ClientFlag.Executing) != 0) return false;
   const hidden = (gates & Gate.Loading) == 0 ? hiddenBytes() : 0;
   const canHelp = hidden > 0 && <f64>bytes <= memoryLeft() + hidden;
-  // If stored data leaves much room, the fault lies with the request or with other clients' buffers.
+  // Hidden samples are freed only if stored data fills most of the memory. Otherwise the shortage is caused by an
+  // oversized request or by client buffers, which is no reason to lose samples.
   const room = memoryLeft() + largeBufferBytes() + <f64>LongCommand.heldBytes;
   const mayFreeHidden = canHelp && room < memoryMax() / 8;
   if (tries <= SHORTAGE_TRIES && evictSeveral(mayFreeHidden)) return true;
@@ -217,7 +224,7 @@ function evictSeveral(sparesLasting: bool): bool {
   return true;
 }
 
-/** Evicts keys until the limit is met, or one call has done enough. */
+/** Evicts keys until memory use is within the limits, or until this call has used up its quota (`keysMax`). */
 export function evict(): EvictionResult {
   if (!RestoreSession.isOpen && !overLimit()) return EvictionResult.Enough;
   // Later commands of the file that is being loaded may depend on any key.
@@ -239,14 +246,18 @@ export function evict(): EvictionResult {
     if (victim == Victim.Evicted) continue;
     // Writes would be refused even without the hidden samples, so freeing them gains nothing.
     if (victim == Victim.None && !fitsWithoutHidden) return EvictionResult.Nothing;
-    // Only buffers exceed the limit. The hidden samples stay, but they must not cost a key or a write.
+    // The limit is exceeded only because of temporary buffers, so the hidden samples are kept. Everything would fit
+    // without those samples, so the write is allowed and no further key is evicted.
     if (!needsHidden) break;
     if (!freeHiddenSamples() && evictOne(false) == Victim.None) return EvictionResult.Nothing;
   }
   return EvictionResult.Enough;
 }
 
-/** Only garbage is freed. The session itself may always write. */
+/**
+ * Takes the place of eviction during a restore: frees garbage, but no keys. If that is not enough, only the restoring
+ * client may still write.
+ */
 function makeRoomInRestore(): EvictionResult {
   releaseUnused();
   for (let left = keysMax(); !isWithinLimits(dataBytes() + RestoreSession.reservedBytes); left--) {
@@ -289,7 +300,7 @@ function evictOne(sparesLasting: bool): Victim {
       keys += poolCount > 0 ? count : HiddenSlots.visibleKeys(database, isVolatile(policy));
     }
     if (keys == 0) return Victim.None;
-    // The pool needs memory too. Without it, evict any key.
+    // There was no memory to copy a candidate's key into the pool, so evict a random key instead.
     if (poolCount == 0 && !held) return evictAny(isVolatile(policy), sparesLasting);
     while (poolCount > 0) {
       const best = candidate(poolCount - 1);
@@ -349,7 +360,7 @@ function evictFound(database: Database, slot: u32, e: usize, sparesLasting: bool
   notify(Notify.Evicted, "evicted", database.index, key, length);
   Stats.add(Stat.EvictedKeys, 1);
   deleteFound(database, slot, e);
-  // The memory of an emptied block must count at once, or more keys would be evicted than necessary.
+  // Free any block of slots that has become empty now. Otherwise more keys than necessary would be evicted.
   releaseUnused();
   return Victim.Evicted;
 }

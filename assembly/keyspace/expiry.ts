@@ -31,8 +31,7 @@ let cycleDatabase: u32 = 0;
 let cycleSlot: u32 = 0;
 
 /**
- * What the current slice may still examine: each bucket counts as one, and so does each entry with an expiry time in
- * it.
+ * The work left in the current slice. Examining a bucket costs 1, plus 1 for each of its entries with an expiry time.
  */
 let budgetLeft: i32 = 0;
 let deleted: u32 = 0;

@@ -84,7 +84,7 @@ export function findField(
   removeExpired(e);
   notifyExpiredOnce(database, e);
   if (forWrite) {
-    // A caller that adds the field needs the result of a search.
+    // Search again, because a caller that now adds the field relies on the position left by a failed search.
     CurrentHash.find(field, length);
   } else if (CurrentHash.count() == 0) {
     deleteEmptyHash(database, slot, e);
@@ -107,7 +107,7 @@ function removeExpired(e: usize): void {
   Stats.add(Stat.Dirty, 1);
 }
 
-/** The hash of the last `hexpired` event, and the number of commands that had run then. */
+/** The entry for which `hexpired` was last sent, and the value of the command counter at that time. */
 let notifiedHash: usize = 0;
 let notifiedAt: f64 = -1;
 
@@ -181,7 +181,7 @@ function expireInDatabase(database: Database): bool {
     if (tick != 0 && tick <= fieldTick(now) && !HiddenSlots.has(slot)) {
       expireInSlot(database, slot);
       if (budgetLeft <= 0) {
-        // If nothing is due in the slot any more, examining it again costs little.
+        // The next slice resumes at this slot. That is cheap even if the slot turns out to be finished.
         cycleSlot = slot;
         return false;
       }
@@ -225,7 +225,7 @@ function expireInSlot(database: Database, slot: u32): void {
     walk.index++;
     budgetLeft--;
   }
-  // Deleting the last key of the slot has ended its walk.
+  // Keep the old bound if the walk is unfinished, or was cancelled because the slot's last key was deleted.
   if (walk.facts != changetype<usize>(facts) || walk.index < table.walkCount) return;
   const next = walk.next;
   walk.stop();
@@ -293,7 +293,7 @@ export function expireReplicaFields(database: Database, slot: u32, e: usize, rec
   return false;
 }
 
-/** The fields are ordered by expiry time. */
+/** Deletes expired fields from the front of a listpack, whose fields are sorted by expiry time. */
 function expireInListpack(database: Database, e: usize): void {
   while (budgetLeft > 0 && hashNextExpiry(CurrentHash.encoding, CurrentHash.ptr) < now) {
     CurrentHash.found = CurrentHash.first();
@@ -305,7 +305,10 @@ function expireInListpack(database: Database, e: usize): void {
   }
 }
 
-/** Continues the search for expired fields. When it ends, the earliest expiry time of the others is known. */
+/**
+ * Continues scanning a hash table and deletes its expired fields. A completed scan stores the earliest expiry time of
+ * the remaining fields in `table.next`.
+ */
 function expireInTable(database: Database, e: usize): void {
   const table = ExpiringTable.at(CurrentHash.ptr);
   while (budgetLeft > 0) {

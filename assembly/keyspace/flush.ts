@@ -26,8 +26,8 @@ import { exchangeBytes, exchangeWatchers, touchDatabase } from "./watch";
 import { forgetReplicaKeys } from "./writable-replica-keys";
 
 /**
- * Number of flushed databases that may wait to be freed, or as many as exist if that is more. Further ones are freed
- * immediately, unless the running snapshot reads them.
+ * Limits how many flushed databases may wait to be freed lazily. If more databases than this exist, their number is the
+ * limit. Beyond it, a flushed database is freed immediately, unless the running snapshot still reads it.
  */
 const GARBAGE_MAX: u32 = 64;
 let firstGarbage: usize = 0;

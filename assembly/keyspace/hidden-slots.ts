@@ -43,7 +43,7 @@ export class HiddenSlots {
   }
 }
 
-/** Hides the slots whose bits are set from `slots` on, or shows them again. */
+/** Hides or reveals the slots that are set in the bitmap at address `slots`. */
 export function hideSlots(slots: usize, hides: i32): void {
   let all: u32 = 0;
   for (let at: usize = 0; at < 2048; at++) {

@@ -31,7 +31,10 @@ export function isFromPrimary(): bool {
   return (clientFlags & (ClientFlag.Primary | ClientFlag.Internal)) == ClientFlag.Primary;
 }
 
-/** Returns whether a time in the past is stored: the commands that follow in a stream or a file may extend it. */
+/**
+ * Returns whether an expiry time in the past is stored instead of deleting the key. A later command in the replication
+ * stream, the file or the import may still extend that time.
+ */
 export function keepsPastTimes(): bool {
   return isReplica || (clientFlags & ClientFlag.Internal) != 0 || isImportSource();
 }

@@ -11,7 +11,7 @@ import { completeLength } from "./journal";
 
 const outputPointer: usize = memory.data(16, 16);
 
-/** The next argument to read, and where it lies. */
+/** The parser's position in the journal, followed by the address and length of the argument that it read last. */
 let at: usize = 0;
 let argument: usize = 0;
 let argumentLength: u32 = 0;
@@ -37,8 +37,8 @@ function readArgument(): void {
 }
 
 /**
- * Writes the journal's commands on keys of the slots, and each SELECT, to the output words of the frame, and returns their length; -1 if
- * memory is short, and -2 if a database was flushed. `slots` has one bit for each slot.
+ * Copies each SELECT, and each command on a key in the bitmap `slots`, from the journal to a buffer that the host finds
+ * at `Frame.OutputPtr`. Returns the length of the copy, -1 if memory is short, or -2 if the journal contains a flush.
  */
 export function journalOfSlots(slots: usize): i32 {
   const output = changetype<ByteStream>(outputPointer);
@@ -50,7 +50,7 @@ export function journalOfSlots(slots: usize): i32 {
   let unitStart: usize = 0;
   let unitBody: usize = 0;
   while (at < end) {
-    // The slots' new owner needs all writes, whatever their targets.
+    // Skip a `:<targets>` line (see `setJournalTargets`), because the slots' new owner needs every write.
     if (load<u8>(at) == 58) readCount();
     const start = at;
     const count = readCount();

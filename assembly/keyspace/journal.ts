@@ -14,7 +14,7 @@ const MULTI_BYTES: u32 = 15;
 
 /** Database that is selected in the replication stream; -1: unknown. */
 let selected: i32 = -1;
-/** Start of the unit in the region, and number of its commands. */
+/** The offset in the journal at which the open unit starts, and the number of commands in that unit. */
 let unitStart: u32 = 0;
 let unitCount: u32 = 0;
 let inUnit: bool = false;
@@ -24,8 +24,8 @@ export let journaledCount: u32 = 0;
 export let journalTargets: u32 = JournalTarget.All;
 
 /**
- * Sets who receives the following commands. Each one that is not for all is preceded by a line `:<targets>`, which the
- * host removes: see `src/node/journal/targets.ts`.
+ * Sets whether the following commands go to replicas, the append-only file, or both. Unless a command goes to both, it
+ * is preceded by a line `:<targets>`, which the host removes in `src/node/journal/targets.ts`.
  */
 export function setJournalTargets(targets: u32): void {
   journalTargets = targets;
@@ -67,7 +67,7 @@ export function journalForgetDatabase(): void {
   selected = -1;
 }
 
-/** Returns the length of what precedes the open unit; without one, of the whole journal. */
+/** Returns the length of the journal in bytes, not counting a unit that is still open. */
 export function completeLength(): usize {
   return inUnit ? <usize>unitStart : Streams.journal.length;
 }
@@ -76,12 +76,15 @@ export function journalWholeLength(): u32 {
   return <u32>Streams.journal.length;
 }
 
-/** Lets the host take the complete commands in the middle of a unit. Valid until the next call. */
+/**
+ * Shortens the journal length that the host sees, so that it excludes the open unit. This lasts until the next call
+ * into the engine.
+ */
 export function journalShowComplete(): void {
   setFrame(Frame.JournalLength, <u32>completeLength());
 }
 
-/** Removes the complete commands. */
+/** Empties the journal, except for the commands of a unit that is still open. */
 export function clearJournal(): void {
   const stream = Streams.journal;
   if (inUnit) {

@@ -62,10 +62,10 @@ export function policyUsesClock(): bool {
 
 let lruSeconds: u32 = 0;
 let lfuOn: bool = false;
-/** Changes update the access clock, and lookups do not. */
+/** Whether the policy is "least recently modified", under which only writes update an entry's access clock. */
 let lrmOn: bool = false;
 
-/** Updates the clock that lookups store in entries. Called once per call of the host. */
+/** Caches the clock value that lookups store in entries. This runs once each time the host calls the engine. */
 export function refreshClock(): void {
   lruSeconds = <u32>(now / 1000) & 0xffffff;
   lfuOn = lfuPolicy();
@@ -187,7 +187,7 @@ function expireNow(database: Database, slot: u32, e: usize, forWrite: bool): boo
 
 /** Journals that a key has expired. The caller has reserved the space. */
 export function journalExpired(database: Database, key: usize, length: u32): void {
-  // The deletion is not a write of the script that has noticed the expiry.
+  // An expiry must reach both the replicas and the file, even if the running script has called `redis.set_repl`.
   const targets = journalTargets;
   setJournalTargets(JournalTarget.All);
   const isOn = Journal.begin(database.index, 2);
@@ -242,7 +242,7 @@ export function addEntry(
   return e;
 }
 
-/** Adds a complete entry, whose key `find` has just not found (RENAME, MOVE, COPY, RESTORE). */
+/** Inserts an existing entry (RENAME, MOVE, COPY, RESTORE). The last `find` must have been a miss for its key. */
 export function insertEntry(database: Database, slot: u32, e: usize): void {
   const key = Entry.keyPtr(e);
   const length = Entry.keyLength(e);

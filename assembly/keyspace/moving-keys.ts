@@ -10,18 +10,18 @@ import { alloc, free } from "../base/memory";
 import { Gate } from "../settings";
 import { Database, databaseAt, releaseSlotLater } from "./database";
 
-/* MovingKey, 96 bytes, then the key */
+/** A key that is being migrated. The record takes 96 bytes, and is followed by the key's name. */
 @unmanaged
 export class MovingKey {
   next: usize;
   database: u32;
   slot: u32;
   keyLength: u32;
-  /** 1: the value has changed, so what was sent of it is useless. */
+  /** 1 if the value has changed during the transfer, which must then start again. */
   changed: u32;
-  /** 1: a part of the payload is written. */
+  /** 1 once the first part of the serialized value has been written. */
   begun: u32;
-  /** Checksum of that part. */
+  /** The running checksum of the parts written so far. */
   checksum: u64;
 
   @inline static at(ptr: usize): MovingKey {
@@ -49,7 +49,7 @@ export class MovingKeys {
     return HEADER + <usize>length;
   }
 
-  /** The key must exist, so that its slot has a table of its own. */
+  /** Registers a key and returns its record. The key must exist, which guarantees that its slot is allocated. */
   static add(database: u32, slot: u32, key: usize, length: u32): usize {
     const ptr = alloc(MovingKeys.bytes(length));
     memory.fill(ptr, 0, HEADER);

@@ -32,12 +32,15 @@ export function notifyFlushed(): void {
   writeEvent(KeyEvent.Flushed, 0, 0, 0);
 }
 
-/** Notifies the host that the value for a key was refused, so that the log says why. */
+/** Notifies the host that RESTORE has rejected the value for a key, so that the host can log the reason. */
 export function notifyRefused(rdbType: u32, key: usize, length: u32): void {
   writeEvent(KeyEvent.Refused, rdbType, key, length);
 }
 
-/** Notifies the host that ACL rules have refused a command. A script that tries without end must not fill the memory. */
+/**
+ * Notifies the host that ACL rules have denied a command. The events are capped, so that a script that retries in an
+ * endless loop cannot fill the memory.
+ */
 export function notifyDenied(details: u32, name: usize, length: u32): void {
   if (Streams.events.length > DENIALS_BYTES_MAX) return;
   writeEvent(KeyEvent.Denied, details, name, min<u32>(length, Region.DeniedName));

@@ -18,7 +18,7 @@ const PAIRS_BYTES: usize = 8192;
 const pairsPointer: usize = memory.data(8192, 16);
 /** Longer keys are not hashed in advance. */
 const KEY_MAX: u32 = 256;
-/** The first four letters of EVAL and FCALL, as words. */
+/** The first four letters of "eval" and "fcall", as little-endian 32-bit integers. */
 const EVAL: u32 = 0x6c617665;
 const FCAL: u32 = 0x6c616366;
 
@@ -29,7 +29,7 @@ class PrefetchedCommand {
   end: usize;
   pairs: usize;
   count: u32;
-  /** Address of the argument that is probably its key if slot and hash are known, else 0. */
+  /** The address of the argument that is probably the key, or 0 if `slot` and `hash` were not computed. */
   key: usize;
   slot: u32;
   hash: u32;
@@ -47,7 +47,7 @@ let queued: u32 = 0;
 let next: u32 = 0;
 
 export class Lookahead {
-  /** Whether the first key of a script is worth loading: the last script has called a command. */
+  /** Whether to prefetch the first key of EVAL and FCALL. This is set if the previous script accessed a key. */
   static isForScripts: bool = false;
 
   /** Empties the queue, because the input region has new content. */
@@ -136,7 +136,7 @@ let touched: u32 = 0;
 /** Length of the key of the command before. */
 let lastLength: u32 = 0;
 
-/** Returns the index of the argument that is the first key of most commands with this beginning. */
+/** Guesses which argument is the command's first key: argument 3 for a script, otherwise argument 1. */
 function likelyKey(ahead: PrefetchedCommand): u32 {
   if (!Lookahead.isForScripts || ahead.count < 4) return 1;
   const start = load<u32>(load<usize>(ahead.pairs)) | 0x20202020;

@@ -1,7 +1,8 @@
 /**
- * CLIENT RESTORING: the connection of `atoll restore`, which has checked that its data fits. The backup of a full server
- * needs all of `maxmemory`, and buffers on top of that. So this connection may write beyond the limit for data, though
- * not beyond the budget, and no key is evicted meanwhile. Other clients may only use the room that it has not reserved.
+ * Tracks the connection of `atoll restore` (CLIENT RESTORING), which has already checked that its data fits. Restoring
+ * the backup of a full server takes all of `maxmemory`, plus buffers. This connection may therefore exceed the limit
+ * for data, though not the node's memory budget, and no key is evicted meanwhile. Other clients may only use memory
+ * that the restore has not reserved.
  */
 import { Stat } from "../abi";
 import { client, Settings, setOwnGate } from "../base/frame";
@@ -15,7 +16,7 @@ let reserved: f64 = 0;
 let changesAtEnd: f64 = -1;
 let limitAtEnd: f64 = 0;
 
-/** Begins or ends the session of a client. A new session replaces an earlier one, whose tool may have lost its network. */
+/** Begins or ends a client's restore session. A new session replaces an open one, whose connection may be dead. */
 export function clientSetRestoring(ptr: usize, on: i32, reservedBytes: f64): void {
   if (on != 0) {
     owner = ptr;
@@ -48,7 +49,9 @@ export class RestoreSession {
     return owner != 0 && owner == client;
   }
 
-  /** Whether the data and `maxmemory` are as the last session left them. A cache keeps all its keys for that long. */
+  /**
+   * Whether the data and `maxmemory` are unchanged since the last restore. Eviction is suspended until either changes.
+   */
   static get isUntouched(): bool {
     return changesAtEnd == Stats.get(Stat.Dirty) && limitAtEnd == Settings.value(Setting.MaxMemory);
   }

@@ -58,7 +58,7 @@ function nextExpiring(database: Database, from: u32): u32 {
     slot < SLOT_COUNT;
     slot = nextOccupied(database, slot)
   ) {
-    // The facts of one block are adjacent.
+    // The `SlotFacts` of a block are contiguous in memory, so a pointer can step through them.
     let factsPtr = changetype<usize>(database.factsOf(slot));
     do {
       if (changetype<SlotFacts>(factsPtr).expires != 0 && !HiddenSlots.has(slot)) return slot;

@@ -49,7 +49,7 @@ const GROUP_SLOTS: u32 = 128;
 const SLOTS_END: u32 = BLOCK_COUNT * BLOCK_SLOTS;
 const FACTS_OFFSET: usize = 128;
 const BOOKKEEPING_OFFSET: usize = 512;
-/** An odd number of cache lines, so that the tables of all blocks are spread over all sets of the cache. */
+/** An odd number of cache lines, so that the tables of different blocks do not compete for the same CPU cache sets. */
 const BLOCK_BYTES: usize = 576;
 const GROUPS_OFFSET: usize = 4096;
 const DIRECTORY_BYTES: usize = 4608;
@@ -150,7 +150,9 @@ export class SlotDirectory {
     return slot;
   }
 
-  /** Returns the slot of the key with this rank in the order of slots. The rank must be below the number of keys. */
+  /**
+   * Returns the slot that holds the `rank`-th key, counting from 0 in slot order. There must be more than `rank` keys.
+   */
   slotOfRank(rank: u32): u32 {
     let left = rank;
     const groups = this.groupOf(0);
@@ -172,7 +174,7 @@ export class SlotDirectory {
     return unreachable();
   }
 
-  /** Gives the slot its own table and facts, unless it has them. The caller has checked the memory: see `bytesFor`. */
+  /** Allocates the slot's block if it is missing. The caller must have checked that `bytesFor` bytes are available. */
   @inline allocateSlot(slot: u32): void {
     if (!this.isAllocated(slot)) this.addBlock(slot);
   }

@@ -23,7 +23,7 @@ import { ExpiryWalks } from "./expiry-walk";
 
 /** Tables of up to this many buckets are resized at once, which takes a few hundred microseconds at most. */
 const AT_ONCE_MAX: u32 = 512;
-/** New buckets that one step of a move sets to zero: a page. */
+/** The number of new buckets that one step of an incremental resize initializes (4 KiB). */
 const CLEARED_PER_STEP: u32 = 64;
 /** In tables of up to this many buckets, a full one overflows into its neighbour, which is the cheapest to load. */
 const NEIGHBOURS_MAX: u32 = 128;
@@ -32,8 +32,8 @@ const GOLDEN_SHARE: u32 = 0x9e3779b9;
 
 const INTEREST_MASK: usize = 63;
 /**
- * A bucket count of at least this value means that the table has two rows, and `taggedBuckets` is the address of its
- * `TableMove`.
+ * A `bucketCount` of at least this value marks a table that is being resized incrementally (a "move"). The table then
+ * has an old and a new bucket array ("rows"), and `taggedBuckets` points to its `TableMove`.
  */
 export const MOVING: u32 = 0x80000000;
 
@@ -57,8 +57,8 @@ export class KeyHash {
 }
 
 /**
- * Returns the bucket that takes what the one at `index` cannot hold. In a large table it is far away: keys that are added
- * or deleted in the order of SCAN leave one part of the table crowded, and each search would have to cross all of it.
+ * Returns the next bucket to probe when the one at `index` is full. Large tables use a long stride. Adding or deleting
+ * keys in SCAN order crowds one part of the table, and linear probing would have to cross that whole part.
  */
 export function nextBucket(index: u32, bucketCount: u32): u32 {
   const next = index + strideOf(bucketCount);
@@ -88,7 +88,7 @@ function reachesAll(bucketCount: u32): bool {
 export class SlotTable {
   /** Address of the buckets. Its low six bits are free and hold `Interest`. */
   taggedBuckets: usize;
-  /** Number of buckets; 0: none; from `MOVING` on: there are two rows. */
+  /** The number of buckets, which may be 0, or `MOVING` during an incremental resize. */
   bucketCount: u32;
 
   @inline get buckets(): usize {
@@ -117,8 +117,8 @@ export class SlotTable {
     return this.move.oldCount + this.move.freshCount;
   }
 
-  // All buckets that may hold entries, with consecutive indexes: the old row first, then the new one. Between two steps
-  // of a walk in this order, entries that it has not visited may move, but only to buckets that it has yet to visit.
+  // `walkCount` and `bucketAt` number all buckets that may hold entries: first the old array, then the new one. A walk
+  // in this order misses nothing during a resize, because an unvisited entry can only move to an unvisited bucket.
 
   get walkCount(): u32 {
     if (!this.isMoving) return this.bucketCount;
@@ -134,20 +134,20 @@ export class SlotTable {
 if (offsetof<SlotTable>() != 8) ERROR("SlotTable must be 8 bytes");
 
 /**
- * 40 bytes; 64 are allocated, so that its address has free bits for `Interest`. The state of a table that is being
- * moved to another row of buckets.
+ * The state of an incremental resize, which moves a table's entries from the `old` buckets to the `fresh` ones. It is
+ * allocated with 64 bytes, so that the low bits of its address are free for `Interest`.
  */
 @unmanaged
 export class TableMove {
   old: usize;
   oldCount: u32;
-  /** Number of old buckets that are completed: the old row has no entries whose home they are. */
+  /** The number of old buckets already rehashed. An entry whose old home bucket is below this is in the new array. */
   moved: u32;
   fresh: usize;
   freshCount: u32;
   /**
-   * Number of new buckets that were set to zero. The others are not initialized yet, because that would take long for
-   * all at once.
+   * The number of new buckets that have been zeroed. This is done in steps, because zeroing a large array at once would
+   * delay clients.
    */
   cleared: u32;
   /** Address of the `SlotTable`. */
@@ -239,7 +239,10 @@ export function removeFromTable(table: SlotTable, bucket: usize, at: u32, hash: 
   uncountOverflow(buckets, bucketCount, KeyHash.home(hash, bucketCount), actual);
 }
 
-/** Changes the number of buckets to this or a few less, at once or by starting a move. The caller has checked the memory. */
+/**
+ * Resizes the table to `bucketCount` buckets, or slightly fewer if the probe stride requires it. A small table is
+ * rehashed at once, and a large one incrementally. The caller must have checked that the memory is available.
+ */
 export function resizeTable(table: SlotTable, bucketCount: u32): void {
   while (!reachesAll(bucketCount)) bucketCount--;
   const bytes = <usize>bucketCount * BUCKET;
@@ -288,7 +291,7 @@ function beginMove(table: SlotTable, bucketCount: u32): void {
   Stats.add(Stat.TableMemory, <f64>bucketCount * <f64>BUCKET);
 }
 
-/** Ends the move: the table has one row again, and the other one is freed. */
+/** Ends an incremental resize. Keeps the new buckets if `isDone`, otherwise the old ones, and frees the other array. */
 function endMove(table: SlotTable, isDone: bool): void {
   const move = table.move;
   table.buckets = isDone ? move.fresh : move.old;

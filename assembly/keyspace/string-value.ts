@@ -50,8 +50,8 @@ export function stringLength(e: usize): u32 {
 }
 
 /**
- * Parses the value as a 64-bit integer, as strictly as Redis does. Returns false when it is none. `parsedInt64` returns
- * the result.
+ * Parses the value as a 64-bit integer, as strictly as Redis does. Returns false if it is not an integer. Otherwise
+ * `parsedInt64` returns the result.
  */
 export function viewInteger(e: usize): bool {
   viewString(e, 0);

@@ -1,8 +1,9 @@
 /**
- * The table for CLIENT TRACKING: which clients may have cached which keys, in whatever database. A key that changes
- * leaves the table with a key event; `src/node/tracking/` sends the messages.
+ * The table for CLIENT TRACKING, which records the clients that may have cached each key, regardless of its database.
+ * When a key changes, it is removed from the table and reported in a key event. `src/node/tracking/` then sends the
+ * invalidation messages.
  *
- * A client must never keep an old value. So a key that the table cannot hold is reported as if it had changed.
+ * A client must never keep a stale value, so a key that does not fit in the table is invalidated immediately.
  */
 import { ClientFlag, Encoding, KeyEvent, SlotState, Stat, ValueType } from "../abi";
 import {
@@ -39,7 +40,7 @@ import { TrackedKey } from "./tracked-key";
 export class Tracking {
   /** The ID of the tracking client whose command is running, or 0. */
   static writer: u32 = 0;
-  /** The current client may have to get an invalidation before its next reply. */
+  /** Set when an invalidation may have to be sent to the current client before its next reply. */
   static isDue: bool = false;
 }
 
@@ -64,7 +65,7 @@ export function trackingSwitch(on: bool): i32 {
 }
 
 function dropTable(): void {
-  // Its records are single allocations, as those of a large set.
+  // Like a large set, the table has one allocation per record, so the code that frees sets lazily can free it too.
   if (table != 0) discardValue(ValueType.Set, Encoding.HashTable, table);
   table = 0;
   recordBytes = 0;
@@ -92,12 +93,12 @@ export function trackKey(id: u32, key: usize, length: u32): void {
   }
   TrackedKey.at(ptr).add(id);
   Stats.add(Stat.TrackedItems, 1);
-  // The host removes the rest in slices when the limit was lowered.
+  // One key is enough to offset this insertion. If the limit was lowered, `trackingTrim` removes the excess later.
   if (hasTooManyKeys()) invalidateAny();
   while (<f64>recordBytes > memoryMax() / 8) invalidateAny();
 }
 
-/** Adds the key that was just not found. */
+/** Adds a record for the key. If the table exists, the last `dictFind` must have been a miss for this key. */
 function addRecord(key: usize, length: u32): usize {
   if (table == 0) {
     table = dictNew(<u32>offsetof<TrackedKey>());
@@ -110,7 +111,7 @@ function addRecord(key: usize, length: u32): usize {
   return ptr;
 }
 
-/** Reports that the key changes. `expired`: no client has asked for that. */
+/** Reports that the key is changing. If it has `expired`, the change is not attributed to the current client. */
 export function invalidateKey(key: usize, length: u32, expired: bool): void {
   const writer = expired ? 0 : Tracking.writer;
   const isBroadcast = Settings.isOn(Setting.Broadcasts) && (gates & Gate.Loading) == 0;
@@ -119,7 +120,7 @@ export function invalidateKey(key: usize, length: u32, expired: bool): void {
     writeEvent(KeyEvent.Changed, isScripting ? 0 : writer, key, length);
   }
   if (table == 0) return;
-  // The command may have searched a member already, and will use the result.
+  // `dictFind` overwrites the global search result, which the running command may still need, so save and restore it.
   const position = Dict.position;
   const tag = Dict.tag;
   const found = Dict.found;
@@ -172,19 +173,19 @@ function noteDue(): void {
   if ((clientFlags & ClientFlag.Tracking) != 0) Tracking.isDue = true;
 }
 
-/** Makes space for an event with `bytes` after its header. If there is none, the host learns that one is lost. */
+/** Reserves space for an event with a body of `bytes`. On failure, tells the host that an invalidation was lost. */
 function reserveEvent(bytes: usize): bool {
   const events = Streams.events;
   if (events.length + bytes + 12 <= events.capacity) return true;
-  // The running command has checked its memory before, and must still find it.
+  // When memory is nearly full, growing the buffer could take memory on which the running command already relies.
   if (!memoryNearlyFull() && events.reserve(bytes + 12)) return true;
   Stats.set(Stat.InvalidationLost, 1);
-  // The host looks only when there are events.
+  // The host checks `InvalidationLost` only when there are events, so write an empty one.
   if (events.length == 0) writeEvent(KeyEvent.None, 0, 0, 0);
   return false;
 }
 
-// Work between commands. A budget counts keys and IDs.
+// Maintenance that the host runs between commands. Budgets are measured in keys and client IDs.
 
 function hasTooManyKeys(): bool {
   const limit = Settings.value(Setting.TrackedKeysMax);
@@ -200,8 +201,9 @@ export function trackingTrim(budget: u32): i32 {
 }
 
 /**
- * Examines the keys from `cursor` on, and returns the next cursor; 0 at the end. Forgets all clients but the `count` in
- * the ascending list at `ids`. With `slotStates`, invalidates the keys of slots whose changes this node does not see.
+ * Scans the table from `cursor` and returns the next cursor, or 0 at the end. Removes every client ID that is not in
+ * the sorted array `ids`, of length `count`. If `slotStates` is not 0, also invalidates the keys of slots that this
+ * node no longer serves, because it would not see them change.
  */
 export function trackingSweep(
   cursor: u32,

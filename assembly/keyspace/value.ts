@@ -19,7 +19,10 @@ import {
 } from "../structures/sorted-set/value";
 import { streamBytes, streamCopy, streamCount, streamFreeSome } from "../structures/stream/value";
 
-/** Returns the number of elements; 1 for a string or a document. Those of a series are its chunks, and itself. */
+/**
+ * Returns the number of elements. A string, JSON document or Bloom filter counts as 1, and a time series as its number
+ * of chunks plus 1.
+ */
 export function valueCount(type: u32, encoding: u32, ptr: usize): u32 {
   if (type == <u32>ValueType.String || type == <u32>ValueType.Json) return 1;
   switch (type) {

@@ -32,7 +32,7 @@ export class SlotWalk {
   static bucketCount: u32 = 0;
   static index: u32 = 0;
   static bits: i32 = 0;
-  /** The `TableMove` whose new buckets follow; 0: none. */
+  /** During a resize, the `TableMove` whose new buckets are still to be walked after the old ones. Otherwise 0. */
   static rest: usize = 0;
 
   static start(table: SlotTable): void {
@@ -89,9 +89,9 @@ function collectRange(bucket: usize, from: u32, to: u32, cells: usize, count: u3
 export const SCAN_MAX: u32 = 4096;
 
 /**
- * Writes entries of one home bucket to `cells`: the bucket is the home of hash `from`, and the entries have at least
- * this hash. Returns their number. Sets `scanNext` to the hash for the next call, or to 0 at the end of the slot.
- * Hashes never change, so all entries that remain in the table are found, even when its size changes between calls.
+ * One step of SCAN. Finds the home bucket of the hash `from`, and writes to `cells` the entries that belong there and
+ * whose hash is at least `from`. Returns their number, and sets `scanNext` to the hash for the next call, or to 0 at
+ * the end of the slot. Hashes never change, so a resize between calls cannot make the scan miss an entry.
  */
 export function scanBucket(table: SlotTable, from: u32, cells: usize): u32 {
   let buckets = table.buckets;
@@ -110,7 +110,8 @@ export function scanBucket(table: SlotTable, from: u32, cells: usize): u32 {
   }
   end = min<u64>(end, KeyHash.firstAfter(KeyHash.home(from, bucketCount), bucketCount));
   let count = collectHome(buckets, bucketCount, from, <u32>(end - 1), cells);
-  // Keys that came in order of hash can crowd one home beyond the cells. A part of its hashes then waits for the next call.
+  // Keys inserted in hash order can give one home bucket more entries than `cells` can hold. Halve the hash range until
+  // they fit, and leave the remainder to the next call.
   while (count + WIDTH > SCAN_MAX && end - from > 1) {
     end -= (end - from) >> 1;
     count = collectHome(buckets, bucketCount, from, <u32>(end - 1), cells);
@@ -144,7 +145,8 @@ export function randomSlot(database: Database): u32 {
 /** Returns a random key's entry, or 0 when the database is empty. */
 export function randomEntry(database: Database): usize {
   if (database.keys == 0) return 0;
-  // Try random positions until one is occupied. At least an eighth of a table is, and all its keys are equally likely.
+  // Try random positions until one is occupied, which makes all keys of the table equally likely. This ends quickly,
+  // because a table is at least one eighth full.
   const table = database.table(randomSlot(database));
   const places = table.walkCount * WIDTH;
   while (true) {

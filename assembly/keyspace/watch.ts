@@ -135,8 +135,8 @@ function touchWatched(first: usize, key: usize, length: u32, removal: bool): voi
 }
 
 /**
- * Makes the client's next EXEC fail. When the address is that of the current client, the cached flags are read again.
- * They may be those of a freed client that had the same address.
+ * Makes the client's next EXEC fail. For the current client, the cached `clientFlags` are reloaded rather than updated,
+ * because they may stem from a freed client that had the same address.
  */
 function markDirty(ptr: usize): void {
   ClientState.at(ptr).flags |= ClientFlag.DirtyCas;
@@ -147,7 +147,7 @@ function hasExpired(e: usize): bool {
   return Entry.expires(e) && Entry.expireAt(e) < now;
 }
 
-/** Returns whether the list of a slot has the key. */
+/** Returns whether any client watches the key. `first` is the head of the slot's list of watched keys. */
 function isWatched(first: usize, key: usize, length: u32): bool {
   for (let ptr = first; ptr != 0; ptr = WatchedKey.at(ptr).slotNext) {
     const watched = WatchedKey.at(ptr);
@@ -169,7 +169,8 @@ export function watchKey(slot: u32, key: usize, length: u32): void {
   database.allocateSlot(slot);
   const facts = database.factsOf(slot);
   const isKnown = isWatched(facts.watchers, key, length);
-  // A key that the client watches already is in both lists, so the search ends with the shorter one.
+  // If the client already watches the key, the record is in both the client's list and the slot's. Walking the two
+  // together lets the search stop at the end of the shorter list.
   let own: usize = isKnown ? state.watched : 0;
   let ofSlot = facts.watchers;
   while (own != 0 && ofSlot != 0) {
@@ -245,8 +246,8 @@ function isAnyWatched(): bool {
 }
 
 /**
- * Marks watched and moving keys as changed, for FLUSHDB and SWAPDB. Of the watched keys, those that exist in the database, and those that exist in
- * database `other` (-1: none). Expired keys count as missing, both before and after.
+ * Marks watched and migrating keys as changed, for FLUSHDB and SWAPDB. A watched key is affected if it exists in this
+ * database or in `other`, the database that replaces it (-1 for a flush). Expired keys count as missing.
  */
 export function touchDatabase(index: u32, other: i32): void {
   if (!databaseExists(index)) return;
@@ -276,8 +277,8 @@ export function touchDatabase(index: u32, other: i32): void {
 }
 
 /**
- * Exchanges what is known about watched and moving keys after a swap or a flush, because both are keys in the database
- * with a certain index, whatever its content.
+ * Swaps the WATCH and MIGRATE registrations of two databases after SWAPDB or a flush. They refer to a database number,
+ * so they must stay with that number when its contents are replaced.
  */
 export function exchangeWatchers(a: Database, b: Database): void {
   if (!isAnyWatched() && !MovingKeys.any) return;
@@ -292,8 +293,8 @@ export function exchangeBytes(database: Database): usize {
 }
 
 /**
- * Gives the watched and moving keys of a database without keys to the one that replaces it. This needs no check of the
- * memory, because a block is freed for each one that is allocated.
+ * Moves the WATCH and MIGRATE registrations of an empty database to its replacement. This needs no `canAllocate` check,
+ * because a block is freed for each one that is allocated.
  */
 export function moveWatchers(source: Database, target: Database): void {
   source.releaseBlocks();

@@ -20,7 +20,7 @@ import { Dict, dictCount } from "../structures/dict/layout";
 import { DICT_SCAN_MAX, dictScan } from "../structures/dict/walk";
 import { Database } from "./database";
 
-/** What has the expiry time. In a record these bits are combined with the database's index. */
+/** Whether a record refers to a key or to hash fields. These bits share a word with the database's index. */
 export enum ReplicaExpiry {
   Key = 0,
   /** One field of a hash. */
@@ -80,7 +80,7 @@ export function noteReplicaField(
   fieldLength: u32,
 ): void {
   const isPrimary = (clientFlags & ClientFlag.Primary) != 0;
-  // Some fields of the hash belong to the primary now.
+  // The primary now controls a field of this hash, so remove the record that lets the replica expire all its fields.
   if (isPrimary) note(ReplicaExpiry.AllFields, database, key, length, 0, 0);
   note(ReplicaExpiry.Field, database, key, length, field, fieldLength);
 }

@@ -1,7 +1,7 @@
 /**
- * Limits the memory that a snapshot holds on a full node: output that its reader has not taken, and deleted values that
- * it has yet to save. Writes add to both, so they wait while it is too much. `src/node/persistence/snapshots.ts` limits
- * that wait.
+ * Limits the memory that a snapshot holds on a nearly full node: output that has not been consumed, and deleted values
+ * that are still to be saved. Writes increase both, so they are delayed while the snapshot holds too much.
+ * `src/node/persistence/snapshots.ts` limits the length of that delay.
  */
 import { PAGE_SIZE, targetPages, usedPages } from "../base/pages";
 import { SnapshotMarks } from "../keyspace/snapshot-marks";
@@ -12,7 +12,7 @@ const ORDINARY_BYTES: f64 = 2 * 1024 * 1024;
 
 let hasHeldWrite: bool = false;
 
-/** Returns whether 7/8 of the budget are in use, and the snapshot holds more than a 32nd. */
+/** Returns whether over 7/8 of the memory budget is in use, and the snapshot holds over 1/32 of the budget. */
 export function snapshotHoldsTooMuch(): bool {
   if (usedPages() <= targetPages - (targetPages >> 3)) return false;
   const held = <f64>SnapshotOutput.bytes + SnapshotMarks.keptBytes;
@@ -25,7 +25,10 @@ export function waitsForMemory(): bool {
   return true;
 }
 
-/** Returns whether a write was held since the last call. The reason may have passed by the time that the host asks. */
+/**
+ * Returns whether a write was delayed since the last call. This is remembered because `snapshotHoldsTooMuch` may
+ * already be false again when the host asks.
+ */
 export function snapshotTakeHeldWrite(): bool {
   const result = hasHeldWrite;
   hasHeldWrite = false;

@@ -21,7 +21,9 @@ export class RecordForm {
     return RecordForm.current == SnapshotForm.Digest;
   }
 
-  /** Selects the database if it is not the selected one. Returns its number. */
+  /**
+   * Switches the output to the database `saved`, unless it is `before`, the one already selected. Returns its number.
+   */
   static select(saved: SavedDatabase, before: i32): i32 {
     if (RecordForm.isRdb) return writeSelect(saved, before);
     if (RecordForm.isDigest) DigestForm.database = saved.index;
@@ -52,7 +54,7 @@ export class RecordForm {
     cursor.begin(Entry.type(e), Entry.encoding(e), Entry.pointer(e));
   }
 
-  /** Returns whether the entry is written completely. */
+  /** Writes the next part of the entry, and returns true once the entry is complete. */
   static continueWriting(e: usize, cursor: SaveCursor): bool {
     if (RecordForm.isDigest) return DigestForm.continueBig(e, cursor);
     return RecordForm.isRdb ? writeSome(cursor) : rewriteSome(e, cursor);

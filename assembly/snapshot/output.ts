@@ -9,10 +9,10 @@ import { ByteStream } from "../base/frame";
 import { alloc, canAllocate, free, resize } from "../base/memory";
 import { crc64 } from "../rdb/crc64";
 
-/** A stream of this length becomes a block. */
+/** When `main` or `side` reaches this length, its contents become a block and it starts again empty. */
 const BLOCK_BYTES: usize = 1 << 20;
 
-/* Block, 12 bytes: a stream that is complete */
+/** A finished piece of output in a linked list. The record takes 12 bytes. */
 @unmanaged
 class Block {
   next: usize;
@@ -108,7 +108,7 @@ export class SnapshotOutput {
     free(changetype<usize>(block));
   }
 
-  /** Adds the content of `main` to the checksum, because only the checksum itself follows. There must be no blocks. */
+  /** Adds `main` to the checksum, just before the checksum is written. The host must already have taken all blocks. */
   static end(): void {
     const main = SnapshotOutput.main;
     checksum = crc64(checksum, main.base, <i32>main.length);
@@ -136,7 +136,7 @@ function seal(toSide: bool): bool {
   const ptr = alloc(offsetof<Block>());
   const block = Block.at(ptr);
   block.next = 0;
-  // Unused capacity would count as data. A long run shrinks in place.
+  // Release the unused capacity, which would otherwise be counted as data. A large allocation shrinks without a copy.
   const isLong = stream.length >= BLOCK_BYTES;
   block.base = isLong ? resize(stream.base, stream.length, stream.length) : stream.base;
   block.length = stream.length;

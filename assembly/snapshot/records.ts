@@ -1,12 +1,11 @@
 /**
- * Writes the records of a snapshot. Most are written at once. The record of a big value is written over many slices;
- * this value is the current one. In the file, its count comes first. So the value must not change until it is saved
- * completely, and no other record may be written between its elements. Records that must be saved in the meantime go
- * to the side stream (`SnapshotOutput`).
+ * Writes the records of a snapshot, one per key. Most are written in one step. A big value is written over many slices,
+ * during which it is called the current value. Its element count is written first, so it must not change until it is
+ * complete, and no other record may come between its elements. Records that must be saved in the meantime go to
+ * `SnapshotOutput.side`.
  *
- * A command that changes a big value must wait until the value is saved, if the command can wait
- * (`write-wait.ts`); this value is saved next. A big value whose key is deleted is kept for the snapshot, which
- * frees it after saving it.
+ * A command that would change an unsaved big value is delayed if possible (`write-wait.ts`), and that value is saved
+ * next. If the key of an unsaved big value is deleted, the snapshot keeps the value and frees it after saving it.
  */
 import { alloc, canAllocate, free } from "../base/memory";
 import { Database } from "../keyspace/database";
@@ -50,9 +49,11 @@ let waitedForPosition: u32 = 0;
 let keptFirst: usize = 0;
 let keptLast: usize = 0;
 
-/** Functions that need memory return false when it is short. The snapshot has failed then. */
+/**
+ * Methods that allocate return false when memory is short. Except for `keep`, the caller must then fail the snapshot.
+ */
 export class SnapshotRecords {
-  /** Keys that are saved, or begun. */
+  /** The number of keys that have been saved, including one that is partly saved. */
   static count: u32 = 0;
 
   static begin(): void {
@@ -137,7 +138,10 @@ export class SnapshotRecords {
     return SnapshotRecords.close(false);
   }
 
-  /** Continues with the `pending` values, until `until` bytes wait or `elementsMax` elements are written. */
+  /**
+   * Continues saving the `pending` values, until the buffered output reaches `until` bytes or `elementsMax` elements
+   * have been written.
+   */
   static continuePending(elementsMax: u32, until: usize): bool {
     if (currentEntry == 0) {
       if (waitedFor != 0) return SnapshotRecords.beginBig(waitedFor, waitedForPosition);

@@ -56,8 +56,8 @@ export class SavedDatabases {
   }
 
   /**
-   * Stores all databases that have keys, and marks their slots: all of them (0), or those whose bits are set from
-   * `slots` on.
+   * Lists all databases that have keys, and marks the slots to be saved with `Interest.Snapshot`. `slots` is the
+   * address of a bitmap of those slots, or 0 for all slots.
    */
   static begin(slots: usize): void {
     list = alloc(SavedDatabases.bytes());

@@ -44,30 +44,32 @@ import { SavedDatabase, SavedDatabases } from "./saved-databases";
 const COMMAND_RESERVE: usize = 4 << 20;
 const ARGUMENTS_RESERVE_MAX: usize = 1 << 30;
 /**
- * A slice may process one element for this many bytes of its budget, so that it also ends when there is little to
- * write.
+ * Converts a slice's budget in bytes to a limit on elements, so that a slice that produces little output still ends.
  */
 const BYTES_PER_ELEMENT: u32 = 8;
 /**
- * How far a step may exceed the budget, as a multiple of it. If the step ended earlier, it would have to collect the
- * keys of the slot again.
+ * A step may overrun the slice's budget by this multiple in order to finish the keys that it has collected. Stopping
+ * earlier would mean collecting them again.
  */
 const ROW_BUDGETS: usize = 3;
-/** A slot whose table has at most this many buckets is saved in one step, in the order of its memory. */
+/** A slot whose table has at most this many buckets is saved in one step, in bucket order rather than hash order. */
 const SMALL_TABLE: u32 = 64;
-/** How many incomplete snapshots may follow one another before their marks must be removed: a mark has four bits. */
+/**
+ * The number of distinct marks that fit in an entry's four bits. An aborted snapshot can leave its mark behind, so all
+ * entries must be cleared once this many have done so.
+ */
 const MARKS: u32 = 15;
 
 let running: bool = false;
 let failed: bool = false;
-/** The end mark and the checksum are written. */
+/** Set once the whole snapshot, including any trailer, has been written to the output. */
 let finished: bool = false;
 /** The current database, and the next slot to look at. */
 let position: u32 = 0;
 let nextSlot: u32 = 0;
 /** How many elements the slice may still process. */
 let elementsLeft: u32 = 0;
-/** How many bytes may wait before a step ends between two of its keys. */
+/** The amount of buffered output, in bytes, at which a step stops even though it has collected further keys. */
 let rowEnd: usize = 0;
 /** The number of snapshots since the last complete one that have left marks on entries. */
 let leftMarks: u32 = 0;
@@ -123,16 +125,19 @@ export function snapshotBegin(
 }
 
 /**
- * Continues the snapshot until about `budget` bytes wait, or a corresponding number of elements is processed. Sets
- * the frame's output words to the first bytes that wait. Returns 1 while more will follow, 0 when these bytes
- * complete the file, and -1 when the snapshot has failed.
+ * Continues the snapshot until about `budget` bytes are buffered, or a corresponding number of elements is processed.
+ * Points `Frame.OutputPtr` at the first piece of buffered output. Returns 1 if more will follow, 0 if this piece
+ * completes the file, and -1 if the snapshot has failed.
  */
 export function snapshotNext(budget: u32): i32 {
   if (!running) return -1;
   return produce(budget, <usize>max<u32>(budget, 1));
 }
 
-/** As `snapshotNext`, but adds `budget` bytes to those that already wait: a command waits for a value to be saved. */
+/**
+ * Like `snapshotNext`, but produces `budget` more bytes however many are already buffered. The host uses this while a
+ * command is waiting for a value to be saved.
+ */
 export function snapshotNextUrgent(budget: u32): i32 {
   if (!running) return -1;
   return produce(budget, SnapshotOutput.waiting + <usize>max<u32>(budget, 1));
@@ -235,7 +240,7 @@ function saveKeys(saved: SavedDatabase, database: Database): void {
   nextSlot++;
 }
 
-/** Marks the collected keys before `end` as saved: the step ends before the others. */
+/** Marks the first `end` collected keys as saved, so that they are skipped when an interrupted step is repeated. */
 function markSaved(end: u32): void {
   for (let i: u32 = 0; i < end; i++)
     SnapshotMarks.markSaved(load<usize>(cells + ((<usize>i) << 2)));
@@ -256,7 +261,7 @@ function finish(): void {
 
 // Changes during the snapshot.
 
-/** Called before an entry changes that is not saved. Restores the iterators that the current command may use. */
+/** Saves an unsaved entry that is about to change. Preserves the global iterators, which the command may be using. */
 function saveBeforeChange(database: Database, e: usize): void {
   if (!running || failed) return;
   TimeSlice.addHeavy();
@@ -264,7 +269,7 @@ function saveBeforeChange(database: Database, e: usize): void {
   const leaf = TreeCursor.leaf;
   const index = TreeCursor.index;
   if (!SnapshotRecords.addNow(database, e)) fail();
-  // The command has already checked that there is enough memory: the memory that it needs must still be available.
+  // The command has already passed its memory check. If saving has used up that memory, fail the snapshot to free it.
   if (!failed && !canAllocate(commandReserve(e))) fail();
   Dict.at = at;
   TreeCursor.leaf = leaf;
@@ -272,8 +277,8 @@ function saveBeforeChange(database: Database, e: usize): void {
 }
 
 /**
- * Called before an entry is deleted that is not saved. Returns true when the snapshot keeps the entry and frees it
- * after saving it.
+ * Called before an unsaved entry is deleted. Returns true if the snapshot takes ownership of the entry, and will free
+ * it after saving it.
  */
 function keepBeforeRemoval(database: Database, e: usize): bool {
   if (!running || failed) return false;
@@ -328,8 +333,8 @@ export function snapshotTotalKeys(): f64 {
 }
 
 /**
- * Sets the frame's output words to the first bytes that wait for the host, and returns their number. They include
- * records that were written since `snapshotNext`.
+ * Points `Frame.OutputPtr` at the first piece of buffered output, and returns its length. The output includes records
+ * that were written since `snapshotNext`.
  */
 export function snapshotShowOutput(): u32 {
   publishFrame();
