@@ -10,7 +10,7 @@ import { receiveRdb, startSync } from "../remote/rdb-transfer.ts";
 import { infoKeyCount, infoNumber, infoText, infoVersion } from "../resp/info-fields.ts";
 import { isRunningJob } from "../resp/node-lines.ts";
 import { recordsIn } from "../resp/reply.ts";
-import { UNFINISHED_KEY } from "../resp/site-orders.ts";
+import { UNFINISHED_KEY } from "../resp/site-instructions.ts";
 import { hex, randomBytes, type Secret } from "../secret/secret.ts";
 import { packConfiguration, type SavedConfiguration } from "./configuration.ts";
 import { type Manifest, Packer, type StoredFile } from "./format.ts";

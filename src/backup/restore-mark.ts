@@ -7,7 +7,7 @@ import { keyHashSlot } from "../base/redis/hash-slot.ts";
 import type { ManagedNode } from "../remote/managed-node.ts";
 import { encodeCommand } from "../resp/command.ts";
 import { infoDatabases, infoNumber } from "../resp/info-fields.ts";
-import { UNFINISHED_KEY } from "../resp/site-orders.ts";
+import { UNFINISHED_KEY } from "../resp/site-instructions.ts";
 import { ask, nextReply, refusalOf, type Shard } from "./shards.ts";
 import type { BackupTool } from "./tool.ts";
 

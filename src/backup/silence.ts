@@ -6,7 +6,7 @@ import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { attempt } from "../base/attempt.ts";
 
 /** So often within the deadline, the sockets are looked at. */
-const looks = 8;
+const pollsPerDeadline = 8;
 const bytesPerTimeout = 256 * 1024;
 
 export interface Patience {
@@ -49,7 +49,7 @@ export class Silence implements Disposable {
       const now = attempt(sendQueues);
       if (now !== (before ?? now) && !this.signal.aborted) this.onFlow();
       before = now;
-    }, this.ms / looks);
+    }, this.ms / pollsPerDeadline);
   }
 
   [Symbol.dispose](): void {

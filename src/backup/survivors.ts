@@ -77,9 +77,9 @@ async function copyOf(node: ManagedNode, isCluster: boolean): Promise<Copy> {
 }
 
 function flawsOf(node: ManagedNode, info: string): string[] {
-  const shortfall = infoText(info, "replica_lacks_data");
+  const missingData = infoText(info, "replica_lacks_data");
   return [
-    shortfall !== undefined && `lacks data: ${shortfall}`,
+    missingData !== undefined && `lacks data: ${missingData}`,
     infoNumber(info, "restore_is_unfinished") === 1 && "has the data of an unfinished restore",
     node.migrating.size > 0 &&
       `was migrating the slots ${slotsText(node.migrating.keys())}, and lacks the keys that had already moved`,

@@ -45,7 +45,7 @@ export const keeperPassingMs = 5000;
 /** The text of CLUSTER KEEPER and the reason of UPLINK REPORT are cut to this length. */
 export const keeperTextBytesMax = 512;
 /**
- * A box sends its orders or a heartbeat every second. After the first time without either, the node no longer calls the site healthy.
+ * A box sends its instructions or a heartbeat every second. After the first time without either, the node no longer calls the site healthy.
  * After the second, it calls the keeper absent.
  */
 export const siteHealthMsMax = 2500;
@@ -218,7 +218,7 @@ export const plainDatabases = 16;
 /** A query by labels: how long a shard that the bus hears may work on its part, and the bytes of all parts. */
 export const queryPartMsMax = 60_000;
 export const queryPartsBytesMax = 512 * 1024 * 1024;
-/** The longest pause before such a query asks again, and between two looks at the nodes that it waits for. */
+/** The longest pause before such a query asks again, and between two checks of the nodes that it waits for. */
 export const queryRetryMsMax = 128;
 /** Its links serve further queries for this long after their login. So many of them may wait for one. */
 export const queryLinkLifeMs = 60_000;
@@ -303,7 +303,7 @@ export const startLoadSliceMs = 20;
 /** A long load writes its progress to the log this often. */
 export const loadLogPeriodMs = 2000;
 /**
- * Bytes of the RDB file loaded between two looks at the clock: a few thousand keys, which take a millisecond or two.
+ * Bytes of the RDB file loaded between two checks of the clock: a few thousand keys, which take a millisecond or two.
  */
 export const loadStepBytes = 64 * 1024;
 
@@ -321,9 +321,9 @@ export const rewriteSpareBytes = 5 * 1024 * 1024;
 /** A rewrite for lack of room must free at least so much. */
 export const rewriteGainBytesMin = 1024 * 1024;
 /** The free room is read again when the log has grown by a quarter of its headroom, within these bounds, or after this time. */
-export const roomLookBytesMin = 128 * 1024;
-export const roomLookBytesMax = 16 * 1024 * 1024;
-export const roomLookPeriodMs = 1000;
+export const roomPollBytesMin = 128 * 1024;
+export const roomPollBytesMax = 16 * 1024 * 1024;
+export const roomPollPeriodMs = 1000;
 /** A replica compares at most so much of its stream with its journal. It cannot serve the stream from before a longer write. */
 export const matchedBytesMax = 16 * 1024 * 1024;
 /** The append-only file is passed to the engine in pieces of this many bytes. */

@@ -30,7 +30,7 @@ export class AsideWatch {
   readonly folder: string;
   private hasEntries = false;
   private nodes: readonly NodeMemory[] = [];
-  private lookedMs = Number.NEGATIVE_INFINITY;
+  private polledMs = Number.NEGATIVE_INFINITY;
   /** When the current hour of each entry began, by its path. */
   private hourStartsMs = new Map<string, number>();
 
@@ -42,9 +42,9 @@ export class AsideWatch {
   }
 
   /** Returns the folder if it has a complete entry. `nowMs` is monotonic. */
-  look(nowMs: number, nodes: readonly NodeMemory[]): string | undefined {
+  poll(nowMs: number, nodes: readonly NodeMemory[]): string | undefined {
     const { folder } = this;
-    this.lookedMs = nowMs;
+    this.polledMs = nowMs;
     this.nodes = nodes;
     // Each entry is judged by the memory of its own node, which applies the same threshold.
     const memoryBytes = (port: number): number =>
@@ -63,11 +63,11 @@ export class AsideWatch {
     return this.hasEntries ? folder : undefined;
   }
 
-  /** Does the work of `look` between two rounds, and returns true if its result has changed. */
+  /** Does the work of `poll` between two rounds, and returns true if its result has changed. */
   hasChanged(nowMs: number): boolean {
     const { hasEntries } = this;
-    if (!hasEntries && nowMs - this.lookedMs < EMPTY_CHECK_EVERY_MS) return false;
-    this.look(nowMs, this.nodes);
+    if (!hasEntries && nowMs - this.polledMs < EMPTY_CHECK_EVERY_MS) return false;
+    this.poll(nowMs, this.nodes);
     return hasEntries !== this.hasEntries;
   }
 

@@ -17,7 +17,7 @@ import type { CheckResult } from "../keeper/backup-proof.ts";
 import type { BackupResult, BackupSchedule } from "../keeper/backups.ts";
 import type { BoxRecord } from "../keeper/site.ts";
 import type { BoxOptions } from "./options.ts";
-import { parseText } from "./share/text.ts";
+import { parseSiteConfig } from "./share/config.ts";
 
 const WORK_FOLDER = "backup-work";
 /**
@@ -119,13 +119,13 @@ export class BoxBackups {
 
   /** The line about backups that `atoll status` prints. Empty if the site has no backup status. */
   get lines(): string[] {
-    const { standing } = this.schedule;
-    if (standing === undefined || this.plan === undefined) return [];
-    return [`Backups          to ${this.plan.target}; ${backupText(standing)}`];
+    const { status } = this.schedule;
+    if (status === undefined || this.plan === undefined) return [];
+    return [`Backups          to ${this.plan.target}; ${backupText(status)}`];
   }
 
   follow({ site, shared }: BoxRecord): void {
-    const { settings } = parseText(shared?.text ?? "");
+    const { settings } = parseSiteConfig(shared?.text ?? "");
     const plan = planOf(new Map([...backupDefaults(site), ...settings]));
     if (JSON.stringify(plan) === JSON.stringify(this.plan)) return;
     this.stop();

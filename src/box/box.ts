@@ -18,14 +18,14 @@ import { bootId } from "../io/process/boot-id.ts";
 import { GrowthGarbage } from "../io/process/garbage-collection.ts";
 import { uptimeMs } from "../io/process/uptime.ts";
 import { Keeper } from "../keeper/core.ts";
-import type { BoxLine, KeeperEffect, Outlook, Step, Wish } from "../keeper/effects.ts";
+import type { BoxLine, KeeperEffect, OperatorRequest, Outlook, Step } from "../keeper/effects.ts";
 import { CANNOT_HELP } from "../keeper/judge.ts";
 import { ownUsersBytesMax } from "../keeper/limits.ts";
-import type { Look } from "../keeper/report.ts";
+import type { Observation } from "../keeper/report.ts";
 import { outdatedOptionsText } from "../keeper/reshape/record.ts";
 import { reshapingLines } from "../keeper/reshape/texts.ts";
 import { type BoxRecord, soleVoterOf } from "../keeper/site.ts";
-import type { ShareRequest } from "../resp/site-orders.ts";
+import type { ShareRequest } from "../resp/site-instructions.ts";
 import { guessableText, hex, randomBytes } from "../secret/secret.ts";
 import { readSecrets, type SecretWatcher } from "../secret/secret-file.ts";
 import { addressLines, servedPorts } from "../supervisor/dashboard.ts";
@@ -72,7 +72,7 @@ const PAUSE_MS_MIN = 10;
  * another box waits for a poll of the local nodes, and how long a command-line tool waits for a whole round. Without
  * them, an unresponsive node or box would make this box seem unresponsive too.
  */
-const FRESH_LOOK_MS_MAX = 200;
+const FRESH_POLL_MS_MAX = 200;
 const FRESH_ROUND_MS_MAX = 500;
 
 export class Box {
@@ -95,9 +95,9 @@ export class Box {
   private readonly effects: KeeperEffect[] = [];
   /** The error that currently stops the keeper's rounds, such as a record that cannot be saved. */
   private obstacle: string | undefined;
-  private ended: Look["ended"];
+  private ended: Observation["ended"];
   private ending: "stop" | "restart" | "gone" | undefined;
-  private hasLooked = false;
+  private hasPolled = false;
   /** For each box that did not answer in the last round, the reason why. */
   private silences: readonly string[] | undefined;
   private outdatedOptions: string | undefined;
@@ -106,10 +106,10 @@ export class Box {
   /** Resolves when the next round to start has ended, or when the box stops. */
   private nextRound = Promise.withResolvers<void>();
   /**
-   * Both are set when a heartbeat-only rest begins. `freshLook` resolves after the next poll of the local nodes, and
+   * Both are set when a heartbeat-only rest begins. `freshPoll` resolves after the next poll of the local nodes, and
    * `freshRound` after the next full round. Until then, the box's figures may be out of date.
    */
-  private freshLook: PromiseWithResolvers<void> | undefined;
+  private freshPoll: PromiseWithResolvers<void> | undefined;
   private freshRound: Promise<void> | undefined;
 
   constructor(
@@ -169,8 +169,8 @@ export class Box {
       this.news.resolve();
       this.nodes.printWaiting();
     });
-    const closeControl = await serveControl(directory, async (wish, share, isProbe) =>
-      isProbe ? { state: this.state() } : await this.answer(wish, share),
+    const closeControl = await serveControl(directory, async (operatorRequest, share, isProbe) =>
+      isProbe ? { state: this.state() } : await this.answer(operatorRequest, share),
     ).catch(messageOf);
     if (typeof closeControl === "string") {
       return fail(this.modules, `cannot create a socket in ${directory}: ${closeControl}`);
@@ -269,8 +269,8 @@ export class Box {
       needsTls: () => this.keeper.record?.site.isEncrypted ?? options.requiresTls ?? false,
       beforeAnswer: (report) => {
         if (this.keeper.isWokenBy(report, performance.now())) this.news.resolve();
-        const look = this.keeper.rest.isResting ? undefined : this.freshLook;
-        return look && atMost(look.promise, FRESH_LOOK_MS_MAX);
+        const poll = this.keeper.rest.isResting ? undefined : this.freshPoll;
+        return poll && atMost(poll.promise, FRESH_POLL_MS_MAX);
       },
       onHeartbeat: (runId, wallMs, ownIp) =>
         this.keeper.onHeartbeat(runId, wallMs, performance.now(), ownIp),
@@ -312,7 +312,7 @@ export class Box {
     thisRound.resolve();
     this.freshRound = undefined;
     if (this.ending !== undefined) return;
-    this.hasLooked = true;
+    this.hasPolled = true;
     this.tellNodes();
     // While `obstacle` is set, this box does not answer the others, so one of them will take over the uplink. Stop ours
     // in that case.
@@ -332,7 +332,7 @@ export class Box {
 
   private async rest(peers: Peers, collect: (nowMs: number) => void): Promise<void> {
     const { keeper, nodes, news } = this;
-    this.freshLook = Promise.withResolvers<void>();
+    this.freshPoll = Promise.withResolvers<void>();
     this.freshRound = this.nextRound.promise;
     const housekeep = (nowMs: number): boolean => {
       collect(nowMs);
@@ -359,7 +359,7 @@ export class Box {
     const isKnown = offsetMs !== undefined && upMs !== undefined;
     const bootMs = isKnown ? Math.round(performance.now() + offsetMs - upMs) : undefined;
     const { nodes } = keeper.report();
-    const { ip, ...orders } = keeper.orders(nowMs);
+    const { ip, ...instructions } = keeper.instructions(nowMs);
     // Announce the address at which the other boxes last called us only if this machine still has it. A new DHCP lease,
     // for example, may have replaced it.
     const own = {
@@ -367,21 +367,21 @@ export class Box {
       bootMs,
       ip: ip && (ip === this.start.options.bind || isOwnAddress(ip)) ? ip : undefined,
     };
-    this.nodes.tell(this.outlook, { ...orders, ...own }, nodes, keeper.memory);
+    this.nodes.tell(this.outlook, { ...instructions, ...own }, nodes, keeper.memory);
   }
 
   private async round(): Promise<void> {
     const { keeper, ended } = this;
     this.ended = undefined;
-    const seen = await this.nodes.look();
+    const seen = await this.nodes.poll();
     const wallOffsetMs = Date.now() - performance.now();
-    const memory = this.nodes.memory.look(["healthy", "idle"].includes(keeper.outlook.state));
+    const memory = this.nodes.memory.poll(["healthy", "idle"].includes(keeper.outlook.state));
     const isSmall = keeper.record && soleVoterOf(keeper.record.site);
     const outerIp = isSmall && firstOuterIp();
-    keeper.look({ ...seen, outerIp, ...memory, wallOffsetMs, ended });
-    if (this.freshLook !== undefined) keeper.rest.onFirstLook(performance.now());
-    this.freshLook?.resolve();
-    this.freshLook = undefined;
+    keeper.observe({ ...seen, outerIp, ...memory, wallOffsetMs, ended });
+    if (this.freshPoll !== undefined) keeper.rest.onFirstPoll(performance.now());
+    this.freshPoll?.resolve();
+    this.freshPoll = undefined;
     // Include the clock in calls, although only answers need it. Calls and answers then have the same byte layout, and
     // share one entry in the receiver's cache of decoded reports.
     const report = { ...keeper.report(), clock: keeper.clock.reading(performance.now()) };
@@ -535,29 +535,34 @@ export class Box {
     return adviceOf(this.start.options, this.keeper.record, this.keeper.lines());
   }
 
-  private async answer(wish: Wish | undefined, request?: ShareRequest): Promise<ControlReply> {
+  private async answer(
+    operatorRequest: OperatorRequest | undefined,
+    request?: ShareRequest,
+  ): Promise<ControlReply> {
     if (this.keeper.rest.isResting) this.news.resolve();
     if (this.freshRound !== undefined) await atMost(this.freshRound, FRESH_ROUND_MS_MAX);
-    const outcome = wish && (await this.grant(wish));
+    const outcome = operatorRequest && (await this.grant(operatorRequest));
     const share = request && (await this.desk.answer(request));
     const overview =
       request?.kind === "show" ? (this.desk.overview(this.start.options) ?? null) : undefined;
     return { ...outcome, share, overview, state: this.state() };
   }
 
-  private async grant(wish: Wish): Promise<Pick<ControlReply, "refusal" | "reshape">> {
-    if (wish.kind !== "stay" && wish.kind !== "restart") {
+  private async grant(
+    operatorRequest: OperatorRequest,
+  ): Promise<Pick<ControlReply, "refusal" | "reshape">> {
+    if (operatorRequest.kind !== "stay" && operatorRequest.kind !== "restart") {
       // Run a fresh round before deciding, because the operator may have stopped or started a box since the last one.
       this.news.resolve();
       await this.nextRound.promise;
     }
-    const obstacle = wish.kind === "restart" ? await this.restartObstacle() : undefined;
+    const obstacle = operatorRequest.kind === "restart" ? await this.restartObstacle() : undefined;
     if (obstacle !== undefined)
       return { refusal: `${obstacle}\nThe box keeps running, and was not restarted.` };
     if (this.ending === "restart") return { refusal: "the box is restarting" };
     if (this.ending !== undefined) return { refusal: "the box is stopping" };
     if (this.obstacle !== undefined) return { refusal: this.obstacle };
-    const result = this.keeper.wish(wish);
+    const result = this.keeper.submit(operatorRequest);
     if ("refusal" in result) return result;
     this.restartProblem = undefined;
     this.perform(result.effects);
@@ -567,7 +572,7 @@ export class Box {
 
   private state(): BoxState {
     const { ending, keeper, nodes, runId, restartProblem } = this;
-    const running = this.hasLooked ? "running" : "starting";
+    const running = this.hasPolled ? "running" : "starting";
     return {
       pid: process.pid,
       runId,

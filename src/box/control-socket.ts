@@ -20,9 +20,9 @@ import {
   sparePath,
 } from "../io/net/box-socket.ts";
 import { codeOf } from "../io/system-error.ts";
-import type { BoxLine, Outlook, Wish } from "../keeper/effects.ts";
+import type { BoxLine, OperatorRequest, Outlook } from "../keeper/effects.ts";
 import type { ReshapePreview, ReshapeProgress, SiteSize } from "../keeper/reshape/preview.ts";
-import type { ShareReply, ShareRequest } from "../resp/site-orders.ts";
+import type { ShareReply, ShareRequest } from "../resp/site-instructions.ts";
 import { deniedText } from "./paths.ts";
 import type { SiteOverview } from "./share/overview.ts";
 
@@ -50,7 +50,7 @@ export interface BoxState {
   readonly isDurable?: boolean | undefined;
   /** The size that the site should have. Undefined before the box has joined, and for a release that cannot reshape. */
   readonly size?: SiteSize | undefined;
-  /** Set from a granted "reshape" wish until the site has its new shape. */
+  /** Set from a granted "reshape" request until the site has its new shape. */
   readonly reshaping?: ReshapeProgress | undefined;
   readonly wantsRestart: boolean;
   /** Why the last restart did not take place. */
@@ -71,7 +71,7 @@ export interface BoxState {
 export interface ControlReply {
   readonly state: BoxState;
   readonly refusal?: string | undefined;
-  /** The plan of a "reshape" wish that was not refused. */
+  /** The plan of a "reshape" request that was not refused. */
   readonly reshape?: ReshapePreview | undefined;
   readonly share?: ShareReply | undefined;
   /**
@@ -144,11 +144,11 @@ const requestSchema = z.object({
  * The timeout for requests that ask the box to act. It is long because the box test-runs its executable before it
  * accepts a restart.
  */
-const WISH_WITHIN_MS = 30_000;
+const REQUEST_WITHIN_MS = 30_000;
 const STATE_WITHIN_MS = 5_000;
 
 type Answerer = (
-  wish: Wish | undefined,
+  operatorRequest: OperatorRequest | undefined,
   share?: ShareRequest,
   isProbe?: boolean,
 ) => Promise<ControlReply>;
@@ -172,7 +172,7 @@ export async function serveControl(directory: string, answer: Answerer): Promise
 
 async function serveAt(path: string, answer: Answerer): Promise<() => void> {
   const server = createServer(async (socket) => {
-    const line = await readLine(socket, WISH_WITHIN_MS).catch(() => undefined);
+    const line = await readLine(socket, REQUEST_WITHIN_MS).catch(() => undefined);
     const { data } = z.safeParse(requestSchema, line);
     if (data === undefined) socket.destroy();
     else socket.end(`${JSON.stringify(await answer(data.wish, data.share, data.isProbe))}\n`);
@@ -192,14 +192,18 @@ async function serveAt(path: string, answer: Answerer): Promise<() => void> {
 
 export function askBox(
   directory: string,
-  wish?: Wish,
+  operatorRequest?: OperatorRequest,
   isProbe?: true,
 ): Promise<ControlReply | NoReply> {
-  return call(directory, { wish, isProbe }, wish === undefined ? STATE_WITHIN_MS : WISH_WITHIN_MS);
+  return call(
+    directory,
+    { wish: operatorRequest, isProbe },
+    operatorRequest === undefined ? STATE_WITHIN_MS : REQUEST_WITHIN_MS,
+  );
 }
 
 export async function askForOverview(directory: string): Promise<SiteOverview | NoReply> {
-  const reply = await call(directory, { share: { kind: "show" } }, WISH_WITHIN_MS);
+  const reply = await call(directory, { share: { kind: "show" } }, REQUEST_WITHIN_MS);
   if ("problem" in reply) return reply;
   if (reply.overview) return reply.overview;
   const problem =

@@ -9,9 +9,9 @@ import {
   swapBytes,
 } from "../io/process/machine-memory.ts";
 import type { BoxLine } from "../keeper/effects.ts";
-import type { Look } from "../keeper/report.ts";
+import type { Observation } from "../keeper/report.ts";
+import type { SiteInstructions } from "../resp/site-instructions.ts";
 import { fullnessOf, fullnessText } from "../resp/site-memory.ts";
-import type { SiteOrders } from "../resp/site-orders.ts";
 import type { NodeExit, NodeProcess } from "../supervisor/node.ts";
 import { MemoryKills } from "./memory-kills.ts";
 import { isStoredAsReplica } from "./stored-role.ts";
@@ -33,7 +33,7 @@ export class MemoryGauge {
     this.kills = new MemoryKills({ killCount: oomKillCount, nodeTimeoutMs });
   }
 
-  look(isIdle: boolean): Pick<Look, "freeBytes" | "memory"> {
+  poll(isIdle: boolean): Pick<Observation, "freeBytes" | "memory"> {
     const nowMs = performance.now();
     if (!isIdle || nowMs > this.measuredMs + IDLE_MEASURE_EVERY_MS) {
       this.measuredMs = nowMs;
@@ -52,7 +52,7 @@ export class MemoryGauge {
   }
 
   /** Returns what each of this many nodes must know about its part of the box. */
-  orders(count: number): Pick<SiteOrders, "machineBytes" | "shares" | "budgetBytes"> {
+  instructions(count: number): Pick<SiteInstructions, "machineBytes" | "shares" | "budgetBytes"> {
     const { machineBytes } = this;
     const budgetBytes = boxEngineBudget(machineBytes / sharesFor(1), count);
     return { machineBytes, shares: sharesFor(count), budgetBytes };

@@ -1,14 +1,14 @@
 /** Finds the trouble that concerns only one node in that node's INFO. The keeper adds the node's name as the subject. */
 import { type Cause, cause, usualCause } from "../health/cause.ts";
-import { type ComparisonStanding, comparisonCause } from "../resp/comparison-info.ts";
+import { type ComparisonStatus, comparisonCause } from "../resp/comparison-info.ts";
 import { fileCheckCause, readFileCheck } from "../resp/file-check-info.ts";
 import { infoNumber, infoText } from "../resp/info-fields.ts";
-import { UNFINISHED_KEY } from "../resp/site-orders.ts";
+import { UNFINISHED_KEY } from "../resp/site-instructions.ts";
 import type { CertificateState } from "../tls/certificate-life.ts";
 
 const subject = "";
 
-export function nodeCauses(info: string, comparison: ComparisonStanding | undefined): Cause[] {
+export function nodeCauses(info: string, comparison: ComparisonStatus | undefined): Cause[] {
   const number = (field: string): number => infoNumber(info, field) ?? 0;
   const clients =
     number("connected_clients") + number("connected_slaves") + number("cluster_connections");

@@ -13,7 +13,7 @@ import { findDirective } from "../config/directives.ts";
 import { quote, splitArguments } from "../config/quoting.ts";
 import { runNow, syncName } from "../io/files/disk-steps.ts";
 import type { Site } from "../keeper/site.ts";
-import { type NodeShare, SHARE_FILE } from "../resp/site-orders.ts";
+import { type NodeShare, SHARE_FILE } from "../resp/site-instructions.ts";
 import {
   directoryLine,
   readConfig,
@@ -25,7 +25,7 @@ import { databaseCount, databasesWarning } from "./databases.ts";
 import type { BoxOptions } from "./options.ts";
 import { SITE_CONFIG } from "./paths.ts";
 import { directiveOf, givenDirectives, isReserved, ownSettings } from "./settings.ts";
-import { linesOf } from "./share/text.ts";
+import { linesOf } from "./share/config.ts";
 
 const INCLUDE = `include ../${SITE_CONFIG}`;
 const OWN_MARK = "# atoll up writes the following lines anew before each start.";

@@ -11,7 +11,7 @@ import { splitAddress } from "../base/net/address.ts";
 import { ASIDE_VARIABLE } from "../io/files/aside-folder.ts";
 import type { Outlook } from "../keeper/effects.ts";
 import { type MemoryPlan, shardIdOf } from "../keeper/memory-plan.ts";
-import type { AbsentNode, Look, NodeReport, OwnNode } from "../keeper/report.ts";
+import type { AbsentNode, NodeReport, Observation, OwnNode } from "../keeper/report.ts";
 import { isReshaping } from "../keeper/reshape/record.ts";
 import { usualNodeCount } from "../keeper/shape.ts";
 import type { BoxRecord, Site } from "../keeper/site.ts";
@@ -24,8 +24,8 @@ import {
   BOX_VARIABLE,
   BOX_VOTER_VARIABLE,
   type NodeShare,
-  type SiteOrders,
-} from "../resp/site-orders.ts";
+  type SiteInstructions,
+} from "../resp/site-instructions.ts";
 import type { Secrets } from "../secret/secret.ts";
 import { readSecrets } from "../secret/secret-file.ts";
 import { UpDashboard } from "../supervisor/dashboard.ts";
@@ -44,9 +44,9 @@ import { DiskWatch, type NodeSync } from "./disk.ts";
 import { isDamaged, readBoxFile } from "./folder.ts";
 import { readTraces } from "./former.ts";
 import { takenSocketProblem } from "./local-access.ts";
-import { loginOf, NodeLink } from "./look.ts";
 import { MemoryGauge } from "./memory.ts";
 import { defaultLines, storedUserNames, usableDatabases, writeNodeConfig } from "./node-config.ts";
+import { loginOf, NodeLink } from "./node-link.ts";
 import type { BoxOptions, PlainSocket } from "./options.ts";
 import { rangesProblem } from "./port-clashes.ts";
 import { argumentsOf, type OwnSettings, ownSettings, siteConfigLines } from "./settings.ts";
@@ -260,17 +260,20 @@ export class BoxNodes {
     this.share = shared && nodeShareOf(shared, defaultLines(this.site), values);
   }
 
-  async look(): Promise<
-    Pick<Look, "nodes" | "absent" | "diskTrouble" | "diskFreeBytes" | "asideFolder" | "changeCount">
+  async poll(): Promise<
+    Pick<
+      Observation,
+      "nodes" | "absent" | "diskTrouble" | "diskFreeBytes" | "asideFolder" | "changeCount"
+    >
   > {
     const nodes: OwnNode[] = [];
     const absent: AbsentNode[] = [];
     let hasNewSilence = false;
-    const looks = [...this.kept].map(async ([port, node]) => {
+    const polls = [...this.kept].map(async ([port, node]) => {
       // Poll only nodes whose process is running, because another program may be listening on the port of a stopped
       // node.
       const process = this.running.find(({ place }) => place.port === port);
-      const seen = process === undefined ? "silent" : await node.link.look(process.pid);
+      const seen = process === undefined ? "silent" : await node.link.poll(process.pid);
       hasNewSilence ||= node.answers && seen === "silent";
       node.answers = seen !== "silent";
       if (seen === "silent") {
@@ -295,15 +298,15 @@ export class BoxNodes {
         nodes.push(isOutdated ? { ...seen, warning: OUTDATED } : seen);
       }
     });
-    await Promise.all(looks);
+    await Promise.all(polls);
     absent.sort((left, right) => left.port - right.port);
     // This may free disk space, so it comes before the disk is judged.
-    const asideFolder = this.aside.look(performance.now(), nodes);
+    const asideFolder = this.aside.poll(performance.now(), nodes);
     return {
       nodes,
       absent,
       asideFolder,
-      diskTrouble: this.lookAtDisk(nodes, hasNewSilence),
+      diskTrouble: this.pollDisk(nodes, hasNewSilence),
       diskFreeBytes: this.disk.freeBytes,
       changeCount: this.changeCount,
     };
@@ -311,7 +314,7 @@ export class BoxNodes {
 
   /**
    * The sum of the nodes' change counters, or undefined if the nodes must be polled in every round. See
-   * `Look.changeCount`.
+   * `Observation.changeCount`.
    */
   private get changeCount(): number | undefined {
     const links = this.answering;
@@ -359,7 +362,7 @@ export class BoxNodes {
   }
 
   /** A node that has just stopped answering may have been blocked or ended by the disk, and cannot report that. */
-  private lookAtDisk(nodes: readonly OwnNode[], hasNewSilence: boolean): string | undefined {
+  private pollDisk(nodes: readonly OwnNode[], hasNewSilence: boolean): string | undefined {
     const kept = [...this.kept.values()];
     const failing = nodes.find(({ site }) => site?.refusal === "disk");
     const isSuspect =
@@ -373,13 +376,18 @@ export class BoxNodes {
   }
 
   /**
-   * Sends the keeper's status (`outlook`) and the box's orders to each node that answers. `seen` holds the nodes'
+   * Sends the keeper's status (`outlook`) and the box's instructions to each node that answers. `seen` holds the nodes'
    * latest reports.
    */
-  tell(outlook: Outlook, orders: SiteOrders, seen: readonly NodeReport[], plan: MemoryPlan): void {
+  tell(
+    outlook: Outlook,
+    instructions: SiteInstructions,
+    seen: readonly NodeReport[],
+    plan: MemoryPlan,
+  ): void {
     if (this.record === undefined) return;
     const { databases } = this.site;
-    const all = { ...orders, databases, ...this.memory.orders(this.usualCount) };
+    const all = { ...instructions, databases, ...this.memory.instructions(this.usualCount) };
     for (const [port, { link, answers }] of this.kept) {
       const node = seen.find((each) => each.port === port);
       const limits = node && plan.shards.get(shardIdOf(node));

@@ -6,7 +6,7 @@
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { codeOf } from "../io/system-error.ts";
-import { BOX_SOCKET } from "../resp/site-orders.ts";
+import { BOX_SOCKET } from "../resp/site-instructions.ts";
 
 export const BOX_FILE = "atoll-box.json";
 /** A second copy of `BOX_FILE` in a small site, where no majority could replace a damaged one. */

@@ -30,7 +30,7 @@ import { boxRows } from "./option-table.ts";
 import type { BoxOptions } from "./options.ts";
 import { SITE_CONFIG } from "./paths.ts";
 import { reservedPortsProblem } from "./port-clashes.ts";
-import { parseText } from "./share/text.ts";
+import { parseSiteConfig } from "./share/config.ts";
 
 const ITS_OWN = "the box sets it automatically";
 const FROM_SECRET = "it is derived from --secret-file";
@@ -310,6 +310,6 @@ export function settingsWarnings(
   if (typeof read === "string") return [];
   return ignoredSettings(read.settings, read.names, {
     isDurable: (record?.site.isDurable ?? options.wantsDurable) === true,
-    sharedUsers: [...parseText(record?.shared?.text ?? "").users.keys()],
+    sharedUsers: [...parseSiteConfig(record?.shared?.text ?? "").users.keys()],
   });
 }

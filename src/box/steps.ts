@@ -12,12 +12,12 @@ import { poll } from "../remote/poll.ts";
 import type { SlotRange } from "../resp/node-lines.ts";
 import { isRunningJob } from "../resp/node-lines.ts";
 import { recordsIn } from "../resp/reply.ts";
-import type { NodeLink } from "./look.ts";
+import type { NodeLink } from "./node-link.ts";
 
 export type NodeStep = Exclude<Step, { kind: "restart" | "setAside" }>;
 
 export interface StepModules {
-  readonly link: Pick<NodeLink, "look" | "call" | "failure">;
+  readonly link: Pick<NodeLink, "poll" | "call" | "failure">;
   /** Stops the node and deletes its directory. */
   readonly remove: () => Promise<void>;
 }
@@ -26,7 +26,7 @@ const POLL_MS = 50;
 const KNOWN_WITHIN_MS = 3000;
 const SILENCE_MS_MAX = 10_000;
 const RELEASED_WITHIN_MS = 5000;
-const POLLS_PER_LOOK = 20;
+const POLLS_PER_LINK_CHECK = 20;
 /** The timeout for a slot migration. It is enough to transfer the 256 MB of one keeper step at 1 Mbit/s. */
 const MOVED_WITHIN_MS = 3_600_000;
 /**
@@ -38,7 +38,7 @@ const PROMOTED_WITHIN_MS = manualFailoverTimeoutMs + 3000;
 /** Resolves when the step has ended, with the reason if it has failed. */
 export async function takeStep(step: NodeStep, modules: StepModules): Promise<string | undefined> {
   try {
-    const node = await lookFor(step, modules.link);
+    const node = await pollFor(step, modules.link);
     if (node === "loading") return "the node is loading its data";
     if (node === "silent") return modules.link.failure?.message ?? "";
     return await perform(step, reportOf(node), modules);
@@ -52,12 +52,12 @@ export async function takeStep(step: NodeStep, modules: StepModules): Promise<st
  * returns its state. A new node needs a moment to learn of the others, and a failed step would be retried only after a
  * long pause.
  */
-async function lookFor(step: NodeStep, link: StepModules["link"]): ReturnType<NodeLink["look"]> {
+async function pollFor(step: NodeStep, link: StepModules["link"]): ReturnType<NodeLink["poll"]> {
   const otherId =
     step.kind === "replicate" ? step.primaryId : step.kind === "move" ? step.targetId : undefined;
-  let node!: Awaited<ReturnType<NodeLink["look"]>>;
+  let node!: Awaited<ReturnType<NodeLink["poll"]>>;
   const isKnown = async (): Promise<boolean> => {
-    node = await link.look();
+    node = await link.poll();
     if (typeof node === "string" || otherId === undefined) return true;
     return node.view.some(({ id, isPrimary }) => id === otherId && isPrimary);
   };
@@ -112,7 +112,7 @@ async function failOver(node: NodeReport, link: StepModules["link"]): Promise<st
   if (!node.isSynchronized) return "the replica is not in sync with its primary";
   await link.call("CLUSTER", "FAILOVER");
   const isPrimary = async (): Promise<boolean> => {
-    const now = await link.look();
+    const now = await link.poll();
     return typeof now === "object" && reportOf(now).primaryId === undefined;
   };
   if (await poll(isPrimary, PROMOTED_WITHIN_MS, POLL_MS)) return undefined;
@@ -142,7 +142,7 @@ async function move(
     if (!isRunningJob(job)) return job.get("message") || job.get("state");
     // A migration aborts by itself when the cluster marks its target as failed. If only the link between source and
     // target is broken, the box must cancel it.
-    const node = polls % POLLS_PER_LOOK === 0 ? await link.look() : "silent";
+    const node = polls % POLLS_PER_LINK_CHECK === 0 ? await link.poll() : "silent";
     const isCut =
       typeof node === "object" && node.view.some((line) => line.id === targetId && isFailing(line));
     if (isCut || performance.now() > deadlineMs) {

@@ -1,16 +1,16 @@
 /**
  * Sends CLUSTER KEEPER from a box to its nodes. The command carries the keeper's status (`Outlook`) and the box's
- * instructions (`SiteOrders`), such as memory limits and the shared configuration.
+ * instructions (`SiteInstructions`), such as memory limits and the shared configuration.
  */
 
 import type { Outlook } from "../keeper/effects.ts";
 import type { NodeReport } from "../keeper/report.ts";
-import type { NodeShare } from "../resp/site-orders.ts";
-import { type SiteOrders, wordsOfOrders } from "../resp/site-orders.ts";
-import type { NodeLink } from "./look.ts";
+import type { NodeShare } from "../resp/site-instructions.ts";
+import { type SiteInstructions, wordsOfInstructions } from "../resp/site-instructions.ts";
+import type { NodeLink } from "./node-link.ts";
 
 /**
- * The box resends unchanged orders to a node after this time. It is just below the interval between idle rounds, so
+ * The box resends unchanged instructions to a node after this time. It is just below the interval between idle rounds, so
  * that every such round resends them.
  */
 const TELL_EVERY_MS = 900;
@@ -19,41 +19,41 @@ export class Teller {
   private readonly told = new WeakMap<NodeLink, { readonly text: string; readonly atMs: number }>();
 
   /**
-   * Sends the status and orders to a node if they have changed, or if they must be repeated before they expire. `seen`
+   * Sends the status and instructions to a node if they have changed, or if they must be repeated before they expire. `seen`
    * is the node's report, which is undefined while it loads its data.
    */
   tell(
     link: NodeLink,
     seen: NodeReport | undefined,
     outlook: Outlook,
-    orders: SiteOrders,
+    instructions: SiteInstructions,
     share?: NodeShare,
   ): void {
     const nowMs = performance.now();
-    const { bootMs } = orders;
+    const { bootMs } = instructions;
     // Numbers that drift in each round are left out, so that they do not count as a change.
     const text = JSON.stringify([
       outlook,
       share?.version,
       {
-        ...orders,
+        ...instructions,
         bootMs: bootMs === undefined,
-        backup: { ...orders.backup, ageSeconds: 0 },
+        backup: { ...instructions.backup, ageSeconds: 0 },
       },
     ]);
     const last = this.told.get(link);
     if (text === last?.text && nowMs < last.atMs + TELL_EVERY_MS) return;
     this.told.set(link, { text, atMs: nowMs });
     // After a crash and an upgrade, a box may adopt running nodes of release 0.1.0. Their CLUSTER KEEPER accepts
-    // neither orders nor the state "idle".
+    // neither instructions nor the state "idle".
     const isOld = seen !== undefined && seen.site === undefined;
     const state = isOld && outlook.state === "idle" ? "waiting" : outlook.state;
     const lacksShare = share !== undefined && seen?.site?.configVersion !== share.version;
     const own = {
-      ...orders,
+      ...instructions,
       share: lacksShare ? JSON.stringify(share) : undefined,
     };
-    const words = isOld ? [] : wordsOfOrders(own);
+    const words = isOld ? [] : wordsOfInstructions(own);
     link.call("CLUSTER", "KEEPER", state, outlook.text, ...words).catch(() => undefined);
   }
 }

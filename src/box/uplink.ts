@@ -16,11 +16,11 @@ import { essenceOf } from "../keeper/report.ts";
 import type { UplinkDuty } from "../keeper/uplink.ts";
 import { CallFailure } from "../remote/call-failure.ts";
 import { wordsOfUplink } from "../resp/uplink-info.ts";
-import type { NodeLink } from "./look.ts";
+import type { NodeLink } from "./node-link.ts";
 import type { BoxOptions } from "./options.ts";
-import { standingSchema } from "./peers/schema.ts";
+import { statusSchema } from "./peers/schema.ts";
 import { uplinkWords } from "./share/box-settings.ts";
-import { parseText } from "./share/text.ts";
+import { parseSiteConfig } from "./share/config.ts";
 
 const LINE_BYTES_MAX = 4096;
 const EARLY_LINES_MAX = 50;
@@ -68,9 +68,9 @@ export class BoxUplink {
   get lines(): string[] {
     const { duty } = this;
     if (this.words.length === 0) return [];
-    const standing = duty.standingAt(performance.now());
+    const status = duty.statusAt(performance.now());
     const way = `to ${this.words[0]}${duty.runner === undefined ? "" : ` from ${duty.runner}`}`;
-    return [`Uplink           ${way}; ${standing ? uplinkText(standing) : "starting"}`];
+    return [`Uplink           ${way}; ${status ? uplinkText(status) : "starting"}`];
   }
 
   /**
@@ -78,7 +78,7 @@ export class BoxUplink {
    * process is stopped.
    */
   follow(text: string): void {
-    const words = uplinkWords(parseText(text).settings);
+    const words = uplinkWords(parseSiteConfig(text).settings);
     if (Bun.deepEquals(words, this.words)) return;
     this.stop();
     this.words = words;
@@ -108,7 +108,7 @@ export class BoxUplink {
       reportBytesMax: LINE_BYTES_MAX,
       logLineBytesMax: LINE_BYTES_MAX,
       watchdog: (onSilence) => setTimeout(onSilence, uplinkSilenceMs),
-      onReport: (report) => this.onStanding(run, report),
+      onReport: (report) => this.onStatus(run, report),
       onLog: (line) => this.onLog(run, printableUnicode(line)),
       onEnd: (end) => this.end(run, end),
     });
@@ -118,13 +118,13 @@ export class BoxUplink {
   tell(links: () => readonly NodeLink[]): void {
     if (!this.hadUplink) return;
     const nowMs = performance.now();
-    const standing = this.duty.standingAt(nowMs);
-    const text = standing ? essenceOf({ standing }) : "";
+    const status = this.duty.statusAt(nowMs);
+    const text = status ? essenceOf({ standing: status }) : "";
     for (const link of links()) {
       const last = this.told.get(link);
-      if (text === last?.text && (!standing || nowMs < last.atMs + TELL_EVERY_MS)) continue;
+      if (text === last?.text && (!status || nowMs < last.atMs + TELL_EVERY_MS)) continue;
       this.told.set(link, { text, atMs: nowMs });
-      const words = standing ? ["REPORT", ...wordsOfUplink(standing)] : ["FORGET"];
+      const words = status ? ["REPORT", ...wordsOfUplink(status)] : ["FORGET"];
       link.call("UPLINK", ...words).catch((error) => {
         // Retry in the next round, unless the node replied with an error: nodes of earlier releases do not have the
         // UPLINK command.
@@ -138,16 +138,16 @@ export class BoxUplink {
     this.run = undefined;
   }
 
-  private onStanding(run: Run, report: unknown): void {
-    const standing = attempt(() => standingSchema.parse(report));
-    if (run.task !== "run" || standing === undefined) return;
-    if (standing.state === "stopped" && run.earlyLines !== undefined) {
-      run.refusal = standing.reason;
+  private onStatus(run: Run, report: unknown): void {
+    const status = attempt(() => statusSchema.parse(report));
+    if (run.task !== "run" || status === undefined) return;
+    if (status.state === "stopped" && run.earlyLines !== undefined) {
+      run.refusal = status.reason;
       return;
     }
     this.logEarlyLines(run);
     this.runner.noteProgress();
-    this.duty.onStanding(standing, performance.now());
+    this.duty.onStatus(status, performance.now());
   }
 
   private onLog(run: Run, line: string): void {
@@ -167,7 +167,7 @@ export class BoxUplink {
     if (run.refusal === undefined) this.logEarlyLines(run);
     const nowMs = performance.now();
     const { reason } = explainedBy([cause]);
-    if (run.task === "run" && reason !== this.duty.standingAt(nowMs)?.reason)
+    if (run.task === "run" && reason !== this.duty.statusAt(nowMs)?.reason)
       this.log(`The uplink has stopped: ${reason}.`);
     this.duty.onEnded(end.kind === "exited" && end.code === 0, cause, nowMs);
   }

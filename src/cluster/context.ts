@@ -155,7 +155,7 @@ export class ClusterContext {
   /** The primary's address in the last `replicate` effect ("" and 0: unknown). Null: no such effect is in force. */
   replicatedAddress: { readonly ip: string; readonly port: number } | null = null;
   /**
-   * What the box that manages this node has told it; null if no box has sent orders. `isUnfit` means that the box has
+   * What the box that manages this node has told it; null if no box has sent instructions. `isUnfit` means that the box has
    * disk or clock trouble, so other replicas should be elected first. For `isAlone`, see the "site" event.
    */
   site: { readonly isUnfit: boolean; readonly isAlone: boolean } | null = null;
@@ -226,7 +226,7 @@ export class ClusterContext {
     countedAddresses: new Set<string>(),
   };
   /** When the cluster's health was first checked, and when we were last in a minority. */
-  readonly health = { firstLookMs: 0, minorityMs: 0 };
+  readonly health = { firstCheckMs: 0, minorityMs: 0 };
   readonly due: DueWork = {
     save: false,
     durable: false,
@@ -383,7 +383,7 @@ export class ClusterContext {
     const config = toConfig(this);
     const { currentEpoch, lastVoteEpoch, heldData = "current", sharedHistory } = config;
     const epochs = config.nodes.map(({ id, configEpoch }) => `${id} ${configEpoch}`);
-    if (this.facts.shortfall === undefined) this.promisedData = heldData;
+    if (this.facts.missingData === undefined) this.promisedData = heldData;
     const { promisedData } = this;
     const voters = config.voterList && voterListText(config.voterList);
     const votes = [currentEpoch, lastVoteEpoch, voters, config.boxVoterIds];

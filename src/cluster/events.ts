@@ -33,7 +33,7 @@ export interface ReplicationFacts {
    * If this replica knows that it is missing some of its primary's data, the reason for that. It can be set even while
    * the link is up.
    */
-  readonly shortfall?: string | undefined;
+  readonly missingData?: string | undefined;
   /**
    * True if a data comparison has found that this replica differs from the majority of the copies, so that any other
    * replica should be elected first.
@@ -52,9 +52,9 @@ export interface ReplicationFacts {
   readonly fileOffset?: number | undefined;
   /**
    * In durable mode: the position at which the append-only file ends, if no write has arrived since (see
-   * `View.lastMark`).
+   * `View.lastMarker`).
    */
-  readonly lastMark?: Position | undefined;
+  readonly lastMarker?: Position | undefined;
 }
 
 /** The CLUSTER subcommands that change state. Texts are the client's arguments, unchanged. */
@@ -163,7 +163,7 @@ export type ClusterEvent =
   /** Our primary has told us the ID of our shard. */
   | { readonly kind: "shardId"; readonly shardId: string }
   /**
-   * Orders from the box that manages this node in a site. `voterIds` are the voters that the boxes have named
+   * Instructions from the box that manages this node in a site. `voterIds` are the voters that the boxes have named
    * (`electorate/choose.ts`). `isUnfit` means that replicas on other boxes should be elected first.
    */
   | {
@@ -234,8 +234,8 @@ export function areSameFacts(left: ReplicationFacts, right: ReplicationFacts): b
     left.loadedOffset === right.loadedOffset &&
     left.fileOffset === right.fileOffset &&
     left.isOutvoted === right.isOutvoted &&
-    left.lastMark === right.lastMark &&
-    left.shortfall === right.shortfall
+    left.lastMarker === right.lastMarker &&
+    left.missingData === right.missingData
   );
 }
 

@@ -4,7 +4,7 @@
  */
 
 import type { Descent } from "../base/redis/lineage.ts";
-import type { UplinkStanding } from "../health/uplink.ts";
+import type { UplinkStatus } from "../health/uplink.ts";
 import type { ClusterFacts } from "../resp/cluster-info.ts";
 import type { DurableFacts } from "../resp/durable-info.ts";
 import type { KeeperInfo } from "../resp/keeper-info.ts";
@@ -40,7 +40,7 @@ export interface FleetNode {
   readonly label: string;
   /** In a cluster; else empty. */
   readonly id: string;
-  /** True for the node that was asked first. All roles, slots and standings are as that node sees them. */
+  /** True for the node that was asked first. All roles, slots and statuses are as that node sees them. */
   readonly isSelf: boolean;
   readonly role: "primary" | "replica" | "sentinel";
   /** True for a primary that only votes, and cannot have slots or replicas. */
@@ -179,7 +179,7 @@ export interface NodeFacts {
   /** For a cluster node of Atoll that is cut off: the time since its data was last known to be current. */
   readonly dataAgeSeconds?: number | undefined;
   readonly durable?: DurableFacts;
-  readonly uplink?: UplinkStanding;
+  readonly uplink?: UplinkStatus;
   /** What the checks of copies and files have found, as a clause that follows the node's name. */
   readonly damage?: string;
   /** How many time series have hidden samples. */

@@ -2,7 +2,7 @@
  * Summarizes the keeper's status from what the nodes of a site report. A site is a cluster run by `atoll up --join`.
  */
 
-import { type BackupStanding, type Health, type KeeperState, takesSteps } from "../health/site.ts";
+import { type BackupStatus, type Health, type KeeperState, takesSteps } from "../health/site.ts";
 import { type Fullness, fullnessOf, type ShardMemory } from "../resp/site-memory.ts";
 import type { Fleet, FleetNode } from "./fleet.ts";
 
@@ -14,7 +14,7 @@ export interface Keeping {
   readonly isActive: boolean;
   /** The verdict on the site. Boxes of release 0.1.0 have none. */
   readonly health: Health | undefined;
-  readonly backup: BackupStanding | undefined;
+  readonly backup: BackupStatus | undefined;
   readonly fullness: Fullness | undefined;
   /** The nodes that belong to a box. */
   readonly nodes: readonly FleetNode[];

@@ -82,7 +82,7 @@ export function withoutRecovery(cause: Cause): Cause {
 /** `failing`: the last try has failed, but the last backup is not overdue yet. */
 export const backupStates = ["ok", "failing", "overdue"] as const;
 
-export interface BackupStanding {
+export interface BackupStatus {
   readonly state: (typeof backupStates)[number];
   /** The age of the last good backup. Undefined if no backup is known. */
   readonly ageSeconds: number | undefined;
@@ -93,7 +93,7 @@ export interface BackupStanding {
   readonly failure?: string | undefined;
 }
 
-export function backupText({ ageSeconds, number, note }: BackupStanding): string {
+export function backupText({ ageSeconds, number, note }: BackupStatus): string {
   const last =
     ageSeconds === undefined
       ? "no backup is known"

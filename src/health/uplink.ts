@@ -45,7 +45,7 @@ export const uplinkFigures = [
 type Figures = Readonly<Record<(typeof uplinkFigures)[number], number>>;
 
 /** The explanation says why the uplink is offline, failing or stopped. In the other states, it is the first warning. */
-export type UplinkStanding = Figures &
+export type UplinkStatus = Figures &
   Explanation & { readonly state: (typeof uplinkStates)[number] };
 
 export function figuresOf(figureOf: (name: keyof Figures) => number): Figures {
@@ -53,21 +53,21 @@ export function figuresOf(figureOf: (name: keyof Figures) => number): Figures {
 }
 
 /** True in the states whose reason is a warning, and not a failure. */
-export function isSending({ state }: UplinkStanding): boolean {
+export function isSending({ state }: UplinkStatus): boolean {
   return state === "current" || state === "behind";
 }
 
 /** Adds a warning before all others. The reason of a failure stays. */
-export function withWarning(standing: UplinkStanding, warning: Cause): UplinkStanding {
+export function withWarning(status: UplinkStatus, warning: Cause): UplinkStatus {
   return {
-    ...standing,
-    ...(isSending(standing) && explainedBy([warning])),
-    warnings: standing.warnings + 1,
+    ...status,
+    ...(isSending(status) && explainedBy([warning])),
+    warnings: status.warnings + 1,
   };
 }
 
-/** The standing of an uplink that could not start. */
-export function unstartedUplink(message: string): UplinkStanding {
+/** The status of an uplink that could not start. */
+export function unstartedUplink(message: string): UplinkStatus {
   const error = message.replace(/\.?(?:\n.*)?$/s, "");
   return {
     state: "stopped",
@@ -77,54 +77,54 @@ export function unstartedUplink(message: string): UplinkStanding {
 }
 
 /** Returns the code for the status record at the centre, or "" if there is nothing to explain there. */
-export function recordedCode({ state, causes: [first] }: UplinkStanding): string {
+export function recordedCode({ state, causes: [first] }: UplinkStatus): string {
   if (first === undefined || state === "offline" || state === "stopped") return "";
   // If the record arrives, it is no longer true that the centre refuses it.
   return first.code === "record-refused" ? "" : groupOf(first);
 }
 
 /** Returns what a report means `elapsedMs` later, if no other has come. */
-export function agedUplink(standing: UplinkStanding, elapsedMs: number): UplinkStanding {
+export function agedUplink(status: UplinkStatus, elapsedMs: number): UplinkStatus {
   const seconds = Math.floor(elapsedMs / 1000);
-  const isSilent = standing.state !== "stopped" && elapsedMs >= uplinkSilenceMs;
-  const isLagging = standing.state !== "current" && standing.lag_seconds + standing.waiting > 0;
+  const isSilent = status.state !== "stopped" && elapsedMs >= uplinkSilenceMs;
+  const isLagging = status.state !== "current" && status.lag_seconds + status.waiting > 0;
   return {
-    ...standing,
+    ...status,
     ...(isSilent && { state: "stopped", ...explainedBy([cause("uplink-silent", {})]) }),
-    state_seconds: seconds + (isSilent ? -uplinkSilenceMs / 1000 : standing.state_seconds),
-    lag_seconds: standing.lag_seconds + (isLagging ? seconds : 0),
+    state_seconds: seconds + (isSilent ? -uplinkSilenceMs / 1000 : status.state_seconds),
+    lag_seconds: status.lag_seconds + (isLagging ? seconds : 0),
   };
 }
 
 /**
- * Chooses among the standings of several nodes. One that the reports do not reach says "stopped", so the others come
+ * Chooses among the statuses of several nodes. One that the reports do not reach says "stopped", so the others come
  * first.
  */
 export function uplinkAmong(
-  standings: readonly (UplinkStanding | undefined)[],
-): UplinkStanding | undefined {
-  return standings.find((each) => each && each.state !== "stopped") ?? standings.find(Boolean);
+  statuses: readonly (UplinkStatus | undefined)[],
+): UplinkStatus | undefined {
+  return statuses.find((each) => each && each.state !== "stopped") ?? statuses.find(Boolean);
 }
 
 /** "offline for 2 hours: Connection refused; 100 keys; 7200 waiting, 2 hours behind; 50 lost before being sent". */
-export function uplinkText(standing: UplinkStanding, showsAge = true): string {
-  const age = showsAge ? ageText(standing) : "";
-  return withDetails([standing.state, age].filter(Boolean).join(" "), standing);
+export function uplinkText(status: UplinkStatus, showsAge = true): string {
+  const age = showsAge ? ageText(status) : "";
+  return withDetails([status.state, age].filter(Boolean).join(" "), status);
 }
 
 /** Returns the same text without the state, for a page that shows the state by itself. */
-export function uplinkDetails(standing: UplinkStanding): string {
-  return withDetails(ageText(standing), standing);
+export function uplinkDetails(status: UplinkStatus): string {
+  return withDetails(ageText(status), status);
 }
 
-function ageText({ state, state_seconds }: UplinkStanding): string {
+function ageText({ state, state_seconds }: UplinkStatus): string {
   return state === "current" ? "" : `for ${durationText(state_seconds)}`;
 }
 
-function withDetails(start: string, standing: UplinkStanding): string {
-  const { state, lag_seconds, keys, waiting, lost, warnings } = standing;
-  const reason = explanationText(standing);
-  const isWarning = isSending(standing) && warnings > 0 && reason !== "";
+function withDetails(start: string, status: UplinkStatus): string {
+  const { state, lag_seconds, keys, waiting, lost, warnings } = status;
+  const reason = explanationText(status);
+  const isWarning = isSending(status) && warnings > 0 && reason !== "";
   const warningCount = warnings === 1 ? "1 warning" : `${warnings} warnings`;
   const firstWarning = isWarning ? `${warnings > 1 ? ", the first" : ""}: ${reason}` : "";
   return [

@@ -2,7 +2,7 @@
 import type { HttpPeer } from "../base/net/http-peer.ts";
 import type { PlainClient } from "../node/clients/plain-client.ts";
 import { SocketlessLink } from "../node/clients/socketless-link.ts";
-import type { Way } from "../node/front.ts";
+import type { RoutingStrategy } from "../node/front.ts";
 import type { AnyNode } from "../node/node.ts";
 import { FrontClient } from "../proxy/front-client.ts";
 import { turningAway } from "../proxy/turning-away.ts";
@@ -27,8 +27,8 @@ export abstract class HttpLink<Parts extends AnyNode> extends SocketlessLink<Htt
   }
 
   /** Undefined unless the client has come through the front. */
-  get way(): Way | undefined {
-    return this.client instanceof FrontClient ? this.client.way : undefined;
+  get strategy(): RoutingStrategy | undefined {
+    return this.client instanceof FrontClient ? this.client.strategy : undefined;
   }
 
   /** Returns the error if the node has no place for another client. */

@@ -7,9 +7,9 @@ import type { HttpModules } from "./context.ts";
 export function whyNotReady({ node }: HttpModules): string | undefined {
   if (node.gates.has(Gate.Loading)) return "loading the data set";
   if (node.shutdown.isWaiting) return "shutting down";
-  const { shortfall } = node.replication;
+  const { missingData } = node.replication;
   // Everybody may ask, so the name of a key is left to INFO and the log.
-  if (shortfall !== undefined) return `lacks data: ${shortfall.replace(/key ".*", /, "")}`;
+  if (missingData !== undefined) return `lacks data: ${missingData.replace(/key ".*", /, "")}`;
   if (node.cluster !== undefined && node.cluster.core.queries.state !== "ok")
     return "the cluster is down";
   const isLinkDown = infoText(node.replication.infoText(), "master_link_status") === "down";

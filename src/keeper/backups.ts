@@ -16,7 +16,7 @@
 import { assert } from "../base/assert.ts";
 import { backOff } from "../base/backoff.ts";
 import { type Cause, causeText, usualCause } from "../health/cause.ts";
-import type { BackupStanding } from "../health/site.ts";
+import type { BackupStatus } from "../health/site.ts";
 import type { BackupPlan } from "./backup-plan.ts";
 import { BackupProof, type CheckResult, isShut } from "./backup-proof.ts";
 import {
@@ -39,7 +39,7 @@ export interface BackupResult {
 export class BackupSchedule {
   /** What this box reports to the others about backups. Undefined if no backups are configured. */
   report: BackupReport | undefined;
-  standing: BackupStanding | undefined;
+  status: BackupStatus | undefined;
   /** One cause for each box that may be unable to restore the newest backup. */
   risks: readonly Cause[] = [];
   private proof = new BackupProof(0);
@@ -69,7 +69,7 @@ export class BackupSchedule {
    */
   round(survey: Survey, nowMs: number, offsetMs: number | undefined): boolean {
     const { plan, report: known } = this;
-    this.standing = undefined;
+    this.status = undefined;
     this.risks = [];
     if (plan === undefined || known === undefined) return false;
     const siteMs = nowMs + (offsetMs ?? Number.NaN);
@@ -82,7 +82,7 @@ export class BackupSchedule {
     this.report = own;
     const ageMs = own.savedMs === undefined ? undefined : Math.max(0, siteMs - own.savedMs);
     const hosts = boxes.filter(({ member }) => !member.isWitness);
-    this.standing = standingOf(plan, own, ageMs, hosts);
+    this.status = statusOf(plan, own, ageMs, hosts);
     if (ageMs !== undefined) this.risks = hosts.flatMap(riskOf);
     const [maker] = hosts.sort(byFitness);
     const isDue = (ageMs ?? Infinity) >= plan.intervalMs && nowMs >= this.retryMs;
@@ -201,12 +201,12 @@ function riskOf(box: Box): Cause[] {
   return isShut(proof) ? [obstacleOf(box)] : [];
 }
 
-function standingOf(
+function statusOf(
   { intervalMs }: BackupPlan,
   own: BackupReport,
   ageMs: number | undefined,
   boxes: readonly Box[],
-): BackupStanding {
+): BackupStatus {
   const maker = boxes.find((box) => reportIn(box).doing !== undefined);
   const failed = boxes.find((box) => reportIn(box).problem !== undefined);
   const shut = boxes.find((box) => reportIn(box).proof?.obstacle !== undefined);

@@ -3,9 +3,9 @@
  * the I/O. All boxes derive the same next step from each other's reports. The box that must perform it first obtains
  * the turn, a site-wide lock (`turn.ts`).
  *
- * In one round, the box passes the state of its nodes to `look`, sends the `report` to all `contacts`, and passes their
+ * In one round, the box passes the state of its nodes to `observe`, sends the `report` to all `contacts`, and passes their
  * answers to `round`. The next round begins after `pauseMs` or, in a healthy site, when a heartbeat-only rest ends
- * (`rest.ts`). `onCall` and `wish` may be called at any time.
+ * (`rest.ts`). `onCall` and `submit` may be called at any time.
  *
  * A box without a stored record only searches for its site (`founding.ts`). Once it has a record it is a member, and
  * never founds a site again (`membership.ts`). Between the two, it may have to wait for its admission (`admission.ts`).
@@ -15,7 +15,7 @@ import { assert } from "../base/assert.ts";
 import { usualCause } from "../health/cause.ts";
 import { type Health, healthFrom } from "../health/site.ts";
 import { comparisonText } from "../resp/comparison-info.ts";
-import type { SiteOrders } from "../resp/site-orders.ts";
+import type { SiteInstructions } from "../resp/site-instructions.ts";
 import { mayJoin, withRecovery } from "./admission.ts";
 import { BackupSchedule } from "./backups.ts";
 import { farewells, firstSlots, meetings } from "./chores.ts";
@@ -25,7 +25,7 @@ import { commonDatabases } from "./databases.ts";
 import { isWhole } from "./decide.ts";
 import { dismissal } from "./dismissal.ts";
 import { mayTellMode, switchProblem } from "./durable.ts";
-import type { BoxLine, KeeperEffect, Outlook, Wish } from "./effects.ts";
+import type { BoxLine, KeeperEffect, OperatorRequest, Outlook } from "./effects.ts";
 import { Founding, firstRecord, isSameList, loneRecord } from "./founding.ts";
 import { healthOf } from "./health.ts";
 import { Judge } from "./judge.ts";
@@ -53,8 +53,8 @@ import {
   calmed,
   deathsIn,
   joinsUnasked,
-  type Look,
   type NodeReport,
+  type Observation,
   reportOf,
 } from "./report.ts";
 import { ownHeldSlots } from "./reshape/pooled-memory.ts";
@@ -63,14 +63,14 @@ import { isReshaping, isTooOldFor, knowsReshaping } from "./reshape/record.ts";
 import { requestReshape, shapeStatus } from "./reshape/request.ts";
 import { advanceReshaping } from "./reshape/stages.ts";
 import { type QuietRound, Rest } from "./rest.ts";
+import { type ConfigChange, ConfigEditor } from "./shared-config.ts";
 import {
   compareVersions,
-  isNewerText,
-  noText,
+  isNewerConfig,
+  noConfig,
+  type SharedConfig,
   type SharedReport,
-  type SharedText,
 } from "./shared-state.ts";
-import { type TextChange, TextEditor } from "./shared-text.ts";
 import { SilentBoxes } from "./silent-boxes.ts";
 import { type BoxRecord, soleVoterOf } from "./site.ts";
 import { Growth } from "./small/growth.ts";
@@ -100,7 +100,7 @@ export class Keeper {
   ownDirectives: readonly string[] | undefined;
   /** The memory plan of the last round. */
   memory: MemoryPlan = { boxes: [], shards: new Map(), followsData: false };
-  private readonly editor: TextEditor;
+  private readonly editor: ConfigEditor;
   private health: Health = healthFrom("down", [usualCause("box-searching", {})]);
   /** The time at which the last round ended. */
   private roundMs = 0;
@@ -116,7 +116,7 @@ export class Keeper {
   private readonly outranking = new Outranking();
   private readonly forced = new ForcedFailovers();
   private readonly silentBoxes = new SilentBoxes();
-  private seen: Look = { nodes: [], absent: [], freeBytes: 0 };
+  private seen: Observation = { nodes: [], absent: [], freeBytes: 0 };
   private nodes: readonly NodeReport[] = [];
   private opinions: Opinions = { reported: {}, failedPrimaryIds: [] };
   private survey: Survey | undefined;
@@ -128,7 +128,7 @@ export class Keeper {
     private readonly runId: string,
     record: BoxRecord | undefined,
   ) {
-    this.editor = new TextEditor(runId);
+    this.editor = new ConfigEditor(runId);
     this.rest = new Rest(Math.min(idlePauseMs, settings.nodeTimeoutMs / 5));
     this.book = new Contacts(settings);
     this.lone = new LoneFounding(settings);
@@ -147,8 +147,8 @@ export class Keeper {
     return this.stage instanceof Membership ? this.stage.record : undefined;
   }
 
-  get shared(): SharedText {
-    return this.record?.shared ?? noText;
+  get shared(): SharedConfig {
+    return this.record?.shared ?? noConfig;
   }
 
   private get wallMs(): number {
@@ -185,12 +185,12 @@ export class Keeper {
     const { stage, record: before } = this;
     if (stage instanceof Founding) return [];
     stage.learnSite(answers);
-    stage.learnText(answers);
+    stage.learnConfig(answers);
     return this.saving(before);
   }
 
   /** Begins a change of the shared configuration. A later "edited" effect reports the outcome. */
-  edit(change: TextChange, nowMs: number): { id: string } | { refusal: string } {
+  edit(change: ConfigChange, nowMs: number): { id: string } | { refusal: string } {
     if (this.record?.isApplicant) return { refusal: NOT_JOINED };
     if (!this.record?.site.isEncrypted)
       return {
@@ -204,14 +204,14 @@ export class Keeper {
       : { id };
   }
 
-  look(look: Look): void {
+  observe(observation: Observation): void {
     this.rest.end();
-    this.seen = look;
+    this.seen = observation;
     // Sort by port. Otherwise the report would seem to change whenever the nodes reply in a different order.
-    const nodes = look.nodes.toSorted((left, right) => left.port - right.port);
+    const nodes = observation.nodes.toSorted((left, right) => left.port - right.port);
     const isCalm = this.outlook.state === "healthy";
     this.nodes = nodes.map((node) => reportOf(isCalm ? calmed(node, this.nodes) : node));
-    this.clock.setWall(look.wallOffsetMs);
+    this.clock.setWall(observation.wallOffsetMs);
     this.opinions = opinionsOf(nodes);
   }
 
@@ -343,7 +343,7 @@ export class Keeper {
     const known = this.survey?.boxes.find(({ report }) => report.runId === runId)?.report;
     if (known === undefined || runId === this.runId) return false;
     if (deathsIn(caller).length > deathsIn(known).length) return true;
-    return known.level !== level || (shared !== undefined && isNewerText(shared, this.shared));
+    return known.level !== level || (shared !== undefined && isNewerConfig(shared, this.shared));
   }
 
   /**
@@ -357,7 +357,7 @@ export class Keeper {
   }
 
   /** Returns the keeper's part of the instructions that the box sends to its nodes with CLUSTER KEEPER. */
-  orders(nowMs: number): SiteOrders {
+  instructions(nowMs: number): SiteInstructions {
     const { survey, seen, calledIp, record } = this;
     return {
       health: this.healthAt(nowMs),
@@ -367,12 +367,12 @@ export class Keeper {
       keepsVoters: survey?.site.reshaping && true,
       isUnfit: (seen.diskTrouble ?? this.clock.trouble(nowMs)) !== undefined,
       ip: calledIp,
-      backup: this.backups.standing,
+      backup: this.backups.status,
       isEncrypted: this.record?.site.isEncrypted,
       isDurable: survey?.site.isDurable && mayTellMode(survey),
       deaths: survey?.deaths.length ? survey.deaths : undefined,
       silentNodeIds: this.silentBoxes.nodeIdsAt(nowMs),
-      ...survey?.sentinelOrders(),
+      ...survey?.sentinelInstructions(),
     };
   }
 
@@ -430,44 +430,44 @@ export class Keeper {
     if (isWaiting || offsetMs === undefined) return undefined;
     const backupMs = this.backups.dueMs(offsetMs, this.settings.isWitness);
     const dueMs = Math.min(backupMs, this.uplink.dueMs);
-    return { own: this.report(), look: this.seen, answers, siteOffsetMs: offsetMs, dueMs };
+    return { own: this.report(), observation: this.seen, answers, siteOffsetMs: offsetMs, dueMs };
   }
 
-  wish(
-    wish: Wish,
+  submit(
+    request: OperatorRequest,
   ): { refusal: string } | { effects: KeeperEffect[]; reshape?: ReshapePreview | undefined } {
-    if (wish.kind === "found") return this.foundAlone();
+    if (request.kind === "found") return this.foundAlone();
     const { survey, stage, record: before } = this;
     if (survey === undefined || stage instanceof Founding) return { refusal: NOT_JOINED };
-    if (stage.record.isApplicant && wish.kind !== "dismiss") return { refusal: NOT_JOINED };
+    if (stage.record.isApplicant && request.kind !== "dismiss") return { refusal: NOT_JOINED };
     const { id, state } = stage.own;
     if (state === "gone") return { refusal: "this box has left its site" };
     let reshape: ReshapePreview | undefined;
-    if (wish.kind === "dismiss") {
+    if (request.kind === "dismiss") {
       const result = dismissal(
         survey,
-        wish.name,
-        wish.losesData,
-        wish.others,
+        request.name,
+        request.losesData,
+        request.others,
         this.wallMs,
-        wish.isAlone,
+        request.isAlone,
       );
       if (result.kind === "refused") return { refusal: result.reason };
       stage.merge(result.site);
-    } else if (wish.kind === "reshape") {
-      const result = requestReshape(survey, stage.site, wish);
+    } else if (request.kind === "reshape") {
+      const result = requestReshape(survey, stage.site, request);
       if (result.kind === "refused") return { refusal: result.reason };
       reshape = result.preview;
-      if (wish.isTrial) return { effects: [], reshape };
+      if (request.isTrial) return { effects: [], reshape };
       stage.merge(result.site);
-    } else if (wish.kind === "durable") {
+    } else if (request.kind === "durable") {
       if (isReshaping(stage.site) && !stage.site.isDurable)
         return { refusal: "the site is changing its shape; wait until that has finished" };
       const refusal = stage.site.isDurable ? undefined : switchProblem(survey);
       if (refusal !== undefined) return { refusal };
-      if (wish.isTrial) return { effects: [] };
+      if (request.isTrial) return { effects: [] };
       stage.merge({ ...stage.site, isDurable: true });
-    } else if (wish.kind === "leave") {
+    } else if (request.kind === "leave") {
       const refusal = removalProblem(survey, id);
       if (refusal !== undefined) return { refusal };
       if (this.seen.diskTrouble !== undefined) {
@@ -476,8 +476,8 @@ export class Keeper {
       }
       stage.setState(id, "leaving");
     } else {
-      this.steps.wantsRestart = wish.kind === "restart";
-      if (wish.kind === "stay" && state === "leaving") stage.setState(id, "member");
+      this.steps.wantsRestart = request.kind === "restart";
+      if (request.kind === "stay" && state === "leaving") stage.setState(id, "member");
     }
     this.rest.end();
     this.outlook = { state: "working", text: "checking the site again" };
@@ -587,7 +587,7 @@ export class Keeper {
     const membership = new Membership(record);
     membership.setVoter(firstVoterId(record.site, membership.own));
     membership.setMemory(this.report());
-    membership.learnText(answers);
+    membership.learnConfig(answers);
     this.stage = membership;
     return [{ kind: "log", text: `${isNew ? "Created" : "Joined"} the site ${record.site.id}.` }];
   }
@@ -601,7 +601,7 @@ export class Keeper {
     membership.takeName(this.name, this.runId, this.settings.list);
     const effects = this.steps.finish(membership, this.seen.ended, nowMs);
     const { version } = membership.shared;
-    membership.learnText(answers);
+    membership.learnConfig(answers);
     this.calledIp = this.book.calledIp(answers, this.runId);
     const survey = this.takeSurvey(membership, answers, nowMs);
     this.calledIp ??= loneIpOf(survey, this.seen.outerIp);

@@ -10,7 +10,7 @@ import { diskCause, silences } from "../health/box-phrases.ts";
 import { type Cause, cause, usualCause } from "../health/cause.ts";
 import { remedy } from "../health/remedy.ts";
 import { type Health, healthFrom } from "../health/site.ts";
-import type { WriteRefusal } from "../resp/site-orders.ts";
+import type { WriteRefusal } from "../resp/site-instructions.ts";
 import { hasEnoughApplicants } from "./admission.ts";
 import type { BackupSchedule } from "./backups.ts";
 import { isNeeded, stallCauses, stalledOwner, stallOf } from "./durable.ts";
@@ -26,7 +26,7 @@ import { presentShape, shortName, soleVoterOf } from "./site.ts";
 import { sizeNotes, smallWeaknesses } from "./small/health.ts";
 import type { BoxNode, Survey } from "./survey.ts";
 
-type Backups = Pick<BackupSchedule, "standing" | "risks">;
+type Backups = Pick<BackupSchedule, "status" | "risks">;
 
 export function healthOf(survey: Survey, backups?: Backups): Health {
   const notes = [
@@ -157,9 +157,9 @@ function weaknesses(survey: Survey): Cause[] {
 }
 
 function lackOfBackup(backups: Backups | undefined): readonly Cause[] {
-  const { standing, risks = [] } = backups ?? {};
-  if (standing?.state !== "overdue") return risks;
-  return [usualCause(standing.ageSeconds === undefined ? "backup-unknown" : "backup-overdue", {})];
+  const { status, risks = [] } = backups ?? {};
+  if (status?.state !== "overdue") return risks;
+  return [usualCause(status.ageSeconds === undefined ? "backup-unknown" : "backup-overdue", {})];
 }
 
 function lackOfMode({ site, nodes }: Survey): Cause[] {

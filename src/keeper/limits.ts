@@ -61,7 +61,7 @@ export const staleMs = 2000;
 
 /**
  * A box switches from full rounds to heartbeats once nothing has changed for this long. That is longer than it caches
- * the digests of its nodes' settings, and long enough to have resent its orders to them.
+ * the digests of its nodes' settings, and long enough to have resent its instructions to them.
  */
 export const restAfterMs = 3000;
 /**
@@ -174,7 +174,7 @@ export const killRetryPart = 0.25;
  * Limits for the shared configuration: its size, the number of changes queued at one box, and the number of recent
  * change IDs that are remembered so that no change is applied twice.
  */
-export const sharedTextBytesMax = 256 * 1024;
+export const sharedConfigBytesMax = 256 * 1024;
 export const sharedEditsMax = 48;
 export const sharedEditIdsMax = 256;
 /**

@@ -10,7 +10,7 @@ import { afterRecovery, isOutranked } from "./recovery.ts";
 import type { Answer, BoxReport } from "./report.ts";
 import { siteFlaw, targetShape } from "./reshape/record.ts";
 import { shapeAfterLoss, shapeFlaw } from "./shape.ts";
-import { isNewerText, learned, noText, type SharedText } from "./shared-state.ts";
+import { isNewerConfig, learned, noConfig, type SharedConfig } from "./shared-state.ts";
 import {
   type BoxRecord,
   type Member,
@@ -76,12 +76,12 @@ export class Membership {
       .filter((report) => report.site?.id === this.site.id && !isOutranked(this.site, report));
   }
 
-  get shared(): SharedText {
-    return this.record.shared ?? noText;
+  get shared(): SharedConfig {
+    return this.record.shared ?? noConfig;
   }
 
-  setShared(shared: SharedText): void {
-    assert(!isNewerText(this.shared, shared), "no text and no promise is taken back");
+  setShared(shared: SharedConfig): void {
+    assert(!isNewerConfig(this.shared, shared), "no text and no promise is taken back");
     if (shared === this.shared) return;
     this.record = { ...this.record, shared };
     // Also remember `backup-configuration no` in the site record. A box of release 0.3.0 drops that line when it
@@ -90,7 +90,7 @@ export class Membership {
       this.merge({ ...this.site, backsUpConfiguration: false });
   }
 
-  learnText(answers: readonly Answer[]): void {
+  learnConfig(answers: readonly Answer[]): void {
     const reports = this.trusted(answers).flatMap(({ shared }) => shared ?? []);
     this.setShared(reports.reduce(learned, this.shared));
   }

@@ -16,7 +16,7 @@
 import { assert } from "../base/assert.ts";
 import { hostBytesKept } from "../base/limits.ts";
 import { fitTolerance } from "../base/memory-shares.ts";
-import type { ShardOrders } from "../resp/site-orders.ts";
+import type { ShardInstructions } from "../resp/site-instructions.ts";
 import { BoxMemory, type Copy } from "./box-memory.ts";
 import { boxesMin } from "./limits.ts";
 import { staying } from "./membership.ts";
@@ -31,7 +31,7 @@ export interface MemoryPlan {
   /** All members that may hold data, including those that do not answer. */
   readonly boxes: readonly BoxMemory[];
   /** The limits of each shard, by the ID of its primary. */
-  readonly shards: ReadonlyMap<string, ShardOrders>;
+  readonly shards: ReadonlyMap<string, ShardInstructions>;
   /** True if some limit depends on the present size of the data, and must therefore be renewed in every round. */
   readonly followsData: boolean;
 }
@@ -72,7 +72,7 @@ function limitsOf(
   sizes: ReadonlyMap<string, number>,
   boxes: readonly BoxMemory[],
   wantedCount: number,
-): ShardOrders {
+): ShardInstructions {
   const shardBytes = sizes.get(shardId) ?? 0;
   const regular = boxes.flatMap(({ copies }) => copies).filter(({ isExtra }) => !isExtra);
   const lacksCopy = (id: string): boolean =>

@@ -3,7 +3,7 @@ import { assert } from "../base/assert.ts";
 import type { KeeperEffect } from "./effects.ts";
 import { busyPauseMs, retryDoublingsMax, steadyTimeouts } from "./limits.ts";
 import type { Membership } from "./membership.ts";
-import type { BoxReport, Look } from "./report.ts";
+import type { BoxReport, Observation } from "./report.ts";
 import type { Survey } from "./survey.ts";
 import { keyOf, type Task } from "./verdict.ts";
 
@@ -48,7 +48,7 @@ export class OwnSteps {
     this.failure = undefined;
   }
 
-  finish(membership: Membership, ended: Look["ended"], nowMs: number): KeeperEffect[] {
+  finish(membership: Membership, ended: Observation["ended"], nowMs: number): KeeperEffect[] {
     const { doing, failure } = this;
     if (doing === undefined || ended === undefined) return [];
     const { problem } = ended;

@@ -8,11 +8,11 @@ import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
 import type { Silence } from "../health/box-phrases.ts";
 import type { Cause } from "../health/cause.ts";
 import type { Health } from "../health/site.ts";
-import type { UplinkStanding } from "../health/uplink.ts";
+import type { UplinkStatus } from "../health/uplink.ts";
 import type { ComparisonReport } from "../resp/comparison-info.ts";
 import type { DurableFacts } from "../resp/durable-info.ts";
 import { type NodeLine, type SlotRange, slotSignature } from "../resp/node-lines.ts";
-import type { SiteFacts } from "../resp/site-orders.ts";
+import type { SiteFacts } from "../resp/site-instructions.ts";
 import { usedBytesTolerance } from "./limits.ts";
 import { without } from "./ranges.ts";
 import type { SharedReport } from "./shared-state.ts";
@@ -182,7 +182,7 @@ export interface MemoryReport {
  * The result of a box's poll of its own nodes and machine, with which each round begins. Every node of the box is in
  * either `nodes` or `absent`.
  */
-export interface Look {
+export interface Observation {
   readonly nodes: readonly OwnNode[];
   readonly absent: readonly AbsentNode[];
   /** The memory that the box can still give to its nodes. */
@@ -248,7 +248,7 @@ export interface UplinkReport {
    * The latest status of this box's uplink process, or the reason why it stopped. Sent only by a box that claims to run
    * the uplink.
    */
-  readonly standing?: UplinkStanding | undefined;
+  readonly standing?: UplinkStatus | undefined;
 }
 
 /** An empty box that waits to join a site (`admission.ts`). */
@@ -310,7 +310,7 @@ export interface BoxReport {
   /** Problems with the box's disk and clock, as phrases to print after its name. */
   readonly diskTrouble?: string | undefined;
   readonly clockTrouble?: string | undefined;
-  /** See `Look.asideFolder`. Releases before 0.5.0 do not send it. */
+  /** See `Observation.asideFolder`. Releases before 0.5.0 do not send it. */
   readonly asideFolder?: string | undefined;
   /**
    * `clock` holds the machine's wall-clock time and the site's time. `isStale` is true if the rest of the report is out

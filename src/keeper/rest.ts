@@ -8,7 +8,7 @@
  *
  *   1. A box rests only after a round in which the keeper had nothing to do, and only if all boxes and its own nodes
  *      support heartbeats. Nothing may have changed for `restAfterMs`, which ensures that every box has received its
- *      report, and that its nodes have received their orders.
+ *      report, and that its nodes have received their instructions.
  *   2. A box sends a heartbeat only after a check has found nothing new. Otherwise it either stops sending or makes a
  *      full call, and both wake the other boxes. So a rest can end even if no message arrives.
  *   3. A heartbeat counts from the time at which it was sent, however long it has waited in the network or in a socket.
@@ -27,12 +27,12 @@ import {
   restAfterMs,
   restMsMax,
 } from "./limits.ts";
-import { type Answer, type BoxReport, essenceOf, type Look } from "./report.ts";
+import { type Answer, type BoxReport, essenceOf, type Observation } from "./report.ts";
 
 /** The result of a round that has left the keeper with nothing to do. */
 export interface QuietRound {
   readonly own: BoxReport;
-  readonly look: Look;
+  readonly observation: Observation;
   readonly answers: readonly Answer[];
   /** The site's agreed time minus the keeper's monotonic time (`nowMs`). */
   readonly siteOffsetMs: number;
@@ -102,12 +102,16 @@ export class Rest {
       this.onChange();
       return;
     }
-    const { own, look, siteOffsetMs, dueMs } = round;
+    const { own, observation, siteOffsetMs, dueMs } = round;
     this.roundMs = nowMs;
     this.checkMs = nowMs + this.periodMs;
-    this.changeCount = look.changeCount ?? 0;
-    this.wallOffsetMs = look.wallOffsetMs ?? 0;
-    const facts = [look.changeCount, essenceOf(own), ...peers.map(({ essence }) => essence)].join();
+    this.changeCount = observation.changeCount ?? 0;
+    this.wallOffsetMs = observation.wallOffsetMs ?? 0;
+    const facts = [
+      observation.changeCount,
+      essenceOf(own),
+      ...peers.map(({ essence }) => essence),
+    ].join();
     if (facts !== this.steady?.facts || isJump(siteOffsetMs - this.steady.siteOffsetMs))
       this.steady = { facts, siteOffsetMs, sinceMs: nowMs };
     if (nowMs - this.steady.sinceMs >= restAfterMs && dueMs > this.checkMs)
@@ -123,7 +127,7 @@ export class Rest {
    * Records that the box has polled its nodes after a heartbeat-only rest. Its answers to other boxes then count as
    * fresh, even before the round has finished.
    */
-  onFirstLook(nowMs: number): void {
+  onFirstPoll(nowMs: number): void {
     this.nodesConfirmedMs = nowMs;
   }
 

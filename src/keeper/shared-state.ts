@@ -1,5 +1,5 @@
 /**
- * The types in which a box stores and reports the site's shared configuration (`SharedText`). `shared-text.ts` has the
+ * The types in which a box stores and reports the site's shared configuration (`SharedConfig`). `shared-config.ts` has the
  * protocol for changing it.
  */
 
@@ -7,22 +7,22 @@
  * A version of the shared configuration. No two configurations have the same version. The numbers need not be
  * consecutive.
  */
-export interface TextVersion {
+export interface ConfigVersion {
   readonly number: number;
   readonly runId: string;
 }
 
-export interface SharedText {
+export interface SharedConfig {
   /** The box's Paxos promise: it will not help to confirm any version lower than this. */
-  readonly promised: TextVersion;
-  readonly version: TextVersion;
+  readonly promised: ConfigVersion;
+  readonly version: ConfigVersion;
   readonly text: string;
   readonly editIds: readonly string[];
 }
 
-export interface SharedReport extends Pick<SharedText, "promised" | "version"> {
+export interface SharedReport extends Pick<SharedConfig, "promised" | "version"> {
   /** The configuration itself. It is included only in an answer to a box that has an older version. */
-  readonly content?: Pick<SharedText, "text" | "editIds"> | undefined;
+  readonly content?: Pick<SharedConfig, "text" | "editIds"> | undefined;
   /** True if the box could not write its promise or configuration to disk, so it does not count towards a majority. */
   readonly isUnsaved?: boolean | undefined;
   /** The users defined in the box's local files. Undefined if there are too many to report. */
@@ -37,26 +37,26 @@ export interface SharedReport extends Pick<SharedText, "promised" | "version"> {
   readonly ticket?: number | undefined;
 }
 
-const noVersion: TextVersion = { number: 0, runId: "" };
-export const noText: SharedText = {
+const noVersion: ConfigVersion = { number: 0, runId: "" };
+export const noConfig: SharedConfig = {
   promised: noVersion,
   version: noVersion,
   text: "",
   editIds: [],
 };
 
-export function compareVersions(left: TextVersion, right: TextVersion): number {
+export function compareVersions(left: ConfigVersion, right: ConfigVersion): number {
   return (
     left.number - right.number ||
     Number(left.runId > right.runId) - Number(left.runId < right.runId)
   );
 }
 
-export function versionName({ number, runId }: TextVersion): string {
+export function versionName({ number, runId }: ConfigVersion): string {
   return number === 0 ? "0" : `${number}.${runId.slice(0, 8)}`;
 }
 
-export function isNewerText(one: SharedReport, other: SharedReport): boolean {
+export function isNewerConfig(one: SharedReport, other: SharedReport): boolean {
   return (
     compareVersions(one.promised, other.promised) > 0 ||
     compareVersions(one.version, other.version) > 0
@@ -67,7 +67,10 @@ export function isNewerText(one: SharedReport, other: SharedReport): boolean {
  * Returns `own` updated with any higher promise or newer configuration in another box's report. Returns the same object
  * if there is nothing new.
  */
-export function learned(own: SharedText, { promised, version, content }: SharedReport): SharedText {
+export function learned(
+  own: SharedConfig,
+  { promised, version, content }: SharedReport,
+): SharedConfig {
   const known = compareVersions(promised, own.promised) > 0 ? { ...own, promised } : own;
   return content && compareVersions(version, own.version) > 0
     ? { ...known, ...content, version }

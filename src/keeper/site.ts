@@ -4,7 +4,7 @@
  */
 
 import { splitAddress } from "../base/net/address.ts";
-import type { SharedText } from "./shared-state.ts";
+import type { SharedConfig } from "./shared-state.ts";
 
 /** The values of `--shards` and `--replicas`. An undefined value is derived from the number of boxes (`shape.ts`). */
 export interface Shape {
@@ -183,7 +183,7 @@ export interface BoxRecord {
   readonly id: string;
   readonly site: Site;
   /** The shared configuration. Undefined until some box first begins to change it. */
-  readonly shared?: SharedText | undefined;
+  readonly shared?: SharedConfig | undefined;
   /** The number of nodes that the box runs, on consecutive ports starting at its `--port`. */
   readonly nodeCount: number;
   /** True once this box has left the site and another box knows that. The box then refuses to start again. */

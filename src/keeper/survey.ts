@@ -11,7 +11,7 @@ import { type Cause, cause, causeText, usualCause } from "../health/cause.ts";
 import { causesIn } from "../health/earlier-site.ts";
 import { type Remedy, remedy } from "../health/remedy.ts";
 import type { SlotRange } from "../resp/node-lines.ts";
-import type { SiteOrders } from "../resp/site-orders.ts";
+import type { SiteInstructions } from "../resp/site-instructions.ts";
 import type { BoxLine } from "./effects.ts";
 import { boxesMax, boxesMin } from "./limits.ts";
 import { common, countOf, without } from "./ranges.ts";
@@ -367,7 +367,7 @@ export class Survey {
   /**
    * If this box has a Sentinel port, returns the data that it needs: the ports of all nodes, and the number of boxes.
    */
-  sentinelOrders(): Pick<SiteOrders, "nodePorts" | "boxCount"> {
+  sentinelInstructions(): Pick<SiteInstructions, "nodePorts" | "boxCount"> {
     if (!this.own.nodes.some(({ site }) => site?.sentinelPort)) return {};
     const nodePorts = this.nodes.map(({ id, site }) => ({
       id,

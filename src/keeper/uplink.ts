@@ -23,7 +23,7 @@ import {
   agedUplink,
   figuresOf,
   isSending,
-  type UplinkStanding,
+  type UplinkStatus,
   withWarning,
 } from "../health/uplink.ts";
 import { explainedBy } from "../health/uplink-text.ts";
@@ -60,7 +60,7 @@ interface Delays {
 }
 
 interface Heard {
-  readonly standing: UplinkStanding;
+  readonly status: UplinkStatus;
   readonly atMs: number;
 }
 
@@ -99,17 +99,17 @@ export class UplinkDuty {
     this.retry = noRetry;
   }
 
-  standingAt(nowMs: number): UplinkStanding | undefined {
-    const standing = this.latest && agedUplink(this.latest.standing, nowMs - this.latest.atMs);
-    if (standing !== undefined && isSending(standing) && this.orphanedMs !== undefined) {
+  statusAt(nowMs: number): UplinkStatus | undefined {
+    const status = this.latest && agedUplink(this.latest.status, nowMs - this.latest.atMs);
+    if (status !== undefined && isSending(status) && this.orphanedMs !== undefined) {
       const state_seconds = Math.max(0, Math.floor((nowMs - this.orphanedMs) / 1000));
       const explanation = explainedBy([cause("uplink-silent", {})]);
-      return { ...standing, ...explanation, state: "stopped", state_seconds };
+      return { ...status, ...explanation, state: "stopped", state_seconds };
     }
-    if (standing === undefined || !this.isRunnerOutdated) return standing;
+    if (status === undefined || !this.isRunnerOutdated) return status;
     const error = this.outage?.checkFailure;
     const advice = error ? remedy("repair-centre-test", { error }) : remedy("upgrade-uplink-box");
-    return withWarning(standing, cause("uplink-outdated", { subject: this.runner ?? "" }, advice));
+    return withWarning(status, cause("uplink-outdated", { subject: this.runner ?? "" }, advice));
   }
 
   /**
@@ -149,11 +149,11 @@ export class UplinkDuty {
   }
 
   /** Called with each status report from this box's uplink process. */
-  onStanding(told: UplinkStanding, nowMs: number): void {
+  onStatus(told: UplinkStatus, nowMs: number): void {
     if (told.state === "current" || told.sent > 0) this.inherited = undefined;
-    const standing = continued(told, this.inherited, nowMs);
-    this.report = { ...this.report, standing };
-    this.note(standing, nowMs);
+    const status = continued(told, this.inherited, nowMs);
+    this.report = { ...this.report, standing: status };
+    this.note(status, nowMs);
   }
 
   /**
@@ -171,17 +171,17 @@ export class UplinkDuty {
     const hasLasted = nowMs - retry.atMs > 2 * uplinkRetryMsMax;
     const pauseMs = hasLasted ? uplinkRetryMsMin : backOff(retry.pauseMs, uplinkRetryMsMax);
     this.retry = { atMs: nowMs + pauseMs, pauseMs };
-    const before = this.standingAt(nowMs);
+    const before = this.statusAt(nowMs);
     const state_seconds = before?.state === "stopped" ? before.state_seconds : 0;
-    const standing = {
+    const status = {
       state: "stopped",
       ...figuresOf((name) => before?.[name] ?? 0),
       ...explainedBy([cause]),
       state_seconds,
     } as const;
     this.inherited ??= this.latest;
-    this.report = { ...this.report, standing };
-    this.note(standing, nowMs);
+    this.report = { ...this.report, standing: status };
+    this.note(status, nowMs);
   }
 
   private claim(term: number): void {
@@ -198,10 +198,10 @@ export class UplinkDuty {
    * Remembers the uplink's latest status. Each round delivers the same status again, so its timestamp is updated only
    * when the status changes.
    */
-  private note(standing: UplinkStanding | undefined, nowMs: number): void {
-    if (standing) this.orphanedMs = undefined;
-    if (standing && JSON.stringify(standing) !== JSON.stringify(this.latest?.standing))
-      this.latest = { standing, atMs: nowMs };
+  private note(status: UplinkStatus | undefined, nowMs: number): void {
+    if (status) this.orphanedMs = undefined;
+    if (status && JSON.stringify(status) !== JSON.stringify(this.latest?.status))
+      this.latest = { status, atMs: nowMs };
   }
 
   private standBy(runner: Box, own: BoxReport, nowMs: number): void {
@@ -246,9 +246,9 @@ function failureDelays(runner: Box): Delays | undefined {
  * Carries the lag and the time in the current state over from the previous uplink process. Each process counts from its
  * own start, so restarts and takeovers would otherwise hide a long outage.
  */
-function continued(told: UplinkStanding, heard: Heard | undefined, nowMs: number): UplinkStanding {
+function continued(told: UplinkStatus, heard: Heard | undefined, nowMs: number): UplinkStatus {
   if (heard === undefined) return told;
-  const { state, state_seconds, lag_seconds, waiting } = heard.standing;
+  const { state, state_seconds, lag_seconds, waiting } = heard.status;
   const seconds = Math.floor((nowMs - heard.atMs) / 1000);
   const isLagging = waiting > 0 && told.waiting > 0;
   return {

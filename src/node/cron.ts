@@ -43,9 +43,9 @@ export class Cron {
   private readonly defrag: Defrag;
   private readonly tasks: CronTask[] = [];
   private readonly clientQueue: Client[] = [];
-  /** Monotonic times: of the last look at due keys, of the next one by a timer, and until which the next round may wait. */
-  private lookedMs = 0;
-  private lookAtMs = Number.POSITIVE_INFINITY;
+  /** Monotonic times: of the last check of due keys, of the next one by a timer, and until which the next round may wait. */
+  private polledMs = 0;
+  private pollAtMs = Number.POSITIVE_INFINITY;
   private lateUntilMs = 0;
   private lastClientsMs = 0;
   private lastMetricMs = 0;
@@ -61,7 +61,7 @@ export class Cron {
     private readonly execution: Execution,
   ) {
     this.defrag = new Defrag(node);
-    execution.dueChanged.add(() => this.planLook());
+    execution.dueChanged.add(() => this.planPoll());
   }
 
   /** Tasks run in the order in which they were added. */
@@ -101,38 +101,38 @@ export class Cron {
 
   /** Called after a round, with the slack that the next one has got. */
   expectDelay(slackMs: number): void {
-    this.lateUntilMs = this.lookedMs + slackMs;
-    this.planLook();
+    this.lateUntilMs = this.polledMs + slackMs;
+    this.planPoll();
   }
 
   /** The latest time of the next round, on the monotonic clock. Infinite unless the cron is sleeping. */
   get sleepEndMs(): number {
-    const isAsleep = this.lateUntilMs > this.lookedMs;
+    const isAsleep = this.lateUntilMs > this.polledMs;
     return isAsleep ? this.lateUntilMs + this.intervalMs : Number.POSITIVE_INFINITY;
   }
 
   /** Sets a timer if keys are due well before the next round. It comes no more often than rounds that are on time. */
-  private planLook(): void {
+  private planPoll(): void {
     const { clock, engine, system, journal, configuration } = this.node;
     const wallMs = engine.counters.stat(Stat.DueMs);
     this.execution.knownDueMs = wallMs;
-    if (this.lateUntilMs <= this.lookedMs) return;
+    if (this.lateUntilMs <= this.polledMs) return;
     if (journal.stream.isReplica && configuration.get("replica-read-only")) return;
     const nowMs = clock.monotonicMs();
     const dueMs = nowMs + wallMs + 1 - clock.wallMs(nowMs);
-    const atMs = Math.max(dueMs, this.lookedMs + this.intervalMs);
-    if (atMs >= Math.min(this.lateUntilMs, this.lookAtMs)) return;
-    this.lookAtMs = atMs;
+    const atMs = Math.max(dueMs, this.polledMs + this.intervalMs);
+    if (atMs >= Math.min(this.lateUntilMs, this.pollAtMs)) return;
+    this.pollAtMs = atMs;
     system.after(Math.max(atMs - nowMs, 0), () => {
-      if (this.lookAtMs !== atMs) return;
-      this.lookAtDueKeys();
-      this.planLook();
+      if (this.pollAtMs !== atMs) return;
+      this.pollDueKeys();
+      this.planPoll();
     });
   }
 
-  private lookAtDueKeys(): void {
-    this.lookedMs = this.node.clock.monotonicMs();
-    this.lookAtMs = Number.POSITIVE_INFINITY;
+  private pollDueKeys(): void {
+    this.polledMs = this.node.clock.monotonicMs();
+    this.pollAtMs = Number.POSITIVE_INFINITY;
     if (this.paused) return;
     this.beginExpiry();
     this.beginEviction();
@@ -150,7 +150,7 @@ export class Cron {
     if (pauseEndMs !== undefined && pauseEndMs <= nowMs) node.pauses.apply();
     this.checkClients(nowMs);
     for (const task of this.tasks) task.cron(nowMs);
-    this.lookAtDueKeys();
+    this.pollDueKeys();
     node.lazyFree.begin();
     this.resizeTables();
     this.defrag.begin();

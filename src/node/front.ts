@@ -6,7 +6,7 @@ import type { ClientLink } from "./clients/client.ts";
 import type { Login, PlainClient } from "./clients/plain-client.ts";
 
 /** How a plain client is served: by this node, by the only primary, by the owner of each key, or not yet. */
-export type Way = "direct" | "tunnel" | "spread" | "waiting";
+export type RoutingStrategy = "direct" | "tunnel" | "spread" | "waiting";
 
 /** Commands that were sent to their owners, clients that were closed because one got no reply, and the open links. */
 export interface SpreadCounts {
@@ -18,8 +18,8 @@ export interface SpreadCounts {
 export interface Front {
   /** True if a plain port is open, or a plain client has come to this node of a cluster. */
   readonly isInUse: boolean;
-  /** The way that a new client gets. */
-  readonly way: Way;
+  /** The strategy that a new client gets. */
+  readonly strategy: RoutingStrategy;
   /** Number of clients that have waited in vain. */
   readonly timeoutCount: number;
   /** Plain clients that have no `Client` on this node: they wait, or use a tunnel. */
@@ -28,7 +28,7 @@ export interface Front {
   readonly unusedMs: number;
   readonly spreadCounts: SpreadCounts;
   /** The direct clients include those that come through the tunnels of other nodes. */
-  countClients(): Record<Way, number>;
+  countClients(): Record<RoutingStrategy, number>;
   /** Returns undefined if there is no memory for the client, or its user is gone. */
   open(link: ClientLink, login?: Login): PlainClient | undefined;
   /** Passes `notify-keyspace-events` on to the other nodes, after a direct client has set it. */

@@ -4,9 +4,9 @@
  * commands.
  */
 
-import type { ReadableFile } from "./aof-marks.ts";
+import type { ReadableFile } from "./aof-markers.ts";
 import { AofScanner } from "./aof-scan.ts";
-import { lastPosition } from "./position-marks.ts";
+import { lastPosition } from "./position-markers.ts";
 
 const chunkBytes = 1024 * 1024;
 const star = 0x2a;
@@ -27,7 +27,7 @@ export function isTorn(file: ReadableFile, start: number): boolean {
   if (scanUntil(file, scanner, { start, end }) !== undefined) return false;
   // Complete commands follow `start`, so the load stopped for another reason, such as a lack of memory.
   if ((scanner.multiStart ?? scanner.wholeEnd) > start) return false;
-  // Position marks are written only after complete commands, so a mark in the tail indicates corruption.
+  // Position markers are written only after complete commands, so a marker in the tail indicates corruption.
   if (lastPosition(file, scanner.wholeEnd) !== undefined) return false;
   const isInTransaction = scanner.multiStart !== undefined;
   for (let at = findCommand(file, scanner.wholeEnd + 1, end); at < end; ) {

@@ -4,7 +4,7 @@
  */
 import { crc32 } from "../base/hashes/crc32.ts";
 import { loadChunkBytes } from "../base/limits.ts";
-import type { ReadableFile } from "./aof-marks.ts";
+import type { ReadableFile } from "./aof-markers.ts";
 
 export class FileSum {
   length = 0;

@@ -2,11 +2,11 @@
  * Finds where the log ends in a file with reserved space (`reserve-format.ts`), for the loader and `atoll check-aof`.
  *
  * A sector that a power cut has kept from the disk still ends in filler. The log ends at the first such sector that no
- * sync mark covers. Zeros and changed bytes are not filler, so damage stays in the log, where the usual checks find it.
+ * sync marker covers. Zeros and changed bytes are not filler, so damage stays in the log, where the usual checks find it.
  */
 import { latin1Text } from "../base/bytes/bytes.ts";
 import { loadChunkBytes } from "../base/limits.ts";
-import type { ReadableFile } from "./aof-marks.ts";
+import type { ReadableFile } from "./aof-markers.ts";
 import { type Annotation, AofScanner } from "./aof-scan.ts";
 import { scanUntil } from "./aof-tail.ts";
 import { ReserveFormat, reserveSign } from "./reserve-format.ts";
@@ -26,9 +26,9 @@ export interface LogEnd {
 export function findLogEnd(file: ReadableFile): LogEnd | undefined {
   const format = ReserveFormat.of(file);
   if (format === undefined) return undefined;
-  const synced = format.lastSyncMark(file)?.syncedBytes ?? 0;
-  // A cut may remove the last mark, so the part that only this mark covers is examined now, too.
-  const start = format.lastSyncMark(file, 0, synced)?.syncedBytes ?? 0;
+  const synced = format.lastSyncMarker(file)?.syncedBytes ?? 0;
+  // A cut may remove the last marker, so the part that only this marker covers is examined now, too.
+  const start = format.lastSyncMarker(file, 0, synced)?.syncedBytes ?? 0;
   const gap = firstGap(file, format, start, file.length);
   if (gap < synced || isContinuedByRedis(file, format, gap)) return undefined;
   // A sync can end inside a transaction, and a scan from there fails at the EXEC.
@@ -61,7 +61,7 @@ export function* findStrayFiller(file: ReadableFile): Generator<void, StrayFille
     offset = firstGap(file, format, start, Math.min(start + loadChunkBytes, file.length));
   }
   if (offset === file.length) return undefined;
-  if (offset < (format.lastSyncMark(file)?.syncedBytes ?? 0)) {
+  if (offset < (format.lastSyncMarker(file)?.syncedBytes ?? 0)) {
     const text = `has a gap at offset ${offset}. It was copied while the server was writing, or the disk has lost a write. Use another copy, or give up all later writes with atoll check-aof --fix`;
     return { offset, text, isContinued: false };
   }
@@ -130,9 +130,9 @@ function wholeLength(
   if (shortGap !== undefined) return shortGap.start < synced ? undefined : shortGap.validEnd;
   if (fault !== undefined) return undefined;
   if (gap === file.length) return gap;
-  // A changed length field makes an argument swallow what follows. A command that is only torn contains no sync mark.
+  // A changed length field makes an argument swallow what follows. A command that is only torn contains no sync marker.
   const hasSwallowed =
-    scanner.wholeEnd < synced || format.lastSyncMark(file, scanner.wholeEnd, gap) !== undefined;
+    scanner.wholeEnd < synced || format.lastSyncMarker(file, scanner.wholeEnd, gap) !== undefined;
   return hasSwallowed ? undefined : scanner.validEnd;
 }
 

@@ -1,12 +1,12 @@
 /**
- * Reads the marks and verifies the checksums in the append-only files. `recovery.ts` uses the results to decide how far
+ * Reads the markers and verifies the checksums in the append-only files. `recovery.ts` uses the results to decide how far
  * the files can be trusted.
  */
 import { wholenessOf } from "../base/hashes/checksums.ts";
 import type { StreamPoint } from "../base/redis/lineage.ts";
-import { type ReadableFile, reachedPoint } from "./aof-marks.ts";
+import { type ReadableFile, reachedPoint } from "./aof-markers.ts";
 import { type AofFileEntry, type AofManifest, manifestComment } from "./manifest.ts";
-import { lastPosition, type PositionMark } from "./position-marks.ts";
+import { lastPosition, type PositionMarker } from "./position-markers.ts";
 import { hasChangedBytes } from "./position-sums.ts";
 import type { QuietLineage, StreamIndex } from "./stream-index.ts";
 import { UnverifiedEnd } from "./unverified-end.ts";
@@ -21,21 +21,21 @@ export interface LogFolder {
 }
 
 export interface LogFacts {
-  /** The approximate replication ID and offset at which the files end. Undefined if they contain no mark. */
+  /** The approximate replication ID and offset at which the files end. Undefined if they contain no marker. */
   readonly point: StreamPoint | undefined;
   /**
-   * The exact point at which the files end. Known only if they mirror the replication stream (see `check-marks.ts`).
+   * The exact point at which the files end. Known only if they mirror the replication stream (see `check-markers.ts`).
    */
   readonly exactPoint: QuietLineage | undefined;
-  /** The last position mark (term and offset) that durable mode wrote. */
-  readonly position: PositionMark | undefined;
+  /** The last position marker (term and offset) that durable mode wrote. */
+  readonly position: PositionMarker | undefined;
   /**
    * A message that describes how the files differ from what was written, if they do. A lost tail is not reported here,
    * because the files show no trace of it.
    */
   readonly change: string | undefined;
-  /** True if a file that contains marks fails its checksum, so the values in those marks cannot be trusted. */
-  readonly hasChangedMarks: boolean;
+  /** True if a file that contains markers fails its checksum, so the values in those markers cannot be trusted. */
+  readonly hasChangedMarkers: boolean;
   /** True if some commands in the files failed during the load. */
   readonly lacksWrites?: boolean;
   /**
@@ -47,7 +47,7 @@ export interface LogFacts {
 }
 
 /**
- * Scans the files, yielding between steps. Check marks are read only if there is an `index` to fill. The position marks
+ * Scans the files, yielding between steps. Check markers are read only if there is an `index` to fill. The position markers
  * of durable mode are read only if `isCopy` is set.
  */
 export function* readLogFacts(
@@ -62,8 +62,8 @@ export function* readLogFacts(
   if (["cut", "changed"].includes(wholenessOf(manifestText, manifestComment)))
     change ??= "The manifest of the append only file does not match its checksum";
   let point: StreamPoint | undefined;
-  let position: PositionMark | undefined;
-  let hasChangedMarks = false;
+  let position: PositionMarker | undefined;
+  let hasChangedMarkers = false;
   let lostBytes = 0;
   let frontBytes = lengthOf(folder, manifest.base);
   const lostBaseBytes = (manifest.baseBytes ?? 0) - frontBytes;
@@ -77,7 +77,7 @@ export function* readLogFacts(
     const isIntact =
       index === undefined || file.length === 0 || (yield* index.read(entry.name, file, unverified));
     if (!isIntact || (isCopy && hasChangedBytes(file))) {
-      hasChangedMarks = true;
+      hasChangedMarkers = true;
       change ??= `The append only file ${entry.name} does not match its checksum`;
     }
     if (isCopy) position = lastPosition(file) ?? position;
@@ -95,7 +95,7 @@ export function* readLogFacts(
     change = `The earlier append only files have lost ${lostBytes} bytes, so writes are missing`;
   const exactPoint = index?.tail && { ...index.tail };
   const isApart = index?.apartFrom !== undefined;
-  return { point, exactPoint, position, change, hasChangedMarks, isApart, unverified };
+  return { point, exactPoint, position, change, hasChangedMarkers, isApart, unverified };
 }
 
 function lengthOf(folder: LogFolder, entry: AofFileEntry | undefined): number {

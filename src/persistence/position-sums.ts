@@ -1,7 +1,7 @@
 /**
- * Checksums for the position marks of durable mode (`position-marks.ts`), which keep a corrupted copy from replacing
- * the good ones. Each mark's line begins with a CRC that covers the file from `start` up to that line, followed by the
- * mark itself. Each process starts a new checksum range. Marks written by earlier releases have no checksum.
+ * Checksums for the position markers of durable mode (`position-markers.ts`), which keep a corrupted copy from replacing
+ * the good ones. Each marker's line begins with a CRC that covers the file from `start` up to that line, followed by the
+ * marker itself. Each process starts a new checksum range. Markers written by earlier releases have no checksum.
  *
  *   #SUM:<start>:<CRC-32>#HELD:...
  */
@@ -10,8 +10,8 @@ import { latin1, latin1Text } from "../base/bytes/bytes.ts";
 import { crcDigits } from "../base/hashes/checksums.ts";
 import { crc32 } from "../base/hashes/crc32.ts";
 import { loadChunkBytes } from "../base/limits.ts";
-import { lastMark, matchBefore, type ReadableFile } from "./aof-marks.ts";
-import { type PositionMark, positionLine, positionPattern } from "./position-marks.ts";
+import { lastMarker, matchBefore, type ReadableFile } from "./aof-markers.ts";
+import { type PositionMarker, positionLine, positionPattern } from "./position-markers.ts";
 
 const sumPattern = /#SUM:(\d{1,15}):([0-9a-f]{8})$/;
 
@@ -29,26 +29,26 @@ export class RunningSum {
     this.end += bytes.length;
   }
 
-  /** Returns the line with the checksum and the position mark. It must be the next thing appended to the file. */
-  line(position: PositionMark): Uint8Array {
+  /** Returns the line with the checksum and the position marker. It must be the next thing appended to the file. */
+  line(position: PositionMarker): Uint8Array {
     const head = `#SUM:${this.start}:`;
-    const mark = positionLine(position, this.end + head.length + 8);
-    const digits = crcDigits(crc32(mark, this.crc));
-    return latin1(head + digits + latin1Text(mark));
+    const marker = positionLine(position, this.end + head.length + 8);
+    const digits = crcDigits(crc32(marker, this.crc));
+    return latin1(head + digits + latin1Text(marker));
   }
 }
 
 /** Returns true if a part of the file differs from its checksum. Reads the whole file. */
 export function hasChangedBytes(file: ReadableFile): boolean {
   for (let end = file.length; ; ) {
-    const mark = lastMark(file, positionPattern, 0, end);
-    if (mark === undefined) return false;
-    const at = Number(mark.at(-1));
+    const marker = lastMarker(file, positionPattern, 0, end);
+    if (marker === undefined) return false;
+    const at = Number(marker.at(-1));
     const [head, start, digits = ""] = matchBefore(file, sumPattern, at) ?? [];
     if (head === undefined) return false;
     end = Number(start);
     if (end > at - head.length) return true;
-    const crc = crc32(latin1(mark[0]), crcOf(file, end, at - head.length));
+    const crc = crc32(latin1(marker[0]), crcOf(file, end, at - head.length));
     if (crc !== Number.parseInt(digits, 16)) return true;
   }
 }

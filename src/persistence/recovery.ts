@@ -3,13 +3,13 @@
  * `judgeFiles` makes this decision, by picking the first case that applies. docs/contributing/recovery.md describes the
  * consequences of each result.
  *
- * `judgeFiles` is called twice: before the load, to choose which files to load, and after it, when the marks and
+ * `judgeFiles` is called twice: before the load, to choose which files to load, and after it, when the markers and
  * checksums in the append-only files are known too.
  */
 import type { StreamPoint } from "../base/redis/lineage.ts";
 import type { FileRecord, FolderStamps, Stop } from "./file-record.ts";
 import type { LogFacts } from "./log-facts.ts";
-import type { PositionMark } from "./position-marks.ts";
+import type { PositionMarker } from "./position-markers.ts";
 import type { QuietLineage } from "./stream-index.ts";
 
 export interface DataPrint {
@@ -41,7 +41,7 @@ export interface FileFacts {
   readonly servedFrom?: number | undefined;
   /**
    * In durable mode, the terms recorded in nodes.conf. `owner` is this node's ID prefix, as used in
-   * `position-marks.ts`.
+   * `position-markers.ts`.
    */
   readonly copy?:
     | { readonly owner: string; readonly term: number; readonly heldTerm: number }
@@ -83,7 +83,7 @@ export interface Worth {
    */
   readonly point: FilePoint | undefined;
   /** The term and offset that this node may claim to have in durable mode. Undefined if it may not claim any. */
-  readonly position: PositionMark | undefined;
+  readonly position: PositionMarker | undefined;
   /**
    * True if the files end before the offset at which this primary last began to serve (`servedFrom`). Any replica with
    * a higher offset then counts as ahead, regardless of its replication ID.
@@ -102,8 +102,8 @@ interface Findings extends Omit<FileFacts, "log"> {
    * operator seems to have changed them.
    */
   readonly loss: "end" | "earlier part" | undefined;
-  /** The last position mark in the files, unless a different node wrote it. */
-  readonly mark: PositionMark | undefined;
+  /** The last position marker in the files, unless a different node wrote it. */
+  readonly marker: PositionMarker | undefined;
 }
 
 interface Case {
@@ -133,10 +133,12 @@ const cases: readonly Case[] = [
     // checksum, its term cannot be trusted, and only proves that some term existed.
     name: "nodes.conf lacks a term",
     kind: "forgetful",
-    applies: ({ mark, copy, log }) =>
-      mark !== undefined && mark.term > (copy?.term ?? 0) && (!log?.hasChangedMarks || !copy?.term),
-    reason: ({ mark, copy }) =>
-      `nodes.conf has term ${copy?.term}, but the append-only file has term ${mark?.term}: one of the two files is damaged or outdated. Remove nodes.conf, and add the node to its cluster again`,
+    applies: ({ marker, copy, log }) =>
+      marker !== undefined &&
+      marker.term > (copy?.term ?? 0) &&
+      (!log?.hasChangedMarkers || !copy?.term),
+    reason: ({ marker, copy }) =>
+      `nodes.conf has term ${copy?.term}, but the append-only file has term ${marker?.term}: one of the two files is damaged or outdated. Remove nodes.conf, and add the node to its cluster again`,
   },
   {
     // This case comes before the checksum case, because an operator may deliberately edit a file to remove a command.
@@ -213,8 +215,8 @@ const cases: readonly Case[] = [
     // The node may have acknowledged writes that are no longer in its files.
     name: "log lacks a term",
     kind: "behind",
-    applies: ({ log, mark, copy }) =>
-      log !== undefined && (mark?.term ?? 0) < (copy?.heldTerm ?? 0),
+    applies: ({ log, marker, copy }) =>
+      log !== undefined && (marker?.term ?? 0) < (copy?.heldTerm ?? 0),
     reason: ({ copy }) =>
       `The append-only file is missing the writes of election term ${copy?.heldTerm}. This node will count towards the durable majority again once it has synchronized with another node`,
   },
@@ -241,11 +243,11 @@ export const caseNames: readonly string[] = [...cases.map(({ name }) => name), d
 
 export function judgeFiles(facts: FileFacts): Worth {
   const found = findingsOf(facts);
-  const { log, mark, copy, isOtherLog } = found;
+  const { log, marker, copy, isOtherLog } = found;
   const match = cases.find(({ applies }) => applies(found));
   const kind = match?.kind ?? "recent";
   const isFaithful = log?.change === undefined && !log?.lacksWrites;
-  const position = isOtherLog || !isFaithful ? undefined : mark;
+  const position = isOtherLog || !isFaithful ? undefined : marker;
   // A durable node that has lost acknowledged writes must not resume from its files. It would count towards the quorum
   // again before it had recovered those writes.
   const isCopyWhole = (position?.term ?? 0) >= (copy?.heldTerm ?? 0);
@@ -285,7 +287,7 @@ function findingsOf(facts: FileFacts): Findings {
     isLogMissing: isInSite === true && facts.log === "missing",
     isOtherLog,
     loss: isOtherLog && isInSite && folder !== undefined ? lossOf(stop, folder) : undefined,
-    mark: copy !== undefined && log?.position?.owner === copy.owner ? log.position : undefined,
+    marker: copy !== undefined && log?.position?.owner === copy.owner ? log.position : undefined,
   };
 }
 

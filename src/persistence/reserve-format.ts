@@ -3,7 +3,7 @@
  * it, and `log-end.ts` reads it. docs/contributing/recovery.md explains the rules.
  *
  *   #RESERVE:<key> CRLF                the header, which is the first line of the file
- *   #SYNCED:<distance>:<check> CRLF    a sync mark: the file was on disk up to this distance before the mark
+ *   #SYNCED:<distance>:<check> CRLF    a sync marker: the file was on disk up to this distance before the marker
  *   #<filler>                          the reserved space, from the end of the log to the end of the file
  *
  * The check and the filler depend on the random key and on their position, so a client's value cannot imitate them.
@@ -12,7 +12,7 @@ import { latin1, latin1Text } from "../base/bytes/bytes.ts";
 import { crcDigits } from "../base/hashes/checksums.ts";
 import { crc32 } from "../base/hashes/crc32.ts";
 import { loadChunkBytes } from "../base/limits.ts";
-import type { ReadableFile } from "./aof-marks.ts";
+import type { ReadableFile } from "./aof-markers.ts";
 
 export const keyDigits = 8;
 const headerBytes = "#RESERVE:\r\n".length + keyDigits;
@@ -20,12 +20,12 @@ const headerBytes = "#RESERVE:\r\n".length + keyDigits;
 export const reserveSign = 0x23;
 
 const headerPattern = /^#RESERVE:([0-9a-f]{8})\r\n$/;
-const syncMarkPattern = /#SYNCED:(\d{1,15}):([0-9a-f]{8})\r\n/g;
-const syncMarkBytesMax = 40;
+const syncMarkerPattern = /#SYNCED:(\d{1,15}):([0-9a-f]{8})\r\n/g;
+const syncMarkerBytesMax = 40;
 
-export interface SyncMark {
+export interface SyncMarker {
   readonly position: number;
-  /** The length of the file that was on disk when the mark was written. */
+  /** The length of the file that was on disk when the marker was written. */
   readonly syncedBytes: number;
 }
 
@@ -60,17 +60,17 @@ export class ReserveFormat {
     return bytes;
   }
 
-  syncMark({ position, syncedBytes }: SyncMark): Uint8Array {
+  syncMarker({ position, syncedBytes }: SyncMarker): Uint8Array {
     const distance = position - syncedBytes;
     return latin1(`#SYNCED:${distance}:${this.check(position, distance)}\r\n`);
   }
 
-  /** Returns the last genuine sync mark that lies between `from` and `to`. */
-  lastSyncMark(file: ReadableFile, from = 0, to = file.length): SyncMark | undefined {
+  /** Returns the last genuine sync marker that lies between `from` and `to`. */
+  lastSyncMarker(file: ReadableFile, from = 0, to = file.length): SyncMarker | undefined {
     for (let end = to; end > from; end -= loadChunkBytes) {
       const start = Math.max(from, end - loadChunkBytes);
-      const text = latin1Text(file.read(start, Math.min(to, end + syncMarkBytesMax) - start));
-      for (const match of [...text.matchAll(syncMarkPattern)].reverse()) {
+      const text = latin1Text(file.read(start, Math.min(to, end + syncMarkerBytesMax) - start));
+      for (const match of [...text.matchAll(syncMarkerPattern)].reverse()) {
         const position = start + match.index;
         const distance = Number(match[1]);
         if (distance <= position && match[2] === this.check(position, distance))

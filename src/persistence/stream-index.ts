@@ -4,16 +4,16 @@
  */
 import { crc32 } from "../base/hashes/crc32.ts";
 import { commonOffset, type Lineage } from "../base/redis/lineage.ts";
-import { markDistanceBytes, type ReadableFile } from "./aof-marks.ts";
-import { type CheckMark, itemsOf } from "./check-marks.ts";
+import { markerDistanceBytes, type ReadableFile } from "./aof-markers.ts";
+import { type CheckMarker, itemsOf } from "./check-markers.ts";
 import { ReserveFormat } from "./reserve-format.ts";
 import type { UnverifiedEnd } from "./unverified-end.ts";
 
-/** The location of a check mark, where reading of a file can start. */
+/** The location of a check marker, where reading of a file can start. */
 export interface Place {
   readonly name: string;
   readonly position: number;
-  /** A replication offset. All writes after this offset are located after the mark. */
+  /** A replication offset. All writes after this offset are located after the marker. */
   readonly from: number;
 }
 
@@ -29,13 +29,13 @@ export interface QuietLineage extends Lineage {
 interface Tail extends QuietLineage {
   offset: number;
   quietFrom: number;
-  /** The CRC-32 and length of the commands written since the last check mark. */
+  /** The CRC-32 and length of the commands written since the last check marker. */
   crc: number;
   spanBytes: number;
 }
 
 /**
- * The maximum length of the single SELECT that may precede a file's first mark. That SELECT is not part of the
+ * The maximum length of the single SELECT that may precede a file's first marker. That SELECT is not part of the
  * replication stream.
  */
 const selectBytesMax = 32;
@@ -48,7 +48,7 @@ const selectBytesMax = 32;
 const blanksMax = 16 * 1024 * 1024;
 
 export class StreamIndex {
-  /** The indexed check marks: the first one in each file, then about one every `markDistanceBytes`. */
+  /** The indexed check markers: the first one in each file, then about one every `markerDistanceBytes`. */
   private places: Place[] = [];
   /**
    * The lowest offset from which a replica can be served without receiving more than `blanksMax` filler newlines in a
@@ -59,7 +59,7 @@ export class StreamIndex {
   tail: Tail | undefined;
   /**
    * The last replication ID that `read` found in the files, if their data has diverged from that history (see `#APART`
-   * in `check-marks.ts`).
+   * in `check-markers.ts`).
    */
   apartFrom: string | undefined;
   /** True if the divergence recorded in `apartFrom` was caused by a client writing directly to a replica. */
@@ -75,7 +75,7 @@ export class StreamIndex {
   }
 
   /**
-   * Returns the check marks, one per file, at which to start reading to get all writes after this offset. Returns an
+   * Returns the check markers, one per file, at which to start reading to get all writes after this offset. Returns an
    * empty array if the files do not reach back that far.
    */
   placesFrom(offset: number): Place[] {
@@ -108,18 +108,18 @@ export class StreamIndex {
     this.tail = undefined;
   }
 
-  /** Returns true if commands at this point simply continue the last ones in this file, and so need no mark. */
+  /** Returns true if commands at this point simply continue the last ones in this file, and so need no marker. */
   continuesAt(name: string, replid: string, offset: number): boolean {
     const { tail, places } = this;
     if (tail?.offset !== offset || tail.replid !== replid || tail.quietFrom > offset) return false;
-    return tail.spanBytes < markDistanceBytes && places[places.length - 1]?.name === name;
+    return tail.spanBytes < markerDistanceBytes && places[places.length - 1]?.name === name;
   }
 
   /**
-   * Returns the check mark to write to this file before the commands at `point`, or undefined if the previous mark
+   * Returns the check marker to write to this file before the commands at `point`, or undefined if the previous marker
    * already implies it.
    */
-  markFor(name: string, point: QuietLineage, isForced: boolean): CheckMark | undefined {
+  markerFor(name: string, point: QuietLineage, isForced: boolean): CheckMarker | undefined {
     const { tail } = this;
     const { replid, offset, ancestors } = point;
     if (!isForced && this.continuesAt(name, replid, offset)) return undefined;
@@ -132,9 +132,9 @@ export class StreamIndex {
   }
 
   /**
-   * Adds a check mark to the index. Returns false if the commands since the previous mark do not match its checksum.
+   * Adds a check marker to the index. Returns false if the commands since the previous marker do not match its checksum.
    */
-  addMark(name: string, position: number, { offset, spanCrc, history }: CheckMark): boolean {
+  addMarker(name: string, position: number, { offset, spanCrc, history }: CheckMarker): boolean {
     const isIntact = spanCrc === undefined || spanCrc === (this.tail?.crc ?? spanCrc);
     if (spanCrc === undefined || !isIntact) this.end();
     const known = history ? { ...history, quietFrom: history.offset } : this.tail;
@@ -144,7 +144,7 @@ export class StreamIndex {
     if (offset - known.quietFrom > blanksMax) this.shortGapsFrom = offset - blanksMax;
     this.tail = { ...known, offset, crc: 0, spanBytes: 0 };
     const last = this.places.at(-1);
-    if (last?.name !== name || position - last.position >= markDistanceBytes)
+    if (last?.name !== name || position - last.position >= markerDistanceBytes)
       this.places.push({ name, position, from: known.quietFrom });
     return isIntact;
   }
@@ -159,10 +159,10 @@ export class StreamIndex {
   }
 
   /**
-   * Updates `apartFrom` at a mark that names a replication history. A history that descends from the diverged one
+   * Updates `apartFrom` at a marker that names a replication history. A history that descends from the diverged one
    * inherits the divergence. An unrelated history does not, because it started from the data in these files.
    */
-  private followApart({ history }: CheckMark): void {
+  private followApart({ history }: CheckMarker): void {
     if (history === undefined) return;
     const inherits = [history, ...history.ancestors].some(
       ({ replid }) => replid === this.apartFrom,
@@ -175,28 +175,28 @@ export class StreamIndex {
    */
   *read(name: string, file: ReadableFile, unverified?: UnverifiedEnd): Generator<void, boolean> {
     let isIntact = true;
-    let hasMark = false;
+    let hasMarker = false;
     const selectEnd = (ReserveFormat.of(file)?.header.length ?? 0) + selectBytesMax;
     for (const item of itemsOf(file, 0)) {
-      unverified?.add(item, hasMark ? this.tail?.offset : undefined);
+      unverified?.add(item, hasMarker ? this.tail?.offset : undefined);
       if (item.kind === "sum" || item.kind === "unverified") continue;
       if (item.kind === "check") {
-        hasMark = true;
-        isIntact = this.addMark(name, item.position, item.mark) && isIntact;
-        this.followApart(item.mark);
+        hasMarker = true;
+        isIntact = this.addMarker(name, item.position, item.marker) && isIntact;
+        this.followApart(item.marker);
       } else if (item.kind === "apart") {
         this.apartFrom = item.replid;
         this.isApartByClient = item.isByClient;
       } else if (item.kind !== "commands") {
         isIntact &&= item.kind === "end";
         this.end();
-      } else if (hasMark) this.addCommands(item.bytes);
+      } else if (hasMarker) this.addCommands(item.bytes);
       else if (item.position + item.bytes.length > selectEnd) this.end();
       yield;
     }
-    // A file without a check mark cannot continue the stream, because only a mark guarantees that the right database is
+    // A file without a check marker cannot continue the stream, because only a marker guarantees that the right database is
     // selected.
-    if (!hasMark) this.end();
+    if (!hasMarker) this.end();
     return isIntact;
   }
 }

@@ -1,13 +1,13 @@
 /**
- * Reads the replication stream back from append-only files (see `check-marks.ts`). `FileStream` uses it to serve a
+ * Reads the replication stream back from append-only files (see `check-markers.ts`). `FileStream` uses it to serve a
  * replica, and to find where to truncate a file for a rollback.
  */
 import { crc32 } from "../base/hashes/crc32.ts";
 import { loadChunkBytes } from "../base/limits.ts";
-import type { ReadableFile } from "./aof-marks.ts";
-import { itemsOf } from "./check-marks.ts";
+import type { ReadableFile } from "./aof-markers.ts";
+import { itemsOf } from "./check-markers.ts";
 
-/** A file, and the position of a check mark in it. */
+/** A file, and the position of a check marker in it. */
 export interface Entry {
   readonly file: ReadableFile;
   readonly position: number;
@@ -31,9 +31,9 @@ export class StreamReader {
   private nextRun = 0;
 
   /**
-   * `entries` gives the starting check mark in each file. `checkedUntil` is the offset at which the last write before
-   * the first mark ends. `quietFrom` is the offset at which the very last write ends, and a mark must follow that
-   * write. Progress is measured by writes, because the offsets in marks can move backwards when a rollback discards
+   * `entries` gives the starting check marker in each file. `checkedUntil` is the offset at which the last write before
+   * the first marker ends. `quietFrom` is the offset at which the very last write ends, and a marker must follow that
+   * write. Progress is measured by writes, because the offsets in markers can move backwards when a rollback discards
    * pings.
    */
   constructor(
@@ -75,7 +75,7 @@ export class StreamReader {
   }
 
   /**
-   * Reads and verifies about one chunk of further spans (the commands between two check marks). No byte is handed out
+   * Reads and verifies about one chunk of further spans (the commands between two check markers). No byte is handed out
    * before its span has passed its checksum.
    */
   private readSpans(): "later" | "changed" | undefined {
@@ -97,12 +97,12 @@ export class StreamReader {
         }
         if (item.kind === "sum" || item.kind === "unverified") continue;
         if (item.kind !== "check") return "changed";
-        if (span !== undefined && item.mark.spanCrc !== span.crc) return "changed";
+        if (span !== undefined && item.marker.spanCrc !== span.crc) return "changed";
         for (const run of span?.runs ?? []) {
           checked.push(run);
           this.checkedUntil = run.offset + run.length;
         }
-        span = { runs: [], offset: item.mark.offset, crc: 0 };
+        span = { runs: [], offset: item.marker.offset, crc: 0 };
         this.entries = [{ file, position: item.position }, ...entries.slice(at + 1)];
         if (bytes >= loadChunkBytes || this.checkedUntil >= this.quietFrom) return undefined;
       }

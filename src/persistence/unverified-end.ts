@@ -4,19 +4,19 @@
  * begins, and the loader uses it to search that part for zeroed pages.
  */
 import { crc32 } from "../base/hashes/crc32.ts";
-import { lastMark, markPattern, matchBefore, type ReadableFile } from "./aof-marks.ts";
+import { lastMarker, markerPattern, matchBefore, type ReadableFile } from "./aof-markers.ts";
 import { AofScanner } from "./aof-scan.ts";
 import { isTorn, scanUntil } from "./aof-tail.ts";
-import type { Item } from "./check-marks.ts";
-import { positionPattern } from "./position-marks.ts";
+import type { Item } from "./check-markers.ts";
+import { positionPattern } from "./position-markers.ts";
 
-/** Tracks where the commands without a checksum begin, as it is fed the commands and marks of the files in order. */
+/** Tracks where the commands without a checksum begin, as it is fed the commands and markers of the files in order. */
 export class UnverifiedEnd {
   /** The offset in an `#UNVERIFIED` line that still applies. */
   recordedFrom: number | undefined;
   /** The offset of the first command since the last checksum. */
   private openFrom: number | undefined;
-  /** The last run of commands that no mark interrupts: its replication offset, length and CRC-32. */
+  /** The last run of commands that no marker interrupts: its replication offset, length and CRC-32. */
   lastRun: { readonly offset: number; length: number; crc: number } | undefined;
   private held: string | undefined;
 
@@ -34,7 +34,7 @@ export class UnverifiedEnd {
     this.openFrom = item.kind === "commands" ? (this.openFrom ?? offset) : undefined;
     if (item.kind === "unverified") this.recordedFrom = item.offset;
     if (item.kind !== "sum") return;
-    // A changed position mark cancels the `#UNVERIFIED` line, since an earlier release that ignores the line may have
+    // A changed position marker cancels the `#UNVERIFIED` line, since an earlier release that ignores the line may have
     // appended to the file. A durable node must never truncate writes that its position covers.
     if (item.held !== (this.held ?? item.held)) this.recordedFrom = undefined;
     this.held = item.held;
@@ -52,12 +52,12 @@ export class UnverifiedEnd {
 const pageBytes = 4096;
 const carriageReturn = 0x0d;
 const lineFeed = 0x0a;
-/** Matches the end of a check mark that directly precedes a `#REPL` mark (`aof-marks.ts`). */
+/** Matches the end of a check marker that directly precedes a `#REPL` marker (`aof-markers.ts`). */
 const checkEndPattern = /:[0-9a-f]{8}\r\n(?:#FRONT:\d+:\d+\r\n)?$/;
 
 /**
  * Returns the file position of the first command or transaction after the last checksum that has zeroed pages (a
- * `hole`) inside a value. Any other damage is left to the loader, because it may have destroyed marks.
+ * `hole`) inside a value. Any other damage is left to the loader, because it may have destroyed markers.
  */
 export function commandWithHole(file: ReadableFile): number | undefined {
   const start = lastChecksumPosition(file);
@@ -72,12 +72,12 @@ export function commandWithHole(file: ReadableFile): number | undefined {
 }
 
 function lastChecksumPosition(file: ReadableFile): number | undefined {
-  const mark = lastMark(file, markPattern);
-  if (mark === undefined) return undefined;
-  const position = Number(mark.at(-1));
-  const durableMark = lastMark(file, positionPattern, position);
-  if (durableMark !== undefined) return Number(durableMark.at(-1));
-  // Without a check mark, the file was not being checksummed, so the commands after this position may already have been
+  const marker = lastMarker(file, markerPattern);
+  if (marker === undefined) return undefined;
+  const position = Number(marker.at(-1));
+  const durableMarker = lastMarker(file, positionPattern, position);
+  if (durableMarker !== undefined) return Number(durableMarker.at(-1));
+  // Without a check marker, the file was not being checksummed, so the commands after this position may already have been
   // synced.
   return matchBefore(file, checkEndPattern, position) === null ? undefined : position;
 }

@@ -36,12 +36,13 @@ function openTunnel(front: PlainFront, call: HostCall): HostReply {
   if (client.kind !== "normal" || client.isMonitor || client.tracking || call.protocol !== 2) {
     return error("ERR a tunnel needs a connection in RESP2 that receives no messages");
   }
-  const { way } = front;
-  if (way === "spread")
+  const { strategy } = front;
+  if (strategy === "spread")
     return error(
       "ERR a tunnel cannot be opened while the slots are spread over several primaries or are being moved",
     );
-  if (way !== "direct") return error("TRYAGAIN this node is not the primary of a working cluster");
+  if (strategy !== "direct")
+    return error("TRYAGAIN this node is not the primary of a working cluster");
   const host: ExitHost = {
     openDirect: (link) => front.openDirect(link),
     connectionCount: () => node.clients.size + (node.cluster?.router.linkCount ?? 0),

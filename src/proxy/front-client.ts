@@ -3,7 +3,7 @@ import { plainEndingMsMax, plainGiveUpMs, plainWaitingBytesMax } from "../base/l
 import type { BareNode } from "../node/bare-node.ts";
 import type { ClientLink } from "../node/clients/client.ts";
 import type { Login, PlainClient } from "../node/clients/plain-client.ts";
-import type { Way } from "../node/front.ts";
+import type { RoutingStrategy } from "../node/front.ts";
 import { turningAway } from "./turning-away.ts";
 
 /**
@@ -11,7 +11,7 @@ import { turningAway } from "./turning-away.ts";
  * available, and from then on passes everything along that route.
  */
 export class FrontClient implements PlainClient {
-  way: Way = "waiting";
+  strategy: RoutingStrategy = "waiting";
   /** The time (`Clock.steadyMs`) at which the client times out, either while waiting for a route or while closing. */
   deadlineMs = Number.POSITIVE_INFINITY;
   /** True once the client has been sent an error and its connection is being closed. */
@@ -31,8 +31,8 @@ export class FrontClient implements PlainClient {
   ) {}
 
   /** Called when a route is available. Passes the buffered input, and all later input, to `served`. */
-  begin(way: Way, served: PlainClient): void {
-    this.way = way;
+  begin(strategy: RoutingStrategy, served: PlainClient): void {
+    this.strategy = strategy;
     this.deadlineMs = Number.POSITIVE_INFINITY;
     this.served = served;
     if (this.isClosed) served.close();

@@ -8,21 +8,21 @@ import { takesPlainClients } from "../config/local-access.ts";
 import type { BareNode } from "../node/bare-node.ts";
 import type { ClientLink } from "../node/clients/client.ts";
 import type { Login, PlainClient } from "../node/clients/plain-client.ts";
-import type { Front, SpreadCounts, Way } from "../node/front.ts";
+import type { Front, RoutingStrategy, SpreadCounts } from "../node/front.ts";
 import { FrontClient, noPrimary } from "./front-client.ts";
 import type { Layout, Route } from "./layout.ts";
 import { DirectClient, dismissDirectClients } from "./local-client.ts";
-import { type OpenTunnel, type RemoteWay, TunnelDialer } from "./tunnel-dialer.ts";
+import { type OpenTunnel, type RemoteStrategy, TunnelDialer } from "./tunnel-dialer.ts";
 import { turningAway } from "./turning-away.ts";
 
 /**
  * Factories for the mechanisms that forward clients to other nodes. Each mechanism is created when the first client
  * needs it.
  */
-export interface RemoteWays {
+export interface RemoteStrategies {
   readonly shareEvents?: () => void;
   readonly openTunnel?: OpenTunnel;
-  readonly openSpread?: () => RemoteWay & {
+  readonly openSpread?: () => RemoteStrategy & {
     readonly counts: SpreadCounts;
     cron(nowMs: number): void;
     onFailover(): void;
@@ -30,7 +30,7 @@ export interface RemoteWays {
 }
 
 /**
- * Chooses a route ("way") for each new plain client, and makes the client wait while no route is available. Closes
+ * Chooses a routing strategy for each new plain client, and makes the client wait while no route is available. Closes
  * clients whose route is no longer valid.
  */
 export class PlainFront implements Front {
@@ -41,9 +41,9 @@ export class PlainFront implements Front {
   /** The most recently computed route. Undefined until a route is first needed. */
   private route: Route | undefined;
   private dialer: TunnelDialer | undefined;
-  private spread: ReturnType<NonNullable<RemoteWays["openSpread"]>> | undefined;
+  private spread: ReturnType<NonNullable<RemoteStrategies["openSpread"]>> | undefined;
   private isAdmissionDue = false;
-  private loggedWay = "";
+  private loggedStrategy = "";
   private sweptMs = 0;
   /** When spread clients are to be retired. Undefined unless one primary has all slots. */
   private retireAtMs: number | undefined;
@@ -53,7 +53,7 @@ export class PlainFront implements Front {
   constructor(
     private readonly node: BareNode,
     private readonly layout: Layout | undefined,
-    private readonly ways: RemoteWays = {},
+    private readonly strategies: RemoteStrategies = {},
   ) {
     layout?.changing.add(() => {
       if (this.route === undefined) return;
@@ -69,8 +69,8 @@ export class PlainFront implements Front {
     );
   }
 
-  get way(): Way {
-    return this.shown(this.follow()).way;
+  get strategy(): RoutingStrategy {
+    return this.shown(this.follow()).strategy;
   }
 
   get countWithoutClient(): number {
@@ -85,9 +85,9 @@ export class PlainFront implements Front {
     return this.spread?.counts ?? { forwarded: 0, unknownFates: 0, links: 0 };
   }
 
-  countClients(): Record<Way, number> {
+  countClients(): Record<RoutingStrategy, number> {
     const counts = { direct: 0, tunnel: 0, spread: 0, waiting: 0 };
-    for (const { way } of this.clients) counts[way]++;
+    for (const { strategy } of this.clients) counts[strategy]++;
     if (this.layout === undefined) return counts;
     counts.direct = 0;
     for (const { plain } of this.node.clients) if (plain === "any slots") counts.direct++;
@@ -113,18 +113,20 @@ export class PlainFront implements Front {
    * Opens a client whose commands run on this node. Returns undefined unless this node is currently the only primary.
    */
   openDirect(link: ClientLink, login?: Login): DirectClient | undefined {
-    return this.follow().way === "direct" ? DirectClient.open(this.node, link, login) : undefined;
+    return this.follow().strategy === "direct"
+      ? DirectClient.open(this.node, link, login)
+      : undefined;
   }
 
   shareEvents(): void {
-    this.ways.shareEvents?.();
+    this.strategies.shareEvents?.();
   }
 
   private readonly forget = (client: FrontClient): void => {
     this.clients.delete(client);
     this.lastLeftMs = this.node.clock.steadyMs();
     this.waiting.delete(client);
-    if (client.way === "tunnel") this.tunnelledCount--;
+    if (client.strategy === "tunnel") this.tunnelledCount--;
   };
 
   // Choosing the route.
@@ -134,14 +136,15 @@ export class PlainFront implements Front {
     const before = this.route;
     const route = this.layout?.route() ?? alone;
     this.route = route;
-    if (route.way === "spread" || route.way === "waiting") this.retireAtMs = undefined;
+    if (route.strategy === "spread" || route.strategy === "waiting") this.retireAtMs = undefined;
     if (before === undefined) this.layout?.watchFailovers(() => this.onFailover());
     const { dialer } = this;
-    if (dialer !== undefined && (route.way !== "tunnel" || !isSameOwner(route, dialer))) {
+    if (dialer !== undefined && (route.strategy !== "tunnel" || !isSameOwner(route, dialer))) {
       this.dialer = undefined;
       dialer.close(this.layout?.isGone(dialer.owner));
     }
-    if (before?.way === "direct" && route.way !== "direct") dismissDirectClients(this.node);
+    if (before?.strategy === "direct" && route.strategy !== "direct")
+      dismissDirectClients(this.node);
     return route;
   }
 
@@ -156,30 +159,34 @@ export class PlainFront implements Front {
    */
   private shown(route: Route): Route {
     const outcome = this.dialer?.outcome;
-    if (outcome === "unsupported") return { way: "spread", reason: this.dialer?.reason ?? "" };
+    if (outcome === "unsupported") return { strategy: "spread", reason: this.dialer?.reason ?? "" };
     if (outcome !== "lost") return route;
-    return { way: "waiting", reason: "the primary cannot be reached, or does not serve clients" };
+    return {
+      strategy: "waiting",
+      reason: "the primary cannot be reached, or does not serve clients",
+    };
   }
 
   private admit(client: FrontClient): "served" | "waits" | "failed" {
     const route = this.follow();
-    const tunnel = route.way === "tunnel" ? this.dialerOf(route)?.demand() : undefined;
-    const way = tunnel === "unsupported" ? "spread" : route.way;
-    if (way === "spread") this.spread ??= this.ways.openSpread?.();
-    const remote = way === "spread" ? this.spread : typeof tunnel === "object" ? tunnel : undefined;
-    if (way !== "direct" && remote === undefined) return "waits";
+    const tunnel = route.strategy === "tunnel" ? this.dialerOf(route)?.demand() : undefined;
+    const strategy = tunnel === "unsupported" ? "spread" : route.strategy;
+    if (strategy === "spread") this.spread ??= this.strategies.openSpread?.();
+    const remote =
+      strategy === "spread" ? this.spread : typeof tunnel === "object" ? tunnel : undefined;
+    if (strategy !== "direct" && remote === undefined) return "waits";
     const { link, login } = client;
     const served = remote ? remote.open(link, login) : DirectClient.open(this.node, link, login);
     if (served === undefined) return "failed";
     this.waiting.delete(client);
-    if (way === "tunnel" && this.clients.has(client)) this.tunnelledCount++;
-    if (way === "spread") this.node.system.hurryCron();
-    client.begin(way, served);
+    if (strategy === "tunnel" && this.clients.has(client)) this.tunnelledCount++;
+    if (strategy === "spread") this.node.system.hurryCron();
+    client.begin(strategy, served);
     return "served";
   }
 
-  private dialerOf({ owner }: Route & { way: "tunnel" }): TunnelDialer | undefined {
-    const { openTunnel } = this.ways;
+  private dialerOf({ owner }: Route & { strategy: "tunnel" }): TunnelDialer | undefined {
+    const { openTunnel } = this.strategies;
     if (openTunnel === undefined) return undefined;
     const onOutcome = (): void => this.admitSoon();
     this.dialer ??= new TunnelDialer(owner, { clock: this.node.clock, openTunnel, onOutcome });
@@ -209,7 +216,7 @@ export class PlainFront implements Front {
   cron(nowMs: number): void {
     if (this.clients.size === 0 && !this.isInUse) return;
     const route = this.shown(this.follow());
-    if (this.layout !== undefined) this.logWay(route);
+    if (this.layout !== undefined) this.logStrategy(route);
     this.admitWaiting();
     this.spread?.cron(nowMs);
     // Only the deadlines of waiting clients must be precise. The other clients are checked once per `sweepEveryMs`.
@@ -221,7 +228,7 @@ export class PlainFront implements Front {
     for (const client of sweeps ? this.clients : this.waiting) {
       if (sweeps) client.link.noteLasting?.();
       if (nowMs < client.deadlineMs) continue;
-      if (client.way === "waiting" && !client.isRefused) this.giveUp(client, route);
+      if (client.strategy === "waiting" && !client.isRefused) this.giveUp(client, route);
       else client.destroy();
     }
   }
@@ -233,13 +240,13 @@ export class PlainFront implements Front {
   private retireSpreadClients(nowMs: number): void {
     if (this.spread === undefined) return;
     const route = this.follow();
-    if (route.way === "spread" || route.way === "waiting") return;
+    if (route.strategy === "spread" || route.strategy === "waiting") return;
     this.retireAtMs ??= nowMs + plainOneShardMs;
     if (nowMs < this.retireAtMs) return;
     for (const client of this.clients) {
-      if (client.way !== "spread" || client.link.awaitsFate) continue;
+      if (client.strategy !== "spread" || client.link.awaitsFate) continue;
       // If the primary refuses the tunnel, the client would only be spread again.
-      if (route.way === "tunnel" && typeof this.dialerOf(route)?.demand() !== "object") {
+      if (route.strategy === "tunnel" && typeof this.dialerOf(route)?.demand() !== "object") {
         if (this.dialer?.outcome === "unsupported") this.retireAtMs = nowMs + tunnelProbeMs;
         return;
       }
@@ -258,31 +265,31 @@ export class PlainFront implements Front {
   }
 
   private giveUp(client: FrontClient, route: Route): void {
-    const reason = route.way === "waiting" ? route.reason : "the primary does not answer";
+    const reason = route.strategy === "waiting" ? route.reason : "the primary does not answer";
     this.timeoutCount++;
     client.refuse(noPrimary(reason));
   }
 
-  private logWay(route: Route): void {
+  private logStrategy(route: Route): void {
     const text = describe(route);
-    if (text !== this.loggedWay) this.node.log.notice(`New plain clients ${text}`);
-    this.loggedWay = text;
+    if (text !== this.loggedStrategy) this.node.log.notice(`New plain clients ${text}`);
+    this.loggedStrategy = text;
   }
 }
 
-const alone: Route = { way: "direct" };
+const alone: Route = { strategy: "direct" };
 const sweepEveryMs = 1000;
 export const cannotOpen: Uint8Array = latin1(`-${turningAway.cannotOpen}\r\n`);
 
 function isSameOwner(
-  { owner }: Route & { way: "tunnel" },
+  { owner }: Route & { strategy: "tunnel" },
   { owner: other }: TunnelDialer,
 ): boolean {
   return owner.id === other.id && owner.host === other.host && owner.port === other.port;
 }
 
 function describe(route: Route): string {
-  switch (route.way) {
+  switch (route.strategy) {
     case "direct":
       return "are served by this node, which has all slots";
     case "tunnel":

@@ -13,11 +13,11 @@ export interface Owner {
 }
 
 export type Route =
-  | { readonly way: "direct" }
+  | { readonly strategy: "direct" }
   /** `reason` is set if there is only one primary, but it has refused a tunnel. It holds that primary's error. */
-  | { readonly way: "spread"; readonly reason?: string }
-  | { readonly way: "tunnel"; readonly owner: Owner }
-  | { readonly way: "waiting"; readonly reason: string };
+  | { readonly strategy: "spread"; readonly reason?: string }
+  | { readonly strategy: "tunnel"; readonly owner: Owner }
+  | { readonly strategy: "waiting"; readonly reason: string };
 
 export interface Layout {
   /** Notified before a change of this node's slots or state reaches the engine. Other changes of `route` are not reported. */
@@ -29,11 +29,11 @@ export interface Layout {
   isGone(owner: Owner): boolean;
 }
 
-const direct: Route = { way: "direct" };
-const spread: Route = { way: "spread" };
-const down: Route = { way: "waiting", reason: "the cluster is down" };
-const unassigned: Route = { way: "waiting", reason: "not all slots have a primary" };
-const silent: Route = { way: "waiting", reason: "the primary does not answer" };
+const direct: Route = { strategy: "direct" };
+const spread: Route = { strategy: "spread" };
+const down: Route = { strategy: "waiting", reason: "the cluster is down" };
+const unassigned: Route = { strategy: "waiting", reason: "not all slots have a primary" };
+const silent: Route = { strategy: "waiting", reason: "the primary does not answer" };
 
 export function layoutOf(cluster: ClusterRuntime): Layout {
   const { queries } = cluster.core;
@@ -51,7 +51,7 @@ export function layoutOf(cluster: ClusterRuntime): Layout {
     // primary counts as failed, because a node that is cut off never receives confirmation of the failure.
     const { host, port, isFailed, isSuspected } = primary;
     if (isFailed || isSuspected || host === "") return silent;
-    return { way: "tunnel", owner: { id, host, port } };
+    return { strategy: "tunnel", owner: { id, host, port } };
   };
   return {
     changing: cluster.layoutChanging,

@@ -9,14 +9,14 @@ import type { Owner } from "./layout.ts";
  * A mechanism that forwards clients to other nodes: either a tunnel to the only primary, or per-command forwarding
  * (`Spread`).
  */
-export interface RemoteWay {
+export interface RemoteStrategy {
   open(link: ClientLink, login?: Login): PlainClient | undefined;
 }
 
 export type OpenTunnel = (
   owner: Owner,
   events: { onReady(): void; onUnsupported(reason: string): void; onLost(reason: string): void },
-) => RemoteWay & { close(isOwnerGone?: boolean): void };
+) => RemoteStrategy & { close(isOwnerGone?: boolean): void };
 
 /** Manages the tunnel to one primary. Opens it when a client needs it, and reopens it after a failure. */
 export class TunnelDialer {
@@ -42,7 +42,7 @@ export class TunnelDialer {
    * Returns the tunnel if it is ready, "unsupported" if the primary has refused it, or "later" if the client must wait.
    * Starts a connection attempt if one is due.
    */
-  demand(): RemoteWay | "unsupported" | "later" {
+  demand(): RemoteStrategy | "unsupported" | "later" {
     if (this.tunnel === undefined && this.modules.clock.steadyMs() >= this.nextAttemptMs)
       this.connect();
     if (this.tunnel !== undefined) return this.outcome === "ready" ? this.tunnel : "later";

@@ -21,11 +21,11 @@ import type { LazyGrants } from "./lazy-grants.ts";
 import { LazyReplica } from "./lazy-replica.ts";
 import type { LazyHost } from "./lazy-rules.ts";
 import { CRON_EARLY_MS_MAX, CRON_PERIOD_MS } from "./limits.ts";
+import { clientWritesText } from "./missing-data.ts";
 import { PrimarySide } from "./primary.ts";
 import { mayLackLaterCommands, mayLackModule } from "./readers.ts";
 import { ReplicaSide } from "./replica.ts";
 import { isSalvaging, linkLag, linkName, type ReplicaLag } from "./replica-link.ts";
-import { clientWritesText } from "./shortfall.ts";
 import { noLog, type StreamLog } from "./stream-log.ts";
 
 export interface ReplicationStart {
@@ -289,7 +289,7 @@ export class ReplicationCore {
    * backoff and term.
    */
   get copyNeed(): ReplicationEvent {
-    const { failures, retryAtMs } = this.replicaSide.shortfall;
+    const { failures, retryAtMs } = this.replicaSide.missingData;
     return { kind: "copyNeeded", failures, retryAtMs, termState: this.context.termState };
   }
 
@@ -317,11 +317,11 @@ export class ReplicationCore {
   }
 
   /**
-   * The reason why this replica is known to be missing some of its primary's data (see `shortfall.ts`), or undefined.
+   * The reason why this replica is known to be missing some of its primary's data (see `missing-data.ts`), or undefined.
    */
-  get shortfall(): string | undefined {
+  get missingData(): string | undefined {
     return (
-      this.replicaSide.shortfall.reason ?? (this.hasClientWrites ? clientWritesText : undefined)
+      this.replicaSide.missingData.reason ?? (this.hasClientWrites ? clientWritesText : undefined)
     );
   }
 
@@ -447,8 +447,8 @@ export class ReplicationCore {
   historyToSave(): ReplicationHistory | null {
     const { history } = this.context;
     if (this.hasClientWrites) return null;
-    const { resumable, shortfall } = this.replicaSide;
-    const valid = this.isReplica ? resumable && !shortfall.hasGaps : history.backlog !== null;
+    const { resumable, missingData } = this.replicaSide;
+    const valid = this.isReplica ? resumable && !missingData.hasGaps : history.backlog !== null;
     return valid ? { replid: history.replid, offset: history.offset } : null;
   }
 
@@ -532,8 +532,8 @@ export class ReplicationCore {
         return;
       case "copyNeeded":
         replica.doubtFile();
-        replica.shortfall.failures = event.failures;
-        replica.shortfall.retryAtMs = event.retryAtMs;
+        replica.missingData.failures = event.failures;
+        replica.missingData.retryAtMs = event.retryAtMs;
         // Carry over the term as well, so that only a real change of term cancels the retry delay.
         this.context.termState = event.termState;
         return;
@@ -650,7 +650,7 @@ export class ReplicationCore {
     if (replid.toLowerCase() !== context.history.replid) {
       return "ERR PSYNC FAILOVER replid must match my replid.";
     }
-    if (this.shortfall !== undefined) return `ERR This replica lacks data: ${this.shortfall}`;
+    if (this.missingData !== undefined) return `ERR This replica lacks data: ${this.missingData}`;
     replicaSide.unsetPrimary();
     context.log("notice", `MASTER MODE enabled (failover request from '${client}')`);
     return null;

@@ -3,10 +3,10 @@ import { lineageInfoText } from "../base/redis/lineage.ts";
 import { printable } from "../base/text/printable.ts";
 import { type ReplicationContext, secondsSince } from "./context.ts";
 import type { FailoverState } from "./failover.ts";
+import { clientWritesText } from "./missing-data.ts";
 import type { PrimarySide } from "./primary.ts";
 import type { ReplicaSide } from "./replica.ts";
 import { linkIp, linkLagSeconds, linkStateText } from "./replica-link.ts";
-import { clientWritesText } from "./shortfall.ts";
 
 /** The reply of ROLE as plain data. Ports and offsets of replicas are sent as bulk strings. */
 export type RoleReply =
@@ -92,7 +92,7 @@ function upstreamLines(context: ReplicationContext, replica: ReplicaSide): strin
     const seconds = down === null ? -1 : secondsSince(down, nowMs);
     lines.push(`master_link_down_since_seconds:${seconds}`);
   }
-  const { reason, failures, retryAtMs } = replica.shortfall;
+  const { reason, failures, retryAtMs } = replica.missingData;
   if (reason === null && replica.hasClientWrites)
     lines.push(`replica_lacks_data:${clientWritesText}`);
   if (reason !== null) {

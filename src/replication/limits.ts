@@ -41,7 +41,7 @@ export const RETRY_MS_MIN = 1000;
 export const RETRY_MS_MAX = 60_000;
 
 /** The maximum length, in bytes, of the message that explains why a replica is missing data. */
-export const SHORTFALL_TEXT_MAX = 1024;
+export const MISSING_DATA_TEXT_MAX = 1024;
 
 /**
  * In a site, a replica waits this long after a client has written to it before it requests a full sync, so that one

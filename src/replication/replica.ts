@@ -12,7 +12,7 @@ import { Handshake, isReplid } from "./handshake.ts";
 import type { LazyReplica } from "./lazy-replica.ts";
 import { LAZY_CAPABILITY } from "./lazy-rules.ts";
 import { CLIENT_WRITE_DELAY_MS, REPLID_LENGTH } from "./limits.ts";
-import { Shortfall } from "./shortfall.ts";
+import { MissingData } from "./missing-data.ts";
 
 /** Redis's REPL_STATE_*. The states within the handshake are in `Handshake`. */
 export type ReplicaState =
@@ -42,7 +42,7 @@ interface PrimaryAddress {
  * The link to our primary: replication.c of Redis 7.0 from "REPLICA_SIDE" on.
  *
  *   connect -> connecting -> handshake -> transfer -> connected
- *      ^___________|____________|___________|____________|   (any failure; retried once a second, or as `Shortfall` says)
+ *      ^___________|____________|___________|____________|   (any failure; retried once a second, or as `MissingData` says)
  *
  * If `resumable`, we ask to continue from the history that we have: our own if we were a primary, or that of our last
  * primary. Its ID and offset are in `context.history`, because a replica appends exactly the bytes that it has applied.
@@ -86,7 +86,7 @@ export class ReplicaSide {
   /** The data set being received or loaded. Null in all states except `transfer`. */
   transfer: DatasetTransfer | null = null;
   linkId = 0;
-  readonly shortfall = new Shortfall();
+  readonly missingData = new MissingData();
   /** The offset up to which our append-only file is on disk, or null if there is no such file. */
   private fsyncedOffset: number | null = null;
   /**
@@ -121,7 +121,7 @@ export class ReplicaSide {
 
   /** The replication history that our data belongs to, or undefined if it is not known exactly. */
   get lineage(): (Lineage & { readonly quietFrom: number }) | undefined {
-    if (this.shortfall.hasGaps || this.hasClientWrites) return undefined;
+    if (this.missingData.hasGaps || this.hasClientWrites) return undefined;
     if (this.resumable) return this.context.history.lineage;
     const { replid, offset, ancestors } = this.filePoint ?? { replid: "", offset: 0 };
     return ancestors && { replid, offset, ancestors, quietFrom: offset };
@@ -146,7 +146,7 @@ export class ReplicaSide {
     const wasPrimary = this.primary === null;
     this.leaveLink();
     this.wasTransferCut = false;
-    this.shortfall.endWait();
+    this.missingData.endWait();
     this.primary = { host, port, nodeId };
     if (wasPrimary) {
       this.resumable = true;
@@ -171,7 +171,7 @@ export class ReplicaSide {
   renewLink(): void {
     if (this.state === "none") return;
     this.leaveLink();
-    this.shortfall.endWait();
+    this.missingData.endWait();
     this.connectIfKnown();
   }
 
@@ -211,10 +211,10 @@ export class ReplicaSide {
   unsetPrimary(): void {
     if (this.primary === null) return;
     this.leaveLink();
-    const { reason } = this.shortfall;
+    const { reason } = this.missingData;
     if (reason !== null)
       this.context.log("warning", `Becoming a master that lacks data: ${reason}`);
-    this.shortfall.clear();
+    this.missingData.clear();
     if (this.hasClientWrites) this.leaveHistory();
     this.hasClientWrites = false;
     this.primary = null;
@@ -365,8 +365,8 @@ export class ReplicaSide {
     if (this.fsyncedOffset !== null) this.fsyncedOffset = 0;
     this.fsyncAwaited = null;
     this.context.log("notice", "MASTER <-> REPLICA sync: Finished with success");
-    this.shortfall.onLoaded(leftOutKeys);
-    if (leftOutKeys > 0) this.logShortfall(0);
+    this.missingData.onLoaded(leftOutKeys);
+    if (leftOutKeys > 0) this.logMissingData(0);
     this.dueOffset = 0;
     this.beginStream(false);
     if (transfer.linkLost) {
@@ -393,8 +393,8 @@ export class ReplicaSide {
   onDataLost(reason: string): void {
     this.leaveHistory();
     if (!this.isReplica) return;
-    this.shortfall.note(reason);
-    this.logShortfall(0);
+    this.missingData.note(reason);
+    this.logMissingData(0);
   }
 
   /**
@@ -408,10 +408,10 @@ export class ReplicaSide {
   }
 
   private backOff(reason: string): void {
-    this.logShortfall(this.shortfall.fail(reason, this.context.nowMs));
+    this.logMissingData(this.missingData.fail(reason, this.context.nowMs));
   }
 
-  private logShortfall(waitMs: number, reason = this.shortfall.reason): void {
+  private logMissingData(waitMs: number, reason = this.missingData.reason): void {
     const next = waitMs > 0 ? `. Next attempt in ${waitMs / 1000} seconds` : "";
     const text = `This replica lacks data and will not take over: ${reason}${next}`;
     this.context.log("warning", text);
@@ -448,7 +448,7 @@ export class ReplicaSide {
     this.loseStream();
     this.context.emit({ kind: "closePrimary", linkId });
     const lost = "the master's replication stream could not be applied";
-    this.logShortfall(this.shortfall.fail(`${lost}: ${reason}`, this.context.nowMs), lost);
+    this.logMissingData(this.missingData.fail(`${lost}: ${reason}`, this.context.nowMs), lost);
   }
 
   /** Records when input last arrived, because any byte shows that the primary is alive. */
@@ -662,7 +662,7 @@ export class ReplicaSide {
     this.state = "connected";
     this.heldOffset = null;
     if (this.handshake?.allowsLazy) this.lazy.begin(this.linkId);
-    this.shortfall.onLinkUp(this.context.nowMs);
+    this.missingData.onLinkUp(this.context.nowMs);
     this.downSinceMs = null;
     this.lastIoMs = this.context.nowMs;
     this.readOffset = this.context.history.offset;
@@ -685,7 +685,7 @@ export class ReplicaSide {
   /** Connects when the primary's address is known. In a cluster it may be unknown; the host is "" then. */
   private connectIfKnown(): void {
     if (this.state !== "connect" || this.primary?.host === "" || this.hasEnded) return;
-    if (this.context.nowMs < this.shortfall.retryAtMs) return;
+    if (this.context.nowMs < this.missingData.retryAtMs) return;
     const { termState } = this.context;
     if (termState?.term === 0 || termState?.isLeader) return;
     this.context.log("notice", `Connecting to MASTER ${this.primaryText()}`);

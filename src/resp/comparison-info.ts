@@ -2,7 +2,7 @@
 import { type Cause, usualCause } from "../health/cause.ts";
 import { infoNumber, infoText } from "./info-fields.ts";
 
-export interface ComparisonStanding {
+export interface ComparisonStatus {
   readonly isOn: boolean;
   readonly isRunning: boolean;
   /** All attempts of the last two days have failed. */
@@ -18,23 +18,23 @@ export interface ComparisonStanding {
   readonly failure: string | undefined;
 }
 
-export function comparisonLines(standing: ComparisonStanding): string[] {
-  const { lastMs, versions } = standing;
+export function comparisonLines(status: ComparisonStatus): string[] {
+  const { lastMs, versions } = status;
   return [
-    `compare_enabled:${Number(standing.isOn)}`,
-    `compare_in_progress:${Number(standing.isRunning)}`,
-    `compare_overdue:${Number(standing.isOverdue)}`,
+    `compare_enabled:${Number(status.isOn)}`,
+    `compare_in_progress:${Number(status.isRunning)}`,
+    `compare_overdue:${Number(status.isOverdue)}`,
     `compare_last_time:${lastMs === undefined ? -1 : Math.floor(lastMs / 1000)}`,
     `compare_versions:${versions.map((ids) => ids.join("+")).join("/")}`,
-    `compare_repaired_node:${standing.repairedId ?? ""}`,
-    `compare_differing_nodes:${standing.differingCount}`,
-    `compare_functions_differ:${Number(standing.doFunctionsDiffer)}`,
-    `compare_failure:${standing.failure ?? ""}`,
+    `compare_repaired_node:${status.repairedId ?? ""}`,
+    `compare_differing_nodes:${status.differingCount}`,
+    `compare_functions_differ:${Number(status.doFunctionsDiffer)}`,
+    `compare_failure:${status.failure ?? ""}`,
   ];
 }
 
 /** Returns undefined for a server that does not compare. */
-export function readComparison(info: string): ComparisonStanding | undefined {
+export function readComparison(info: string): ComparisonStatus | undefined {
   const seconds = infoNumber(info, "compare_last_time");
   if (seconds === undefined) return undefined;
   const versions = infoText(info, "compare_versions");
@@ -52,13 +52,13 @@ export function readComparison(info: string): ComparisonStanding | undefined {
 }
 
 /** Returns why the primary's shard is at risk, if it is. The caller adds the primary's name as the subject. */
-export function comparisonCause(standing: ComparisonStanding | undefined): Cause | undefined {
-  if (standing?.differingCount) {
-    const code = standing.repairedId === undefined ? "copies-differ" : "copy-replaced";
+export function comparisonCause(status: ComparisonStatus | undefined): Cause | undefined {
+  if (status?.differingCount) {
+    const code = status.repairedId === undefined ? "copies-differ" : "copy-replaced";
     return usualCause(code, { subject: "" });
   }
-  if (!standing?.isOverdue) return undefined;
-  return usualCause("comparison-overdue", { subject: "", failure: standing.failure ?? "" });
+  if (!status?.isOverdue) return undefined;
+  return usualCause("comparison-overdue", { subject: "", failure: status.failure ?? "" });
 }
 
 /** What a status needs to know about a primary. */
@@ -69,8 +69,8 @@ export interface ComparisonReport {
   readonly differs: boolean;
 }
 
-export function comparisonReport(standing: ComparisonStanding): ComparisonReport {
-  const { isOn, lastMs, versions, differingCount } = standing;
+export function comparisonReport(status: ComparisonStatus): ComparisonReport {
+  const { isOn, lastMs, versions, differingCount } = status;
   return { isOn, lastMs, nodeCount: versions.flat().length, differs: differingCount > 0 };
 }
 

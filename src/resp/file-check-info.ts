@@ -4,7 +4,7 @@ import { printable } from "../base/text/printable.ts";
 import { type Cause, usualCause } from "../health/cause.ts";
 import { infoNumber, infoText } from "./info-fields.ts";
 
-export interface FileCheckStanding {
+export interface FileCheckStatus {
   /** Includes the repair, and the reading of the new files. */
   readonly isRunning: boolean;
   readonly isOverdue: boolean;
@@ -19,22 +19,22 @@ export interface FileCheckStanding {
   readonly failure: string | undefined;
 }
 
-export function fileCheckLines(standing: FileCheckStanding): string[] {
-  const { lastMs } = standing;
+export function fileCheckLines(status: FileCheckStatus): string[] {
+  const { lastMs } = status;
   return [
-    `file_check_in_progress:${Number(standing.isRunning)}`,
-    `file_check_overdue:${Number(standing.isOverdue)}`,
-    `file_check_bad_disk:${Number(standing.isDiskBad)}`,
+    `file_check_in_progress:${Number(status.isRunning)}`,
+    `file_check_overdue:${Number(status.isOverdue)}`,
+    `file_check_bad_disk:${Number(status.isDiskBad)}`,
     `file_check_last_time:${lastMs === undefined ? -1 : Math.floor(lastMs / 1000)}`,
-    `file_check_damaged_files:${standing.damagedFiles}`,
-    `file_check_damage_found:${standing.damageCount}`,
-    `file_check_last_damage:${printable(standing.lastDamage ?? "")}`,
-    `file_check_failure:${printable(standing.failure ?? "")}`,
+    `file_check_damaged_files:${status.damagedFiles}`,
+    `file_check_damage_found:${status.damageCount}`,
+    `file_check_last_damage:${printable(status.lastDamage ?? "")}`,
+    `file_check_failure:${printable(status.failure ?? "")}`,
   ];
 }
 
 /** Returns undefined for a server that does not check its files. */
-export function readFileCheck(info: string): FileCheckStanding | undefined {
+export function readFileCheck(info: string): FileCheckStatus | undefined {
   const seconds = infoNumber(info, "file_check_last_time");
   if (seconds === undefined) return undefined;
   return {
@@ -52,7 +52,7 @@ export function readFileCheck(info: string): FileCheckStanding | undefined {
 export const DAMAGES_FILES = "has a disk that keeps damaging files, and should be replaced";
 
 /** Returns why the node's files put the site at risk, if they do. The caller adds the node's name as the subject. */
-export function fileCheckCause(standing: FileCheckStanding | undefined): Cause | undefined {
-  if (standing?.damagedFiles) return usualCause("file-damaged", { subject: "" });
-  return standing?.isOverdue ? usualCause("file-check-overdue", { subject: "" }) : undefined;
+export function fileCheckCause(status: FileCheckStatus | undefined): Cause | undefined {
+  if (status?.damagedFiles) return usualCause("file-damaged", { subject: "" });
+  return status?.isOverdue ? usualCause("file-check-overdue", { subject: "" }) : undefined;
 }

@@ -4,7 +4,7 @@
  */
 import { failureIn, withCauses } from "../health/earlier-site.ts";
 import {
-  type BackupStanding,
+  type BackupStatus,
   backupStates,
   type Health,
   healthLevels,
@@ -15,9 +15,7 @@ import { decodeCauses } from "../health/wire.ts";
 import { infoText } from "./info-fields.ts";
 
 /** `textOf` returns the value of `state`, `age_seconds`, `number`, `note` or `failure`. */
-export function readBackup(
-  textOf: (word: string) => string | undefined,
-): BackupStanding | undefined {
+export function readBackup(textOf: (word: string) => string | undefined): BackupStatus | undefined {
   const state = backupStates.find((each) => each === textOf("state"));
   const [ageSeconds, number] = ["age_seconds", "number"].map((word) =>
     /^\d+$/.test(textOf(word) ?? "") ? Number(textOf(word)) : undefined,
@@ -49,7 +47,7 @@ export interface KeeperInfo {
   readonly isPausedHere: boolean;
   /** Missing on a node of release 0.1.0. */
   readonly health?: Health;
-  readonly backup?: BackupStanding;
+  readonly backup?: BackupStatus;
   /** The boxes vote, each through one node, and not the primaries. */
   readonly doBoxesVote?: true;
 }

@@ -1,20 +1,18 @@
 /** Converts the status of an uplink to the arguments of UPLINK REPORT, and reads it from them and from INFO. */
-import { figuresOf, isSending, type UplinkStanding, uplinkStates } from "../health/uplink.ts";
+import { figuresOf, isSending, type UplinkStatus, uplinkStates } from "../health/uplink.ts";
 import { decodeCauses, encodeCauses } from "../health/wire.ts";
 import { infoText } from "./info-fields.ts";
 import { unescaped } from "./keeper-info.ts";
 
 /** The arguments of UPLINK REPORT. A warning has a name of its own, because a node of 0.3.0 takes any reason for a failure. */
-export function wordsOfUplink(standing: UplinkStanding): string[] {
-  return Object.entries({ ...standing, causes: encodeCauses(standing.causes) }).flatMap(
-    ([name, value]) => [name === "reason" && isSending(standing) ? "warning" : name, String(value)],
+export function wordsOfUplink(status: UplinkStatus): string[] {
+  return Object.entries({ ...status, causes: encodeCauses(status.causes) }).flatMap(
+    ([name, value]) => [name === "reason" && isSending(status) ? "warning" : name, String(value)],
   );
 }
 
 /** `textOf` returns the value of a field. Returns undefined without a known state. */
-export function readUplink(
-  textOf: (name: string) => string | undefined,
-): UplinkStanding | undefined {
+export function readUplink(textOf: (name: string) => string | undefined): UplinkStatus | undefined {
   const state = uplinkStates.find((each) => each === textOf("state"));
   const reason = textOf("reason") || textOf("warning") || "";
   const causes = decodeCauses(textOf("causes")) ?? [];
@@ -25,14 +23,14 @@ export function readUplink(
 /** `fieldOf` returns a field of INFO as it stands there. */
 export function readUplinkFields(
   fieldOf: (name: string) => string | undefined,
-): UplinkStanding | undefined {
+): UplinkStatus | undefined {
   return readUplink((name) =>
     name === "reason" ? unescaped(fieldOf("uplink_reason")) : fieldOf(`uplink_${name}`),
   );
 }
 
 /** Returns undefined for a node that knows of no uplink. */
-export function readUplinkInfo(info: string): UplinkStanding | undefined {
+export function readUplinkInfo(info: string): UplinkStatus | undefined {
   if (infoText(info, "uplink_state") === undefined) return undefined;
   return readUplinkFields((name) => infoText(info, name));
 }

@@ -4,7 +4,7 @@
 export const secretsMax = 2;
 export const secretLengthMin = 32;
 export const secretFileBytesMax = 64 * 1024;
-/** The least time between two looks at the file. */
+/** The least time between two checks of the file. */
 export const secretCheckMs = 1500;
 /** A link ends if the other end has not proved the secret after this time. */
 export const sealHandshakeMsMax = 5000;

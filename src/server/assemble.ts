@@ -19,7 +19,7 @@ import { proxyOptions } from "../proxy/commands.ts";
 import { PlainFront } from "../proxy/front.ts";
 import { layoutOf } from "../proxy/layout.ts";
 import { grantRecalls } from "../proxy/recall.ts";
-import { gathering, remoteWays } from "../proxy/remote-ways.ts";
+import { gathering, remoteStrategies } from "../proxy/remote-strategies.ts";
 import { releaseSilentForwarders } from "../proxy/silent-forwarders.ts";
 import type { DataServices } from "./data-services.ts";
 
@@ -32,8 +32,8 @@ export function assembleNode(
   cluster: ClusterRuntime | undefined,
   ending: ShutdownSystem,
 ): Node {
-  const ways = cluster && remoteWays(cluster, data.forward);
-  const front = new PlainFront(data.node, cluster && layoutOf(cluster), ways);
+  const strategies = cluster && remoteStrategies(cluster, data.forward);
+  const front = new PlainFront(data.node, cluster && layoutOf(cluster), strategies);
   const node = createNode(data.node, cluster, front, ending);
   if (cluster !== undefined) {
     const release = (): void => releaseSilentForwarders(cluster);

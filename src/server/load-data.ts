@@ -41,13 +41,13 @@ function loadAndBegin(node: Node, data: DataServices, onReady: () => void): void
       log.warning("To keep these keys, set cluster-databases to the number of databases.");
       process.exit(1);
     }
-    const { marks } = node.appendOnly;
+    const { markers } = node.appendOnly;
     const worth = cluster?.startFiles.worth;
     // An RDB file that is loaded in the place of a lost log is old, whatever it says of its history.
     const isChanged = hasFile && worth?.kind === "changed";
-    if (isChanged) marks.loadedPoint = worth.point;
+    if (isChanged) markers.loadedPoint = worth.point;
     const beginsHistory = worth !== undefined && isRestore(worth.kind);
-    node.replication.begin(isChanged ? null : history, hasFile, marks.loadedPoint, beginsHistory);
+    node.replication.begin(isChanged ? null : history, hasFile, markers.loadedPoint, beginsHistory);
     cluster?.onDataLoaded();
     onReady();
   };

@@ -19,7 +19,7 @@ import {
   BOX_VARIABLE,
   BOX_VOTER_VARIABLE,
   SHARE_FILE,
-} from "../resp/site-orders.ts";
+} from "../resp/site-instructions.ts";
 import { ClusterSecret } from "./cluster-secret.ts";
 import { reportFault } from "./damage.ts";
 import type { DataServices } from "./data-services.ts";

@@ -27,7 +27,7 @@ const DELAY_MS_MAX = 60_000;
 /** A node that ran for at least this time does not count as failing at every start. */
 const STABLE_MS = 60_000;
 const READY_WITHIN_MS = 60_000;
-const LOOK_AT_FILES_EVERY_MS = 1_000;
+const POLL_FILES_EVERY_MS = 1_000;
 
 /** Returns the delay before a restart, after `failures` failed starts in a row: one second to one minute. */
 export function restartDelayMs(failures: number): number {
@@ -110,7 +110,7 @@ export class NodeRestarter {
     const { promise, resolve } = Promise.withResolvers<boolean>();
     const wake = (): void => resolve(true);
     const timer = setTimeout(resolve, delayMs, false);
-    const watcher = setInterval(() => isOver() && wake(), LOOK_AT_FILES_EVERY_MS);
+    const watcher = setInterval(() => isOver() && wake(), POLL_FILES_EVERY_MS);
     this.wakers.add(wake);
     return promise.finally(() => {
       clearTimeout(timer);

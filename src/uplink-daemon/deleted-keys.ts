@@ -6,8 +6,8 @@
  */
 import { addressText } from "../base/net/address.ts";
 import type { Ledger } from "../uplink/ledger.ts";
-import { parseMark } from "../uplink/marks.ts";
 import type { Delivery } from "../uplink/track.ts";
+import { parseWatermark } from "../uplink/watermarks.ts";
 import type { Connection } from "./connection.ts";
 import type { Key } from "./key.ts";
 import type { Line } from "./line.ts";
@@ -85,7 +85,7 @@ export class DeletedKeys {
     );
     if (reply === undefined || reply.type === "error") return false;
     const { connection } = peer;
-    const found = parseMark(reply.text);
+    const found = parseWatermark(reply.text);
     const missing = watch.count - (found?.count ?? 0);
     // A hash that vanishes from a running server was deleted by its user. `receipts.ts` notices a FLUSHALL.
     const isDeleted = found === undefined && connection === watch.connection;

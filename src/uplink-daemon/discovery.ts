@@ -5,8 +5,8 @@
 
 import { globMatch } from "../base/text/glob.ts";
 import { type Cause, cause } from "../health/cause.ts";
-import { STAGING_PREFIX } from "../resp/site-orders.ts";
-import { namePart, streamOfStampsKey } from "../uplink/names.ts";
+import { STAGING_PREFIX } from "../resp/site-instructions.ts";
+import { namePart, streamOfCheckpointsKey } from "../uplink/names.ts";
 import type { Source } from "../uplink/source.ts";
 import { isClockKey } from "../uplink/status.ts";
 import type { Peer } from "./peer.ts";
@@ -107,7 +107,7 @@ export class Discovery {
     // A prefix is never empty, but may itself begin with `namePart`.
     const sender = name.substring(0, name.indexOf(namePart, 1));
     if (sender !== "" && senders.size < namesMax) senders.add(sender);
-    const stream = streamOfStampsKey(this.options.prefix, name);
+    const stream = streamOfCheckpointsKey(this.options.prefix, name);
     // Report the stream even though it may no longer exist. If it does not, polling it deletes the leftover hash.
     if (stream !== undefined && this.matches(stream)) this.options.onKey(stream, "stream");
   }

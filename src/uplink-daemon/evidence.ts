@@ -13,19 +13,19 @@ export interface Evidence extends SiteView {
 export function evidenceOf({ keys, site, discovery, confirmer }: Forwarder): Evidence {
   const all = [...keys.values()];
   const isSearched = discovery.hasPassed && (site.problem ?? discovery.problem) === undefined;
-  const marked = all.filter(({ track }) => track.stamps.stored.length > 0);
+  const marked = all.filter(({ track }) => track.checkpoints.stored.length > 0);
   const written = longestWaitingFirst(marked.filter(({ track }) => track.hasBranch)).reverse();
   return {
     isComplete: isSearched && all.every(isRead),
-    checkpoints: marked.map(({ track }) => track.stamps.stored),
-    written: written.map(({ track }) => track.stamps.stored),
+    checkpoints: marked.map(({ track }) => track.checkpoints.stored),
+    written: written.map(({ track }) => track.checkpoints.stored),
     isCounted: isSearched && all.every((key) => key.isCounted && !confirmer.isUnexamined(key)),
     knowsLag: isSearched && all.every(({ knowsLag }) => knowsLag),
   };
 }
 
 /** A key that can never be read, such as one that the user is denied, has no checkpoints to wait for. */
-function isRead({ track: { stamps }, failure }: Key): boolean {
+function isRead({ track: { checkpoints }, failure }: Key): boolean {
   if (failure?.end === "site") return failure.cause.code !== "key-unreadable";
-  return stamps.stored.length > 0 || stamps.refusal !== undefined;
+  return checkpoints.stored.length > 0 || checkpoints.refusal !== undefined;
 }

@@ -74,11 +74,11 @@ const formerRival: KeyRule = ({ track, rival }, nowMs) => {
   return cause("shared-prefix", { subject: track.source.key }, remedy("own-prefix"));
 };
 
-const unsaved: KeyRule = ({ track: { stamps, source } }) => {
-  if (stamps.refusal === undefined) return undefined;
+const unsaved: KeyRule = ({ track: { checkpoints, source } }) => {
+  if (checkpoints.refusal === undefined) return undefined;
   return cause("site-read-only", {
     subject: source.key,
-    error: withoutScriptPlace(stamps.refusal),
+    error: withoutScriptPlace(checkpoints.refusal),
   });
 };
 

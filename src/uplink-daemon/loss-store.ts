@@ -11,7 +11,7 @@ import type { Servers } from "./servers.ts";
 
 const storedMax = 1000;
 /** No other ID begins with this letter, because they are hexadecimal. */
-const adoptedMark = "x";
+const adoptedWatermark = "x";
 
 /** Asking first avoids a refusal, which the server would record as a security event. */
 const rightsScript = `#!lua flags=no-writes
@@ -71,8 +71,8 @@ export class LossStore {
     // Its totals get IDs of their own, so that they cannot hide a smaller loss of the same key at our centre.
     for (const [field, { text }] of fields) {
       for (const [id, total] of lossesIn(text)) {
-        const keepsId = field === this.field || id.startsWith(adoptedMark);
-        this.ledger.adopt([keepsId ? id : adoptedMark + id, total]);
+        const keepsId = field === this.field || id.startsWith(adoptedWatermark);
+        this.ledger.adopt([keepsId ? id : adoptedWatermark + id, total]);
       }
     }
     this.state = "read";

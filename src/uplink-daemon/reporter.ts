@@ -6,7 +6,7 @@
 import { toByteText } from "../base/bytes/bytes.ts";
 import { printableUnicode } from "../base/text/printable.ts";
 import { type Cause, cause } from "../health/cause.ts";
-import { type UplinkStanding, uplinkReportMs, uplinkText } from "../health/uplink.ts";
+import { type UplinkStatus, uplinkReportMs, uplinkText } from "../health/uplink.ts";
 import { explainedBy, explanationText, shownKey, withTexts } from "../health/uplink-text.ts";
 import { wordsOfUplink } from "../resp/uplink-info.ts";
 import { writeText } from "../terminal/visible.ts";
@@ -27,14 +27,14 @@ const noticesMax = 16;
  */
 const logPauseMs = 60_000;
 
-type Verdict = Pick<UplinkStanding, "state" | "reason" | "causes">;
+type Verdict = Pick<UplinkStatus, "state" | "reason" | "causes">;
 
 export class Reporter {
-  private state: UplinkStanding["state"] | undefined;
+  private state: UplinkStatus["state"] | undefined;
   private isCut = false;
   private hasEnded = false;
   private sinceMs = performance.now();
-  private told: UplinkStanding | undefined;
+  private told: UplinkStatus | undefined;
   private toldMs = performance.now();
   private logged = { state: "", reason: "", atMs: -Infinity, lost: 0, lostAtMs: -Infinity };
   /**
@@ -82,22 +82,22 @@ export class Reporter {
       this.state = verdict.state;
       this.sinceMs = nowMs;
     }
-    const standing = this.standing(verdict, findings, nowMs);
-    void this.status.update(standing, nowMs);
-    this.log(standing, before, nowMs);
+    const status = this.statusOf(verdict, findings, nowMs);
+    void this.status.update(status, nowMs);
+    this.log(status, before, nowMs);
     const warnings = findings.warnings.map((each) => explanationText(explainedBy([decoded(each)])));
-    this.logNotices(warnings, explanationText(standing), nowMs);
-    if (verdict.state === before && !isDue && !this.isNews(standing)) return;
+    this.logNotices(warnings, explanationText(status), nowMs);
+    if (verdict.state === before && !isDue && !this.isNews(status)) return;
     this.toldMs = nowMs;
-    void this.tell(standing);
+    void this.tell(status);
   }
 
   tellEnd(): Promise<unknown> {
     this.sinceMs = performance.now();
     const verdict = verdictOf("stopped", cause("uplink-stopped", {}));
-    const standing = this.standing(verdict, this.findingsAt(this.sinceMs), this.sinceMs);
+    const status = this.statusOf(verdict, this.findingsAt(this.sinceMs), this.sinceMs);
     this.hasEnded = true;
-    return Promise.all([this.tell(standing), this.status.end(standing, this.sinceMs)]);
+    return Promise.all([this.tell(status), this.status.end(status, this.sinceMs)]);
   }
 
   private findingsAt(nowMs: number): Findings {
@@ -110,23 +110,23 @@ export class Reporter {
    * Whether the status has changed enough to be reported at once. In the state `current`, the size of the backlog
    * changes constantly, so it can wait for the next regular report.
    */
-  private isNews({ state, reason, keys, waiting, lost }: UplinkStanding): boolean {
+  private isNews({ state, reason, keys, waiting, lost }: UplinkStatus): boolean {
     const { told } = this;
     if (told === undefined || reason !== told.reason || keys !== told.keys || lost !== told.lost)
       return true;
     return waiting !== told.waiting && (state !== "current" || waiting === 0 || told.waiting === 0);
   }
 
-  private async tell(standing: UplinkStanding): Promise<unknown> {
-    this.told = standing;
-    if (this.options.hasProgress) return writeText(1, `${JSON.stringify(standing)}\n`);
+  private async tell(status: UplinkStatus): Promise<unknown> {
+    this.told = status;
+    if (this.options.hasProgress) return writeText(1, `${JSON.stringify(status)}\n`);
     // The replies are ignored, so it does no harm if a server does not know this command.
     const command = [
       "UPLINK",
       "REPORT",
       "name",
       this.options.prefix,
-      ...wordsOfUplink(standing).map(toByteText),
+      ...wordsOfUplink(status).map(toByteText),
     ];
     return Promise.all(this.forwarder.site.primaries.map((peer) => peer.connection?.call(command)));
   }
@@ -149,7 +149,7 @@ export class Reporter {
     return verdictOf(state, warnings[0]);
   }
 
-  private standing(verdict: Verdict, findings: Findings, nowMs: number): UplinkStanding {
+  private statusOf(verdict: Verdict, findings: Findings, nowMs: number): UplinkStatus {
     const { keys, sent, line, ledger } = this.forwarder;
     let { waiting } = ledger;
     let behindMs = nowMs;
@@ -190,8 +190,8 @@ export class Reporter {
     this.notices.clear();
   }
 
-  private log(standing: UplinkStanding, before: Verdict["state"] | undefined, nowMs: number): void {
-    const { state, reason, lost } = standing;
+  private log(status: UplinkStatus, before: Verdict["state"] | undefined, nowMs: number): void {
+    const { state, reason, lost } = status;
     const { logged } = this;
     // Every burst of data briefly puts the uplink in the state `behind`, so a change from `current` to `behind` is not
     // logged.
@@ -201,7 +201,7 @@ export class Reporter {
     const isNew = hasChanged && (state !== before || nowMs > logged.atMs + logPauseMs);
     if (isNew) {
       Object.assign(logged, { state: lasting, reason, atMs: nowMs });
-      writeText(2, `The uplink is ${uplinkText(standing, standing.state_seconds > 0)}.\n`);
+      writeText(2, `The uplink is ${uplinkText(status, status.state_seconds > 0)}.\n`);
     }
     if (lost > logged.lost && nowMs > logged.lostAtMs + logPauseMs) {
       Object.assign(logged, { lost, lostAtMs: nowMs });

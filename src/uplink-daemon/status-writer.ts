@@ -11,7 +11,7 @@ import type { SiteReport } from "../deployment/sites/record.ts";
 import { isBehind } from "../deployment/sites/row.ts";
 import { type Cause, cause, groupOf } from "../health/cause.ts";
 import { remedy } from "../health/remedy.ts";
-import { isSending, recordedCode, type UplinkStanding } from "../health/uplink.ts";
+import { isSending, recordedCode, type UplinkStatus } from "../health/uplink.ts";
 import { promptWord } from "../uplink/command-words.ts";
 import { withoutScriptPlace } from "../uplink/refusals.ts";
 import {
@@ -44,7 +44,7 @@ const lastCheckMsMax = 300;
 
 /** The uplink's status and the evidence for it, taken at the same time. */
 interface Moment {
-  readonly standing: UplinkStanding;
+  readonly status: UplinkStatus;
   readonly evidence: Evidence;
   readonly nowMs: number;
 }
@@ -102,17 +102,17 @@ export class StatusWriter {
   }
 
   /** Writes the status record if it is due. Must be called regularly. */
-  async update(standing: UplinkStanding, nowMs: number): Promise<void> {
+  async update(status: UplinkStatus, nowMs: number): Promise<void> {
     const { site, centre } = this.forwarder;
-    this.noteProgress(standing, nowMs);
+    this.noteProgress(status, nowMs);
     const storing = this.store.sync(nowMs);
-    if (standing.state === "offline" || this.isWriting) return;
+    if (status.state === "offline" || this.isWriting) return;
     void this.health?.refresh(nowMs);
     const timing = this.clocks.refresh(site.primaries, nowMs);
     const peer = centre.peerFor(this.slot);
     if (peer === undefined) return;
     if (peer.isResting) this.schedule.noteRest(nowMs);
-    const moment = { standing, evidence: evidenceOf(this.forwarder), nowMs };
+    const moment = { status, evidence: evidenceOf(this.forwarder), nowMs };
     this.isWriting = true;
     if (this.mustRead(nowMs) && this.maySend(peer, "read", nowMs)) {
       const reply = await this.request(peer, { phase: "read" });
@@ -124,10 +124,10 @@ export class StatusWriter {
   }
 
   /** Tells the centre that the uplink was stopped, if there is a connection. */
-  async end(standing: UplinkStanding, nowMs: number): Promise<void> {
-    this.noteProgress(standing, nowMs);
+  async end(status: UplinkStatus, nowMs: number): Promise<void> {
+    this.noteProgress(status, nowMs);
     const peer = this.forwarder.centre.peerFor(this.slot);
-    const moment = { standing, evidence: evidenceOf(this.forwarder), nowMs };
+    const moment = { status, evidence: evidenceOf(this.forwarder), nowMs };
     const role = this.updateRole(moment);
     const saving = this.store.sync(Infinity);
     if (peer !== undefined && (role?.kind === "owner" || role?.kind === "blind")) {
@@ -144,7 +144,7 @@ export class StatusWriter {
     return this.claims === undefined || (this.role?.kind === "waiting" && isStale);
   }
 
-  private noteProgress({ sent }: UplinkStanding, nowMs: number): void {
+  private noteProgress({ sent }: UplinkStatus, nowMs: number): void {
     if (sent > this.sent) this.dataMs = nowMs;
     this.sent = sent;
   }
@@ -165,11 +165,11 @@ export class StatusWriter {
   }
 
   private async writeIfDue(peer: Peer, moment: Moment): Promise<void> {
-    const { standing, nowMs } = moment;
+    const { status, nowMs } = moment;
     const role = this.updateRole(moment);
     if (role === undefined || role.kind === "waiting" || this.health?.isPending(nowMs)) return;
     // Counting usually takes a moment, and is not worth a warning after every start.
-    const isStarting = isSending(standing) && nowMs < this.startedMs + startMsMax;
+    const isStarting = isSending(status) && nowMs < this.startedMs + startMsMax;
     if (isStarting && !this.isCounted(moment, role)) return;
     const { ledger, deletedKeys } = this.forwarder;
     const needsReceipts = role.kind === "owner" && deletedKeys.receipts.areOutdated;
@@ -199,17 +199,17 @@ export class StatusWriter {
   }
 
   private reportOf(moment: Moment, role: Role): SiteReport {
-    const { standing, evidence, nowMs } = moment;
+    const { status, evidence, nowMs } = moment;
     const health = this.health?.at(nowMs);
     const sinceMs = evidence.knowsLag ? nowMs : (this.recordedCatchUpMs ?? nowMs);
     // Readers of release 0.4.0 ignore the causes of a healthy site, so the first one is repeated as the reason.
     const warning = health?.verdict === "healthy" ? health.causes[0] : undefined;
     return {
       periodMs: this.schedule.periodAt(nowMs),
-      state: standing.state,
-      reason: recordedCode(standing) || (this.doubtOf(moment, role) ?? warning ?? ""),
-      waiting: standing.waiting,
-      lagSeconds: Math.max(standing.lag_seconds, Math.floor((nowMs - sinceMs) / 1000)),
+      state: status.state,
+      reason: recordedCode(status) || (this.doubtOf(moment, role) ?? warning ?? ""),
+      waiting: status.waiting,
+      lagSeconds: Math.max(status.lag_seconds, Math.floor((nowMs - sinceMs) / 1000)),
       health,
     };
   }
@@ -233,14 +233,14 @@ export class StatusWriter {
    * alternation between `current` and `behind`.
    */
   private summaryOf(moment: Moment, role: Role): string {
-    const { standing, evidence } = moment;
+    const { status, evidence } = moment;
     const report = this.reportOf(moment, role);
     return [
-      isSending(standing),
+      isSending(status),
       isBehind(report),
       report.reason,
       this.forwarder.ledger.lost,
-      standing.sent > 0,
+      status.sent > 0,
       evidence.knowsLag,
       role.kind,
       this.ownership.revision,
@@ -259,7 +259,7 @@ export class StatusWriter {
     return {
       ...write,
       dataAgeMs: this.dataMs && Math.round(performance.now() - this.dataMs),
-      lagMs: moment.evidence.knowsLag ? 1000 * moment.standing.lag_seconds : undefined,
+      lagMs: moment.evidence.knowsLag ? 1000 * moment.status.lag_seconds : undefined,
       lost: ledger.lost,
       losses: ledger.toReport(lossesMax),
       census: moment.evidence.isCounted ? ledger.census.propose(isSettled) : undefined,

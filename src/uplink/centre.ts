@@ -2,7 +2,7 @@
  * The Lua scripts that an uplink runs at the centre. Each forwarded key has a state hash there, in the same slot, with
  * these fields:
  *
- *   <branch>   the cursor of that branch: see `marks.ts`
+ *   <branch>   the cursor of that branch: see `watermarks.ts`
  *   head       the ID of the last write, as `branch/number`, with increasing numbers
  *   rival      a branch of another site that uses the same prefix and must stop sending
  *   dropped    the number of samples that the centre could not store

@@ -1,6 +1,6 @@
 /**
  * Tells whether a status record belongs to this site. The site stores no ID for that, because a clone would copy it.
- * Instead, the record quotes a few of the site's checkpoints (see `marks.ts`). They survive restarts and failovers with
+ * Instead, the record quotes a few of the site's checkpoints (see `watermarks.ts`). They survive restarts and failovers with
  * the data, and those of two clones differ as soon as one of them sends something.
  *
  * A claim is the name of the process that made it, followed by these quotes. Each has the form `origin/branch/count`,
@@ -10,10 +10,10 @@
  * if the machine can be identified. A claim from the same place is the site's own, whatever it quotes.
  */
 import { sha1Hex } from "../base/hashes/sha1.ts";
-import { numberOf, oldestOf, type Stamp, stampsMax } from "./marks.ts";
+import { type Checkpoint, checkpointsMax, numberOf, oldestOf } from "./watermarks.ts";
 
 /** The checkpoints of each key of a site. */
-export type Checkpoints = readonly (readonly Stamp[])[];
+export type Checkpoints = readonly (readonly Checkpoint[])[];
 
 /** A claim quotes this many keys, so that it outlasts the deletion of some. */
 export const quotesMax = 3;
@@ -36,12 +36,12 @@ export function isFromPlace(claim: string, place: string | undefined): boolean {
 }
 
 /** Quotes the newest of a key's checkpoints. The oldest one is never deleted, and so serves as the origin. */
-export function quoteOf(stamps: readonly Stamp[]): string {
-  const origin = oldestOf(stamps.map(({ branch }) => branch)).slice(-originLength);
-  const newest = stamps.reduce((one, other) =>
+export function quoteOf(checkpoints: readonly Checkpoint[]): string {
+  const origin = oldestOf(checkpoints.map(({ branch }) => branch)).slice(-originLength);
+  const newest = checkpoints.reduce((one, other) =>
     numberOf(other.branch) > numberOf(one.branch) ? other : one,
   );
-  return `${origin}/${newest.branch}/${newest.mark.count}`;
+  return `${origin}/${newest.branch}/${newest.watermark.count}`;
 }
 
 export function claimantOf(claim: string): string {
@@ -60,13 +60,18 @@ export function quotesOf(claim: string): string[] {
 export function isOwnClaim(claim: string, site: Checkpoints, isContested: boolean): boolean {
   const verdicts = quotesOf(claim).flatMap((quote) => {
     const [origin = "", branch = "", count] = quote.split("/");
-    const stamps = site.find((each) => each.some((stamp) => stamp.branch.endsWith(origin)));
-    if (stamps === undefined) return [];
-    const quoted = stamps.find((stamp) => stamp.branch === branch);
-    if (quoted !== undefined) return quoted.mark.count >= Number(count);
-    const leads = stamps.map((stamp) => numberOf(stamp.branch) - numberOf(branch));
+    const checkpoints = site.find((each) =>
+      each.some((checkpoint) => checkpoint.branch.endsWith(origin)),
+    );
+    if (checkpoints === undefined) return [];
+    const quoted = checkpoints.find((checkpoint) => checkpoint.branch === branch);
+    if (quoted !== undefined) return quoted.watermark.count >= Number(count);
+    const leads = checkpoints.map((checkpoint) => numberOf(checkpoint.branch) - numberOf(branch));
     return (
-      !isContested && stamps.length >= stampsMax && !leads.includes(0) && Math.max(...leads) > 0
+      !isContested &&
+      checkpoints.length >= checkpointsMax &&
+      !leads.includes(0) &&
+      Math.max(...leads) > 0
     );
   });
   return verdicts.length > 0 && verdicts.every(Boolean);

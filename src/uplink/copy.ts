@@ -7,17 +7,17 @@ import { assert } from "../base/assert.ts";
 import { type Cause, cause } from "../health/cause.ts";
 import { fieldsOf, type Reply } from "../resp/reply.ts";
 import { actions, anyHead, lacksLabels, lacksSeries, otherHead } from "./centre.ts";
-import {
-  type Cursors,
-  type Mark,
-  oldestOf,
-  parseMark,
-  parsePosition,
-  type Stamp,
-  stampsMax,
-} from "./marks.ts";
 import { stateKeyOf } from "./names.ts";
 import { centreRefusal } from "./refusals.ts";
+import {
+  type Checkpoint,
+  type Cursors,
+  checkpointsMax,
+  oldestOf,
+  parsePosition,
+  parseWatermark,
+  type Watermark,
+} from "./watermarks.ts";
 
 export interface Request {
   /** The keys and arguments of the script. */
@@ -28,7 +28,7 @@ export interface Request {
   /** A `batch` adds items, a `part` uploads a piece of a large entry, and a `control` request carries no data. */
   readonly kind: "batch" | "part" | "control";
   /** For a batch, the cursor that it stores at the centre for the branch named in `head`. */
-  readonly cursor?: Mark | undefined;
+  readonly cursor?: Watermark | undefined;
 }
 
 /** The cursors that the centre had accepted at one moment. */
@@ -67,11 +67,11 @@ export class CentreCopy {
   /**
    * The cursors that the centre will have once it has accepted all requests in flight. Undefined until its first reply.
    */
-  cursors: Map<string, Mark> | undefined;
+  cursors: Map<string, Watermark> | undefined;
   /** The ID of the centre's last write, assuming that it accepts all requests in flight. */
   head = "";
   /** The cursors that the centre has confirmed, which exclude the batches still in flight. */
-  confirmed: Map<string, Mark> | undefined;
+  confirmed: Map<string, Watermark> | undefined;
   /** The cursors up to which an outbox may delete entries. */
   safe: Cursors = new Map();
   /**
@@ -120,8 +120,8 @@ export class CentreCopy {
    * Returns the cursor at which the key was found missing at the centre. Returns undefined if it was not, or if the
    * user has accepted the loss.
    */
-  lostAt(field: "evicted" | "vanished"): Mark | undefined {
-    return this.facts.get("accepted") ? undefined : parseMark(this.facts.get(field) ?? "");
+  lostAt(field: "evicted" | "vanished"): Watermark | undefined {
+    return this.facts.get("accepted") ? undefined : parseWatermark(this.facts.get(field) ?? "");
   }
 
   /**
@@ -213,13 +213,15 @@ export class CentreCopy {
    * Sets the branch's cursor for the next batch. If the state hash then has too many cursors, it returns a branch to
    * delete: the oldest one without a checkpoint at the site. Otherwise it returns "".
    */
-  moveCursor(branch: string, mark: Mark, stamps: readonly Stamp[]): string {
+  moveCursor(branch: string, watermark: Watermark, checkpoints: readonly Checkpoint[]): string {
     const { cursors } = this;
     assert(cursors !== undefined, "a verified copy has cursors");
-    cursors.set(branch, mark);
-    if (cursors.size <= 2 * stampsMax) return "";
+    cursors.set(branch, watermark);
+    if (cursors.size <= 2 * checkpointsMax) return "";
     const oldest = oldestOf(
-      [...cursors.keys()].filter((name) => !stamps.some((stamp) => stamp.branch === name)),
+      [...cursors.keys()].filter(
+        (name) => !checkpoints.some((checkpoint) => checkpoint.branch === name),
+      ),
     );
     cursors.delete(oldest);
     this.confirmed?.delete(oldest);
@@ -267,12 +269,12 @@ export class CentreCopy {
   }
 
   private adopt(head: string, fields: ReadonlyMap<string, Reply>): Verdict {
-    const cursors = new Map<string, Mark>();
+    const cursors = new Map<string, Watermark>();
     this.facts.clear();
     for (const [name, { text }] of fields) {
-      const mark = /^\d/.test(name) ? parseMark(text) : undefined;
-      if (mark === undefined) this.facts.set(name, text);
-      else cursors.set(name, mark);
+      const watermark = /^\d/.test(name) ? parseWatermark(text) : undefined;
+      if (watermark === undefined) this.facts.set(name, text);
+      else cursors.set(name, watermark);
     }
     const writer = branchOf(head);
     const hasGoneBack = numberIn(head) < numberIn(this.confirmedHead);

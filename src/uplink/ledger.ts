@@ -4,13 +4,13 @@
  * disappeared was renamed or lost its backlog.
  */
 import { Census } from "./census.ts";
-import { oldestOf, type Position } from "./marks.ts";
 import { checksumOf } from "./names.ts";
-import type { Look } from "./source.ts";
+import type { KeyState } from "./source.ts";
+import { oldestOf, type Position } from "./watermarks.ts";
 
 /** The counters that the ledger keeps for the data in one key. */
 export interface Account {
-  /** Identifies the data by the name of its oldest branch (see `marks.ts`), whose checkpoint is never deleted. */
+  /** Identifies the data by the name of its oldest branch (see `watermarks.ts`), whose checkpoint is never deleted. */
   readonly name: string;
   readonly key: string;
   added: number;
@@ -24,7 +24,7 @@ export interface Account {
 }
 
 /** A key that is being sent from its beginning, and that may be an already known key after a RENAME. */
-interface Arrival extends Pick<Look, "added" | "length" | "first" | "last"> {
+interface Arrival extends Pick<KeyState, "added" | "length" | "first" | "last"> {
   readonly key: string;
   /**
    * The name of the `Account` that the data had before the rename. It is unknown on Redis and Valkey, where checkpoints
@@ -129,11 +129,11 @@ export class Ledger {
     this.unreported = new Map(this.totals);
   }
 
-  open(key: string, look: Look): Account {
-    const name = accountNameOf(look);
+  open(key: string, keyState: KeyState): Account {
+    const name = accountNameOf(keyState);
     for (const account of this.gone.keys()) if (account.name === name) this.gone.delete(account);
     this.census.open(name);
-    return { name, key, added: look.added, last: look.last, unsent: 0, unconfirmed: 0 };
+    return { name, key, added: keyState.added, last: keyState.last, unsent: 0, unconfirmed: 0 };
   }
 
   /**
@@ -146,7 +146,11 @@ export class Ledger {
     if (this.gone.size > goneMax) this.settle();
   }
 
-  noteArrival(key: string, { added, length, first, last }: Look, origin: string | undefined): void {
+  noteArrival(
+    key: string,
+    { added, length, first, last }: KeyState,
+    origin: string | undefined,
+  ): void {
     this.arrivals.set({ key, added, length, first, last, origin }, this.searches);
     if (this.arrivals.size > goneMax) this.settle();
   }
@@ -187,8 +191,8 @@ export class Ledger {
   }
 }
 
-export function accountNameOf({ stamps }: Look): string {
-  return oldestOf(stamps.map(({ branch }) => branch));
+export function accountNameOf({ checkpoints }: KeyState): string {
+  return oldestOf(checkpoints.map(({ branch }) => branch));
 }
 
 export function backlogOf({ unsent, unconfirmed }: Account): number {

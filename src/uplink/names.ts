@@ -49,7 +49,7 @@ export function spareKeyOf(key: string, occasion: string): string {
 }
 
 /** Returns the name of the hash that holds a stream's checkpoints at a site that runs Redis or Valkey. */
-export function stampsKeyOf(prefix: string, key: string): string {
+export function checkpointsKeyOf(prefix: string, key: string): string {
   const slot = keyHashSlot(key);
   const usual = /^[^{]*\{([^}]+)\}/.exec(key)?.[1] ?? key;
   const tag = usual === "" || usual.includes("}") ? tagFor(slot) : usual;
@@ -57,11 +57,11 @@ export function stampsKeyOf(prefix: string, key: string): string {
 }
 
 /**
- * Returns the name of the stream whose checkpoints the hash `name` holds, if any. This is the inverse of `stampsKeyOf`.
+ * Returns the name of the stream whose checkpoints the hash `name` holds, if any. This is the inverse of `checkpointsKeyOf`.
  */
-export function streamOfStampsKey(prefix: string, name: string): string | undefined {
+export function streamOfCheckpointsKey(prefix: string, name: string): string | undefined {
   const key = name.slice(name.indexOf("}") + 1, name.lastIndexOf(":"));
-  return name.startsWith(namePart) && stampsKeyOf(prefix, key) === name ? key : undefined;
+  return name.startsWith(namePart) && checkpointsKeyOf(prefix, key) === name ? key : undefined;
 }
 
 /**

@@ -3,7 +3,7 @@
  * centre. The server then refuses to delete later entries with ACKED, and the uplink deletes the entries that all
  * groups have acknowledged. Each centre has its own group.
  *
- * The group only follows the progress recorded by `marks.ts`, and never determines what is sent. It may therefore lag
+ * The group only follows the progress recorded by `watermarks.ts`, and never determines what is sent. It may therefore lag
  * after a crash or a failover, and two uplinks may both move it. At worst, this delays a deletion.
  */
 
@@ -11,10 +11,10 @@ import { type Cause, cause } from "../health/cause.ts";
 import { remedy } from "../health/remedy.ts";
 import type { Reply } from "../resp/reply.ts";
 import type { CentreCopy } from "./copy.ts";
-import { nowhere, type Position, type Start, startOf } from "./marks.ts";
 import { meansGone, withoutScriptPlace } from "./refusals.ts";
-import type { Look, OutboxGroup, SiteSteps } from "./source.ts";
+import type { KeyState, OutboxGroup, SiteSteps } from "./source.ts";
 import type { StreamSource } from "./stream.ts";
+import { nowhere, type Position, type Start, startOf } from "./watermarks.ts";
 
 export interface OutboxOptions {
   /**
@@ -65,36 +65,37 @@ export class Outbox {
    * Moves the outbox group to the position that is safe at the centre, and trims the stream. The group is created even
    * if the centre has not answered yet.
    */
-  *update(look: Look, copy: Pick<CentreCopy, "confirmed" | "safe">): SiteSteps<void> {
+  *update(keyState: KeyState, copy: Pick<CentreCopy, "confirmed" | "safe">): SiteSteps<void> {
     const { source, options } = this;
-    const own = look.outboxes?.find(({ isOwn }) => isOwn);
-    const accepted = copy.confirmed && startOf(copy.confirmed, look.stamps);
+    const own = keyState.outboxes?.find(({ isOwn }) => isOwn);
+    const accepted = copy.confirmed && startOf(copy.confirmed, keyState.checkpoints);
     const position = own?.position ?? nowhere;
-    const target = targetOf(look, position, accepted, startOf(copy.safe, look.stamps));
-    this.awaitsDisk = target?.mark.through !== accepted?.mark.through && accepted !== undefined;
-    this.watchOthers(look, accepted);
+    const target = targetOf(keyState, position, accepted, startOf(copy.safe, keyState.checkpoints));
+    this.awaitsDisk =
+      target?.watermark.through !== accepted?.watermark.through && accepted !== undefined;
+    this.watchOthers(keyState, accepted);
     const isIdle =
-      look.length === 0 &&
+      keyState.length === 0 &&
       own?.centre !== undefined &&
-      (target?.mark.through ?? position) === position;
+      (target?.watermark.through ?? position) === position;
     if (options === undefined ? own === undefined : isIdle) {
       this.failures = 0;
       this.lacksGroups = false;
       return;
     }
     const [reply] = yield [
-      options ? source.moveOutbox(look, target, options.groupsMin) : source.removeOutbox(),
+      options ? source.moveOutbox(keyState, target, options.groupsMin) : source.removeOutbox(),
     ];
     this.lastFailure = failureIn(source.key, reply!);
     this.failures = this.lastFailure === undefined ? 0 : this.failures + 1;
-    this.lacksGroups = reply!.text === "lacksGroups" && look.length > 0;
+    this.lacksGroups = reply!.text === "lacksGroups" && keyState.length > 0;
   }
 
   /** An uplink without an outbox still watches the groups of its prefix, which it may have left for a former centre. */
-  private watchOthers({ outboxes = [], length }: Look, accepted: Start | undefined): void {
+  private watchOthers({ outboxes = [], length }: KeyState, accepted: Start | undefined): void {
     const [group] = outboxes
       .filter(({ isOwn, centre }) => !isOwn && (this.isEnabled || centre !== undefined))
-      .filter(({ position }) => position < (accepted?.mark.through ?? nowhere))
+      .filter(({ position }) => position < (accepted?.watermark.through ?? nowhere))
       .sort((one, other) => Number(one.position - other.position));
     const { other } = this;
     if (group === undefined || length === 0) this.other = undefined;
@@ -109,18 +110,18 @@ export class Outbox {
  * and forward only to a safe position. Its current position was safe when it was set, so a restart costs no traffic.
  */
 function targetOf(
-  { stamps }: Look,
+  { checkpoints }: KeyState,
   position: Position,
   accepted: Start | undefined,
   safe: Start,
 ): Start | undefined {
   // A group that is ahead of all checkpoints belongs to an earlier history of the stream, and protects nothing.
   if (accepted === undefined)
-    return stamps.every(({ mark }) => mark.through < position) ? safe : undefined;
-  if (accepted.mark.through <= position) return accepted;
-  if (safe.mark.through >= position) return safe;
+    return checkpoints.every(({ watermark }) => watermark.through < position) ? safe : undefined;
+  if (accepted.watermark.through <= position) return accepted;
+  if (safe.watermark.through >= position) return safe;
   // For XGROUP SETID, a count of -1 means that it is unknown.
-  return { branch: accepted.branch, mark: { through: position, count: -1, lost: 0 } };
+  return { branch: accepted.branch, watermark: { through: position, count: -1, lost: 0 } };
 }
 
 function failureIn(subject: string, { type, text }: Reply): Cause | undefined {

@@ -8,20 +8,27 @@
  */
 import { cause } from "../health/cause.ts";
 import { fieldsOf, type Reply } from "../resp/reply.ts";
-import { nowhere, oldestOf, type Position, parseStamp, type Span, type Stamp } from "./marks.ts";
 import { checksumOf } from "./names.ts";
 import {
+  type CheckpointChange,
   type Command,
-  type CompleteStamps,
+  type CompleteCheckpoints,
   type Entry,
   failureOf,
-  type Look,
+  type KeyState,
   type Reading,
   type SiteSteps,
   type Source,
-  type StampChange,
   type Wanted,
 } from "./source.ts";
+import {
+  type Checkpoint,
+  nowhere,
+  oldestOf,
+  type Position,
+  parseCheckpoint,
+  type Span,
+} from "./watermarks.ts";
 
 /** The typical size of a sample in a reply or a request. The largest possible sample is about twice this size. */
 const sampleBytes = 32;
@@ -48,7 +55,7 @@ export class SeriesSource implements Source {
     return String(position);
   }
 
-  *read(wanted: Wanted | undefined, complete: CompleteStamps): SiteSteps<Reading> {
+  *read(wanted: Wanted | undefined, complete: CompleteCheckpoints): SiteSteps<Reading> {
     const { key } = this;
     const [span, nextSpan] = wanted?.hole ? yield* this.spansIn(wanted.hole, wanted.lateSince) : [];
     const countMax = Math.ceil((wanted?.bytes ?? 1) / sampleBytes);
@@ -72,12 +79,12 @@ export class SeriesSource implements Source {
     const last = BigInt(newest!.text);
     const lastRead = BigInt(words.at(-2) ?? 0);
     const isCutShort = count === countMax && lastRead < (span?.to ?? last);
-    const look: Look = {
+    const keyState: KeyState = {
       added: Number(added!.text),
       length: Number(length!.text),
       first: BigInt(first!.text),
       last,
-      stamps: complete(this.stampsIn(marks!), Number(added!.text)),
+      checkpoints: complete(this.checkpointsIn(marks!), Number(added!.text)),
       history: "unbroken",
       isMisplaced: false,
       ahead: span && Number(rest!.items[1]!.text),
@@ -88,46 +95,46 @@ export class SeriesSource implements Source {
         labels: wanted?.withLabels ? labelsIn(replies.at(-1)!) : [],
       },
     };
-    if (this.hasReturnedSamples(look, marks!))
-      return { kind: "look", look: { ...look, history: "setBack" } };
-    if (wanted !== undefined) yield* this.noteFloor(look, wanted);
-    return { kind: "look", look };
+    if (this.hasReturnedSamples(keyState, marks!))
+      return { kind: "keyState", keyState: { ...keyState, history: "setBack" } };
+    if (wanted !== undefined) yield* this.noteFloor(keyState, wanted);
+    return { kind: "keyState", keyState };
   }
 
-  private hasReturnedSamples({ first, stamps }: Look, marks: Reply): boolean {
+  private hasReturnedSamples({ first, checkpoints }: KeyState, marks: Reply): boolean {
     const [, note, late] =
       marks.items.find(({ items }) => items[0]?.text === this.floorName)?.items ?? [];
     const [, floor = "0", origin] = /^(\d+):(.*)/.exec(note?.text ?? "") ?? [];
     // The floor names the oldest checkpoint, so it becomes void when the uplink starts over.
-    if (late === undefined || !stamps.some(({ branch }) => branch === origin)) return false;
+    if (late === undefined || !checkpoints.some(({ branch }) => branch === origin)) return false;
     const wasWritten = late.text !== "-1" && BigInt(late.text) <= first;
     return first !== nowhere && first < BigInt(floor) && !wasWritten;
   }
 
-  private *noteFloor({ first, stamps }: Look, { through, hole }: Wanted): SiteSteps<void> {
+  private *noteFloor({ first, checkpoints }: KeyState, { through, hole }: Wanted): SiteSteps<void> {
     const { key, floorName } = this;
     const floor = hole && first === nowhere ? hole.to + 1n : first;
-    if (stamps.length === 0 || floor <= (hole?.from ?? through + 1n)) return;
+    if (checkpoints.length === 0 || floor <= (hole?.from ?? through + 1n)) return;
     const [info] = yield [["TS.INFO", key]];
     if (fieldsOf(info!).get("retentionTime")?.text === "0") return;
-    const origin = oldestOf(stamps.map(({ branch }) => branch));
+    const origin = oldestOf(checkpoints.map(({ branch }) => branch));
     yield [
       ["TS.MARK", key, "DEL", floorName],
       ["TS.MARK", key, "ADD", floorName, `${floor}:${origin}`],
     ];
   }
 
-  write({ kind, stamps, obsolete }: StampChange): Command[] {
+  write({ kind, checkpoints, obsolete }: CheckpointChange): Command[] {
     const { key, owner } = this;
     const action = kind === "create" ? "ADD" : "SET";
     return [
-      ...stamps.map(({ branch, note }) => ["TS.MARK", key, action, owner + branch, note]),
+      ...checkpoints.map(({ branch, note }) => ["TS.MARK", key, action, owner + branch, note]),
       ...obsolete.map(({ branch }) => ["TS.MARK", key, "DEL", owner + branch]),
     ];
   }
 
   removeAll(obsolete: readonly Entry[]): Command[] {
-    const commands = this.write({ kind: "create", stamps: [], obsolete });
+    const commands = this.write({ kind: "create", checkpoints: [], obsolete });
     return [...commands, ["TS.MARK", this.key, "DEL", this.floorName]];
   }
 
@@ -148,12 +155,12 @@ export class SeriesSource implements Source {
     return spans.length > 0 ? spans : [hole];
   }
 
-  private stampsIn(marks: Reply): Stamp[] {
+  private checkpointsIn(marks: Reply): Checkpoint[] {
     return marks.items.flatMap(({ items }) => {
       const [name = "", note = "", from = "", to = ""] = items.map(({ text }) => text);
       if (!name.startsWith(this.owner)) return [];
       const late = from === "-1" ? undefined : { from: BigInt(from), to: BigInt(to) };
-      return parseStamp(name.slice(this.owner.length), note, late) ?? [];
+      return parseCheckpoint(name.slice(this.owner.length), note, late) ?? [];
     });
   }
 }

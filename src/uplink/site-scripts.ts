@@ -59,10 +59,10 @@ export const probeScript = readOnly(
 
 /**
  * The common start of the scripts below. Their first arguments are the names of the consumer group and the hash that
- * may hold checkpoints, the `StampPlace`, and the entry fingerprints. The hash is not declared in KEYS, because a user
+ * may hold checkpoints, the `CheckpointPlace`, and the entry fingerprints. The hash is not declared in KEYS, because a user
  * without access to it could then not run the script at all. The last argument is the centre's address.
  */
-const stamps = `local key, group, hash, place, prints = KEYS[1], ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+const checkpoints = `local key, group, hash, place, prints = KEYS[1], ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 local ARGV = {unpack(ARGV)}
 local centre = table.remove(ARGV)
 local function mayUseHash()
@@ -117,11 +117,11 @@ local function outboxes()
 end`;
 
 /**
- * Detects where this server should store checkpoints, and replies with a `StampPlace`. Only Atoll has the UPLINK
+ * Detects where this server should store checkpoints, and replies with a `CheckpointPlace`. Only Atoll has the UPLINK
  * command, and only the releases that hide the uplink's consumer group support XINFO STREAM BRIEF.
  */
 export const placeScript = `#!lua flags=no-writes
-${stamps}
+${checkpoints}
 if not pcall(redis.acl_check_cmd, 'UPLINK', 'FORGET') then return mayUseHash() and 'hash' or 'denied' end
 local fault = redis.pcall('XINFO', 'STREAM', key, 'BRIEF').err
 return fault and fault:find('subcommand') and 'group' or 'hidden'`;
@@ -133,7 +133,7 @@ return fault and fault:find('subcommand') and 'group' or 'hidden'`;
  * A checkpoint hash survives the deletion of its stream, so it stores fingerprints of the last entries read, as
  * `ID=digest`. If the stream has different content under one of these IDs, it has been replaced.
  */
-export const readScript = readOnly(`${stamps}
+export const readScript = readOnly(`${checkpoints}
 ${outboxes}
 local list = place == 'hidden' and redis.pcall('XINFO', 'STREAM', key, 'BRIEF') or redis.pcall('XINFO', 'STREAM', key)
 if list.err then return list end
@@ -200,7 +200,7 @@ const highestId = "18446744073709551615-18446744073709551615";
  * positioned at the highest possible ID, so that it never prevents a deletion with ACKED.
  */
 export const writeScript = `#!lua flags=allow-oom
-${stamps}
+${checkpoints}
 local isHash = place == 'hash'
 local grouped = inGroup()
 if grouped and isHash then deleteHash() end
@@ -227,18 +227,18 @@ return 1`;
 
 /** Deletes the checkpoint hash of a stream that no longer exists. */
 export const cleanScript = `#!lua flags=allow-oom
-${stamps}
+${checkpoints}
 if mayUseHash() and redis.pcall('XINFO', 'GROUPS', key).err then deleteHash() end`;
 
 /** Deletes a stream's checkpoints, wherever they are stored. */
 export const removeScript = `#!lua flags=allow-oom
-${stamps}
+${checkpoints}
 if mayUseHash() then deleteHash() end
 return redis.call('XGROUP', 'DESTROY', key, group)`;
 
 /** Deletes the outbox group of this centre. */
 export const leaveScript = `#!lua flags=allow-oom
-${stamps}
+${checkpoints}
 ${outboxes}
 if (owner() or centre) == centre then redis.call('XGROUP', 'DESTROY', key, usual) end
 return redis.call('XGROUP', 'DESTROY', key, further)`;
@@ -259,7 +259,7 @@ const trimmedMax = 20_000;
  * each time. A further centre moves to the usual group once that is free, because applications may create it again.
  */
 export const outboxScript = `#!lua flags=allow-oom
-${stamps}
+${checkpoints}
 ${outboxes}
 ${isAboveFunction}
 if not pcall(redis.acl_check_cmd, 'XACKDEL', key, usual, 'IDS', 1, '0-1') then

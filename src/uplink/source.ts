@@ -5,8 +5,8 @@
 
 import type { Cause } from "../health/cause.ts";
 import type { Reply } from "../resp/reply.ts";
-import type { Mark, Position, Stamp } from "./marks.ts";
 import { meansGone, siteRefusal } from "./refusals.ts";
+import type { Checkpoint, Position, Watermark } from "./watermarks.ts";
 
 /** A command and its arguments, as byte strings with one character per byte. */
 export type Command = readonly string[];
@@ -42,13 +42,13 @@ export interface OutboxGroup {
  * An observation of a key at the site: its counters, its checkpoints and a page of its items, all read at the same
  * moment.
  */
-export interface Look {
+export interface KeyState {
   /** `added` is the number of items ever added to the key, and `length` is the number that it holds now. */
   readonly added: number;
   readonly length: number;
   readonly first: Position;
   readonly last: Position;
-  readonly stamps: readonly Stamp[];
+  readonly checkpoints: readonly Checkpoint[];
   /**
    * Whether the checkpoints still describe the key. `setBack` means that the key has, or may get, new items at
    * positions that a checkpoint has already passed. `replaced` means that the checkpoints belong to an earlier key of
@@ -75,7 +75,7 @@ export interface Look {
  * Specifies which items to read: those in the range `hole` if it is set, and otherwise those after the position
  * `through`.
  */
-export interface Wanted extends Pick<Mark, "through" | "hole"> {
+export interface Wanted extends Pick<Watermark, "through" | "hole"> {
   /** The size of the page. Its first entry may be larger, up to `entryBytes`. */
   readonly bytes: number;
   readonly entryBytes: number;
@@ -88,26 +88,29 @@ export interface Wanted extends Pick<Mark, "through" | "hole"> {
 }
 
 export type Reading =
-  | { readonly kind: "look"; readonly look: Look }
+  | { readonly kind: "keyState"; readonly keyState: KeyState }
   /**
    * `gone` means that the key no longer exists. `again` means that it changed during the read and must be read again.
    */
   | { readonly kind: "gone" | "again" }
   | { readonly kind: "refused"; readonly cause: Cause };
 
-export type Entry = Pick<Stamp, "branch" | "note">;
+export type Entry = Pick<Checkpoint, "branch" | "note">;
 
-export interface StampChange {
+export interface CheckpointChange {
   /**
    * `create` adds checkpoints. `extend` updates a single checkpoint, and only if the key still has one for that branch.
    */
   readonly kind: "create" | "extend";
-  readonly stamps: readonly Entry[];
+  readonly checkpoints: readonly Entry[];
   readonly obsolete: readonly Entry[];
 }
 
 /** Merges the checkpoints that exist only in the uplink's memory with those stored at the site. */
-export type CompleteStamps = (stored: readonly Stamp[], added: number) => readonly Stamp[];
+export type CompleteCheckpoints = (
+  stored: readonly Checkpoint[],
+  added: number,
+) => readonly Checkpoint[];
 
 /**
  * Where the site stores a key's checkpoints:
@@ -117,21 +120,21 @@ export type CompleteStamps = (stored: readonly Stamp[], added: number) => readon
  *   group     in a visible consumer group, on Atoll 0.3.0
  *   denied    in a visible consumer group, because the site's user may not write the hash
  */
-export type StampPlace = "hidden" | "hash" | "group" | "denied";
+export type CheckpointPlace = "hidden" | "hash" | "group" | "denied";
 
 export interface Source {
   readonly key: string;
   readonly type: "stream" | "series";
   /** Where the key's checkpoints are stored. Undefined until the key has been read on the current connection. */
-  readonly place: StampPlace | undefined;
+  readonly place: CheckpointPlace | undefined;
   textOf(position: Position): string;
   /** Returns a cheap command that replies 0 unless the key has grown beyond `last`. */
   probe?(last: Position): Command;
-  read(wanted: Wanted | undefined, complete: CompleteStamps): SiteSteps<Reading>;
+  read(wanted: Wanted | undefined, complete: CompleteCheckpoints): SiteSteps<Reading>;
   /** Returns the commands that change the key's checkpoints. The first command replies 1 if the change was made. */
-  write(change: StampChange): Command[];
+  write(change: CheckpointChange): Command[];
   /** Returns the commands that remove all of the uplink's bookkeeping for this key at the site. */
-  removeAll(stamps: readonly Entry[]): Command[];
+  removeAll(checkpoints: readonly Entry[]): Command[];
   /** Called after reconnecting to the site, because the new connection may lead to a different server. */
   onNewConnection?(): void;
 }

@@ -2,9 +2,16 @@
  * Tells the centre's stream script (`centre.ts`) how to treat the entries of a batch whose IDs it has already passed.
  * That happens after the site's stream was restored or recreated.
  */
-import { type Cursors, type Mark, nowhere, type Position, parsePosition } from "./marks.ts";
-import type { Look, SiteSteps } from "./source.ts";
+
+import type { KeyState, SiteSteps } from "./source.ts";
 import type { StreamSource } from "./stream.ts";
+import {
+  type Cursors,
+  nowhere,
+  type Position,
+  parsePosition,
+  type Watermark,
+} from "./watermarks.ts";
 
 /** A stream ID from September 2001. Lower IDs are assumed to come from a counter or an unset clock. */
 const firstRealTime = parsePosition("1000000000000-0");
@@ -15,11 +22,11 @@ const readsPerEntryMax = 4;
 /** What one branch has spent on counting the backlog, and the latest result. */
 interface Census {
   readonly branch: string;
-  /** The count of the mark at which the branch began counting. */
+  /** The count of the watermark at which the branch began counting. */
   readonly startCount: number;
   reads: number;
-  /** `endCount` is the count that a mark will have after the last of the counted entries. */
-  result?: Pick<Look, "added" | "length"> & { readonly endCount: number };
+  /** `endCount` is the count that a watermark will have after the last of the counted entries. */
+  result?: Pick<KeyState, "added" | "length"> & { readonly endCount: number };
 }
 
 export class StreamTerms {
@@ -32,14 +39,14 @@ export class StreamTerms {
   ) {}
 
   /** Returns the script's first type-specific argument, for the batch that `branch` sends after `start`. */
-  *of(look: Look, start: Mark, branch: string, cursors: Cursors): SiteSteps<string> {
+  *of(keyState: KeyState, start: Watermark, branch: string, cursors: Cursors): SiteSteps<string> {
     const { limit } = this;
     const hasGoneBack = cursors.values().some(({ through }) => through > start.through);
-    const reused = this.reusedAbove(look, start, cursors, hasGoneBack);
+    const reused = this.reusedAbove(keyState, start, cursors, hasGoneBack);
     const id = reused === undefined ? "0" : this.source.textOf(reused);
     if (limit === undefined) return id;
-    if (hasGoneBack && Math.min(look.length, look.added - start.count) > limit)
-      return `${id} ${limit} ${yield* this.backlog(look, start, branch, limit)}`;
+    if (hasGoneBack && Math.min(keyState.length, keyState.added - start.count) > limit)
+      return `${id} ${limit} ${yield* this.backlog(keyState, start, branch, limit)}`;
     return `${id} ${limit}`;
   }
 
@@ -49,15 +56,15 @@ export class StreamTerms {
    * repeat for different entries.
    */
   private reusedAbove(
-    { stamps, page }: Look,
-    start: Mark,
+    { checkpoints, page }: KeyState,
+    start: Watermark,
     cursors: Cursors,
     hasGoneBack: boolean,
   ): Position | undefined {
     if (cursors.size === 0 || parsePosition(page.words[0] ?? "0-0") >= firstRealTime)
       return undefined;
     // Without a branch in common, the stream was either recreated or restored from before its first batch.
-    if (!stamps.some(({ branch }) => cursors.has(branch))) return 0n;
+    if (!checkpoints.some(({ branch }) => cursors.has(branch))) return 0n;
     // An outbox would delete the only copy of a skipped entry, so a duplicate is the smaller harm.
     if (!hasGoneBack || !this.hasOutbox) return undefined;
     return start.through === nowhere ? 0n : start.through;
@@ -68,19 +75,24 @@ export class StreamTerms {
    * do not show where entries were deleted, so the entries are counted, and every later deletion is assumed to have
    * hit the backlog. The count is repeated only if that matters for this batch, and within `readsPerEntryMax`.
    */
-  private *backlog(look: Look, start: Mark, branch: string, limit: number): SiteSteps<number> {
-    const { added, length } = look;
-    if (look.first > start.through) return length;
+  private *backlog(
+    keyState: KeyState,
+    start: Watermark,
+    branch: string,
+    limit: number,
+  ): SiteSteps<number> {
+    const { added, length } = keyState;
+    if (keyState.first > start.through) return length;
     if (this.census?.branch !== branch || start.count < this.census.startCount)
       this.census = { branch, startCount: start.count, reads: 0 };
     const { census } = this;
     const { result } = census;
     const most = added - start.count + (result ? result.endCount - result.added : 0);
     const least = result ? result.endCount - start.count + length - result.length : 0;
-    const matters = least < Math.min(most, limit + look.page.count);
+    const matters = least < Math.min(most, limit + keyState.page.count);
     if (!matters || census.reads >= readsPerEntryMax * (added - census.startCount))
       return Math.max(0, Math.min(length, least));
-    const count = yield* this.source.count(start.through, look.last);
+    const count = yield* this.source.count(start.through, keyState.last);
     census.reads += count ?? most;
     if (count !== undefined) census.result = { endCount: start.count + count, added, length };
     return count ?? 0;

@@ -5,15 +5,7 @@
  */
 import { sha1Hex } from "../base/hashes/sha1.ts";
 import type { Reply } from "../resp/reply.ts";
-import {
-  nowhere,
-  type Position,
-  parsePosition,
-  parseStamp,
-  type Stamp,
-  type Start,
-} from "./marks.ts";
-import { namePart, stampsKeyOf } from "./names.ts";
+import { checkpointsKeyOf, namePart } from "./names.ts";
 import {
   cleanScript,
   countScript,
@@ -28,18 +20,26 @@ import {
   writeScript,
 } from "./site-scripts.ts";
 import {
+  type CheckpointChange,
+  type CheckpointPlace,
   type Command,
-  type CompleteStamps,
+  type CompleteCheckpoints,
   failureOf,
-  type Look,
+  type KeyState,
   type Page,
   type Reading,
   type SiteSteps,
   type Source,
-  type StampChange,
-  type StampPlace,
   type Wanted,
 } from "./source.ts";
+import {
+  type Checkpoint,
+  nowhere,
+  type Position,
+  parseCheckpoint,
+  parsePosition,
+  type Start,
+} from "./watermarks.ts";
 
 const partMax = (1n << 64n) - 1n;
 /**
@@ -50,7 +50,7 @@ const slicesMax = 32;
 
 /** The stream's counters, as reported by XINFO STREAM. */
 interface Counters
-  extends Pick<Look, "added" | "length" | "first" | "last" | "hasOutbox" | "outboxes"> {
+  extends Pick<KeyState, "added" | "length" | "first" | "last" | "hasOutbox" | "outboxes"> {
   readonly highestDeleted: Position;
   /**
    * The number of consumer groups that belong to applications or outboxes. The group that holds our checkpoints is not
@@ -61,7 +61,7 @@ interface Counters
 
 export class StreamSource implements Source {
   readonly type = "stream";
-  place: StampPlace | undefined;
+  place: CheckpointPlace | undefined;
   private readonly group: string;
   private readonly hash: string;
   /** Digests of the most recently read entries, which `readScript` uses to detect that the stream was replaced. */
@@ -74,7 +74,7 @@ export class StreamSource implements Source {
     private readonly centre: string,
   ) {
     this.group = namePart + prefix;
-    this.hash = stampsKeyOf(prefix, key);
+    this.hash = checkpointsKeyOf(prefix, key);
   }
 
   textOf(position: Position): string {
@@ -106,20 +106,20 @@ export class StreamSource implements Source {
     return total;
   }
 
-  *read(wanted: Wanted | undefined, complete: CompleteStamps): SiteSteps<Reading> {
+  *read(wanted: Wanted | undefined, complete: CompleteCheckpoints): SiteSteps<Reading> {
     if (this.place === undefined) {
       const [reply] = yield [this.script(placeScript)];
       if (reply!.type === "error") return failureOf(this.key, reply!);
-      this.place = reply!.text as StampPlace;
+      this.place = reply!.text as CheckpointPlace;
     }
     const range = wanted
       ? [this.textOf(wanted.through + 1n), `${wanted.bytes}`, `${wanted.entryBytes}`]
       : [];
     const [reply] = yield [this.script(readScript, range)];
     if (reply!.type !== "error") {
-      const look = this.lookIn(reply!, wanted, complete);
+      const keyState = this.keyStateIn(reply!, wanted, complete);
       const isSliced = reply!.items.at(-1)!.items.at(-1)!.text === "1";
-      return isSliced ? yield* this.readSlices(look) : { kind: "look", look };
+      return isSliced ? yield* this.readSlices(keyState) : { kind: "keyState", keyState };
     }
     const failure = failureOf(this.key, reply!);
     if (failure.kind === "gone") yield [this.script(cleanScript)];
@@ -127,18 +127,18 @@ export class StreamSource implements Source {
     return failure;
   }
 
-  write({ kind, stamps, obsolete }: StampChange): Command[] {
-    const written = stamps.map(({ branch, note }) => `${branch} ${note}`);
+  write({ kind, checkpoints, obsolete }: CheckpointChange): Command[] {
+    const written = checkpoints.map(({ branch, note }) => `${branch} ${note}`);
     return [this.script(writeScript, [kind, ...written, ...obsolete.map(({ branch }) => branch)])];
   }
 
   /** Returns the command that creates the outbox group, or moves it to the position `confirmed`. */
-  moveOutbox({ stamps }: Look, confirmed: Start | undefined, groupsMin: number): Command {
+  moveOutbox({ checkpoints }: KeyState, confirmed: Start | undefined, groupsMin: number): Command {
     if (confirmed === undefined) return this.script(outboxScript);
-    const { through, count } = confirmed.mark;
-    const stamp = stamps.find(({ branch }) => branch === confirmed.branch);
+    const { through, count } = confirmed.watermark;
+    const checkpoint = checkpoints.find(({ branch }) => branch === confirmed.branch);
     const id = this.textOf(through === nowhere ? 0n : through);
-    const proof = stamp ? `${stamp.branch} ${stamp.note}` : "";
+    const proof = checkpoint ? `${checkpoint.branch} ${checkpoint.note}` : "";
     return this.script(outboxScript, [id, `${count}`, proof, `${groupsMin}`]);
   }
 
@@ -151,11 +151,11 @@ export class StreamSource implements Source {
   }
 
   /**
-   * Fetches a large entry in slices. `look.page` holds only the lengths and digests of its fields and values, and the
+   * Fetches a large entry in slices. `keyState.page` holds only the lengths and digests of its fields and values, and the
    * result has the actual content instead.
    */
-  private *readSlices(look: Look): SiteSteps<Reading> {
-    const [id = "", count = "", ...summaries] = look.page.words;
+  private *readSlices(keyState: KeyState): SiteSteps<Reading> {
+    const [id = "", count = "", ...summaries] = keyState.page.words;
     const lengths = summaries.map((summary) => Number.parseInt(summary, 10));
     const bytes = lengths.reduce((sum, length) => sum + length, 0);
     const sliceBytes = Math.max(sliceBytesMin, Math.ceil(bytes / slicesMax));
@@ -175,7 +175,7 @@ export class StreamSource implements Source {
       words.push(word);
       start += length;
     }
-    return { kind: "look", look: { ...look, page: { ...look.page, words } } };
+    return { kind: "keyState", keyState: { ...keyState, page: { ...keyState.page, words } } };
   }
 
   private script(text: string, more: readonly string[] = []): Command {
@@ -183,7 +183,11 @@ export class StreamSource implements Source {
     return ["EVAL", text, "1", key, group, hash, place, fingerprints, ...more, this.centre];
   }
 
-  private lookIn(reply: Reply, wanted: Wanted | undefined, complete: CompleteStamps): Look {
+  private keyStateIn(
+    reply: Reply,
+    wanted: Wanted | undefined,
+    complete: CompleteCheckpoints,
+  ): KeyState {
     const [info, marks, entries] = reply.items;
     const counters = countersIn(info!);
     const page = pageIn(entries!);
@@ -191,20 +195,21 @@ export class StreamSource implements Source {
     this.fingerprints = fingerprints!.text;
     const stored = names!.items.flatMap(({ text }) => {
       const [branch = "", note = ""] = text.split(" ");
-      return parseStamp(branch, note) ?? [];
+      return parseCheckpoint(branch, note) ?? [];
     });
-    const stamps = complete(stored, counters.added);
-    const stamp = stamps.reduce(furtherOf, undefined);
-    let history: Look["history"] = "unbroken";
-    if (stamp !== undefined) {
-      const hasReadAll = wanted && wanted.through <= stamp.mark.through && page.next === undefined;
+    const checkpoints = complete(stored, counters.added);
+    const checkpoint = checkpoints.reduce(furtherOf, undefined);
+    let history: KeyState["history"] = "unbroken";
+    if (checkpoint !== undefined) {
+      const hasReadAll =
+        wanted && wanted.through <= checkpoint.watermark.through && page.next === undefined;
       const ahead = hasReadAll ? page.count : counters.length - 1;
-      if (foundIn!.text !== "group" && (differs!.text === "1" || isYounger(counters, stamp)))
+      if (foundIn!.text !== "group" && (differs!.text === "1" || isYounger(counters, checkpoint)))
         history = "replaced";
-      else if (isSetBack(counters, stamp, ahead)) history = "setBack";
+      else if (isSetBack(counters, checkpoint, ahead)) history = "setBack";
     }
     const isMisplaced = foundIn!.text === (this.place === "hash" ? "group" : "hash");
-    return { ...counters, stamps, history, isMisplaced, page };
+    return { ...counters, checkpoints, history, isMisplaced, page };
   }
 }
 
@@ -244,16 +249,19 @@ function pageIn({ items: [words, count, from, large] }: Reply): Page {
   };
 }
 
-function furtherOf(one: Stamp | undefined, other: Stamp): Stamp | undefined {
-  return one !== undefined && one.mark.through >= other.mark.through ? one : other;
+function furtherOf(one: Checkpoint | undefined, other: Checkpoint): Checkpoint | undefined {
+  return one !== undefined && one.watermark.through >= other.watermark.through ? one : other;
 }
 
 /**
  * Whether the stream must have been recreated since the checkpoint: fewer entries were added to it than the checkpoint
  * has counted, either in total or before its current first entry.
  */
-function isYounger({ added, length, first }: Counters, stamp: Stamp): boolean {
-  return added < stamp.added || (first > stamp.mark.through && added - length < stamp.mark.count);
+function isYounger({ added, length, first }: Counters, checkpoint: Checkpoint): boolean {
+  return (
+    added < checkpoint.added ||
+    (first > checkpoint.watermark.through && added - length < checkpoint.watermark.count)
+  );
 }
 
 /**
@@ -262,10 +270,10 @@ function isYounger({ added, length, first }: Counters, stamp: Stamp): boolean {
  * been removed, the rest must lie before the checkpoint. Removals are detectable: XDEL records the highest deleted ID,
  * and trimming removes the oldest entry first, except with ACKED and an application's consumer group.
  */
-function isSetBack(counters: Counters, { mark, added }: Stamp, ahead: number): boolean {
+function isSetBack(counters: Counters, { watermark, added }: Checkpoint, ahead: number): boolean {
   const { length, first, last, highestDeleted, groups } = counters;
-  if (mark.through > last) return true;
+  if (watermark.through > last) return true;
   const hasRemovedNone =
-    groups === 0 && length > 0 && first <= mark.through && highestDeleted <= mark.through;
+    groups === 0 && length > 0 && first <= watermark.through && highestDeleted <= watermark.through;
   return hasRemovedNone && counters.added - added > ahead;
 }

@@ -1,44 +1,44 @@
 /**
  * `Track` implements the uplink protocol for one key, without doing any I/O itself. The forwarder calls `visit` to poll
- * the key at the site and learn what to send, and later passes in the centre's replies. `marks.ts` defines the terms
+ * the key at the site and learn what to send, and later passes in the centre's replies. `watermarks.ts` defines the terms
  * and rules, and `copy.ts` builds the requests to the centre.
  */
 
 import { type Cause, cause } from "../health/cause.ts";
 import type { Reply } from "../resp/reply.ts";
-import { hasUnsent, markAfter, markAt } from "./advance.ts";
+import { hasUnsent, watermarkAfter, watermarkAt } from "./advance.ts";
 import type { CentreLimits } from "./centre-limits.ts";
+import { CheckpointStore, validCheckpoints } from "./checkpoints.ts";
 import { CentreCopy, type Request, type Verdict } from "./copy.ts";
 import { entryProblem, entryRemedies, LargeEntry, partBytes } from "./large-entry.ts";
 import { type Account, accountNameOf, backlogOf, type Ledger } from "./ledger.ts";
-import {
-  type Cursors,
-  hasSent,
-  type Mark,
-  markText,
-  numberOf,
-  openingNote,
-  type Position,
-  parsePosition,
-  type Stamp,
-  startOf,
-  surplusOf,
-  witnessOf,
-} from "./marks.ts";
 import { nameTagOf } from "./names.ts";
 import { Outbox, type OutboxOptions } from "./outbox.ts";
 import { meansGone, siteRefusal } from "./refusals.ts";
 import {
   bytesOf,
   type Entry,
-  type Look,
+  type KeyState,
   type SiteSteps,
   type Source,
   type Wanted,
 } from "./source.ts";
-import { Stamps, validStamps } from "./stamps.ts";
 import { StreamSource } from "./stream.ts";
 import { StreamTerms } from "./stream-terms.ts";
+import {
+  type Checkpoint,
+  type Cursors,
+  hasSent,
+  numberOf,
+  openingNote,
+  type Position,
+  parsePosition,
+  startOf,
+  surplusOf,
+  type Watermark,
+  watermarkText,
+  witnessOf,
+} from "./watermarks.ts";
 
 export interface TrackOptions {
   readonly prefix: string;
@@ -91,7 +91,7 @@ export type Outcome =
 export type Visit = SiteSteps<Outcome>;
 
 /** An idle stream is read in full once in this many polls. The other polls only run a cheap check for new entries. */
-const probesPerLook = 12;
+const probesPerPoll = 12;
 /**
  * The label that is added to each series at the centre. Its value is the site's prefix, so that queries can filter by
  * site.
@@ -100,7 +100,7 @@ const siteLabel = "uplink";
 
 export class Track {
   readonly copy: CentreCopy;
-  readonly stamps: Stamps;
+  readonly checkpoints: CheckpointStore;
   /** The stream's outbox. Undefined for a time series. */
   readonly outbox: Outbox | undefined;
   /**
@@ -128,7 +128,7 @@ export class Track {
   private upload: { readonly entry: LargeEntry; readonly finish: () => Batch } | undefined;
   private account: Account | undefined;
   /** The checkpoints of the account's data, as of the last poll. */
-  private accountStamps: readonly Stamp[] = [];
+  private accountCheckpoints: readonly Checkpoint[] = [];
   private base = 0;
   private wasRead = false;
 
@@ -142,7 +142,7 @@ export class Track {
     private isNew: boolean,
   ) {
     this.copy = new CentreCopy(options.prefix, source.key);
-    this.stamps = new Stamps(source);
+    this.checkpoints = new CheckpointStore(source);
     this.batchBytes = options.batchBytes;
     if (source instanceof StreamSource) {
       this.outbox = new Outbox(source, options.outbox);
@@ -181,30 +181,30 @@ export class Track {
     const maySend = hasRoom && copy.isVerified;
     if (maySend && this.upload) return this.continueUpload(this.upload);
     const isQuiet = quiet !== undefined && !(maySend && this.hasBacklog);
-    if (source.probe && isQuiet && ++quiet.probes < probesPerLook) {
+    if (source.probe && isQuiet && ++quiet.probes < probesPerPoll) {
       const [reply] = yield [source.probe(quiet.last)];
       if (reply?.text === "0" && epoch === copy.epoch) return { kind: "rest" };
     }
     this.quiet = undefined;
     const expectsItems = maySend && next !== undefined && (!isQuiet || source.probe !== undefined);
     const wanted = expectsItems ? this.wantedAfter(next, entryBytes) : undefined;
-    const reading = yield* source.read(wanted, this.stamps.complete);
+    const reading = yield* source.read(wanted, this.checkpoints.complete);
     if (reading.kind === "gone") return this.onGone(maySend);
-    if (reading.kind !== "look") return reading;
-    const { look } = reading;
-    const hasCheckpoints = validStamps(source, look).length > 0;
+    if (reading.kind !== "keyState") return reading;
+    const { keyState } = reading;
+    const hasCheckpoints = validCheckpoints(source, keyState).length > 0;
     if (hasCheckpoints && !this.wasRead)
-      this.options.ledger.census.inherit(accountNameOf(look), hasSent(look.stamps));
+      this.options.ledger.census.inherit(accountNameOf(keyState), hasSent(keyState.checkpoints));
     this.wasRead = true;
-    if (!hasCheckpoints) return yield* this.startOver(look);
-    if (this.outbox) yield* this.outbox.update(look, copy);
+    if (!hasCheckpoints) return yield* this.startOver(keyState);
+    if (this.outbox) yield* this.outbox.update(keyState, copy);
     // Read the key again if its checkpoints or cursors have changed since the read. If another process is sending, a
     // cursor fetched later may be ahead of the checkpoint that we read.
-    if ((yield* this.stamps.save(look)) || epoch !== copy.epoch) return { kind: "again" };
+    if ((yield* this.checkpoints.save(keyState)) || epoch !== copy.epoch) return { kind: "again" };
     // The key now holds different data than the data that we were tracking, for example after SWAPDB.
-    if (this.account && !hasStamp(look, this.account.name)) this.forgetKey();
+    if (this.account && !hasCheckpoint(keyState, this.account.name)) this.forgetKey();
     this.isNew = true;
-    return yield* this.onLook(look, wanted, maySend ? entryBytes : undefined);
+    return yield* this.onKeyState(keyState, wanted, maySend ? entryBytes : undefined);
   }
 
   /**
@@ -220,78 +220,93 @@ export class Track {
   }
 
   /** Starts sending the key from its beginning, because it has no valid checkpoint. */
-  private *startOver(look: Look): Visit {
+  private *startOver(keyState: KeyState): Visit {
     this.forgetKey();
-    const hasOrigin = look.stamps.length > 0 && look.history !== "replaced";
+    const hasOrigin = keyState.checkpoints.length > 0 && keyState.history !== "replaced";
     const mayBeRenamed = hasOrigin || (this.isNew && this.source.place === "hash");
-    const base = this.isNew && !mayBeRenamed ? 0 : Math.max(0, look.added - look.length);
-    const outcome = yield* this.openBranch(1, openingNote(base, look.added), look.stamps);
-    const { refusal } = this.stamps;
-    if (refusal !== undefined && look.stamps.length > 0)
+    const base = this.isNew && !mayBeRenamed ? 0 : Math.max(0, keyState.added - keyState.length);
+    const outcome = yield* this.openBranch(
+      1,
+      openingNote(base, keyState.added),
+      keyState.checkpoints,
+    );
+    const { refusal } = this.checkpoints;
+    if (refusal !== undefined && keyState.checkpoints.length > 0)
       return { kind: "refused", cause: siteRefusal(this.source.key, refusal) };
-    const origin = hasOrigin ? accountNameOf(look) : undefined;
-    if (mayBeRenamed && this.own) this.options.ledger.noteArrival(this.source.key, look, origin);
+    const origin = hasOrigin ? accountNameOf(keyState) : undefined;
+    if (mayBeRenamed && this.own)
+      this.options.ledger.noteArrival(this.source.key, keyState, origin);
     return outcome;
   }
 
   /**
-   * Decides what to send, given the key's state in `look`. `entryBytes` is undefined if nothing may be sent in this
+   * Decides what to send, given the key's state in `keyState`. `entryBytes` is undefined if nothing may be sent in this
    * poll.
    */
-  private *onLook(look: Look, wanted: Wanted | undefined, entryBytes: number | undefined): Visit {
+  private *onKeyState(
+    keyState: KeyState,
+    wanted: Wanted | undefined,
+    entryBytes: number | undefined,
+  ): Visit {
     const { copy, source } = this;
-    const { stamps } = look;
-    this.checkOwn(look);
+    const { checkpoints } = keyState;
+    this.checkOwn(keyState);
     // Until the centre answers, the checkpoints at the site are the best estimate of what the centre has received.
     const cursors: Cursors =
-      copy.cursors ?? new Map(stamps.map((each) => [each.branch, each.mark]));
-    const start = startOf(cursors, stamps, this.own?.branch);
-    this.continueFrom(start.mark, look);
-    const dispute = entryBytes === undefined ? undefined : this.findRival(look);
+      copy.cursors ?? new Map(checkpoints.map((each) => [each.branch, each.watermark]));
+    const start = startOf(cursors, checkpoints, this.own?.branch);
+    this.continueFrom(start.watermark, keyState);
+    const dispute = entryBytes === undefined ? undefined : this.findRival(keyState);
     if (dispute !== undefined) return dispute;
     if (!this.hasBacklog || entryBytes === undefined) {
       // The cheap check would not notice that a stream was created again, and has lost its outbox group.
-      if (!this.outbox?.isEnabled) this.quiet = { last: look.last, probes: 0 };
+      if (!this.outbox?.isEnabled) this.quiet = { last: keyState.last, probes: 0 };
       return { kind: "rest" };
     }
     const { own } = this;
     if (own === undefined) {
-      const number = Math.max(...stamps.map(({ branch }) => numberOf(branch))) + 1;
-      const note = openingNote(this.base, look.added);
-      return yield* this.openBranch(number, note, surplusOf(stamps, start.branch));
+      const number = Math.max(...checkpoints.map(({ branch }) => numberOf(branch))) + 1;
+      const note = openingNote(this.base, keyState.added);
+      return yield* this.openBranch(number, note, surplusOf(checkpoints, start.branch));
     }
-    const { through, hole } = start.mark;
+    const { through, hole } = start.watermark;
     if (wanted?.through === through && hole === undefined)
-      return yield* this.makeBatch(look, start.mark, own);
+      return yield* this.makeBatch(keyState, start.watermark, own);
     const { epoch } = copy;
-    const lateSince = hole && witnessOf(cursors, stamps, hole);
+    const lateSince = hole && witnessOf(cursors, checkpoints, hole);
     const needed = { ...this.wantedAfter(through, entryBytes), hole, lateSince };
     // Keep the same `start` for this second read. If it were recomputed, a range to resend that keeps growing would
     // never be read. Our own checkpoint records any further out-of-order samples.
-    const second = yield* source.read(needed, this.stamps.complete);
+    const second = yield* source.read(needed, this.checkpoints.complete);
     if (second.kind === "refused") return second;
-    if (second.kind !== "look" || second.look.history !== "unbroken" || epoch !== copy.epoch)
+    if (
+      second.kind !== "keyState" ||
+      second.keyState.history !== "unbroken" ||
+      epoch !== copy.epoch
+    )
       return { kind: "again" };
-    this.checkOwn(second.look);
-    if (this.own === undefined || !hasUnsent(start.mark, second.look)) return { kind: "again" };
-    return yield* this.makeBatch(second.look, start.mark, own);
+    this.checkOwn(second.keyState);
+    if (this.own === undefined || !hasUnsent(start.watermark, second.keyState))
+      return { kind: "again" };
+    return yield* this.makeBatch(second.keyState, start.watermark, own);
   }
 
   /**
    * Detects another site that writes to the same key at the centre, and decides which site must stop (rule 5 in
-   * `marks.ts`).
+   * `watermarks.ts`).
    */
-  private findRival(look: Look): Outcome | undefined {
+  private findRival(keyState: KeyState): Outcome | undefined {
     const { rival, otherWriter } = this.copy;
-    if (hasStamp(look, rival)) return { kind: "outranked" };
-    const isStranger = otherWriter !== undefined && !hasStamp(look, otherWriter.branch);
+    if (hasCheckpoint(keyState, rival)) return { kind: "outranked" };
+    const isStranger = otherWriter !== undefined && !hasCheckpoint(keyState, otherWriter.branch);
     // A site restored from a backup that has nothing to send, as in a recovery drill, must not tell the real site to
     // stop.
     if (isStranger && !this.hasBacklog && this.own === undefined) return undefined;
     this.copy.otherWriter = undefined;
     if (!isStranger) return undefined;
     // A site that has sent nothing yet must not stop the one that was there first.
-    if (!look.stamps.some(({ branch }) => this.copy.cursors?.has(branch))) return undefined;
+    if (!keyState.checkpoints.some(({ branch }) => this.copy.cursors?.has(branch)))
+      return undefined;
     return { kind: "claim", batch: this.touch(otherWriter.branch), isLive: otherWriter.isLive };
   }
 
@@ -301,43 +316,44 @@ export class Track {
   }
 
   /**
-   * Abandons this process's branch if its checkpoint is missing or has changed (rule 4 in `marks.ts`). Sending
+   * Abandons this process's branch if its checkpoint is missing or has changed (rule 4 in `watermarks.ts`). Sending
    * out-of-order samples also requires a new branch, but that waits until the rest of the backlog is sent.
    */
-  private checkOwn({ stamps }: Look): void {
-    const stamp = stamps.find(({ branch }) => branch === this.own?.branch);
-    const isIntact = stamp !== undefined && stamp.note === this.own?.note;
-    if (!isIntact || (stamp.late && !this.hasBacklog)) this.own = undefined;
+  private checkOwn({ checkpoints }: KeyState): void {
+    const checkpoint = checkpoints.find(({ branch }) => branch === this.own?.branch);
+    const isIntact = checkpoint !== undefined && checkpoint.note === this.own?.note;
+    if (!isIntact || (checkpoint.late && !this.hasBacklog)) this.own = undefined;
   }
 
-  private continueFrom(mark: Mark, look: Look): Account {
+  private continueFrom(watermark: Watermark, keyState: KeyState): Account {
     const { ledger } = this.options;
-    const { count, lost } = markAt(mark, look, this.hasLate(look));
-    const hasMore = hasUnsent(mark, look);
-    this.next = mark.hole === undefined ? mark.through : undefined;
+    const { count, lost } = watermarkAt(watermark, keyState, this.hasLate(keyState));
+    const hasMore = hasUnsent(watermark, keyState);
+    this.next = watermark.hole === undefined ? watermark.through : undefined;
     this.hasBacklog = hasMore || this.upload !== undefined;
-    this.base = look.stamps[0]!.base;
-    this.account ??= ledger.open(this.source.key, look);
-    this.accountStamps = look.stamps;
-    this.account.added = look.added;
-    this.account.last = look.last;
+    this.base = keyState.checkpoints[0]!.base;
+    this.account ??= ledger.open(this.source.key, keyState);
+    this.accountCheckpoints = keyState.checkpoints;
+    this.account.added = keyState.added;
+    this.account.last = keyState.last;
     // Count at least one unsent item if anything is left to send: an overwritten sample must be sent although it does
     // not increase `added`.
-    this.account.unsent = Math.max(look.added - count, hasMore ? 1 : 0);
-    const confirmed = this.copy.confirmed && startOf(this.copy.confirmed, look.stamps).mark;
+    this.account.unsent = Math.max(keyState.added - count, hasMore ? 1 : 0);
+    const confirmed =
+      this.copy.confirmed && startOf(this.copy.confirmed, keyState.checkpoints).watermark;
     if (confirmed !== undefined && this.largeId !== undefined) {
       const isPast =
-        confirmed.through >= parsePosition(this.largeId) || !hasUnsent(confirmed, look);
+        confirmed.through >= parsePosition(this.largeId) || !hasUnsent(confirmed, keyState);
       if (isPast) this.largeId = undefined;
     }
     this.isOvertaken =
       confirmed !== undefined &&
-      look.stamps.some(
-        (each) => each.branch !== this.own?.branch && each.mark.through > confirmed.through,
+      keyState.checkpoints.some(
+        (each) => each.branch !== this.own?.branch && each.watermark.through > confirmed.through,
       );
     // Another process's outbox deletes the entries that it has sent, which looks like a loss from here. In that case,
     // trust only the loss count that the centre has confirmed.
-    const total = confirmed && this.isOvertaken && look.hasOutbox ? confirmed.lost : lost;
+    const total = confirmed && this.isOvertaken && keyState.hasOutbox ? confirmed.lost : lost;
     ledger.noteTotal(this.account.name, this.source.key, total);
     return this.account;
   }
@@ -346,15 +362,15 @@ export class Track {
    * Whether our own checkpoint has recorded out-of-order samples. They are not yet part of any range to resend
    * (`hole`).
    */
-  private hasLate({ stamps }: Look): boolean {
-    return stamps.some(({ branch, late }) => late && branch === this.own?.branch);
+  private hasLate({ checkpoints }: KeyState): boolean {
+    return checkpoints.some(({ branch, late }) => late && branch === this.own?.branch);
   }
 
   private get delivery(): Delivery | undefined {
     const { confirmed } = this.copy;
     let furthest: Delivery | undefined;
-    for (const { branch, mark } of this.accountStamps) {
-      const count = (confirmed === undefined ? mark : confirmed.get(branch))?.count ?? 0;
+    for (const { branch, watermark } of this.accountCheckpoints) {
+      const count = (confirmed === undefined ? watermark : confirmed.get(branch))?.count ?? 0;
       if (count > (furthest?.count ?? this.base)) furthest = { branch, count };
     }
     return furthest;
@@ -364,33 +380,33 @@ export class Track {
     const { account, delivery } = this;
     if (account !== undefined) this.options.ledger.close(account);
     if (delivery !== undefined) this.options.onDeleted?.(delivery);
-    this.accountStamps = [];
+    this.accountCheckpoints = [];
     this.account = undefined;
     this.own = undefined;
     this.copy.otherWriter = undefined;
-    this.stamps.forget();
+    this.checkpoints.forget();
   }
 
   /**
    * Creates a new branch with its first checkpoint. The key must then be read again, because an out-of-order sample
    * written since the last read is recorded only in the older checkpoints.
    */
-  private *openBranch(number: number, note: string, obsolete: readonly Stamp[]): Visit {
+  private *openBranch(number: number, note: string, obsolete: readonly Checkpoint[]): Visit {
     const own = {
       branch: `${number}.${nameTagOf(this.source.key)}${this.options.randomName()}`,
       note,
     };
-    const failure = yield* this.stamps.write({ kind: "create", stamps: [own], obsolete });
+    const failure = yield* this.checkpoints.write({ kind: "create", checkpoints: [own], obsolete });
     if (failure !== undefined) return refusalOf(this.source.key, failure);
     this.own = own;
     this.hasBacklog = true;
     return { kind: "again" };
   }
 
-  private *makeBatch(look: Look, start: Mark, own: Entry): Visit {
+  private *makeBatch(keyState: KeyState, start: Watermark, own: Entry): Visit {
     const { source, copy } = this;
     const { epoch } = copy;
-    const { page } = look;
+    const { page } = keyState;
     const [firstId = ""] = page.words;
     const excess = source.type === "stream" ? entryProblem(page) : undefined;
     if (excess !== undefined) {
@@ -401,25 +417,29 @@ export class Track {
       };
     }
     if (page.largeBytes !== undefined) return { kind: "large", bytes: page.largeBytes };
-    const mark = markAt(markAfter(start, look), look, this.hasLate(look));
-    const cursor = markText(mark, source.textOf);
-    const stamp = look.stamps.find(({ branch }) => branch === own.branch)!;
-    const extended = { branch: own.branch, note: `${stamp.base}:${look.added}:${cursor}` };
-    if (mark.through >= stamp.mark.through && extended.note !== own.note) {
-      const failure = yield* this.stamps.write({
+    const watermark = watermarkAt(
+      watermarkAfter(start, keyState),
+      keyState,
+      this.hasLate(keyState),
+    );
+    const cursor = watermarkText(watermark, source.textOf);
+    const checkpoint = keyState.checkpoints.find(({ branch }) => branch === own.branch)!;
+    const extended = { branch: own.branch, note: `${checkpoint.base}:${keyState.added}:${cursor}` };
+    if (watermark.through >= checkpoint.watermark.through && extended.note !== own.note) {
+      const failure = yield* this.checkpoints.write({
         kind: "extend",
-        stamps: [extended],
+        checkpoints: [extended],
         obsolete: [],
       });
       if (failure !== undefined) return refusalOf(this.source.key, failure);
       this.own = extended;
     }
     const ofType = this.terms
-      ? [yield* this.terms.of(look, start, own.branch, copy.cursors ?? new Map())]
-      : this.seriesArguments(look, start, mark);
+      ? [yield* this.terms.of(keyState, start, own.branch, copy.cursors ?? new Map())]
+      : this.seriesArguments(keyState, start, watermark);
     if (epoch !== copy.epoch) return { kind: "again" };
-    const state = [cursor, copy.moveCursor(own.branch, mark, look.stamps), ...ofType];
-    const account = this.continueFrom(mark, look);
+    const state = [cursor, copy.moveCursor(own.branch, watermark, keyState.checkpoints), ...ofType];
+    const account = this.continueFrom(watermark, keyState);
     account.unconfirmed += page.count;
     if (page.count > 0) copy.needsLabels = false;
     const facts = { items: page.count, isLast: !this.hasBacklog, account };
@@ -435,10 +455,12 @@ export class Track {
     return this.continueUpload(this.upload);
   }
 
-  private seriesArguments({ page }: Look, start: Mark, mark: Mark): string[] {
+  private seriesArguments({ page }: KeyState, start: Watermark, watermark: Watermark): string[] {
     const retentionMs = this.options.limits?.retentionMs;
     const labels = this.copy.needsLabels ? [...page.labels, siteLabel, this.options.prefix] : [];
-    const fresh = start.hole ? mark.count - mark.lost - (start.count - start.lost) : page.count;
+    const fresh = start.hole
+      ? watermark.count - watermark.lost - (start.count - start.lost)
+      : page.count;
     return [retentionMs ? `${fresh} ${retentionMs}` : `${fresh}`, `${labels.length}`, ...labels];
   }
 
@@ -468,7 +490,7 @@ export class Track {
 
   onNewSiteConnection(): void {
     this.source.onNewConnection?.();
-    this.stamps.forget();
+    this.checkpoints.forget();
     this.quiet = undefined;
   }
 
@@ -510,16 +532,16 @@ export class Track {
   private afterReply(): void {
     const { isVerified, dropped, stateKey } = this.copy;
     if (!isVerified) this.upload = undefined;
-    const itemsAt = (mark: Mark | undefined): number =>
-      mark ? Math.max(0, mark.count - mark.lost - this.base - dropped) : 0;
+    const itemsAt = (watermark: Watermark | undefined): number =>
+      watermark ? Math.max(0, watermark.count - watermark.lost - this.base - dropped) : 0;
     this.evicted = itemsAt(this.copy.lostAt("evicted"));
     this.hasVanished = itemsAt(this.copy.lostAt("vanished")) > 0;
     this.options.ledger.noteTotal(stateKey, this.source.key, dropped + this.evicted);
   }
 }
 
-function hasStamp({ stamps }: Look, name: string): boolean {
-  return stamps.some(({ branch }) => branch === name);
+function hasCheckpoint({ checkpoints }: KeyState, name: string): boolean {
+  return checkpoints.some(({ branch }) => branch === name);
 }
 
 /**

@@ -69,7 +69,7 @@ export class AppendLog {
     const { log } = this;
     return {
       hasCurrentFile: log?.isCurrent === true,
-      loadedOffset: log?.marks.loadedPoint?.offset,
+      loadedOffset: log?.markers.loadedPoint?.offset,
     };
   }
 
@@ -92,7 +92,7 @@ export class AppendLog {
       if (fault !== undefined) throw new BrokenInvariant(`no start: ${fault.lines.join(" ")}`);
     };
     if (!log.start.load(check)) check(log.start.create(undefined));
-    return log.marks.loadedPoint;
+    return log.markers.loadedPoint;
   }
 
   takeBack(offset: number, done: (isCut: boolean) => void): void {
@@ -100,11 +100,11 @@ export class AppendLog {
   }
 
   onStreamBegin(): void {
-    if (this.log !== null) this.log.marks.hasNewHistory = true;
+    if (this.log !== null) this.log.markers.hasNewHistory = true;
   }
 
   onExecuted(bytes: Uint8Array): void {
-    this.log?.marks.onExecuted(bytes);
+    this.log?.markers.onExecuted(bytes);
   }
 
   stop(losesPower: boolean): void {
@@ -128,8 +128,8 @@ export class AppendLog {
     this.log?.restart();
   }
 
-  get endMark() {
-    return this.log?.positions?.endMark;
+  get endMarker() {
+    return this.log?.positions?.endMarker;
   }
 
   syncPosition(): void {

@@ -13,7 +13,7 @@ import type { Prng } from "../../src/base/prng.ts";
 import { historyTagOf } from "../../src/base/redis/deaths.ts";
 import type { ClusterCore } from "../../src/cluster/core.ts";
 import type { ReplicationFacts } from "../../src/cluster/events.ts";
-import { ownerOf } from "../../src/persistence/position-marks.ts";
+import { ownerOf } from "../../src/persistence/position-markers.ts";
 import type { FilePoint } from "../../src/persistence/recovery.ts";
 import { ReplicationCore } from "../../src/replication/core.ts";
 import type {
@@ -198,7 +198,7 @@ export class Dataset implements Host {
     const { clockMs } = this.owner;
     if (core === null) return { offset: 0, lastContactMs: 0, linkUp: false, loading: true };
     const lastContactMs = core.isReplica ? Math.max(0, clockMs - core.dataAgeMs(clockMs)) : 0;
-    const { offset, isCaughtUp: linkUp, shortfall, fileOffset } = core;
+    const { offset, isCaughtUp: linkUp, missingData, fileOffset } = core;
     const file = this.log?.facts;
     return {
       offset,
@@ -206,9 +206,9 @@ export class Dataset implements Host {
       lastContactMs,
       linkUp,
       loading: false,
-      shortfall,
+      missingData,
       fileOffset,
-      lastMark: this.log?.endMark,
+      lastMarker: this.log?.endMarker,
       hasCurrentFile: file?.hasCurrentFile,
       loadedOffset: file?.loadedOffset,
     };

@@ -122,8 +122,8 @@ class Load {
 }
 
 async function countBehind(primary: BoxNode, replicas: readonly NodeState[]): Promise<number> {
-  const offset = (await primary.look())?.offset ?? 0;
-  const states = await Promise.all(replicas.map(({ node }) => node.look()));
+  const offset = (await primary.poll())?.offset ?? 0;
+  const states = await Promise.all(replicas.map(({ node }) => node.poll()));
   return states.filter((state) => state !== undefined && state.offset < offset).length;
 }
 
@@ -138,7 +138,7 @@ async function killOnce(
   const prefix = tagOf(primary) + random.hex(8);
   const ownerIn = (states: NodeState[]) => states.find((state) => ownsKey(state, prefix))!;
   const indexOf = (state: NodeState) => site.boxes.indexOf(state.node.box);
-  const replicas = replicasOf(await site.look(), primary);
+  const replicas = replicasOf(await site.poll(), primary);
   const hindered = random.chance(0.5) ? replicas : [random.pick(replicas)];
   const replication = random.pick(["free", "free", "slowed", "stalled"]);
   const hindrance = REPLICATION[replication];

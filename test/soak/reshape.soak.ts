@@ -135,7 +135,7 @@ class Trial {
   }
 
   private async cutPower(): Promise<void> {
-    const [owner] = ownersOf(await this.site.look());
+    const [owner] = ownersOf(await this.site.poll());
     const hit = this.machines.filter(
       ({ box }) => this.cut === "all boxes" || box === owner.node.box,
     );

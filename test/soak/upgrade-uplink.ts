@@ -64,17 +64,17 @@ export async function whileForwarding(
   await waitFor("the whole backlog at the centre", async () =>
     (await contentsOf(atCentre, PREFIX)).every((items, at) => items.length >= stored[at].length),
   );
-  const standing = async () => readUplinkInfo(await site.members[0].must("INFO", "uplink"));
+  const status = async () => readUplinkInfo(await site.members[0].must("INFO", "uplink"));
   const idleSince = Date.now();
   // A report from before the last write could hide a loss.
   await waitFor(
     "a new report that the uplink is current",
     async () =>
       Date.now() - idleSince > uplinkReportMs &&
-      Bun.deepMatch({ state: "current", keys: keys.length, waiting: 0 }, (await standing()) ?? {}),
+      Bun.deepMatch({ state: "current", keys: keys.length, waiting: 0 }, (await status()) ?? {}),
   );
   deepStrictEqual(await contentsOf(atCentre, PREFIX), stored);
-  deepStrictEqual((await standing()).lost, 0, "the uplink reports lost items");
+  deepStrictEqual((await status()).lost, 0, "the uplink reports lost items");
   for (const key of streams) deepStrictEqual(await atSite("XINFO", "GROUPS", key), []);
   console.log(
     `the centre has all ${stored.flat().length} entries and samples once; 0 lost, and no group is visible`,

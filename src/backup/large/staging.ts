@@ -3,7 +3,7 @@
  * expires unless the tool keeps renewing it, so an interrupted restore leaves nothing behind.
  */
 import { keyHashSlot } from "../../base/redis/hash-slot.ts";
-import { STAGING_PREFIX } from "../../resp/site-orders.ts";
+import { STAGING_PREFIX } from "../../resp/site-instructions.ts";
 
 export type Words = [string, ...string[]];
 

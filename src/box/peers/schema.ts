@@ -10,9 +10,9 @@ import type { Death } from "../../base/redis/deaths.ts";
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { printableUnicode } from "../../base/text/printable.ts";
 import { healthLevels } from "../../health/site.ts";
-import { type UplinkStanding, uplinkStates } from "../../health/uplink.ts";
+import { type UplinkStatus, uplinkStates } from "../../health/uplink.ts";
 import { checkedCauses } from "../../health/wire.ts";
-import { sharedTextBytesMax } from "../../keeper/limits.ts";
+import { sharedConfigBytesMax } from "../../keeper/limits.ts";
 import type {
   AbsentNode,
   Applicant,
@@ -26,7 +26,7 @@ import type {
   ProofReport,
   UplinkReport,
 } from "../../keeper/report.ts";
-import type { SharedReport, SharedText, TextVersion } from "../../keeper/shared-state.ts";
+import type { ConfigVersion, SharedConfig, SharedReport } from "../../keeper/shared-state.ts";
 import {
   type Member,
   type Recovery,
@@ -39,7 +39,7 @@ import {
 } from "../../keeper/site.ts";
 import type { ComparisonReport } from "../../resp/comparison-info.ts";
 import { durableStates } from "../../resp/durable-info.ts";
-import { refusals, type SiteFacts } from "../../resp/site-orders.ts";
+import { refusals, type SiteFacts } from "../../resp/site-instructions.ts";
 import { boxListLengthMax, boxTextLengthMax } from "./limits.ts";
 
 /**
@@ -125,9 +125,12 @@ export const siteSchema: z.ZodMiniType<Site> = fields<Site>({
   ),
 });
 
-const version = fields<TextVersion>({ number: count, runId: word });
-const content = { text: z.string().check(z.maxLength(sharedTextBytesMax)), editIds: listOf(word) };
-export const sharedSchema: z.ZodMiniType<SharedText> = fields<SharedText>({
+const version = fields<ConfigVersion>({ number: count, runId: word });
+const content = {
+  text: z.string().check(z.maxLength(sharedConfigBytesMax)),
+  editIds: listOf(word),
+};
+export const sharedSchema: z.ZodMiniType<SharedConfig> = fields<SharedConfig>({
   promised: version,
   version,
   ...content,
@@ -244,7 +247,7 @@ const backup = fields<BackupReport>({
   problem: z.optional(sentence),
 });
 
-export const standingSchema: z.ZodMiniType<UplinkStanding> = fields<UplinkStanding>({
+export const statusSchema: z.ZodMiniType<UplinkStatus> = fields<UplinkStatus>({
   state: z.catch(z.enum(uplinkStates), "failing"),
   reason: sentence,
   causes: z.pipe(
@@ -267,7 +270,7 @@ export const standingSchema: z.ZodMiniType<UplinkStanding> = fields<UplinkStandi
 // far worse than missing statistics.
 const uplink = fields<UplinkReport>({
   term: z.optional(count),
-  standing: z.catch(z.optional(standingSchema), undefined),
+  standing: z.catch(z.optional(statusSchema), undefined),
 });
 
 const ownSetting = fields<OwnSetting>({

@@ -18,7 +18,7 @@ import { ignoredSettings } from "../ignored-settings.ts";
 import { SITE_CONFIG } from "../paths.ts";
 import { NO_PEER_CHECKS, PEER_CHECKS, problemAsNode, reservation } from "../settings.ts";
 import { boxLineProblem, boxSettingsOf, isForBoxes } from "./box-settings.ts";
-import { DELETED_USER, rulesOf, type SiteText } from "./text.ts";
+import { DELETED_USER, type ParsedSiteConfig, rulesOf } from "./config.ts";
 
 /** Directives that cannot be shared: they name files, ports or addresses, or decide whether a node finds and loads its data. */
 const OF_ONE_BOX =
@@ -33,10 +33,10 @@ const smallMemoryBytes = 100 * 1024 * 1024;
 const clientBytesMin = 4 * 1024 * 1024;
 
 /** Returns the parsed configuration, with its passwords replaced by hashes, or an error text if it is invalid. */
-export function checkText(
+export function checkSiteConfig(
   saved: string,
   isDurable = false,
-): (SiteText & { readonly warnings: readonly string[] }) | string {
+): (ParsedSiteConfig & { readonly warnings: readonly string[] }) | string {
   const lines = cleanText(saved).split("\n").map(trimLine);
   if (lines.every((line) => /^\0*$/.test(line)))
     return "the file is empty. To remove all users and settings, apply one with only a comment";
@@ -138,8 +138,11 @@ function lockOut(configuration: Configuration): string | undefined {
     : undefined;
 }
 
-function usersOf(configuration: Configuration, warnings: string[]): SiteText["users"] | string {
-  const users: SiteText["users"] = new Map();
+function usersOf(
+  configuration: Configuration,
+  warnings: string[],
+): ParsedSiteConfig["users"] | string {
+  const users: ParsedSiteConfig["users"] = new Map();
   for (const words of configuration.fileOnly.users) {
     const [name = "", ...rules] = words;
     const user = parseUserLine(words, configuration.get("acl-pubsub-default"));

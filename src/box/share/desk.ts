@@ -6,18 +6,18 @@
 import { resolve } from "node:path";
 import { backupDefaults } from "../../keeper/backup-plan.ts";
 import type { Keeper } from "../../keeper/core.ts";
+import type { ConfigChange, EditEnd } from "../../keeper/shared-config.ts";
 import { versionName } from "../../keeper/shared-state.ts";
-import type { EditEnd, TextChange } from "../../keeper/shared-text.ts";
-import type { ShareReply, ShareRequest } from "../../resp/site-orders.ts";
+import type { ShareReply, ShareRequest } from "../../resp/site-instructions.ts";
 import { countBackups } from "../backups.ts";
 import { defaultLines } from "../node-config.ts";
 import type { BoxOptions } from "../options.ts";
 import type { OwnSettings } from "../settings.ts";
 import { ignoredUplinkSettings } from "./box-settings.ts";
+import { linesOf, parseSiteConfig } from "./config.ts";
 import type { RunningBox } from "./node-dangers.ts";
 import { reportedSettings, type SiteOverview } from "./overview.ts";
 import { answerShare } from "./requests.ts";
-import { linesOf, parseText } from "./text.ts";
 
 export class ShareDesk {
   private readonly waiting = new Map<string, (problem: string | undefined) => void>();
@@ -34,7 +34,7 @@ export class ShareDesk {
     const { values, userNames } = modules.readOwn();
     const siteId = keeper.record.site.id;
     let isEdit = false;
-    const edit = (change: TextChange): Promise<string | undefined> => {
+    const edit = (change: ConfigChange): Promise<string | undefined> => {
       isEdit = true;
       return this.edit(change);
     };
@@ -50,7 +50,7 @@ export class ShareDesk {
     if (reply.refusal !== undefined) return reply;
     if (isEdit) for (const line of reply.lines) modules.log(`Configuration: ${line}`);
     const ignored = ignoredUplinkSettings(
-      parseText(keeper.shared.text).settings,
+      parseSiteConfig(keeper.shared.text).settings,
       keeper.memberLines(),
     );
     return { ...reply, warnings: [...reply.warnings, ...this.gaps(isEdit), ...ignored] };
@@ -92,7 +92,7 @@ export class ShareDesk {
     }));
   }
 
-  private edit(change: TextChange): Promise<string | undefined> {
+  private edit(change: ConfigChange): Promise<string | undefined> {
     const begun = this.keeper.edit(change, performance.now());
     if ("refusal" in begun) return Promise.resolve(begun.refusal);
     this.modules.onNews();

@@ -8,8 +8,8 @@ import { didYouMean } from "../../base/text/spelling.ts";
 import { directiveEntries, findDirective } from "../../config/directives.ts";
 import { asArgument, splitArguments, trimLine } from "../../config/quoting.ts";
 import { boxSettingNames } from "./box-settings.ts";
-import { checkText } from "./check.ts";
-import { formatText, linesOf, rulesOf, type SiteText } from "./text.ts";
+import { checkSiteConfig } from "./check.ts";
+import { formatSiteConfig, linesOf, type ParsedSiteConfig, rulesOf } from "./config.ts";
 
 export interface EditRefusal {
   readonly kind: "refused";
@@ -17,7 +17,11 @@ export interface EditRefusal {
 }
 
 export type LineEdit =
-  | { readonly kind: "edited"; readonly text: SiteText; readonly warnings: readonly string[] }
+  | {
+      readonly kind: "edited";
+      readonly text: ParsedSiteConfig;
+      readonly warnings: readonly string[];
+    }
   | EditRefusal;
 
 /**
@@ -48,8 +52,12 @@ export function findSetting(word: string): { kind: "found"; name: string } | Edi
   return refused(`there is no setting ${shown}.${advice}`);
 }
 
-/** Replaces the whole value of a setting, or all rules of a user. It modifies `text`. */
-export function setLine(text: SiteText, words: readonly string[], isDurable: boolean): LineEdit {
+/** Replaces the whole value of a setting, or all rules of a user. It modifies `config`. */
+export function setLine(
+  config: ParsedSiteConfig,
+  words: readonly string[],
+  isDurable: boolean,
+): LineEdit {
   const [word = "", ...values] = words;
   const found = findSetting(word);
   if (found.kind === "refused") return found;
@@ -59,15 +67,15 @@ export function setLine(text: SiteText, words: readonly string[], isDurable: boo
     return refused("set user needs a name and all rules of that user, each as its own argument");
   if (name === "requirepass" && first === "")
     return refused(
-      `a site always has a password. To use the password derived from its secret, ${restrictsDefault(text) ? KEEP_RULES : "unset requirepass"}`,
+      `a site always has a password. To use the password derived from its secret, ${restrictsDefault(config) ? KEEP_RULES : "unset requirepass"}`,
     );
 
-  const known = checkedWith(text, [], isDurable);
-  const oldDefault = text.users.get("default");
-  if (name === "user") text.users.delete(first);
-  else if (name === "requirepass") text.users.delete("default");
-  else if (name !== OUTPUT_LIMITS) text.settings.delete(name);
-  const result = checkedWith(text, linesOf([[name, ...values]]), isDurable);
+  const known = checkedWith(config, [], isDurable);
+  const oldDefault = config.users.get("default");
+  if (name === "user") config.users.delete(first);
+  else if (name === "requirepass") config.users.delete("default");
+  else if (name !== OUTPUT_LIMITS) config.settings.delete(name);
+  const result = checkedWith(config, linesOf([[name, ...values]]), isDurable);
   if (result.kind === "refused") return result;
 
   const oldWarnings = known.kind === "edited" ? known.warnings : [];
@@ -77,7 +85,7 @@ export function setLine(text: SiteText, words: readonly string[], isDurable: boo
     const hashes = result.text.users.get("default")?.filter(isPasswordRule) ?? [];
     const rules = [...withoutPasswords(oldDefault), ...hashes];
     const line = linesOf([["user", "default", ...rules]]);
-    const restricted = checkedWith(text, line, isDurable);
+    const restricted = checkedWith(config, line, isDurable);
     if (rules.includes("off")) warnings.push("the user default is off, so it still cannot log in");
     return restricted.kind === "edited" ? { ...restricted, warnings } : restricted;
   }
@@ -85,14 +93,18 @@ export function setLine(text: SiteText, words: readonly string[], isDurable: boo
 }
 
 /**
- * Removes settings or users from the configuration `text`, in place. `words` holds either setting names, or `user`
+ * Removes settings or users from `config`, in place. `words` holds either setting names, or `user`
  * followed by user names.
  */
-export function unsetLines(text: SiteText, words: readonly string[], isDurable: boolean): LineEdit {
+export function unsetLines(
+  config: ParsedSiteConfig,
+  words: readonly string[],
+  isDurable: boolean,
+): LineEdit {
   const areUsers = words[0]?.toLowerCase() === "user";
   const absent: string[] = [];
   const removeUser = (name: string): void => {
-    if (text.users.get(name)) text.users.delete(name);
+    if (config.users.get(name)) config.users.delete(name);
     else absent.push(`user ${asArgument(name)}`);
   };
   if (areUsers && words.length > 1) words.slice(1).forEach(removeUser);
@@ -101,17 +113,17 @@ export function unsetLines(text: SiteText, words: readonly string[], isDurable: 
       const found = findSetting(word);
       if (found.kind === "refused") return found;
       if (found.name === "user") return refused("to remove a user, write unset user NAME");
-      if (found.name === "requirepass" && restrictsDefault(text))
+      if (found.name === "requirepass" && restrictsDefault(config))
         return refused(
           `the user default has rules besides its password. To keep them, ${KEEP_RULES}. To remove them too, unset user default`,
         );
       if (found.name === "requirepass") removeUser("default");
-      else if (!text.settings.delete(found.name)) absent.push(found.name);
+      else if (!config.settings.delete(found.name)) absent.push(found.name);
     }
-  const result = checkedWith(text, [], isDurable);
+  const result = checkedWith(config, [], isDurable);
   if (result.kind === "refused") return result;
   const warnings = absent.map((name) => `${name} is not in the shared configuration`);
-  return { kind: "edited", text, warnings };
+  return { kind: "edited", text: config, warnings };
 }
 
 /**
@@ -119,7 +131,11 @@ export function unsetLines(text: SiteText, words: readonly string[], isDurable: 
  * That happens when the operator expects the command to add rules rather than replace them. The first argument is the
  * configuration after the change.
  */
-export function lockOuts({ users }: SiteText, words: readonly string[], verb = "set"): string[] {
+export function lockOuts(
+  { users }: ParsedSiteConfig,
+  words: readonly string[],
+  verb = "set",
+): string[] {
   const [word = "", name = "", ...typed] = words;
   if (word.toLowerCase() !== "user" || typed.some((rule) => /^off$/i.test(rule))) return [];
   const inability = inabilityOf(users.get(name) ?? []);
@@ -134,8 +150,8 @@ export function lockOuts({ users }: SiteText, words: readonly string[], verb = "
  * `ownUsers` are defined in the files of the boxes. Like the user `default`, they are assumed to work.
  */
 export function lockOutsOfFile(
-  before: SiteText,
-  after: SiteText,
+  before: ParsedSiteConfig,
+  after: ParsedSiteConfig,
   file: string,
   ownUsers: readonly (string | undefined)[],
 ): string[] {
@@ -164,7 +180,7 @@ function withoutPasswords(rules: readonly string[]): string[] {
   return rules.filter((rule) => !isPasswordRule(rule));
 }
 
-function restrictsDefault({ users }: SiteText): boolean {
+function restrictsDefault({ users }: ParsedSiteConfig): boolean {
   const usual = rulesOf("default", defaultUser(""));
   return withoutPasswords(users.get("default") ?? usual).join() !== withoutPasswords(usual).join();
 }
@@ -173,8 +189,12 @@ function restrictsDefault({ users }: SiteText): boolean {
  * Validates the configuration with `lines` appended. Line numbers are removed from the messages, because the operator
  * did not supply a file.
  */
-function checkedWith(text: SiteText, lines: readonly string[], isDurable: boolean): LineEdit {
-  const checked = checkText(["#", formatText(text), ...lines].join("\n"), isDurable);
+function checkedWith(
+  config: ParsedSiteConfig,
+  lines: readonly string[],
+  isDurable: boolean,
+): LineEdit {
+  const checked = checkSiteConfig(["#", formatSiteConfig(config), ...lines].join("\n"), isDurable);
   if (typeof checked === "string") return refused(checked.replace(/^line \d+: /, ""));
   const warnings = checked.warnings.map((each) => each.replace(/line \d+ of the file/, "the line"));
   return { kind: "edited", text: checked, warnings };

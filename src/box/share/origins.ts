@@ -10,8 +10,8 @@ import type { OwnSetting } from "../../keeper/report.ts";
 import { nodesUser } from "../../secret/derived.ts";
 import { SITE_CONFIG } from "../paths.ts";
 import { reservation } from "../settings.ts";
+import { parseSiteConfig } from "./config.ts";
 import { DEFAULT_USER, holdsCredentials, isSensitive, type SiteOverview } from "./overview.ts";
-import { parseText } from "./text.ts";
 
 export interface Explained {
   readonly value: string;
@@ -100,9 +100,9 @@ function layerOf(site: SiteOverview, box: BoxLine, name: string): Layer {
   if (own !== undefined && name === "http-port") return { name: ownLayer(own) };
   if (own !== undefined) return { name: ownLayer(own), value: own.value };
   if (name === "cluster-databases") return { name: "atoll up" };
-  const shared = parseText(site.text).settings.get(name);
+  const shared = parseSiteConfig(site.text).settings.get(name);
   if (shared !== undefined) return { name: SHARED, value: shared };
-  const usual = parseText(site.defaults).settings.get(name);
+  const usual = parseSiteConfig(site.defaults).settings.get(name);
   if (usual !== undefined) return { name: "site default", value: usual };
   const entry = findDirective(name);
   return { name: "default", value: entry && defaultText(entry.name) };
@@ -113,7 +113,7 @@ function layerOf(site: SiteOverview, box: BoxLine, name: string): Layer {
  * files.
  */
 function userLayer(site: SiteOverview, box: BoxLine, user: string): string | undefined {
-  if (parseText(site.text).users.has(user)) return SHARED;
+  if (parseSiteConfig(site.text).users.has(user)) return SHARED;
   const own = user === "default" ? settingIn(box.ownSettings, DEFAULT_USER) : undefined;
   if (own !== undefined) return ownLayer(own);
   if (user === "default" || user === nodesUser) return "the site's secret";

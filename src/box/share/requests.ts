@@ -9,16 +9,16 @@ import { cleanText } from "../../base/text/saved-text.ts";
 import { findDirective } from "../../config/directives.ts";
 import { asArgument } from "../../config/quoting.ts";
 import { BACKS_UP_CONFIGURATION } from "../../keeper/backup-plan.ts";
-import { sharedTextBytesMax } from "../../keeper/limits.ts";
-import type { TextChange } from "../../keeper/shared-text.ts";
-import type { ShareReply, ShareRequest } from "../../resp/site-orders.ts";
+import { sharedConfigBytesMax } from "../../keeper/limits.ts";
+import type { ConfigChange } from "../../keeper/shared-config.ts";
+import type { ShareReply, ShareRequest } from "../../resp/site-instructions.ts";
 import { SITE_CONFIG } from "../paths.ts";
 import { protectsDefault } from "../settings.ts";
-import { checkText } from "./check.ts";
+import { checkSiteConfig } from "./check.ts";
+import { formatSiteConfig, type ParsedSiteConfig, parseSiteConfig, rulesOf } from "./config.ts";
 import { changesRotation, dangersOf } from "./dangers.ts";
 import { lockOuts, lockOutsOfFile, setLine, unsetLines } from "./line-edits.ts";
 import type { RunningBox } from "./node-dangers.ts";
-import { formatText, parseText, rulesOf, type SiteText } from "./text.ts";
 
 export interface ShareHost {
   runningBoxes(): readonly RunningBox[];
@@ -35,12 +35,12 @@ export interface ShareHost {
    * Returns how many of the site's backups exist in the backup target that `settings` configure, or undefined if the
    * target does not answer.
    */
-  countBackups(settings: SiteText["settings"]): Promise<number | undefined>;
+  countBackups(settings: ParsedSiteConfig["settings"]): Promise<number | undefined>;
   /**
    * Proposes a change of the shared configuration. Resolves with undefined once it is confirmed, or with the reason why
    * it was not.
    */
-  edit(change: TextChange): Promise<string | undefined>;
+  edit(change: ConfigChange): Promise<string | undefined>;
 }
 
 /** Describes how one request changes the shared configuration. */
@@ -49,12 +49,12 @@ interface Edit {
    * Returns the new configuration, or the reason for refusing the change. It may modify `text`, which is a copy of
    * `before`.
    */
-  next(text: SiteText, before: SiteText, stored: string): SiteText | string;
+  next(text: ParsedSiteConfig, before: ParsedSiteConfig, stored: string): ParsedSiteConfig | string;
   /**
    * Returns the users to leave out when the reply lists the changes, although the new configuration has an entry for
    * them.
    */
-  unlisted?(before: SiteText): readonly string[];
+  unlisted?(before: ParsedSiteConfig): readonly string[];
   readonly warnings?: readonly string[];
   readonly dangers?: readonly string[];
   readonly backupCount?: number | undefined;
@@ -98,22 +98,22 @@ async function carryOut(edit: Edit | string, host: ShareHost): Promise<ShareRepl
   let lines: string[] = [];
   let dangers: string[] = [];
   let endsPassword = false;
-  const change: TextChange = (stored) => {
-    const before = parseText(stored);
-    const after = edit.next(parseText(stored), before, stored);
+  const change: ConfigChange = (stored) => {
+    const before = parseSiteConfig(stored);
+    const after = edit.next(parseSiteConfig(stored), before, stored);
     if (typeof after === "string") return { refusal: after };
     dangers = dangersOf(before.settings, after.settings, host.runningBoxes(), edit.backupCount);
     dangers.push(...(edit.dangers ?? []));
     if (dangers.length > 0 && !edit.isTrial && !edit.isConfirmed)
       return { refusal: `${dangers.join("; ")}. If you mean that, add --yes` };
-    const text = formatText(after);
+    const text = formatSiteConfig(after);
     endsPassword = protectsDefault(text) && !protectsDefault(stored);
     for (const name of edit.unlisted?.(before) ?? []) after.users.delete(name);
     lines = [...settingChanges(before, after, host), ...userChanges(before, after, host)];
-    return text.length <= sharedTextBytesMax
+    return text.length <= sharedConfigBytesMax
       ? text
       : {
-          refusal: `the site's users and settings may take up at most ${sharedTextBytesMax / 1024} KB, including deleted-user lines`,
+          refusal: `the site's users and settings may take up at most ${sharedConfigBytesMax / 1024} KB, including deleted-user lines`,
         };
   };
   const refusal = edit.isTrial ? refusalOf(change(host.text)) : await host.edit(change);
@@ -128,7 +128,7 @@ async function carryOut(edit: Edit | string, host: ShareHost): Promise<ShareRepl
   };
 }
 
-function refusalOf(result: ReturnType<TextChange>): string | undefined {
+function refusalOf(result: ReturnType<ConfigChange>): string | undefined {
   return typeof result === "string" ? undefined : result.refusal;
 }
 
@@ -136,7 +136,12 @@ function refusalOf(result: ReturnType<TextChange>): string | undefined {
  * Keeps a tombstone for each deleted user that some box may still define in its local files. Without it, the user would
  * come back when that box next starts.
  */
-function keepDeleted(before: SiteText, after: SiteText, host: ShareHost, isFile: boolean): void {
+function keepDeleted(
+  before: ParsedSiteConfig,
+  after: ParsedSiteConfig,
+  host: ShareHost,
+  isFile: boolean,
+): void {
   const own = new Set(host.usersOfBoxes().flat());
   for (const name of before.users.keys()) {
     if (name === "default" || after.users.get(name)) continue;
@@ -149,11 +154,11 @@ async function applying(
   { text: file, isTrial, isConfirmed }: ShareRequest & { kind: "apply" },
   host: ShareHost,
 ): Promise<Edit | string> {
-  const checked = checkText(file, host.isDurable);
+  const checked = checkSiteConfig(file, host.isDurable);
   if (typeof checked === "string") return checked;
   const base = new RegExp(`${BASE_MARK}[0-9a-f]{12}`).exec(cleanText(file))?.[0];
   const next: Edit["next"] = (_, before, stored) => {
-    if (base !== undefined && base !== baseLine(stored) && formatText(checked) !== stored)
+    if (base !== undefined && base !== baseLine(stored) && formatSiteConfig(checked) !== stored)
       return `the configuration has changed since atoll config show made this file. Show it again, or remove the line "${base}" to overwrite those changes`;
     const text = { settings: new Map(checked.settings), users: new Map(checked.users) };
     keepDeleted(before, text, host, true);
@@ -169,16 +174,21 @@ async function applying(
     return text;
   };
   const backupCount = isConfirmed ? undefined : await endangeredBackups(checked, host);
-  const dangers = lockOutsOfFile(parseText(host.text), checked, file, host.usersOfBoxes().flat());
+  const dangers = lockOutsOfFile(
+    parseSiteConfig(host.text),
+    checked,
+    file,
+    host.usersOfBoxes().flat(),
+  );
   return { next, warnings: checked.warnings, dangers, backupCount, isTrial, isConfirmed };
 }
 
 /** Counts the backups in the target, if the change may delete some of them. */
 async function endangeredBackups(
-  { settings }: SiteText,
+  { settings }: ParsedSiteConfig,
   host: ShareHost,
 ): Promise<number | undefined> {
-  const mayDelete = changesRotation(parseText(host.text).settings, settings);
+  const mayDelete = changesRotation(parseSiteConfig(host.text).settings, settings);
   return mayDelete ? host.countBackups(settings) : undefined;
 }
 
@@ -191,7 +201,7 @@ async function editingLines(
   host: ShareHost,
 ): Promise<Edit | string> {
   const edit = kind === "set" ? setLine : unsetLines;
-  const preview = edit(parseText(host.text), words, host.isDurable);
+  const preview = edit(parseSiteConfig(host.text), words, host.isDurable);
   if (preview.kind === "refused") return preview.reason;
   const next: Edit["next"] = (text, before) => {
     const result = edit(text, words, host.isDurable);
@@ -211,7 +221,7 @@ async function editingLines(
  * Returns why setting `requirepass` is unsafe. If the shared configuration has no user `default`, it would create one
  * with all permissions, overriding any restrictions in the boxes' local files.
  */
-function passwordProblem({ users }: SiteText, host: ShareHost): string | undefined {
+function passwordProblem({ users }: ParsedSiteConfig, host: ShareHost): string | undefined {
   if (users.get("default")) return undefined;
   const ownUsers = host.usersOfBoxes().flat();
   const advice = "Give its password and all its rules with atoll config set user default RULE...";
@@ -260,14 +270,18 @@ function deletingUsers(
   };
   // ACL DELUSER returns the number of lines in our reply. Leave out users that are not known to exist, and got a
   // tombstone only because an unreachable box might define them.
-  const unlisted = (before: SiteText): string[] => {
+  const unlisted = (before: ParsedSiteConfig): string[] => {
     const known = new Set([...own, ...host.usersOfBoxes().flat(), ...before.users.keys()]);
     return names.filter((name) => !known.has(name));
   };
   return { next, unlisted };
 }
 
-function settingChanges(before: SiteText, after: SiteText, { ownDirectives }: ShareHost): string[] {
+function settingChanges(
+  before: ParsedSiteConfig,
+  after: ParsedSiteConfig,
+  { ownDirectives }: ShareHost,
+): string[] {
   const shown = (value: string | undefined): string =>
     value === undefined ? "(not set)" : asArgument(value);
   return [...new Set([...after.settings.keys(), ...before.settings.keys()])].flatMap((name) => {
@@ -283,7 +297,7 @@ function settingChanges(before: SiteText, after: SiteText, { ownDirectives }: Sh
   });
 }
 
-function userChanges(before: SiteText, after: SiteText, host: ShareHost): string[] {
+function userChanges(before: ParsedSiteConfig, after: ParsedSiteConfig, host: ShareHost): string[] {
   const ownUsers = new Set(host.usersOfBoxes().flat());
   return [...new Set([...after.users.keys(), ...before.users.keys()])].flatMap((name) => {
     const from = before.users.get(name);

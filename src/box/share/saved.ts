@@ -5,8 +5,8 @@ import type { BoxLine } from "../../keeper/effects.ts";
 import { nodesUser } from "../../secret/derived.ts";
 import { SITE_CONFIG } from "../paths.ts";
 import { isForBoxes } from "./box-settings.ts";
+import { formatSiteConfig, linesOf, type ParsedSiteConfig, parseSiteConfig } from "./config.ts";
 import { DEFAULT_USER, holdsCredentials, isSensitive, type SiteOverview } from "./overview.ts";
-import { formatText, linesOf, parseText, type SiteText } from "./text.ts";
 
 type LocalSetting = SavedConfiguration["local"][number];
 
@@ -22,7 +22,7 @@ const REPLICAS_MIN = "min-replicas-to-write";
  * comments, so it can contain a credential only by mistake. Any line that does is left out.
  */
 export function configurationToSave({ text, boxes }: SiteOverview): SavedConfiguration {
-  const { settings, users } = parseText(text);
+  const { settings, users } = parseSiteConfig(text);
   const omitted: string[] = [];
   for (const [name, value] of settings) {
     if (!isSensitive(name) && !holdsCredentials(value)) continue;
@@ -36,7 +36,7 @@ export function configurationToSave({ text, boxes }: SiteOverview): SavedConfigu
   }
   const local = new Map(boxes.flatMap(localSettings).map((each) => [JSON.stringify(each), each]));
   return {
-    text: formatText({ settings, users }),
+    text: formatSiteConfig({ settings, users }),
     omitted,
     local: [...local.values()],
     isLocalComplete: boxes.every(hasReported),
@@ -66,9 +66,9 @@ export interface RestorePlan {
    * The configuration to apply before the data is restored. It keeps the destination site's current backup and uplink
    * settings.
    */
-  readonly text: SiteText;
+  readonly text: ParsedSiteConfig;
   /** The backup and uplink settings of the site that was backed up. */
-  readonly targets: SiteText["settings"];
+  readonly targets: ParsedSiteConfig["settings"];
   /** Notes for the operator about what is not restored, and what to do about it. */
   readonly notes: readonly string[];
 }
@@ -82,7 +82,7 @@ export function planRestore(
   site: Pick<SiteOverview, "text" | "boxes">,
   replicaCount: number,
 ): RestorePlan {
-  const text = parseText(saved.text);
+  const text = parseSiteConfig(saved.text);
   const targets = targetsIn(text);
   const notes = [...keepRestrictions(text, saved, site.boxes), ...missingParts(saved, site.boxes)];
   if (Number(text.settings.get(REPLICAS_MIN)) > replicaCount) {
@@ -99,26 +99,29 @@ export function planRestore(
       `This site may allow more access than the one that was backed up: ${openings.join("; ")}. If that is not intended, change ${SITE_CONFIG} or the options of atoll up, and restart the box.`,
     );
   return {
-    text: withTargets(text, targetsIn(parseText(site.text))),
+    text: withTargets(text, targetsIn(parseSiteConfig(site.text))),
     targets,
     notes,
   };
 }
 
-function targetsIn({ settings }: SiteText): SiteText["settings"] {
+function targetsIn({ settings }: ParsedSiteConfig): ParsedSiteConfig["settings"] {
   return new Map([...settings].filter(([name]) => isForBoxes(name)));
 }
 
 /** Returns the names of the backup and uplink settings that differ between two versions of the shared configuration. */
 export function changedTargets(oldText: string, newText: string): string[] {
-  const before = targetsIn(parseText(oldText));
-  const after = targetsIn(parseText(newText));
+  const before = targetsIn(parseSiteConfig(oldText));
+  const after = targetsIn(parseSiteConfig(newText));
   const names = new Set([...before.keys(), ...after.keys()]);
   return [...names].filter((name) => before.get(name) !== after.get(name));
 }
 
 /** Returns the configuration with its backup and uplink settings replaced by `targets`. */
-export function withTargets(text: SiteText, targets: SiteText["settings"]): SiteText {
+export function withTargets(
+  text: ParsedSiteConfig,
+  targets: ParsedSiteConfig["settings"],
+): ParsedSiteConfig {
   const others = [...text.settings].filter(([name]) => !isForBoxes(name));
   return { settings: new Map([...others, ...targets]), users: text.users };
 }
@@ -128,7 +131,7 @@ export function withTargets(text: SiteText, targets: SiteText["settings"]): Site
  * which are not restored. Returns a note for each change.
  */
 function keepRestrictions(
-  text: SiteText,
+  text: ParsedSiteConfig,
   { local, omitted }: SavedConfiguration,
   boxes: readonly BoxLine[],
 ): string[] {
@@ -176,7 +179,7 @@ function missingParts(saved: SavedConfiguration, boxes: readonly BoxLine[]): str
   return notes;
 }
 
-function openingsOf(box: BoxLine, saved: SavedConfiguration, text: SiteText): string[] {
+function openingsOf(box: BoxLine, saved: SavedConfiguration, text: ParsedSiteConfig): string[] {
   const own = localSettings(box);
   const isIn = (all: readonly LocalSetting[], { name, value }: LocalSetting): boolean =>
     all.some((each) => each.name === name && each.value === value);
@@ -219,5 +222,5 @@ export function savedAsFile(saved: SavedConfiguration): string {
   const comments = ["The shared configuration of a backup.", ...notes];
   if (targets.size > 0)
     comments.push("Enable these lines only if the saved site is gone:", ...linesOf(targets));
-  return `${comments.join("\n").replace(/^/gm, "# ")}\n${formatText(text)}\n`;
+  return `${comments.join("\n").replace(/^/gm, "# ")}\n${formatSiteConfig(text)}\n`;
 }

@@ -11,6 +11,12 @@ import { fromByteText } from "../../base/bytes/bytes.ts";
 import type { Address } from "../../base/net/address.ts";
 import { askForOverview } from "../../box/control-socket.ts";
 import { accessProblem, holdsBox } from "../../box/paths.ts";
+import {
+  formatSiteConfig,
+  linesOf,
+  type ParsedSiteConfig,
+  parseSiteConfig,
+} from "../../box/share/config.ts";
 import type { SiteOverview } from "../../box/share/overview.ts";
 import { baseLine } from "../../box/share/requests.ts";
 import {
@@ -19,10 +25,9 @@ import {
   type RestorePlan,
   withTargets,
 } from "../../box/share/saved.ts";
-import { formatText, linesOf, parseText, type SiteText } from "../../box/share/text.ts";
 import { askForShare } from "../../io/net/box-socket.ts";
 import { infoNumber } from "../../resp/info-fields.ts";
-import type { ShareReply } from "../../resp/site-orders.ts";
+import type { ShareReply } from "../../resp/site-instructions.ts";
 import { nodesUser } from "../../secret/derived.ts";
 import { defaultDirectory } from "../up/command.ts";
 
@@ -85,8 +90,12 @@ export async function prepareConfiguration(
 ): Promise<ConfigurationRestore> {
   const replicaCounts = shards.map(({ info }) => infoNumber(info, "connected_slaves") ?? 0);
   const plan = planRestore(saved, overview, Math.min(...replicaCounts));
-  const send = async (text: SiteText, stored: string, isTrial: boolean): Promise<ShareReply> => {
-    const file = `${baseLine(stored)}\n${formatText(text)}`;
+  const send = async (
+    text: ParsedSiteConfig,
+    stored: string,
+    isTrial: boolean,
+  ): Promise<ShareReply> => {
+    const file = `${baseLine(stored)}\n${formatSiteConfig(text)}`;
     return askForShare(directory, { kind: "apply", text: file, isTrial, isConfirmed: !isTrial });
   };
   const say = (level: "info" | "warning", lines: readonly string[]): void => {
@@ -101,7 +110,7 @@ export async function prepareConfiguration(
 
   /** Names the boxes on which the stored configuration is not in effect yet. */
   let gaps: string[] = [];
-  const store = async (text: SiteText, stored: string, failure: string): Promise<void> => {
+  const store = async (text: ParsedSiteConfig, stored: string, failure: string): Promise<void> => {
     const reply = await send(text, stored, false);
     if (reply.refusal !== undefined) throw new Unfinished(`${failure}: ${reasonOf(reply)}`);
     gaps = reply.warnings
@@ -134,7 +143,7 @@ export async function prepareConfiguration(
           throw new Unfinished(
             `${failure}, because somebody has changed ${changed} meanwhile. Set the saved values that you still want with atoll config: ${fromByteText(linesOf(plan.targets).join("; ")) || "(none)"}`,
           );
-        await store(withTargets(parseText(text), plan.targets), text, failure);
+        await store(withTargets(parseSiteConfig(text), plan.targets), text, failure);
       }
       const notes = [...plan.notes, ...targetNotes(plan, takesTargets), ...gaps];
       if (notes.length === 0) tool.say("success", "The shared configuration is restored.");

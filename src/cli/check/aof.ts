@@ -22,7 +22,7 @@ import {
   emptyManifest,
   parseManifest,
 } from "../../persistence/manifest.ts";
-import { lastPosition, positionLine, voidMark } from "../../persistence/position-marks.ts";
+import { lastPosition, positionLine, voidMarker } from "../../persistence/position-markers.ts";
 import { judgeFiles } from "../../persistence/recovery.ts";
 import { StreamIndex } from "../../persistence/stream-index.ts";
 import { answerOptions, printLine } from "./options.ts";
@@ -304,13 +304,13 @@ function judge(
 
 /** Returns the reason if that fails. */
 function cut(file: CheckedFile, length: number, siblings: readonly string[]): string | undefined {
-  // The damage may have destroyed this file's marks. The node would then trust the last one of an earlier file.
+  // The damage may have destroyed this file's markers. The node would then trust the last one of an earlier file.
   const isCopy = [file.path, ...siblings].some(hasPosition);
   if (!isCopy || isTorn(file, length)) return file.truncate(length);
   printLine(
     "This is a durable copy. After truncation, its node does not count towards the majority until it has copied the data from another node.",
   );
-  return file.truncate(length, positionLine(voidMark, length));
+  return file.truncate(length, positionLine(voidMarker, length));
 }
 
 function hasPosition(path: string): boolean {

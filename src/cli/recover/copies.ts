@@ -31,7 +31,7 @@ export function offsetOf({ facts }: FleetNode): number {
   return facts?.replication.fileOffset ?? facts?.replication.offset ?? 0;
 }
 
-export function shortfallOf({ facts }: FleetNode): string | undefined {
+export function missingDataOf({ facts }: FleetNode): string | undefined {
   return facts?.replication.shortfall;
 }
 
@@ -115,7 +115,7 @@ export function successionOf(
 }
 
 function isWhole(node: FleetNode): boolean {
-  return shortfallOf(node) === undefined;
+  return missingDataOf(node) === undefined;
 }
 
 /**

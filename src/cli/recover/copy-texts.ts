@@ -2,7 +2,7 @@
 import { durationText } from "../../base/text/duration.ts";
 import { bytesText, counted } from "../../base/text/format.ts";
 import { type FleetNode, keyCountOf } from "../../deployment/fleet.ts";
-import { contains, copiesOf, lineageOf, offsetOf, sharedOffset, shortfallOf } from "./copies.ts";
+import { contains, copiesOf, lineageOf, missingDataOf, offsetOf, sharedOffset } from "./copies.ts";
 import { nodeName, type Situation } from "./situation.ts";
 
 export function ageText({ facts }: FleetNode): string {
@@ -28,8 +28,9 @@ export function heirText(
     `${nodeName(situation, heir)}.`,
     `That is ${rank}, with ${counted(keyCountOf(heir), "key")}.`,
   ];
-  const shortfall = shortfallOf(heir);
-  if (shortfall !== undefined) sentences.push(`It may also lack older data, because ${shortfall}.`);
+  const missingData = missingDataOf(heir);
+  if (missingData !== undefined)
+    sentences.push(`It may also lack older data, because ${missingData}.`);
   // The primary's offset comes without its history. If the heir has left that history unnoticed, it lacks even more.
   const gap = (situation.lastOffsets.get(lost?.id ?? "") ?? 0) - offsetOf(heir);
   sentences.push(
@@ -44,8 +45,8 @@ export function heirText(
 /** Describes a copy in comparison with another one. */
 export function comparisonText(situation: Situation, node: FleetNode, other: FleetNode): string {
   const relation = relationText(node, other, nodeName(situation, other));
-  const shortfall = shortfallOf(node);
-  const flaw = shortfall === undefined ? "" : ` It is incomplete, because ${shortfall}.`;
+  const missingData = missingDataOf(node);
+  const flaw = missingData === undefined ? "" : ` It is incomplete, because ${missingData}.`;
   return `${nodeName(situation, node)} ${relation}. It has ${counted(keyCountOf(node), "key")}.${flaw} ${ageText(node)}`;
 }
 

@@ -44,7 +44,7 @@ export class Observer {
   ) {}
 
   /** Rejects with an instruction if the box or the node cannot be asked. */
-  async look(): Promise<Situation> {
+  async poll(): Promise<Situation> {
     const { target } = this;
     await using source = target.openSource();
     const { troubles, ...state } =

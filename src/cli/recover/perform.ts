@@ -1,5 +1,5 @@
 /**
- * Performs one step of `atoll recover`. It uses only node commands and box requests (`Wish`) that an operator could
+ * Performs one step of `atoll recover`. It uses only node commands and box requests (`OperatorRequest`) that an operator could
  * also send by hand.
  */
 import { assert, unreachable } from "../../base/assert.ts";
@@ -51,10 +51,10 @@ export async function perform(
       for (const node of present) await forget(nodes, node, step.lost);
       break;
     case "abandon": {
-      // If only a node's folder is lost, the wish names a box that answers.
+      // If only a node's folder is lost, the request names a box that answers.
       const name = step.boxes[0] ?? site?.boxes[0]?.name;
       assert(target.kind === "box" && name !== undefined, "only a site abandons slots");
-      const refusal = await target.wish({
+      const refusal = await target.submit({
         kind: "dismiss",
         name,
         others: step.boxes,

@@ -13,7 +13,7 @@ import { readArguments } from "../shared/option-table.ts";
 import { reportError } from "../shared/report-error.ts";
 import { directoryOption, readDirectoryCommand } from "../up/command.ts";
 import { findLayout } from "../up/layout.ts";
-import { newProgress } from "../up/wishes.ts";
+import { newProgress } from "../up/requests.ts";
 import { Observer } from "./observer.ts";
 import { perform } from "./perform.ts";
 import { RecoverySession, type SessionOptions } from "./session.ts";
@@ -90,7 +90,7 @@ function run(target: Target, options: SessionOptions, wantsAlone = false): Promi
   const observer = new Observer(target, wantsAlone);
   const progress = newProgress();
   const session = new RecoverySession(options, {
-    look: () => observer.look(),
+    poll: () => observer.poll(),
     perform: (step, situation) => perform(target, step, situation),
     ask: isatty(0) ? ask : undefined,
     print: (lines) => progress.print(lines),

@@ -30,7 +30,7 @@ export interface SessionOptions {
 
 export interface SessionModules {
   /** Rejects with an instruction if there is nobody to ask. */
-  look(): Promise<Situation>;
+  poll(): Promise<Situation>;
   perform(step: Step, situation: Situation): Promise<void>;
   /** Undefined without a terminal. */
   readonly ask: ((question: string) => Promise<string>) | undefined;
@@ -76,7 +76,7 @@ export class RecoverySession {
 
   /** Returns the exit code. */
   async run(): Promise<number> {
-    let situation = await this.modules.look();
+    let situation = await this.modules.poll();
     this.showVerdict(situation);
     this.checkChoice(situation);
     for (;;) {
@@ -88,16 +88,16 @@ export class RecoverySession {
       });
       const outcome = await this.follow(plan, situation);
       if (outcome !== undefined) return outcome;
-      situation = await this.lookAgain(situation);
+      situation = await this.pollAgain(situation);
     }
   }
 
   /** A node may stall for a moment, especially after a step. That must not end a run that is half finished. */
-  private async lookAgain(last: Situation): Promise<Situation> {
+  private async pollAgain(last: Situation): Promise<Situation> {
     const endMs = this.modules.nowMs() + waitLimitMs(last);
     for (;;) {
       try {
-        return await this.modules.look();
+        return await this.modules.poll();
       } catch (error) {
         if (this.modules.nowMs() > endMs) throw new Error(`${messageOf(error)}\n${RUN_AGAIN}`);
         this.modules.showProgress("Waiting: the node or the box has stopped answering");

@@ -15,7 +15,7 @@ import {
   slotCountOf,
 } from "../../deployment/fleet.ts";
 import { boxesToRemove, canDoWithoutSilent, hasMemberMajority, isSmall } from "./boxes.ts";
-import { copiesOf, type Succession, shortfallOf, successionOf } from "./copies.ts";
+import { copiesOf, missingDataOf, type Succession, successionOf } from "./copies.ts";
 import {
   announcedAddress,
   isPresent,
@@ -165,7 +165,7 @@ export function stakesOf(step: Step): string[] {
       // A copy that has restarted may hold less than was announced.
       const { lost, heir } = step;
       return [
-        `${step.kind} ${lost?.id} ${lost?.slots} ${heir.id} ${heir.facts?.runId} ${keyCountOf(heir) > 0} ${shortfallOf(heir)}`,
+        `${step.kind} ${lost?.id} ${lost?.slots} ${heir.id} ${heir.facts?.runId} ${keyCountOf(heir) > 0} ${missingDataOf(heir)}`,
       ];
     }
     case "claim":

@@ -8,7 +8,7 @@ import { isOwnAddress } from "../../box/peers/addresses.ts";
 import type { ListeningSource } from "../../deployment/collect/entry.ts";
 import { withCauses } from "../../health/earlier-site.ts";
 import type { Health } from "../../health/site.ts";
-import type { Wish } from "../../keeper/effects.ts";
+import type { OperatorRequest } from "../../keeper/effects.ts";
 import { targetShape } from "../../keeper/reshape/record.ts";
 import { connectLikeCollector, RemoteSource } from "../../remote/deployment.ts";
 import type { Access } from "../../remote/login.ts";
@@ -31,7 +31,7 @@ export interface BoxTarget extends Connections {
   /** Rejects with an instruction if the box cannot be asked. */
   read(): Promise<{ site: SiteState; health: Health }>;
   /** Returns the reason if the box refuses. */
-  wish(wish: Wish): Promise<string | undefined>;
+  submit(request: OperatorRequest): Promise<string | undefined>;
 }
 
 export type Target =
@@ -59,8 +59,8 @@ export function targetIn(directory: string): Target {
     host,
     ...connectionsFor(login),
     read: () => readBox(directory, host),
-    wish: async (wish) => {
-      const reply = await askBox(directory, wish);
+    submit: async (request) => {
+      const reply = await askBox(directory, request);
       return "state" in reply ? reply.refusal : reply.problem;
     },
   };

@@ -7,7 +7,7 @@ import { writeText } from "../../terminal/visible.ts";
 import { readLine } from "../client/input.ts";
 import { reportError } from "../shared/report-error.ts";
 import { directoryOption, readDirectoryCommand } from "../up/command.ts";
-import { FOLLOW_EVERY_MS, newProgress, sendWish, watchInterrupt } from "../up/wishes.ts";
+import { FOLLOW_EVERY_MS, newProgress, sendRequest, watchInterrupt } from "../up/requests.ts";
 import { ReshapeSession } from "./session.ts";
 import { inspectSite } from "./stored-data.ts";
 
@@ -49,7 +49,7 @@ export async function reshape(argv: readonly string[]): Promise<number> {
       progress,
       watchInterrupt,
       askBox: () => askBox(directory),
-      sendWish: (wish) => sendWish("reshape", directory, wish),
+      sendRequest: (request) => sendRequest("reshape", directory, request),
       inspect: (boxes, change) => inspectSite(directory, boxes, change),
       pause: () => Bun.sleep(FOLLOW_EVERY_MS),
       askUser: (question) => {

@@ -2,11 +2,11 @@
 import { messageOf } from "../../base/attempt.ts";
 import type { BoxState, ControlReply, NoReply } from "../../box/control-socket.ts";
 import { healthLines, type Progress } from "../../box/output.ts";
-import type { BoxLine, Wish } from "../../keeper/effects.ts";
+import type { BoxLine, OperatorRequest } from "../../keeper/effects.ts";
 import type { ReshapePreview, SiteSize } from "../../keeper/reshape/preview.ts";
 import { postponedText, sizeText, WAY_BACK } from "../../keeper/reshape/texts.ts";
 import { suggest } from "../../supervisor/texts.ts";
-import { INTERRUPTED } from "../up/wishes.ts";
+import { INTERRUPTED } from "../up/requests.ts";
 import { consequencesOf, type Findings } from "./consequences.ts";
 import { planText, progressText, unchangedText } from "./texts.ts";
 
@@ -22,7 +22,7 @@ export interface ReshapeModules {
   readonly progress: Pick<Progress, "show" | "print" | "clear">;
   askBox(): Promise<ControlReply | NoReply>;
   /** If the box refuses, this prints the reason and returns the exit code. */
-  sendWish(wish: Wish): Promise<ControlReply | number>;
+  sendRequest(request: OperatorRequest): Promise<ControlReply | number>;
   inspect(boxes: readonly BoxLine[], change: ReshapePreview): Promise<Findings>;
   askUser(question: string): Promise<string>;
   /** Prints an error, and returns the exit code. */
@@ -74,7 +74,7 @@ export class ReshapeSession {
     }
     const failure = request.isConfirmed ? undefined : await this.confirm(preview);
     if (failure !== undefined) return failure;
-    const reply = await this.sendWish(false);
+    const reply = await this.sendRequest(false);
     if (typeof reply === "number") return reply;
     return this.follow((reply.reshape ?? preview).target);
   }
@@ -84,15 +84,15 @@ export class ReshapeSession {
     return isSameSize({ shards, replicas }, size);
   }
 
-  private sendWish(isTrial: boolean): Promise<ControlReply | number> {
+  private sendRequest(isTrial: boolean): Promise<ControlReply | number> {
     const { shards, replicas } = this.request;
-    return this.modules.sendWish({ kind: "reshape", shards, replicas, isTrial });
+    return this.modules.sendRequest({ kind: "reshape", shards, replicas, isTrial });
   }
 
   /** Runs the keeper's checks, and those of the settings and the data. Returns the exit code if one of them fails. */
   private async check(): Promise<Plan | number> {
     const { modules } = this;
-    const reply = await this.sendWish(true);
+    const reply = await this.sendRequest(true);
     if (typeof reply === "number") return reply;
     const { reshape: preview, state } = reply;
     if (preview === undefined) return modules.fail(NOT_READY);

@@ -5,7 +5,7 @@ import { addressText, splitAddress } from "../../base/net/address.ts";
 import { megabytes } from "../../base/text/megabytes.ts";
 import { askBox, type NoReply } from "../../box/control-socket.ts";
 import { endedText, readBoxFile, startCommand } from "../../box/folder.ts";
-import { NodeLink } from "../../box/look.ts";
+import { NodeLink } from "../../box/node-link.ts";
 import { leftNodes } from "../../box/nodes.ts";
 import { healthLines, isWell, summaryOf } from "../../box/output.ts";
 import { findDirective } from "../../config/directives.ts";
@@ -261,14 +261,14 @@ async function statusWithoutBox(
   }
   const nodes: NodeReport[] = [];
   const absent: AbsentNode[] = [];
-  const looks = left.places.map(async (place) => {
+  const polls = left.places.map(async (place) => {
     const link = new NodeLink(place, () => left.login);
-    const seen = NodeProcess.search(place) && (await link.look());
+    const seen = NodeProcess.search(place) && (await link.poll());
     link.close();
     if (typeof seen === "object") nodes.push(reportOf(seen));
     else absent.push({ port: place.port, reason: seen === "loading" ? seen : "down" });
   });
-  await Promise.all(looks);
+  await Promise.all(polls);
   const boxes = site.members
     .filter(({ state }) => state !== "gone")
     .map(({ name, isWitness, state, ...member }): BoxLine => {

@@ -11,8 +11,8 @@ import { holdsBox } from "../../box/paths.ts";
 import { type EditRefusal, findSetting } from "../../box/share/line-edits.ts";
 import { splitArguments } from "../../config/quoting.ts";
 import { askForShare } from "../../io/net/box-socket.ts";
-import { sharedTextBytesMax } from "../../keeper/limits.ts";
-import type { ShareReply, ShareRequest } from "../../resp/site-orders.ts";
+import { sharedConfigBytesMax } from "../../keeper/limits.ts";
+import type { ShareReply, ShareRequest } from "../../resp/site-instructions.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { readLine } from "../client/input.ts";
 import { reportError } from "../shared/report-error.ts";
@@ -57,7 +57,7 @@ type Action =
   | EditRefusal;
 
 /** Comments are not stored, so a file may be longer than the text. */
-const fileBytesMax = 4 * sharedTextBytesMax;
+const fileBytesMax = 4 * sharedConfigBytesMax;
 
 /** Returns the exit code. */
 export async function config(argv: readonly string[]): Promise<number> {

@@ -7,7 +7,13 @@ import { writeText } from "../../terminal/visible.ts";
 import { readLine } from "../client/input.ts";
 import { reportError } from "../shared/report-error.ts";
 import { directoryOption, readDirectoryCommand } from "./command.ts";
-import { FOLLOW_EVERY_MS, INTERRUPTED, makeWish, newProgress, watchInterrupt } from "./wishes.ts";
+import {
+  FOLLOW_EVERY_MS,
+  INTERRUPTED,
+  makeRequest,
+  newProgress,
+  watchInterrupt,
+} from "./requests.ts";
 
 export const durableTable = {
   name: "durable",
@@ -32,14 +38,14 @@ export async function durable(argv: readonly string[]): Promise<number> {
       "durable",
       "this box runs a release that does not support durable writes; upgrade it first",
     );
-  const trial = await makeWish("durable", directory, { kind: "durable", isTrial: true });
+  const trial = await makeRequest("durable", directory, { kind: "durable", isTrial: true });
   if (typeof trial === "number") return trial;
   if (!trial.isDurable && !values.yes) {
     writeText(1, QUESTION);
     if ((await readLine()).trim() !== "yes")
       return reportError("durable", "the switch was not confirmed. Nothing was changed");
   }
-  const state = await makeWish("durable", directory, { kind: "durable", isTrial: false });
+  const state = await makeRequest("durable", directory, { kind: "durable", isTrial: false });
   return typeof state === "number" ? state : follow(directory);
 }
 

@@ -8,7 +8,7 @@ import { suggest } from "../../supervisor/texts.ts";
 import { reportError } from "../shared/report-error.ts";
 import { causeLines } from "../status/causes.ts";
 import { defaultDirectory, directoryOption, readDirectoryCommand } from "./command.ts";
-import { FOLLOW_EVERY_MS, makeWish, newProgress } from "./wishes.ts";
+import { FOLLOW_EVERY_MS, makeRequest, newProgress } from "./requests.ts";
 
 export const foundTable = {
   name: "found",
@@ -41,7 +41,7 @@ export async function found(argv: readonly string[]): Promise<number> {
   await poll(() => reaches(({ phase }) => phase === "running"), STARTED_WITHIN_MS, FOLLOW_EVERY_MS);
   if (state !== undefined && state.mayFound === undefined)
     return reportError("found", "this box runs an earlier release; start it with this one");
-  const granted = await makeWish("found", directory, { kind: "found" });
+  const granted = await makeRequest("found", directory, { kind: "found" });
   if (typeof granted === "number") return granted;
   if (!(await poll(() => reaches(acceptsWrites), SERVED_WITHIN_MS, FOLLOW_EVERY_MS))) {
     const advice = `${suggest("status", directory)} shows why`;

@@ -10,7 +10,13 @@ import { outlookText } from "../../box/output.ts";
 import { suggest } from "../../supervisor/texts.ts";
 import { reportError } from "../shared/report-error.ts";
 import { directoryOption, readDirectoryCommand } from "./command.ts";
-import { FOLLOW_EVERY_MS, INTERRUPTED, makeWish, newProgress, watchInterrupt } from "./wishes.ts";
+import {
+  FOLLOW_EVERY_MS,
+  INTERRUPTED,
+  makeRequest,
+  newProgress,
+  watchInterrupt,
+} from "./requests.ts";
 
 export const leaveTable = {
   name: "leave",
@@ -53,14 +59,14 @@ export async function leave(argv: readonly string[]): Promise<number> {
 }
 
 async function stay(directory: string): Promise<number> {
-  const state = await makeWish("leave", directory, { kind: "stay" });
+  const state = await makeRequest("leave", directory, { kind: "stay" });
   if (typeof state === "number") return state;
   newProgress().print("This box stays. If it has given slots away, it gets its share again.");
   return 0;
 }
 
 async function dismiss(directory: string, name: string, losesData: boolean): Promise<number> {
-  const state = await makeWish("leave", directory, { kind: "dismiss", name, losesData });
+  const state = await makeRequest("leave", directory, { kind: "dismiss", name, losesData });
   if (typeof state === "number") return state;
   newProgress().print(
     `${name} has been removed from the site. The other boxes will replace its nodes; ${suggest("status", directory)} shows their progress.`,
@@ -72,7 +78,7 @@ async function dismiss(directory: string, name: string, losesData: boolean): Pro
 
 async function leaveSite(directory: string): Promise<number> {
   const isInterrupted = watchInterrupt();
-  const first = await makeWish("leave", directory, { kind: "leave" });
+  const first = await makeRequest("leave", directory, { kind: "leave" });
   if (typeof first === "number") return first;
   const progress = newProgress();
   progress.print("This box is leaving. Its data moves to the other boxes first.");

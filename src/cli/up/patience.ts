@@ -1,7 +1,7 @@
-/** Decides for how long a command repeats a wish that the box refuses for a reason that may pass. */
+/** Decides for how long a command repeats a request that the box refuses for a reason that may pass. */
 import type { BoxState } from "../../box/control-socket.ts";
 import { boxLinkTimes } from "../../box/peers/limits.ts";
-import type { Wish } from "../../keeper/effects.ts";
+import type { OperatorRequest } from "../../keeper/effects.ts";
 
 /** This is far more than the time for which a box listens, so it only ends the wait for a box that is stuck. */
 const FOUND_WITHIN_MS = 60_000;
@@ -10,9 +10,9 @@ export class Patience {
   private deadlineMs: number | undefined;
   private silentSinceMs: number | undefined;
 
-  constructor(private readonly kind: Wish["kind"]) {}
+  constructor(private readonly kind: OperatorRequest["kind"]) {}
 
-  /** Must be called after each refusal. Returns true if the wish should be repeated. */
+  /** Must be called after each refusal. Returns true if the request should be repeated. */
   lasts(state: BoxState, nowMs: number): boolean {
     if (this.kind === "found") return this.mayFoundSoon(state, nowMs);
     // The slots of a box that has just fallen silent need a moment to reach its replicas.

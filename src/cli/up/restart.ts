@@ -10,7 +10,13 @@ import { healthLines, isWell, outlookText, type Progress } from "../../box/outpu
 import { suggest } from "../../supervisor/texts.ts";
 import { reportError } from "../shared/report-error.ts";
 import { directoryOption, readDirectoryCommand } from "./command.ts";
-import { FOLLOW_EVERY_MS, INTERRUPTED, makeWish, newProgress, watchInterrupt } from "./wishes.ts";
+import {
+  FOLLOW_EVERY_MS,
+  INTERRUPTED,
+  makeRequest,
+  newProgress,
+  watchInterrupt,
+} from "./requests.ts";
 
 export const restartTable = {
   name: "restart",
@@ -33,7 +39,7 @@ export async function restart(argv: readonly string[]): Promise<number> {
   if (typeof command === "number") return command;
   const { directory } = command;
   const isInterrupted = watchInterrupt();
-  const before = await makeWish("restart", directory, { kind: "restart" });
+  const before = await makeRequest("restart", directory, { kind: "restart" });
   if (typeof before === "number") return before;
   const progress = newProgress();
   const isNeeded = before.boxes.some(({ isOwn, isSoleVoter }) => isOwn && isSoleVoter);

@@ -47,7 +47,7 @@ export async function promoteFreshest(
     }
   }
   const client = best && (await connectTo(best, password));
-  // The command may fail, or the node may already be a primary. The caller's next look shows the result.
+  // The command may fail, or the node may already be a primary. The caller's next poll shows the result.
   await client?.call(...command).catch(() => undefined);
   client?.close();
 }

@@ -2,7 +2,7 @@
 import { messageOf } from "../../base/attempt.ts";
 import { quote } from "../../config/quoting.ts";
 import { poll } from "../../remote/poll.ts";
-import { type ComparisonStanding, readComparison } from "../../resp/comparison-info.ts";
+import { type ComparisonStatus, readComparison } from "../../resp/comparison-info.ts";
 import { infoNumber, infoText } from "../../resp/info-fields.ts";
 import type { NodeLine } from "../../resp/node-lines.ts";
 import {
@@ -40,10 +40,10 @@ export async function compareShard(
   }
   // Each comparison repairs at most one replica.
   for (let repairs = 0; repairs <= replicas.length; repairs++) {
-    const standing = await compare(nodes, shard);
-    if (standing === undefined)
+    const status = await compare(nodes, shard);
+    if (status === undefined)
       return (await hasOlderDifference(nodes, primary)) ? "bad" : "incomplete";
-    const versions = standing.versions.map(namesOf);
+    const versions = status.versions.map(namesOf);
     if (versions.length === 1) {
       say(`The data is the same on ${versions[0]!.join(", ")}.`);
       if (await hasOlderDifference(nodes, primary)) return "bad";
@@ -52,8 +52,8 @@ export async function compareShard(
     say(`The data differs. There are ${versions.length} versions:`);
     for (const names of versions) say(`  one on ${names.join(", ")}`);
     say(`The primary is ${nameOf(primary)}.`);
-    await sayDifferences(nodes, primary, standing);
-    if (standing.repairedId === undefined) {
+    await sayDifferences(nodes, primary, status);
+    if (status.repairedId === undefined) {
       if (versions.slice(1).every((names) => names.length < versions[0]!.length))
         say(MAJORITY_TEXT);
       say(
@@ -64,7 +64,7 @@ export async function compareShard(
       return "bad";
     }
     say(
-      `${namesOf([standing.repairedId])[0]} is in the minority, and will receive a new copy of the data.`,
+      `${namesOf([status.repairedId])[0]} is in the minority, and will receive a new copy of the data.`,
     );
   }
   return "bad";
@@ -82,9 +82,9 @@ async function hasOlderDifference(nodes: Nodes, primary: NodeLine): Promise<bool
 async function sayDifferences(
   nodes: Nodes,
   primary: NodeLine,
-  standing: ComparisonStanding,
+  status: ComparisonStatus,
 ): Promise<void> {
-  if (standing.doFunctionsDiffer) say("The function libraries differ.");
+  if (status.doFunctionsDiffer) say("The function libraries differ.");
   try {
     const { items: keys } = await nodes.call(primary, "CLUSTER", "VERIFY", "KEYS");
     if (keys.length > 0) say("These keys differ, and there may be more:");
@@ -95,24 +95,24 @@ async function sayDifferences(
 }
 
 /** Says which nodes were left out, and why. Returns undefined if nothing was compared. */
-async function compare(nodes: Nodes, shard: Shard): Promise<ComparisonStanding | undefined> {
+async function compare(nodes: Nodes, shard: Shard): Promise<ComparisonStatus | undefined> {
   const { primary } = shard;
   let members = [primary, ...shard.replicas];
-  let standing: ComparisonStanding | undefined;
+  let status: ComparisonStatus | undefined;
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
     await Bun.sleep(attempt * PAUSE_STEP_MS);
     members = await ableMembers(nodes, members);
     if (!members.includes(primary) || members.length < 2) return undefined;
     await nodes.call(primary, "CLUSTER", "VERIFY", "DATA");
     const hasEnded = async (): Promise<boolean> => {
-      standing = readComparison(await nodes.info(primary));
-      return !standing?.isRunning;
+      status = readComparison(await nodes.info(primary));
+      return !status?.isRunning;
     };
     if (!(await poll(hasEnded, WORK_MS_MAX, POLL_MS))) break;
-    const comparedIds = standing?.failure === undefined ? standing?.versions.flat() : [];
-    if (members.every(({ id }) => comparedIds?.includes(id))) return standing;
+    const comparedIds = status?.failure === undefined ? status?.versions.flat() : [];
+    if (members.every(({ id }) => comparedIds?.includes(id))) return status;
   }
-  const reason = standing?.failure ?? "not all replicas took part";
+  const reason = status?.failure ?? "not all replicas took part";
   say(`${nameOf(primary)} could not compare its data, because ${reason}.`);
   return undefined;
 }
@@ -128,10 +128,10 @@ async function ableMembers(nodes: Nodes, members: readonly NodeLine[]): Promise<
 }
 
 async function obstacleOf(nodes: Nodes, member: NodeLine): Promise<string | undefined> {
-  const standing = readComparison(await nodes.info(member));
-  if (standing === undefined)
+  const status = readComparison(await nodes.info(member));
+  if (status === undefined)
     return "that needs Atoll 0.4.0 or later, in a site or in the durable mode";
-  if (!standing.isOn) return "cluster-compare-data is off";
+  if (!status.isOn) return "cluster-compare-data is off";
   return (await untilLinked(nodes, member)) ? undefined : "it has no link to its primary";
 }
 

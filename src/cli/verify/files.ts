@@ -3,17 +3,17 @@
 import { messageOf } from "../../base/attempt.ts";
 import type { Address } from "../../base/net/address.ts";
 import { poll } from "../../remote/poll.ts";
-import { type FileCheckStanding, readFileCheck } from "../../resp/file-check-info.ts";
+import { type FileCheckStatus, readFileCheck } from "../../resp/file-check-info.ts";
 import { type Nodes, nameOf, type Outcome, POLL_MS, say, WORK_MS_MAX } from "./nodes.ts";
 
 export async function checkFiles(nodes: Nodes, node: Address): Promise<Outcome> {
   const name = nameOf(node);
-  let standing: FileCheckStanding | undefined;
+  let status: FileCheckStatus | undefined;
   let failure: string | undefined;
-  const refresh = async (): Promise<FileCheckStanding> => {
-    standing = readFileCheck(await nodes.info(node));
-    if (standing === undefined) throw new Error("this server does not check its files");
-    return standing;
+  const refresh = async (): Promise<FileCheckStatus> => {
+    status = readFileCheck(await nodes.info(node));
+    if (status === undefined) throw new Error("this server does not check its files");
+    return status;
   };
   try {
     const before = await refresh();
@@ -31,9 +31,9 @@ export async function checkFiles(nodes: Nodes, node: Address): Promise<Outcome> 
     failure = messageOf(error);
   }
   if (failure !== undefined) say(`The files of ${name} are not fully checked: ${failure}.`);
-  if (standing?.damagedFiles) say(`The files of ${name} are still damaged; see its log.`);
+  if (status?.damagedFiles) say(`The files of ${name} are still damaged; see its log.`);
   else if (failure === undefined) say(`The files of ${name} are intact.`);
-  if (standing?.isDiskBad) say(`The disk of ${name} keeps damaging files; replace it.`);
-  if (standing?.damagedFiles || standing?.isDiskBad) return "bad";
+  if (status?.isDiskBad) say(`The disk of ${name} keeps damaging files; replace it.`);
+  if (status?.damagedFiles || status?.isDiskBad) return "bad";
   return failure === undefined ? "good" : "incomplete";
 }

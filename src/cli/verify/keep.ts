@@ -20,17 +20,17 @@ export async function keepVersion(nodes: Nodes, name: string, isConfirmed: boole
   if (kept === undefined)
     throw new Error(`--keep needs one of these nodes: ${shards.flat().map(nameOf).join(", ")}`);
   const members = shards.find((each) => each.includes(kept))!;
-  const standing = readComparison(await nodes.info(members[0]!));
-  const versions = standing?.versions ?? [];
+  const status = readComparison(await nodes.info(members[0]!));
+  const versions = status?.versions ?? [];
   const keptIds = versions.find((ids) => ids.includes(kept.id));
   if (keptIds === undefined || versions.length < 2)
     throw new Error(`the last comparison found no difference with ${name}; run atoll verify first`);
-  if (standing?.repairedId === kept.id)
+  if (status?.repairedId === kept.id)
     throw new Error(
       `${name} has already been overwritten with a new copy; its log says where its old files are`,
     );
   for (const holder of members.filter(({ id }) => keptIds.includes(id))) {
-    if (readComparison(await nodes.info(holder))?.lastMs !== standing?.lastMs)
+    if (readComparison(await nodes.info(holder))?.lastMs !== status?.lastMs)
       throw new Error(
         `${nameOf(holder)} has reloaded its data since the last comparison; run atoll verify again`,
       );

@@ -189,10 +189,10 @@ function failover(context: ClusterContext, mode: "normal" | "force" | "takeover"
   if (context.state.durable?.core.needsReload) return refuse(reloadText);
   // A replica with incomplete data refuses only a normal failover. With FORCE or TAKEOVER, the operator has decided
   // that there is no better copy.
-  const { shortfall } = context.facts;
-  if (mode === "normal" && shortfall !== undefined) {
+  const { missingData } = context.facts;
+  if (mode === "normal" && missingData !== undefined) {
     return refuse(
-      `This replica lacks data: ${shortfall}. Use CLUSTER FAILOVER FORCE to promote it anyway`,
+      `This replica lacks data: ${missingData}. Use CLUSTER FAILOVER FORCE to promote it anyway`,
     );
   }
   resetManualFailover(context);

@@ -2,7 +2,7 @@
 
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import type { Cause } from "../../health/cause.ts";
-import type { SiteFacts } from "../../resp/site-orders.ts";
+import type { SiteFacts } from "../../resp/site-instructions.ts";
 import {
   MESSAGE_TYPE_LABELS,
   MessageType,

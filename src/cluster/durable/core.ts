@@ -57,7 +57,7 @@ export interface View {
    * The position at which this node's append-only file ends, if no write has arrived since. The node would report that
    * position after a restart, so it is also safe to vote with it.
    */
-  readonly lastMark?: Position | undefined;
+  readonly lastMarker?: Position | undefined;
   readonly isLoading: boolean;
   readonly wantsToLeave: boolean;
   /**
@@ -119,12 +119,12 @@ export class DurableCore {
     // Files whose term is below `heldTerm` have lost writes that this node may have acknowledged. The node then reports
     // no position, so its vote does not count until a leader has sent it the data.
     const isWhole = position !== null && position.term >= hardState.heldTerm;
-    const mark = view?.lastMark;
-    const isQuiet = isWhole && mark?.term === position.term && mark.offset < position.offset;
+    const marker = view?.lastMarker;
+    const isQuiet = isWhole && marker?.term === position.term && marker.offset < position.offset;
     return {
       ...hardState,
       position: isWhole ? position : null,
-      quietFrom: isQuiet ? mark.offset : undefined,
+      quietFrom: isQuiet ? marker.offset : undefined,
       hasData: (this.hasData || !isWhole) && view?.isLoading === false,
       primaryId: view?.primaryId ?? "",
       start: this.isLeader ? (this.stream?.start ?? null) : null,

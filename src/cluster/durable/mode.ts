@@ -70,10 +70,10 @@ function viewOf(context: ClusterContext, { core, isNew, leavesUntilMs }: Durable
     isPrimary: myself.slotCount > 0 && isAlone && !isInDoubt,
     primaryId: myself.primary?.id ?? "",
     offset: facts.fileOffset ?? facts.offset,
-    lastMark: facts.lastMark,
+    lastMarker: facts.lastMarker,
     isLoading: facts.loading || core.position === null,
     wantsToLeave: nowMs < leavesUntilMs,
-    isPatient: isNew && nowMs - (health.firstLookMs || nowMs) < replicaWaitMsMax,
+    isPatient: isNew && nowMs - (health.firstCheckMs || nowMs) < replicaWaitMsMax,
     isDown: (id) => state.find(id)?.is(NodeFlag.fail | NodeFlag.pfail) ?? true,
   };
 }
@@ -112,8 +112,8 @@ function serviceOf(context: ClusterContext, durable: Durable): Service {
   // sockets. Only a planned sleep between ticks counts in full.
   const hasSlept = context.wasSettled && durable.waitedMs === 0;
   const stepMsMax = hasSlept ? durableLagMsMax - tickMs : 2 * tickMs;
-  durable.waitedMs += Math.min(nowMs - (durable.lookedMs || nowMs), stepMsMax);
-  durable.lookedMs = nowMs;
+  durable.waitedMs += Math.min(nowMs - (durable.polledMs || nowMs), stepMsMax);
+  durable.polledMs = nowMs;
   if (myself.slotCount === 0 || (hasMajority && core.commitOffset >= durable.awaitedOffset)) {
     durable.waitedMs = 0;
     durable.awaitedOffset = myself.slotCount === 0 ? 0 : durable.neededOffset;

@@ -23,11 +23,11 @@ export class Durable {
   readOffset = 0;
   /**
    * These fields measure the commit delay. `awaitedOffset` is a sample of `neededOffset`, taken again once it is
-   * committed. `waitedMs` is how long it has been uncommitted, as of the time `lookedMs`.
+   * committed. `waitedMs` is how long it has been uncommitted, as of the time `polledMs`.
    */
   awaitedOffset = 0;
   waitedMs = 0;
-  lookedMs = 0;
+  polledMs = 0;
   /** True until this process first becomes a leader or follows one. */
   isNew = true;
   stepsAside = false;
@@ -47,7 +47,7 @@ export class Durable {
     if (this.service !== "confirming" || this.core.commitOffset < this.awaitedOffset) return;
     this.awaitedOffset = offset;
     this.waitedMs = 0;
-    this.lookedMs = nowMs;
+    this.polledMs = nowMs;
   }
 
   /** The highest offset that a reply may wait for. */

@@ -311,8 +311,8 @@ function logCannotFailover(context: ClusterContext, reason: Exclude<CannotFailov
   const quietMs = options.nodeTimeoutMs + cannotFailoverQuietMs;
   if (primary?.isFailed === true && nowMs - primary.failedMs < quietMs) return;
   election.cannotLoggedMs = nowMs;
-  const { shortfall } = context.facts;
-  const isKnown = reason === "noData" && shortfall !== undefined;
-  const explanation = isKnown ? `This replica lacks data: ${shortfall}` : explanations[reason];
+  const { missingData } = context.facts;
+  const isKnown = reason === "noData" && missingData !== undefined;
+  const explanation = isKnown ? `This replica lacks data: ${missingData}` : explanations[reason];
   context.log("warning", `Currently unable to failover: ${explanation}`);
 }

@@ -67,7 +67,7 @@ export function awaitsReplicas(context: ClusterContext): boolean {
   const excluded = NodeFlag.noFailover | (handOver.hasLostData ? 0 : NodeFlag.fail);
   const expected = myself.replicas.filter((replica) => !replica.is(excluded));
   const waitMs = handOver.hasLostData ? replicaWaitAfterLossMsMax : replicaWaitMsMax;
-  return handOver.syncCount < expected.length && nowMs - health.firstLookMs < waitMs;
+  return handOver.syncCount < expected.length && nowMs - health.firstCheckMs < waitMs;
 }
 
 /**

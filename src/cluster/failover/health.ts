@@ -15,7 +15,7 @@ export function updateHealth(context: ClusterContext): void {
   context.due.updateHealth = false;
   const { state, myself, health, facts, nowMs } = context;
   // The delay after a start is counted from when the data is loaded.
-  if (health.firstLookMs === 0 || (myself.isPrimary && facts.loading)) health.firstLookMs = nowMs;
+  if (health.firstCheckMs === 0 || (myself.isPrimary && facts.loading)) health.firstCheckMs = nowMs;
   if (myself.isPrimary && state.state === "fail" && isStarting(context)) return;
 
   chooseElectorate(context);
@@ -38,7 +38,7 @@ export function updateHealth(context: ClusterContext): void {
 }
 
 function isStarting({ health, nowMs }: ClusterContext): boolean {
-  return health.firstLookMs === 0 || nowMs - health.firstLookMs < writableDelayMs;
+  return health.firstCheckMs === 0 || nowMs - health.firstCheckMs < writableDelayMs;
 }
 
 function isRejoining({ health, options, nowMs }: ClusterContext): boolean {

@@ -58,7 +58,7 @@ export function noteNewSlots(context: ClusterContext): void {
 export function noteSynchronized(context: ClusterContext): void {
   const { myself, facts } = context;
   if (!myself.isReplica) return;
-  if (facts.shortfall !== undefined) setHeldData(context, "foreign");
+  if (facts.missingData !== undefined) setHeldData(context, "foreign");
   else if (facts.linkUp) setHeldData(context, "current");
 }
 

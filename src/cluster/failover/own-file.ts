@@ -22,7 +22,7 @@ import { reachableVoters } from "./voters.ts";
  */
 export function watchOwnFile(context: ClusterContext): void {
   const { myself, facts, health, state } = context;
-  if (!myself.isReplica || facts.loading || health.firstLookMs === 0) return;
+  if (!myself.isReplica || facts.loading || health.firstCheckMs === 0) return;
   const isWhole = facts.hasCurrentFile === true && state.heldData === "current";
   const isUnknown = facts.lastContactMs === 0 && facts.loadedOffset === undefined;
   if (isWhole && facts.linkUp) setFileFollows(context, true);
@@ -37,7 +37,7 @@ export function watchOwnFile(context: ClusterContext): void {
 function goesOnWithoutUs(context: ClusterContext): boolean {
   const { myself, facts, health, options, nowMs } = context;
   const { primary } = myself;
-  const lostMs = Math.max(facts.lastContactMs, health.firstLookMs);
+  const lostMs = Math.max(facts.lastContactMs, health.firstCheckMs);
   if (primary === null || primary.dataReceivedMs - lostMs > options.nodeTimeoutMs) return true;
   const missesIt = (voter: ClusterNode): boolean =>
     voter === myself || voter === primary || primary.failReports.has(voter);

@@ -11,8 +11,8 @@ import { readDurableFacts } from "../../resp/durable-info.ts";
 import { DAMAGES_FILES, fileCheckCause, readFileCheck } from "../../resp/file-check-info.ts";
 import { infoDatabases, infoNumber, infoText } from "../../resp/info-fields.ts";
 import { type KeeperInfo, readKeeperInfo } from "../../resp/keeper-info.ts";
+import { readSiteFacts } from "../../resp/site-instructions.ts";
 import { readLimitFacts } from "../../resp/site-memory.ts";
-import { readSiteFacts } from "../../resp/site-orders.ts";
 import { readUplinkInfo } from "../../resp/uplink-info.ts";
 import type { NodeFacts, ReplicationFacts } from "../fleet.ts";
 import type { Answer } from "./source.ts";
@@ -117,7 +117,7 @@ function damageOf(answer: Answer): string | undefined {
 function replicationOf(answer: Answer): ReplicationFacts {
   const { info } = answer;
   const host = infoText(info, "master_host");
-  const shortfall = infoText(info, "replica_lacks_data");
+  const missingData = infoText(info, "replica_lacks_data");
   const isRecent = (seconds = -1): boolean => seconds >= 0 && seconds <= HEARD_WITHIN_SECONDS;
   const acknowledgements = [...info.matchAll(/^slave\d+:ip=([^,]*),port=(\d+),.*,lag=(\d+)/gm)];
   return {
@@ -138,7 +138,7 @@ function replicationOf(answer: Answer): ReplicationFacts {
       isRecent(infoNumber(info, "master_last_io_seconds_ago")) ||
       isRecent(infoNumber(info, "master_sync_last_io_seconds_ago")),
     source: host === undefined ? null : addressText(host, numberIn(info, "master_port")),
-    ...(shortfall && { shortfall: shown(shortfall) }),
+    ...(missingData && { shortfall: shown(missingData) }),
     priority: infoNumber(info, "slave_priority") ?? 100,
     linkDownMs: 1000 * numberIn(info, "master_link_down_since_seconds"),
   };

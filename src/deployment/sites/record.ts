@@ -7,7 +7,7 @@
 import { attempt } from "../../base/attempt.ts";
 import { dayMs } from "../../base/text/duration.ts";
 import { type Health, healthLevels } from "../../health/site.ts";
-import { type UplinkStanding, uplinkStates } from "../../health/uplink.ts";
+import { type UplinkStatus, uplinkStates } from "../../health/uplink.ts";
 import { propertiesOf } from "../../health/wire.ts";
 
 /** The fields of the hash that a reader needs. `src/uplink/status.ts` explains them. */
@@ -42,7 +42,7 @@ export interface SiteHealth {
 export interface SiteReport {
   /** The next report is due after this time. */
   readonly periodMs: number;
-  readonly state: UplinkStanding["state"];
+  readonly state: UplinkStatus["state"];
   /** A code for the failure or the first warning, or "". */
   readonly reason: string;
   readonly waiting: number;

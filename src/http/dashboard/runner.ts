@@ -20,8 +20,8 @@ import { httpMemoryOf } from "../../node/clients/http-memory.ts";
 import { Allowance, holdForTurn } from "../allowance.ts";
 import type { DashboardModules } from "../context.ts";
 import { type Channel, silent, timedOut } from "./channel.ts";
+import { type BatchQueue, ConnectionPool } from "./connection-pool.ts";
 import { dial, logIn, logInAgain, needsSocket, ownNode, type Route } from "./dial.ts";
-import { type Lane, Lanes } from "./lanes.ts";
 import { type Plan, Policy, refused } from "./policy.ts";
 import type { Session } from "./sessions.ts";
 
@@ -55,7 +55,7 @@ const lostLine = silent(
 const loggedOut: Failure = { code: "denied", text: "The session has ended." };
 
 export class Runner {
-  private readonly lanes: Lanes;
+  private readonly pool: ConnectionPool;
   private readonly policy: Policy;
   private readonly held: Allowance;
   /** When nodes were last silent, by their address. */
@@ -65,7 +65,7 @@ export class Runner {
 
   constructor(private readonly modules: DashboardModules) {
     this.held = new Allowance(dashboardHeldBytesMax, httpMemoryOf(modules.node));
-    this.lanes = new Lanes(modules.node);
+    this.pool = new ConnectionPool(modules.node);
     this.policy = new Policy(modules.node.commands);
   }
 
@@ -82,7 +82,7 @@ export class Runner {
 
   /** In a later turn, because the session may have ended itself by a command that has no reply yet. */
   end(session: Session): void {
-    this.modules.node.system.soon(() => this.lanes.closeAll(session));
+    this.modules.node.system.soon(() => this.pool.closeAll(session));
   }
 
   async run(route: Route, batch: Omit<Batch, "target">, options: RunOptions): Promise<BatchResult> {
@@ -95,10 +95,10 @@ export class Runner {
     const maySeemLocal = !route.source.isLocal && !isOwn;
     const plan = this.policy.judge(commands, { hasLine: line !== undefined, maySeemLocal });
     if ("code" in plan) return { failure: plan };
-    const { lanes } = this;
-    const lane =
-      line === undefined ? lanes.shared(route, plan.readsReplica) : lanes.line(route, line);
-    if ("code" in lane) return { failure: lane };
+    const { pool } = this;
+    const queue =
+      line === undefined ? pool.shared(route, plan.readsReplica) : pool.line(route, line);
+    if ("code" in queue) return { failure: queue };
     const queuedMs = node.clock.steadyMs();
     const task: Task = { ...options, plan, database, queuedMs, state: "waiting" };
     const { promise, resolve, reject } = Promise.withResolvers<Uint8Array | Failure>();
@@ -107,9 +107,9 @@ export class Runner {
       resolve(timedOut);
     };
     if (options.withinMs !== undefined) this.unlessSettled(promise, options.withinMs, giveUp);
-    if (!lane.isLine && queuedMs - (this.silentMs.get(route.target) ?? 0) < dashboardFailureKeptMs)
+    if (!queue.isLine && queuedMs - (this.silentMs.get(route.target) ?? 0) < dashboardFailureKeptMs)
       this.unlessSettled(promise, dashboardRetryMsMax, () => task.state === "waiting" && giveUp());
-    lane.enqueue(() => this.perform(lane, task)).then(resolve, reject);
+    queue.enqueue(() => this.perform(queue, task)).then(resolve, reject);
     const outcome = await promise;
     const bytes = "code" in outcome ? 0 : outcome.length;
     const youngBytes = youngBytesPerBatch + youngBytesPerCommand * commands.length;
@@ -130,23 +130,23 @@ export class Runner {
     this.modules.node.system.after(milliseconds, () => action?.());
   }
 
-  private async perform(lane: Lane, task: Task): Promise<Uint8Array | Failure> {
-    const { target, session } = lane.route;
+  private async perform(queue: BatchQueue, task: Task): Promise<Uint8Array | Failure> {
+    const { target, session } = queue.route;
     const isDropped = (): boolean => task.state === "dropped";
     // The batches behind one that has waited in vain do not wait again.
-    const isLate = !lane.isLine && (this.silentMs.get(target) ?? 0) > task.queuedMs;
+    const isLate = !queue.isLine && (this.silentMs.get(target) ?? 0) > task.queuedMs;
     if (isDropped() || isLate) return timedOut;
     if (session.hasEnded) return loggedOut;
-    let outcome: Channel | Uint8Array | Failure = await this.channelOf(lane, task);
+    let outcome: Channel | Uint8Array | Failure = await this.channelOf(queue, task);
     if (!("code" in outcome)) {
       this.silentMs.delete(target);
       if (isDropped() || session.hasEnded) return timedOut;
       task.state = "sent";
-      outcome = await this.send(outcome, lane.isLine, task);
-      if (lane.isLine) {
-        lane.hasState ||= task.plan.setsState;
+      outcome = await this.send(outcome, queue.isLine, task);
+      if (queue.isLine) {
+        queue.hasState ||= task.plan.setsState;
         // The sender of this batch learns of the loss, but one that waits behind it does not.
-        if ("code" in outcome && !lane.isOpen && lane.load === 1) lane.hasState = false;
+        if ("code" in outcome && !queue.isOpen && queue.load === 1) queue.hasState = false;
         // Its silence may be a command that blocks.
         return outcome;
       }
@@ -155,20 +155,20 @@ export class Runner {
     return outcome;
   }
 
-  private async channelOf(lane: Lane, task: Task): Promise<Channel | Failure> {
-    const { route, channel: last } = lane;
-    if (last !== undefined && lane.isOpen) {
-      const failure = await this.checkLogin(lane, last, task);
+  private async channelOf(queue: BatchQueue, task: Task): Promise<Channel | Failure> {
+    const { route, channel: last } = queue;
+    if (last !== undefined && queue.isOpen) {
+      const failure = await this.checkLogin(queue, last, task);
       if (failure?.code === "denied") last.close();
       return failure ?? last;
     }
-    if (lane.hasState) {
-      lane.hasState = false;
+    if (queue.hasState) {
+      queue.hasState = false;
       return lostLine;
     }
     const denials = this.denials.get(route.session) ?? new Map<string, Failure>();
     const channel =
-      denials.get(route.target) ?? this.lanes.connect(lane, () => dial(this.modules, route));
+      denials.get(route.target) ?? this.pool.connect(queue, () => dial(this.modules, route));
     if ("code" in channel) return channel;
     const failure = await logIn(channel, route);
     if (failure === undefined) return channel;
@@ -180,10 +180,14 @@ export class Runner {
     return failure;
   }
 
-  private async checkLogin(lane: Lane, channel: Channel, task: Task): Promise<Failure | undefined> {
-    const { route } = lane;
+  private async checkLogin(
+    queue: BatchQueue,
+    channel: Channel,
+    task: Task,
+  ): Promise<Failure | undefined> {
+    const { route } = queue;
     if (!needsSocket(route)) return undefined;
-    if (!lane.hasState) return logInAgain(channel, route, silentMsMaxOf(lane.isLine, task));
+    if (!queue.hasState) return logInAgain(channel, route, silentMsMaxOf(queue.isLine, task));
     // A transaction may be open, so another connection asks.
     const result = await this.run(route, { commands: [] }, { allowance: task.allowance });
     return "failure" in result ? result.failure : undefined;
@@ -224,7 +228,7 @@ export class Runner {
     for (const [address, atMs] of this.silentMs)
       if (nowMs - atMs >= dashboardFailureKeptMs) this.silentMs.delete(address);
     this.silentMs.set(target, nowMs);
-    this.lanes.closeIdle(target);
+    this.pool.closeIdle(target);
   }
 }
 

@@ -37,7 +37,7 @@ export class LinkPool {
     for (let link = links?.pop(); link !== undefined; link = links?.pop()) {
       this.idleCount--;
       // Under steady load, a client would keep the limits of several shards long after the cluster has shrunk to one.
-      if (link.way === "spread" && this.node.plain.way !== "spread") link.close();
+      if (link.strategy === "spread" && this.node.plain.strategy !== "spread") link.close();
       if (!link.isClosed) return link;
     }
     return undefined;

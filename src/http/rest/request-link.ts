@@ -141,7 +141,8 @@ export class RequestLink extends RestLink {
   /** The spread closes its clients in this way also when it does not know what has run. */
   override closeAfterSending(): void {
     if (this.isClosed) return;
-    this.isDismissed = this.begun === "" && (this.way === "direct" || this.way === "tunnel");
+    this.isDismissed =
+      this.begun === "" && (this.strategy === "direct" || this.strategy === "tunnel");
     this.destroy();
   }
 

@@ -23,7 +23,7 @@ const busySpanMs = 50;
 const idleTurnMs = 1100;
 
 const napsMax = 2;
-/** The pause between two looks for clients that may join a sync. */
+/** The pause between two polls for clients that may join a sync. */
 const joinNapMicroseconds = 100;
 
 /** The time is checked after this much input in one pass over the ready sockets. */

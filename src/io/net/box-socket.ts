@@ -3,8 +3,8 @@ import { closeSync, constants, lstatSync, openSync, statSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { attempt, messageOf } from "../../base/attempt.ts";
 import { boxControlBytesMax } from "../../base/limits.ts";
-import type { ShareReply, ShareRequest } from "../../resp/site-orders.ts";
-import { BOX_SOCKET } from "../../resp/site-orders.ts";
+import type { ShareReply, ShareRequest } from "../../resp/site-instructions.ts";
+import { BOX_SOCKET } from "../../resp/site-instructions.ts";
 import { codeOf } from "../system-error.ts";
 
 /** More than the box itself waits for the others. */

@@ -6,7 +6,7 @@ import { hostname } from "node:os";
 import { isWellFormedName } from "../../base/net/address.ts";
 import { normalIp } from "../../base/net/ip.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import { BOX_HOSTS_VARIABLE } from "../../resp/site-orders.ts";
+import { BOX_HOSTS_VARIABLE } from "../../resp/site-instructions.ts";
 import { certificateHostsMax } from "../../secret/limits.ts";
 import type { Secrets } from "../../secret/secret.ts";
 import { SecretTls } from "../../secret/secret-tls.ts";

@@ -91,7 +91,7 @@ export class HeartbeatPage {
     return time ? this.ageOf(time) : undefined;
   }
 
-  /** Says that the box's last orders were still right `ageMs` ago. */
+  /** Says that the box's last instructions were still right `ageMs` ago. */
   beatAsBox(ageMs: number): void {
     Atomics.store(this.words, Word.boxTime, this.nowMs() - ageMs);
   }

@@ -7,7 +7,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { attempt } from "../../base/attempt.ts";
 import { systemFunctionsOnDemand } from "../system-library.ts";
 
-const lookEveryMs = 2000;
+const pollEveryMs = 2000;
 const WNOHANG = 1;
 
 const library = systemFunctionsOnDemand({
@@ -15,12 +15,12 @@ const library = systemFunctionsOnDemand({
 });
 
 /**
- * Reaps zombies that two looks in a row have seen. The runtime reaps our own children in the next turn, and must get their
+ * Reaps zombies that two polls in a row have seen. The runtime reaps our own children in the next turn, and must get their
  * exit codes, so `waitpid(-1)` would not do.
  */
 export class Orphans {
   private before: readonly number[] = [];
-  private nextLookMs = 0;
+  private nextPollMs = 0;
 
   /** Returns undefined unless this is process 1. */
   static ofThisProcess(): Orphans | undefined {
@@ -29,8 +29,8 @@ export class Orphans {
 
   /** Must be called regularly. */
   check(nowMs: number): void {
-    if (nowMs < this.nextLookMs) return;
-    this.nextLookMs = nowMs + lookEveryMs;
+    if (nowMs < this.nextPollMs) return;
+    this.nextPollMs = nowMs + pollEveryMs;
     const found = zombies();
     for (const pid of found) if (this.before.includes(pid)) library()?.waitpid(pid, null, WNOHANG);
     this.before = found;

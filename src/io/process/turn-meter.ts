@@ -43,7 +43,7 @@ export class LoopTurnMeter implements TurnMeter {
     let wall = performance.now();
     let cpu = usage.cpuMs();
     let faults = usage.pageFaults();
-    const look = (): void => {
+    const poll = (): void => {
       if (!this.running || run !== this.runs) return;
       const nextFaults = usage.pageFaults();
       this.add(performance.now() - wall, usage.cpuMs() - cpu, nextFaults - faults);
@@ -51,9 +51,9 @@ export class LoopTurnMeter implements TurnMeter {
       wall = performance.now();
       cpu = usage.cpuMs();
       faults = nextFaults;
-      this.loop.after(periodMs, look);
+      this.loop.after(periodMs, poll);
     };
-    this.loop.after(periodMs, look);
+    this.loop.after(periodMs, poll);
   }
 
   private add(wallMs: number, cpuMs: number, pageFaults: number): void {

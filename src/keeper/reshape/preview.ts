@@ -5,20 +5,20 @@ export interface SiteSize {
   readonly replicas: number;
 }
 
-/** The plan in the reply to a "reshape" wish. */
+/** The plan in the reply to a "reshape" request. */
 export interface ReshapePreview {
   /** The shards that have slots now, and the fewest replicas that one of them has. */
   readonly present: SiteSize;
   readonly target: SiteSize;
-  /** True if the site has this target already, so that the wish changes nothing. It may still be on its way there. */
+  /** True if the site has this target already, so that the request changes nothing. It may still be on its way there. */
   readonly isUnchanged: boolean;
   /** True if the site has never been reshaped. */
   readonly isFirst: boolean;
   /** True if an earlier change has not finished. */
   readonly isUnderWay: boolean;
-  /** True if the wish returns to the number of shards from before that unfinished change. */
+  /** True if the request returns to the number of shards from before that unfinished change. */
   readonly isWayBack: boolean;
-  /** True if the wish names a number of shards, while the site so far has one shard for each box. */
+  /** True if the request names a number of shards, while the site so far has one shard for each box. */
   readonly replacesDefault: boolean;
   /** The size of the data, counted once. */
   readonly usedBytes: number;

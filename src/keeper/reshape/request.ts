@@ -1,4 +1,4 @@
-/** Grants or refuses an operator's wish to reshape the site, and describes the progress of the change. */
+/** Grants or refuses an operator's request to reshape the site, and describes the progress of the change. */
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { disagreement } from "../decide.ts";
 import { durableShapeProblem } from "../durable.ts";
@@ -18,7 +18,7 @@ export type ReshapeAnswer =
   | { readonly kind: "granted"; readonly site: Site; readonly preview: ReshapePreview }
   | { readonly kind: "refused"; readonly reason: string };
 
-/** `site` is the box's present record, which another wish may have changed since the survey. */
+/** `site` is the box's present record, which another request may have changed since the survey. */
 export function requestReshape(survey: Survey, site: Site, wanted: Shape): ReshapeAnswer {
   const last = targetShape(site);
   const shape = {

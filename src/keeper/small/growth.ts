@@ -16,7 +16,7 @@ import { ailingBoxes } from "../fitness.ts";
 import type { Membership } from "../membership.ts";
 import { targetShape } from "../reshape/record.ts";
 import { shapeFlaw } from "../shape.ts";
-import { isNewerText } from "../shared-state.ts";
+import { isNewerConfig } from "../shared-state.ts";
 import { type BoxRecord, type Site, soleVoterOf } from "../site.ts";
 import type { Box, Survey } from "../survey.ts";
 
@@ -56,7 +56,7 @@ function votingNodeOf(site: Site): string | undefined {
 
 /**
  * Returns the only voter that a node of this box must count from its start. By the usual rules, the nodes of two further
- * boxes could elect a primary before their first orders arrive.
+ * boxes could elect a primary before their first instructions arrive.
  */
 export function startingVoterOf({ id, site }: BoxRecord): string | undefined {
   return soleVoterOf(site)?.id === id ? undefined : votingNodeOf(site);
@@ -86,6 +86,6 @@ function canVote({ member, report }: Box, { own }: Survey): boolean {
     !report.wantsTurn &&
     !shared.isUnsaved &&
     !shared.isProposing &&
-    !isNewerText(own.shared, shared)
+    !isNewerConfig(own.shared, shared)
   );
 }

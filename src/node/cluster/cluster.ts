@@ -14,7 +14,7 @@ import { isRoutineEffect } from "../../cluster/membership/settled.ts";
 import { SETUP_FORMAT, SETUP_MODULE_ID } from "../../cluster/setup/messages.ts";
 import { isLoss } from "../../persistence/recovery.ts";
 import type { Connect } from "../../resp/link.ts";
-import type { ShareReply, ShareRequest } from "../../resp/site-orders.ts";
+import type { ShareReply, ShareRequest } from "../../resp/site-instructions.ts";
 import type { DataNode } from "../data-node.ts";
 import { DurableWrites } from "../durable/durable.ts";
 import { SlotDeletions } from "../migration/slot-deletions.ts";
@@ -277,7 +277,7 @@ export class ClusterRuntime implements BusEvents {
     }
     const hasLostData = isLoss(this.startFiles.worth.kind);
     this.dispatch({ kind: "dataLoaded", slotsWithKeys, hasLostData });
-    const point = this.node.appendOnly.marks.loadedPoint;
+    const point = this.node.appendOnly.markers.loadedPoint;
     // Restored data that has not been written to since is at offset 0. Report it as offset 1, so that it ranks above an
     // empty node.
     if (this.isInSite && point !== undefined)
@@ -314,7 +314,7 @@ export class ClusterRuntime implements BusEvents {
     this.perform(this.duringScript.takeHeld());
     // No disk sync can complete during a long script, so do not count that time as waiting for the durable copies.
     if (this.core.durable !== null && this.duringScript.isActive)
-      this.core.durable.lookedMs = nowMs;
+      this.core.durable.polledMs = nowMs;
     const wasSettled = this.core.isSettled;
     if (this.needsFacts(event)) {
       const facts = this.report.takeChanged();

@@ -24,7 +24,7 @@ import {
   type Result,
   streamCommand,
 } from "../../replication/comparison/messages.ts";
-import type { ComparisonStanding } from "../../resp/comparison-info.ts";
+import type { ComparisonStatus } from "../../resp/comparison-info.ts";
 import type { Client } from "../clients/client.ts";
 import type { DataNode } from "../data-node.ts";
 import { hasCheckedLog } from "../persistence/aof-directory.ts";
@@ -65,7 +65,7 @@ export class Comparison {
   }
 
   /** The status of the data comparison. Undefined unless the node is in a site or in durable mode. */
-  get standing(): ComparisonStanding | undefined {
+  get status(): ComparisonStatus | undefined {
     const { core, node } = this;
     if (!hasCheckedLog(node.configuration)) return undefined;
     return {

@@ -7,7 +7,7 @@ import {
   type Reading,
 } from "../../persistence/file-check.ts";
 import type { StoredFile } from "../../persistence/file-sum.ts";
-import type { FileCheckStanding } from "../../resp/file-check-info.ts";
+import type { FileCheckStatus } from "../../resp/file-check-info.ts";
 import type { DataNode } from "../data-node.ts";
 import { hasCheckedLog } from "../persistence/aof-directory.ts";
 import type { ClusterStore } from "./ports.ts";
@@ -41,7 +41,7 @@ export class FileCheck {
     this.core = new FileCheckCore(facts, clock.steadyMs());
   }
 
-  get standing(): FileCheckStanding {
+  get status(): FileCheckStatus {
     const { core } = this;
     const nowMs = this.node.clock.steadyMs();
     return {

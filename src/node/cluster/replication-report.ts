@@ -66,19 +66,19 @@ export class ReplicationReport {
   private readFacts(): ReplicationFacts {
     const { replication, persistence, appendOnly } = this.node;
     const offset = replication.updateOffset();
-    const { lastContactMs, shortfall, core } = replication;
+    const { lastContactMs, missingData, core } = replication;
     return {
       offset,
       historyTag: historyTagOf(replication.replicationId),
       lastContactMs,
       linkUp: core.isCaughtUp,
       loading: persistence.isLoading,
-      shortfall,
+      missingData,
       isOutvoted: this.isOutvoted(),
       hasCurrentFile: appendOnly.isCurrent,
-      loadedOffset: appendOnly.marks.loadedPoint?.offset,
+      loadedOffset: appendOnly.markers.loadedPoint?.offset,
       fileOffset: core.fileOffset,
-      lastMark: appendOnly.positions?.endMark,
+      lastMarker: appendOnly.positions?.endMarker,
     };
   }
 

@@ -1,5 +1,5 @@
 /**
- * Collects the values behind everything that a box reports about its node (`src/box/look.ts`), in a form that
+ * Collects the values behind everything that a box reports about its node (`src/box/node-link.ts`), in a form that
  * `BoxHeartbeat` can read and compare cheaply. An idle box polls the node again whenever one of them changes, so
  * ordinary client traffic must not change any.
  *
@@ -7,7 +7,7 @@
  */
 import { Gate } from "../../../assembly/settings.ts";
 import { latin1 } from "../../base/bytes/bytes.ts";
-import { UNFINISHED_KEY } from "../../resp/site-orders.ts";
+import { UNFINISHED_KEY } from "../../resp/site-instructions.ts";
 import { hasEnded } from "../migration/slot-job.ts";
 import type { Fact } from "./box-heartbeat.ts";
 import type { ClusterRuntime } from "./cluster.ts";
@@ -47,7 +47,7 @@ export function reportedFacts(cluster: ClusterRuntime, secretState: () => string
       isLoading,
       node.scripts.current?.isBusy === true,
       replication.linkUp,
-      replication.shortfall,
+      replication.missingData,
       cluster.migrations.jobs.every(hasEnded),
       node.clients.size + queries.connectionCount >= configuration.get("maxclients"),
       engine.typeOf(0, unfinishedKey),

@@ -11,7 +11,7 @@ import { fromByteText } from "../../base/bytes/bytes.ts";
 import { hasChangedJson } from "../../base/hashes/checksums.ts";
 import { type DirectiveName, directiveOf, findDirective } from "../../config/directives.ts";
 import { setFailureText } from "../../config/errors.ts";
-import type { NodeShare } from "../../resp/site-orders.ts";
+import type { NodeShare } from "../../resp/site-instructions.ts";
 import type { BareNode } from "../bare-node.ts";
 import { Observers } from "../observers.ts";
 

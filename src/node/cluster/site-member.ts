@@ -1,6 +1,6 @@
 /**
- * The part of a node that applies the orders of the box that manages it in a site: the voters, time, memory limit and
- * shared configuration. While the box is silent, its last orders stay in force.
+ * The part of a node that applies the instructions of the box that manages it in a site: the voters, time, memory limit and
+ * shared configuration. While the box is silent, its last instructions stay in force.
  */
 
 import { Gate, Setting } from "../../../assembly/settings.ts";
@@ -16,14 +16,14 @@ import { printable } from "../../base/text/printable.ts";
 import type { ClusterCore } from "../../cluster/core.ts";
 import type { ClusterEvent } from "../../cluster/events.ts";
 import { usualCause } from "../../health/cause.ts";
-import { type BackupStanding, type Health, healthFrom } from "../../health/site.ts";
+import { type BackupStatus, type Health, healthFrom } from "../../health/site.ts";
 import type { NodePorts } from "../../resp/node-ports.ts";
 import {
   hasAbsences,
   type SiteFacts,
-  type SiteOrders,
+  type SiteInstructions,
   type WriteRefusal,
-} from "../../resp/site-orders.ts";
+} from "../../resp/site-instructions.ts";
 import type { DataNode } from "../data-node.ts";
 import type { BoxHeartbeat } from "./box-heartbeat.ts";
 import { clusterOptions } from "./options.ts";
@@ -57,10 +57,10 @@ export class SiteMember {
    * box then keeps polling this node instead.
    */
   heartbeat: BoxHeartbeat | undefined;
-  private orders: SiteOrders | undefined;
+  private instructions: SiteInstructions | undefined;
   private readonly hold: WriteHold;
   private toldMs = 0;
-  /** When the box last confirmed its orders, either by sending them or by a heartbeat. */
+  /** When the box last confirmed its instructions, either by sending them or by a heartbeat. */
   private confirmedMs = 0;
   private loggedErrorMs = 0;
   private state: "ok" | "fail" = "fail";
@@ -90,14 +90,16 @@ export class SiteMember {
     if (!modules.isStartedByBox) return;
     // Register this check before the listener that turns durable mode on, because turning it on cannot be undone.
     node.configuration.onChange(["cluster-durable"], () =>
-      node.configuration.get("cluster-durable") && core.durable === null && !this.orders?.isDurable
+      node.configuration.get("cluster-durable") &&
+      core.durable === null &&
+      !this.instructions?.isDurable
         ? "in a site, use 'atoll durable' to turn durable mode on"
         : undefined,
     );
   }
 
   /**
-   * On a node that a box has started, restricts the service until the box has sent its orders. Called before the data
+   * On a node that a box has started, restricts the service until the box has sent its instructions. Called before the data
    * is loaded.
    */
   start(): void {
@@ -109,19 +111,19 @@ export class SiteMember {
       this.modules.dispatch({ kind: "site", voterIds: [startingVoterId], isUnfit: false });
     const { configuration } = this.node;
     configuration.onChange(["cluster-secret-tls"], () =>
-      configuration.get("cluster-secret-tls") === "yes" && this.orders?.isEncrypted
+      configuration.get("cluster-secret-tls") === "yes" && this.instructions?.isEncrypted
         ? undefined
         : "in a site, the boxes set it automatically, and it cannot be changed by hand",
     );
   }
 
-  tell(orders: SiteOrders): void {
-    const { node, orders: before } = this;
-    const { voterIds, keepsVoters, isUnfit, isAlone, bootMs } = orders;
-    this.orders = orders;
+  tell(instructions: SiteInstructions): void {
+    const { node, instructions: before } = this;
+    const { voterIds, keepsVoters, isUnfit, isAlone, bootMs } = instructions;
+    this.instructions = instructions;
     this.toldMs = node.clock.steadyMs();
     this.confirmedMs = this.toldMs;
-    this.notePorts(orders);
+    this.notePorts(instructions);
     const hasOtherVoters =
       String(before?.voterIds) !== String(voterIds) || before?.keepsVoters !== keepsVoters;
     if (before?.isUnfit !== isUnfit || before.isAlone !== isAlone || hasOtherVoters) {
@@ -133,17 +135,17 @@ export class SiteMember {
         isAlone,
       });
     }
-    if (hasAbsences(orders) || hasAbsences(before)) this.reportAbsences(orders, before);
-    if (orders.isEncrypted && node.configuration.get("cluster-secret-tls") !== "yes")
+    if (hasAbsences(instructions) || hasAbsences(before)) this.reportAbsences(instructions, before);
+    if (instructions.isEncrypted && node.configuration.get("cluster-secret-tls") !== "yes")
       node.configuration.set(["cluster-secret-tls", "yes"]);
-    // Turning durable mode on fails while data is being loaded. It is tried again when the box repeats its orders.
-    if (orders.isDurable && !node.configuration.get("cluster-durable"))
+    // Turning durable mode on fails while data is being loaded. It is tried again when the box repeats its instructions.
+    if (instructions.isDurable && !node.configuration.get("cluster-durable"))
       node.configuration.set(["cluster-durable", "yes"]);
     // Apply the shared configuration before setting the site's time below, because the node starts to serve keys once
     // it has the time.
-    if (orders.share !== undefined) this.config.follow(orders.share);
-    this.withholdDatabases(orders.databases);
-    if (before?.ip !== orders.ip) this.configure();
+    if (instructions.share !== undefined) this.config.follow(instructions.share);
+    this.withholdDatabases(instructions.databases);
+    if (before?.ip !== instructions.ip) this.configure();
     this.shareMemory();
     this.checkHold(this.toldMs);
     if (bootMs === undefined) return;
@@ -154,14 +156,17 @@ export class SiteMember {
     if (this.awaitsTime) this.setAwaitsTime(false);
   }
 
-  private reportAbsences(orders: SiteOrders, before: SiteOrders | undefined): void {
+  private reportAbsences(
+    instructions: SiteInstructions,
+    before: SiteInstructions | undefined,
+  ): void {
     const { configuration, log } = this.node;
     // An operator may also choose a timeout with CONFIG SET, of which the box knows nothing.
     const isDefault = configuration.get("cluster-node-timeout") === upNodeTimeoutMs;
-    const silentNodeIds = isDefault ? (orders.silentNodeIds ?? []) : [];
+    const silentNodeIds = isDefault ? (instructions.silentNodeIds ?? []) : [];
     if (silentNodeIds.length > 0 && String(silentNodeIds) !== String(before?.silentNodeIds))
       log.notice(`These nodes are on a box that is silent: ${silentNodeIds}`);
-    this.modules.dispatch({ kind: "absences", deaths: orders.deaths ?? [], silentNodeIds });
+    this.modules.dispatch({ kind: "absences", deaths: instructions.deaths ?? [], silentNodeIds });
   }
 
   useHeartbeat(heartbeat: BoxHeartbeat): void {
@@ -174,40 +179,43 @@ export class SiteMember {
 
   /**
    * Recomputes this node's share of the machine's memory. The limit depends on the size of the data, so it is updated
-   * on every heartbeat even if the orders are unchanged.
+   * on every heartbeat even if the instructions are unchanged.
    */
   private shareMemory(): void {
-    const { node, orders } = this;
-    if (orders === undefined || node.gates.has(Gate.Loading)) return;
-    const { holdBytes } = orders;
+    const { node, instructions } = this;
+    if (instructions === undefined || node.gates.has(Gate.Loading)) return;
+    const { holdBytes } = instructions;
     const limitBytes =
-      holdBytes !== undefined && this.hold.hasRunOut ? holdBytes : orders.limitBytes;
-    node.diagnostics.memoryWatch.share({ ...orders, limitBytes }, !this.core.queries.isPrimary);
+      holdBytes !== undefined && this.hold.hasRunOut ? holdBytes : instructions.limitBytes;
+    node.diagnostics.memoryWatch.share(
+      { ...instructions, limitBytes },
+      !this.core.queries.isPrimary,
+    );
   }
 
   private checkHold(nowMs: number): void {
-    const { hold, node, orders } = this;
+    const { hold, node, instructions } = this;
     const { hasRunOut } = hold;
-    const holdBytes = this.core.queries.isPrimary ? orders?.holdBytes : undefined;
+    const holdBytes = this.core.queries.isPrimary ? instructions?.holdBytes : undefined;
     hold.check(node.engine.usedMemory, holdBytes, nowMs);
     if (hold.hasRunOut !== hasRunOut) this.shareMemory();
   }
 
-  /** See `SiteOrders`. */
+  /** See `SiteInstructions`. */
   get isSoleVoter(): boolean {
-    return this.orders?.isSoleVoter === true;
+    return this.instructions?.isSoleVoter === true;
   }
 
-  /** See `ShardOrders`. */
+  /** See `ShardInstructions`. */
   get emptyLimitBytes(): number | undefined {
-    return this.orders?.emptyLimitBytes;
+    return this.instructions?.emptyLimitBytes;
   }
 
   private get isBoxSilent(): boolean {
     return this.node.clock.steadyMs() - this.confirmedMs > siteHealthMsMax;
   }
 
-  private notePorts({ nodePorts = [], boxCount = this.boxCount }: SiteOrders): void {
+  private notePorts({ nodePorts = [], boxCount = this.boxCount }: SiteInstructions): void {
     this.boxCount = boxCount;
     for (const ports of nodePorts) this.nodePorts.set(ports.id, ports);
     for (const id of this.nodePorts.keys()) {
@@ -232,7 +240,7 @@ export class SiteMember {
   configure(): void {
     const options = clusterOptions(this.node.configuration);
     const { busPort } = this.core.queries;
-    const announceIp = options.announceIp || (this.orders?.ip ?? "");
+    const announceIp = options.announceIp || (this.instructions?.ip ?? "");
     this.modules.dispatch({ kind: "configured", options: { ...options, busPort, announceIp } });
   }
 
@@ -244,8 +252,8 @@ export class SiteMember {
   cron(nowMs: number): void {
     this.heartbeat?.beat();
     if (this.awaitsTime) this.limitWaitForTime(nowMs);
-    if (this.orders !== undefined || this.core.durable !== null) this.leaveBadDisk(nowMs);
-    if (this.orders === undefined) return;
+    if (this.instructions !== undefined || this.core.durable !== null) this.leaveBadDisk(nowMs);
+    if (this.instructions === undefined) return;
     this.checkHold(nowMs);
     // Tell replication that our primary's writes are not arriving. A link that was broken by a network outage or an
     // address change would otherwise stay open until `repl-timeout`.
@@ -296,16 +304,16 @@ export class SiteMember {
 
   /** Returns this node's status within its site, or undefined if no box manages the node. */
   describe(): (SiteFacts & { readonly health: Health; readonly doBoxesVote: boolean }) | undefined {
-    if (this.orders === undefined && !this.modules.isStartedByBox) return undefined;
+    if (this.instructions === undefined && !this.modules.isStartedByBox) return undefined;
     const { configuration } = this.node;
     const isGuarded = configuration.get("min-replicas-max-lag") > 0;
     const replicasMin = isGuarded ? configuration.get("min-replicas-to-write") : 0;
-    const doBoxesVote = this.orders?.voterIds !== undefined;
+    const doBoxesVote = this.instructions?.voterIds !== undefined;
     const { isLimitedByMemory } = this.node.diagnostics.memoryWatch;
     return {
       ...this.core.queries.siteFacts,
       limitingBoxes: isLimitedByMemory
-        ? this.orders?.limitingBoxes?.map((name) => printable(name))
+        ? this.instructions?.limitingBoxes?.map((name) => printable(name))
         : undefined,
       replicasMin,
       configVersion: this.config.version,
@@ -320,8 +328,8 @@ export class SiteMember {
    * The backup status that the box last reported, with the backup's age brought up to date. While the box is silent,
    * "ok" becomes "failing", because we cannot know whether backups are still being made.
    */
-  get backup(): BackupStanding | undefined {
-    const told = this.orders?.backup;
+  get backup(): BackupStatus | undefined {
+    const told = this.instructions?.backup;
     if (told === undefined) return undefined;
     const sinceMs = this.node.clock.steadyMs() - this.toldMs;
     const ageSeconds =
@@ -341,7 +349,7 @@ export class SiteMember {
    * it may no longer be true.
    */
   private get health(): Health {
-    const told = this.orders?.health;
+    const told = this.instructions?.health;
     if (told === undefined || (this.isBoxSilent && told.level === "healthy")) {
       return healthFrom("at-risk", [usualCause("own-box-silent", {})]);
     }

@@ -8,7 +8,7 @@ import { NodeFlag } from "../../cluster/bus/message.ts";
 import type { ClusterQueries } from "../../cluster/commands/queries.ts";
 import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import { type FileRecord, parseRecord } from "../../persistence/file-record.ts";
-import { ownerOf } from "../../persistence/position-marks.ts";
+import { ownerOf } from "../../persistence/position-markers.ts";
 import {
   type FileFacts,
   isLoss,

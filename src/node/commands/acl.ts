@@ -39,7 +39,7 @@ import {
 import { categoryNames, findCategory } from "../../commands/flags.ts";
 import { arityFits, rowsInCategory, statIndex } from "../../commands/table.ts";
 import { announcedModules, reportsAtLeast } from "../../config/reported-version.ts";
-import type { ShareRequest } from "../../resp/site-orders.ts";
+import type { ShareRequest } from "../../resp/site-instructions.ts";
 import { loadAclFile, saveAclFile } from "../access/stored-users.ts";
 import type { HostReply } from "../host-command.ts";
 import type { AnyNode } from "../node.ts";

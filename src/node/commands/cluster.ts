@@ -25,7 +25,7 @@ import type {
 import type { AdminReply } from "../../cluster/effects.ts";
 import type { AdminCommand } from "../../cluster/events.ts";
 import { toldStates } from "../../health/site.ts";
-import { ordersOfWords } from "../../resp/site-orders.ts";
+import { instructionsOfWords } from "../../resp/site-instructions.ts";
 import { nodesUser } from "../../secret/derived.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import { originOf } from "../cluster/origin.ts";
@@ -166,9 +166,9 @@ function keeper({ site }: ClusterRuntime, call: HostCall): ReplyValue {
       return error(
         "ERR only the box of this node may send CLUSTER KEEPER with options after the state and the text",
       );
-    const orders = ordersOfWords(call.textsFrom(4));
-    if (orders === undefined) return syntaxError;
-    site.tell(orders);
+    const instructions = instructionsOfWords(call.textsFrom(4));
+    if (instructions === undefined) return syntaxError;
+    site.tell(instructions);
   }
   site.heartbeat?.onToldBy(call.client);
   call.node.history.keeper.tell(state, call.text(3));

@@ -21,7 +21,7 @@ import { quote } from "../../config/quoting.ts";
 import { rewriteConfiguration } from "../../config/rewrite.ts";
 import { dropIgnoredPassword, userLines } from "../access/stored-users.ts";
 import { isLocal } from "../clients/client.ts";
-import { plainDirectives } from "../info/plain-looks.ts";
+import { plainDirectives } from "../info/plain-replies.ts";
 import { container, type Handler, type HostCall } from "./host-call.ts";
 
 export const configHandler: Handler = container({

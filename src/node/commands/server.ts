@@ -10,7 +10,7 @@ import {
 } from "../../commands/introspect.ts";
 import type { BareNode } from "../bare-node.ts";
 import { type HostReply, noReply } from "../host-command.ts";
-import { plainRole, plainSections } from "../info/plain-looks.ts";
+import { plainRole, plainSections } from "../info/plain-replies.ts";
 import { sections } from "../info/sections.ts";
 import { busyError } from "../scripts/scripts.ts";
 import type { ShutdownRequest } from "../shutdown.ts";

@@ -20,13 +20,13 @@ export const uplinkHandler: Handler = container({
         if (call.word(at) === name) return call.text(at + 1).slice(0, bytesMax);
       return undefined;
     };
-    const standing = readUplink(textOf);
-    if (standing === undefined) return error(`ERR state must be one of ${uplinkStates.join(", ")}`);
+    const status = readUplink(textOf);
+    if (status === undefined) return error(`ERR state must be one of ${uplinkStates.join(", ")}`);
     const { history, clock, replication } = call.node;
     const { uplinks } = history;
     const name = textOf("name") ?? "";
     uplinks.delete(name);
-    uplinks.set(name, { standing, toldMs: clock.steadyMs(), wasReplica: replication.isReplica });
+    uplinks.set(name, { status, toldMs: clock.steadyMs(), wasReplica: replication.isReplica });
     if (uplinks.size > uplinksMax) uplinks.delete(uplinks.keys().next().value!);
     return ok;
   },

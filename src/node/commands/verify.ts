@@ -11,7 +11,7 @@ import { type HostCall, subcommandSyntaxError } from "./host-call.ts";
 export function verify(cluster: ClusterRuntime, call: HostCall): ReplyValue {
   const action = call.word(2);
   if (call.count !== (action === "copy" ? 4 : 3)) return subcommandSyntaxError(call);
-  if (cluster.comparison.standing === undefined)
+  if (cluster.comparison.status === undefined)
     return error("ERR only nodes of a site and nodes in the durable mode verify their data");
   if (action === "data") return compare(cluster);
   if (action === "files") return checkFiles(cluster);

@@ -5,14 +5,14 @@ import type { DurableCore } from "../../cluster/durable/core.ts";
 import type { LeaderStream } from "../../cluster/durable/rules.ts";
 import type { Service } from "../../cluster/durable/state.ts";
 import { noPosition } from "../../cluster/durable/status.ts";
-import { ownerOf, type PositionMark } from "../../persistence/position-marks.ts";
+import { ownerOf, type PositionMarker } from "../../persistence/position-markers.ts";
 import type { ReplicationCore } from "../../replication/core.ts";
 import type { ReplicationEffect, ReplicationEvent } from "../../replication/events.ts";
 import type { PositionOwner } from "../persistence/position-log.ts";
 
 export interface CopyHost {
   readonly core: DurableCore;
-  readonly replication: Pick<ReplicationCore, "isReplica" | "linkUp" | "offset" | "shortfall">;
+  readonly replication: Pick<ReplicationCore, "isReplica" | "linkUp" | "offset" | "missingData">;
   replicate(event: ReplicationEvent): void;
   takeJournal(): void;
   /** Schedules a sync of the append-only file (`PositionLog.sync`) for the end of this event loop turn. */
@@ -57,7 +57,7 @@ export class DurableCopy implements PositionOwner {
   onEffect(effect: ReplicationEffect): void {
     const { host } = this;
     if (effect.kind === "streamBegin") {
-      if (!effect.resumed) host.core.hasData = host.replication.shortfall === undefined;
+      if (!effect.resumed) host.core.hasData = host.replication.missingData === undefined;
       this.acknowledged = -1;
       this.onExecuted();
     } else if (effect.kind === "memberLost") host.core.onUnlinked(effect.nodeId);
@@ -75,12 +75,12 @@ export class DurableCopy implements PositionOwner {
     this.host.syncSoon();
   }
 
-  onLoaded(mark: PositionMark | undefined): void {
+  onLoaded(marker: PositionMarker | undefined): void {
     const { core } = this.host;
-    core.onLoaded(mark === undefined ? noPosition : { term: mark.term, offset: mark.offset });
+    core.onLoaded(marker === undefined ? noPosition : { term: marker.term, offset: marker.offset });
   }
 
-  takePosition(): PositionMark {
+  takePosition(): PositionMarker {
     const { core, replication } = this.host;
     this.host.takeJournal();
     if (this.stream !== null && this.leads && !replication.isReplica)
@@ -89,7 +89,7 @@ export class DurableCopy implements PositionOwner {
     return { owner: ownerOf(core.id), term, offset };
   }
 
-  onSynced(position: PositionMark): void {
+  onSynced(position: PositionMarker): void {
     const { host } = this;
     if (position.owner !== ownerOf(host.core.id)) return;
     if (host.core.onSynced(position)) host.step();

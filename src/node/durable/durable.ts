@@ -70,7 +70,7 @@ export class DurableWrites {
     replication.upstream.dataLost.add(() => {
       modules.state().core.hasData = false;
     });
-    // The data in memory has diverged, but the files are still a valid copy up to their last position mark. Truncate
+    // The data in memory has diverged, but the files are still a valid copy up to their last position marker. Truncate
     // them there and reload.
     replication.upstream.diverged.add(() => {
       modules.state().core.hasData = false;

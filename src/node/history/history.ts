@@ -1,5 +1,5 @@
 /** Sets up the recording of a node's metrics and events, which the HISTORY command returns to the dashboard. */
-import type { UplinkStanding } from "../../health/uplink.ts";
+import type { UplinkStatus } from "../../health/uplink.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import type { DataNode } from "../data-node.ts";
 import { ClusterEvents } from "./cluster-events.ts";
@@ -11,7 +11,7 @@ import { ReplicationEvents } from "./replication-events.ts";
 
 /** The last UPLINK REPORT of one uplink. */
 interface UplinkNews {
-  readonly standing: UplinkStanding;
+  readonly status: UplinkStatus;
   /** By the steady clock. */
   readonly toldMs: number;
   readonly wasReplica: boolean;

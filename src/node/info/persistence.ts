@@ -3,7 +3,7 @@
 import { Stat } from "../../../assembly/abi.ts";
 import { Gate } from "../../../assembly/settings.ts";
 import { latin1 } from "../../base/bytes/bytes.ts";
-import { UNFINISHED_KEY } from "../../resp/site-orders.ts";
+import { UNFINISHED_KEY } from "../../resp/site-instructions.ts";
 import type { Node } from "../node.ts";
 import type { AppendOnlyFacts } from "../persistence/facts.ts";
 import type { LoadProgress } from "../persistence/loader.ts";

@@ -240,7 +240,7 @@ function cluster(node: Node): string {
       cluster_plain_tls_port:${configuration.get("cluster-plain-tls-port")}
       cluster_plain_socket_enabled:${Number(configuration.get("cluster-plain-socket") !== "")}
       cluster_plain_unusable_users:${escapeSeparators(unusableLocalUsers(node).join(" "))}
-      cluster_plain_way:${plain.way}
+      cluster_plain_way:${plain.strategy}
       cluster_plain_clients_direct:${counts.direct}
       cluster_plain_clients_tunnel:${counts.tunnel}
       cluster_plain_clients_spread:${counts.spread}
@@ -304,14 +304,14 @@ function site(node: Node): string {
 }
 
 function backup(node: Node): string {
-  const standing = node.cluster?.site.backup;
-  if (standing === undefined) return "";
+  const status = node.cluster?.site.backup;
+  if (status === undefined) return "";
   return fields`
-    cluster_site_backup_state:${standing.state}
-    cluster_site_backup_age_seconds:${standing.ageSeconds ?? -1}
-    cluster_site_backup_number:${standing.number ?? -1}
-    cluster_site_backup_note:${escapeSeparators(standing.note)}
-    cluster_site_backup_failure:${escapeSeparators(standing.failure ?? "")}
+    cluster_site_backup_state:${status.state}
+    cluster_site_backup_age_seconds:${status.ageSeconds ?? -1}
+    cluster_site_backup_number:${status.number ?? -1}
+    cluster_site_backup_note:${escapeSeparators(status.note)}
+    cluster_site_backup_failure:${escapeSeparators(status.failure ?? "")}
   `;
 }
 

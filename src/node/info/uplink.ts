@@ -13,21 +13,21 @@ import type { Node } from "../node.ts";
 import { textOf } from "./fields.ts";
 
 export function uplink({ history, clock, replication }: Node): string {
-  const standings = [...history.uplinks.values()].flatMap(({ standing, toldMs, wasReplica }) => {
+  const statuses = [...history.uplinks.values()].flatMap(({ status, toldMs, wasReplica }) => {
     const elapsedMs = clock.steadyMs() - toldMs;
     // The tool reports to primaries, so its silence after a failover does not mean that it has stopped.
     const isDemoted = replication.isReplica && !wasReplica && elapsedMs >= uplinkSilenceMs;
-    return isDemoted ? [] : agedUplink(standing, elapsedMs);
+    return isDemoted ? [] : agedUplink(status, elapsedMs);
   });
-  const [worst] = standings.sort(
+  const [worst] = statuses.sort(
     (a, b) => uplinkStates.indexOf(b.state) - uplinkStates.indexOf(a.state),
   );
   if (worst === undefined) return "";
   const total = (name: "lost" | "warnings"): number =>
-    standings.reduce((sum, each) => sum + each[name], 0);
+    statuses.reduce((sum, each) => sum + each[name], 0);
   const figures = { ...worst, lost: total("lost"), warnings: total("warnings") };
   // An uplink that is merely behind must not hide the warning of another one.
-  const explained = isSending(worst) ? standings.find(({ reason }) => reason !== "") : worst;
+  const explained = isSending(worst) ? statuses.find(({ reason }) => reason !== "") : worst;
   return textOf([
     `uplink_state:${worst.state}`,
     `uplink_reason:${escapeSeparators(explained?.reason ?? "")}`,

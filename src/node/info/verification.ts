@@ -8,7 +8,7 @@ import type { Node } from "../node.ts";
 import { textOf } from "./fields.ts";
 
 export function verification({ cluster }: Node): string {
-  const standing = cluster?.comparison.standing;
-  if (cluster === undefined || standing === undefined) return "";
-  return textOf([...comparisonLines(standing), ...fileCheckLines(cluster.fileCheck.standing)]);
+  const status = cluster?.comparison.status;
+  if (cluster === undefined || status === undefined) return "";
+  return textOf([...comparisonLines(status), ...fileCheckLines(cluster.fileCheck.status)]);
 }

@@ -5,7 +5,7 @@ import { withChecksum } from "../../base/hashes/checksums.ts";
 import type { Logger } from "../../base/log.ts";
 import { slipWarnings } from "../../base/text/typing-slips.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import { itemsOf } from "../../persistence/check-marks.ts";
+import { itemsOf } from "../../persistence/check-markers.ts";
 import type { StartFault } from "../../persistence/fault.ts";
 import { FileSum, type StoredFile } from "../../persistence/file-sum.ts";
 import type { LogFolder } from "../../persistence/log-facts.ts";
@@ -24,7 +24,7 @@ import type { SnapshotFiles, SnapshotSource } from "./files.ts";
 
 /**
  * Returns true if the append-only files carry checksums and also serve as a copy of the replication stream (see
- * `check-marks.ts`). This is the case in a site and in durable mode.
+ * `check-markers.ts`). This is the case in a site and in durable mode.
  */
 export function hasCheckedLog(configuration: Configuration): boolean {
   const isInSite = configuration.get("cluster-bus-site") !== "";

@@ -59,11 +59,11 @@ export interface RewrittenLog {
   /** Switches the log to this file, which receives all writes from now on. */
   continueIn(file: AppendFile, name: string): void;
   /**
-   * Ensures that a mark with the replication offset is on disk in the new incremental file, before the older files and
-   * their marks are deleted. Otherwise a power failure could leave data without an offset, and every replica would
+   * Ensures that a marker with the replication offset is on disk in the new incremental file, before the older files and
+   * their markers are deleted. Otherwise a power failure could leave data without an offset, and every replica would
    * appear to be ahead. Returns false if the sync fails.
    */
-  secureMarks(): boolean;
+  secureMarkers(): boolean;
   /** Called when the base file is complete; `bytes` is its length. */
   onRewritten(bytes: number): void;
   onFailed(): void;
@@ -306,7 +306,7 @@ export class AofRewriter {
    */
   private adoptBase(rewrite: Rewrite, failure: string | undefined): void {
     if (this.current !== rewrite) return;
-    if (failure !== undefined || !this.log.secureMarks()) {
+    if (failure !== undefined || !this.log.secureMarkers()) {
       this.end(failure ?? "the new incremental file cannot be written");
       return;
     }

@@ -14,7 +14,7 @@ import type { AofRewriter, RewrittenLog } from "./aof-rewriter.ts";
 import type { AppendFile, AppendFiles } from "./append-files.ts";
 import type { SnapshotFiles } from "./files.ts";
 import type { DatasetLoader } from "./loader.ts";
-import type { StreamMarks } from "./stream-marks.ts";
+import type { StreamMarkers } from "./stream-markers.ts";
 
 export interface AofStartModules {
   readonly appendFiles: AppendFiles;
@@ -29,7 +29,7 @@ type Loaded = Extract<AofLoadOutcome, { ok: true }>;
 /** The append-only log that takes over the files once they are loaded or created. `AppendOnly` implements it. */
 export interface StartedLog extends RewrittenLog {
   readonly rewriter: AofRewriter;
-  readonly marks: StreamMarks;
+  readonly markers: StreamMarkers;
   isSuspect: boolean;
   closeWriter(): void;
   /** Starts appending to this file. `olderBytes` is the total size of the files that precede it. */
@@ -98,7 +98,7 @@ export class AofStart {
         done(log.isOn ? this.resume(outcome.totalBytes) : undefined);
       };
       if (!outcome.ok) end(outcome.fault);
-      else if (node.configuration.get("cluster-enabled")) this.readMarks(outcome, end);
+      else if (node.configuration.get("cluster-enabled")) this.readMarkers(outcome, end);
       else end();
     };
     const sumOf = directory.sumOf.bind(directory);
@@ -133,13 +133,13 @@ export class AofStart {
   }
 
   /**
-   * Reads the marks and checksums of the loaded files. Works in time slices, so that the node keeps responding on the
+   * Reads the markers and checksums of the loaded files. Works in time slices, so that the node keeps responding on the
    * cluster bus.
    */
-  private readMarks(loaded: Loaded, done: (fault?: StartFault) => void): void {
+  private readMarkers(loaded: Loaded, done: (fault?: StartFault) => void): void {
     const { clock, system } = this.node;
-    const { marks, positions } = this.log;
-    const index = marks.keepsStream ? marks.index : undefined;
+    const { markers, positions } = this.log;
+    const index = markers.keepsStream ? markers.index : undefined;
     const steps = this.withSums(
       readLogFacts(this.directory.folder, index, positions !== undefined),
     );
@@ -162,7 +162,7 @@ export class AofStart {
     const { kind, reason, position } = worth;
     if (kind === "forgetful") return { lines: [`${reason}.`], damaged: "cluster" };
     log.isSuspect = lacksWrites || facts.change !== undefined;
-    log.marks.onLoaded(worth, database, facts);
+    log.markers.onLoaded(worth, database, facts);
     log.positions?.owner.onLoaded(position);
     return undefined;
   }

@@ -16,7 +16,7 @@ import { FileStream } from "./file-stream.ts";
 import { PositionLog, type PositionOwner } from "./position-log.ts";
 import { ReservedSpace } from "./reserved-space.ts";
 import type { Snapshots } from "./snapshots.ts";
-import { StreamMarks } from "./stream-marks.ts";
+import { StreamMarkers } from "./stream-markers.ts";
 import { SyncTimer } from "./sync-timer.ts";
 
 /**
@@ -25,7 +25,7 @@ import { SyncTimer } from "./sync-timer.ts";
  */
 const fileCheckPeriodMs = 900;
 
-/** Where to truncate the log: at a replication offset, or after the last position mark that durable mode wrote. */
+/** Where to truncate the log: at a replication offset, or after the last position marker that durable mode wrote. */
 export type CutPoint = number | "lastPosition";
 
 export interface AppendOnlyModules extends AofStartModules {
@@ -77,10 +77,10 @@ export class AppendOnly implements StartedLog {
   private baseOffset = 0;
   /** The Unix time, in seconds, of the last `#TS:` annotation (`aof-timestamp-enabled`). */
   private lastTimestamp = 0;
-  readonly marks: StreamMarks;
+  readonly markers: StreamMarkers;
   readonly stream: FileStream;
   readonly space: ReservedSpace;
-  /** Writes and syncs the position marks. Set only in durable mode. */
+  /** Writes and syncs the position markers. Set only in durable mode. */
   positions: PositionLog | undefined;
   /**
    * True if the loaded files differ from what this node wrote. They are not rewritten until the node receives other
@@ -93,16 +93,16 @@ export class AppendOnly implements StartedLog {
     private readonly modules: AppendOnlyModules,
   ) {
     const { configuration, log } = node;
-    this.marks = new StreamMarks(node);
+    this.markers = new StreamMarkers(node);
     this.syncTimer = new SyncTimer(node, this);
     this.directory = new AofDirectory(configuration, { ...modules, log });
     this.space = new ReservedSpace(node, this.directory, this);
     this.stream = new FileStream({
       log,
       journal: node.journal,
-      marks: this.marks,
+      markers: this.markers,
       currentWriter: () => (this.isCurrent ? this.writer : undefined),
-      acceptUnverified: () => this.marks.acceptUnverified(this.writer),
+      acceptUnverified: () => this.markers.acceptUnverified(this.writer),
       open: (name) => this.directory.open(name),
       onChanged: () => {
         this.isSuspect = true;
@@ -194,7 +194,7 @@ export class AppendOnly implements StartedLog {
     const current = node.clients.call.client;
     if (current !== undefined) node.journal.barrier.noteWriter(current);
     if (this.writer === undefined) return;
-    this.marks.append(this.writer, bytes, isStream);
+    this.markers.append(this.writer, bytes, isStream);
     this.space.hasNewCommands = true;
     this.rewriter.onWritten();
     if (!this.syncTimer.isPlanned) this.syncTimer.plan(this.writer);
@@ -202,7 +202,7 @@ export class AppendOnly implements StartedLog {
 
   /** Appends an annotation line, which does not count towards the replication offset. */
   annotate(line: Uint8Array): void {
-    this.marks.skip(line.length);
+    this.markers.skip(line.length);
     this.writer?.append(line);
   }
 
@@ -213,16 +213,16 @@ export class AppendOnly implements StartedLog {
     this.applyPolicy();
   }
 
-  /** Writes a mark with the current replication ID, so that the file records that ID even if no write follows. */
+  /** Writes a marker with the current replication ID, so that the file records that ID even if no write follows. */
   markHistory(): void {
     this.node.journal.take();
-    this.marks.hasNewHistory = true;
-    this.marks.write(this.writer);
+    this.markers.hasNewHistory = true;
+    this.markers.write(this.writer);
     this.requestSync();
   }
 
-  private resetMarks(): void {
-    this.marks.reset(this.directory.manifest, this.baseSequence, this.olderBytes);
+  private resetMarkers(): void {
+    this.markers.reset(this.directory.manifest, this.baseSequence, this.olderBytes);
   }
 
   /** True while the files are being rewritten after the log was switched on, or after a full synchronization. */
@@ -242,7 +242,7 @@ export class AppendOnly implements StartedLog {
 
   /** The periodic work on the files. `SyncTimer` decides when it runs. */
   maintain(nowMs: number, syncsEarly: boolean): void {
-    this.marks.settle(this.writer);
+    this.markers.settle(this.writer);
     this.positions?.sync();
     this.writer?.tick(syncsEarly);
     // A failed writer is cleaned up here and not when it fails, because that can happen in the middle of a command or a
@@ -360,12 +360,12 @@ export class AppendOnly implements StartedLog {
         this.directory.markLost();
         this.applyGate(this.writer?.lacksRoom);
       },
-      // Append a checksum mark before each sync, except in durable mode, whose position marks carry their own
+      // Append a checksum marker before each sync, except in durable mode, whose position markers carry their own
       // checksums.
       beforeSync: () => {
         if (this.positions !== undefined) return;
         this.space.beforeSync();
-        this.marks.closeSpan(this.writer);
+        this.markers.closeSpan(this.writer);
       },
       onFree: () => {
         if (this.positions === undefined) this.followOffset();
@@ -400,7 +400,7 @@ export class AppendOnly implements StartedLog {
   private abandonFiles(): void {
     this.rewriter.stop();
     this.closeWriter();
-    this.marks.index.end();
+    this.markers.index.end();
     this.isOutdated = true;
     this.syncedOffset = 0;
   }
@@ -422,22 +422,22 @@ export class AppendOnly implements StartedLog {
     node.engine.journal.forgetDatabase();
     if (writer === undefined) {
       this.olderBytes = 0;
-      this.marks.index.end();
+      this.markers.index.end();
       this.openWriter(file, name);
     } else {
       this.olderBytes += writer.switchTo(file);
       this.space.onFile(writer, name);
     }
     this.positions?.onNewFile();
-    this.marks.onFile(this.writer, name, true);
-    // Repeat the replication mark in the new file, because the rewrite will delete the files with the earlier marks.
-    this.resetMarks();
-    this.marks.write(this.writer);
+    this.markers.onFile(this.writer, name, true);
+    // Repeat the replication marker in the new file, because the rewrite will delete the files with the earlier markers.
+    this.resetMarkers();
+    this.markers.write(this.writer);
   }
 
-  secureMarks(): boolean {
+  secureMarkers(): boolean {
     if (this.positions !== undefined) return this.positions.secure();
-    return !this.marks.keepsStream || this.writer?.syncFileStart() !== false;
+    return !this.markers.keepsStream || this.writer?.syncFileStart() !== false;
   }
 
   onRewritten(bytes: number): void {
@@ -445,9 +445,9 @@ export class AppendOnly implements StartedLog {
     this.olderBytes = bytes;
     this.baseSequence = this.directory.manifest.base?.sequence ?? 0;
     this.node.journal.take();
-    this.marks.index.keepOnly(this.marks.name);
-    this.resetMarks();
-    this.marks.write(this.writer);
+    this.markers.index.keepOnly(this.markers.name);
+    this.resetMarkers();
+    this.markers.write(this.writer);
     this.requestSync();
     // After a disk failure, accept writes again only once the new incremental file has synced successfully, regardless
     // of `appendfsync`.
@@ -493,7 +493,7 @@ export class AppendOnly implements StartedLog {
    * new data is complete.
    */
   restart(): void {
-    this.marks.onReplaced();
+    this.markers.onReplaced();
     if (this.writer === undefined) return;
     this.abandonFiles();
     this.rewriter.scheduled = true;
@@ -505,18 +505,18 @@ export class AppendOnly implements StartedLog {
    * `lostFrom` will not come back from the primary, so a node of a site sets them aside first.
    */
   takeBack(after: CutPoint, done: (isCut: boolean) => void, lostFrom?: number): void {
-    const { directory, positions, marks, writer } = this;
+    const { directory, positions, markers, writer } = this;
     const length = after === "lastPosition" ? positions?.markedBytes : this.stream.lengthAt(after);
     const hasLine = after !== "lastPosition" && length !== undefined;
     const line = (hasLine && positions?.lineAt(length)) || new Uint8Array();
     const lostStart = lostFrom === undefined ? undefined : this.stream.lengthAt(lostFrom);
     this.closeWriter();
-    if (length !== undefined && lostStart !== undefined) directory.keepEnd(marks.name, lostStart);
+    if (length !== undefined && lostStart !== undefined) directory.keepEnd(markers.name, lostStart);
     const isCut =
       writer !== undefined &&
       length !== undefined &&
-      directory.replaceEnd(marks.name, length, line);
-    marks.isCutVerified = isCut;
+      directory.replaceEnd(markers.name, length, line);
+    markers.isCutVerified = isCut;
     if (writer !== undefined && !isCut && after === "lastPosition") directory.markVoid();
     this.rewriter.stop();
     this.isOutdated = false;
@@ -529,7 +529,7 @@ export class AppendOnly implements StartedLog {
    */
   onEmptied(): void {
     if (!this.isOn || this.start.loading !== undefined) return;
-    this.marks.onReplaced();
+    this.markers.onReplaced();
     if (!this.renewNow()) this.rewriter.scheduled = true;
   }
 
@@ -551,7 +551,7 @@ export class AppendOnly implements StartedLog {
     this.space.coverAll();
     // Record the final offset, or the pings since the last write would look like lost writes after a restart. A failure
     // here does not prevent the exit.
-    this.marks.write(this.writer, true);
+    this.markers.write(this.writer, true);
     this.writer?.syncNow();
     this.writer?.trim();
     return undefined;
@@ -586,10 +586,10 @@ export class AppendOnly implements StartedLog {
     node.journal.take();
     node.engine.journal.forgetDatabase();
     this.openWriter(file, name);
-    this.marks.onFile(this.writer, name, file.length === 0);
+    this.markers.onFile(this.writer, name, file.length === 0);
     this.baseSequence = this.directory.manifest.base?.sequence ?? 0;
-    this.resetMarks();
-    // Write and sync a fresh position mark. The last mark in the loaded files may have been rejected as invalid, and
+    this.resetMarkers();
+    // Write and sync a fresh position marker. The last marker in the loaded files may have been rejected as invalid, and
     // the next startup would not know that.
     this.positions?.secure();
     this.noteSynced(node.journal.stream.writtenOffset);

@@ -12,12 +12,12 @@ import type {
 import type { Journal } from "../journal/journal.ts";
 import type { AofWriter } from "./aof-writer.ts";
 import type { SnapshotSource } from "./files.ts";
-import type { StreamMarks } from "./stream-marks.ts";
+import type { StreamMarkers } from "./stream-markers.ts";
 
 export interface FileStreamModules {
   readonly log: Logger;
   readonly journal: Journal;
-  readonly marks: StreamMarks;
+  readonly markers: StreamMarkers;
   /** Returns the append-only file's writer, or undefined if the files do not hold the current data. */
   readonly currentWriter: () => AofWriter | undefined;
   /** Called when the files differ from what was written. */
@@ -31,15 +31,15 @@ export class FileStream implements StreamLog {
   constructor(private readonly modules: FileStreamModules) {}
 
   get isKept(): boolean {
-    return this.modules.marks.keepsStream;
+    return this.modules.markers.keepsStream;
   }
 
   get unverifiedFrom(): number | undefined {
-    return this.modules.marks.unverifiedFrom;
+    return this.modules.markers.unverifiedFrom;
   }
 
   get unverifiedSum(): RangeSum | undefined {
-    const { lastLoadedRun: run, unverifiedFrom } = this.modules.marks;
+    const { lastLoadedRun: run, unverifiedFrom } = this.modules.markers;
     return run?.offset === unverifiedFrom ? run : undefined;
   }
 
@@ -48,12 +48,12 @@ export class FileStream implements StreamLog {
   }
 
   private get tail(): QuietLineage | undefined {
-    const { marks, journal, currentWriter } = this.modules;
-    return currentWriter() && marks.index.tailOf(journal.stream.lineage);
+    const { markers, journal, currentWriter } = this.modules;
+    return currentWriter() && markers.index.tailOf(journal.stream.lineage);
   }
 
   reach(): StreamReach | undefined {
-    const { index, name } = this.modules.marks;
+    const { index, name } = this.modules.markers;
     const { tail } = this;
     return (
       tail && { quietFrom: tail.quietFrom, cutFrom: index.firstIn(name)?.from ?? tail.quietFrom }
@@ -61,12 +61,12 @@ export class FileStream implements StreamLog {
   }
 
   has(offset: number): boolean {
-    const { marks, journal } = this.modules;
-    return this.tail !== undefined && marks.index.canServe(offset, journal.stream.streamOffset);
+    const { markers, journal } = this.modules;
+    return this.tail !== undefined && markers.index.canServe(offset, journal.stream.streamOffset);
   }
 
   open(offset: number, until: number): StreamLogReader {
-    const { log, marks, currentWriter } = this.modules;
+    const { log, markers, currentWriter } = this.modules;
     const { reader, close } = this.openAt(offset);
     return {
       until,
@@ -77,7 +77,7 @@ export class FileStream implements StreamLog {
         log.warning(
           "An append only file is unreadable or corrupt; check the disk. The replica that was catching up from it will get a full sync.",
         );
-        marks.endRecord(currentWriter());
+        markers.endRecord(currentWriter());
         // Report corruption only if the file could be opened. A file that fails to open may still be intact.
         if (reader !== undefined) this.modules.onChanged();
         return "lost";
@@ -102,11 +102,11 @@ export class FileStream implements StreamLog {
    * deletes them.
    */
   private openAt(offset: number, syncs = false): { reader?: StreamReader; close: () => void } {
-    const { marks, currentWriter, open } = this.modules;
-    marks.write(currentWriter(), true);
+    const { markers, currentWriter, open } = this.modules;
+    markers.write(currentWriter(), true);
     if (syncs) currentWriter()?.syncNow();
     const { tail } = this;
-    const places = marks.index.placesFrom(offset);
+    const places = markers.index.placesFrom(offset);
     const entries = places.flatMap(({ name, position }) => {
       const file = open(name);
       return file === undefined ? [] : { file, position };

@@ -2,7 +2,7 @@
  * Records durable mode's term and offset in the append-only file, and reports when they are on disk. Used by
  * `AppendOnly`.
  */
-import type { PositionMark } from "../../persistence/position-marks.ts";
+import type { PositionMarker } from "../../persistence/position-markers.ts";
 import { RunningSum } from "../../persistence/position-sums.ts";
 import type { AofWriter } from "./aof-writer.ts";
 import type { AppendFile } from "./append-files.ts";
@@ -10,12 +10,12 @@ import type { ReservedSpace } from "./reserved-space.ts";
 
 /** The callbacks through which the append-only file talks to durable mode. */
 export interface PositionOwner {
-  /** Called after each load. `mark` is the last position mark in the files, or undefined if they are not intact. */
-  onLoaded(mark: PositionMark | undefined): void;
+  /** Called after each load. `marker` is the last position marker in the files, or undefined if they are not intact. */
+  onLoaded(marker: PositionMarker | undefined): void;
   /** Flushes all pending writes to the file, and returns the term and offset that they reach. */
-  takePosition(): PositionMark;
+  takePosition(): PositionMarker;
   /** Called when this position is on disk: a restart would recover it, or an equivalent position with the same data. */
-  onSynced(position: PositionMark): void;
+  onSynced(position: PositionMarker): void;
 }
 
 interface Log {
@@ -26,16 +26,16 @@ interface Log {
 }
 
 /**
- * Implements group commit for durable mode. It syncs the append-only file back to back, and appends a mark with the
+ * Implements group commit for durable mode. It syncs the append-only file back to back, and appends a marker with the
  * current term and offset before each sync. Syncs run in the background, so a slow disk blocks nothing else. All writes
  * that arrive during one sync are covered by the next.
  */
 export class PositionLog {
-  /** The last mark in the current file, and where it ends. */
-  private last: (PositionMark & { readonly end: number }) | undefined;
+  /** The last marker in the current file, and where it ends. */
+  private last: (PositionMarker & { readonly end: number }) | undefined;
   /**
    * `fileNumber` increases with each new file. `securedNumber` is the number of the latest file that has a position
-   * mark on disk.
+   * marker on disk.
    */
   private fileNumber = 0;
   private securedNumber = -1;
@@ -74,7 +74,7 @@ export class PositionLog {
     const { writer } = log;
     this.isSyncOwed = true;
     if (writer?.isFree !== true) return;
-    const position = this.mark(writer);
+    const position = this.marker(writer);
     const report = (): void => {
       this.securedNumber = Math.max(this.securedNumber, fileNumber);
       // Report the position only if a restart would load this file. After a full synchronization, a restart loads the
@@ -89,30 +89,30 @@ export class PositionLog {
   }
 
   /**
-   * Ensures that the current file has a position mark on disk, so that earlier files can be deleted. Returns false on
+   * Ensures that the current file has a position marker on disk, so that earlier files can be deleted. Returns false on
    * failure.
    */
   secure(): boolean {
     const { writer } = this.log;
     if (writer === undefined || this.securedNumber === this.fileNumber) return true;
-    this.mark(writer);
+    this.marker(writer);
     return writer.syncNow();
   }
 
   /**
-   * The last position mark, or undefined if a write follows it in the file. The journal must be flushed to the writer
+   * The last position marker, or undefined if a write follows it in the file. The journal must be flushed to the writer
    * first.
    */
-  get endMark(): PositionMark | undefined {
+  get endMarker(): PositionMarker | undefined {
     return this.last?.end === this.log.writer?.endBytes ? this.last : undefined;
   }
 
-  /** Where the last mark of the current file ends. */
+  /** Where the last marker of the current file ends. */
   get markedBytes(): number | undefined {
     return this.last?.end;
   }
 
-  /** Returns the position mark to append after truncating the file to this length. */
+  /** Returns the position marker to append after truncating the file to this length. */
   lineAt(length: number): Uint8Array {
     return new RunningSum(length).line(this.owner.takePosition());
   }
@@ -125,12 +125,12 @@ export class PositionLog {
   }
 
   /**
-   * Appends a position mark if needed, and returns the current position. No mark is written if only pings have advanced
+   * Appends a position marker if needed, and returns the current position. No marker is written if only pings have advanced
    * the offset, so an idle node does not write to disk.
    */
-  private mark(writer: AofWriter): PositionMark {
+  private marker(writer: AofWriter): PositionMarker {
     const position = this.owner.takePosition();
-    if (this.endMark?.term === position.term) return position;
+    if (this.endMarker?.term === position.term) return position;
     // The checksum is missing if durable mode was turned on after the file was opened.
     writer.sum ??= new RunningSum(writer.endBytes);
     this.log.space.beforeSync();

@@ -1,6 +1,6 @@
 /**
  * Decides for `AppendOnly` when the current incremental file gets reserved space (`aof-preallocate`), and writes the
- * sync marks that such a file needs. docs/contributing/recovery.md explains the rules.
+ * sync markers that such a file needs. docs/contributing/recovery.md explains the rules.
  */
 import { aofReserveBytesMax, rewriteSpareBytes } from "../../base/limits.ts";
 import { keyDigits, ReserveFormat } from "../../persistence/reserve-format.ts";
@@ -33,9 +33,9 @@ interface Log {
 }
 
 export class ReservedSpace {
-  /** True if commands have been appended since the last sync mark. */
+  /** True if commands have been appended since the last sync marker. */
   hasNewCommands = false;
-  /** True if this process has appended commands that no sync mark covers yet. */
+  /** True if this process has appended commands that no sync marker covers yet. */
   private hasUncovered = false;
   /** Undefined if the current file has no header. */
   private format: ReserveFormat | undefined;
@@ -109,23 +109,23 @@ export class ReservedSpace {
     if (!this.hasNewCommands || format === undefined || writer === undefined) return;
     this.hasNewCommands = false;
     this.hasUncovered = true;
-    this.mark(writer, format);
+    this.marker(writer, format);
     const syncBytes = Math.min(writer.endBytes - writer.syncedBytes, 2 * aofReserveBytesMax);
     this.averageSyncBytes += (syncBytes - this.averageSyncBytes) / averagedSyncs;
     if (writer.reservedBytes < renewBelowBytes && this.mayRenew(writer)) this.renew(writer, format);
   }
 
-  /** Appends a sync mark that covers all commands. Called at an orderly stop, once they are on disk. */
+  /** Appends a sync marker that covers all commands. Called at an orderly stop, once they are on disk. */
   coverAll(): void {
     const { format } = this;
     const { writer } = this.log;
     if (this.hasUncovered && format !== undefined && writer !== undefined)
-      this.mark(writer, format);
+      this.marker(writer, format);
     this.hasUncovered = false;
   }
 
-  private mark({ endBytes, syncedBytes }: AofWriter, format: ReserveFormat): void {
-    this.log.annotate(format.syncMark({ position: endBytes, syncedBytes }));
+  private marker({ endBytes, syncedBytes }: AofWriter, format: ReserveFormat): void {
+    this.log.annotate(format.syncMarker({ position: endBytes, syncedBytes }));
   }
 
   private mayRenew(writer: AofWriter): boolean {

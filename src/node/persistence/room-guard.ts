@@ -1,4 +1,4 @@
-import { roomLookBytesMax, roomLookBytesMin, roomLookPeriodMs } from "../../base/limits.ts";
+import { roomPollBytesMax, roomPollBytesMin, roomPollPeriodMs } from "../../base/limits.ts";
 import { judgeRoom, type Room, type RoomFacts } from "../../persistence/room.ts";
 import type { BareNode } from "../bare-node.ts";
 
@@ -9,9 +9,9 @@ import type { BareNode } from "../bare-node.ts";
  */
 export class RoomGuard {
   private room: Room = { headroom: Number.POSITIVE_INFINITY, isDue: false, missingBytes: 0 };
-  private looked = { atMs: Number.NEGATIVE_INFINITY, fileBytes: 0 };
+  private lastPoll = { atMs: Number.NEGATIVE_INFINITY, fileBytes: 0 };
   /** The total size of the append-only files at which free disk space is next checked. */
-  private nextBytes = roomLookBytesMin;
+  private nextBytes = roomPollBytesMin;
   private holdsWrites = false;
 
   constructor(
@@ -32,7 +32,7 @@ export class RoomGuard {
    * node does not poll its disk.
    */
   get isDue(): boolean {
-    return (this.modules.fileBytes() === this.looked.fileBytes ? this.room : this.recent()).isDue;
+    return (this.modules.fileBytes() === this.lastPoll.fileBytes ? this.room : this.recent()).isDue;
   }
 
   get missingBytes(): number {
@@ -51,12 +51,12 @@ export class RoomGuard {
 
   /** Measures the free disk space. Must be called before the rewrite starts to use any. */
   onRewriteBegun(): void {
-    this.look();
+    this.poll();
   }
 
   onRewriteEnded(): void {
     this.room = { ...this.room, isDue: false };
-    this.looked = { atMs: Number.NEGATIVE_INFINITY, fileBytes: -1 };
+    this.lastPoll = { atMs: Number.NEGATIVE_INFINITY, fileBytes: -1 };
     this.nextBytes = 0;
     if (this.holdsWrites) this.node.system.soon(() => this.cron());
   }
@@ -72,14 +72,14 @@ export class RoomGuard {
   private guard(): void {
     const { modules, node } = this;
     if (!modules.isRewriting()) {
-      this.look();
+      this.poll();
       modules.check();
     }
     const { headroom } = this.room;
     if (modules.isRewriting()) {
       // Let writes use half of the headroom before pausing them, so that a short rewrite causes no pause. The rest is
       // kept because these writes may add data that the next rewrite must store too.
-      this.nextBytes = this.looked.fileBytes + Math.max(headroom / 2, roomLookBytesMin);
+      this.nextBytes = this.lastPoll.fileBytes + Math.max(headroom / 2, roomPollBytesMin);
       if (modules.fileBytes() < this.nextBytes) return;
     } else if (headroom > 0 || !modules.isBlocked()) return;
     if (this.holdsWrites) return;
@@ -95,15 +95,15 @@ export class RoomGuard {
    * temporary file would distort the result.
    */
   private recent(): Room {
-    const isOld = this.node.clock.steadyMs() - this.looked.atMs >= roomLookPeriodMs;
-    return isOld && !this.modules.isRewriting() ? this.look() : this.room;
+    const isOld = this.node.clock.steadyMs() - this.lastPoll.atMs >= roomPollPeriodMs;
+    return isOld && !this.modules.isRewriting() ? this.poll() : this.room;
   }
 
-  private look(): Room {
+  private poll(): Room {
     const facts = this.modules.facts();
     this.room = judgeRoom(facts);
-    this.looked = { atMs: this.node.clock.steadyMs(), fileBytes: facts.fileBytes };
-    const step = Math.min(Math.max(this.room.headroom / 4, roomLookBytesMin), roomLookBytesMax);
+    this.lastPoll = { atMs: this.node.clock.steadyMs(), fileBytes: facts.fileBytes };
+    const step = Math.min(Math.max(this.room.headroom / 4, roomPollBytesMin), roomPollBytesMax);
     this.nextBytes = facts.fileBytes + step;
     return this.room;
   }

@@ -15,8 +15,8 @@ import type {
   SyncRequest,
 } from "../../replication/events.ts";
 import { WAKE_SIGNAL } from "../../replication/lazy-rules.ts";
+import { clientWritesText, leftOutText } from "../../replication/missing-data.ts";
 import type { ReplicaLag } from "../../replication/replica-link.ts";
-import { clientWritesText, leftOutText } from "../../replication/shortfall.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import type { Connect } from "../../resp/link.ts";
 import type { BareNode } from "../bare-node.ts";
@@ -190,10 +190,10 @@ export class NodeReplication implements ReplicationStream {
     if (beginsHistory && !this.isReplica) {
       this.core.endLoading(null, { replid: "", offset: 0 });
     } else this.core.endLoading(this.dataMatchesHistory ? restored : null, reached);
-    if (this.modules.appendOnly.marks.hasLoadedClientWrites) this.core.noteClientWrite();
+    if (this.modules.appendOnly.markers.hasLoadedClientWrites) this.core.noteClientWrite();
     const copyNeed = this.restart.end();
     if (copyNeed !== undefined) this.handle(copyNeed);
-    this.upstream.database = restored?.database ?? this.modules.appendOnly.marks.database;
+    this.upstream.database = restored?.database ?? this.modules.appendOnly.markers.database;
     this.upstream.offsetAtStart = reached?.offset ?? 0;
     const { leftOutKeys } = this.modules.loader;
     if (this.isReplica && leftOutKeys > 0) {
@@ -246,7 +246,7 @@ export class NodeReplication implements ReplicationStream {
   becomePrimary(): void {
     const { appendOnly } = this.modules;
     // Write the rest of the old primary's stream to the append-only file before our own writes follow it.
-    appendOnly.marks.settle(appendOnly.writer);
+    appendOnly.markers.settle(appendOnly.writer);
     if (this.dataLoaded) this.handle({ kind: "unsetPrimary" });
     else this.setPrimaryAtStart(null);
   }
@@ -324,8 +324,8 @@ export class NodeReplication implements ReplicationStream {
   }
 
   /** The reason why this replica is known to be missing some of its primary's data, or undefined. */
-  get shortfall(): string | undefined {
-    return this.core.shortfall;
+  get missingData(): string | undefined {
+    return this.core.missingData;
   }
 
   get replicationId(): string {
@@ -377,10 +377,10 @@ export class NodeReplication implements ReplicationStream {
    * a site this does nothing, because writable replicas may diverge there, as in Redis.
    */
   onClientWrite(): void {
-    const { marks, writer, stream } = this.modules.appendOnly;
+    const { markers, writer, stream } = this.modules.appendOnly;
     if (!this.isReplica || !stream.isKept || this.hasClientWrites) return;
     this.core.noteClientWrite();
-    marks.markClientWrites(writer);
+    markers.markClientWrites(writer);
     this.node.log.warning(
       `This replica no longer counts as a copy of its master's data: ${clientWritesText}.`,
     );
@@ -520,7 +520,7 @@ export class NodeReplication implements ReplicationStream {
     // Check for client writes here too: a replica without an append-only file has no journal, so `onJournal` never
     // runs.
     this.pollClientWrites();
-    const { linkUp, shortfall } = this.core;
+    const { linkUp, missingData } = this.core;
     const { isLazy } = this.core.lazy;
     const effects = this.core.handle(event, this.node.clock.steadyMs());
     this.isReplica = this.core.isReplica;
@@ -532,7 +532,7 @@ export class NodeReplication implements ReplicationStream {
       for (const effect of effects) this.perform(effect);
       if (isRoutine) return;
       this.applyState();
-      const isChanged = (!linkUp && this.core.linkUp) || shortfall !== this.core.shortfall;
+      const isChanged = (!linkUp && this.core.linkUp) || missingData !== this.core.missingData;
       if (isChanged) this.synchronized.notify();
     });
     if (isRoutine && event.kind !== "tick") return;

@@ -98,7 +98,7 @@ export class Upstream {
       onApplied: (bytes) => {
         this.unsaved.check();
         modules.core().appendExecuted(bytes);
-        modules.appendOnly.marks.onExecuted(bytes);
+        modules.appendOnly.markers.onExecuted(bytes);
         modules.onExecuted();
         if (this.link?.isBroken === false) this.executed.notify();
       },
@@ -225,7 +225,7 @@ export class Upstream {
         sync.abort();
         return;
       case "streamBegin":
-        this.modules.appendOnly.marks.hasNewHistory = true;
+        this.modules.appendOnly.markers.hasNewHistory = true;
         // The link may have been lost while the RDB file was loaded. The core handles that next.
         if (!isOurs || this.link === undefined || stream.begin(this.link.socket)) return;
         this.abortStream("there is not enough memory for the client that executes it", true);

@@ -12,7 +12,7 @@ import {
   engineBudget,
   stretchedDataShare,
 } from "../../base/memory-shares.ts";
-import type { SiteOrders } from "../../resp/site-orders.ts";
+import type { SiteInstructions } from "../../resp/site-instructions.ts";
 import type { NodeModules } from "../modules.ts";
 import { humanBytes } from "./format.ts";
 import { type SiteCeiling, siteCeiling } from "./site-ceiling.ts";
@@ -78,21 +78,21 @@ export class MemoryWatch {
     if (bound?.source === "overcommit") this.commitBytes = Math.floor(bytes * dataShare);
   }
 
-  /** Follows the orders of the node's box in a site. A node that belongs to no shard gets no limit from the plan. */
+  /** Follows the instructions of the node's box in a site. A node that belongs to no shard gets no limit from the plan. */
   share(
-    orders: Pick<SiteOrders, "machineBytes" | "shares" | "budgetBytes" | "limitBytes">,
+    instructions: Pick<SiteInstructions, "machineBytes" | "shares" | "budgetBytes" | "limitBytes">,
     isReplica: boolean,
   ): void {
     const { machine, site } = this;
     // A restore has checked its data against the present limits. They may depend on the old data, which it deletes first.
     if (machine === undefined || (site?.isReplica === false && this.node.engine.isInRestore))
       return;
-    const { machineBytes: bytes = machine.bytes, shares = machine.shares } = orders;
-    const { budgetBytes = engineBudget(bytes, shares) } = orders;
+    const { machineBytes: bytes = machine.bytes, shares = machine.shares } = instructions;
+    const { budgetBytes = engineBudget(bytes, shares) } = instructions;
     const before = this.engineLimits.join();
     const ceiling = siteCeiling({
       plannedBytes:
-        orders.limitBytes ?? Math.max(this.configured, Math.floor(budgetBytes * dataShare)),
+        instructions.limitBytes ?? Math.max(this.configured, Math.floor(budgetBytes * dataShare)),
       usedBytes: this.node.engine.usedMemory,
       lastBytes: isReplica || site?.isReplica ? undefined : site?.bytes,
       evicts: this.node.configuration.get("maxmemory-policy") !== "noeviction",
@@ -202,7 +202,7 @@ export class MemoryWatch {
     const { configured, ceiling, machine, machineCeiling } = this;
     const { log } = this.node;
     this.apply();
-    // In a site, the limit follows with the box's next orders, and the site's health reports a value that does not fit.
+    // In a site, the limit follows with the box's next instructions, and the site's health reports a value that does not fit.
     if (this.node.configuration.mode === "sentinel" || this.site !== undefined) return;
     if (configured === 0) {
       log.notice(`maxmemory is not set. This node holds at most ${describe(ceiling)}.`);

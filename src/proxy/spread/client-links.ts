@@ -1,11 +1,11 @@
-import type { Lanes, Links, Profile } from "./links.ts";
+import type { Links, Profile, SharedLinkPool } from "./links.ts";
 import type { OwnerLink } from "./owner-link.ts";
 
 /** Tracks the links to other nodes that one client uses, and over which of them it has sent writes. */
 export class ClientLinks {
   /** `Clock.monotonicMs` of the client's login. */
   loginMs: number;
-  private lanes: Lanes;
+  private pool: SharedLinkPool;
   private readonly own = new Map<string, OwnerLink>();
   /**
    * The links over which the client has sent writes. WAIT must use the same links, because a server tracks the offset
@@ -23,12 +23,12 @@ export class ClientLinks {
     profile: Profile,
   ) {
     this.loginMs = links.nowMs;
-    this.lanes = links.lanesOf(profile);
-    this.lanes.users++;
+    this.pool = links.poolOf(profile);
+    this.pool.users++;
   }
 
   get profile(): Profile {
-    return this.lanes.profile;
+    return this.pool.profile;
   }
 
   /** Switches to links for the new profile, or returns false if it is unchanged. No command may be in flight. */
@@ -37,9 +37,9 @@ export class ClientLinks {
     if (fields.every((field) => profile[field] === this.profile[field])) return false;
     if (profile.user !== this.profile.user || profile.password !== this.profile.password)
       this.loginMs = this.links.nowMs;
-    this.lanes.users--;
-    this.lanes = this.links.lanesOf(profile);
-    this.lanes.users++;
+    this.pool.users--;
+    this.pool = this.links.poolOf(profile);
+    this.pool.users++;
     this.retireOwn();
     return true;
   }
@@ -65,7 +65,7 @@ export class ClientLinks {
 
   /** Returns a shared or dedicated (`isPrivate`) link to the node, or undefined if the node cannot be reached. */
   to(id: string, isPrivate: boolean): OwnerLink | undefined {
-    if (!isPrivate) return this.links.shared(this.lanes, id);
+    if (!isPrivate) return this.links.shared(this.pool, id);
     const known = this.own.get(id);
     if (known !== undefined && known.loss === undefined) return known;
     const link = this.links.open(this.profile, id);
@@ -103,7 +103,7 @@ export class ClientLinks {
 
   close(): void {
     this.waitOn([]);
-    this.lanes.users--;
+    this.pool.users--;
     for (const link of this.written.keys()) this.forget(link);
     for (const link of [...this.former, ...this.own.values()]) this.release(link);
   }

@@ -23,7 +23,7 @@ export interface Profile extends Identity {
 }
 
 /** The links shared by all clients that have the same profile. */
-export class Lanes {
+export class SharedLinkPool {
   /** Number of clients that use this set of links. */
   users = 0;
   /** The links to each owner, keyed by node ID. New commands go to the first link in the list. */
@@ -37,7 +37,7 @@ export class Lanes {
  * been idle for too long.
  */
 export class Links {
-  private readonly lanes = new Map<string, Lanes>();
+  private readonly pools = new Map<string, SharedLinkPool>();
   /** The time since which each link has been idle. Undefined for a dedicated link, which its client closes. */
   private readonly idleSinceMs = new Map<OwnerLink, number | undefined>();
   /** For each owner's node ID, a link that is used only to verify logins. */
@@ -62,17 +62,17 @@ export class Links {
    * Returns the set of shared links for a profile, creating it if necessary. The caller must increment `users` before
    * the next cron run, which discards unused sets.
    */
-  lanesOf(profile: Profile): Lanes {
+  poolOf(profile: Profile): SharedLinkPool {
     const { user, password, protocol, database, noTouch } = profile;
     const key = JSON.stringify([user, password ?? 0, protocol, database, noTouch]);
-    const lanes = this.lanes.get(key) ?? new Lanes(profile);
-    this.lanes.set(key, lanes);
-    return lanes;
+    const pool = this.pools.get(key) ?? new SharedLinkPool(profile);
+    this.pools.set(key, pool);
+    return pool;
   }
 
   /** Returns a shared link to the node, opening one if necessary. Returns undefined if the node cannot be reached. */
-  shared(lanes: Lanes, id: string): OwnerLink | undefined {
-    const links = lanes.links.get(id);
+  shared(pool: SharedLinkPool, id: string): OwnerLink | undefined {
+    const links = pool.links.get(id);
     const current = links?.[0];
     if (current !== undefined && current.loss === undefined && current.waiters === 0)
       return current;
@@ -81,9 +81,9 @@ export class Links {
     const isFull = alive.length >= sharedLinksMax;
     const link =
       alive.find(({ waiters }) => waiters === 0) ??
-      (isFull ? alive[0] : this.openShared(lanes.profile, id));
+      (isFull ? alive[0] : this.openShared(pool.profile, id));
     if (link === undefined || link === current) return link;
-    lanes.links.set(id, [link, ...alive.filter((each) => each !== link)]);
+    pool.links.set(id, [link, ...alive.filter((each) => each !== link)]);
     if (current !== undefined) this.shards.version++;
     return link;
   }
@@ -108,7 +108,7 @@ export class Links {
           ? undefined
           : () => ({ commands: reloginOf(node, profile), link: this.checker(id, dial) }),
       openBypass: () => this.open(profile, id, clock.steadyMs()),
-      onWayChanged: () => shards.version++,
+      onStrategyChanged: () => shards.version++,
     };
     return this.add(
       new SharedLink(sharing, node, id, this.greeting(profile, id), dial),
@@ -180,10 +180,10 @@ export class Links {
       else if (keepsAlive) link.keepAlive();
     }
     for (const [id, { loss }] of this.checkers) if (loss !== undefined) this.checkers.delete(id);
-    for (const [key, lanes] of this.lanes) {
-      for (const [id, links] of lanes.links)
-        if (links.every(({ loss }) => loss !== undefined)) lanes.links.delete(id);
-      if (lanes.users === 0 && lanes.links.size === 0) this.lanes.delete(key);
+    for (const [key, pool] of this.pools) {
+      for (const [id, links] of pool.links)
+        if (links.every(({ loss }) => loss !== undefined)) pool.links.delete(id);
+      if (pool.users === 0 && pool.links.size === 0) this.pools.delete(key);
     }
   }
 }

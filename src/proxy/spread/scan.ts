@@ -230,7 +230,7 @@ async function inquire(
   const profile = { ...nodeIdentity(node), protocol: 2, database: 0, noTouch: false } as const;
   const link = asker.mayRun(words)
     ? asker.links.to(id, false)
-    : links.shared(links.lanesOf(profile), id);
+    : links.shared(links.poolOf(profile), id);
   const call = callOf(words, -1);
   const reply = decode(await asker.askOn(link, call));
   return reply.type === "error" && isPassing(call, reply) ? reply.text : reply;

@@ -14,7 +14,7 @@ export interface Sharing {
   /** Opens another link with the same login. */
   openBypass(): OwnerLink | undefined;
   /** Called when reads switch back from the bypass link to the shared link. */
-  onWayChanged(): void;
+  onStrategyChanged(): void;
 }
 
 /**
@@ -82,7 +82,7 @@ export class SharedLink extends OwnerLink {
       this.held = undefined;
       this.staying.clear();
       if (this.bypass?.denial !== undefined) this.bypass = undefined;
-      this.sharing.onWayChanged();
+      this.sharing.onStrategyChanged();
     }
     if (first === undefined || first !== seen || first.call.mayBypass) return;
     this.held = first;

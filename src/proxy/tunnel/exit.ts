@@ -1,6 +1,6 @@
 /**
  * The primary's end of a tunnel. It demultiplexes the connection from another node into one ordinary client for each
- * tunnelled client ("lane").
+ * tunnelled client.
  */
 
 import { acceptsPassword, isOpen } from "../../acl/user.ts";
@@ -13,7 +13,7 @@ import type { Login } from "../../node/clients/plain-client.ts";
 import { type DirectClient, dismiss } from "../local-client.ts";
 import { turningAway } from "../turning-away.ts";
 import { mayVouch } from "../vouching.ts";
-import { ExitLane, type ExitWire } from "./exit-lane.ts";
+import { ExitChannel, type ExitWire } from "./exit-channel.ts";
 import { decodeOpening, FrameType, type Opening } from "./frames.ts";
 import { Wire } from "./wire.ts";
 
@@ -29,9 +29,9 @@ export interface ExitHost {
 
 const accepted = latin1("+OK\r\n");
 
-export class TunnelExit extends Wire<ExitLane> implements ExitWire {
+export class TunnelExit extends Wire<ExitChannel> implements ExitWire {
   readonly memory: ClientMemory;
-  private readonly unsettled = new Set<ExitLane>();
+  private readonly unsettled = new Set<ExitChannel>();
   private isRetired = false;
 
   /**
@@ -79,7 +79,7 @@ export class TunnelExit extends Wire<ExitLane> implements ExitWire {
     for (const {
       opening: { login },
       direct,
-    } of this.lanes.values()) {
+    } of this.channels.values()) {
       if (login === undefined || direct === undefined || direct.client.closed) continue;
       const user = this.node.access.user(login.user);
       const holds =
@@ -103,25 +103,25 @@ export class TunnelExit extends Wire<ExitLane> implements ExitWire {
 
   protected override work(): void {
     this.readFrames();
-    for (const lane of this.unsettled) {
-      this.unsettled.delete(lane);
-      lane.settle();
+    for (const channel of this.unsettled) {
+      this.unsettled.delete(channel);
+      channel.settle();
     }
     this.flush();
-    if (this.isRetired && this.lanes.size === 0) this.carrier.link.closeAfterSending();
+    if (this.isRetired && this.channels.size === 0) this.carrier.link.closeAfterSending();
   }
 
   protected override get hasWork(): boolean {
     return super.hasWork || this.unsettled.size > 0;
   }
 
-  settleSoon(lane: ExitLane): void {
-    this.unsettled.add(lane);
+  settleSoon(channel: ExitChannel): void {
+    this.unsettled.add(channel);
     this.schedule();
   }
 
-  discard(lane: ExitLane): void {
-    this.writer.removeData(lane.id);
+  discard(channel: ExitChannel): void {
+    this.writer.removeData(channel.id);
   }
 
   protected get unsentBytes(): number {
@@ -142,23 +142,23 @@ export class TunnelExit extends Wire<ExitLane> implements ExitWire {
   protected onEntryFrame(): string | undefined {
     const { type, id, bytes, offset, value } = this.reader;
     if (type === FrameType.PeerDone) {
-      this.lanes.get(id)?.onPeerDone();
+      this.channels.get(id)?.onPeerDone();
       return undefined;
     }
-    if (this.lanes.has(id)) return `the other node opened a second client with the ID ${id}`;
+    if (this.channels.has(id)) return `the other node opened a second client with the ID ${id}`;
     const opening = decodeOpening(bytes.subarray(offset, offset + value));
     if (opening === undefined) return "received an invalid description of a client";
-    const lane = new ExitLane(id, this, opening);
-    this.lanes.set(id, lane);
-    const refusal = this.admit(lane, opening);
+    const channel = new ExitChannel(id, this, opening);
+    this.channels.set(id, channel);
+    const refusal = this.admit(channel, opening);
     const { stats } = this.node.diagnostics;
     if (refusal === undefined) stats.connectionsReceived++;
-    else lane.refuse(refusal);
+    else channel.refuse(refusal);
     return undefined;
   }
 
   /** Returns an error if the client is refused. */
-  private admit(lane: ExitLane, { login, needsPassword }: Opening): string | undefined {
+  private admit(channel: ExitChannel, { login, needsPassword }: Opening): string | undefined {
     const { access, configuration, diagnostics } = this.node;
     // The forwarding node admitted the client on the assumption that a password is required, but this node would not
     // ask for one.
@@ -169,9 +169,9 @@ export class TunnelExit extends Wire<ExitLane> implements ExitWire {
       diagnostics.stats.connectionsRejected++;
       return turningAway.tooManyClients;
     }
-    lane.direct = this.host.openDirect(lane);
-    if (lane.direct === undefined) return turningAway.cannotServe;
-    return login === undefined ? undefined : this.logIn(lane.direct.client, login);
+    channel.direct = this.host.openDirect(channel);
+    if (channel.direct === undefined) return turningAway.cannotServe;
+    return login === undefined ? undefined : this.logIn(channel.direct.client, login);
   }
 
   private logIn(client: Client, { user, password }: Login): string | undefined {

@@ -17,7 +17,7 @@ import { withoutEcho } from "../../resp/echo.ts";
 import type { Connect, LinkSocket } from "../../resp/link.ts";
 import type { Owner } from "../layout.ts";
 import { turningAway } from "../turning-away.ts";
-import { EntryLane } from "./entry-lane.ts";
+import { EntryChannel } from "./entry-channel.ts";
 import {
   encodeOpening,
   FrameType,
@@ -49,7 +49,7 @@ export interface TunnelEvents {
 /** Matches transient handshake errors, after which the next attempt may succeed. */
 const passingRefusal = /^-(?:TRYAGAIN|LOADING|BUSY|CLUSTERDOWN|ERR max number of clients)/;
 
-export class Tunnel extends Wire<EntryLane> {
+export class Tunnel extends Wire<EntryChannel> {
   isReady = false;
   private readonly socket: TunnelSocket;
   /** Received text of the handshake replies that has not been processed yet. */
@@ -79,18 +79,18 @@ export class Tunnel extends Wire<EntryLane> {
   }
 
   get clientCount(): number {
-    return this.lanes.size;
+    return this.channels.size;
   }
 
   /**
-   * Opens a lane for a new client. Must be called only after `onReady`. A client that is refused gets an error and is
+   * Opens a channel for a new client. Must be called only after `onReady`. A client that is refused gets an error and is
    * closed.
    */
-  open(link: ClientLink, login?: Login): EntryLane {
-    // IDs are reused only after wrapping around, so that late frames for a closed lane do not reach a new client.
+  open(link: ClientLink, login?: Login): EntryChannel {
+    // IDs are reused only after wrapping around, so that late frames for a closed channel do not reach a new client.
     do this.lastId = (this.lastId % idMax) + 1;
-    while (this.lanes.has(this.lastId));
-    const lane = new EntryLane(this.lastId, this, link);
+    while (this.channels.has(this.lastId));
+    const channel = new EntryChannel(this.lastId, this, link);
     // An Open frame cannot carry a Unix socket path, which would mean nothing on the primary's machine anyway.
     const remoteAddress = link.unixSocket ? "unix:0" : link.remoteAddress;
     const localAddress = link.unixSocket ? "unix:0" : link.localAddress;
@@ -102,21 +102,21 @@ export class Tunnel extends Wire<EntryLane> {
       ...(needsPassword && { needsPassword }),
     });
     if (this.isReady && opening.length <= payloadBytesMax) {
-      this.lanes.set(lane.id, lane);
-      this.sendPayload(FrameType.Open, lane.id, opening, 0, opening.length);
-      return lane;
+      this.channels.set(channel.id, channel);
+      this.sendPayload(FrameType.Open, channel.id, opening, 0, opening.length);
+      return channel;
     }
     const refusal = latin1(
       this.isReady
         ? "-ERR the user name and password are too long to be forwarded\r\n"
         : `-${turningAway.noTunnel}\r\n`,
     );
-    // Defer the refusal, because the caller expects no events before this method has returned the lane.
+    // Defer the refusal, because the caller expects no events before this method has returned the channel.
     this.node.system.soon(() => {
       link.send(refusal, 0, refusal.length);
-      lane.onEnd();
+      channel.onEnd();
     });
-    return lane;
+    return channel;
   }
 
   /**
@@ -124,13 +124,13 @@ export class Tunnel extends Wire<EntryLane> {
    * (`awaitsFate`) get up to `restFateWaitMs` to do so, unless the primary is gone and cannot tell them.
    */
   close(isOwnerGone = false): void {
-    const lanes = [...this.lanes.values()];
-    if (this.isClosed || isOwnerGone || !lanes.some((lane) => lane.awaitsFate)) {
+    const channels = [...this.channels.values()];
+    if (this.isClosed || isOwnerGone || !channels.some((channel) => channel.awaitsFate)) {
       this.end();
       return;
     }
     this.isRetired = true;
-    for (const lane of lanes) lane.retire();
+    for (const channel of channels) channel.retire();
     this.node.system.after(restFateWaitMs, () => this.end());
   }
 

@@ -6,20 +6,20 @@ import {
   tunnelUnsentBytesMax,
 } from "../../base/limits.ts";
 import type { BareNode } from "../../node/bare-node.ts";
+import type { ChannelWire, TunnelChannel } from "./channel.ts";
 import { FrameReader, FrameType, FrameWriter, noId, payloadBytesMax } from "./frames.ts";
-import type { Lane, LaneWire } from "./lane.ts";
 
 /**
  * The base class for both ends of a tunnel. It sends the frames of each event loop iteration in one batch, reads
  * incoming frames, and checks that the other end is still responding.
  */
-export abstract class Wire<L extends Lane> implements LaneWire {
-  protected readonly lanes = new Map<number, L>();
+export abstract class Wire<L extends TunnelChannel> implements ChannelWire {
+  protected readonly channels = new Map<number, L>();
   protected readonly reader = new FrameReader();
   protected readonly writer = new FrameWriter();
   protected isClosed = false;
-  /** Lanes that have data and credit to send it, but are waiting for room on the shared connection. */
-  private readonly queued = new Set<Lane>();
+  /** Channels that have data and credit to send it, but are waiting for room on the shared connection. */
+  private readonly queued = new Set<TunnelChannel>();
   private isScheduled = false;
   /**
    * True while `readFrames` is running. It can be re-entered, because a frame may start a long-running script, during
@@ -67,11 +67,11 @@ export abstract class Wire<L extends Lane> implements LaneWire {
     if (this.isClosed) return;
     this.isClosed = true;
     this.node.execution.duringScript.delete(this.duringScript);
-    const lanes = [...this.lanes.values()];
-    this.lanes.clear();
+    const channels = [...this.channels.values()];
+    this.channels.clear();
     this.queued.clear();
     this.onClosed(reason);
-    for (const lane of lanes) lane.onLost();
+    for (const channel of channels) channel.onLost();
   }
 
   /**
@@ -124,14 +124,14 @@ export abstract class Wire<L extends Lane> implements LaneWire {
     this.schedule();
   }
 
-  enqueue(lane: Lane): void {
-    this.queued.add(lane);
+  enqueue(channel: TunnelChannel): void {
+    this.queued.add(channel);
     if (this.hasRoom) this.schedule();
   }
 
-  remove(lane: Lane): void {
-    this.lanes.delete(lane.id);
-    this.queued.delete(lane);
+  remove(channel: TunnelChannel): void {
+    this.channels.delete(channel.id);
+    this.queued.delete(channel);
   }
 
   protected flush(): void {
@@ -143,13 +143,13 @@ export abstract class Wire<L extends Lane> implements LaneWire {
   }
 
   /**
-   * Lets the queued lanes send in turn while there is room. A lane that has more to send goes to the end of the queue.
+   * Lets the queued channels send in turn while there is room. A channel that has more to send goes to the end of the queue.
    */
   private serveQueued(): void {
-    for (const lane of this.queued) {
+    for (const channel of this.queued) {
       if (!this.hasRoom) return;
-      this.queued.delete(lane);
-      lane.sendWaiting();
+      this.queued.delete(channel);
+      channel.sendWaiting();
     }
   }
 
@@ -176,25 +176,25 @@ export abstract class Wire<L extends Lane> implements LaneWire {
   /** Handles the current frame. Returns a description of the protocol error if the frame is invalid. */
   private onFrame(): string | undefined {
     const { type, id, value, bytes, offset } = this.reader;
-    // Frames for a lane that this end has removed may still be on their way. They are ignored.
-    const lane = this.lanes.get(id);
+    // Frames for a channel that this end has removed may still be on their way. They are ignored.
+    const channel = this.channels.get(id);
     switch (type) {
       case FrameType.Data:
-        return lane?.takeData(bytes, offset, value) === false
+        return channel?.takeData(bytes, offset, value) === false
           ? "the other node sent more data than flow control allows"
           : undefined;
       case FrameType.Credit:
-        return lane?.takeCredit(value) === false
+        return channel?.takeCredit(value) === false
           ? "the other node acknowledged data that was not sent"
           : undefined;
       case FrameType.Open:
       case FrameType.PeerDone:
         return this.onEntryFrame();
       case FrameType.End:
-        lane?.onEnd();
+        channel?.onEnd();
         return undefined;
       case FrameType.Gone:
-        lane?.onGone();
+        channel?.onGone();
         return undefined;
       case FrameType.Ping:
         this.send(FrameType.Pong, noId);

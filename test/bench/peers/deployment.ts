@@ -25,8 +25,8 @@ export interface Arrangement {
   readonly isSealed?: boolean;
 }
 
-const IDLE_LOOK_MS = 10;
-const IDLE_LOOKS_MAX = 300;
+const IDLE_POLL_MS = 10;
+const IDLE_POLLS_MAX = 300;
 const READY_WITHIN_MS = 30_000;
 
 /** Returns the words before a command that make it use the OpenSSL that the peers bring. */
@@ -89,10 +89,10 @@ export class Deployment {
   /** Returns when the servers have also done what no reply waits for, such as reading published messages from the bus. */
   async untilIdle(): Promise<void> {
     await this.settle();
-    for (let left = IDLE_LOOKS_MAX; left > 0; left--) {
+    for (let left = IDLE_POLLS_MAX; left > 0; left--) {
       const before = this.cpuMs;
-      await pace(IDLE_LOOK_MS);
-      if (this.cpuMs - before < IDLE_LOOK_MS / 5) return;
+      await pace(IDLE_POLL_MS);
+      if (this.cpuMs - before < IDLE_POLL_MS / 5) return;
     }
   }
 

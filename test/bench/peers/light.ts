@@ -113,7 +113,7 @@ interface Target {
   /** Follows each write. */
   readonly confirmation?: (string | number)[];
   /** One for each server. */
-  readonly looks?: readonly (() => Promise<unknown>)[];
+  readonly polls?: readonly (() => Promise<unknown>)[];
 }
 
 const isAtoll = (name: string): boolean => name === "atoll" || name === "release";
@@ -132,7 +132,7 @@ async function siteTarget(
   );
   for (const box of site.boxes) box.wrapper = withPeersOpenSsl();
   await site.found();
-  const [{ node }] = ownersOf(await site.look());
+  const [{ node }] = ownersOf(await site.poll());
   const { host, clientsPassword } =
     load.site === "plain" ? site.members.find((each) => each !== node)! : node;
   const nodePids = await Promise.all(site.members.map((each) => each.pid()));
@@ -150,13 +150,13 @@ async function serversTarget(
 ): Promise<Target> {
   const nodePids = servers.map(({ pid }) => pid);
   const pids = [...nodePids];
-  const looks: (() => Promise<unknown>)[] = [];
+  const polls: (() => Promise<unknown>)[] = [];
   for (const server of load.isWatched ? servers : []) {
     const client = stack.adopt(await server.connect(), (it) => it.close());
     const httpPort = freePort();
     const get = async (path: string) =>
       (await fetch(`http://127.0.0.1:${httpPort}/${path}`)).text();
-    looks.push(async () => {
+    polls.push(async () => {
       if (!/_connected_clients\b/.test(await get("metrics")))
         throw new Error(`${name}: no metrics`);
     });
@@ -173,7 +173,7 @@ async function serversTarget(
   if (load.application) await stack.adopt(await load.application(port), (it) => it.close()).run(1);
   // With `appendfsync always` a replica syncs before it acknowledges. WAITAOF is too slow for these rates.
   const confirmation = load.site === "durable" ? ["WAIT", 1, 0] : undefined;
-  return { address: { host: "127.0.0.1", port }, pids, nodePids, looks, confirmation };
+  return { address: { host: "127.0.0.1", port }, pids, nodePids, polls, confirmation };
 }
 
 async function likePhp(port: number, words: (string | number)[]): Promise<void> {
@@ -184,7 +184,7 @@ async function likePhp(port: number, words: (string | number)[]): Promise<void> 
 
 /** `phase` keeps the contenders from waking at the same moment. */
 async function send(target: Target, load: Load, seconds: number, phase: number): Promise<void> {
-  const { address, looks = [], confirmation } = target;
+  const { address, polls = [], confirmation } = target;
   const perSecond = load.isWatched ? 1 / WATCH_SECONDS : load.perSecond;
   if (perSecond === 0) return;
   const client = await connect(address);
@@ -193,7 +193,7 @@ async function send(target: Target, load: Load, seconds: number, phase: number):
     const earlyMs = startedMs + ((at + phase) * 1000) / perSecond - performance.now();
     if (earlyMs > 0) await pace(earlyMs);
     const words = MIX[at % MIX.length](at);
-    if (load.isWatched) for (const look of looks) await look();
+    if (load.isWatched) for (const poll of polls) await poll();
     else if (load.isLikePhp) await likePhp(address.port, words);
     else if (confirmation === undefined || !WRITES.includes(`${words[0]}`))
       await client.must(...words);

@@ -6,7 +6,7 @@ import { connect } from "../../support/workloads/confirmed-writes.ts";
 const BATCH = 3000;
 
 export async function fillKeys(site: TestSite, keyCount: number, value: string): Promise<void> {
-  const owners = ownersOf(await site.look());
+  const owners = ownersOf(await site.poll());
   const clients = await Promise.all(owners.map(({ node }) => connect(node)));
   for (let first = 0; first < keyCount; first += BATCH) {
     const keys = Array.from({ length: BATCH }, (_, index) => `data:${first + index}`);

@@ -52,7 +52,7 @@ class MeasuredSite {
   async sendUntil(endMs: number): Promise<void> {
     let before: BoxNode | undefined;
     while (performance.now() < endMs) {
-      const primary = ownersOf(await this.site.look())[0]?.node;
+      const primary = ownersOf(await this.site.poll())[0]?.node;
       if (primary !== undefined) {
         if (before !== undefined && primary !== before) this.failovers++;
         before = primary;

@@ -43,7 +43,7 @@ function fill(site: TestSite, megabytes: number, value = VALUE): Promise<void> {
 }
 
 async function countKeys(site: TestSite): Promise<number> {
-  const counts = ownersOf(await site.look()).map(({ node }) => node.must("DBSIZE"));
+  const counts = ownersOf(await site.poll()).map(({ node }) => node.must("DBSIZE"));
   return (await Promise.all(counts)).reduce<number>((sum, count) => sum + Number(count), 0);
 }
 
@@ -58,7 +58,7 @@ async function fourthBoxTable(megabytes: number): Promise<string> {
   const filled = await countKeys(site);
   const rows = [["", "seconds", "slots", "bar"]];
   const row = async (name: string, milliseconds: number, bar = ""): Promise<void> => {
-    rows.push([name, seconds(milliseconds), sharesOf(await site.look()).join(" "), bar]);
+    rows.push([name, seconds(milliseconds), sharesOf(await site.poll()).join(" "), bar]);
   };
   const writes = await underLoad(site, 0, () =>
     withReplicasWatched(site, async () => {
@@ -115,7 +115,7 @@ async function returnTable(): Promise<string> {
 async function idleTable(lengthMs: number): Promise<string> {
   await using site = await TestSite.create({ nodeTimeoutMs: "default" });
   await site.found();
-  const states = await site.look();
+  const states = await site.poll();
   const pidsOf = (some: NodeState[]) => Promise.all(some.map(({ node }) => node.pid()));
   const parts = {
     "atoll up": site.boxes.map(({ pid }) => pid),

@@ -58,7 +58,7 @@ async function startSite(
   const site = stack.use(await TestSite.create({ executable, args, nodeTimeoutMs: "default" }));
   for (const box of site.boxes) site.disks.push(new TestDisk(box.directory, BLOCK_BYTES));
   await site.found();
-  const owners = ownersOf(await site.look()).sort(
+  const owners = ownersOf(await site.poll()).sort(
     (left, right) => left.slots[0].first - right.slots[0].first,
   );
   return {

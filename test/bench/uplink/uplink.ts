@@ -224,7 +224,7 @@ async function cost(rig: Rig, kind: Kind, isSite: boolean): Promise<Row[]> {
     };
     const site = rig.use(await TestSite.create({ ...options, nodeTimeoutMs: "default" }));
     await site.found();
-    const [{ node }] = ownersOf(await site.look());
+    const [{ node }] = ownersOf(await site.poll());
     const pids = [
       ...(await Promise.all(site.members.map((each) => each.pid()))),
       ...site.boxes.map(({ pid }) => pid),

@@ -1,7 +1,7 @@
 /** The rules and the queries for Grafana, against a cluster, a single server, and a sentinel with its servers. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
-import { wordsOfOrders } from "../../../src/resp/site-orders.ts";
+import { wordsOfInstructions } from "../../../src/resp/site-instructions.ts";
 import { nodesPassword, nodesUser } from "../../../src/secret/derived.ts";
 import { Secret } from "../../../src/secret/secret.ts";
 import { HttpNode } from "../../src/http/support.ts";
@@ -76,7 +76,7 @@ async function startBoxed() {
 }
 
 function tell(node: HttpNode, level, backup?) {
-  const orders = wordsOfOrders({
+  const orders = wordsOfInstructions({
     health: { level, causes: [], reason: "a reason" },
     isUnfit: false,
     backup,

@@ -28,6 +28,6 @@ async function nodeWithSettingsOf(node: BoxNode) {
 
 /** Returns undefined for a site that is not durable. */
 export async function termOf(site: TestSite): Promise<number | undefined> {
-  const { node } = ownersOf(await site.look())[0]!;
+  const { node } = ownersOf(await site.poll())[0]!;
   return infoNumber(`${await node.must("INFO", "cluster")}`, "cluster_durable_term");
 }

@@ -34,13 +34,13 @@ for (const release of RELEASES) {
     const uplink = new TestUplink(site.port, `redis://127.0.0.1:${centre.port}`);
     stack.defer(async () => void (await uplink.kill()));
     await until(
-      () => uplink.standing?.sent >= backlog,
+      () => uplink.status?.sent >= backlog,
       30_000,
       () => uplink.log,
     );
-    const standing = await uplink.untilReported({ state: "current", keys: 3, waiting: 0 });
+    const status = await uplink.untilReported({ state: "current", keys: 3, waiting: 0 });
     expect(await forwardedOf(centre.client, PREFIX)).toEqual(data);
-    expect(standing).toMatchObject({ sent: backlog, lost: 0 });
+    expect(status).toMatchObject({ sent: backlog, lost: 0 });
     for (const key of ["r:counted", "r:timed"])
       expect(await site.client.must("XINFO", "GROUPS", key)).toEqual([]);
   });

@@ -38,7 +38,7 @@ test(
     );
 
     await plain.member(1).must("CLUSTER", "FAILOVER");
-    await plain.untilWay(1, "direct");
+    await plain.untilStrategy(1, "direct");
     expect(await (await lockerAt(1)).lock("0:0", patientMs)).toBe("refused");
     await untilCounted(plain, 1, 2);
 

@@ -28,7 +28,7 @@ beforeAll(async () => {
   clusterHttpPort = freePorts(1);
   const ownArgs = [["--http-port", `${clusterHttpPort}`, ...restArguments]];
   plain = await PlainCluster.start({ shards: 2, ownArgs, nodeTimeoutMs: scaled(60_000) });
-  await plain.untilWay(0, "spread");
+  await plain.untilStrategy(0, "spread");
 });
 afterAll(() => Promise.all([HttpNode.stopAll(), plain?.stop()]));
 

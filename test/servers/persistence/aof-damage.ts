@@ -169,11 +169,11 @@ export class DamageRun {
   private damageNumber(bytes: Buffer, from: number): Buffer {
     const { random } = this;
     const text = bytes.toString("latin1");
-    const [found = "", mark = ""] = /([*$ ])\d+/.exec(text.slice(from)) ?? [];
+    const [found = "", marker = ""] = /([*$ ])\d+/.exec(text.slice(from)) ?? [];
     if (found === "") return bytes;
     const at = text.indexOf(found, from);
     const wrong = random.pick([0, -1, 1e9, 2 ** 31, 2 ** 40, random.below(10), random.below(9999)]);
-    const changed = text.slice(0, at) + mark + wrong + text.slice(at + found.length);
+    const changed = text.slice(0, at) + marker + wrong + text.slice(at + found.length);
     return Buffer.from(changed, "latin1");
   }
 }

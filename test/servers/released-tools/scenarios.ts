@@ -9,7 +9,7 @@ import { exactOutput, json, phrases, streams, Transcript } from "./transcript.ts
 const first = "127.0.0.1:<port0>";
 const second = "127.0.0.1:<port1>";
 const uplink = `uplink ${first} redis://${second} --keys r:* --prefix p:`;
-const standing = json("reason", "state_seconds", "lag_seconds", "sent_bytes");
+const status = json("reason", "state_seconds", "lag_seconds", "sent_bytes");
 
 export const scenarios = { badInput, servers, cluster, sentinel, site };
 
@@ -78,7 +78,7 @@ async function badInput(tools: Transcript): Promise<void> {
   await tools.note(`backup ${first} store --progress`, json("error"));
   await tools.note(`backup ${first} store --keep 0 --progress`, json("error"));
   await tools.note(`restore ${first} missing --progress`, json("error"));
-  await tools.note(`${uplink} --timeout soon --progress`, standing);
+  await tools.note(`${uplink} --timeout soon --progress`, status);
   await tools.note("--version", phrases(/^Redis server v=/, / malloc=.*\(Atoll /));
   writeFileSync(join(tools.directory, "site.key"), `${"0123456789abcdef".repeat(4)}\n`, {
     mode: 0o600,
@@ -116,7 +116,7 @@ async function servers(tools: Transcript): Promise<void> {
   await backups(tools);
   const sending = `${uplink} --pass pw --interval 50ms --timeout 60 --progress`;
   await tools.note(`${uplink} --check`, streams);
-  await tools.noteLine(sending, /"current".*"sent":1\b/, standing);
+  await tools.noteLine(sending, /"current".*"sent":1\b/, status);
   await tools.note("cli -p <port1> xrange p:r:1 - +", exactOutput);
   await centre.stop();
   tools.state = "centre down";

@@ -13,7 +13,7 @@ import {
 import { basename, join } from "node:path";
 import { Cluster } from "ioredis";
 import { Prng } from "../../../src/base/prng.ts";
-import { UNFINISHED_KEY } from "../../../src/resp/site-orders.ts";
+import { UNFINISHED_KEY } from "../../../src/resp/site-instructions.ts";
 import { createIdentity } from "../../../src/tls/certificates.ts";
 import { orSoak } from "../../support/run/effort.ts";
 import { unless } from "../../support/run/needs.ts";

@@ -96,7 +96,7 @@ testWithWeather(
     const value = "x".repeat(100_000);
     const before = await memoryOf(site.members[0]!);
     expect(before.ceiling).toBeLessThan(80 * 2 ** 20);
-    for (const { node, slots } of ownersOf(await site.look())) {
+    for (const { node, slots } of ownersOf(await site.poll())) {
       // These tags are in the first, second and last third of the slots.
       const tag = ["b", "c", "a"].find((each) => hashSlot(each) >= slots[0].first);
       for (let key = 0; (await memoryOf(node)).used < 0.35 * before.ceiling; key++)
@@ -112,7 +112,7 @@ testWithWeather(
     await days.untilServed([]);
     await site.untilHealthy();
     expect([...days.clients.errors.values()].filter((text) => text.includes("OOM"))).toEqual([]);
-    for (const { node } of ownersOf(await site.look())) {
+    for (const { node } of ownersOf(await site.poll())) {
       const { used, ceiling } = await memoryOf(node);
       expect(ceiling).toBeGreaterThan(used);
     }
@@ -170,7 +170,7 @@ testSite(
   "after a power cut of all, no primary with less data overwrites its replica",
   async (days) => {
     const { site, machines } = days;
-    const owners = ownersOf(await site.look());
+    const owners = ownersOf(await site.poll());
     const keys = Array.from({ length: 60 }, (_, index) => `kept${index}`);
     const ask = async (...words: string[]) => {
       const replies = await Promise.allSettled(site.members.map((node) => node.must(...words)));

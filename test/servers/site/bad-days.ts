@@ -182,7 +182,7 @@ export class BadDays {
     const errors = [...this.clients.errors].map(
       ([{ box, port }, text]) => `${box.name}:${port} -${text}`,
     );
-    const states = describe(await this.site.look());
+    const states = describe(await this.site.poll());
     throw new Error(this.explain(["the site does not serve", ...errors, states].join("\n")));
   }
 

@@ -66,7 +66,7 @@ type Rows = { prefix: string; status: string }[];
 
 /** One way to look at the sites, and the lines that it must show for these rows. */
 interface Observer {
-  look(): Promise<string[]>;
+  poll(): Promise<string[]>;
   linesOf(rows: Rows): string[];
 }
 
@@ -76,7 +76,7 @@ function commandLine(centre: End): Observer {
     `exit code ${code}`,
   ];
   return {
-    async look() {
+    async poll() {
       const { output, code } = await runProgram([
         ...atollCommand(),
         "sites",
@@ -96,7 +96,7 @@ async function dashboard(httpPort: number): Promise<Observer> {
   const { page, faults } = await browser.open(httpPort, { at: "#/sites" });
   const texts = page.locator(".notice, .sites-row :is(.badge, a)");
   return {
-    look: async () => [...(await texts.allTextContents()), ...faults],
+    poll: async () => [...(await texts.allTextContents()), ...faults],
     linesOf: (rows) => rows.flatMap(({ prefix, status }) => [badges[status], prefix]),
   };
 }
@@ -110,7 +110,7 @@ function alertRules(centre: End, httpPort: number): Observer {
   const lineOf = ({ metric, value }) =>
     metric.alertname ? `${metric.prefix} ${metric.alertname}` : `${value[1]} sites`;
   return {
-    look: () =>
+    poll: () =>
       fetch(`http://127.0.0.1:${port}/api/v1/query?query=${encodeURIComponent(query)}`)
         .then(async (response) => (await response.json()).data.result.map(lineOf).sort())
         .catch((reason) => [String(reason)]),
@@ -129,7 +129,7 @@ async function untilShown(observers: Observer[], rows: Rows) {
     let seen: string[] = [];
     const isShown = async () => {
       await pace(seen.length === 0 ? 500 : 1500);
-      seen = await observer.look();
+      seen = await observer.poll();
       return Bun.deepEquals(seen, expected);
     };
     await until(isShown, 90_000, () => `${expected.join(", ")}\ninstead of ${seen.join(", ")}`);

@@ -35,7 +35,7 @@ test(
     for (const box of site.boxes) box.args = [...box.args, "--plain-port", String(plainPort)];
     await site.found();
     const steps = site.steps;
-    const before = await site.look();
+    const before = await site.poll();
     await elapse(STEADY_MS);
     expect(site.steps).toEqual(steps);
 
@@ -46,7 +46,7 @@ test(
     await site.untilOutlook(/^paused/);
     await elapse(STEADY_MS);
     expect(site.steps).toEqual(steps);
-    expect(ownersOf(await site.look()).map(({ slots }) => slots)).toEqual(
+    expect(ownersOf(await site.poll()).map(({ slots }) => slots)).toEqual(
       ownersOf(before).map(({ slots }) => slots),
     );
     // The new box has no slots yet, and serves all the same.
@@ -70,7 +70,7 @@ test(
     const old = site.secret;
     const next = site.newSecret();
     const steps = site.steps;
-    const before = await site.look();
+    const before = await site.poll();
     await underLoad(site, 0, async () => {
       for (const secrets of [[old, next], [next]]) {
         for (const box of site.boxes) {

@@ -82,7 +82,7 @@ for (const shards of ["3", "1"])
       "hidden-visit",
     );
 
-    const [owner, other] = ownersOf(await site.look());
+    const [owner, other] = ownersOf(await site.poll());
     if (other !== undefined) {
       const [{ first, last }] = owner.slots;
       await owner.node.must("CONFIG", "SET", "cluster-keeper-paused", "yes");
@@ -220,7 +220,7 @@ testSite(
         ),
     );
     await underLoad(site, 0, (writes) => changeSecret(site, writes));
-    expect(epochs(await site.look())).toEqual(before);
+    expect(epochs(await site.poll())).toEqual(before);
   },
 );
 

@@ -71,7 +71,7 @@ async function writeToFiles(site: TestSite): Promise<ConfirmedWrites> {
   const writes = new ConfirmedWrites(site);
   await untilMoreWrites(writes);
   await writes.stop();
-  for (const { node } of ownersOf(await site.look())) {
+  for (const { node } of ownersOf(await site.poll())) {
     await node.must("FUNCTION", "FLUSH");
     await node.untilStored();
   }

@@ -87,7 +87,7 @@ function poorLink(machines: readonly Machine[]): Expectation {
 async function bootWithClock(scene: Scene, errorMs: number): Promise<Lasting> {
   await reboot(scene, () => scene.victim.setClockError(errorMs));
   await until(
-    async () => (await scene.node.look()) !== undefined,
+    async () => (await scene.node.poll()) !== undefined,
     30_000,
     () => "the boot",
   );

@@ -154,7 +154,7 @@ unless(missingNetwork(), test.each(orSoak([1], [1, 3])))(
         if (at === 1) box.emptyDisk();
         box.start();
         await untilReady(box);
-        const states = await site.look();
+        const states = await site.poll();
         // The keeper may be giving the box a primary, so the old primary need not have its slots any more.
         const isElsewhere = (id) => states.some((each) => each.id === id && each.node.box !== box);
         const copies = states.filter(
@@ -174,7 +174,7 @@ unless(missingNetwork(), test.each(orSoak([1], [1, 3])))(
 
     // The failure of one pod takes no other out of the Service.
     const { periodSeconds, failureThreshold } = container.readinessProbe;
-    const { box: failed } = ownersOf(await site.look())[0].node;
+    const { box: failed } = ownersOf(await site.poll())[0].node;
     await failed.losePower();
     const answers = new Map(site.running.map((box) => [box, ""]));
     for (let count = 0; count < 2 * failureThreshold; count++, await pace(periodSeconds * 1000))

@@ -5,7 +5,7 @@ import { appendFileSync, readdirSync, readFileSync, writeFileSync } from "node:f
 import { join } from "node:path";
 import { adviceOf } from "../../../src/deployment/findings/finding.ts";
 import { judge } from "../../../src/deployment/judge.ts";
-import { UNFINISHED_KEY } from "../../../src/resp/site-orders.ts";
+import { UNFINISHED_KEY } from "../../../src/resp/site-instructions.ts";
 import { createIdentity } from "../../../src/tls/certificates.ts";
 import { send, statusOf, untilReported } from "../../support/health/operator.ts";
 import { advised } from "../../support/health/remedies.ts";

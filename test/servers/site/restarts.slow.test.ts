@@ -156,7 +156,7 @@ testDamage(
     // One for each shard.
     const keys = ["{a}kept", "{b}kept", "{c}kept"];
     for (const key of keys)
-      await until(async () => (await ask(await site.look(), "SET", key, key)) === "OK", 30_000);
+      await until(async () => (await ask(await site.poll(), "SET", key, key)) === "OK", 30_000);
     for (const { node } of ownersOf(await site.untilCopied(true))) await node.untilStored();
     await Promise.all(site.boxes.map((box) => box.losePower()));
     for (const box of site.boxes) {

@@ -130,8 +130,8 @@ export async function withReplicasWatched(
   const faults: string[] = [];
   let isOver = false;
   const watch = async (): Promise<void> => {
-    for (let last = await site.look(); !isOver; await pace(20)) {
-      const states = await site.look();
+    for (let last = await site.poll(); !isOver; await pace(20)) {
+      const states = await site.poll();
       const bare = ownersOf(states).filter((owner) => replicasOf(states, owner).length === 0);
       if (bare.length === 0) last = states;
       else if (!bare.every((owner) => changesRoles(last, states, owner))) {

@@ -30,7 +30,7 @@ test(
       args: ["--shards", "1", "--plain-port", `${port}`],
     });
     await site.found();
-    const [primary] = ownersOf(await site.look());
+    const [primary] = ownersOf(await site.poll());
     const other = site.boxes.find((box) => box !== primary.node.box);
     const ask = async (...commands) => {
       const client = await RespClient.connect({ host: other.host, port });

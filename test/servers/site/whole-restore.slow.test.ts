@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { BOX_SOCKET } from "../../../src/resp/site-orders.ts";
+import { BOX_SOCKET } from "../../../src/resp/site-instructions.ts";
 import { SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import { BackupRig } from "../../support/tools/backups.ts";
 import { untilTool } from "../../support/tools/status.ts";

@@ -252,7 +252,7 @@ scenario("a primary that returns without the mode never serves", options, (simul
   a.disk = () => latin1(text);
   a.options = { ...a.options, isDurable: false };
   a.start();
-  for (let look = 0; look < 200; look++) {
+  for (let poll = 0; poll < 200; poll++) {
     simulation.run(50);
     expect(a.serves(100)).toBe(false);
   }

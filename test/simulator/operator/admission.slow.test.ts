@@ -42,7 +42,7 @@ const reasonOf = ({ keeper, clockMs }) => keeper.healthAt(clockMs).reason;
 const silentNames = ({ keeper }) =>
   keeper.lines().flatMap(({ name, silence }) => (silence ? name : []));
 const dismiss = (box, name, losesData = true) =>
-  afterRound(box).wish({ kind: "dismiss", name, losesData });
+  afterRound(box).submit({ kind: "dismiss", name, losesData });
 
 test.each([{ shape: {} }, { isDurable: true }])(
   "empty boxes leave no trace in a site with %j",
@@ -54,7 +54,7 @@ test.each([{ shape: {} }, { isDurable: true }])(
     expect(reasonOf(primary.box)).toContain("cannot join without the majority");
     for (const { box } of others) {
       expect(box.nodes).toEqual([]);
-      expect(box.wish({ kind: "leave" })).toContain("has not joined");
+      expect(box.submit({ kind: "leave" })).toContain("has not joined");
     }
     expect(dismiss(primary.box, silentNames(primary.box)[0], false)).toContain(
       "may have newer data",

@@ -51,10 +51,10 @@ export class Operator {
     const session = new RecoverySession(
       { isDryRun: false, isConfirmed: false, keep: undefined },
       {
-        look: async () => {
+        poll: async () => {
           if (box.keeper === undefined || world.nowMs > endMs || stepCount >= stepsMax)
             await halt();
-          return observer.look();
+          return observer.poll();
         },
         perform: async (step, situation) => {
           stepCount++;
@@ -102,7 +102,7 @@ export class Operator {
       // Spares that joined and were taken away again may have made the site larger than the shelf.
       if (advice.includes("are not enough") && shelf.vacant.length === 0) shelf.addEmpty();
       const [, lost] = /atoll leave --box (\S+:\d+)/.exec(advice) ?? [];
-      if (lost) afterRound(this.anyBox()).wish({ kind: "dismiss", name: lost, losesData: false });
+      if (lost) afterRound(this.anyBox()).submit({ kind: "dismiss", name: lost, losesData: false });
       else if (
         /Bring back|with the old files|that replace the lost/.test(confirms ? advice : output)
       )

@@ -48,7 +48,7 @@ export function targetOn(box: SimBox): BoxTarget {
     openSource: () => source,
     openNodes: () => ({ call }),
     read: async () => stateOf(box),
-    wish: async (wish) => afterRound(box).wish(wish),
+    submit: async (request) => afterRound(box).submit(request),
   };
 }
 

@@ -73,11 +73,11 @@ export class RecoveryData extends Dataset {
       if (fault !== undefined) throw new RefusedStart(fault.lines.join(" "));
       this.startedEmpty = !hasFile;
     });
-    const { marks } = appendOnly;
+    const { markers } = appendOnly;
     const { kind, point } = startFiles.worth;
-    if (marks.loadedPoint === undefined) durable?.copy.onLoaded(undefined);
-    if (kind === "changed" && !this.startedEmpty) marks.loadedPoint = point;
-    const reached = marks.loadedPoint;
+    if (markers.loadedPoint === undefined) durable?.copy.onLoaded(undefined);
+    if (kind === "changed" && !this.startedEmpty) markers.loadedPoint = point;
+    const reached = markers.loadedPoint;
     core.endLoading(null, isRestore(kind) && !core.isReplica ? { replid: "", offset: 0 } : reached);
     return reached && { ...reached, offset: reached.offset || Number(this.values.size > 0) };
   }

@@ -124,7 +124,7 @@ test("a primary with an old disk still yields if it stops again before its hand-
   expect(simulation.nodes.filter(({ core }) => core.queries.config().wasSetBack)).toEqual([]);
 });
 
-test("a cut base of commands is noticed although no mark has its length", () => {
+test("a cut base of commands is noticed although no marker has its length", () => {
   using _ticks = keepUnsettled();
   const { error, cases } = runPrimaryFaults(39, ["the base file loses its end"]);
   expect(error).toBeUndefined();

@@ -2,9 +2,9 @@
 
 import { unreachable } from "../../../src/base/assert.ts";
 import { Keeper } from "../../../src/keeper/core.ts";
-import type { KeeperEffect, Step, Wish } from "../../../src/keeper/effects.ts";
-import type { AbsentNode, Answer, BoxSettings, Look } from "../../../src/keeper/report.ts";
-import type { EditEnd } from "../../../src/keeper/shared-text.ts";
+import type { KeeperEffect, OperatorRequest, Step } from "../../../src/keeper/effects.ts";
+import type { AbsentNode, Answer, BoxSettings, Observation } from "../../../src/keeper/report.ts";
+import type { EditEnd } from "../../../src/keeper/shared-config.ts";
 import type { BoxRecord } from "../../../src/keeper/site.ts";
 import { startingVoterOf } from "../../../src/keeper/small/growth.ts";
 import type { Machine } from "../network.ts";
@@ -16,8 +16,8 @@ import { commandOf, performStep } from "./steps.ts";
 import { type SiteWorld, trueTimeMs } from "./world.ts";
 
 export const plentyBytes = 2 ** 34;
-/** The longest times for a look at the nodes, for a command, and until a node's process answers. */
-const lookMaxMs = 100;
+/** The longest times for a check of the nodes, for a command, and until a node's process answers. */
+const pollMaxMs = 100;
 const commandMaxMs = 30;
 const nodeStartMaxMs = 200;
 
@@ -45,7 +45,7 @@ export class SimBox implements Box {
   answers: readonly Answer[] = [];
   /** It has left the site, and nobody starts it again. */
   hasEnded = false;
-  private ended: Look["ended"];
+  private ended: Observation["ended"];
   private readonly starting = new Set<number>();
   private clockOffsetMs = 0;
   /** True if it behaves like release 0.4.0, which neither reports nor uses dead nodes and silent boxes. */
@@ -96,7 +96,7 @@ export class SimBox implements Box {
     this.heartbeats = new Heartbeats(world, this, this.keeper);
     world.options.sabotage?.(this.keeper);
     this.startNodes();
-    this.look(this.keeper);
+    this.poll(this.keeper);
   }
 
   /** The process ends with its nodes. */
@@ -162,12 +162,12 @@ export class SimBox implements Box {
   }
 
   /** Returns the refusal, if there is one. */
-  wish(wish: Wish): string | undefined {
-    const result = this.keeper?.wish(wish) ?? { refusal: "the box does not run" };
+  submit(request: OperatorRequest): string | undefined {
+    const result = this.keeper?.submit(request) ?? { refusal: "the box does not run" };
     const refusal = "refusal" in result ? result.refusal : undefined;
-    this.world.note(`--- ${this.name} is asked ${JSON.stringify(wish)}: ${refusal ?? "OK"}`);
+    this.world.note(`--- ${this.name} is asked ${JSON.stringify(request)}: ${refusal ?? "OK"}`);
     if ("effects" in result) {
-      this.world.rules.noteWish(this, wish);
+      this.world.rules.noteRequest(this, request);
       this.perform(result.effects);
     }
     return refusal;
@@ -214,10 +214,10 @@ export class SimBox implements Box {
     }
   }
 
-  private look(keeper: Keeper): void {
+  private poll(keeper: Keeper): void {
     this.hasNews = false;
     this.endPause = undefined;
-    const nodes = this.ports.flatMap((port) => this.nodeAt(port)?.look() ?? []);
+    const nodes = this.ports.flatMap((port) => this.nodeAt(port)?.poll() ?? []);
     const absent = this.ports
       .filter((port) => !nodes.some((node) => node.port === port))
       .map((port): AbsentNode => {
@@ -232,8 +232,8 @@ export class SimBox implements Box {
     const memory = { totalBytes: this.memoryBytes, swapBytes: 0 };
     this.world.rules.checkMemory(this);
     this.ended = undefined;
-    this.later(this.world.prng.below(lookMaxMs), () => {
-      keeper.look({
+    this.later(this.world.prng.below(pollMaxMs), () => {
+      keeper.observe({
         nodes,
         absent,
         freeBytes,
@@ -266,22 +266,22 @@ export class SimBox implements Box {
     this.perform(keeper.round(answers, this.clockMs));
     this.world.rules.noteRound(this);
     if (this.keeper === keeper) this.tell(keeper);
-    if (keeper.rest.isResting) this.heartbeats?.rest(() => this.look(keeper));
+    if (keeper.rest.isResting) this.heartbeats?.rest(() => this.poll(keeper));
     else if (this.keeper === keeper) this.pause(keeper);
   }
 
   private pause(keeper: Keeper): void {
     const end = (): void => {
-      if (this.endPause === end) this.look(keeper);
+      if (this.endPause === end) this.poll(keeper);
     };
     this.endPause = end;
     this.later(this.hasNews ? 0 : keeper.pauseMs, end);
   }
 
   private tell(keeper: Keeper): void {
-    const orders = keeper.orders(this.clockMs);
+    const instructions = keeper.instructions(this.clockMs);
     for (const node of this.ports.flatMap((port) => this.nodeAt(port) ?? []))
-      node.tell({ ...orders, ...keeper.memory.shards.get(node.primaryId ?? node.id) });
+      node.tell({ ...instructions, ...keeper.memory.shards.get(node.primaryId ?? node.id) });
     const { offsetMs } = keeper.clock;
     if (!this.world.checksTime || offsetMs === undefined) return;
     const errorMs = offsetMs + this.clockOffsetMs - trueTimeMs;

@@ -125,12 +125,12 @@ export const wishes: Readonly<Record<string, Event>> = {
     const stays = (each: SimBox): boolean =>
       each !== box && each.record !== undefined && !released.has(each.record.id);
     if (site.members.some((each) => site.isListed(each) && stays(each)))
-      box.wish({ kind: "leave" });
+      box.submit({ kind: "leave" });
   },
   "all stay": ({ members }) => {
-    for (const box of members) box.wish({ kind: "stay" });
+    for (const box of members) box.submit({ kind: "stay" });
   },
-  restarts: (_, box) => box.wish({ kind: "restart" }),
+  restarts: (_, box) => box.submit({ kind: "restart" }),
 };
 
 /** Until all is healed, some steps are hit by an outage as they run, mostly on their own box. */

@@ -8,7 +8,7 @@ import { watchedSlots } from "../dataset.ts";
 import type { Write } from "../writes.ts";
 import type { BoxNode } from "./node.ts";
 
-const lookMs = 50;
+const pollMs = 50;
 /** After this time a job gives up a target that does not answer. */
 const silenceMaxMs = 3000;
 
@@ -73,7 +73,7 @@ export class Move {
         return;
       }
     }
-    cluster.after(lookMs, () => this.advance());
+    cluster.after(pollMs, () => this.advance());
   }
 
   private send(): void {
@@ -119,7 +119,7 @@ export class Move {
     if (!source.up || !this.cores.includes(source.core)) this.end("The source has stopped");
     else if (!source.owns(this.slots[0] as number)) this.end();
     else if (source.cluster.nowMs < this.deadlineMs) {
-      source.cluster.after(lookMs, () => this.awaitOwner());
+      source.cluster.after(pollMs, () => this.awaitOwner());
     } else {
       if (source.state.find(target.id)?.isFailed) source.order({ kind: "keepSlots" });
       this.end("The target has not taken over in time");

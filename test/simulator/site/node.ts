@@ -13,7 +13,7 @@ import type { Answer, BoxSettings, OwnNode } from "../../../src/keeper/report.ts
 import type { BoxRecord } from "../../../src/keeper/site.ts";
 import { type SiteCeiling, siteCeiling } from "../../../src/node/stats/site-ceiling.ts";
 import { type NodeLine, parseClusterNodes, type SlotRange } from "../../../src/resp/node-lines.ts";
-import { hasAbsences, type SiteOrders } from "../../../src/resp/site-orders.ts";
+import { hasAbsences, type SiteInstructions } from "../../../src/resp/site-instructions.ts";
 import type { Machine } from "../network.ts";
 import { firstPort, SimNode, type World } from "../sim-node.ts";
 
@@ -74,7 +74,7 @@ export class BoxNode extends SimNode {
   beatMs = 0;
   /** What its box has read on that page after the end of its process. */
   death: Death | undefined;
-  private lastOrders: SiteOrders | undefined;
+  private lastOrders: SiteInstructions | undefined;
   private facts: object | undefined;
   /** The watched slots that had keys when it stopped. */
   private saved = new Set<number>();
@@ -186,12 +186,12 @@ export class BoxNode extends SimNode {
     return this.box.diskTrouble === undefined && super.serves(slot);
   }
 
-  tell(orders: SiteOrders): void {
-    const { voterIds, isUnfit, limitBytes = Infinity, holdBytes = Infinity } = orders;
-    const { deaths = [], silentNodeIds = [] } = orders;
-    if ([orders, this.lastOrders].some(hasAbsences) && !this.box.lacksEarlyElections)
+  tell(instructions: SiteInstructions): void {
+    const { voterIds, isUnfit, limitBytes = Infinity, holdBytes = Infinity } = instructions;
+    const { deaths = [], silentNodeIds = [] } = instructions;
+    if ([instructions, this.lastOrders].some(hasAbsences) && !this.box.lacksEarlyElections)
       this.handle({ kind: "absences", deaths, silentNodeIds });
-    this.lastOrders = orders;
+    this.lastOrders = instructions;
     this.holdBytes = holdBytes;
     this.ceiling = siteCeiling({
       plannedBytes: limitBytes,
@@ -199,24 +199,24 @@ export class BoxNode extends SimNode {
       lastBytes: this.primaryId === undefined ? this.ceiling?.bytes : undefined,
       wasKept: this.ceiling?.isKept === true,
     });
-    const told = `${voterIds} ${orders.keepsVoters} ${isUnfit} ${orders.isAlone}`;
+    const told = `${voterIds} ${instructions.keepsVoters} ${isUnfit} ${instructions.isAlone}`;
     if (told === this.told) return;
     this.told = told;
     this.handle({
       kind: "site",
       voterIds: voterIds ?? null,
-      keepsVoters: orders.keepsVoters,
-      isAlone: orders.isAlone,
+      keepsVoters: instructions.keepsVoters,
+      isAlone: instructions.isAlone,
       isUnfit,
     });
   }
 
   /** A cron round, as far as it concerns the box. */
   beat(): void {
-    if (this.up && !this.isAsleep) this.look();
+    if (this.up && !this.isAsleep) this.poll();
   }
 
-  look(): OwnNode {
+  poll(): OwnNode {
     const seen = this.figures();
     const facts = { ...seen, offset: 0, usedBytes: 0, limitBytes: 0, hasKeys: false };
     if (!Bun.deepEquals(facts, this.facts)) this.changeCount++;

@@ -39,7 +39,7 @@ function join(site: Site, isWitness: boolean): void {
 }
 
 function leave(site: Site, box: SimBox): void {
-  expect(box.wish({ kind: "leave" })).toBeUndefined();
+  expect(box.submit({ kind: "leave" })).toBeUndefined();
   site.world.until("the box has left", settlingMaxMs, () => box.hasEnded);
   site.recover();
 }
@@ -48,7 +48,7 @@ const nameOf = (box: SimBox): string => box.keeper.report().name;
 
 function dismiss(site: Site, name: string, losesData = false) {
   site.world.run(5 * nodeTimeoutMs);
-  return site.boxes[0].wish({ kind: "dismiss", name, losesData });
+  return site.boxes[0].submit({ kind: "dismiss", name, losesData });
 }
 
 function lose(site: Site, box: SimBox): string {
@@ -77,7 +77,7 @@ test.each([{}, { shards: 1 }])(
 test("the third box leaves once a fourth has joined, and returns as a witness", () => {
   const site = founded(3, 0, { shards: 1 });
   const box = site.boxes[2];
-  expect(box.wish({ kind: "leave" })).toStartWith("let another box join first");
+  expect(box.submit({ kind: "leave" })).toStartWith("let another box join first");
   expect(dismiss(site, nameOf(box))).toContain("on that box, but let another box join first");
   join(site, false);
   expect(dismiss(site, nameOf(box))).toEndWith("run atoll leave on that box");
@@ -90,7 +90,7 @@ test("only a witness can relieve a witness whose vote is needed", () => {
   const site = founded(3, 1, { shards: 1, replicas: 1 });
   const witness = site.boxes[3];
   expect(roleRefusal(witness)).toContain("The site needs this box in its present role");
-  expect(witness.wish({ kind: "leave" })).toMatch(/^let a witness join first: .*replace it$/);
+  expect(witness.submit({ kind: "leave" })).toMatch(/^let a witness join first: .*replace it$/);
   join(site, true);
   leave(site, witness);
 });
@@ -100,7 +100,7 @@ test("a box with a bad disk is removed from another box", () => {
   const box = site.boxes.slice(1).find(({ nodes }) => !nodes[0].isEmptyPrimary);
   box.diskTrouble = "has a full disk";
   site.world.run(2 * nodeTimeoutMs);
-  const [, name] = /run atoll leave --box (\S+) on another box/.exec(box.wish({ kind: "leave" }));
+  const [, name] = /run atoll leave --box (\S+) on another box/.exec(box.submit({ kind: "leave" }));
   site.world.until("it has no primary", settlingMaxMs, () => box.nodes[0].slotCount === 0);
   lose(site, box);
   expect(dismiss(site, name)).toBeUndefined();

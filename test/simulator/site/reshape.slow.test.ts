@@ -65,10 +65,13 @@ test(
   "the checks notice if all boxes get their votes at once",
   () => {
     const reshaper = halfFull(5, { shards: 1 }, (keeper) => {
-      const orders = keeper.orders.bind(keeper);
-      keeper.orders = (nowMs) => {
+      const instructions = keeper.instructions.bind(keeper);
+      keeper.instructions = (nowMs) => {
         const { reshaping, members } = keeper.record?.site ?? {};
-        return { ...orders(nowMs), voterIds: reshaping && members.map(({ voterId }) => voterId) };
+        return {
+          ...instructions(nowMs),
+          voterIds: reshaping && members.map(({ voterId }) => voterId),
+        };
       };
     });
     expect(() => split(reshaper)).toThrow("need not overlap");
@@ -80,11 +83,11 @@ test(
   "the checks notice if the shards get their final limits at once",
   () => {
     const reshaper = halfFull(3, { shards: 1 }, (keeper) => {
-      const orders = keeper.orders.bind(keeper);
-      keeper.orders = (nowMs) => {
+      const instructions = keeper.instructions.bind(keeper);
+      keeper.instructions = (nowMs) => {
         const { shards, boxes } = keeper.memory;
         for (const limits of shards.values()) limits.limitBytes = boxes[0].shareBytes;
-        return orders(nowMs);
+        return instructions(nowMs);
       };
     });
     expect(() => split(reshaper)).toThrow("is full");

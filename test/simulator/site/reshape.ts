@@ -77,13 +77,13 @@ export class Reshaper {
   /** Returns the refusal, if there is one. */
   ask(shape: Shape, box = this.anyBox): string | undefined {
     const { shards, replicas } = this.sizeOf(shape);
-    const refusal = box.wish({ kind: "reshape", shards, replicas, isTrial: false });
+    const refusal = box.submit({ kind: "reshape", shards, replicas, isTrial: false });
     if (refusal === undefined)
       this.checks.copiesMin = Math.min(this.checks.copiesMin, 1 + replicas);
     return refusal;
   }
 
-  /** Repeats the wish while the site is busy. */
+  /** Repeats the request while the site is busy. */
   insist(shape: Shape): void {
     for (let attempt = 0; ; attempt++) {
       const refusal = this.ask(shape);
@@ -185,7 +185,7 @@ export function againstDurable(reshaper: Reshaper): void {
   const { world, members } = site;
   reshaper.insist(oneShard);
   reshaper.finish(oneShard);
-  const refusal = reshaper.anyBox.wish({ kind: "durable", isTrial: true });
+  const refusal = reshaper.anyBox.submit({ kind: "durable", isTrial: true });
   if (members.length > 4 && members[0]?.record?.site.reshaping) {
     demand(refusal !== undefined, () => "five voting boxes may become durable");
     return;
@@ -193,7 +193,7 @@ export function againstDurable(reshaper: Reshaper): void {
   demand(refusal === undefined, () => `the site cannot become durable: ${refusal}`);
   reshaper.insist(threeShards);
   world.run(world.prng.below(150));
-  const isDurable = reshaper.anyBox.wish({ kind: "durable", isTrial: false }) === undefined;
+  const isDurable = reshaper.anyBox.submit({ kind: "durable", isTrial: false }) === undefined;
   if (!isDurable) {
     reshaper.finish(threeShards);
     return;
@@ -217,7 +217,7 @@ export function joinedWhileSwitching(reshaper: Reshaper): void {
   fifth.memoryBytes = asked.memoryBytes;
   fifth.start();
   world.run(world.prng.pick([0, 0, 50, 150, 400]));
-  if (asked.wish({ kind: "durable", isTrial: false }) !== undefined) {
+  if (asked.submit({ kind: "durable", isTrial: false }) !== undefined) {
     settle(site.members, 0);
     return;
   }
@@ -263,7 +263,7 @@ function growFromOne(site: Site): void {
   const { world } = site;
   const first = site.boxes[0]!;
   first.start();
-  world.until("the box founds a site", 20_000, () => first.wish({ kind: "found" }) === undefined);
+  world.until("the box founds a site", 20_000, () => first.submit({ kind: "found" }) === undefined);
   for (const box of [site.add(), site.add()]) {
     box.memoryBytes = first.memoryBytes;
     box.start();

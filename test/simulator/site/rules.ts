@@ -5,7 +5,7 @@
  */
 import { hostBytesKept } from "../../../src/base/limits.ts";
 import type { AdminCommand } from "../../../src/cluster/events.ts";
-import type { Step, Wish } from "../../../src/keeper/effects.ts";
+import type { OperatorRequest, Step } from "../../../src/keeper/effects.ts";
 import { turnMsMin } from "../../../src/keeper/limits.ts";
 import { countOf } from "../../../src/keeper/ranges.ts";
 import { sizeOf, usualNodeCount } from "../../../src/keeper/shape.ts";
@@ -49,13 +49,13 @@ export class Rules {
 
   constructor(private readonly world: Scene) {}
 
-  noteWish(box: Box, wish: Wish): void {
+  noteRequest(box: Box, request: OperatorRequest): void {
     const { id, site } = box.keeper!.record!;
-    if (wish.kind === "leave") this.released.add(id);
-    if (wish.kind === "stay") this.released.delete(id);
-    if (wish.kind !== "dismiss") return;
+    if (request.kind === "leave") this.released.add(id);
+    if (request.kind === "stay") this.released.delete(id);
+    if (request.kind !== "dismiss") return;
     this.world.noteFault();
-    this.mayLoseData ||= wish.losesData;
+    this.mayLoseData ||= request.losesData;
     for (const member of site.members) if (member.state === "gone") this.released.add(member.id);
   }
 
@@ -143,7 +143,7 @@ export class Rules {
       return;
     }
     const node = box.nodes.find(({ port }) => port === step.port);
-    // Its folder was deleted after the look, and the step is going to fail.
+    // Its folder was deleted after the poll, and the step is going to fail.
     if (node === undefined) return;
     if (step.kind === "replicate") this.checkReplicate(node, step.primaryId);
     if (step.kind === "setAside") this.checkAside(node);

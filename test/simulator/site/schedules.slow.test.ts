@@ -136,8 +136,8 @@ const sabotages: readonly (readonly [string, story: string, breach: RegExp, Sabo
     "memory",
     /no memory/,
     (keeper) => {
-      const look = keeper.look.bind(keeper);
-      keeper.look = (seen) => look({ ...seen, freeBytes: 2 ** 40, memory: undefined });
+      const observe = keeper.observe.bind(keeper);
+      keeper.observe = (seen) => observe({ ...seen, freeBytes: 2 ** 40, memory: undefined });
     },
   ],
   [
@@ -178,8 +178,8 @@ const sabotages: readonly (readonly [string, story: string, breach: RegExp, Sabo
     "weather",
     /all slots take writes/,
     (keeper) => {
-      const look = keeper.look.bind(keeper);
-      keeper.look = (seen) => look({ ...seen, diskTrouble: undefined });
+      const observe = keeper.observe.bind(keeper);
+      keeper.observe = (seen) => observe({ ...seen, diskTrouble: undefined });
     },
   ],
   [
@@ -195,8 +195,8 @@ const sabotages: readonly (readonly [string, story: string, breach: RegExp, Sabo
     "weather",
     /all slots take writes|all boxes say healthy/,
     (keeper) => {
-      const orders = keeper.orders.bind(keeper);
-      keeper.orders = (nowMs) => ({ ...orders(nowMs), voterIds: undefined });
+      const instructions = keeper.instructions.bind(keeper);
+      keeper.instructions = (nowMs) => ({ ...instructions(nowMs), voterIds: undefined });
       const healthAt = keeper.healthAt.bind(keeper);
       keeper.healthAt = (nowMs) =>
         healthAt(nowMs).reason.includes("votes")

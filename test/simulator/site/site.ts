@@ -137,7 +137,7 @@ export class Site {
       : [];
     const names = [...this.dead.values(), ...this.vacatedNames(box), ...replaced];
     const line = lines.find(({ name, silence }) => silence && names.includes(name));
-    const refusal = line && box.wish({ kind: "dismiss", name: line.name, losesData });
+    const refusal = line && box.submit({ kind: "dismiss", name: line.name, losesData });
     const isTooSmall = /join first|cannot leave before/.test(
       `${refusal} ${box.keeper?.outlook.text}`,
     );
@@ -167,7 +167,7 @@ export class Site {
     if (advice.includes("those slots back empty")) {
       const lines = box.keeper!.lines();
       const { name } = lines.find(({ silence }) => silence !== undefined) ?? lines[0]!;
-      box.wish({ kind: "dismiss", name, losesData: true });
+      box.submit({ kind: "dismiss", name, losesData: true });
     }
     const [, at = "", broken] = /on (\S+), run repair (\d+)/.exec(advice) ?? [];
     for (const node of world.boxAt(at)?.nodes ?? [])

@@ -8,7 +8,7 @@ import type { BoxNode } from "./node.ts";
 
 type OnEnd = (problem?: string) => void;
 
-const lookMs = 50;
+const pollMs = 50;
 const hasChanged = "the node has changed";
 
 export function performStep(
@@ -58,7 +58,7 @@ function awaitPromotion(node: BoxNode, deadlineMs: number, onEnd: OnEnd): void {
   const { cluster } = node;
   if (node.state.myself.isPrimary) onEnd();
   else if (cluster.nowMs > deadlineMs) onEnd("the failover has timed out");
-  else cluster.after(lookMs, () => awaitPromotion(node, deadlineMs, onEnd));
+  else cluster.after(pollMs, () => awaitPromotion(node, deadlineMs, onEnd));
 }
 
 export function commandOf(words: readonly string[]): AdminCommand {

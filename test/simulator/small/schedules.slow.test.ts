@@ -16,9 +16,9 @@ test(
 );
 
 function openOthersFirst(keeper) {
-  const orders = keeper.orders.bind(keeper);
-  keeper.orders = (nowMs) => {
-    const told = orders(nowMs);
+  const instructions = keeper.instructions.bind(keeper);
+  keeper.instructions = (nowMs) => {
+    const told = instructions(nowMs);
     return told.isSoleVoter ? told : { ...told, voterIds: undefined };
   };
 }

@@ -88,7 +88,7 @@ class Life {
       () => first.keeper.mayFound && first.keeper.settlesInMs === 0,
     );
     demand(first.record === undefined, () => "a box founds a site unasked");
-    const refusal = first.wish({ kind: "found" });
+    const refusal = first.submit({ kind: "found" });
     demand(refusal === undefined, () => `atoll found is refused: ${refusal}`);
     world.run(world.prng.below(500));
     this.disturb(world.prng.below(2));
@@ -186,7 +186,7 @@ class Life {
   private startEmptied(box: SimBox, siteId: string): void {
     box.start();
     this.world.until("the empty box finds its site", 10_000, () => {
-      demand(box.wish({ kind: "found" }) !== undefined, () => "a second site is founded");
+      demand(box.submit({ kind: "found" }) !== undefined, () => "a second site is founded");
       return box.siteId === siteId;
     });
   }

@@ -43,7 +43,7 @@ test(
       return world.nowMs - startMs;
     };
     first.start();
-    until("it is founded", () => first.wish({ kind: "found" }) === undefined);
+    until("it is founded", () => first.submit({ kind: "found" }) === undefined);
     const aloneMs = restartMs();
     join();
     expect(restartMs()).toBeLessThan(aloneMs + 1500);
@@ -57,7 +57,7 @@ test.each(Array.from({ length: orSoak(2, 200) }, (_, index) => index + 1))(
     const { ledger, world, site, first, join, until } = begin(1, {}, { seed });
     const { prng } = world;
     first.start();
-    until("it is founded", () => first.wish({ kind: "found" }) === undefined);
+    until("it is founded", () => first.submit({ kind: "found" }) === undefined);
     awaitWrites(world, ledger, "the first box serves");
     join();
     world.run(prng.pick([0, 0, 20, 100]));
@@ -102,7 +102,7 @@ test.each(
   (fate, moment) => {
     const { ledger, world, site, first, join, until } = begin(1, {}, { losesUnsynced: true });
     first.start();
-    until("it is founded", () => first.wish({ kind: "found" }) === undefined);
+    until("it is founded", () => first.submit({ kind: "found" }) === undefined);
     join();
     until("the site is healthy", () => isHealthy(site.members));
     const second = site.members[1];
@@ -156,7 +156,7 @@ test.each([
     const operator = new Operator(world, { running: [first] }, ledger);
     await operator.recover({ confirms: true, isAlone: true, stepsMax: Infinity }, first);
     until("the last box is healthy", () => isHealthy([first]));
-    const reshape = () => first.wish({ kind: "reshape", ...wanted });
+    const reshape = () => first.submit({ kind: "reshape", ...wanted });
     expect(reshape()).toContain("three current boxes");
     join();
     join();
@@ -164,7 +164,7 @@ test.each([
     expect(advised("reshape-to-fit", first.keeper.healthAt(world.nowMs).reason)).toEqual([
       `atoll reshape --shards ${wanted.shards} --replicas ${wanted.replicas}`,
     ]);
-    expect(first.keeper.wish({ kind: "reshape", ...wanted, isTrial: true })).toMatchObject({
+    expect(first.keeper.submit({ kind: "reshape", ...wanted, isTrial: true })).toMatchObject({
       reshape: { isUnchanged: false },
     });
     expect(reshape()).toBeUndefined();

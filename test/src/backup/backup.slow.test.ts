@@ -33,7 +33,7 @@ for (const real of laterServers) {
     for (const line of lines.split(";")) await ask(line);
     await client.must("SET", noise(9, 1), noise(5_000_000, 2));
     await client.must("FUNCTION", "LOAD", LIBRARY);
-    const look = () =>
+    const poll = () =>
       Promise.all(
         [
           "DEBUG DIGEST",
@@ -43,7 +43,7 @@ for (const real of laterServers) {
           "HKEYS o",
         ].map(ask),
       );
-    const before = await look();
+    const before = await poll();
     const node = (await clusterOf(rig, 2)).member(1).address;
     await rig.must(`backup ${address} first`);
     expect(await rig.must(`backup ${address} first --if-older 1`)).toContain("Nothing has changed");
@@ -53,7 +53,7 @@ for (const real of laterServers) {
     for (const source of real === "redis8" || isSoak ? ["second", "files"] : ["second"]) {
       for (const line of ["FLUSHALL", "FUNCTION FLUSH", "SET surplus 1"]) await ask(line);
       expect(await rig.must(`restore ${address} ${source} --yes`)).toContain("3007 keys restored");
-      expect(await look()).toEqual(before);
+      expect(await poll()).toEqual(before);
     }
   });
 }

@@ -3,7 +3,7 @@
 import { expect, test } from "bun:test";
 import { cpSync, mkdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { UNFINISHED_KEY } from "../../../src/resp/site-orders.ts";
+import { UNFINISHED_KEY } from "../../../src/resp/site-instructions.ts";
 import { missingMount } from "../../support/faults/small-disk.ts";
 import { unless } from "../../support/run/needs.ts";
 import { freePort } from "../../support/run/ports.ts";

@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
 import { infoNumber } from "../../../src/resp/info-fields.ts";
-import { UNFINISHED_KEY } from "../../../src/resp/site-orders.ts";
+import { UNFINISHED_KEY } from "../../../src/resp/site-instructions.ts";
 import { TestDisk } from "../../support/faults/disk.ts";
 import { orSoak } from "../../support/run/effort.ts";
 import { testSeed } from "../../support/run/seed.ts";

@@ -1,7 +1,7 @@
 /** `atoll backup --salvage` on clusters that were set up by hand. */
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
-import { UNFINISHED_KEY } from "../../../src/resp/site-orders.ts";
+import { UNFINISHED_KEY } from "../../../src/resp/site-instructions.ts";
 import { TestCluster } from "../../support/cluster/cluster.ts";
 import { durable, untilWhole } from "../../support/cluster/durable.ts";
 import { scaled } from "../../support/run/machine-speed.ts";

@@ -3,14 +3,15 @@ import { chownSync, existsSync, mkdirSync, readdirSync, statSync, writeFileSync 
 import { join } from "node:path";
 import { askBox, type ControlReply, serveControl } from "../../../src/box/control-socket.ts";
 import { sparePath } from "../../../src/io/net/box-socket.ts";
-import type { Wish } from "../../../src/keeper/effects.ts";
+import type { OperatorRequest } from "../../../src/keeper/effects.ts";
 import { missingMount, mountDisk, remount, unmount } from "../../support/faults/small-disk.ts";
 import { unless } from "../../support/run/needs.ts";
 import { folders } from "../../support/site/box-folder.ts";
 
 const newFolder = folders();
 const long = "é".repeat(200_000);
-const echo = async (wish: Wish | undefined) => ({ refusal: wish?.kind ?? long }) as ControlReply;
+const echo = async (operatorRequest: OperatorRequest | undefined) =>
+  ({ refusal: operatorRequest?.kind ?? long }) as ControlReply;
 
 test("the socket works under a long path, replaces an old one, and is only for its owner", async () => {
   const directory = join(newFolder(), "long name é".repeat(20));
@@ -25,10 +26,10 @@ test("the socket works under a long path, replaces an old one, and is only for i
   expect(await askBox(directory)).toMatchObject({ isDown: true });
 });
 
-test("a wish of a later version is not taken for another one", async () => {
+test("a request of a later version is not taken for another one", async () => {
   const directory = newFolder();
   const close = await serveControl(directory, echo);
-  const reply = await askBox(directory, { kind: "grow" } as unknown as Wish);
+  const reply = await askBox(directory, { kind: "grow" } as unknown as OperatorRequest);
   expect(reply).toMatchObject({
     isDown: false,
     problem: expect.stringContaining("cannot be asked"),

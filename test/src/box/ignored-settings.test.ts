@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { settingsWarnings } from "../../../src/box/settings.ts";
-import { checkText } from "../../../src/box/share/check.ts";
+import { checkSiteConfig } from "../../../src/box/share/check.ts";
 import { boxOptions, folders } from "../../support/site/box-folder.ts";
 
 const newFolder = folders();
@@ -30,7 +30,7 @@ test.each([
   ["io-threads 4", "without effect in Atoll: io-threads"],
 ])("%s causes a warning in site.conf and in config apply", (line, warning) => {
   expect(warningsOf(line)).toEqual([expect.stringContaining(warning)]);
-  expect(checkText(line, true).warnings).toEqual([expect.stringContaining(warning)]);
+  expect(checkSiteConfig(line, true).warnings).toEqual([expect.stringContaining(warning)]);
 });
 
 test.each([

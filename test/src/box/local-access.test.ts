@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { join, resolve } from "node:path";
 import { listenProblem, placesOf } from "../../../src/box/nodes.ts";
 import { argumentsOf, settingsProblem } from "../../../src/box/settings.ts";
-import { checkText } from "../../../src/box/share/check.ts";
+import { checkSiteConfig } from "../../../src/box/share/check.ts";
 import { localAccessDirectives } from "../../../src/config/local-access.ts";
 import { freePort } from "../../support/run/ports.ts";
 import { boxOptions, folders } from "../../support/site/box-folder.ts";
@@ -28,7 +28,7 @@ test.each([...localAccessDirectives])("only an option of the box sets %s", (name
   expect(settingsProblem(newFolder(), boxOptions("--", `--${name}`, "600"))).toContain(
     "cannot be set",
   );
-  expect(checkText(`${name} 600`)).toContain("cannot be set");
+  expect(checkSiteConfig(`${name} 600`)).toContain("cannot be set");
 });
 
 test("the first node gets the socket's absolute path, and each node the loopback user", () => {

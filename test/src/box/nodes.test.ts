@@ -30,9 +30,9 @@ async function runUntil(
   });
   try {
     nodes.follow({ ...boxRecord(), nodeCount: 1 });
-    const isPrinted = async () => (await nodes.look()) && printed.includes(words);
+    const isPrinted = async () => (await nodes.poll()) && printed.includes(words);
     await until(isPrinted, 30_000, () => printed);
-    const { absent } = await nodes.look();
+    const { absent } = await nodes.poll();
     return { printed, absent };
   } finally {
     await nodes.stop();
@@ -77,8 +77,8 @@ test("the disk is suspected once when a running node stops answering", async () 
   await until(() => nodes.running.length === 1);
   using trouble = spyOn(DiskWatch.prototype, "trouble").mockReturnValue(undefined);
   for (const seen of ["silent", "loading", "silent", "silent"]) {
-    nodes.linkOf(options.port).look = async () => seen;
-    await nodes.look();
+    nodes.linkOf(options.port).poll = async () => seen;
+    await nodes.poll();
   }
   expect(trouble.mock.calls.map(([, isSuspect]) => isSuspect)).toEqual([false, false, true, false]);
 });

@@ -9,16 +9,17 @@ import { until } from "../../support/servers/server.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import { saysHealthy } from "../../support/site/site-box.ts";
 
-/** Waits until all nodes have said "healthy" for so long without getting orders. `load` runs meanwhile. */
+/** Waits until all nodes have said "healthy" for so long without getting instructions. `load` runs meanwhile. */
 async function untilResting(site: TestSite, forMs = 1500, load = async () => {}): Promise<void> {
-  let last = { orders: "", atMs: 0 };
+  let last = { instructions: "", atMs: 0 };
   const hasRested = async (): Promise<boolean> => {
     await Promise.all([load(), pace(100)]);
     const replies = site.members.map((node) => node.must("INFO", "cluster", "commandstats"));
     const infos = (await Promise.all(replies)).map(String);
-    const orders = infos.map((info) => infoText(info, "cmdstat_cluster|keeper")).join();
-    expect(orders).toContain("calls=");
-    if (orders !== last.orders || !infos.every(saysHealthy)) last = { orders, atMs: Date.now() };
+    const instructions = infos.map((info) => infoText(info, "cmdstat_cluster|keeper")).join();
+    expect(instructions).toContain("calls=");
+    if (instructions !== last.instructions || !infos.every(saysHealthy))
+      last = { instructions, atMs: Date.now() };
     return Date.now() - last.atMs > forMs;
   };
   await until(hasRested, 120_000, () => `a rest\n${site.history}`);
@@ -29,17 +30,17 @@ test(
   async () => {
     await using site = await TestSite.create({ args: ["--shards", "1"], nodeTimeoutMs: "default" });
     await site.found();
-    const [{ node: primary }] = ownersOf(await site.look());
+    const [{ node: primary }] = ownersOf(await site.poll());
     const replica = site.members.find((node) => node !== primary);
     // Each wait is shorter than the longest rest, whose end would reveal the fault too.
     const untilSays = (node, text: RegExp) =>
       until(
-        async () => text.test((await node.look())?.verdict),
+        async () => text.test((await node.poll())?.verdict),
         20_000,
         () => site.history,
       );
 
-    // That is longer than orders keep a verdict alive, and than the box's connection may be idle.
+    // That is longer than instructions keep a verdict alive, and than the box's connection may be idle.
     await primary.must("CONFIG", "SET", "timeout", "3");
     await untilResting(site, 5500, () => primary.must("APPEND", "log", "x".repeat(2000)));
     await primary.must("SETRANGE", "large", 12_000_000, "x");

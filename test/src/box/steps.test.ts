@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { ownNodeOf } from "../../../src/box/look.ts";
+import { ownNodeOf } from "../../../src/box/node-link.ts";
 import { type NodeStep, takeStep } from "../../../src/box/steps.ts";
 import type { OwnNode } from "../../../src/keeper/report.ts";
 import type { Reply } from "../../../src/resp/reply.ts";
@@ -21,16 +21,16 @@ const empty = node("master -");
 const replica = node("slave b", "", { isSynchronized: true });
 const slots = [{ first: 1, last: 5 }];
 
-/** The node shows one of `looks` after the other, and one of `jobs`; undefined is no reply. */
+/** The node shows one of `polls` after the other, and one of `jobs`; undefined is no reply. */
 async function run(
   step: object,
-  looks: (OwnNode | "silent")[],
+  polls: (OwnNode | "silent")[],
   jobs: (Reply[] | undefined)[] = [],
 ) {
   const done: string[] = [];
   const link = {
     failure: { message: "no reply" },
-    look: async () => looks.shift()!,
+    poll: async () => polls.shift()!,
     call: async (...words: string[]) => {
       if (words[1] === "GETSLOTMIGRATIONS") return list(jobs.shift() ?? (await Promise.reject()));
       done.push(words.slice(1).join(" "));
@@ -48,8 +48,8 @@ test.each([
   [{ kind: "claim", slots }, [empty], "ADDSLOTSRANGE 1 5"],
   [{ kind: "removeNode" }, [empty], "removed"],
   [{ kind: "failover" }, [replica, node("master -", "1")], "FAILOVER"],
-])("%j is performed", async (step, looks, command) => {
-  expect(await run(step, [...looks])).toEqual({ problem: undefined, done: [command] });
+])("%j is performed", async (step, polls, command) => {
+  expect(await run(step, [...polls])).toEqual({ problem: undefined, done: [command] });
 });
 
 test("a node that has got data or a role meanwhile is neither emptied nor removed", async () => {
@@ -63,9 +63,9 @@ test("a node that has got data or a role meanwhile is neither emptied nor remove
 });
 
 test("a step waits until the node knows the other one", async () => {
-  const looks = [{ ...empty, view: empty.view.slice(0, 1) }, empty];
-  expect((await run({ kind: "replicate", primaryId: "b" }, looks)).done).toEqual(["REPLICATE b"]);
-  expect(looks).toEqual([]);
+  const polls = [{ ...empty, view: empty.view.slice(0, 1) }, empty];
+  expect((await run({ kind: "replicate", primaryId: "b" }, polls)).done).toEqual(["REPLICATE b"]);
+  expect(polls).toEqual([]);
 });
 
 test("a replica that is not in sync does not try to take over", async () => {
@@ -103,7 +103,7 @@ test("a release is repeated while a durable member says TRYAGAIN, and not after 
     const call = async () => errors.length > 0 && Promise.reject(new Error(errors.shift()));
     return takeStep(
       { kind: "release", port: 1, primaryId: "b" },
-      { link: { look: async () => replica, call } },
+      { link: { poll: async () => replica, call } },
     );
   };
   expect([await release("TRYAGAIN"), await release("ERR")]).toEqual([undefined, "ERR"]);

@@ -10,10 +10,11 @@ test("a node is told each change at once, and one of the first release only what
   const calls = [];
   const link = { call: async (...words) => calls.push(words.slice(2).join(" ")) };
   const [old] = nodesOf("X z");
-  const orders = { health: { level: "at-risk", causes: [], reason: "x" }, isUnfit: false };
+  const instructions = { health: { level: "at-risk", causes: [], reason: "x" }, isUnfit: false };
   const teller = new Teller();
-  for (const text of ["one", "one", "two"]) teller.tell(link, old, { state: "idle", text }, orders);
-  teller.tell(link, { ...old, site: {} }, { state: "idle", text: "three" }, orders);
+  for (const text of ["one", "one", "two"])
+    teller.tell(link, old, { state: "idle", text }, instructions);
+  teller.tell(link, { ...old, site: {} }, { state: "idle", text: "three" }, instructions);
   expect(calls).toEqual([
     "waiting one",
     "waiting two",

@@ -6,7 +6,7 @@ import { unstartedUplink, uplinkSilenceMs } from "../../../src/health/uplink.ts"
 import { UplinkDuty } from "../../../src/keeper/uplink.ts";
 import { CallFailure } from "../../../src/remote/call-failure.ts";
 import { until } from "../../support/servers/server.ts";
-import { standingOf } from "../../support/tools/uplink-standing.ts";
+import { statusOf } from "../../support/tools/uplink-status.ts";
 
 const text = 'uplink-keys "a:* -b"\nuplink-prefix p:\nuplink-target redis://centre';
 
@@ -20,7 +20,7 @@ function pretendedBox() {
   const duty = new UplinkDuty();
   const startTool = (start) => {
     const { promise, resolve } = Promise.withResolvers();
-    const say = (standing) => start.onOutput(`${toByteText(JSON.stringify(standing))}\n`);
+    const say = (status) => start.onOutput(`${toByteText(JSON.stringify(status))}\n`);
     const tool = { ...start, say, exit: resolve, signals: [] };
     tools.push(tool);
     return { ended: promise, signal: (name) => tool.signals.push(name) };
@@ -69,13 +69,13 @@ test("its reports reach the status and the nodes, and its log lines the log, as 
   expect(box.uplink.lines).toEqual(["Uplink           to redis://centre; starting"]);
   const tool = box.act("run");
   tool.onOutput("no JSON\n");
-  tool.say(standingOf("offline", { reason: "refusé\x1b" }));
+  tool.say(statusOf("offline", { reason: "refusé\x1b" }));
   tool.onErrorOutput("cut\x1b[2J\n");
   expect(box.uplink.lines[0]).toMatch(/; offline for .*: refusé_; 2 keys$/);
   expect(box.log).toEqual(["cut_[2J"]);
   expect(await box.tell()).toEqual(["REPORT state offline"]);
   // A rest may follow, so a loss must not wait for the next repetition.
-  tool.say(standingOf("offline", { reason: "refusé\x1b", lost: 5 }));
+  tool.say(statusOf("offline", { reason: "refusé\x1b", lost: 5 }));
   expect(await box.tell()).toEqual(["REPORT state offline"]);
   box.uplink.follow("");
   box.node.failure = new CallFailure("lost", "closed");
@@ -94,7 +94,7 @@ test("the box keeps the causes of its uplink, and accepts a report without any",
     [undefined, []],
     [[{ ...full, code: "later" }], []],
   ]) {
-    tool.say(standingOf("failing", { reason: `${causes?.[0].code}`, causes }));
+    tool.say(statusOf("failing", { reason: `${causes?.[0].code}`, causes }));
     expect(box.duty.report.standing).toMatchObject({ reason: `${causes?.[0].code}`, causes: kept });
   }
 });
@@ -148,7 +148,7 @@ test("a tool that says nothing is killed", () => {
   box.uplink.follow(text);
   const tool = box.act("run");
   jest.advanceTimersByTime(uplinkSilenceMs - 1);
-  tool.say(standingOf("current"));
+  tool.say(statusOf("current"));
   jest.advanceTimersByTime(uplinkSilenceMs - 1);
   expect(tool.signals).toEqual([]);
   jest.advanceTimersByTime(1);

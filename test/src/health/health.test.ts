@@ -15,7 +15,7 @@ import {
 import { causesMax, decodeCauses, encodeCauses } from "../../../src/health/wire.ts";
 import { healthOf } from "../../../src/keeper/health.ts";
 import { Survey } from "../../../src/keeper/survey.ts";
-import { ordersOfWords, wordsOfOrders } from "../../../src/resp/site-orders.ts";
+import { instructionsOfWords, wordsOfInstructions } from "../../../src/resp/site-instructions.ts";
 import { forAll } from "../../support/run/property.ts";
 import { answersOf, reportsOf, usual } from "../keeper/sites.ts";
 
@@ -77,7 +77,7 @@ function verdictWith(name, boxes, { silence = silences.mute, ...details }) {
       : { ...answer, silence },
   );
   const health = healthOf(new Survey(own.site, own, answers));
-  return ordersOfWords(wordsOfOrders({ health })).health;
+  return instructionsOfWords(wordsOfInstructions({ health })).health;
 }
 
 const codesOf = (causes) => causes.map(({ code }) => code);
@@ -146,7 +146,7 @@ test.each([
   ["b cannot write the files of node 7000", "disk-failing b"],
   ["b is haunted", "unknown-cause "],
 ])("release 0.4.0 says: %s", (reason, expected) => {
-  const { health } = ordersOfWords(["level", "down", "reason", reason]);
+  const { health } = instructionsOfWords(["level", "down", "reason", reason]);
   expect(health.causes.map(({ code, subject }) => `${code} ${subject}`).join(", ")).toBe(expected);
   expect(advisesRecovery(health.causes)).toBe(reason.includes("atoll recover"));
   expect(healthFrom("down", health.causes.map(withoutRecovery)).reason).not.toContain(

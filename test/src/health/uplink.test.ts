@@ -6,9 +6,9 @@ import { recordedCode, uplinkDetails } from "../../../src/health/uplink.ts";
 import { explainedBy, explanationText } from "../../../src/health/uplink-text.ts";
 import { checkedCauses } from "../../../src/health/wire.ts";
 import { entryRemedies } from "../../../src/uplink/large-entry.ts";
-import { standingOf } from "../../support/tools/uplink-standing.ts";
+import { statusOf } from "../../support/tools/uplink-status.ts";
 
-const codeOf = (code, state = "failing") => recordedCode(standingOf(state, { causes: [{ code }] }));
+const codeOf = (code, state = "failing") => recordedCode(statusOf(state, { causes: [{ code }] }));
 
 test("a centre gets exactly the codes that release 0.4.0 knows and the listed later ones, and can explain them", () => {
   const released =
@@ -40,12 +40,12 @@ test("a report fits the limits of boxes and nodes, and never has a part of a com
   for (let length = 1; length < 3000; length += 7) {
     const subject = "k".repeat(length);
     const found = cause("entry-without-room", { subject }, ...entryRemedies(subject, "1-0"));
-    const standing = standingOf("failing", explainedBy([found]));
-    expect(standing.reason.length).toBeLessThanOrEqual(500);
-    expect(JSON.stringify(standing).length).toBeLessThan(4096);
-    expect(checkedCauses(standing.causes)).toEqual(standing.causes);
-    expect(standing.reason).toMatch(/(?:intervals|arguments\)|1-0 at the site|this report)$/);
-    const text = explanationText(standing);
+    const status = statusOf("failing", explainedBy([found]));
+    expect(status.reason.length).toBeLessThanOrEqual(500);
+    expect(JSON.stringify(status).length).toBeLessThan(4096);
+    expect(checkedCauses(status.causes)).toEqual(status.causes);
+    expect(status.reason).toMatch(/(?:intervals|arguments\)|1-0 at the site|this report)$/);
+    const text = explanationText(status);
     const hasCommand = text.includes(`XDEL ${subject} 1-0`);
     expect(hasCommand || length > 900).toBe(true);
     expect(text.includes("see entry-without-room in the manual")).toBe(!hasCommand);
@@ -53,6 +53,6 @@ test("a report fits the limits of boxes and nodes, and never has a part of a com
 });
 
 test("the dashboard's text leaves out the state", () => {
-  expect(uplinkDetails(standingOf("current"))).toBe("2 keys");
-  expect(uplinkDetails(standingOf("offline", { reason: "cut" }))).toBe("for 0 s: cut; 2 keys");
+  expect(uplinkDetails(statusOf("current"))).toBe("2 keys");
+  expect(uplinkDetails(statusOf("offline", { reason: "cut" }))).toBe("for 0 s: cut; 2 keys");
 });

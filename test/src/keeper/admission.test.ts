@@ -25,7 +25,7 @@ test("an empty box of an earlier release sees the site only once it is admitted"
   const keeper = new Keeper({ ...caller, nodeTimeoutMs: 1000 }, "run-a", record);
   keeper.round([answer(caller)], 0);
   expect(keeper.onCall(caller, "10.0.0.3", 0).site).toBeUndefined();
-  expect(keeper.wish({ kind: "dismiss", name: "c", losesData: true })).toHaveProperty("effects");
+  expect(keeper.submit({ kind: "dismiss", name: "c", losesData: true })).toHaveProperty("effects");
   keeper.round([answer(caller)], 100);
   expect(keeper.onCall(caller, "10.0.0.3", 100).site?.id).toBe("site");
 });
@@ -55,8 +55,8 @@ test("a removed box does not bring back its configuration", () => {
   const membership = new Membership({ id: "a", site, nodeCount: 1, hasEnded: false });
   const version = { number: 5, runId: "old" };
   const shared = { promised: version, version, content: { text: "timeout 1\n", editIds: [] } };
-  membership.learnText([answer(emptyReport("b", { ...current, site, shared }))]);
+  membership.learnConfig([answer(emptyReport("b", { ...current, site, shared }))]);
   expect(membership.shared.text).toBe("");
-  membership.learnText([answer(emptyReport("c", { ...current, site, shared }))]);
+  membership.learnConfig([answer(emptyReport("c", { ...current, site, shared }))]);
   expect(membership.shared.text).toBe("timeout 1\n");
 });

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { checkText } from "../../../src/box/share/check.ts";
+import { checkSiteConfig } from "../../../src/box/share/check.ts";
 import { BackupSchedule } from "../../../src/keeper/backups.ts";
 import { healthOf } from "../../../src/keeper/health.ts";
 import { type Boxes, type Details, next, surveyOf, usual } from "./sites.ts";
@@ -46,7 +46,7 @@ test("after failures all try in turn, with pauses; a cut upload stays with its b
   site.a.onEnded(success(15_000), 15_000);
   site.round(16_000);
   site.round(17_000);
-  expect(site.c.standing).toEqual({ state: "ok", ageSeconds: 2, number: 1, note: "" });
+  expect(site.c.status).toEqual({ state: "ok", ageSeconds: 2, number: 1, note: "" });
 });
 
 test("a witness makes none, and none begins while slots move, or move while one reads", () => {
@@ -65,7 +65,7 @@ test("a site without a recent backup is not healthy, and a time from the future 
   const { a, b, round } = threeBoxes();
   const reasonAt = (nowMs: number) => {
     round(nowMs);
-    return healthOf(surveyOf(usual), { standing: b.standing, risks: [] }).reason;
+    return healthOf(surveyOf(usual), { status: b.status, risks: [] }).reason;
   };
   a.onEnded(success(9 * HOUR), 0);
   expect(reasonAt(0)).toBe("no backup is known yet");
@@ -122,7 +122,7 @@ test.each([
   const { a, b, opened, check } = afterFirstBackup();
   const risk = `b cannot open the newest backup: ${reason}`;
   expect(check(70, result)).toBe(risk);
-  expect(a.standing).toMatchObject({ state: "failing", note: risk });
+  expect(a.status).toMatchObject({ state: "failing", note: risk });
   expect(b.beginsCheck(5069)).toBe(false);
   expect(check(5070, { error: "no answer", isUnanswered: true })).toContain("cannot open");
   expect(b.beginsCheck(15_069)).toBe(false);
@@ -136,7 +136,7 @@ test("a target that does not answer is a risk before the first success, or after
   expect([check(70, silence), check(6000, opened)]).toEqual([risk, ""]);
   a.onEnded({ ...success(20_000), ...opened }, 20_000);
   round(20_000);
-  expect([check(20_000, silence), a.standing.state]).toEqual(["", "failing"]);
+  expect([check(20_000, silence), a.status.state]).toEqual(["", "failing"]);
   expect(check(20_000 + HOUR / 2, silence)).toBe(risk);
 });
 
@@ -152,5 +152,5 @@ test.each([
   ["backup-intervall 6h", "Did you mean 'backup-interval'?"],
   ["backup-keep 0", "a whole number of at least 1"],
 ])("the site's text may not have %s", (line, cause) => {
-  expect(checkText(line)).toContain(cause);
+  expect(checkSiteConfig(line)).toContain(cause);
 });

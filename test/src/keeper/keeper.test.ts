@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import { Keeper } from "../../../src/keeper/core.ts";
 import type { KeeperEffect } from "../../../src/keeper/effects.ts";
-import type { Answer, Look } from "../../../src/keeper/report.ts";
-import { noText } from "../../../src/keeper/shared-state.ts";
+import type { Answer, Observation } from "../../../src/keeper/report.ts";
+import { noConfig } from "../../../src/keeper/shared-state.ts";
 import {
   answer,
   answersOf,
@@ -49,13 +49,13 @@ class Bench {
     this.round();
   }
 
-  round(afterMs = 0, ended?: Look["ended"]): KeeperEffect[] {
+  round(afterMs = 0, ended?: Observation["ended"]): KeeperEffect[] {
     const { keeper, boxes } = this;
     const details = { ...this.details, boxes: { b: backing, c: backing, ...this.details.boxes } };
     const reports = reportsOf(boxes, details);
     const { nodes, absent, freeBytes, diskTrouble } = reports[0]!;
     const own = nodes.map((node) => ({ ...node, view: viewOf(reports, node.id) }));
-    keeper.look({ nodes: own, absent, freeBytes, diskTrouble, ended });
+    keeper.observe({ nodes: own, absent, freeBytes, diskTrouble, ended });
     // The layout of the other nodes is that of ours.
     const all = { layout: keeper.report().nodes[0]!.layout };
     const others = answersOf(boxes, { ...details, nodes: { ...details.nodes, all } }).slice(1);
@@ -78,7 +78,7 @@ describe("a box without a site", () => {
   const id = "1".repeat(32);
   const silent = (name: string): Answer => ({ contact: `${name}:7000`, silence: "is silent" });
 
-  test("waits visibly, stores nothing, and takes no wish", () => {
+  test("waits visibly, stores nothing, and takes no request", () => {
     const keeper = new Keeper(settings, id, undefined);
     expect(keeper.round([answer(keeper.report(), "a:7000"), silent("b"), silent("c")], 0)).toEqual(
       [],
@@ -87,7 +87,7 @@ describe("a box without a site", () => {
       state: "forming",
       text: "1 of 3 boxes; b is silent; c is silent",
     });
-    expect(keeper.wish({ kind: "leave" })).toEqual({
+    expect(keeper.submit({ kind: "leave" })).toEqual({
       refusal: "this box has not joined a site yet",
     });
   });
@@ -306,38 +306,42 @@ describe("the pause", () => {
 
   test("does not hold up an operator's restart", () => {
     const bench = new Bench({ ...usual, d: "witness -" }, paused);
-    bench.keeper.wish({ kind: "restart" });
+    bench.keeper.submit({ kind: "restart" });
     expect(bench.turn()).toEqual([{ kind: "begin", step: { kind: "restart" } }]);
   });
 });
 
-describe("wishes", () => {
+describe("requests", () => {
   const four = { a: "- -", b: "X z", c: "Y x", d: "Z y" };
   const stateOf = ({ keeper }: Bench) => keeper.record?.site.members[0]?.state;
 
   test("to leave and to restart are taken back", () => {
     const bench = new Bench(four);
-    expect(bench.keeper.wish({ kind: "leave" })).toMatchObject({ effects: [{ kind: "save" }] });
-    bench.keeper.wish({ kind: "restart" });
+    expect(bench.keeper.submit({ kind: "leave" })).toMatchObject({ effects: [{ kind: "save" }] });
+    bench.keeper.submit({ kind: "restart" });
     expect([stateOf(bench), bench.keeper.report().wantsRestart]).toEqual(["leaving", true]);
-    bench.keeper.wish({ kind: "stay" });
+    bench.keeper.submit({ kind: "stay" });
     expect([stateOf(bench), bench.keeper.report().wantsRestart]).toEqual(["member", false]);
   });
 
   test("are refused with a reason", () => {
     const { keeper } = new Bench(usual);
-    expect(keeper.wish({ kind: "leave" })).toHaveProperty("refusal");
-    expect(keeper.wish({ kind: "dismiss", name: "b", losesData: false })).toHaveProperty("refusal");
+    expect(keeper.submit({ kind: "leave" })).toHaveProperty("refusal");
+    expect(keeper.submit({ kind: "dismiss", name: "b", losesData: false })).toHaveProperty(
+      "refusal",
+    );
   });
 
   test("a box that has left ends when another one knows that", () => {
     const bench = new Bench(four);
-    bench.keeper.wish({ kind: "leave" });
+    bench.keeper.submit({ kind: "leave" });
     bench.turn();
     expect(stateOf(bench)).toBe("gone");
     expect(bench.round()).toEqual([]);
     expect(bench.outlook).toBe("working: telling the other boxes that this one has left");
-    expect(bench.keeper.wish({ kind: "stay" })).toEqual({ refusal: "this box has left its site" });
+    expect(bench.keeper.submit({ kind: "stay" })).toEqual({
+      refusal: "this box has left its site",
+    });
     bench.details = { site: { members: [member("a", { state: "gone" })] } };
     expect(bench.round()).toMatchObject([{ record: { hasEnded: true } }, { kind: "end" }]);
   });
@@ -348,7 +352,7 @@ test("a box whose nodes still serve is not called lost, and cannot be given up",
   expect(keeper.outlook.text).toEndWith(
     "still seem to be served, by nodes whose box process is not responding",
   );
-  expect(keeper.wish({ kind: "dismiss", name: "c", losesData: true })).toEqual({
+  expect(keeper.submit({ kind: "dismiss", name: "c", losesData: true })).toEqual({
     refusal: expect.stringContaining("still serve slots"),
   });
 });
@@ -418,7 +422,7 @@ test("the nodes announce the address that the other boxes call, if calls leave f
   const announced = (ownIp, afterMs) => {
     bench.keeper.onCall(reportsOf(usual)[1], "10.0.0.2", bench.nowMs + afterMs, ownIp);
     bench.round(afterMs);
-    return bench.keeper.orders(bench.nowMs).ip;
+    return bench.keeper.instructions(bench.nowMs).ip;
   };
   expect([announced("10.0.0.1", 0), announced("10.0.0.77", 0)]).toEqual([undefined, "10.0.0.77"]);
   expect(announced("10.0.0.1", 11_000)).toBeUndefined();
@@ -428,7 +432,7 @@ test("a box with a bad disk changes nothing that it would have to save", () => {
   const nodes = { "a:7000": { site: { hasVote: true, voterCount: 4, currentIds: ["b1"] } } };
   const details = { nodes, boxes: { a: { diskTrouble: "has a full disk" } } };
   const bench = new Bench({ ...usual, d: "- -" }, details);
-  expect(bench.keeper.wish({ kind: "leave" }).refusal).toStartWith(
+  expect(bench.keeper.submit({ kind: "leave" }).refusal).toStartWith(
     "this box has a full disk; stop it",
   );
   expect(bench.keeper.record.site.members[0].voterId).toBeUndefined();
@@ -436,8 +440,8 @@ test("a box with a bad disk changes nothing that it would have to save", () => {
   expect(bench.round()[0].record.site.members[0].voterId).toBe("X");
 });
 
-describe("encryption and the shared text", () => {
-  const shared = { promised: noText.promised, version: noText.version };
+describe("encryption and the shared configuration", () => {
+  const shared = { promised: noConfig.promised, version: noConfig.version };
   const site = { hasVote: true, voterCount: 3, currentIds: [], hasTls: true };
   const nodes = Object.fromEntries(
     [..."abc"].flatMap((box) => [7000, 7001].map((port) => [`${box}:${port}`, { site }])),
@@ -451,7 +455,7 @@ describe("encryption and the shared text", () => {
     ["a box is silent", { ...usual, c: "Z y silent" }, { boxes, nodes }, undefined],
   ])("the switch when %s", (_, layout, details, isEncrypted) => {
     const { keeper } = new Bench(layout, details);
-    expect(keeper.orders(0).isEncrypted).toBe(isEncrypted);
+    expect(keeper.instructions(0).isEncrypted).toBe(isEncrypted);
     expect("id" in keeper.edit(() => "", 0)).toBe(isEncrypted === true);
   });
 
@@ -502,7 +506,7 @@ test("a report does not depend on the order in which the nodes have replied", ()
   }));
   second.view.reverse();
   const after = (...nodes) => {
-    keeper.look({ nodes, absent: [], freeBytes: 0 });
+    keeper.observe({ nodes, absent: [], freeBytes: 0 });
     return keeper.report();
   };
   expect(after(second, first)).toEqual(after(first, second));

@@ -5,7 +5,7 @@
 import { expect, test } from "bun:test";
 import { Keeper } from "../../../src/keeper/core.ts";
 import { essenceOf } from "../../../src/keeper/report.ts";
-import { standingOf } from "../../support/tools/uplink-standing.ts";
+import { statusOf } from "../../support/tools/uplink-status.ts";
 import { answer, reportsOf, usual, viewOf } from "./sites.ts";
 
 const wallOffsetMs = Date.UTC(2027, 0, 1);
@@ -19,8 +19,8 @@ class Bench {
     { id: "a", site: this.reports[0].site, nodeCount: 2, hasEnded: false },
   );
   nowMs = 0;
-  /** Changes to the look of box a, and to the reports of the others. */
-  look = {};
+  /** Changes to the observation of box a, and to the reports of the others. */
+  observation = {};
   others = {};
 
   reportOf(index: number) {
@@ -42,7 +42,7 @@ class Bench {
     const nodes = reports[0].nodes.map((node) => ({ ...node, view: viewOf(reports, node.id) }));
     for (let count = 1; count < 15; count++) {
       this.nowMs += 1000;
-      keeper.look({ ...reports[0], nodes, wallOffsetMs, changeCount: 1, ...this.look });
+      keeper.observe({ ...reports[0], nodes, wallOffsetMs, changeCount: 1, ...this.observation });
       const all = [keeper.report(), this.reportOf(1), this.reportOf(2)];
       keeper.round(
         all.map((report) => answer(report)),
@@ -85,16 +85,16 @@ test("a rest lasts 45 seconds, and one round that finds nothing new begins the n
   expect(bench.restMs()).toBe(45_000);
   expect(bench.keeper.onCall(bench.reportOf(1), "10.0.0.2", bench.nowMs).isStale).toBeUndefined();
   expect(bench.settle()).toBe(1);
-  bench.look = { changeCount: 2 };
+  bench.observation = { changeCount: 2 };
   expect(bench.settle()).toBe(4);
 });
 
 test.each([
   ["a box of an earlier release", { others: { hasHeartbeats: undefined } }],
-  ["a node of an earlier release", { look: { changeCount: undefined } }],
+  ["a node of an earlier release", { observation: { changeCount: undefined } }],
   ["a box with another verdict", { others: { level: "at-risk" } }],
   ["an answer without a clock", { others: { clock: undefined } }],
-  ["a bad disk", { look: { diskTrouble: "has a full disk" } }],
+  ["a bad disk", { observation: { diskTrouble: "has a full disk" } }],
 ])("there is no rest with %s", (_, changes) => {
   expect(Object.assign(new Bench(), changes).settle()).toBe("never");
 });
@@ -145,7 +145,7 @@ test("traffic does not change the essence of a report", () => {
       nodes: [
         { ...report.nodes[0], usedBytes: figure, durable: { waitUs: figure, waits: figure } },
       ],
-      uplink: { standing: standingOf("current", { sent: figure, state_seconds: figure, lost }) },
+      uplink: { standing: statusOf("current", { sent: figure, state_seconds: figure, lost }) },
     });
   expect(at(1)).toBe(at(2));
   expect(at(1)).not.toBe(at(1, 1));
@@ -175,7 +175,7 @@ test("the rest waits for a runner of the uplink, and ends when an offline one mu
   const bench = resting();
   const noticedMs = bench.nowMs + 1000;
   bench.keeper.uplink.follow(true);
-  bench.others = { uplink: { term: 0, standing: standingOf("offline") } };
+  bench.others = { uplink: { term: 0, standing: statusOf("offline") } };
   for (let rests = 0; rests < 2; rests++) {
     bench.settle();
     bench.restMs();
@@ -190,7 +190,7 @@ test("heartbeats keep the address at which the others call this box", () => {
   bench.restMs();
   bench.keeper.onHeartbeat("run-b", bench.nowMs + wallOffsetMs, bench.nowMs, "10.0.1.1");
   bench.settle();
-  expect(bench.keeper.orders(bench.nowMs).ip).toBe("10.0.1.1");
+  expect(bench.keeper.instructions(bench.nowMs).ip).toBe("10.0.1.1");
 });
 
 test("after a stall, a box's answers count again as soon as it has polled its nodes", () => {
@@ -200,7 +200,7 @@ test("after a stall, a box's answers count again as soon as it has polled its no
   keeper.rest.end();
   const isStale = () => keeper.onCall(bench.reportOf(1), "10.0.0.2", bench.nowMs).isStale;
   expect(isStale()).toBe(true);
-  keeper.rest.onFirstLook(bench.nowMs);
+  keeper.rest.onFirstPoll(bench.nowMs);
   expect(isStale()).toBeUndefined();
   expect(keeper.healthAt(bench.nowMs).level).toBe("at-risk");
 });

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { cause } from "../../../src/health/cause.ts";
 import { UplinkDuty } from "../../../src/keeper/uplink.ts";
-import { standingOf } from "../../support/tools/uplink-standing.ts";
+import { statusOf } from "../../support/tools/uplink-status.ts";
 import { type Boxes, surveyOf, usual } from "./sites.ts";
 
 function threeBoxes(having = "abc") {
@@ -26,7 +26,7 @@ function siteWith(state, changes: Boxes = {}) {
   const site = threeBoxes();
   site.round(0);
   site.round(5);
-  site.a.onStanding(standingOf(state), 10_000);
+  site.a.onStatus(statusOf(state), 10_000);
   site.round(10, changes);
   return site;
 }
@@ -65,9 +65,9 @@ test("a witness and a box of an earlier release do not run it; the witness knows
   const { round, b, c } = threeBoxes("bc");
   const site = { b: "- witness" };
   expect([round(0, site), round(5, site)]).toEqual(["", "c run"]);
-  c.onStanding(standingOf("offline"), 5000);
+  c.onStatus(statusOf("offline"), 5000);
   expect([round(6, site), round(66, site)]).toEqual(["c run", "c run"]);
-  expect(b.standingAt(6000)).toEqual(standingOf("offline"));
+  expect(b.statusAt(6000)).toEqual(statusOf("offline"));
 });
 
 test("while the centre is down, the others try it every five minutes", () => {
@@ -76,9 +76,9 @@ test("while the centre is down, the others try it every five minutes", () => {
   for (const box of [b, c]) box.onEnded(false, refusal("refused"), 71_000);
   expect([round(370), round(371)]).toEqual(["a run", "a run,b check,c check"]);
   b.onEnded(true, refusal(""), 372_000);
-  a.onStanding(standingOf("behind"), 400_000);
+  a.onStatus(statusOf("behind"), 400_000);
   expect([round(400), round(500)]).toEqual(["a run", "a run"]);
-  a.onStanding(standingOf("offline"), 501_000);
+  a.onStatus(statusOf("offline"), 501_000);
   expect([round(501), round(560)]).toEqual(["a run", "a run"]);
 });
 
@@ -88,7 +88,7 @@ test("a box with a better line takes over, and gets the whole time to connect", 
   b.onEnded(false, refusal("refused"), 70_000);
   c.onEnded(true, refusal(""), 70_000);
   expect([round(114), round(115), round(116)]).toEqual(["a run", "a run,c run", "c run"]);
-  c.onStanding(standingOf("offline", { reason: "again" }), 117_000);
+  c.onStatus(statusOf("offline", { reason: "again" }), 117_000);
   expect([round(117), round(176), round(177)]).toEqual(["c run", "c run", "a check,b check,c run"]);
 });
 
@@ -97,8 +97,8 @@ function besideOldBox(firstTerm, boxes = usual) {
   const a = new UplinkDuty();
   a.follow(true);
   const round = (seconds, state = "current", term = firstTerm) => {
-    const standing = standingOf(state, { sent: seconds, warnings: 0 });
-    const b = { release: "0.3.0, commit b9b582d1", uplink: { term, standing } };
+    const status = statusOf(state, { sent: seconds, warnings: 0 });
+    const b = { release: "0.3.0, commit b9b582d1", uplink: { term, standing: status } };
     a.round(surveyOf(boxes, { boxes: { a: { uplink: a.report }, b } }), seconds * 1000);
     return a.task;
   };
@@ -110,14 +110,14 @@ test("a box takes the uplink from release 0.3.0 once it reaches the centre, and 
   expect(round(0)).toBe("check");
   a.onEnded(false, refusal("refused"), 1000);
   expect([round(300), round(301)]).toEqual([undefined, "check"]);
-  expect(a.standingAt(301_000)).toMatchObject({
+  expect(a.statusAt(301_000)).toMatchObject({
     warnings: 1,
     reason: expect.stringMatching(
       /^b runs the uplink with release 0.3.*before you upgrade.*: refused$/,
     ),
   });
   a.onEnded(true, refusal(""), 302_000);
-  expect([round(302), a.report.term, a.standingAt(302_000).warnings]).toEqual(["run", 1, 0]);
+  expect([round(302), a.report.term, a.statusAt(302_000).warnings]).toEqual(["run", 1, 0]);
 });
 
 test("a box of release 0.3.0 that has stepped in keeps the uplink for five minutes, unless it fails", () => {
@@ -151,8 +151,8 @@ test("a tool that dies starts again after growing pauses, and the others try at 
   const { round, a, b } = siteWith("current");
   a.onEnded(false, refusal("no such file"), 10_000);
   expect(round(10)).toBe("b check,c check");
-  expect(b.standingAt(10_000)).toEqual(
-    standingOf("stopped", { reason: "no such file", causes: [refusal("no such file")] }),
+  expect(b.statusAt(10_000)).toEqual(
+    statusOf("stopped", { reason: "no such file", causes: [refusal("no such file")] }),
   );
   let second = 10;
   const pause = (): number => {
@@ -166,20 +166,20 @@ test("a tool that dies starts again after growing pauses, and the others try at 
     return seconds;
   });
   expect(pauses).toEqual([1, 2, 4, 8, 16, 32, 60, 60]);
-  expect(a.standingAt(second * 1000)).toMatchObject({ state_seconds: second - 10 });
+  expect(a.statusAt(second * 1000)).toMatchObject({ state_seconds: second - 10 });
   pause();
   second += 3600;
   a.onEnded(false, refusal("killed"), second * 1000);
   expect(pause()).toBe(1);
 });
 
-test("reports change only with the standing, which ages on each box", () => {
+test("reports change only with the status, which ages on each box", () => {
   const { round, a, b } = siteWith("behind");
   const before = structuredClone([a.report, b.report]);
   round(30);
   expect([a.report, b.report]).toEqual(before);
-  expect(b.standingAt(30_000)).toMatchObject({ state: "behind", state_seconds: 20 });
-  expect(b.standingAt(70_000)).toMatchObject({ state: "stopped" });
+  expect(b.statusAt(30_000)).toMatchObject({ state: "behind", state_seconds: 20 });
+  expect(b.statusAt(70_000)).toMatchObject({ state: "stopped" });
 });
 
 test("new settings leave the uplink with its box, and their removal ends it", () => {
@@ -187,7 +187,7 @@ test("new settings leave the uplink with its box, and their removal ends it", ()
   a.follow(true);
   expect(round(11)).toBe("a run");
   for (const box of [a, b, c]) box.follow(false);
-  expect([round(12), round(60), a.report, b.standingAt(60_000)]).toEqual([
+  expect([round(12), round(60), a.report, b.statusAt(60_000)]).toEqual([
     "",
     "",
     undefined,
@@ -197,26 +197,26 @@ test("new settings leave the uplink with its box, and their removal ends it", ()
 
 test("a new tool continues the ages of an outage, until it sends", () => {
   const { round, a, b } = siteWith("offline");
-  const told = (state, figures) => ({ ...standingOf(state), waiting: 5, sent: 0, ...figures });
-  a.onStanding(told("offline", { state_seconds: 4000, lag_seconds: 3900 }), 11_000);
+  const told = (state, figures) => ({ ...statusOf(state), waiting: 5, sent: 0, ...figures });
+  a.onStatus(told("offline", { state_seconds: 4000, lag_seconds: 3900 }), 11_000);
   for (const second of [11, 12, 17]) round(second, second > 11 ? gone : {});
-  b.onStanding(told("offline", {}), 21_000);
-  expect(b.standingAt(21_000)).toMatchObject({ state_seconds: 4010, lag_seconds: 3910 });
+  b.onStatus(told("offline", {}), 21_000);
+  expect(b.statusAt(21_000)).toMatchObject({ state_seconds: 4010, lag_seconds: 3910 });
   b.onEnded(false, refusal("killed"), 21_500);
-  for (let ms = 22_000; ms <= 31_000; ms += 500) b.onStanding(told("offline", { waiting: ms }), ms);
-  expect(b.standingAt(31_000)).toMatchObject({ state_seconds: 4020, lag_seconds: 3920 });
-  b.onStanding(told("behind", { sent: 1, lag_seconds: 2 }), 32_000);
-  expect(b.standingAt(32_000)).toMatchObject({ state_seconds: 0, lag_seconds: 2 });
+  for (let ms = 22_000; ms <= 31_000; ms += 500) b.onStatus(told("offline", { waiting: ms }), ms);
+  expect(b.statusAt(31_000)).toMatchObject({ state_seconds: 4020, lag_seconds: 3920 });
+  b.onStatus(told("behind", { sent: 1, lag_seconds: 2 }), 32_000);
+  expect(b.statusAt(32_000)).toMatchObject({ state_seconds: 0, lag_seconds: 2 });
 });
 
 test("the uplink of a silent box counts as stopped until that box or its successor reports", () => {
   const { round, b } = siteWith("current");
   const stateAt = (second, changes) => {
     round(second, changes);
-    return b.standingAt(second * 1000).state;
+    return b.statusAt(second * 1000).state;
   };
   expect([stateAt(11, gone), stateAt(12, {})]).toEqual(["stopped", "current"]);
   for (const second of [13, 18, 19]) expect(stateAt(second, gone)).toBe("stopped");
-  b.onStanding(standingOf("current"), 20_000);
+  b.onStatus(statusOf("current"), 20_000);
   expect(stateAt(20, gone)).toBe("current");
 });

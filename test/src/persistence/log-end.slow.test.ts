@@ -78,7 +78,7 @@ class Machine {
       if (error instanceof BrokenInvariant) return undefined;
       throw error;
     }
-    // The start appends marks of its own.
+    // The start appends markers of its own.
     const own = this.isDurable ? /(#UNVERIFIED:\d+\r\n)?#SUM:[^\n]*\n$/ : /#UNVERIFIED:\d+\r\n$/;
     return this.file.text.replace(own, "");
   }
@@ -120,7 +120,7 @@ function trickyWrite(prng: Prng, { file }: Machine, bytes: number): string {
     "\0",
     "#",
     `\r\n${set("inner")}`,
-    latin1Text(stranger.syncMark({ position: at, syncedBytes: at })),
+    latin1Text(stranger.syncMarker({ position: at, syncedBytes: at })),
     latin1Text(stranger.filler(at, at + bytes, at)),
     file.text.slice(file.length - 200, file.length + 200),
   ]);
@@ -296,7 +296,7 @@ test("a file that begins with a header and a SELECT continues the record of the 
   const machine = new Machine(false);
   const { appendOnly, disk } = machine.log;
   machine.commit(set("first"));
-  appendOnly.marks.database = 15;
+  appendOnly.markers.database = 15;
   const next = disk.openAppend("next", true);
   appendOnly.continueIn(next, "next");
   const index = new StreamIndex();

@@ -1,8 +1,8 @@
-/** Files with check marks are written, read again, and served as the stream that they record. */
+/** Files with check markers are written, read again, and served as the stream that they record. */
 import { expect, test } from "bun:test";
 import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { Prng } from "../../../src/base/prng.ts";
-import { checkLine } from "../../../src/persistence/check-marks.ts";
+import { checkLine } from "../../../src/persistence/check-markers.ts";
 import { StreamIndex } from "../../../src/persistence/stream-index.ts";
 import { StreamReader } from "../../../src/persistence/stream-reader.ts";
 import { encodeCommand } from "../../../src/resp/command.ts";
@@ -22,21 +22,21 @@ function written(random: Prng, valueBytes: number) {
   const files = { first: "", second: "" };
   const offsets = [];
   let stream = "";
-  const mark = (name, isForced, ahead = 0) => {
+  const marker = (name, isForced, ahead = 0) => {
     const point = { replid, offset: stream.length + ahead, ancestors: [], quietFrom: 0 };
-    const next = index.markFor(name, point, isForced);
+    const next = index.markerFor(name, point, isForced);
     if (next === undefined) return;
-    index.addMark(name, files[name].length, next);
+    index.addMarker(name, files[name].length, next);
     files[name] += `${latin1Text(checkLine(next))}#REPL:0\r\n`;
   };
   for (let count = 0; count < 30; count++) {
     const name = count < 20 ? "first" : "second";
     offsets.push(stream.length);
-    // Pings that were taken back have left a mark with a later offset.
-    if (count % 9 === 2) mark(name, false, 100_000_000);
+    // Pings that were taken back have left a marker with a later offset.
+    if (count % 9 === 2) marker(name, false, 100_000_000);
     if (random.chance(0.3)) stream += "\n".repeat(14);
-    mark(name, false);
-    // The value looks like a mark.
+    marker(name, false);
+    // The value looks like a marker.
     const fake = latin1Text(checkLine({ offset: 5, spanCrc: undefined, history: undefined }));
     const command = encodeCommand([
       "SET",
@@ -47,7 +47,7 @@ function written(random: Prng, valueBytes: number) {
     files[name] += latin1Text(command) + (random.chance(0.3) ? "#TS:1\r\n" : "");
     stream += latin1Text(command);
   }
-  mark("second", true);
+  marker("second", true);
   return { index, files, stream, offsets };
 }
 
@@ -105,13 +105,13 @@ test("no changed bit is served, and the start notices each that changes the stre
     const text = served(index, damaged, 0, stream.length);
     expect(stream).toStartWith(text.replace(/\((changed|later)\)$/, ""));
     const { isIntact, index: found } = reread(damaged);
-    // A mark that is no longer one ends the record, or leaves its last span open.
+    // A marker that is no longer one ends the record, or leaves its last span open.
     if (isIntact && found.tail?.spanBytes === 0 && found.placesFrom(0).length > 0)
       expect(served(found, damaged, 0, stream.length)).toBe(stream);
   }
 });
 
-test("a span is served only when its mark has reached the file", () => {
+test("a span is served only when its marker has reached the file", () => {
   const { index, files, stream } = written(new Prng(testSeed), 5);
   const early = { ...files, second: files.second.replace(/#CHECK[^#]*#REPL:0\r\n$/, "") };
   expect(served(index, early, 0, stream.length)).toEndWith("(later)");
@@ -131,12 +131,12 @@ test("a replica that would get megabytes of blanks in a row is not served from t
   const gap = 20_000_000;
   const write = (offset: number, bytes = 100) => {
     const point = { replid: "a".repeat(40), ancestors: [], offset, quietFrom: offset };
-    index.addMark("file", 0, index.markFor("file", point, true));
+    index.addMarker("file", 0, index.markerFor("file", point, true));
     if (bytes > 0) index.addCommands(new Uint8Array(bytes));
   };
   write(0);
   write(1000);
-  // A mark alone does not end the blanks.
+  // A marker alone does not end the blanks.
   write(gap / 2, 0);
   const served = (end: number) => [0, 1100, gap - 1000].map((at) => index.canServe(at, end));
   expect([index.canServe(0, 9000), ...served(gap)]).toEqual([true, false, false, true]);

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { isTorn } from "../../../src/persistence/aof-tail.ts";
-import { lastPosition } from "../../../src/persistence/position-marks.ts";
+import { lastPosition } from "../../../src/persistence/position-markers.ts";
 import { hasChangedBytes, RunningSum } from "../../../src/persistence/position-sums.ts";
 
 const fileOf = (text: string) => ({
@@ -10,7 +10,7 @@ const fileOf = (text: string) => ({
 });
 const read = (text: string) => lastPosition(fileOf(text));
 
-/** One process appends each of the texts with a mark. */
+/** One process appends each of the texts with a marker. */
 function extend(file: string, ...texts: string[]): string {
   const sum = new RunningSum(file.length);
   return texts.reduce((before, text) => {
@@ -45,7 +45,7 @@ test("a checksum covers a file of many chunks", () => {
   expect(hasChangedBytes(fileOf(text.replace("y", "\0")))).toBe(true);
 });
 
-test("a length that swallows the last mark is damage, and no torn end", () => {
+test("a length that swallows the last marker is damage, and no torn end", () => {
   const command = `*2\r\n$3\r\nDEL\r\n$900\r\n${"x".repeat(100)}\r\n`;
   expect(isTorn(fileOf(command), 0)).toBe(true);
   expect(isTorn(fileOf(extend("", command)), 0)).toBe(false);

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { BOX_VARIABLE } from "../../../src/resp/site-orders.ts";
+import { BOX_VARIABLE } from "../../../src/resp/site-instructions.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { withFile } from "../../support/cluster/durable.ts";
 import { testUnfinishedSyncs } from "../../support/cluster/unfinished-sync.ts";

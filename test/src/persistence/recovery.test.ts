@@ -111,21 +111,23 @@ test.each([
   ["a mark after its promise", { term: 4 }, {}, "forgetful", true, false],
   ["the mark of another node", { term: 4, owner: "other" }, {}, "behind", false, false],
   ["other files than at its stop", { term: 2 }, { aof: own("dd") }, "restoredLog", false, false],
-])("a durable copy with %s", (_, mark, facts, kind, hasPosition, continues) => {
-  const position = { owner: "me", offset: 700, ...mark };
+])("a durable copy with %s", (_, marker, facts, kind, hasPosition, continues) => {
+  const position = { owner: "me", offset: 700, ...marker };
   const copy = { owner: "me", term: 3, heldTerm: 2 };
   const worth = judge({ aof: own("bb"), log: { ...log, position }, copy, ...facts });
   const found = [worth.kind, worth.position !== undefined, "ancestors" in worth.point];
   expect(found).toEqual([kind, hasPosition, continues]);
 });
 
-test("a changed term in a mark condemns no nodes.conf, unless that has no term at all", () => {
+test("a changed term in a marker condemns no nodes.conf, unless that has no term at all", () => {
   const changed = { ...log, position: { owner: "me", term: 9, offset: 700 }, change: "x" };
-  const kindWith = (term, hasChangedMarks) =>
-    judge({ log: { ...changed, hasChangedMarks }, copy: { owner: "me", term, heldTerm: term } }, {})
-      .kind;
+  const kindWith = (term, hasChangedMarkers) =>
+    judge(
+      { log: { ...changed, hasChangedMarkers }, copy: { owner: "me", term, heldTerm: term } },
+      {},
+    ).kind;
   expect([kindWith(1, true), kindWith(0, true)]).toEqual(["changed", "forgetful"]);
-  // A change elsewhere, as in the manifest, casts no doubt on the mark.
+  // A change elsewhere, as in the manifest, casts no doubt on the marker.
   expect(kindWith(1, false)).toBe("forgetful");
 });
 

@@ -1,7 +1,7 @@
 /** Tests where the unverified end of a file begins, and which zero bytes in it count as a gap of unwritten data. */
 import { expect, test } from "bun:test";
 import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
-import { checkLine } from "../../../src/persistence/check-marks.ts";
+import { checkLine } from "../../../src/persistence/check-markers.ts";
 import { StreamIndex } from "../../../src/persistence/stream-index.ts";
 import { commandWithHole, UnverifiedEnd } from "../../../src/persistence/unverified-end.ts";
 import { encodeCommand } from "../../../src/resp/command.ts";

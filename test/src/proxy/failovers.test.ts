@@ -1,4 +1,4 @@
-/** Every way follows a failover although the clock stands still, so neither a timer nor the cron can have helped. */
+/** Every strategy follows a failover although the clock stands still, so neither a timer nor the cron can have helped. */
 import { beforeEach, expect, test } from "bun:test";
 import { replacedSilenceMs } from "../../../src/base/limits.ts";
 import { SLOT_COUNT } from "../../../src/base/redis/hash-slot.ts";
@@ -6,7 +6,7 @@ import { slotSet } from "../../../src/cluster/slots/slot-bitmap.ts";
 import { Observers } from "../../../src/node/observers.ts";
 import { PlainFront } from "../../../src/proxy/front.ts";
 import { layoutOf } from "../../../src/proxy/layout.ts";
-import { gathering, remoteWays } from "../../../src/proxy/remote-ways.ts";
+import { gathering, remoteStrategies } from "../../../src/proxy/remote-strategies.ts";
 import { TestLink } from "../../support/plain/plain-front.ts";
 import { redirection, SpreadRig } from "../../support/plain/spread-rig.ts";
 import { linkClient } from "../../support/servers/bare-node.ts";
@@ -40,7 +40,11 @@ beforeEach(() => {
     configChanged,
     layoutChanging: new Observers(),
   } as never;
-  front = new PlainFront(rig.node, layoutOf(cluster), remoteWays(cluster, rig.connect as never));
+  front = new PlainFront(
+    rig.node,
+    layoutOf(cluster),
+    remoteStrategies(cluster, rig.connect as never),
+  );
   rig.node.execution.gatherWith(gathering(cluster, rig.connect));
 });
 

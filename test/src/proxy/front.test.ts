@@ -14,14 +14,14 @@ import type { Route } from "../../../src/proxy/layout.ts";
 import type { OpenTunnel } from "../../../src/proxy/tunnel-dialer.ts";
 import { FrontRig } from "../../support/plain/plain-front.ts";
 
-const down: Route = { way: "waiting", reason: "the cluster is down" };
+const down: Route = { strategy: "waiting", reason: "the cluster is down" };
 const tunnelTo = (id: string): Route => ({
-  way: "tunnel",
+  strategy: "tunnel",
   owner: { id, host: "127.0.0.1", port: 1 },
 });
 
-/** A way that answers each chunk with its name, and never closes a client by itself. */
-class NamedWay {
+/** A strategy that answers each chunk with its name, and never closes a client by itself. */
+class NamedStrategy {
   readonly links: ClientLink[] = [];
 
   constructor(
@@ -51,11 +51,11 @@ class NamedWay {
   cron(): void {}
 }
 
-function rigWithWays(route: Route) {
-  const tunnels: NamedWay[] = [];
+function rigWithStrategies(route: Route) {
+  const tunnels: NamedStrategy[] = [];
   const rig = new FrontRig(route, {
-    openTunnel: (owner, events) => tunnels[tunnels.push(new NamedWay(owner.id, events)) - 1]!,
-    openSpread: () => new NamedWay("spread"),
+    openTunnel: (owner, events) => tunnels[tunnels.push(new NamedStrategy(owner.id, events)) - 1]!,
+    openSpread: () => new NamedStrategy("spread"),
   });
   const report = (event: "onReady" | "onUnsupported" | "onLost"): void => {
     tunnels.at(-1)?.events?.[event]("a reason");
@@ -64,7 +64,7 @@ function rigWithWays(route: Route) {
   return { rig, tunnels, report };
 }
 
-test("waiting clients are served as soon as there is a way, also those that have sent all", () => {
+test("waiting clients are served as soon as there is a strategy, also those that have sent all", () => {
   const rig = new FrontRig(down);
   const stays = rig.open();
   const ended = rig.open();
@@ -73,7 +73,7 @@ test("waiting clients are served as soon as there is a way, also those that have
   ended.client?.onInputEnd?.();
   silent.client?.onInputEnd?.();
   expect([rig.front.countWithoutClient, silent.isClosed]).toEqual([2, true]);
-  rig.change({ way: "direct" });
+  rig.change({ strategy: "direct" });
   expect([stays.say(), stays.isClosed]).toEqual(["+OK\r\n:2\r\n", false]);
   expect([ended.say(), ended.isClosed]).toEqual([":3\r\n", true]);
   expect(rig.front.countClients()).toEqual({ direct: 1, tunnel: 0, spread: 0, waiting: 0 });
@@ -88,7 +88,7 @@ test("a client that has given up waiting does not take a job later", () => {
   rig.pass(plainGiveUpMs + 1);
   worker.client?.onInputEnd?.();
   expect([worker.say().endsWith("No command has run.\r\n"), worker.isClosed]).toEqual([true, true]);
-  rig.change({ way: "direct" });
+  rig.change({ strategy: "direct" });
   expect(rig.open().say("LLEN jobs")).toBe(":1\r\n");
 });
 
@@ -109,7 +109,7 @@ test("a waiting client is read only up to a bound, and gets one error after a li
     true,
     1,
   ]);
-  rig.change({ way: "direct" });
+  rig.change({ strategy: "direct" });
   expect([late.say(), late.isPaused]).toEqual(["+OK\r\n+OK\r\n", false]);
 });
 
@@ -120,7 +120,7 @@ test("a login is applied, and one whose user is gone opens no client", () => {
   expect(rig.open({ user: "bob" }).client).toBeUndefined();
   rig.change(down);
   const waiting = rig.open({ user: "bob" });
-  rig.change({ way: "direct" });
+  rig.change({ strategy: "direct" });
   expect([waiting.say().slice(0, 26), waiting.isClosed]).toEqual([
     "-ERR cannot open a session",
     true,
@@ -129,7 +129,7 @@ test("a login is applied, and one whose user is gone opens no client", () => {
 });
 
 test("clients share one tunnel, which ends with its primary and is opened again after a loss", () => {
-  const { rig, tunnels, report } = rigWithWays(tunnelTo("old"));
+  const { rig, tunnels, report } = rigWithStrategies(tunnelTo("old"));
   const first = rig.open();
   const second = rig.open();
   expect(first.say("PING")).toBe("");
@@ -141,34 +141,34 @@ test("clients share one tunnel, which ends with its primary and is opened again 
   expect([first.isClosed, second.isClosed, rig.front.countWithoutClient]).toEqual([true, true, 0]);
   const third = rig.open();
   report("onLost");
-  expect([rig.front.way, third.isClosed, tunnels.length]).toEqual(["waiting", false, 2]);
+  expect([rig.front.strategy, third.isClosed, tunnels.length]).toEqual(["waiting", false, 2]);
   rig.pass(100);
   report("onReady");
-  expect([rig.front.way, third.say("PING")]).toEqual(["tunnel", "new"]);
+  expect([rig.front.strategy, third.say("PING")]).toEqual(["tunnel", "new"]);
   rig.change(down);
   expect(third.isClosed).toBe(true);
 });
 
-test("a primary without tunnels gets spread clients, which stay when the way changes", () => {
-  const { rig, tunnels, report } = rigWithWays(tunnelTo("primary"));
+test("a primary without tunnels gets spread clients, which stay when the strategy changes", () => {
+  const { rig, tunnels, report } = rigWithStrategies(tunnelTo("primary"));
   const first = rig.open();
   report("onUnsupported");
   expect([first.say("PING"), rig.open().say("PING")]).toEqual(["spread", "spread"]);
-  expect([rig.front.way, tunnels.length]).toEqual(["spread", 1]);
+  expect([rig.front.strategy, tunnels.length]).toEqual(["spread", 1]);
   rig.pass(tunnelRefusedMs);
   const later = rig.open();
   report("onReady");
   expect(later.say("PING")).toBe("primary");
-  rig.change({ way: "direct" });
+  rig.change({ strategy: "direct" });
   expect([first.say("PING"), later.isClosed]).toEqual(["spread", true]);
 });
 
 test("spread clients must reconnect once a single shard has lasted, except those of REST", () => {
-  const { rig } = rigWithWays({ way: "spread" });
+  const { rig } = rigWithStrategies({ strategy: "spread" });
   const plain = rig.open();
   const rest = Object.assign(rig.open(), { awaitsFate: true });
-  for (const way of ["direct", "spread", "direct"]) {
-    rig.change({ way });
+  for (const strategy of ["direct", "spread", "direct"]) {
+    rig.change({ strategy });
     rig.pass(plainOneShardMs);
   }
   expect(plain.isClosed).toBe(false);
@@ -181,7 +181,7 @@ test.each([
   ["onUnsupported", false],
   ["onLost", false],
 ])("a spread client of a replica is closed only for a tunnel that works: %s", (event, isClosed) => {
-  const { rig, report } = rigWithWays({ way: "spread" });
+  const { rig, report } = rigWithStrategies({ strategy: "spread" });
   const link = rig.open();
   rig.change(tunnelTo("primary"));
   rig.pass(plainOneShardMs);
@@ -195,7 +195,7 @@ test.each([
 });
 
 test("a client whose input has ended is closed after a limited time", () => {
-  const { rig } = rigWithWays({ way: "spread" });
+  const { rig } = rigWithStrategies({ strategy: "spread" });
   const link = rig.open();
   link.client?.onInputEnd?.();
   rig.pass(plainEndingMsMax - 1000);
@@ -204,12 +204,12 @@ test("a client whose input has ended is closed after a limited time", () => {
   expect(link.isClosed).toBe(true);
 });
 
-test("each change of the way is logged once", () => {
+test("each change of the strategy is logged once", () => {
   const rig = new FrontRig();
   const lines: string[] = [];
   rig.node.log.notice = (line) => lines.push(line);
   rig.open();
-  for (const route of [{ way: "direct" }, down, down] as const) {
+  for (const route of [{ strategy: "direct" }, down, down] as const) {
     rig.change(route);
     rig.pass(100);
   }
@@ -220,7 +220,7 @@ test("each change of the way is logged once", () => {
 });
 
 test("the cron comes on time as soon as a client's commands are spread", () => {
-  const { rig } = rigWithWays({ way: "spread" });
+  const { rig } = rigWithStrategies({ strategy: "spread" });
   const hurry = spyOn(rig.node.system, "hurryCron");
   rig.open();
   expect([hurry.mock.calls.length, rig.front.slackMs]).toEqual([1, 0]);

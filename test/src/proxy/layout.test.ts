@@ -13,8 +13,8 @@ const usual = {
   jobState: "success",
 };
 
-/** Returns the way, or the reason for waiting, at the node "me". */
-function wayWith(changes: Partial<typeof usual>): string {
+/** Returns the strategy, or the reason for waiting, at the node "me". */
+function strategyWith(changes: Partial<typeof usual>): string {
   const facts = { ...usual, ...changes };
   const queries = {
     ...facts,
@@ -24,7 +24,7 @@ function wayWith(changes: Partial<typeof usual>): string {
   };
   const cluster = { core: { queries }, migrations: { jobs: [{ state: facts.jobState }] } };
   const route = layoutOf(cluster as never).route();
-  return route.way === "waiting" ? route.reason : route.way;
+  return route.strategy === "waiting" ? route.reason : route.strategy;
 }
 
 test.each([
@@ -41,5 +41,5 @@ test.each([
   [{ slotCount: 100, state: "fail" }, "not all slots have a primary"],
   [{ firstOwner: null, size: 0 }, "not all slots have a primary"],
 ])("%j: %s", (changes, expected) => {
-  expect(wayWith(changes)).toBe(expected);
+  expect(strategyWith(changes)).toBe(expected);
 });

@@ -6,7 +6,7 @@ import { openLocal } from "../../../src/proxy/local-client.ts";
 import { FrontRig, TestLink } from "../../support/plain/plain-front.ts";
 import { linkClient, wholeNode } from "../../support/servers/bare-node.ts";
 
-const down = { way: "waiting", reason: "the cluster is down" } as const;
+const down = { strategy: "waiting", reason: "the cluster is down" } as const;
 
 const acrossSlots = [
   ...["MSET a 1 b 2 c 3", "MGET a b c", "RENAME a d", "WATCH b c", "MULTI", "INCR b", "DEL c d"],
@@ -64,7 +64,7 @@ test("a local client on a replica sees a single primary, but keeps the rules of 
   expect(say("MGET a b")).toStartWith("-CROSSSLOT");
 });
 
-test("when the way ends, paused, blocked and idle clients are closed before they run anything", () => {
+test("when the strategy ends, paused, blocked and idle clients are closed before they run anything", () => {
   const rig = new FrontRig();
   const { node } = rig;
   const paused = rig.open();

@@ -94,27 +94,27 @@ test("a manual failover closes the clients without an error, and new ones are se
   await expectSilentEnd(clients);
   await plain.cluster.untilOk();
   for (const index of [first, second, empty]) {
-    await plain.untilWay(index, index === second ? "direct" : "tunnel");
+    await plain.untilStrategy(index, index === second ? "direct" : "tunnel");
     expect(await (await plain.connect(index)).call("MGET", "late", "none")).toEqual([null, null]);
   }
 });
 
-test("an open slot ends the way, also at a node that does not know of it", async () => {
+test("an open slot ends the strategy, also at a node that does not know of it", async () => {
   const primary = plain.member(second);
   const target = plain.member(empty);
   const clients = await Promise.all([first, second].map(blockedAt));
   await untilBlocked(primary, 2);
   await primary.must("CLUSTER", "SETSLOT", 5, "MIGRATING", target.id);
   await expectSilentEnd(clients);
-  await plain.untilWay(second, "spread");
+  await plain.untilStrategy(second, "spread");
   await until(() => plain.member(first).log.includes("Lost the tunnel"));
   await plain.connect(first);
-  await plain.untilWay(first, "spread");
+  await plain.untilStrategy(first, "spread");
   await primary.must("CLUSTER", "SETSLOT", 5, "STABLE");
-  await plain.untilWay(second, "direct");
+  await plain.untilStrategy(second, "direct");
 });
 
-test("an atomic migration ends the way before it takes its first write", async () => {
+test("an atomic migration ends the strategy before it takes its first write", async () => {
   const primary = plain.member(second);
   const target = plain.member(empty);
   const client = await blockedAt(second);
@@ -124,7 +124,7 @@ test("an atomic migration ends the way before it takes its first write", async (
   await primary.must("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", 5, 5, "NODE", target.id);
   await expectSilentEnd([client]);
   target.resume();
-  for (const index of [first, second, empty]) await plain.untilWay(index, "spread");
+  for (const index of [first, second, empty]) await plain.untilStrategy(index, "spread");
   // The handover pauses writes, and a paused write of a client that half-closes is dropped.
   await until(() => primary.log.includes("succeeded; writes were paused"), 20_000);
   await plain.cluster.untilAgreed();

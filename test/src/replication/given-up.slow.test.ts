@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test } from "bun:test";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import { ASIDE_VARIABLE } from "../../../src/io/files/aside-folder.ts";
-import { BOX_VARIABLE } from "../../../src/resp/site-orders.ts";
+import { BOX_VARIABLE } from "../../../src/resp/site-instructions.ts";
 import { TestCluster } from "../../support/cluster/cluster.ts";
 import { withFile } from "../../support/cluster/durable.ts";
 import { scaled } from "../../support/run/machine-speed.ts";

@@ -21,8 +21,8 @@ const different = { ...equal, versions: [["a", "b"], ["c"]], differingCount: 1 }
 const failing = { ...equal, lastMs: undefined, versions: [], isOverdue: true, failure: "it rains" };
 
 test("INFO is read as it was written", () => {
-  for (const standing of [equal, { ...different, repairedId: "c" }, failing])
-    expect(readComparison(comparisonLines(standing).join("\r\n"))).toEqual(standing);
+  for (const status of [equal, { ...different, repairedId: "c" }, failing])
+    expect(readComparison(comparisonLines(status).join("\r\n"))).toEqual(status);
   expect(readComparison("role:master\r\n")).toBeUndefined();
 });
 
@@ -33,9 +33,9 @@ test("a difference and lasting failures are risks", () => {
 });
 
 test("the status has the oldest time, and counts the nodes that were left out", () => {
-  const text = (...standings) =>
+  const text = (...statuses) =>
     comparisonText(
-      standings.map((each) => each && comparisonReport(each)),
+      statuses.map((each) => each && comparisonReport(each)),
       5,
     );
   expect(text(equal, undefined)).toBe(

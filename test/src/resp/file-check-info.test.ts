@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { ownNodeOf } from "../../../src/box/look.ts";
+import { ownNodeOf } from "../../../src/box/node-link.ts";
 import { Exposition } from "../../../src/http/metrics/exposition.ts";
 import { addInfoMetrics } from "../../../src/http/metrics/info-metrics.ts";
 import { fileCheckLines, readFileCheck } from "../../../src/resp/file-check-info.ts";
@@ -13,7 +13,7 @@ const repaired = {
   damageCount: 2,
   lastDamage: "nodes.conf is missing",
 };
-const infoOf = (standing) => `${fileCheckLines(standing).join("\r\n")}\r\n`;
+const infoOf = (status) => `${fileCheckLines(status).join("\r\n")}\r\n`;
 
 test("the fields are read as they were written, and other servers have none", () => {
   expect(readFileCheck(infoOf(repaired))).toEqual(repaired);

@@ -1,16 +1,16 @@
 import { expect, test } from "bun:test";
-import { ordersOfWords, wordsOfOrders } from "../../../src/resp/site-orders.ts";
+import { instructionsOfWords, wordsOfInstructions } from "../../../src/resp/site-instructions.ts";
 
-test("the ports of the nodes travel in a box's orders", () => {
+test("the ports of the nodes travel in a box's instructions", () => {
   const nodePorts = [
     { id: "a".repeat(40), plainPort: 6379, sentinelPort: 26_379 },
     { id: "b".repeat(40), plainPort: 0, sentinelPort: 0 },
   ];
-  const orders = {
+  const instructions = {
     health: { level: "healthy", causes: [], reason: "" },
     isUnfit: false,
     nodePorts,
     boxCount: 3,
   };
-  expect(ordersOfWords(wordsOfOrders(orders))).toEqual(orders);
+  expect(instructionsOfWords(wordsOfInstructions(instructions))).toEqual(instructions);
 });

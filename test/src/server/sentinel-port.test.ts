@@ -1,10 +1,10 @@
-/** The Sentinel port of one node, to which the test gives the orders of a box. */
+/** The Sentinel port of one node, to which the test gives the instructions of a box. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "node:tls";
-import { wordsOfOrders } from "../../../src/resp/site-orders.ts";
+import { wordsOfInstructions } from "../../../src/resp/site-instructions.ts";
 import { nodesPassword, nodesUser } from "../../../src/secret/derived.ts";
 import { newSecretText } from "../../../src/secret/secret.ts";
 import { readSecrets } from "../../../src/secret/secret-file.ts";
@@ -39,12 +39,12 @@ afterAll(() => server.stop());
 async function ordersFor(plainPort?: number) {
   const id = await admin.must("CLUSTER", "MYID");
   const nodePorts = plainPort ? [{ id, plainPort, sentinelPort: port }] : [];
-  const orders = {
+  const instructions = {
     health: { level: "healthy", causes: [], reason: "" },
     isUnfit: false,
     nodePorts,
   };
-  return ["CLUSTER", "KEEPER", "healthy", "", ...wordsOfOrders(orders)];
+  return ["CLUSTER", "KEEPER", "healthy", "", ...wordsOfInstructions(instructions)];
 }
 
 const tell = async (plainPort?: number) => admin.must(...(await ordersFor(plainPort)));

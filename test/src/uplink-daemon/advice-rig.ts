@@ -48,8 +48,8 @@ export async function runUplink(args: string[] = [], from = site) {
 export async function untilCause(code: string) {
   let text: string;
   const isFound = () => {
-    text = uplink.standing && explanationText(uplink.standing);
-    return uplink.standing?.causes[0]?.code === code;
+    text = uplink.status && explanationText(uplink.status);
+    return uplink.status?.causes[0]?.code === code;
   };
   await until(isFound, undefined, () => `${code}: ${text}\n${uplink.log}`);
   return text;

@@ -18,11 +18,11 @@ const untilEmpty = (site) => until(async () => (await site.call("XLEN", "r:a")) 
 /** Waits for this cause, and returns what the status then says. */
 async function untilCause(uplink, code) {
   await until(
-    () => uplink.standing?.causes[0]?.code === code,
+    () => uplink.status?.causes[0]?.code === code,
     90_000,
     () => uplink.log,
   );
-  return uplink.standing.reason;
+  return uplink.status.reason;
 }
 
 test("a centre that cannot confirm writes is named beforehand, and its outbox keeps working", async () => {
@@ -45,7 +45,7 @@ test("a centre that cannot confirm writes is named beforehand, and its outbox ke
   await typeAt(centre, advised("persist-centre", errors));
   await until(async () => {
     await site.call("XADD", "r:a", "2-*", "v", 1);
-    return uplink.standing.warnings === 0;
+    return uplink.status.warnings === 0;
   });
   await untilEmpty(site);
 });

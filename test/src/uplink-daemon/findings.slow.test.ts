@@ -14,9 +14,9 @@ afterEach(endAll);
 
 const untilSays = (uplink: TestUplink, pattern: RegExp) =>
   until(
-    () => pattern.test(`${uplink.standing?.state}: ${uplink.standing?.reason}`),
+    () => pattern.test(`${uplink.status?.state}: ${uplink.status?.reason}`),
     undefined,
-    () => `${pattern} in ${JSON.stringify(uplink.standing)}\n${uplink.log}`,
+    () => `${pattern} in ${JSON.stringify(uplink.status)}\n${uplink.log}`,
   );
 
 test("two servers that forward to each other do not copy their own data again", async () => {
@@ -87,7 +87,7 @@ test("a centre that evicts is reported beforehand, when it takes an idle key, an
   await untilLength(centre, "r:1", 1, uplink);
   await centre.call("DEL", `${PREFIX}r:1`);
   await untilSays(uplink, /^failing: r:1: at the centre: the key was evicted/);
-  expect(uplink.standing.lost).toBe(1);
+  expect(uplink.status.lost).toBe(1);
   await centre.call("FLUSHALL");
   await untilLength(centre, "r:1", 1, uplink);
   await centre.call("FLUSHALL");
@@ -150,7 +150,7 @@ test("two sites with one prefix are noticed when they never run at the same time
     await end.call("XADD", "r:1", "*", "v", 1);
     const uplink = startUplink(end, centre.url);
     await untilSays(uplink, report);
-    if (uplink.standing.state === "current") await uplink.untilReported({ waiting: 0 });
+    if (uplink.status.state === "current") await uplink.untilReported({ waiting: 0 });
     await uplink.kill();
   }
   expect(await centre.call("XLEN", `${PREFIX}r:1`)).toBe(3);
@@ -164,5 +164,5 @@ test("a key that vanishes from a centre which refuses INFO is only a warning", a
   await untilLength(centre, "r:1", 1, uplink);
   await centre.call("DEL", `${PREFIX}r:1`);
   await untilSays(uplink, /^current: r:1: the key was evicted or deleted/);
-  expect(uplink.standing.lost).toBe(0);
+  expect(uplink.status.lost).toBe(0);
 });

@@ -65,7 +65,7 @@ for (const real of [undefined, "redis8"]) {
       await until(async () => {
         await site.call("INCR", "app:0");
         expect(await figureOf(site, "evicted_keys", "stats")).toBe(0);
-        return uplink.standing?.state === "current";
+        return uplink.status?.state === "current";
       }, 100_000);
       expect(await centre.call("XLEN", `${PREFIX}r:photos`)).toBe(PHOTOS);
       expect(await centre.call("XLEN", `${PREFIX}r:video`)).toBe(1);
@@ -238,7 +238,7 @@ test.each(["noeviction", "allkeys-lru"])(
     await centre.call("CONFIG", "SET", "maxmemory-policy", policy, "maxmemory", limit);
     for (const size of [1, 3e6]) await site.call("XADD", "r:1", "*", "v", "x".repeat(size));
     const uplink = startUplink(site, centre.url, ...PATIENT, "--interval", "200ms");
-    await until(() => /no room for a large entry/.test(uplink.standing?.reason));
+    await until(() => /no room for a large entry/.test(uplink.status?.reason));
     await until(async () => (await figureOf(centre, "used_memory")) < limit - 5e5);
     const id = await site.call("XADD", "r:1", "MAXLEN", 1, "*", "v", "x".repeat(20_000));
     await until(async () => (await centre.call("XRANGE", `${PREFIX}r:1`, id, id)).length === 1);

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { placeOf } from "../../../src/uplink/claim.ts";
-import { parseStamp, stampsMax } from "../../../src/uplink/marks.ts";
+import { checkpointsMax, parseCheckpoint } from "../../../src/uplink/watermarks.ts";
 import { Ownership } from "../../../src/uplink-daemon/ownership.ts";
 
 const timeoutMs = 60_000;
@@ -8,10 +8,10 @@ const free = { owner: "", rival: "" };
 
 /** A site with one key, given as the count of each branch. */
 function siteWith(counts, isComplete = true) {
-  const stamps = Object.entries(counts).map(([branch, count]) =>
-    parseStamp(branch, `0:${count}:${count}:${count}:0`),
+  const checkpoints = Object.entries(counts).map(([branch, count]) =>
+    parseCheckpoint(branch, `0:${count}:${count}:${count}:0`),
   );
-  return { isComplete, checkpoints: [stamps], written: [stamps] };
+  return { isComplete, checkpoints: [checkpoints], written: [checkpoints] };
 }
 
 /** The role that a new process has after one timeout. */
@@ -24,7 +24,7 @@ function roleOf(claims, site, name = "new", place = undefined) {
 const original = siteWith({ "1.a": 5, "2.b": 9 });
 const clone = siteWith({ "1.a": 5, "2.x": 20 });
 const claims = roleOf(free, original, "first");
-const later = Array.from({ length: stampsMax - 1 }, (_, at) => [`${at + 3}.c`, 20]);
+const later = Array.from({ length: checkpointsMax - 1 }, (_, at) => [`${at + 3}.c`, 20]);
 const thinned = siteWith({ "1.a": 5, ...Object.fromEntries(later) });
 
 test.each([

@@ -58,7 +58,7 @@ test("a backlog keeps its age across a restart, and one of unknown age is not ok
   await centre.call("HINCRBY", record, "caught_at", -3 * 86_400_000);
   await runUplink(["--rate", "20kb", "--timeout", "1m"]);
   await untilRow({ status: "behind", text: "3 d behind" });
-  await until(() => uplink.standing?.lag_seconds >= 3 * 86_400);
+  await until(() => uplink.status?.lag_seconds >= 3 * 86_400);
   await uplink.kill();
   await add(site, "r:a", 19_000);
   await centre.call("HDEL", record, "caught_at");

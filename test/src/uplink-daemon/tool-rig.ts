@@ -82,6 +82,6 @@ export function untilLength(centre: End, key: string, length: number, uplink: Te
   return until(
     async () => (await centre.client.call("XLEN", PREFIX + key)) === length,
     undefined,
-    () => `${length} entries of ${key}: ${JSON.stringify(uplink.standing)}\n${uplink.log}`,
+    () => `${length} entries of ${key}: ${JSON.stringify(uplink.status)}\n${uplink.log}`,
   );
 }

@@ -67,7 +67,7 @@ class Application {
       await until(
         hasAll,
         LONG_MS,
-        () => `${stream}: ${JSON.stringify(uplink.standing)}\n${uplink.log}`,
+        () => `${stream}: ${JSON.stringify(uplink.status)}\n${uplink.log}`,
       );
       const entries = await entriesOf(centre, PREFIX + stream);
       expect(entries.length).toBe(this.count);

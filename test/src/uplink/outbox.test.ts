@@ -30,7 +30,7 @@ function outboxTests(siteOptions) {
     ["with", 50],
   ])("%s it, %d of 50 entries arrive that workers delete", async (key, count) => {
     await createGroup(key);
-    const sender = await (key === "with" ? outboxOf(key) : new Sender(key, "stream")).look();
+    const sender = await (key === "with" ? outboxOf(key) : new Sender(key, "stream")).poll();
     await add(key, 1, 50);
     await work(key);
     await sender.settle();
@@ -47,7 +47,7 @@ function outboxTests(siteOptions) {
     await first.ask();
     for (let left = 5; left > 0; left--) await first.visit();
     await first.arrive(first.flying[0]);
-    await first.look();
+    await first.poll();
     expect(await site("XLEN", "crash")).toBe(3);
     expect(await outboxOf("crash", 0).settle()).toMatchObject({ sent: 0, lost: 0 });
     expect([await site("XLEN", "crash"), await valuesAt("crash")]).toEqual([0, counting(1, 3)]);
@@ -81,11 +81,11 @@ function outboxTests(siteOptions) {
       await add(key, 1, 3);
       const near = outboxOf(key, 0);
       const far = to("far:1", { groupsMin: 0 });
-      for (const each of key === "first" ? [far, near] : [near, far]) await each.look();
-      await to("without-outbox:1").look();
+      for (const each of key === "first" ? [far, near] : [near, far]) await each.poll();
+      await to("without-outbox:1").poll();
       await near.settle();
       expect([await site("XLEN", key), near.track.outbox.heldBy.centre]).toEqual([3, "far:1"]);
-      await to("far:1").look();
+      await to("far:1").poll();
       await near.settle();
       const names = (await site("XINFO", "GROUPS", key)).map(([, name]) => name);
       expect([await site("XLEN", key), names]).toEqual([0, [group]]);
@@ -167,7 +167,7 @@ function outboxTests(siteOptions) {
     expect((await site("XINFO", "GROUPS", "seen")).flat().join(" ")).toBe(
       `name ${group} consumers 1 pending 0 last-delivered-id 3-0 entries-read 3 lag 2`,
     );
-    await new Sender("seen", "stream").look();
+    await new Sender("seen", "stream").poll();
     expect([await site("XINFO", "GROUPS", "seen"), await site("XLEN", "seen")]).toEqual([[], 5]);
   });
 
@@ -177,7 +177,7 @@ function outboxTests(siteOptions) {
     const restore = await centreCopy(first);
     await add("two", 3, 5);
     const second = await outboxOf("two", 0).settle();
-    expect((await first.look()).lost).toBe(0);
+    expect((await first.poll()).lost).toBe(0);
     await restore();
     expect((await second.settle()).lost).toBe(3);
   });

@@ -9,7 +9,7 @@ import { CentreServers } from "../../../src/uplink-daemon/centre-servers.ts";
 import { failing } from "../../../src/uplink-daemon/key-causes.ts";
 import { Peer } from "../../../src/uplink-daemon/peer.ts";
 import { describeWithLater } from "../../support/servers/later-servers.ts";
-import { standingOf } from "../../support/tools/uplink-standing.ts";
+import { statusOf } from "../../support/tools/uplink-status.ts";
 import { add, centre, centreLink, Sender, site, siteLink, useServers } from "./sender.ts";
 
 const words = ["ORACLE", "NOPERM", "OOM", "WRONGTYPE", "WRONGPASS", "retention", "+ts.alter"];
@@ -29,9 +29,9 @@ const names = [
 
 /** Returns the code that a node receives, and the one that the centre gets. */
 function codesOf(found) {
-  const sent = wordsOfUplink(standingOf("failing", explainedBy([found])));
-  const standing = readUplink((name) => sent[sent.indexOf(name) + 1]);
-  return `${standing.causes[0].code} ${recordedCode(standing)}`;
+  const sent = wordsOfUplink(statusOf("failing", explainedBy([found])));
+  const status = readUplink((name) => sent[sent.indexOf(name) + 1]);
+  return `${status.causes[0].code} ${recordedCode(status)}`;
 }
 
 /** Starts with one item waiting, and with a user named `word` at both ends. */

@@ -95,7 +95,7 @@ export class Sender {
   }
 
   /** Looks without a line, also at a quiet stream. */
-  async look() {
+  async poll() {
     this.cut();
     for (let left = 14; left > 0; left--) await this.visit();
     return this;

@@ -4,10 +4,10 @@ import { StreamTerms } from "../../../src/uplink/stream-terms.ts";
 
 test("the backlog is counted once, unless the site refuses the count", () => {
   const terms = new StreamTerms(new StreamSource("key", "p:"), 5, false);
-  const look = { added: 90, length: 90, last: 90n, page: { count: 1, words: [`${1.7e12}-0`] } };
+  const keyState = { added: 90, length: 90, last: 90n, page: { count: 1, words: [`${1.7e12}-0`] } };
   const termsAfter = (reply) => {
     const steps = terms.of(
-      look,
+      keyState,
       { through: 10n, count: 10 },
       "own",
       new Map([["old", { through: 99n }]]),
@@ -28,9 +28,9 @@ test.each(["deletes old entries all the time", "refuses each count"])(
     const page = { count: 1, words: [`${1.7e12}-0`] };
     let counts = 0;
     for (let sent = 0; sent < 100; sent++) {
-      const look = { added: 1e6, length: 1e6 - 2000 * sent, first: 1n, last: 10n ** 6n, page };
+      const keyState = { added: 1e6, length: 1e6 - 2000 * sent, first: 1n, last: 10n ** 6n, page };
       const count = 999_000 + sent;
-      const steps = terms.of(look, { through: BigInt(count), count }, "own", cursors);
+      const steps = terms.of(keyState, { through: BigInt(count), count }, "own", cursors);
       if (steps.next().done) continue;
       counts++;
       steps.next([{ items: trouble.startsWith("refuses") ? [] : [{ text: `${1000 - sent}` }] }]);

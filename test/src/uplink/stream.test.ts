@@ -3,7 +3,7 @@
  * stream.
  */
 import { expect, test } from "bun:test";
-import { stampsKeyOf } from "../../../src/uplink/names.ts";
+import { checkpointsKeyOf } from "../../../src/uplink/names.ts";
 import { firstOf } from "../../support/run/effort.ts";
 import {
   describeWithLater,
@@ -23,7 +23,7 @@ import {
   valuesAt,
 } from "./sender.ts";
 
-const hashOf = (key: string) => stampsKeyOf(PREFIX, key);
+const hashOf = (key: string) => checkpointsKeyOf(PREFIX, key);
 
 for (const real of firstOf(1, laterServers)) {
   describeWithLater([real], `a stream on ${laterTitles[real]}`, () => {
@@ -87,7 +87,7 @@ for (const real of firstOf(1, laterServers)) {
         await site("XADD", "joined", "1-0", "v", letter.repeat(500_000));
       };
       await create("a");
-      const sender = await new Sender("joined", "stream").look();
+      const sender = await new Sender("joined", "stream").poll();
       await sender.ask();
       let steps = 0;
       await sender.visit(async () => ++steps === 4 && create("b"));
@@ -137,9 +137,9 @@ for (const real of firstOf(1, laterServers)) {
       const old = await new Sender("today", "stream").settle();
       await add("today", 10, 11);
       await site("XTRIM", "today", "MAXLEN", 4);
-      await old.look();
+      await old.poll();
       await site("RENAME", "today", "yesterday");
-      await old.look();
+      await old.poll();
       expect((await new Sender("yesterday", "stream", true, old.ledger).settle()).lost).toBe(0);
       await add("young", 1, 10);
       await site("XTRIM", "young", "MAXLEN", 4);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
-import { stampsMax } from "../../../src/uplink/marks.ts";
 import type { Batch } from "../../../src/uplink/track.ts";
+import { checkpointsMax } from "../../../src/uplink/watermarks.ts";
 import { effort, orSoak } from "../../support/run/effort.ts";
 import { testSeed } from "../../support/run/seed.ts";
 import { entriesOf, PREFIX, samplesOf } from "../../support/tools/uplink.ts";
@@ -72,7 +72,7 @@ describe("a stream", () => {
 
   test("with counted IDs is not repeated when the site returns to a copy from before the first batch", async () => {
     await add("counted", 1, 5);
-    const sender = await new Sender("counted", "stream").look();
+    const sender = await new Sender("counted", "stream").poll();
     const loseWrites = await siteCopy("counted");
     await sender.settle();
     await loseWrites();
@@ -96,7 +96,7 @@ describe("a stream", () => {
     expect(await valuesAt("between")).toEqual([...counting(1, 3), ...counting(2, 5)]);
   });
 
-  test("is not repeated for a gap that ACKED has left behind an older stamp", async () => {
+  test("is not repeated for a gap that ACKED has left behind an older checkpoint", async () => {
     await add("gap", 1, 2);
     await new Sender("gap", "stream").settle();
     await add("gap", 3, 6);
@@ -131,12 +131,12 @@ describe("a stream", () => {
     ["few", 5],
     ["more than one reading has", 300],
   ])(
-    "skips nothing when its IDs go back and pass the sent one between two looks: %s",
+    "skips nothing when its IDs go back and pass the sent one between two polls: %s",
     async (key, last) => {
       await add(key, 1, 3);
       const sender = await new Sender(key, "stream").settle();
       await add(key, 4, 4, () => "unsent");
-      await sender.look();
+      await sender.poll();
       await site("XTRIM", key, "MAXLEN", 0);
       await site("XSETID", key, "1-0");
       await add(key, 2, last);
@@ -194,7 +194,7 @@ describe("a stream", () => {
       await site("XTRIM", from, "MAXLEN", 6);
       await site("RENAME", from, to);
       const heir = new Sender(to, "stream", true, old.ledger);
-      for (const sender of first === "old" ? [old, heir] : [heir, old]) await sender.look();
+      for (const sender of first === "old" ? [old, heir] : [heir, old]) await sender.poll();
       await heir.settle();
       expect([heir.lost, heir.waiting, ...(await valuesAt(to))]).toEqual([1, 0, ...counting(4, 9)]);
     },
@@ -204,9 +204,9 @@ describe("a stream", () => {
     await add("busy", 1, 5);
     await add("calm", 100, 101);
     const calm = await new Sender("calm", "stream").settle();
-    const busy = await new Sender("busy", "stream", false, calm.ledger).look();
+    const busy = await new Sender("busy", "stream", false, calm.ledger).poll();
     await site("RENAME", "busy", "calm");
-    await busy.look();
+    await busy.poll();
     for (let round = 0; round < 14; round++) {
       await calm.visit();
       calm.ledger.onSearch();
@@ -250,7 +250,7 @@ describe("a stream", () => {
     await site("COPY", "original", "copy");
     await new Sender("copy", "stream", true, sender.ledger).settle();
     await add("original", 3, 5);
-    await sender.look();
+    await sender.poll();
     await site("DEL", "original");
     expect((await sender.settle()).lost).toBe(3);
   });
@@ -263,10 +263,10 @@ describe("a stream", () => {
     const sender = await new Sender(key, "stream").settle();
     await add(key, 2, 6);
     await site("XTRIM", key, "MAXLEN", 2);
-    await sender.look();
+    await sender.poll();
     const putBack = await siteCopy(key);
     await site("DEL", key);
-    expect(await sender.look()).toMatchObject({ lost: 3, waiting: 2 });
+    expect(await sender.poll()).toMatchObject({ lost: 3, waiting: 2 });
     if (key === "late") sender.search();
     await putBack();
     expect(await new Sender(key, "stream", true, sender.ledger).settle()).toMatchObject({
@@ -379,7 +379,7 @@ describe("a stream", () => {
     expect(await site("XACKDEL", "groups", "app", "ACKED", "IDS", 1, "5-0")).toEqual([1]);
   });
 
-  test("keeps few stamps and cursors over many restarts, and an old centre gets each entry once", async () => {
+  test("keeps few checkpoints and cursors over many restarts, and an old centre gets each entry once", async () => {
     await add("restarts", 1, 1);
     let restore = async () => {};
     for (let n = 2; n <= 40; n++) {
@@ -389,9 +389,9 @@ describe("a stream", () => {
     }
     const sender = new Sender("restarts", "stream");
     expect(await site("XINFO", "CONSUMERS", "restarts", `atoll-uplink:${PREFIX}`)).toHaveLength(
-      stampsMax,
+      checkpointsMax,
     );
-    expect(await centre("HLEN", sender.track.copy.stateKey)).toBe(2 * stampsMax + 1);
+    expect(await centre("HLEN", sender.track.copy.stateKey)).toBe(2 * checkpointsMax + 1);
     await restore();
     await sender.settle();
     expect(await valuesAt("restarts")).toEqual(counting(1, 40));
@@ -449,9 +449,9 @@ describe("a series", () => {
     await put("future", [1000, 1001]);
     await sender.settle();
     await put("future", [...counting(1002, 1006), ...counting(1200, 1229)].map(Number));
-    expect(await sender.look()).toMatchObject({ lost: 5, waiting: 30 });
+    expect(await sender.poll()).toMatchObject({ lost: 5, waiting: 30 });
     expect(await sender.settle()).toMatchObject({ lost: 5, waiting: 0 });
-    expect(await new Sender("future", "series").look()).toMatchObject({ lost: 5, waiting: 0 });
+    expect(await new Sender("future", "series").poll()).toMatchObject({ lost: 5, waiting: 0 });
     expect((await samplesOf(centre, `${PREFIX}future`)).size).toBe(33);
   });
 
@@ -467,7 +467,7 @@ describe("a series", () => {
       const sender = await new Sender(key, "series").settle();
       await put(key, [105, 115, 135]);
       await put(key, [120], 2);
-      expect(await sender.look()).toMatchObject({ lost: 0, waiting: 3 });
+      expect(await sender.poll()).toMatchObject({ lost: 0, waiting: 3 });
       await put(key, [newest]);
       expect(await sender.settle()).toMatchObject({ lost, waiting: 0 });
       expect((await samplesOf(centre, PREFIX + key)).size).toBe(9 - lost);
@@ -495,7 +495,7 @@ describe("a series", () => {
       await site("TS.CREATE", key, "RETENTION", 100);
       await put(key, [1, 2, 3, 9000]);
       const sender = new Sender(key, "series");
-      await (state === "sent" ? sender.settle() : sender.look());
+      await (state === "sent" ? sender.settle() : sender.poll());
       await site("TS.DEL", key, 9000, "+");
       await sender.settle();
       expect([...(await samplesOf(centre, PREFIX + key)).keys()].slice(0, 3)).toEqual([1, 2, 3]);
@@ -772,7 +772,7 @@ describe("random faults", () => {
       };
       const failsOver = seed % 2 === 0;
       const senders = await run(random, key, "series", write, failsOver);
-      // A return to a copy without stamps does lose the backlog. Only the senders of that time know it.
+      // A return to a copy without checkpoints does lose the backlog. Only the senders of that time know it.
       for (const sender of failsOver ? [await new Sender(key, "series").settle()] : senders)
         expect([sender.lost, sender.waiting]).toEqual([0, 0]);
       // Values grow. The centre keeps a later change that the site has lost.

@@ -2,9 +2,14 @@ import { expect, test } from "bun:test";
 import { keyHashSlot } from "../../../src/base/redis/hash-slot.ts";
 import { prefixProblem } from "../../../src/config/site-prefixes.ts";
 import { goneMax, Ledger, searchesToWait } from "../../../src/uplink/ledger.ts";
-import { parseMark, parseStamp, startOf, surplusOf } from "../../../src/uplink/marks.ts";
-import { stampsKeyOf, stateKeyOf, streamOfStampsKey } from "../../../src/uplink/names.ts";
+import { checkpointsKeyOf, stateKeyOf, streamOfCheckpointsKey } from "../../../src/uplink/names.ts";
 import { centreProblem, parseCentre, parseRate, parseTime } from "../../../src/uplink/settings.ts";
+import {
+  parseCheckpoint,
+  parseWatermark,
+  startOf,
+  surplusOf,
+} from "../../../src/uplink/watermarks.ts";
 
 test("the hash of a key has the prefix and the key's slot, and no two keys share one", () => {
   const keys = [
@@ -26,53 +31,55 @@ test("the hash of a key has the prefix and the key's slot, and no two keys share
     expect(names.map(keyHashSlot)).toEqual(keys.map((key) => keyHashSlot(prefix + key)));
     expect(names.filter((name) => !name.startsWith(prefix))).toEqual([]);
     expect(new Set(names).size).toBe(keys.length);
-    const atSite = keys.map((key) => stampsKeyOf(prefix, key));
+    const atSite = keys.map((key) => checkpointsKeyOf(prefix, key));
     expect(atSite.map(keyHashSlot)).toEqual(keys.map(keyHashSlot));
-    expect(atSite.map((name) => streamOfStampsKey(prefix, name))).toEqual(keys);
+    expect(atSite.map((name) => streamOfCheckpointsKey(prefix, name))).toEqual(keys);
   }
   expect(stateKeyOf("plant7:", "r:1")).toBe("plant7:atoll-uplink:{plant7:r:1}");
 });
 
 test("the start is the lower of a branch's two positions, with the late samples of other branches", () => {
-  const stamp = (branch, note, late?) => parseStamp(branch, note, late)!;
+  const checkpoint = (branch, note, late?) => parseCheckpoint(branch, note, late)!;
   const cursors = new Map([
-    ["1.a", parseMark("90:9:0")!],
-    ["2.b", parseMark("70:7:0:5:8")!],
+    ["1.a", parseWatermark("90:9:0")!],
+    ["2.b", parseWatermark("70:7:0:5:8")!],
   ]);
-  const second = stamp("2.b", "0:8:80:8:0", { from: 20n, to: 75n });
-  expect(startOf(cursors, [stamp("1.a", "0:6:60:6:0"), second]).mark).toMatchObject({
+  const second = checkpoint("2.b", "0:8:80:8:0", { from: 20n, to: 75n });
+  expect(startOf(cursors, [checkpoint("1.a", "0:6:60:6:0"), second]).watermark).toMatchObject({
     through: 70n,
     hole: { from: 5n, to: 70n },
   });
-  expect(startOf(cursors, [second], "2.b").mark.hole).toEqual({ from: 5n, to: 8n });
+  expect(startOf(cursors, [second], "2.b").watermark.hole).toEqual({ from: 5n, to: 8n });
   // Both holes begin with the same late sample, but the second branch has sent more of them.
   const twins = new Map([
-    ["1.a", parseMark("90:9:0")!],
-    ["2.b", parseMark("90:12:0")!],
+    ["1.a", parseWatermark("90:9:0")!],
+    ["2.b", parseWatermark("90:12:0")!],
   ]);
-  const stamps = [...twins.keys()].map((name) => stamp(name, "0:9:90:9:0", { from: 3n, to: 7n }));
-  expect(startOf(twins, stamps).branch).toBe("2.b");
+  const checkpoints = [...twins.keys()].map((name) =>
+    checkpoint(name, "0:9:90:9:0", { from: 3n, to: 7n }),
+  );
+  expect(startOf(twins, checkpoints).branch).toBe("2.b");
   // The site has returned to the middle of a hole, whose samples its count lacks.
-  expect(startOf(cursors, [stamp("1.a", "0:9:60:6:0:3:4")]).mark.hole).toEqual({
+  expect(startOf(cursors, [checkpoint("1.a", "0:9:60:6:0:3:4")]).watermark.hole).toEqual({
     from: 3n,
     to: 4n,
   });
-  expect(startOf(cursors, [stamp("3.c", "4:9:99:9:0")])).toEqual({
-    mark: { through: -1n, count: 4, lost: 0 },
+  expect(startOf(cursors, [checkpoint("3.c", "4:9:99:9:0")])).toEqual({
+    watermark: { through: -1n, count: 4, lost: 0 },
     branch: undefined,
   });
 });
 
-test("old stamps are thinned out, but not the first, the last, or the one in use", () => {
-  let stamps = [];
+test("old checkpoints are thinned out, but not the first, the last, or the one in use", () => {
+  let checkpoints = [];
   for (let number = 1; number <= 1000; number++) {
-    const surplus = surplusOf(stamps, "500.a");
-    stamps = [
-      ...stamps.filter((each) => !surplus.includes(each)),
-      parseStamp(`${number}.a`, "0:1:1:1:0"),
+    const surplus = surplusOf(checkpoints, "500.a");
+    checkpoints = [
+      ...checkpoints.filter((each) => !surplus.includes(each)),
+      parseCheckpoint(`${number}.a`, "0:1:1:1:0"),
     ];
   }
-  const numbers = stamps.map(({ branch }) => Number.parseInt(branch, 10));
+  const numbers = checkpoints.map(({ branch }) => Number.parseInt(branch, 10));
   expect(numbers).toEqual(expect.arrayContaining([1, 500, 999, 1000]));
   expect(numbers.filter((number) => number > 500 && number < 990).length).toBeGreaterThan(2);
 });
@@ -80,8 +87,12 @@ test("old stamps are thinned out, but not the first, the last, or the one in use
 test("the ledger waits for a bounded number of keys that are gone, and counts the backlogs of all", () => {
   const ledger = new Ledger();
   for (let number = 0; number < 3 * goneMax; number++) {
-    const look = { added: 1, last: 1n, stamps: [parseStamp(`${number}.a`, "0:1:1:1:0")] };
-    ledger.close(Object.assign(ledger.open("k", look), { unsent: 1 }));
+    const keyState = {
+      added: 1,
+      last: 1n,
+      checkpoints: [parseCheckpoint(`${number}.a`, "0:1:1:1:0")],
+    };
+    ledger.close(Object.assign(ledger.open("k", keyState), { unsent: 1 }));
   }
   expect(ledger.waiting).toBeLessThanOrEqual(goneMax);
   for (let left = searchesToWait; left > 0; left--) ledger.onSearch();

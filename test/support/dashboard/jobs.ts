@@ -9,12 +9,12 @@ export async function untilJob(
   isThere = (job: Job): boolean => job.state !== "running",
 ): Promise<Job> {
   let job: Job | null = null;
-  const look = async (): Promise<boolean> => {
+  const poll = async (): Promise<boolean> => {
     await pace(100);
     job = await client.call("job", null);
     return job !== null && isThere(job);
   };
-  await until(look, 100_000, () => JSON.stringify(job));
+  await until(poll, 100_000, () => JSON.stringify(job));
   return job!;
 }
 

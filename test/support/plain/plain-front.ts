@@ -7,7 +7,7 @@ import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import type { ClientLink } from "../../../src/node/clients/client.ts";
 import type { Login, PlainClient } from "../../../src/node/clients/plain-client.ts";
 import { Observers } from "../../../src/node/observers.ts";
-import { PlainFront, type RemoteWays } from "../../../src/proxy/front.ts";
+import { PlainFront, type RemoteStrategies } from "../../../src/proxy/front.ts";
 import type { Route } from "../../../src/proxy/layout.ts";
 import { wholeNode } from "../servers/bare-node.ts";
 
@@ -67,8 +67,8 @@ export class FrontRig {
   private nowMs = 1;
 
   constructor(
-    private route: Route = { way: "direct" },
-    ways: RemoteWays = {},
+    private route: Route = { strategy: "direct" },
+    strategies: RemoteStrategies = {},
   ) {
     const { node, changing } = this;
     node.configuration.overwrite("cluster-enabled", true);
@@ -80,7 +80,7 @@ export class FrontRig {
       watchFailovers: () => {},
       isGone: () => false,
     };
-    this.front = new PlainFront(node, layout, ways);
+    this.front = new PlainFront(node, layout, strategies);
   }
 
   open(login?: Login): TestLink {

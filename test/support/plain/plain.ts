@@ -59,11 +59,15 @@ export class PlainCluster {
     return client;
   }
 
-  /** Waits until a member gives new plain clients this way. */
-  untilWay(index: number, way: string): Promise<void> {
-    const hasWay = async (): Promise<boolean> =>
-      String(await this.member(index).call("INFO", "cluster")).includes(`plain_way:${way}\r`);
-    return until(hasWay, 20_000, () => `the way ${way}; the log:\n${this.member(index).log}`);
+  /** Waits until a member gives new plain clients this strategy. */
+  untilStrategy(index: number, strategy: string): Promise<void> {
+    const hasStrategy = async (): Promise<boolean> =>
+      String(await this.member(index).call("INFO", "cluster")).includes(`plain_way:${strategy}\r`);
+    return until(
+      hasStrategy,
+      20_000,
+      () => `the way ${strategy}; the log:\n${this.member(index).log}`,
+    );
   }
 
   async stop(): Promise<void> {

@@ -254,7 +254,7 @@ export function saysHealthy(info: string): boolean {
 }
 
 export class BoxNode implements WrittenNode {
-  /** Known after a `look`. */
+  /** Known after a `poll`. */
   id = "";
   private client: RespClient | undefined;
 
@@ -319,7 +319,7 @@ export class BoxNode implements WrittenNode {
   }
 
   /** Returns undefined if the node does not answer. */
-  async look(): Promise<NodeState | undefined> {
+  async poll(): Promise<NodeState | undefined> {
     try {
       // With a round trip for each command, the node could change its role between the replies.
       const replies = await this.mustAll([

@@ -185,8 +185,8 @@ export class TestSite implements WrittenCluster {
   }
 
   /** Returns the states of the nodes that answer. */
-  async look(): Promise<NodeState[]> {
-    const states = await Promise.all(this.runningMembers.map((node) => node.look()));
+  async poll(): Promise<NodeState[]> {
+    const states = await Promise.all(this.runningMembers.map((node) => node.poll()));
     return states.filter((state) => state !== undefined);
   }
 
@@ -201,14 +201,14 @@ export class TestSite implements WrittenCluster {
     let states: NodeState[] = [];
     const isReached = async (): Promise<boolean> => {
       const index = states.findIndex((state) => !isReady(state));
-      const polled = await states[index]?.node.look();
-      states = polled && !isReady(polled) ? states.with(index, polled) : await this.look();
+      const polled = await states[index]?.node.poll();
+      states = polled && !isReady(polled) ? states.with(index, polled) : await this.poll();
       return problem(states) === undefined || pace(POLL_MS).then(() => false);
     };
     try {
       await until(isReached, this.waitMs, () => `the site: ${problem(states)}`);
     } catch (cause) {
-      throw new Error(`${cause}\n${describe(await this.look())}\n${this.history}`, { cause });
+      throw new Error(`${cause}\n${describe(await this.poll())}\n${this.history}`, { cause });
     }
     return states;
   }

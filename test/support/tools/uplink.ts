@@ -3,7 +3,7 @@
  * at both ends.
  */
 import { connect, createServer, type Socket } from "node:net";
-import type { UplinkStanding } from "../../../src/health/uplink.ts";
+import type { UplinkStatus } from "../../../src/health/uplink.ts";
 import type { Argument, Reply } from "../clients/resp-client.ts";
 import { freePort } from "../run/ports.ts";
 import { elapse } from "../run/time.ts";
@@ -12,7 +12,7 @@ import { atollCommand, until } from "../servers/server.ts";
 export const PREFIX = "plant7:";
 
 export class TestUplink {
-  standing: UplinkStanding | undefined;
+  status: UplinkStatus | undefined;
   log = "";
   readonly process;
 
@@ -39,7 +39,7 @@ export class TestUplink {
     for await (const bytes of this.process.stdout) {
       const lines = (rest + Buffer.from(bytes).toString()).split("\n");
       rest = lines.pop()!;
-      for (const line of lines) this.standing = JSON.parse(line);
+      for (const line of lines) this.status = JSON.parse(line);
     }
   }
 
@@ -47,10 +47,10 @@ export class TestUplink {
     for await (const bytes of this.process.stderr) this.log += Buffer.from(bytes).toString();
   }
 
-  async untilReported(wanted: Partial<UplinkStanding>, timeoutMs?: number) {
-    const holds = () => Bun.deepMatch(wanted, this.standing ?? {});
-    await until(holds, timeoutMs, () => `${JSON.stringify([wanted, this.standing])}\n${this.log}`);
-    return this.standing!;
+  async untilReported(wanted: Partial<UplinkStatus>, timeoutMs?: number) {
+    const holds = () => Bun.deepMatch(wanted, this.status ?? {});
+    await until(holds, timeoutMs, () => `${JSON.stringify([wanted, this.status])}\n${this.log}`);
+    return this.status!;
   }
 
   async kill(signal: NodeJS.Signals = "SIGKILL") {

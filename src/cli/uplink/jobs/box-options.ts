@@ -9,7 +9,7 @@ import { addressText } from "../../../base/net/address.ts";
 import { askBox } from "../../../box/control-socket.ts";
 import { readBoxFile } from "../../../box/folder.ts";
 import { uplinkWords } from "../../../box/share/box-settings.ts";
-import { parseText } from "../../../box/share/text.ts";
+import { parseSiteConfig } from "../../../box/share/config.ts";
 import { commandLine } from "../../../supervisor/texts.ts";
 import type { UplinkOptions } from "../../../uplink-daemon/options.ts";
 import { parseArguments } from "../../shared/option-table.ts";
@@ -34,7 +34,7 @@ export async function optionsOfBox(
   const own = "state" in reply ? reply.state.boxes.find(({ isOwn }) => isOwn) : undefined;
   const address = addressText(file.bind ?? "127.0.0.1", own?.nodes[0]?.port ?? file.port);
   const access = [address, `--secret-file=${file.secretFile}`];
-  const { settings } = parseText(file.record.shared?.text ?? "");
+  const { settings } = parseSiteConfig(file.record.shared?.text ?? "");
   const words = uplinkWords(settings);
   const command = commandLine("uplink", job.name, ...access, ...words);
   if (words.length === 0)

@@ -15,7 +15,7 @@ export async function planFormerCentre(session: JobSession, centre: string): Pro
       if (session.matches(key) || !hasCause(error, "key-denied")) throw error;
       return undefined;
     });
-    return found?.look.outboxes?.some((each) => each.centre === centre) ? source : undefined;
+    return found?.keyState.outboxes?.some((each) => each.centre === centre) ? source : undefined;
   });
   if (sources.length === 0) return { lines: [], summary: `No stream has an outbox for ${centre}.` };
   const warning =

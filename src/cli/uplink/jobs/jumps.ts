@@ -9,9 +9,9 @@ import { shownKey } from "../../../health/uplink-text.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { scripts } from "../../../uplink/centre.ts";
 import { CentreCopy, type Request } from "../../../uplink/copy.ts";
-import { type Jump, planSkip, planStartNow, stampJump } from "../../../uplink/jump.ts";
-import { type Cursors, parsePosition } from "../../../uplink/marks.ts";
+import { checkpointJump, type Jump, planSkip, planStartNow } from "../../../uplink/jump.ts";
 import type { Source } from "../../../uplink/source.ts";
+import { type Cursors, parsePosition } from "../../../uplink/watermarks.ts";
 import { randomName } from "../../../uplink-daemon/forwarder.ts";
 import { Line } from "../../../uplink-daemon/line.ts";
 import { itemsText, type JobSession, KeyRefusal, type Plan, type SiteKey } from "./session.ts";
@@ -35,8 +35,8 @@ export class Jumps {
   }
 
   async startNow(): Promise<Plan> {
-    const keys = await this.plan(async ({ source, look }, cursors) => {
-      const plan = planStartNow(source, look, cursors);
+    const keys = await this.plan(async ({ source, keyState }, cursors) => {
+      const plan = planStartNow(source, keyState, cursors);
       return plan.kind === "jump" ? plan.jump : undefined;
     });
     if (keys.length === 0)
@@ -57,8 +57,8 @@ export class Jumps {
    * skips a valid entry.
    */
   async skip(id: string | undefined): Promise<Plan> {
-    const waiting = await this.plan(async ({ source, look, run }, cursors) => {
-      const plan = await run(planSkip(source, look, cursors));
+    const waiting = await this.plan(async ({ source, keyState, run }, cursors) => {
+      const plan = await run(planSkip(source, keyState, cursors));
       if (plan.kind === "refused") throw errorOf(plan.cause);
       return plan.kind === "jump" ? plan.jump : undefined;
     });
@@ -88,7 +88,7 @@ export class Jumps {
   }
 
   private fateOf(keys: readonly KeyJump[]): string {
-    return this.session.options.outbox || keys.some(({ look }) => look.hasOutbox)
+    return this.session.options.outbox || keys.some(({ keyState }) => keyState.hasOutbox)
       ? "The outbox will delete the entries at the site, as if they had been sent."
       : "They stay at the site, but an outbox that is switched on later deletes the entries.";
   }
@@ -132,9 +132,9 @@ export class Jumps {
       keys,
       ({ source }) => source.key,
       async ({ source, run, copy, jump }) => {
-        const stamp = await run(stampJump(source, jump, randomName()));
-        if (stamp.kind === "refused") throw errorOf(stamp.cause);
-        const request = copy.jump(stamp.branch, stamp.cursor, jump.skipped === undefined);
+        const checkpoint = await run(checkpointJump(source, jump, randomName()));
+        if (checkpoint.kind === "refused") throw errorOf(checkpoint.cause);
+        const request = copy.jump(checkpoint.branch, checkpoint.cursor, jump.skipped === undefined);
         if ((await this.send(source, request)).text !== "0") throw new Error(changedMeanwhile);
         return source;
       },

@@ -11,7 +11,12 @@ import { shownKey } from "../../../health/uplink-text.ts";
 import { deleteHashScript } from "../../../uplink/centre.ts";
 import { isFromPlace, isOwnClaim, quotesOf } from "../../../uplink/claim.ts";
 import { shellWord } from "../../../uplink/command-words.ts";
-import { lossesKeyOf, namePart, stateKeyOf, streamOfStampsKey } from "../../../uplink/names.ts";
+import {
+  lossesKeyOf,
+  namePart,
+  stateKeyOf,
+  streamOfCheckpointsKey,
+} from "../../../uplink/names.ts";
 import { type Claims, clockKeysOf, statusKeyOf } from "../../../uplink/status.ts";
 import { clientName } from "../options.ts";
 import { hasCause, itemsText, type JobSession, type Plan, type SiteKey } from "./session.ts";
@@ -129,21 +134,21 @@ export class Removal {
           return undefined;
         }),
     );
-    for (const { isOwn, centre } of keys.flatMap(({ look }) => look.outboxes ?? [])) {
+    for (const { isOwn, centre } of keys.flatMap(({ keyState }) => keyState.outboxes ?? [])) {
       if (!isOwn && centre !== undefined)
         this.notes.add(
           `The outbox for the centre ${centre} stays, and keeps entries at the site. If that address is no longer used, repeat this command with --outbox-of=${shellWord(centre)}`,
         );
     }
-    const isMarked = ({ look }: SiteKey): boolean =>
-      look.stamps.length > 0 || look.hasOutbox === true;
+    const isMarked = ({ keyState }: SiteKey): boolean =>
+      keyState.checkpoints.length > 0 || keyState.hasOutbox === true;
     const hashes = (await session.scan("site", `${namePart}*`, "hash")).filter(
-      (name) => name === lossesKeyOf(prefix) || streamOfStampsKey(prefix, name) !== undefined,
+      (name) => name === lossesKeyOf(prefix) || streamOfCheckpointsKey(prefix, name) !== undefined,
     );
     const sent = keys.filter((key) => isMarked(key) || session.matches(key.source.key));
     const names = [
       ...sent.map(({ source }) => source.key),
-      ...hashes.flatMap((name) => streamOfStampsKey(prefix, name) ?? []),
+      ...hashes.flatMap((name) => streamOfCheckpointsKey(prefix, name) ?? []),
     ];
     return { marked: keys.filter(isMarked), hashes, names };
   }
@@ -158,7 +163,7 @@ export class Removal {
     const record = statusKeyOf(prefix);
     const fields = await this.readRecord();
     const { owner = "", rival = "" } = fields.retired === undefined ? fields : {};
-    const checkpoints = marked.map(({ look }) => look.stamps);
+    const checkpoints = marked.map(({ keyState }) => keyState.checkpoints);
     const isOurs = (claim: string, isContested: boolean): boolean =>
       isFromPlace(claim, session.options.place) || isOwnClaim(claim, checkpoints, isContested);
     const isOwner = isOurs(owner, rival !== "");
@@ -202,7 +207,9 @@ export class Removal {
    * was killed before it could report that it had stopped.
    */
   private async isOwn(hashes: readonly string[], marked: readonly SiteKey[]): Promise<boolean> {
-    const branches = new Set(marked.flatMap(({ look }) => look.stamps.map(({ branch }) => branch)));
+    const branches = new Set(
+      marked.flatMap(({ keyState }) => keyState.checkpoints.map(({ branch }) => branch)),
+    );
     const own = await this.session.each(hashes, String, async (name) => {
       const head = await this.session.call("centre", name, ["HGET", name, "head"]);
       return branches.has(head.text.replace(/\/.*/, "")) ? name : undefined;
@@ -261,8 +268,8 @@ export class Removal {
     const cleaned = await session.each(
       site.marked,
       ({ source }) => source.key,
-      async ({ source, look }) => {
-        for (const command of source.removeAll(look.stamps))
+      async ({ source, keyState }) => {
+        for (const command of source.removeAll(keyState.checkpoints))
           await session.call("site", source.key, command);
         return source;
       },
@@ -277,9 +284,9 @@ export class Removal {
   }
 }
 
-function tracesLine({ source, look }: SiteKey): string {
-  const read = Math.max(0, ...look.stamps.map(({ mark }) => mark.count));
-  const unsent = Math.min(look.length, look.added - read);
-  const traces = look.hasOutbox ? "checkpoints and the outbox's group" : "checkpoints";
+function tracesLine({ source, keyState }: SiteKey): string {
+  const read = Math.max(0, ...keyState.checkpoints.map(({ watermark }) => watermark.count));
+  const unsent = Math.min(keyState.length, keyState.added - read);
+  const traces = keyState.hasOutbox ? "checkpoints and the outbox's group" : "checkpoints";
   return `${shownKey(source.key)}: ${traces}${unsent > 0 ? `; at least ${itemsText(source, unsent)} unsent` : ""}`;
 }

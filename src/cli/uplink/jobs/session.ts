@@ -13,7 +13,7 @@ import type { Reply } from "../../../resp/reply.ts";
 import { readKey } from "../../../uplink/jump.ts";
 import { centreRefusal, siteRefusal } from "../../../uplink/refusals.ts";
 import { SeriesSource } from "../../../uplink/series.ts";
-import type { Look, SiteSteps, Source } from "../../../uplink/source.ts";
+import type { KeyState, SiteSteps, Source } from "../../../uplink/source.ts";
 import { isClockKey } from "../../../uplink/status.ts";
 import { StreamSource } from "../../../uplink/stream.ts";
 import { scanPrimaries, typeNames } from "../../../uplink-daemon/discovery.ts";
@@ -40,8 +40,8 @@ export interface Plan {
 
 export interface SiteKey {
   readonly source: Source;
-  readonly look: Look;
-  /** Runs further commands on the same site connection from which `look` was read. */
+  readonly keyState: KeyState;
+  /** Runs further commands on the same site connection from which `keyState` was read. */
   run<Result>(steps: SiteSteps<Result>): Promise<Result>;
 }
 
@@ -114,7 +114,7 @@ export class JobSession {
     };
     const reading = await run(readKey(source));
     if (reading.kind === "refused") throw new KeyRefusal(reading.cause);
-    return reading.kind === "look" ? { source, look: reading.look, run } : undefined;
+    return reading.kind === "keyState" ? { source, keyState: reading.keyState, run } : undefined;
   }
 
   async call(end: "site" | "centre", key: string, command: KeyRequest): Promise<Reply> {

@@ -8,7 +8,7 @@ import { useLoaded } from "../data/hooks.ts";
 import { hrefWith, useRoute } from "../data/route.ts";
 import { NodeLink } from "../parts/nodes.tsx";
 import { Ago, Card, Empty, Loading, type Tone } from "../parts/parts.tsx";
-import { keeperLooks } from "./keeper.tsx";
+import { keeperBadges } from "./keeper.tsx";
 
 const eventsEveryMs = 5000;
 const eventsShownMax = 6;
@@ -79,7 +79,7 @@ function describe(event: HistoryEvent): readonly [Tone, readonly (JSX.Element | 
       return ["neutral", [node, " left."]];
     case "keeper": {
       const { state, text } = event.outlook!;
-      const [tone, word] = keeperLooks[state];
+      const [tone, word] = keeperBadges[state];
       if (state === "absent") return [tone, ["The box process of ", node, " stopped responding."]];
       return [tone, [`Keeper: ${text.replace(/^now: /, "") || word.toLowerCase()}.`]];
     }

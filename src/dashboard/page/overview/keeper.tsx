@@ -17,7 +17,7 @@ const needed = [
   ["CONFIG", "SET", directive, "yes"],
 ];
 
-export const keeperLooks: Readonly<Record<KeeperState, readonly [Tone, string]>> = {
+export const keeperBadges: Readonly<Record<KeeperState, readonly [Tone, string]>> = {
   forming: ["accent", "Forming"],
   working: ["accent", "Working"],
   waiting: ["warning", "Waiting"],
@@ -29,7 +29,7 @@ export const keeperLooks: Readonly<Record<KeeperState, readonly [Tone, string]>>
 
 export function Keeper({ keeping }: { keeping: Keeping }): JSX.Element {
   const { state } = keeping;
-  const [tone, word] = keeperLooks[state];
+  const [tone, word] = keeperBadges[state];
   return (
     <section class="overview-keeper" aria-label="Keeper">
       <h2>Keeper</h2>

@@ -13,7 +13,7 @@ import { hrefOf } from "../data/route.ts";
 import { Badge } from "../parts/parts.tsx";
 import { Keeper } from "./keeper.tsx";
 import { useSiteTrouble } from "./site-trouble.ts";
-import { Backups, Memory, Uplink } from "./standings.tsx";
+import { Backups, Memory, Uplink } from "./statuses.tsx";
 
 const badges = {
   bad: ["bad", "Urgent"],
@@ -60,8 +60,8 @@ export function Verdict({ findings }: { findings: readonly Finding[] }): JSX.Ele
       </div>
       {keeping && <Keeper keeping={keeping} />}
       {keeping?.fullness && <Memory fullness={keeping.fullness} />}
-      {keeping?.backup && <Backups standing={keeping.backup} />}
-      {uplink && <Uplink standing={uplink} />}
+      {keeping?.backup && <Backups status={keeping.backup} />}
+      {uplink && <Uplink status={uplink} />}
       {(others.length + remarks.length > 0 || (worst && siteTrouble)) && (
         <ul class="overview-findings">
           {remarks.map(([word, text]) => (

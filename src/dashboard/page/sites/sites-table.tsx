@@ -7,7 +7,7 @@ import { shown } from "../data/text.ts";
 import { hrefTo } from "../keys/address.ts";
 import { Badge, Table, type Tone } from "../parts/parts.tsx";
 
-export const statusLooks: Readonly<Record<SiteRow["status"], readonly [Tone, string]>> = {
+export const statusBadges: Readonly<Record<SiteRow["status"], readonly [Tone, string]>> = {
   silent: ["bad", "Silent"],
   down: ["bad", "Down"],
   stopped: ["bad", "Stopped"],
@@ -61,7 +61,7 @@ export function SitesTable({
 }
 
 function Row({ site, database }: { site: SiteRow; database: number }): JSX.Element {
-  const [tone, status] = statusLooks[site.status];
+  const [tone, status] = statusBadges[site.status];
   const pattern = `${site.prefix}*`;
   const keys = hrefTo({
     group: undefined,

@@ -9,7 +9,7 @@ import { call } from "../data/api.ts";
 import { useLoaded } from "../data/hooks.ts";
 import { hrefWith, useRoute } from "../data/route.ts";
 import { Card, Empty, MayNot, Notice, ShowAll, ViewTitle, WhenLoaded } from "../parts/parts.tsx";
-import { SitesTable, statusLooks } from "./sites-table.tsx";
+import { SitesTable, statusBadges } from "./sites-table.tsx";
 import "./sites.css";
 
 const everyMs = 5000;
@@ -114,7 +114,7 @@ function Counts(props: { sites: readonly SiteRow[]; chosen: string | undefined }
         const count = withStatus(props.sites, status).length;
         const isChosen = status === props.chosen;
         if (count === 0 && !isChosen) return undefined;
-        const [tone, title] = status === undefined ? ["accent", "All"] : statusLooks[status];
+        const [tone, title] = status === undefined ? ["accent", "All"] : statusBadges[status];
         return (
           <a key={title} class={`card ${tone}`} href={hrefWith({ status })} aria-current={isChosen}>
             <strong>{countText(count)}</strong> {title}

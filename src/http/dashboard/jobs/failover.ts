@@ -66,7 +66,7 @@ async function redirect(work: Work, replica: FleetNode, primary: FleetNode): Pro
 export async function failOverGroup(work: Work, group: string): Promise<string> {
   const sentinel = { address: work.visitor.ownAddress, label: "The sentinel" };
   const name = toByteText(group);
-  const look = async (): Promise<{ address: string; isRunning: boolean }> => {
+  const poll = async (): Promise<{ address: string; isRunning: boolean }> => {
     const { items } = await work.ask(sentinel, "SENTINEL", "MASTER", name);
     const field = (wanted: string): string =>
       items[items.findIndex(({ text }, at) => at % 2 === 0 && text === wanted) + 1]?.text ?? "";
@@ -74,11 +74,11 @@ export async function failOverGroup(work: Work, group: string): Promise<string> 
     return { address, isRunning: field("flags").includes("failover_in_progress") };
   };
   work.summary = `The sentinel is promoting a replica of ${group}.`;
-  const before = await look();
+  const before = await poll();
   await work.ask(sentinel, "SENTINEL", "FAILOVER", name);
-  if (!(await work.until(async () => !(await look()).isRunning, jobSentinelMsMax)))
+  if (!(await work.until(async () => !(await poll()).isRunning, jobSentinelMsMax)))
     throw new JobFailure(`The failover of ${group} has not ended yet. The sentinel continues it.`);
-  const { address } = await look();
+  const { address } = await poll();
   if (address === before.address)
     throw new JobFailure(`The sentinel has given up: no replica of ${group} has taken over.`);
   return `${nodeAt(work.fleet, address)?.label ?? address} is now the primary of ${group}.`;

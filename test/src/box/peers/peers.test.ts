@@ -151,10 +151,10 @@ describe("heartbeats", () => {
   test("a box that has rested may look before it answers, and learns of a closed link", async () => {
     const lost = Promise.withResolvers<void>();
     const a = openBox("a", { onLoss: lost.resolve, times: { redialMs: 1 } });
-    const look = () => {
+    const poll = () => {
       b.report = fullReport({ id: "fresh" });
     };
-    const b = openBox("b", { beforeAnswer: () => Promise.resolve().then(look) });
+    const b = openBox("b", { beforeAnswer: () => Promise.resolve().then(poll) });
     expect(await a.ask(b.name)).toBe("fresh");
     b.close();
     await lost.promise;

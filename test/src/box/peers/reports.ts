@@ -1,6 +1,6 @@
 /** Reports for the tests of the links between boxes. */
 import type { BoxReport } from "../../../../src/keeper/report.ts";
-import { standingOf } from "../../../support/tools/uplink-standing.ts";
+import { statusOf } from "../../../support/tools/uplink-status.ts";
 
 const id = "a".repeat(32);
 const name = "box-1.example:7000";
@@ -82,7 +82,7 @@ export function fullReport(changes = {}): BoxReport {
     release: "0.2.0, commit 1a2b3c4d",
     nodeTimeoutMs: 5000,
     hasOwnPassword: false,
-    uplink: { term: 1, standing: standingOf("offline", { reason: "refused" }) },
+    uplink: { term: 1, standing: statusOf("offline", { reason: "refused" }) },
     hasHeartbeats: true,
     wantsRestart: false,
     wantsTurn: true,

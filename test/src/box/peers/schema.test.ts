@@ -42,12 +42,12 @@ test.each([
   expect(read(changes)).toBeUndefined();
 });
 
-test("a standing of the uplink that cannot be read does not silence its box", () => {
-  const { standing } = fullReport().uplink;
+test("a status of the uplink that cannot be read does not silence its box", () => {
+  const { standing: status } = fullReport().uplink;
   const uplinkWith = (changes) =>
-    read({ uplink: { term: 1, standing: { ...standing, ...changes } } }).uplink;
+    read({ uplink: { term: 1, standing: { ...status, ...changes } } }).uplink;
   expect(uplinkWith({ waiting: -1 })).toEqual({ term: 1 });
-  expect(uplinkWith({ warnings: undefined }).standing).toEqual(standing);
+  expect(uplinkWith({ warnings: undefined }).standing).toEqual(status);
   expect(uplinkWith({ warnings: 2 }).standing.warnings).toBe(2);
   expect(uplinkWith({ state: "asleep" }).standing.state).toBe("failing");
 });

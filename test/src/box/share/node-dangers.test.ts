@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
+import { parseSiteConfig } from "../../../../src/box/share/config.ts";
 import { answerShare } from "../../../../src/box/share/requests.ts";
-import { parseText } from "../../../../src/box/share/text.ts";
 
 const MB = 2 ** 20;
 const cache = "maxmemory-policy allkeys-lru";
@@ -15,7 +15,7 @@ async function refusalOf(text: string, command: string, { own = [], node = {}, b
     { id: "b", slots: [], primaryId: "a", isSynchronized: true },
   ];
   const boxes = roles.map((role, at) => {
-    const { settings } = parseText(own[at] ?? "");
+    const { settings } = parseSiteConfig(own[at] ?? "");
     const evicts = /-lru/.test(settings.get("maxmemory-policy") ?? text);
     return {
       shown: role.id,

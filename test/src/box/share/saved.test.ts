@@ -1,15 +1,15 @@
 import { expect, test } from "bun:test";
-import { checkText } from "../../../../src/box/share/check.ts";
+import { checkSiteConfig } from "../../../../src/box/share/check.ts";
+import { formatSiteConfig } from "../../../../src/box/share/config.ts";
 import {
   changedTargets,
   configurationToSave,
   planRestore,
   savedAsFile,
 } from "../../../../src/box/share/saved.ts";
-import { formatText } from "../../../../src/box/share/text.ts";
 import { backupDefaults } from "../../../../src/keeper/backup-plan.ts";
 import { Membership } from "../../../../src/keeper/membership.ts";
-import { noText } from "../../../../src/keeper/shared-state.ts";
+import { noConfig } from "../../../../src/keeper/shared-state.ts";
 import { mergeSites } from "../../../../src/keeper/site.ts";
 
 function siteWith(text: string, own = {}, ownUsers = []) {
@@ -33,7 +33,7 @@ test("an opt-out from saving hashes lasts when an older box drops its line", () 
   const founded = { members: [{ id: "a", version: 1 }], abandoned: [], backsUpConfiguration: true };
   const box = new Membership({ id: "a", site: founded });
   for (const text of ["backup-configuration no\nhz 20", "hz 20"])
-    box.setShared({ ...noText, text });
+    box.setShared({ ...noConfig, text });
   for (const site of [mergeSites(box.site, founded), mergeSites(founded, box.site)])
     expect(backupDefaults(site)).toContainEqual(["backup-configuration", "no"]);
 });
@@ -47,7 +47,7 @@ test("targets that were edited during a restore are found", () => {
 test("no password and no secret is saved, wherever it was written", () => {
   const secret = `atoll1-${"ab".repeat(32)}`;
   const file = `# hunter2\nrequirepass hunter2\nuser a on >hunter2\nuser b ~${secret}\nuser ${secret} on\nsyslog-ident redis://a:hunter2@b`;
-  const site = siteWith(`${formatText(checkText(file))}\nmasterauth hunter2`, {
+  const site = siteWith(`${formatSiteConfig(checkSiteConfig(file))}\nmasterauth hunter2`, {
     logfile: "hunter2",
   });
   expect(JSON.stringify(configurationToSave(site))).not.toMatch(/hunter2|atoll1-/);
@@ -61,17 +61,19 @@ test("no password and no secret is saved, wherever it was written", () => {
 test("a site keeps its own backups and uplink, and an unpacked file names no target", () => {
   const live = siteWith("backup-target /live\nhz 20\nuplink-prefix live:");
   const { text, targets } = plan(live, siteWith("backup-target /test\ntimeout 5\nuser tester on"));
-  expect(formatText(text)).toBe("backup-target /test\nhz 20");
+  expect(formatSiteConfig(text)).toBe("backup-target /test\nhz 20");
   expect([...targets.values()]).toEqual(["/live", "live:"]);
-  expect(formatText(checkText(savedAsFile(configurationToSave(live))))).toBe("hz 20");
+  expect(formatSiteConfig(checkSiteConfig(savedAsFile(configurationToSave(live))))).toBe("hz 20");
 });
 
 test("what only site.conf had closed stays closed", () => {
   const own = { "user default": undefined, "enable-debug-command": "no" };
   const from = siteWith("enable-debug-command yes", own);
-  expect(formatText(plan(from).text)).toBe("user default off");
-  expect(formatText(plan(from, siteWith("", own)).text)).toBe("");
-  expect(formatText(plan(siteWith("user default ~redis://a:b@c")).text)).toBe("user default off");
+  expect(formatSiteConfig(plan(from).text)).toBe("user default off");
+  expect(formatSiteConfig(plan(from, siteWith("", own)).text)).toBe("");
+  expect(formatSiteConfig(plan(siteWith("user default ~redis://a:b@c")).text)).toBe(
+    "user default off",
+  );
 });
 
 test("own settings that would leave the site more open are found", () => {

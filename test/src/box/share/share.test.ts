@@ -1,11 +1,11 @@
 import { beforeEach, expect, test } from "bun:test";
 import { hashOf } from "../../../../src/acl/user.ts";
 import { ignoredUplinkSettings, uplinkWords } from "../../../../src/box/share/box-settings.ts";
-import { checkText } from "../../../../src/box/share/check.ts";
+import { checkSiteConfig } from "../../../../src/box/share/check.ts";
+import { parseSiteConfig } from "../../../../src/box/share/config.ts";
 import { nodeShareOf } from "../../../../src/box/share/node-share.ts";
 import { answerShare } from "../../../../src/box/share/requests.ts";
-import { parseText } from "../../../../src/box/share/text.ts";
-import { noText } from "../../../../src/keeper/shared-state.ts";
+import { noConfig } from "../../../../src/keeper/shared-state.ts";
 import { savedForms } from "../../../support/samples/saved-forms.ts";
 
 const figures = { usedBytes: 50 << 20, limitBytes: 90 << 20, evicts: false };
@@ -175,12 +175,12 @@ test("the lines of an uplink become options of its tool, and reach no node", asy
   const files = ["password", "cacert", "cert", "key"].map((name) => `uplink-${name}-file /${name}`);
   const more = ["uplink-rate 20kb", "UPLINK-interval 5s", "uplink-db 3", "hz 20"];
   expect((await apply(uplink + [...files, ...more].join("\n"))).refusal).toBeUndefined();
-  expect(uplinkWords(parseText(text).settings)).toEqual([
+  expect(uplinkWords(parseSiteConfig(text).settings)).toEqual([
     ...["rediss://centre", "--keys=a:*", "--keys=é:*", "--prefix=p:"],
     ...["--centre-password-file=/password", "--centre-cacert=/cacert", "--centre-cert=/cert"],
     ...["--centre-key=/key", "--rate=20kb", "--interval=5s", "--db=3"],
   ]);
-  expect(nodeShareOf({ ...noText, text }, [], {}).settings).toEqual({ hz: "20" });
+  expect(nodeShareOf({ ...noConfig, text }, [], {}).settings).toEqual({ hz: "20" });
   expect(await apply(await show())).toMatchObject({ refusal: undefined, lines: [] });
 });
 
@@ -220,7 +220,7 @@ test("limits and the outbox need a confirmation when they delete more, and boxes
   for (const line of lines) expect((await apply(uplink + line)).refusal).toContain("deletes");
   const file = uplink + lines.join("\n");
   await ask({ kind: "apply", text: file, isTrial: false, isConfirmed: true });
-  const { settings } = parseText(text);
+  const { settings } = parseSiteConfig(text);
   expect(uplinkWords(settings).slice(4)).toEqual([
     "--centre-maxlen=500",
     "--centre-retention=30d",
@@ -236,13 +236,13 @@ test("limits and the outbox need a confirmation when they delete more, and boxes
   const widened = file.replace("uplink-keys", "uplink-keys jobs");
   expect((await apply(widened)).refusal).toContain("deletes all entries");
   expect((await apply(file.replace("30d", "40d").replace("yes", "no"))).refusal).toBeUndefined();
-  expect(uplinkWords(parseText(text).settings)).not.toContain("--outbox");
+  expect(uplinkWords(parseSiteConfig(text).settings)).not.toContain("--outbox");
 });
 
 test("the outbox's patterns are stored in a form with which the uplink of 0.4.0 does not start", async () => {
   await ask({ kind: "apply", text: `${uplink}uplink-outbox yes`, isConfirmed: true });
   expect((await set("uplink-outbox-keys", "a", "b")).refusal).toBeUndefined();
-  expect(uplinkWords(parseText(text).settings).slice(4)).toEqual([
+  expect(uplinkWords(parseSiteConfig(text).settings).slice(4)).toEqual([
     "--outbox-keys=a",
     "--outbox-keys=b",
     "--outbox-groups=1",
@@ -253,7 +253,7 @@ test("the outbox's patterns are stored in a form with which the uplink of 0.4.0 
     );
   expect(
     ignoredUplinkSettings(
-      parseText(text).settings,
+      parseSiteConfig(text).settings,
       ["0.4.0", "0.5.0"].map((release) => ({ name: "box", release })),
     ),
   ).toEqual([expect.stringContaining("nothing is sent")]);
@@ -274,7 +274,7 @@ test("an uplink needs three lines, and another target or prefix needs a confirma
 
 const set = (...words: string[]) => ask({ kind: "set", words, isTrial: false });
 const unset = (...words: string[]) => ask({ kind: "unset", words, isTrial: false });
-const stored = (name: string) => parseText(text).settings.get(name);
+const stored = (name: string) => parseSiteConfig(text).settings.get(name);
 const uplinkLines = "uplink-target redis://centre.invalid\nuplink-keys a:*\nuplink-prefix p:";
 
 test("set and unset change one line, under any of its names", async () => {
@@ -435,8 +435,8 @@ test("an outdated file and a short interval are accepted in the advised form", a
 });
 
 test("a refusal does not point to a site.conf that would refuse the line, too", () => {
-  expect(checkText("appendonly no", true)).toEndWith("durable writes need appendonly yes");
-  expect(checkText("tls-auth-clients yes")).toEndWith("site.conf with http-tls yes");
+  expect(checkSiteConfig("appendonly no", true)).toEndWith("durable writes need appendonly yes");
+  expect(checkSiteConfig("tls-auth-clients yes")).toEndWith("site.conf with http-tls yes");
 });
 
 test("the first password of the user default comes with a warning", async () => {

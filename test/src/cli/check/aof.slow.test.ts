@@ -95,7 +95,7 @@ describeWithRedis("the tools for files", () => {
     expect(statSync(directory).mtimeMs).toBeGreaterThan(1_000_000);
   });
 
-  test("check-aof cuts a durable copy only with its void mark", async () => {
+  test("check-aof cuts a durable copy only with its void marker", async () => {
     const kept = set.repeat(40_000);
     const damaged = `?${set}${set}`;
     const directory = directoryWith({
@@ -103,7 +103,7 @@ describeWithRedis("the tools for files", () => {
       [last]: kept + damaged,
     });
     const end = () => readFileSync(join(directory, last), "latin1").slice(kept.length);
-    // The limit lets the file shrink, but refuses the mark.
+    // The limit lets the file shrink, but refuses the marker.
     const limited = Bun.$`echo y | prlimit --fsize=${kept.length}: ${atollCommand()} check-aof --fix ${join(directory, manifest)}`;
     expect(await limited.nothrow().text()).toContain("durable copy");
     expect(end()).toBe(damaged);

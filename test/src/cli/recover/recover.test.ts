@@ -334,7 +334,7 @@ describe("a session", () => {
     const steps = [];
     let nowMs = 0;
     const session = new RecoverySession(options, {
-      look: async () => {
+      poll: async () => {
         const next = situations.length > 1 ? situations.shift() : situations[0];
         if (next instanceof Error) throw next;
         return next;
@@ -451,7 +451,7 @@ describe("a session", () => {
     expect((await run([serving])).text).toContain("only with empty folders");
   });
 
-  test("announces a shortfall, and the copies that it passes over", async () => {
+  test("announces missing data, and the copies that it passes over", async () => {
     const c = running("c", { of: "a", shortfall: "of a gap" });
     const d = running("d", { of: "a", offset: 20, shortfall: "of an error" });
     expect((await run([outage({ c, d })], {})).text).toMatch(

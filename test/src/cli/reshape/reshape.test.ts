@@ -37,7 +37,7 @@ async function run({
   const modules = {
     progress: { show: say, print: say, clear() {} },
     askBox: async () => states.shift(),
-    sendWish: async ({ isTrial }) => {
+    sendRequest: async ({ isTrial }) => {
       if (!isTrial) changes++;
       return { ...state(one), reshape: inTurn(previews) };
     },

@@ -74,7 +74,7 @@ test("a refused record stops no data, and neither the verdict nor other sites' c
   await site.call("XADD", clockKeysOf("r:")[0], "*", "clock", "");
   const uplink = startUplink(site, `${centre.url}/2`);
   await site.call("XADD", "r:door", "*", "state", "open");
-  await until(() => /refuses the status record.*WRONGTYPE/.test(uplink.standing?.reason ?? ""));
+  await until(() => /refuses the status record.*WRONGTYPE/.test(uplink.status?.reason ?? ""));
   await site.call("XADD", "r:door", "*", "state", "shut");
   await untilLength(centre, "r:door", 2, uplink);
   await centre.call("DEL", statusKeyOf(PREFIX));

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { standingSchema } from "../../../../src/box/peers/schema.ts";
+import { statusSchema } from "../../../../src/box/peers/schema.ts";
 import { parseArguments } from "../../../../src/cli/shared/option-table.ts";
 import { jobOptionsOf, uplinkOptionsOf, uplinkTable } from "../../../../src/cli/uplink/options.ts";
 import { runProgram } from "../../../support/run/programs.ts";
@@ -7,7 +7,7 @@ import { atollCommand } from "../../../support/servers/server.ts";
 
 test("with --progress, bad arguments are also reported in the form that a box reads", async () => {
   const { code, output, errors } = await runProgram([...atollCommand(), "uplink", "--progress"]);
-  const { state, reason } = standingSchema.parse(JSON.parse(output));
+  const { state, reason } = statusSchema.parse(JSON.parse(output));
   expect([code, state, errors]).toEqual([1, "stopped", `atoll uplink: ${reason}\n`]);
 });
 

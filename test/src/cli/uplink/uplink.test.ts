@@ -170,8 +170,8 @@ test("while the line is down it reports why, what waits and what is lost, and th
   await uplink.untilReported({ state: "offline" });
   await add("r:1", 30);
   await site("XTRIM", "r:1", "MAXLEN", 10);
-  const standing = await uplink.untilReported({ state: "offline", waiting: 10, lost: 20 });
-  expect(standing.reason).toStartWith(`127.0.0.1:${line.port}: `);
+  const status = await uplink.untilReported({ state: "offline", waiting: 10, lost: 20 });
+  expect(status.reason).toStartWith(`127.0.0.1:${line.port}: `);
   line.isDown = false;
   await uplink.untilReported({ state: "current", waiting: 0, lost: 20, sent: 15 });
   expect(await centre("XLEN", `${PREFIX}r:1`)).toBe(15);

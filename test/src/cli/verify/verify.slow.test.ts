@@ -36,7 +36,7 @@ describe("a durable shard", () => {
   afterEach(() => cluster.stop());
 
   const nameOf = ({ port }) => `127.0.0.1:${port}`;
-  const standing = async () => readComparison(await primary.must("INFO", "verification"));
+  const comparisonStatus = async () => readComparison(await primary.must("INFO", "verification"));
   const photoOf = (member) => member.must("READONLY").then(() => member.must("GET", "photo\n"));
 
   async function verify(...words) {
@@ -134,8 +134,8 @@ describe("a durable shard", () => {
     const replies = await client.pipeline([["CONFIG", "SET", "rdb-key-save-delay", 0], ["BGSAVE"]]);
     client.close();
     expect(replies).toEqual(["OK", "Background saving started"]);
-    await until(async () => !(await standing()).isRunning);
-    expect((await standing()).failure).toContain("saving");
+    await until(async () => !(await comparisonStatus()).isRunning);
+    expect((await comparisonStatus()).failure).toContain("saving");
 
     await replicas[0].must("CONFIG", "SET", "cluster-compare-data", "no");
     await expectVerify(

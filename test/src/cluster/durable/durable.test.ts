@@ -53,15 +53,15 @@ test("the texts of nodes.conf and of the bus stay as released", () => {
 test("pings after a voter's last write do not count against a candidate", () => {
   const voter = new DurableCore(a, hardState);
   voter.onLoaded({ term: 7, offset: 128 });
-  voter.step({ ...view, isPrimary: false, lastMark: { term: 7, offset: 100 } });
+  voter.step({ ...view, isPrimary: false, lastMarker: { term: 7, offset: 100 } });
   const refuses = (offset: number) =>
     hasMoreData(parseStatus(statusText(voter.status))!, {
       ...status,
       position: { term: 7, offset },
     });
   expect([99, 100].map(refuses)).toEqual([true, false]);
-  for (const lastMark of [undefined, { term: 6, offset: 100 }]) {
-    voter.step({ ...view, isPrimary: false, lastMark });
+  for (const lastMarker of [undefined, { term: 6, offset: 100 }]) {
+    voter.step({ ...view, isPrimary: false, lastMarker });
     expect([127, 128].map(refuses)).toEqual([true, false]);
   }
 });

@@ -43,22 +43,22 @@ function electorateOf(state) {
 test("members come before a list, and the boxes name only the voters", () => {
   const state = fromConfig(threePrimaries(), 1);
   state.give(slotsOf([0, 16_383]), state.myself);
-  const look = () => {
+  const poll = () => {
     const { listedIds, needsStatusOfPrimary, voterCount, quorum } = electorateOf(state);
     return [listedIds, needsStatusOfPrimary, voterCount, quorum];
   };
   state.durable = new Durable(me, newHardState);
-  expect(look()).toEqual([[], false, 1, 1]);
+  expect(poll()).toEqual([[], false, 1, 1]);
   state.voterList = { primaryId: me, epoch: 1, version: 1, ids: [me, a, b] };
-  expect(look()).toEqual([[me, a, b], false, 3, 2]);
+  expect(poll()).toEqual([[me, a, b], false, 3, 2]);
   const members = { term: 1, version: 1, ids: [me, a, b, c] };
   state.durable = new Durable(me, { ...newHardState, members });
-  expect(look()).toEqual([members.ids, true, 4, 3]);
+  expect(poll()).toEqual([members.ids, true, 4, 3]);
   state.boxVoterIds = [a];
-  expect(look()).toEqual([members.ids, true, 1, 1]);
+  expect(poll()).toEqual([members.ids, true, 1, 1]);
   // The boxes of a reshaped site keep naming voters after it has become durable.
   state.keepsBoxVoters = true;
-  expect(look()).toEqual([members.ids, true, 4, 3]);
+  expect(poll()).toEqual([members.ids, true, 4, 3]);
 });
 
 test("members change one at a time, after their majority has saved the list", () => {

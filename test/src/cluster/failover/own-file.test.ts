@@ -52,7 +52,7 @@ test.each([
   ["waits until it knows the primary's offset", 0, b, false],
   ["stands once it has everything", 100, b, true],
   ["stands if the primary asks for that", 0, a, true],
-])("a replica whose primary has started late %s", (_, replicationOffset, accuser, isStanding) => {
+])("a replica whose primary has started late %s", (_, replicationOffset, accuser, isStatus) => {
   const teller = restarted({ offset: 100, linkUp: true, lastContactMs: 1 });
   teller.handle({ kind: "site", voterIds: null, isUnfit: false });
   const facts = { ...loaded, offset: 100, linkUp: true, lastContactMs: teller.nowMs };
@@ -60,5 +60,5 @@ test.each([
   teller.hear(a, ping("ping"), { state: "fail", replicationOffset });
   teller.hear(accuser, { type: "fail", nodeId: a }, { state: "fail" });
   const isScheduled = teller.wait(900).some(({ text }) => /^Start of elec/.test(text));
-  expect(isScheduled).toBe(isStanding);
+  expect(isScheduled).toBe(isStatus);
 });

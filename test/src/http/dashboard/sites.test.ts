@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { stampsKeyOf, stateKeyOf } from "../../../../src/uplink/names.ts";
+import { checkpointsKeyOf, stateKeyOf } from "../../../../src/uplink/names.ts";
 import { clockKeysOf } from "../../../../src/uplink/status.ts";
 import { recordCommand } from "../../../support/dashboard/site-records.ts";
 import { own, Rig } from "./support.ts";
@@ -49,11 +49,11 @@ test("other clients are served during a search", async () => {
   rig.must(`EVAL "for i = 1, 20000 do redis.call('SET', i, '') end" 0`);
   const counts = new Set();
   let isDone = false;
-  const look = () => {
+  const poll = () => {
     counts.add(/cmdstat_scan:calls=\d+/.exec(rig.must("INFO commandstats"))?.[0]);
-    if (!isDone) setImmediate(look);
+    if (!isDone) setImmediate(poll);
   };
-  look();
+  poll();
   await list(rig.client());
   isDone = true;
   expect(counts.size).toBeGreaterThan(4);
@@ -80,7 +80,11 @@ test.each(["atoll-uplink:", "atoll-uplink:{x}:", "a:atoll-uplink:b:", "a:atoll-u
   "the prefix %s is listed once, with or without its record",
   async (prefix) => {
     const rig = new Rig();
-    for (const name of [stateKeyOf(prefix, "k"), stampsKeyOf(prefix, "k"), clockKeysOf(prefix)[0]])
+    for (const name of [
+      stateKeyOf(prefix, "k"),
+      checkpointsKeyOf(prefix, "k"),
+      clockKeysOf(prefix)[0],
+    ])
       rig.must(`HSET ${name} a b`);
     expect(rowsOf(await list(rig.client()))).toEqual([`${prefix} no-record`]);
     rig.must(`DEL ${stateKeyOf(prefix, "k")}`);

@@ -159,11 +159,11 @@ test("a client from the time of several shards is not reused once there is only 
   const { plain } = rest.node;
   const open = spyOn(plain, "open");
   await rest.ask("/ping");
-  open.mock.results[0].value.way = "spread";
-  Object.defineProperty(plain, "way", { value: "spread", configurable: true });
+  open.mock.results[0].value.strategy = "spread";
+  Object.defineProperty(plain, "strategy", { value: "spread", configurable: true });
   await rest.ask("/ping");
   expect(open).toHaveBeenCalledTimes(1);
-  Object.defineProperty(plain, "way", { value: "direct" });
+  Object.defineProperty(plain, "strategy", { value: "direct" });
   expect(await rest.ask("/ping")).toContain("PONG");
   expect([open.mock.calls.length, rest.clientCount]).toEqual([2, 1]);
 });

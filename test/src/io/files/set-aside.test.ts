@@ -34,7 +34,7 @@ function openBox(diskBytes?: number) {
     names: () => readdirSync(folder).sort().join(" "),
     run(hours: number) {
       const watch = startWatch();
-      for (let hour = 0; hour <= hours; hour++) watch.look(hour * 3_600_000, []);
+      for (let hour = 0; hour <= hours; hour++) watch.poll(hour * 3_600_000, []);
     },
     [Symbol.dispose]: () =>
       diskBytes ? unmount(directory) : rmSync(directory, { recursive: true }),
@@ -93,7 +93,7 @@ test("only a change ends the rest of a box, and an entry that a power cut has in
   box.keep();
   expect([10_000, 20_000].map((ms) => watch.hasChanged(ms))).toEqual([true, false]);
   rmSync(join(box.folder, "7-writes-1/reason.txt"));
-  expect(watch.look(30_000, [])).toBeUndefined();
+  expect(watch.poll(30_000, [])).toBeUndefined();
   box.run(1);
   expect(box.names()).toBe("");
 });
@@ -104,12 +104,12 @@ unless(missingMount, test)(
     using box = openBox(24 * MB);
     for (const bytes of [1, 4 * MB, 6 * MB]) box.keep(bytes);
     expect(box.names()).toBe("7-writes-1 7-writes-2");
-    box.startWatch().look(
+    box.startWatch().poll(
       0,
       [7, 8].map((port) => ({ port, usedBytes: 3 * MB })),
     );
     expect(box.names()).toBe("7-writes-1 7-writes-2");
-    box.startWatch().look(0, [{ port: 7, usedBytes: 10 * MB }]);
+    box.startWatch().poll(0, [{ port: 7, usedBytes: 10 * MB }]);
     expect(box.names()).toBe("7-writes-1");
     box.keep(4 * MB);
     process.env[ASIDE_VARIABLE] = box.folder;

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { Membership } from "../../../../src/keeper/membership.ts";
-import { noText } from "../../../../src/keeper/shared-state.ts";
+import { noConfig } from "../../../../src/keeper/shared-state.ts";
 import { Growth, startingVoterOf } from "../../../../src/keeper/small/growth.ts";
 import { member, surveyOf } from "../sites.ts";
 
@@ -9,7 +9,7 @@ const members = Object.entries({ a: "X", b: "b0", c: "c0" }).map(([id, voterId])
   member(id, { voterId }),
 );
 const site = { shape: { shards: 1 }, small: { boxId: "a", shards: 1 }, members };
-const newer = { ...noText, version: { number: 1, runId: "a" } };
+const newer = { ...noConfig, version: { number: 1, runId: "a" } };
 
 function round(growth, voterCount, boxes = three, ofThird = {}) {
   const report = { shared: newer };
@@ -33,7 +33,7 @@ test.each([
   ["is off", "silent x", {}],
   ["is behind", "x?", {}],
   ["wants the turn", "x", { wantsTurn: true }],
-  ["lacks the configuration", "x", { shared: noText }],
+  ["lacks the configuration", "x", { shared: noConfig }],
   ["has not saved it", "x", { shared: { ...newer, isUnsaved: true } }],
 ])("the first box votes alone again if the third %s", (_, c, ofThird) => {
   const growth = new Growth();

@@ -19,8 +19,8 @@ test("a single box waits for the command, which works once", () => {
   expect(keeper.record).toBeUndefined();
   expect(keeper.outlook.text).toEndWith("run atoll found");
   expect(keeper.outlook.text).toContain("start the other boxes of that site");
-  expect(keeper.wish(found).effects[0].record.site.shape).toEqual({ shards: 1 });
-  expect(keeper.wish(found).refusal).toContain("already");
+  expect(keeper.submit(found).effects[0].record.site.shape).toEqual({ shards: 1 });
+  expect(keeper.submit(found).refusal).toContain("already");
 });
 
 test.each([
@@ -34,19 +34,19 @@ test.each([
   ["without --replicas", { shape: { replicas: 1 } }, [], listeningMs],
   ["without --shards", { shape: { shards: 3 } }, [], listeningMs],
 ])("it is refused: %s", (reason, changes, answers, forMs) => {
-  expect(waiting(changes, answers, forMs).wish(found).refusal).toContain(reason);
+  expect(waiting(changes, answers, forMs).submit(found).refusal).toContain(reason);
 });
 
 test("a box that lists only itself calls its old site back, and founds no other", () => {
   const keeper = waiting();
   keeper.onCall(emptyReport("b", { site: siteOf(usual) }), "10.0.0.2", listeningMs);
   expect(keeper.contacts()).toContain("10.0.0.2:7000");
-  expect(keeper.wish(found).refusal).toContain("has called from 10.0.0.2");
+  expect(keeper.submit(found).refusal).toContain("has called from 10.0.0.2");
 });
 
 test("a small site is hidden from empty boxes of earlier releases", () => {
   const keeper = waiting();
-  keeper.wish(found);
+  keeper.submit(found);
   const shownTo = (changes) => keeper.onCall(emptyReport("b", changes), "10.0.0.2", 0).site;
   expect(shownTo({})).toBeUndefined();
   expect(shownTo({ nodeCountMax: 10 })).toBeDefined();

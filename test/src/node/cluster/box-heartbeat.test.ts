@@ -6,9 +6,9 @@ import { DiskWrites } from "../../../../src/node/stats/disk-writes.ts";
 test("each heartbeat of the box renews the node's memory ceiling", () => {
   const share = mock();
   const node = { gates: new Set(), diagnostics: { memoryWatch: { share } } };
-  const orders = { machineBytes: 2 ** 30 };
+  const instructions = { machineBytes: 2 ** 30 };
   const core = { queries: { isPrimary: true } };
-  const member = Object.assign(Object.create(SiteMember.prototype), { node, orders, core });
+  const member = Object.assign(Object.create(SiteMember.prototype), { node, instructions, core });
   const boxAges = [undefined, 10, 20];
   const page = { beatAsNode: () => {}, takeBoxAgeMs: () => boxAges.shift() };
   const heartbeat = new BoxHeartbeat(page, { steadyMs: () => 1000 }, () => [], {});
@@ -18,8 +18,8 @@ test("each heartbeat of the box renews the node's memory ceiling", () => {
   heartbeat.beat();
   heartbeat.beat();
   expect(share.mock.calls).toEqual([
-    [orders, false],
-    [orders, false],
+    [instructions, false],
+    [instructions, false],
   ]);
 });
 

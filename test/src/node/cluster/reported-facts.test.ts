@@ -6,10 +6,10 @@ import { expect, test } from "bun:test";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "../../../../build/tools.ts";
-import { NodeLink } from "../../../../src/box/look.ts";
+import { NodeLink } from "../../../../src/box/node-link.ts";
 import { uptimeMs } from "../../../../src/io/process/uptime.ts";
 import { essenceOf, reportOf } from "../../../../src/keeper/report.ts";
-import { UNFINISHED_KEY, wordsOfOrders } from "../../../../src/resp/site-orders.ts";
+import { UNFINISHED_KEY, wordsOfInstructions } from "../../../../src/resp/site-instructions.ts";
 import { nodesPassword, nodesUser } from "../../../../src/secret/derived.ts";
 import { newSecretText } from "../../../../src/secret/secret.ts";
 import { readSecrets } from "../../../../src/secret/secret-file.ts";
@@ -36,7 +36,7 @@ const fieldsByFact = {
   "site.refusal": "cluster_site_refusal",
   "isLoading,": "loading",
   "replication.linkUp": "master_link_status master_sync_in_progress",
-  "replication.shortfall": "replica_lacks_data",
+  "replication.missingData": "replica_lacks_data",
   "clients.size": "connected_clients connected_slaves cluster_connections",
   "typeOf(0, unfinishedKey)": "restore_is_unfinished",
   "appendOnly.isSyncSlow": "aof_pending_bio_fsync",
@@ -57,9 +57,11 @@ const otherFields = `used_memory maxmemory master_repl_offset hidden_series hidd
   file_check_last_time file_check_damage_found file_check_last_damage file_check_failure`;
 
 test("each field of INFO that a box reads has a fact that its node watches", () => {
-  const look = source("box/look.ts");
-  const readers = [...look.matchAll(/"\.\.\/(resp\/.*\.ts)"/g)].map(([, path]) => source(path));
-  const calls = [look, ...readers].join().matchAll(/info(?:Number|Text)\(info, "(\w+)"/g);
+  const linkSource = source("box/node-link.ts");
+  const readers = [...linkSource.matchAll(/"\.\.\/(resp\/.*\.ts)"/g)].map(([, path]) =>
+    source(path),
+  );
+  const calls = [linkSource, ...readers].join().matchAll(/info(?:Number|Text)\(info, "(\w+)"/g);
   const known = [...Object.values(fieldsByFact), otherFields].join(" ").split(/\s+/);
   const read = [...calls].map(([, name]) => name);
   expect(read).toContain("file_check_overdue");
@@ -78,7 +80,7 @@ test("a node counts each change of its report without being asked, and ignores t
   const server = await startServer({ args, directory, env: { ATOLL_BOX: "1" } });
   const link = new NodeLink({ host: "127.0.0.1", port: server.port, directory }, () => login);
   const report = async () =>
-    essenceOf(reportOf(await link.look(server.pid))) +
+    essenceOf(reportOf(await link.poll(server.pid))) +
     (await link.call("ACL", "LIST")).items.length;
   const run = (text: string) => () => link.call(...text.split(" "));
   const changes = async (act: () => unknown): Promise<void> => {
@@ -89,10 +91,13 @@ test("a node counts each change of its report without being asked, and ignores t
   };
   try {
     const bootMs = Math.round(Date.now() - uptimeMs());
-    const orders = wordsOfOrders({ health: { level: "healthy", causes: [], reason: "" }, bootMs });
-    await changes(() => link.call("CLUSTER", "KEEPER", "healthy", "", ...orders));
+    const instructions = wordsOfInstructions({
+      health: { level: "healthy", causes: [], reason: "" },
+      bootMs,
+    });
+    await changes(() => link.call("CLUSTER", "KEEPER", "healthy", "", ...instructions));
     await changes(run("CLUSTER ADDSLOTSRANGE 0 16383"));
-    await until(async () => (await link.look(server.pid)).isOk, 20_000);
+    await until(async () => (await link.poll(server.pid)).isOk, 20_000);
     await changes(run("CONFIG SET cluster-keeper-paused yes"));
     await changes(run("ACL SETUSER newcomer"));
     await changes(run("ACL DELUSER newcomer"));
@@ -109,10 +114,10 @@ test("a node counts each change of its report without being asked, and ignores t
     await changes(() => rmSync(file));
 
     const other = new NodeLink({ host: "127.0.0.1", port: server.port, directory }, () => login);
-    await other.call("CLUSTER", "KEEPER", "healthy", "", ...orders);
+    await other.call("CLUSTER", "KEEPER", "healthy", "", ...instructions);
     await until(() => link.page.changeCount > link.changeCount, 20_000);
     other.close();
-    await link.call("CLUSTER", "KEEPER", "healthy", "", ...orders);
+    await link.call("CLUSTER", "KEEPER", "healthy", "", ...instructions);
     await report();
 
     link.close();

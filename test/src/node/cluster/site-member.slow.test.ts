@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { uptimeMs } from "../../../../src/io/process/uptime.ts";
-import { wordsOfOrders } from "../../../../src/resp/site-orders.ts";
+import { wordsOfInstructions } from "../../../../src/resp/site-instructions.ts";
 import { clientsPassword, nodesPassword, nodesUser } from "../../../../src/secret/derived.ts";
 import { newSecretText } from "../../../../src/secret/secret.ts";
 import { readSecrets } from "../../../../src/secret/secret-file.ts";
@@ -33,15 +33,15 @@ async function startNode(directory, ...more) {
   await box.must("AUTH", nodesUser, nodesPassword(secrets, ""));
   const password = clientsPassword(secrets[0]);
   await client.must("AUTH", password);
-  const words = (orders) => {
+  const words = (instructions) => {
     const bootMs = Math.round(Date.now() - uptimeMs());
     const all = {
       health: { level: "healthy", causes: [], reason: "" },
       isUnfit: false,
       bootMs,
-      ...orders,
+      ...instructions,
     };
-    return ["CLUSTER", "KEEPER", "healthy", "nothing to do", ...wordsOfOrders(all)];
+    return ["CLUSTER", "KEEPER", "healthy", "nothing to do", ...wordsOfInstructions(all)];
   };
   const untilInfo = (text, ...command) =>
     until(async () => String(await box.call(...command)).includes(text), 20_000);
@@ -51,7 +51,7 @@ async function startNode(directory, ...more) {
     password,
     words,
     untilInfo,
-    tell: (orders) => box.must(...words(orders)),
+    tell: (instructions) => box.must(...words(instructions)),
   };
 }
 

@@ -5,7 +5,7 @@ import { uplinkSilenceMs, uplinkText } from "../../../../src/health/uplink.ts";
 import { readUplinkInfo, wordsOfUplink } from "../../../../src/resp/uplink-info.ts";
 import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 import { startServer } from "../../../support/servers/server.ts";
-import { standingOf } from "../../../support/tools/uplink-standing.ts";
+import { statusOf } from "../../../support/tools/uplink-status.ts";
 
 function start() {
   const node = wholeNode();
@@ -32,7 +32,7 @@ test("INFO has the section only between a report and FORGET", () => {
 
 test("the warnings of all uplinks are counted, and the first is shown unless one fails", () => {
   const { say, read } = start();
-  const words = wordsOfUplink(standingOf("current", { warnings: 1, reason: "evicted" }));
+  const words = wordsOfUplink(statusOf("current", { warnings: 1, reason: "evicted" }));
   // A node of 0.3.0 would export a reason as a failure.
   expect(words).not.toContain("reason");
   say(`UPLINK REPORT ${words.join(" ")}`);
@@ -47,7 +47,7 @@ test("the warnings of all uplinks are counted, and the first is shown unless one
 test("causes reach the readers of INFO, even if they are longer than a reason", () => {
   const { say, read, time } = start();
   const causes = [cause("centre-refuses", { subject: "é=%3A", error: ":".repeat(300) })];
-  const words = wordsOfUplink(standingOf("failing", { reason: "refused", causes }));
+  const words = wordsOfUplink(statusOf("failing", { reason: "refused", causes }));
   say(`UPLINK REPORT '${words.join("' '")}'`);
   expect(read().causes).toEqual(causes);
   expect(uplinkText(read())).toStartWith("failing for 0 s: é=%3A: at the centre");

@@ -30,7 +30,7 @@ test("the search for a gap in a long log leaves time for other work", () => {
   const log = Buffer.alloc(synced, "v");
   log.set(format.header);
   log.set(format.filler(gap, gap + 512), gap);
-  const bytes = Buffer.concat([log, format.syncMark({ position: synced, syncedBytes: synced })]);
+  const bytes = Buffer.concat([log, format.syncMarker({ position: synced, syncedBytes: synced })]);
   let nowMs = 0;
   const read = (start, count) => {
     nowMs += 10;

@@ -140,15 +140,15 @@ export class Pair {
 
   open(login?: Login, address = "10.0.0.1:5000") {
     const link = new TextLink(address);
-    const lane = this.tunnel.open(link, login);
-    const write = (text: string) => lane.receive(latin1(text));
+    const channel = this.tunnel.open(link, login);
+    const write = (text: string) => channel.receive(latin1(text));
     /** Sends the inline command, if there is one. Returns what has arrived since the last call. */
     const say = (line?: string): string => {
       if (line !== undefined) write(`${line}\r\n`);
       this.settle();
       return link.take();
     };
-    return { link, lane, write, say };
+    return { link, channel, write, say };
   }
 
   runTurn(): void {

@@ -89,12 +89,12 @@ describe("clients", () => {
       const client = random.pick(clients);
       if (random.chance(0.3)) {
         client.received += client.link.take();
-        client.lane.onDrained();
+        client.channel.onDrained();
       } else if (!client.link.isPaused) {
         const length = 1 + random.below(65_536);
         client.write(client.input.slice(0, length));
         client.input = client.input.slice(length);
-        if (client.input === "") client.lane.onInputEnd();
+        if (client.input === "") client.channel.onInputEnd();
       }
       if (random.chance(0.7)) pair.step();
     }

@@ -20,7 +20,7 @@ import {
 import { scaled } from "../../../../support/run/machine-speed.ts";
 import { testWithLater } from "../../../../support/servers/later-servers.ts";
 import { startServer } from "../../../../support/servers/server.ts";
-import { standingOf } from "../../../../support/tools/uplink-standing.ts";
+import { statusOf } from "../../../../support/tools/uplink-status.ts";
 
 describeWithBrowser("the overview", () => {
   let browser: TestBrowser;
@@ -288,15 +288,15 @@ describeWithBrowser("the overview", () => {
     const line = tab.page.getByRole("region", { name: "Uplink" });
     const before = await sentence.filter({ hasNotText: "not been checked" }).innerText();
     const figures = { state_seconds: 7200, lag_seconds: 90_000, waiting: 70, lost: 5 };
-    const standing = standingOf("offline", { ...figures, reason: "<b>centre</b>: refused" });
-    await client.must("UPLINK", "REPORT", ...wordsOfUplink(standing));
+    const status = statusOf("offline", { ...figures, reason: "<b>centre</b>: refused" });
+    await client.must("UPLINK", "REPORT", ...wordsOfUplink(status));
     await tab.untilText(
       ": <b>centre</b>: refused; 2 keys; 70 waiting, 1 d 1 h behind; 5 lost before being sent",
     );
     expect(await line.innerText()).toMatch(/Offline\s+for 2 h/);
     await untilSentence(tab, before);
     await tab.expectSound("uplink");
-    const warned = standingOf("current", { warnings: 1, reason: "r:1 was evicted" });
+    const warned = statusOf("current", { warnings: 1, reason: "r:1 was evicted" });
     await client.must("UPLINK", "REPORT", ...wordsOfUplink(warned));
     await tab.untilText("2 keys; 1 warning: r:1 was evicted");
     expect(await line.getByText("Current").getAttribute("class")).toContain("warning");

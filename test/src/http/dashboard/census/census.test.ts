@@ -81,7 +81,7 @@ describe("a cluster", () => {
   };
   const pair = (infos, forbidden = "") => cluster([line("b", other, "master")], infos, forbidden);
 
-  test("has roles, slots and standings, with IPv6 and host names", async () => {
+  test("has roles, slots and statuses, with IPv6 and host names", async () => {
     const fleet = await cluster(
       [
         "b fd00::2:7001@17001,two.example master,fail? - 0 0 1 connected 100-199",

@@ -1,25 +1,25 @@
 /**
- * Writes the checkpoints (`Stamp`) of one key, and keeps them in memory if the site does not store them. A site whose
+ * Writes the checkpoints of one key, and keeps them in memory if the site does not store them. A site whose
  * disk has failed refuses all writes, which is when forwarding matters most. Redis may also evict the hash that holds a
  * stream's checkpoints.
  *
- * A checkpoint in memory is not rolled back together with the data, although rule 2 of `marks.ts` requires that. It is
+ * A checkpoint in memory is not rolled back together with the data, although rule 2 of `watermarks.ts` requires that. It is
  * therefore valid only for the current connection: a server that loses writes in a restart or a failover also closes
  * that connection.
  */
 import { isError, type Reply } from "../resp/reply.ts";
-import { oldestOf, openingNote, parseStamp, type Stamp } from "./marks.ts";
 import { nameTagOf } from "./names.ts";
-import type { Look, SiteSteps, Source, StampChange } from "./source.ts";
+import type { CheckpointChange, KeyState, SiteSteps, Source } from "./source.ts";
+import { type Checkpoint, oldestOf, openingNote, parseCheckpoint } from "./watermarks.ts";
 
 const refusesAllWrites = /^(?:MISCONF|NOREPLICAS|OOM)\b/;
 
-export class Stamps {
+export class CheckpointStore {
   /** The error with which the site refused to store checkpoints. It is set while they exist only in memory. */
   refusal: string | undefined;
   /** The checkpoints stored at the site, as of the last read or write. */
-  stored: readonly Stamp[] = [];
-  private unsaved: readonly Stamp[] = [];
+  stored: readonly Checkpoint[] = [];
+  private unsaved: readonly Checkpoint[] = [];
   private added = 0;
 
   constructor(private readonly source: Source) {}
@@ -31,7 +31,7 @@ export class Stamps {
   }
 
   /** Returns the checkpoints stored at the site, merged with those that exist only in memory. */
-  readonly complete = (stored: readonly Stamp[], added: number): readonly Stamp[] => {
+  readonly complete = (stored: readonly Checkpoint[], added: number): readonly Checkpoint[] => {
     if (stored.length === 0 && this.source.place === "hash")
       this.unsaved = withChanges(this.stored, this.unsaved);
     else if (this.unsaved.length > 0) {
@@ -47,17 +47,19 @@ export class Stamps {
    * Applies a change to the checkpoints. Returns undefined if it was recorded, either at the site or in memory, and
    * otherwise the site's reply.
    */
-  *write(change: StampChange): SiteSteps<Reply | undefined> {
+  *write(change: CheckpointChange): SiteSteps<Reply | undefined> {
     const [reply] = yield this.source.write(change);
-    const stamps = change.stamps.flatMap(({ branch, note }) => parseStamp(branch, note) ?? []);
+    const checkpoints = change.checkpoints.flatMap(
+      ({ branch, note }) => parseCheckpoint(branch, note) ?? [],
+    );
     if (reply!.text === "1") {
-      this.stored = withChanges(without(this.stored, change.obsolete), stamps);
-      this.unsaved = without(this.unsaved, [...stamps, ...change.obsolete]);
+      this.stored = withChanges(without(this.stored, change.obsolete), checkpoints);
+      this.unsaved = without(this.unsaved, [...checkpoints, ...change.obsolete]);
       this.refusal = undefined;
       return undefined;
     }
     if (!isError(reply!, refusesAllWrites)) return reply;
-    this.unsaved = withChanges(without(this.unsaved, change.obsolete), stamps);
+    this.unsaved = withChanges(without(this.unsaved, change.obsolete), checkpoints);
     this.refusal = reply!.text;
     return undefined;
   }
@@ -66,19 +68,19 @@ export class Stamps {
    * Tries to store the checkpoints that exist only in memory, and to move those stored in the wrong place. Returns true
    * if it succeeded, in which case the key must be read again.
    */
-  *save({ isMisplaced }: Look): SiteSteps<boolean> {
+  *save({ isMisplaced }: KeyState): SiteSteps<boolean> {
     if (this.unsaved.length === 0 && !isMisplaced) return false;
     const { source, missesLateSamples } = this;
     // A series checkpoint that existed only in memory has not tracked out-of-order samples. Store it as if it had read
     // nothing, so that its samples are sent again, which is harmless.
-    const stamps = missesLateSamples
+    const checkpoints = missesLateSamples
       ? without(this.unsaved, this.stored).map(({ branch, base, added }) => ({
           branch,
           note: openingNote(base, added),
         }))
       : this.unsaved;
     const kind = source.type === "series" && !missesLateSamples ? "extend" : "create";
-    const [reply] = yield source.write({ kind, stamps, obsolete: [] });
+    const [reply] = yield source.write({ kind, checkpoints, obsolete: [] });
     if (reply!.type === "error") return false;
     this.stored = withChanges(this.stored, this.unsaved);
     this.unsaved = [];
@@ -99,23 +101,34 @@ export class Stamps {
  * Returns the key's checkpoints, or an empty list if the key has been renamed, replaced or set back since they were
  * written.
  */
-export function validStamps({ key }: Source, { stamps, history }: Look): readonly Stamp[] {
+export function validCheckpoints(
+  { key }: Source,
+  { checkpoints, history }: KeyState,
+): readonly Checkpoint[] {
   const tag = `.${nameTagOf(key)}`;
-  return history === "unbroken" && stamps.every(({ branch }) => branch.includes(tag)) ? stamps : [];
+  return history === "unbroken" && checkpoints.every(({ branch }) => branch.includes(tag))
+    ? checkpoints
+    : [];
 }
 
-function branchesOf(stamps: readonly Pick<Stamp, "branch">[]): string[] {
-  return stamps.map(({ branch }) => branch);
+function branchesOf(checkpoints: readonly Pick<Checkpoint, "branch">[]): string[] {
+  return checkpoints.map(({ branch }) => branch);
 }
 
-function without(stamps: readonly Stamp[], others: readonly Pick<Stamp, "branch">[]): Stamp[] {
-  return stamps.filter(({ branch }) => !others.some((other) => other.branch === branch));
+function without(
+  checkpoints: readonly Checkpoint[],
+  others: readonly Pick<Checkpoint, "branch">[],
+): Checkpoint[] {
+  return checkpoints.filter(({ branch }) => !others.some((other) => other.branch === branch));
 }
 
-function withChanges(stamps: readonly Stamp[], changes: readonly Stamp[]): Stamp[] {
+function withChanges(
+  checkpoints: readonly Checkpoint[],
+  changes: readonly Checkpoint[],
+): Checkpoint[] {
   const changed = changes.map((change) => ({
     ...change,
-    late: stamps.find(({ branch }) => branch === change.branch)?.late,
+    late: checkpoints.find(({ branch }) => branch === change.branch)?.late,
   }));
-  return [...without(stamps, changes), ...changed];
+  return [...without(checkpoints, changes), ...changed];
 }

@@ -8,10 +8,13 @@ import type { Question } from "../node/execution/parts.ts";
 import type { PrimarySocket } from "../node/replication/primary-stream.ts";
 import type { Connect } from "../resp/link.ts";
 import { watchFailovers } from "./failovers.ts";
-import type { RemoteWays } from "./front.ts";
+import type { RemoteStrategies } from "./front.ts";
 import type { Gather } from "./gather/gather.ts";
 
-export function remoteWays(cluster: ClusterRuntime, connect: Connect<PrimarySocket>): RemoteWays {
+export function remoteStrategies(
+  cluster: ClusterRuntime,
+  connect: Connect<PrimarySocket>,
+): RemoteStrategies {
   const { node, core } = cluster;
   return {
     shareEvents: () => core.queries.dataNodeIds().forEach(cluster.tellEvents),

@@ -21,14 +21,19 @@ import {
   sharedStoreMsMax,
   urgentPauseMs,
 } from "./limits.ts";
-import { compareVersions, type SharedText, type TextVersion, versionName } from "./shared-state.ts";
+import {
+  type ConfigVersion,
+  compareVersions,
+  type SharedConfig,
+  versionName,
+} from "./shared-state.ts";
 import type { Survey } from "./survey.ts";
 
 /**
  * Takes the current shared configuration, and returns the new one or a refusal. It is called again if a concurrent
  * proposal from another box forces a retry.
  */
-export type TextChange = (text: string) => string | { readonly refusal: string };
+export type ConfigChange = (text: string) => string | { readonly refusal: string };
 
 export interface EditEnd {
   readonly id: string;
@@ -38,19 +43,19 @@ export interface EditEnd {
 
 interface Edit {
   readonly id: string;
-  readonly change: TextChange;
+  readonly change: ConfigChange;
   deadlineMs: number;
   /** The most recent configuration version that this box proposed with this edit. */
-  version?: TextVersion;
+  version?: ConfigVersion;
   refusal?: string | undefined;
   isConfirmed?: boolean;
 }
 
-export class TextEditor {
+export class ConfigEditor {
   /** This box's place in the queue of boxes that want to change the configuration. See `SharedReport.ticket`. */
   ticket: number | undefined;
   private edits: Edit[] = [];
-  private ballot: TextVersion | undefined;
+  private ballot: ConfigVersion | undefined;
   private count = 0;
   private retryMs = 0;
 
@@ -65,7 +70,7 @@ export class TextEditor {
   }
 
   /** Queues a change. Returns its ID, or undefined if the queue is full. */
-  add(change: TextChange, nowMs: number): string | undefined {
+  add(change: ConfigChange, nowMs: number): string | undefined {
     if (this.edits.length >= sharedEditsMax) return undefined;
     const id = `${this.runId.slice(0, 12)}.${++this.count}`;
     this.edits.push({ id, change, deadlineMs: nowMs + sharedEditMsMax });
@@ -76,7 +81,7 @@ export class TextEditor {
    * Advances the Paxos protocol by one step, and returns this box's new state. `own` must already include what was
    * learned from this round's answers.
    */
-  advance(own: SharedText, survey: Survey, nowMs: number): SharedText {
+  advance(own: SharedConfig, survey: Survey, nowMs: number): SharedConfig {
     const { ballot } = this;
     const open = this.edits.filter(({ isConfirmed }) => !isConfirmed);
     const reports = survey.boxes.flatMap(({ member, report }) =>
@@ -102,7 +107,7 @@ export class TextEditor {
     return own;
   }
 
-  private begin(own: SharedText, survey: Survey, nowMs: number): SharedText {
+  private begin(own: SharedConfig, survey: Survey, nowMs: number): SharedConfig {
     const ticket = survey.isMajority() ? (this.ticket ?? own.promised.number) : undefined;
     this.ticket = ticket;
     if (ticket === undefined || nowMs < this.retryMs) return own;
@@ -118,7 +123,7 @@ export class TextEditor {
     return { ...own, promised: this.ballot };
   }
 
-  private confirm(open: readonly Edit[], ballot: TextVersion, nowMs: number): void {
+  private confirm(open: readonly Edit[], ballot: ConfigVersion, nowMs: number): void {
     this.ballot = this.ticket = undefined;
     for (const edit of open.filter(({ version }) => version === ballot)) {
       edit.isConfirmed = true;
@@ -130,7 +135,7 @@ export class TextEditor {
    * Removes and returns the edits that have finished or timed out. A confirmed edit first waits briefly for the nodes
    * to apply it, so that a new user can log in as soon as the command returns.
    */
-  takeEnded(own: SharedText, { nodes }: Survey, nowMs: number): EditEnd[] {
+  takeEnded(own: SharedConfig, { nodes }: Survey, nowMs: number): EditEnd[] {
     const isSpread = nodes.every(({ site }) => site?.configVersion === versionName(own.version));
     const ended = this.edits.filter(
       (edit) => nowMs >= edit.deadlineMs || (edit.isConfirmed && isSpread),
@@ -148,7 +153,7 @@ export class TextEditor {
   }
 }
 
-function written(own: SharedText, edits: readonly Edit[], nowMs: number): SharedText {
+function written(own: SharedConfig, edits: readonly Edit[], nowMs: number): SharedConfig {
   const version = own.promised;
   assert(compareVersions(own.version, version) < 0, "a version has only one text");
   let { text, editIds } = own;

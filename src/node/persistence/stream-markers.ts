@@ -1,7 +1,7 @@
 import { concat } from "../../base/bytes/bytes.ts";
 import type { StreamPoint } from "../../base/redis/lineage.ts";
-import { AofMarks } from "../../persistence/aof-marks.ts";
-import { apartLine, checkLine, unverifiedLine } from "../../persistence/check-marks.ts";
+import { AofMarkers } from "../../persistence/aof-markers.ts";
+import { apartLine, checkLine, unverifiedLine } from "../../persistence/check-markers.ts";
 import type { LogFacts } from "../../persistence/log-facts.ts";
 import type { AofManifest } from "../../persistence/manifest.ts";
 import { type FilePoint, isRestore, type Worth } from "../../persistence/recovery.ts";
@@ -16,10 +16,10 @@ import type { AofWriter } from "./aof-writer.ts";
 const noBytes = new Uint8Array();
 
 /**
- * Appends the journal to the append-only file, interleaved with the annotations ("marks") that record replication
- * offsets and checksums (`aof-marks.ts`, `check-marks.ts`). Marks are written only in cluster mode.
+ * Appends the journal to the append-only file, interleaved with the annotations ("markers") that record replication
+ * offsets and checksums (`aof-markers.ts`, `check-markers.ts`). Markers are written only in cluster mode.
  */
-export class StreamMarks {
+export class StreamMarkers {
   /** The replication ID and offset at which the loaded files end. */
   loadedPoint: FilePoint | undefined;
   /** True once `loadedPoint` no longer describes the data in memory. */
@@ -34,7 +34,7 @@ export class StreamMarks {
   private isUnverifiedRecorded = false;
   /**
    * True after a rollback has truncated the file. The rollback verified the remaining commands, even though it may have
-   * removed the mark with their checksum.
+   * removed the marker with their checksum.
    */
   isCutVerified = false;
   /** The loaded files contain writes that a client has sent to this node while it was a replica. */
@@ -43,7 +43,7 @@ export class StreamMarks {
   /** The name of the current incremental file, and the database that is selected at its end. */
   name = "";
   database = 0;
-  private marks: AofMarks | undefined;
+  private markers: AofMarkers | undefined;
   private readonly matcher = new StreamMatcher();
 
   constructor(private readonly node: BareNode) {}
@@ -87,7 +87,7 @@ export class StreamMarks {
   markClientWrites(writer: AofWriter | undefined): void {
     const line = apartLine(this.node.journal.stream.replicationId, true);
     const { loadedPoint: point } = this;
-    // Drop the ancestors from `loadedPoint`, so that no later check mark claims that the data still matches the loaded
+    // Drop the ancestors from `loadedPoint`, so that no later check marker claims that the data still matches the loaded
     // replication history.
     this.loadedPoint = point && { replid: point.replid, offset: point.offset };
     this.skip(line.length);
@@ -113,14 +113,14 @@ export class StreamMarks {
   }
 
   /**
-   * Resets the offset marks for each new incremental or base file. `bytes` is the total size of the files before the
+   * Resets the offset markers for each new incremental or base file. `bytes` is the total size of the files before the
    * current one.
    */
   reset({ base, increments }: AofManifest, baseSequence: number, bytes: number): void {
     if (!this.node.configuration.get("cluster-enabled")) return;
     // Only earlier files of commands need their size recorded. A truncated RDB file can be detected without it.
     const hasCommands = increments.length > 1 || base?.name.endsWith(".rdb") === false;
-    this.marks = new AofMarks(hasCommands ? { baseSequence, bytes } : undefined);
+    this.markers = new AofMarkers(hasCommands ? { baseSequence, bytes } : undefined);
   }
 
   /** Called when this replica has executed these bytes of its primary's replication stream. */
@@ -130,14 +130,14 @@ export class StreamMarks {
   }
 
   /**
-   * Appends journal bytes to the file, with any marks that they need. `isStream` is false if this primary sent
+   * Appends journal bytes to the file, with any markers that they need. `isStream` is false if this primary sent
    * different bytes to its replicas.
    */
   append(writer: AofWriter, bytes: Uint8Array, isStream: boolean): void {
     const { engine, journal } = this.node;
     const { stream } = journal;
     const start = stream.streamOffset - bytes.length;
-    // Fast path for nearly all writes on a primary: the bytes directly continue the stream, so no mark is needed.
+    // Fast path for nearly all writes on a primary: the bytes directly continue the stream, so no marker is needed.
     if (
       isStream &&
       !stream.isReplica &&
@@ -147,10 +147,10 @@ export class StreamMarks {
       writer.append(bytes);
       const { database } = engine.journal;
       if (database >= 0) this.database = database;
-    } else this.appendWithMarks(writer, bytes, isStream);
+    } else this.appendWithMarkers(writer, bytes, isStream);
   }
 
-  private appendWithMarks(writer: AofWriter, bytes: Uint8Array, isStream: boolean): void {
+  private appendWithMarkers(writer: AofWriter, bytes: Uint8Array, isStream: boolean): void {
     const { engine, journal } = this.node;
     const { keepsStream } = this;
     const lineage = isStream && keepsStream ? journal.stream.lineage : undefined;
@@ -183,7 +183,7 @@ export class StreamMarks {
   }
 
   /**
-   * Appends a mark if one is due. With `closesSpan`, also appends one if any written commands are not yet covered by a
+   * Appends a marker if one is due. With `closesSpan`, also appends one if any written commands are not yet covered by a
    * checksum.
    */
   write(writer: AofWriter | undefined, closesSpan = false): void {
@@ -197,7 +197,7 @@ export class StreamMarks {
     const { index, matcher } = this;
     const goesOn = index.tailOf(lineage) !== undefined;
     if (!goesOn) matcher.clear();
-    // At every check mark, the file must have the same database selected as the replication stream.
+    // At every check marker, the file must have the same database selected as the replication stream.
     if (stream.isReplica && !goesOn) {
       this.markRoughly(writer, 0);
       this.select(writer, stream.streamDatabase);
@@ -221,7 +221,7 @@ export class StreamMarks {
     else this.append(writer, noBytes, true);
   }
 
-  /** Appends a check mark with the checksum of the writes since the previous mark, if there are any. */
+  /** Appends a check marker with the checksum of the writes since the previous marker, if there are any. */
   closeSpan(writer: AofWriter | undefined): void {
     if (this.index.tail?.spanBytes) this.write(writer, true);
   }
@@ -236,7 +236,7 @@ export class StreamMarks {
   }
 
   skip(bytes: number): void {
-    this.marks?.skip(bytes);
+    this.markers?.skip(bytes);
   }
 
   private select(writer: AofWriter, database: number): void {
@@ -246,32 +246,33 @@ export class StreamMarks {
   }
 
   private check(writer: AofWriter, point: QuietLineage, isForced = false): void {
-    const { index, marks, name } = this;
-    const mark = index.markFor(name, point, isForced);
-    if (mark === undefined || marks === undefined) return;
-    const line = checkLine(mark);
-    index.addMark(name, writer.endBytes, mark);
-    const rough = marks.next(writer.endBytes + line.length, point.replid, point.offset);
+    const { index, markers, name } = this;
+    const marker = index.markerFor(name, point, isForced);
+    if (marker === undefined || markers === undefined) return;
+    const line = checkLine(marker);
+    index.addMarker(name, writer.endBytes, marker);
+    const rough = markers.next(writer.endBytes + line.length, point.replid, point.offset);
     writer.append(concat([line, rough]));
   }
 
   /**
-   * Writes a plain `#REPL` offset mark, without a checksum, if one is due. `nextBytes` is the length of the write that
-   * will follow the mark, which a primary's stream offset already includes.
+   * Writes a plain `#REPL` offset marker, without a checksum, if one is due. `nextBytes` is the length of the write that
+   * will follow the marker, which a primary's stream offset already includes.
    */
   private markRoughly(writer: AofWriter, nextBytes: number): void {
-    const { marks, index } = this;
-    if (marks === undefined) return;
+    const { markers, index } = this;
+    if (markers === undefined) return;
     const { replicationId, streamOffset, isReplica } = this.node.journal.stream;
     const kept = nextBytes === 0 ? this.keptPoint : undefined;
     const replid = kept?.replid ?? replicationId;
     const offset = kept?.offset ?? Math.max(0, streamOffset - nextBytes);
     const position = writer.endBytes;
-    // If the file has been mirroring the stream, the mark is mandatory, because it tells readers that the mirroring
+    // If the file has been mirroring the stream, the marker is mandatory, because it tells readers that the mirroring
     // ends here.
-    const isDue = index.tail !== undefined || !marks.implies(position, replid, offset, !isReplica);
+    const isDue =
+      index.tail !== undefined || !markers.implies(position, replid, offset, !isReplica);
     index.end();
-    if (isDue) writer.append(marks.next(position, replid, offset));
+    if (isDue) writer.append(markers.next(position, replid, offset));
   }
 
   /**

@@ -3,20 +3,20 @@
 import type { JSX } from "preact";
 import { percentText } from "../../../base/text/format.ts";
 import { memoryPartHigh } from "../../../deployment/findings/conditions.ts";
-import { type BackupStanding, backupText } from "../../../health/site.ts";
-import { isSending, type UplinkStanding, uplinkDetails } from "../../../health/uplink.ts";
+import { type BackupStatus, backupText } from "../../../health/site.ts";
+import { isSending, type UplinkStatus, uplinkDetails } from "../../../health/uplink.ts";
 import type { Fullness } from "../../../resp/site-memory.ts";
 import { Badge, type Tone } from "../parts/parts.tsx";
 
-type Look = readonly [Tone, string];
+type BadgeStyle = readonly [Tone, string];
 
-const backupLooks: Readonly<Record<BackupStanding["state"], Look>> = {
+const backupBadges: Readonly<Record<BackupStatus["state"], BadgeStyle>> = {
   ok: ["good", "Recent"],
   failing: ["warning", "Failing"],
   overdue: ["warning", "Overdue"],
 };
 
-const uplinkLooks: Readonly<Record<UplinkStanding["state"], Look>> = {
+const uplinkBadges: Readonly<Record<UplinkStatus["state"], BadgeStyle>> = {
   current: ["good", "Current"],
   behind: ["neutral", "Behind"],
   offline: ["warning", "Offline"],
@@ -28,23 +28,31 @@ export function Memory({ fullness }: { fullness: Fullness }): JSX.Element {
   const { part, evicts, text } = fullness;
   // A cache is meant to be full.
   const tone = evicts ? "neutral" : part >= memoryPartHigh ? "warning" : "good";
-  return <Line title="Memory" look={[tone, `${percentText(part)} full`]} text={text} />;
+  return <Line title="Memory" badge={[tone, `${percentText(part)} full`]} text={text} />;
 }
 
-export function Backups({ standing }: { standing: BackupStanding }): JSX.Element {
-  return <Line title="Backups" look={backupLooks[standing.state]} text={backupText(standing)} />;
+export function Backups({ status }: { status: BackupStatus }): JSX.Element {
+  return <Line title="Backups" badge={backupBadges[status.state]} text={backupText(status)} />;
 }
 
-export function Uplink({ standing }: { standing: UplinkStanding }): JSX.Element {
+export function Uplink({ status }: { status: UplinkStatus }): JSX.Element {
   // The badge has the state.
-  const text = uplinkDetails(standing);
-  const [tone, label] = uplinkLooks[standing.state];
-  const warns = isSending(standing) && standing.warnings > 0;
-  return <Line title="Uplink" look={[warns ? "warning" : tone, label]} text={text} />;
+  const text = uplinkDetails(status);
+  const [tone, label] = uplinkBadges[status.state];
+  const warns = isSending(status) && status.warnings > 0;
+  return <Line title="Uplink" badge={[warns ? "warning" : tone, label]} text={text} />;
 }
 
-function Line({ title, look, text }: { title: string; look: Look; text: string }): JSX.Element {
-  const [tone, word] = look;
+function Line({
+  title,
+  badge,
+  text,
+}: {
+  title: string;
+  badge: BadgeStyle;
+  text: string;
+}): JSX.Element {
+  const [tone, word] = badge;
   return (
     <section class="overview-keeper" aria-label={title}>
       <h2>{title}</h2>

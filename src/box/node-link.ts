@@ -20,7 +20,7 @@ import { infoKeyCount, infoNumber, infoText } from "../resp/info-fields.ts";
 import { isRunningJob, parseClusterNodes } from "../resp/node-lines.ts";
 import type { Reply } from "../resp/reply.ts";
 import { recordsIn } from "../resp/reply.ts";
-import { readSiteFacts } from "../resp/site-orders.ts";
+import { readSiteFacts } from "../resp/site-instructions.ts";
 import { nodesPassword, nodesUser } from "../secret/derived.ts";
 import type { Secrets } from "../secret/secret.ts";
 import type { NodePlace } from "../supervisor/node.ts";
@@ -123,7 +123,7 @@ export class NodeLink {
    * Polls the node's state. Returns "silent" if it gives no usable reply. `pid` is the node's process ID, which is
    * needed to open its heartbeat page.
    */
-  async look(pid?: number): Promise<OwnNode | "loading" | "silent"> {
+  async poll(pid?: number): Promise<OwnNode | "loading" | "silent"> {
     try {
       const client = await this.pool.clientOf(this.place);
       const [info, clusterInfo, nodes, jobs] = await client.together(() =>

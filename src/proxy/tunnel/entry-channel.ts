@@ -1,25 +1,25 @@
 import type { ClientLink } from "../../node/clients/client.ts";
 import type { PlainClient } from "../../node/clients/plain-client.ts";
+import { type ChannelWire, TunnelChannel } from "./channel.ts";
 import { FrameType } from "./frames.ts";
-import { Lane, type LaneWire } from "./lane.ts";
 
 /**
- * One client's channel ("lane") in a tunnel, on the node to which the client is connected. It buffers at most one
+ * One client's channel in a tunnel, on the node to which the client is connected. It buffers at most one
  * flow-control window of unread replies, and one chunk of requests for which the primary has not yet granted credit.
  */
-export class EntryLane extends Lane implements PlainClient {
+export class EntryChannel extends TunnelChannel implements PlainClient {
   private isPaused = false;
   /** True once the client has stopped sending. The End frame is sent after the last byte of `unsent`. */
   private isInputOver = false;
   /** The client's connection is closed. */
   private isGone = false;
-  /** True once this lane has been removed from the tunnel. */
+  /** True once this channel has been removed from the tunnel. */
   private isRemoved = false;
   private isRetired = false;
 
   constructor(
     id: number,
-    wire: LaneWire,
+    wire: ChannelWire,
     private readonly link: ClientLink,
   ) {
     super(id, wire);

@@ -1,8 +1,8 @@
 /** Tests the timeouts of a change to the shared configuration. The simulator tests the other rules. */
 import { expect, test } from "bun:test";
 import { sharedEditMsMax, sharedStoreMsMax } from "../../../src/keeper/limits.ts";
-import { noText } from "../../../src/keeper/shared-state.ts";
-import { TextEditor } from "../../../src/keeper/shared-text.ts";
+import { ConfigEditor } from "../../../src/keeper/shared-config.ts";
+import { noConfig } from "../../../src/keeper/shared-state.ts";
 
 /** What the answering boxes of a site of three report. */
 function surveyOf(...texts) {
@@ -11,9 +11,9 @@ function surveyOf(...texts) {
 }
 
 function promisedEdit() {
-  const editor = new TextEditor("run");
+  const editor = new ConfigEditor("run");
   const id = editor.add(() => "hz 20", 0);
-  const promised = editor.advance(noText, surveyOf(noText, noText), 0);
+  const promised = editor.advance(noConfig, surveyOf(noConfig, noConfig), 0);
   return { editor, id, promised };
 }
 

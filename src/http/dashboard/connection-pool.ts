@@ -1,5 +1,5 @@
 /**
- * The pool of the dashboard's connections to nodes, each held by a `Lane`. It enforces the connection limits for all
+ * The pool of the dashboard's connections to nodes, each held by a `BatchQueue`. It enforces the connection limits for all
  * sessions.
  */
 import {
@@ -19,7 +19,7 @@ import type { Session } from "./sessions.ts";
 const tickMs = 500;
 
 /** Batches that run one after the other on one connection. */
-export class Lane {
+export class BatchQueue {
   channel: Channel | undefined;
   /** True for a line whose connection has a state. It stays so after a loss, until a batch has learnt of that. */
   hasState = false;
@@ -47,51 +47,51 @@ export class Lane {
 
 function ignore(): void {}
 
-export class Lanes {
-  /** For each session, the lanes that can take each other's batches. */
-  private readonly bySession = new Map<Session, Map<string, Lane[]>>();
+export class ConnectionPool {
+  /** For each session, the queues that can take each other's batches. */
+  private readonly bySession = new Map<Session, Map<string, BatchQueue[]>>();
   /** Those with a connection; some of these may have ended since the last tick. */
-  private readonly open = new Set<Lane>();
+  private readonly open = new Set<BatchQueue>();
   private isTickDue = false;
 
   constructor(private readonly node: BareNode) {}
 
-  shared(route: Route, readsReplica: boolean): Lane {
-    const lanes = this.groupOf(route, String(readsReplica));
-    const free = lanes.find(({ load, isOpen }) => load === 0 && isOpen);
+  shared(route: Route, readsReplica: boolean): BatchQueue {
+    const queues = this.groupOf(route, String(readsReplica));
+    const free = queues.find(({ load, isOpen }) => load === 0 && isOpen);
     if (free !== undefined) return free;
-    if (lanes.length < dashboardSharedMax && lanes.every(({ load }) => load > 0))
-      lanes.push(new Lane(route, false));
-    return lanes.reduce((chosen, lane) => (lane.load < chosen.load ? lane : chosen));
+    if (queues.length < dashboardSharedMax && queues.every(({ load }) => load > 0))
+      queues.push(new BatchQueue(route, false));
+    return queues.reduce((chosen, queue) => (queue.load < chosen.load ? queue : chosen));
   }
 
-  line(route: Route, name: string): Lane | Failure {
-    const lanes = this.groupOf(route, `line ${name}`);
-    if (lanes[0] !== undefined && (lanes[0].isOpen || lanes[0].load > 0)) return lanes[0];
+  line(route: Route, name: string): BatchQueue | Failure {
+    const queues = this.groupOf(route, `line ${name}`);
+    if (queues[0] !== undefined && (queues[0].isOpen || queues[0].load > 0)) return queues[0];
     const lines = this.of(route.session).filter((it) => it.isLine && (it.isOpen || it.load > 0));
     if (lines.length >= dashboardLinesMax && !closeQuietest(lines))
       return refused(
         `This session already has ${dashboardLinesMax} consoles that are waiting for replies. Try again when one has finished.`,
       );
-    lanes[0] ??= new Lane(route, true);
-    return lanes[0];
+    queues[0] ??= new BatchQueue(route, true);
+    return queues[0];
   }
 
-  /** Gives the lane a new connection. Each kind, with and without a socket, has as many as the HTTP port. */
-  connect(lane: Lane, dial: () => Channel): Channel | Failure {
+  /** Gives the queue a new connection. Each kind, with and without a socket, has as many as the HTTP port. */
+  connect(queue: BatchQueue, dial: () => Channel): Channel | Failure {
     const countMax = this.node.configuration.get("http-max-connections");
     if (this.open.size >= countMax) {
-      const hasSocket = needsSocket(lane.route);
+      const hasSocket = needsSocket(queue.route);
       const same = [...this.open].filter((it) => it.isOpen && needsSocket(it.route) === hasSocket);
       if (same.length >= countMax && !closeQuietest(same.filter(({ isLine }) => !isLine)))
         return refused(
           `The dashboard has ${countMax} connections in use, which is its limit. Try again later, or raise http-max-connections.`,
         );
     }
-    lane.channel = dial();
-    this.open.add(lane);
+    queue.channel = dial();
+    this.open.add(queue);
     this.tickLater();
-    return lane.channel;
+    return queue.channel;
   }
 
   closeIdle(target: string): void {
@@ -104,18 +104,18 @@ export class Lanes {
     this.bySession.delete(session);
   }
 
-  private of(session: Session): Lane[] {
+  private of(session: Session): BatchQueue[] {
     return [...(this.bySession.get(session)?.values() ?? [])].flat();
   }
 
-  /** A node learns where a client is only when it is opened. So a session that moves gets other lanes. */
-  private groupOf({ session, source, target }: Route, kind: string): Lane[] {
-    const groups = this.bySession.get(session) ?? new Map<string, Lane[]>();
+  /** A node learns where a client is only when it is opened. So a session that moves gets other queues. */
+  private groupOf({ session, source, target }: Route, kind: string): BatchQueue[] {
+    const groups = this.bySession.get(session) ?? new Map<string, BatchQueue[]>();
     const key = `${source.peer.remoteIp} ${target} ${kind}`;
-    const lanes = groups.get(key) ?? [];
-    if (lanes.length === 0) this.bySession.set(session, groups.set(key, lanes));
+    const queues = groups.get(key) ?? [];
+    if (queues.length === 0) this.bySession.set(session, groups.set(key, queues));
     this.tickLater();
-    return lanes;
+    return queues;
   }
 
   private tickLater(): void {
@@ -127,12 +127,12 @@ export class Lanes {
   private tick(): void {
     this.isTickDue = false;
     const wasInUse = this.open.size > 0;
-    for (const lane of this.open) {
-      const { channel, load, isLine } = lane;
+    for (const queue of this.open) {
+      const { channel, load, isLine } = queue;
       channel?.tick(tickMs);
       const idleMsMax = isLine ? dashboardLineIdleMsMax : dashboardIdleMsMax;
       if (load === 0 && (channel?.quietMs ?? 0) > idleMsMax) channel?.close();
-      if (!lane.isOpen && load === 0) this.open.delete(lane);
+      if (!queue.isOpen && load === 0) this.open.delete(queue);
     }
     for (const groups of this.bySession.values()) forgetUnused(groups);
     if (this.open.size > 0) this.tickLater();
@@ -142,17 +142,17 @@ export class Lanes {
 }
 
 /** Closes the one that has been unused for the longest time. Returns false if all are in use. */
-function closeQuietest(lanes: readonly Lane[]): boolean {
-  const idle = lanes.flatMap(({ load, channel }) => (load === 0 && channel ? [channel] : []));
+function closeQuietest(queues: readonly BatchQueue[]): boolean {
+  const idle = queues.flatMap(({ load, channel }) => (load === 0 && channel ? [channel] : []));
   idle.sort((left, right) => right.quietMs - left.quietMs)[0]?.close();
   return idle.length > 0;
 }
 
-function forgetUnused(groups: Map<string, Lane[]>): void {
+function forgetUnused(groups: Map<string, BatchQueue[]>): void {
   const lost: string[] = [];
-  for (const [key, lanes] of groups) {
-    if (lanes.some(({ isOpen, load }) => isOpen || load > 0)) continue;
-    if (lanes[0]?.hasState) lost.push(key);
+  for (const [key, queues] of groups) {
+    if (queues.some(({ isOpen, load }) => isOpen || load > 0)) continue;
+    if (queues[0]?.hasState) lost.push(key);
     else groups.delete(key);
   }
   for (const key of lost.slice(0, -dashboardLostLinesMax)) groups.delete(key);

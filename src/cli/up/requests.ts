@@ -1,5 +1,5 @@
 /**
- * The code that `atoll leave`, `restart`, `reshape` and `durable` share. Each sends a request (a `Wish`) to the
+ * The code that `atoll leave`, `restart`, `reshape` and `durable` share. Each sends a request (an `OperatorRequest`) to the
  * running box process, and shows the progress until the request is carried out.
  */
 
@@ -12,7 +12,7 @@ import {
 import { endedText, readBoxFile, startCommand } from "../../box/folder.ts";
 import { Progress } from "../../box/output.ts";
 import { holdsBox } from "../../box/paths.ts";
-import type { Wish } from "../../keeper/effects.ts";
+import type { OperatorRequest } from "../../keeper/effects.ts";
 import { outputColumns } from "../../terminal/status-line.ts";
 import { reportError } from "../shared/report-error.ts";
 import { findLayout } from "./layout.ts";
@@ -22,21 +22,21 @@ export const FOLLOW_EVERY_MS = 200;
 /** The code that a shell shows after Ctrl-C. */
 export const INTERRUPTED = 130;
 
-/** Returns the box's state after it has accepted the wish. Otherwise prints the reason, and returns the exit code. */
-export async function makeWish(
+/** Returns the box's state after it has accepted the request. Otherwise prints the reason, and returns the exit code. */
+export async function makeRequest(
   tool: string,
   directory: string,
-  wish: Wish,
+  request: OperatorRequest,
 ): Promise<BoxState | number> {
-  const reply = await sendWish(tool, directory, wish);
+  const reply = await sendRequest(tool, directory, request);
   return typeof reply === "number" ? reply : reply.state;
 }
 
-/** Like `makeWish`, but returns the whole reply. */
-export async function sendWish(
+/** Like `makeRequest`, but returns the whole reply. */
+export async function sendRequest(
   tool: string,
   directory: string,
-  wish: Wish,
+  request: OperatorRequest,
 ): Promise<ControlReply | number> {
   if (!holdsBox(directory)) {
     const reason = findLayout(directory)
@@ -44,7 +44,7 @@ export async function sendWish(
       : `there is no box in ${directory}; set its directory with --dir`;
     return reportError(tool, reason);
   }
-  const reply = await askPatiently(directory, wish);
+  const reply = await askPatiently(directory, request);
   if ("state" in reply) return reply.refusal ? reportError(tool, reply.refusal) : reply;
   const file = reply.isDown ? readBoxFile(directory) : undefined;
   if (typeof file !== "object") return reportError(tool, reply.problem);
@@ -52,18 +52,21 @@ export async function sendWish(
   return reportError(tool, `${reply.problem}. To start it, run:\n${startCommand(directory, file)}`);
 }
 
-async function askPatiently(directory: string, wish: Wish): Promise<ControlReply | NoReply> {
-  const patience = new Patience(wish.kind);
+async function askPatiently(
+  directory: string,
+  request: OperatorRequest,
+): Promise<ControlReply | NoReply> {
+  const patience = new Patience(request.kind);
   const progress = newProgress();
-  let reply = await askBox(directory, wish);
+  let reply = await askBox(directory, request);
   while ("state" in reply && reply.refusal && patience.lasts(reply.state, performance.now())) {
     progress.show(
-      wish.kind === "found"
+      request.kind === "found"
         ? "listening for calls from an existing site"
         : "waiting until all slots have a primary again",
     );
     await Bun.sleep(FOLLOW_EVERY_MS);
-    reply = await askBox(directory, wish);
+    reply = await askBox(directory, request);
   }
   progress.clear();
   return reply;

@@ -4,7 +4,7 @@
  */
 
 import { type Death, readDeaths, textOfDeaths } from "../base/redis/deaths.ts";
-import { type BackupStanding, type Health, healthLevels } from "../health/site.ts";
+import { type BackupStatus, type Health, healthLevels } from "../health/site.ts";
 import { encodeCauses } from "../health/wire.ts";
 import { infoNumber, infoText } from "./info-fields.ts";
 import { readBackup, readHealth } from "./keeper-info.ts";
@@ -19,15 +19,15 @@ export const UNFINISHED_KEY = "atoll-restore-is-unfinished";
 export const STAGING_PREFIX = "atoll-restoring:";
 /** In the directory of a box. */
 export const BOX_SOCKET = "atoll-box.sock";
-/** For a node that has more databases than the site: how many of them its clients may use, until the orders name more. */
+/** For a node that has more databases than the site: how many of them its clients may use, until the instructions name more. */
 export const BOX_DATABASES_VARIABLE = "ATOLL_BOX_DATABASES";
-/** In a small site: the ID of the only voter, which applies until the first orders arrive. */
+/** In a small site: the ID of the only voter, which applies until the first instructions arrive. */
 export const BOX_VOTER_VARIABLE = "ATOLL_BOX_VOTER";
 /** The hosts of `--join`, for the node's certificate. */
 export const BOX_HOSTS_VARIABLE = "ATOLL_BOX_HOSTS";
 
-/** The part of the orders that the site's memory plan makes for the shard of one node. */
-export interface ShardOrders {
+/** The part of the instructions that the site's memory plan makes for the shard of one node. */
+export interface ShardInstructions {
   /** The size that the shard may reach. */
   readonly limitBytes?: number | undefined;
   /** The limit that the shard would have without its present data. */
@@ -38,7 +38,7 @@ export interface ShardOrders {
   readonly holdBytes?: number | undefined;
 }
 
-export interface SiteOrders extends ShardOrders {
+export interface SiteInstructions extends ShardInstructions {
   readonly health: Health;
   /** One node of each box. Undefined: the nodes vote as in any cluster. */
   readonly voterIds?: readonly string[] | undefined;
@@ -63,7 +63,7 @@ export interface SiteOrders extends ShardOrders {
   readonly isDurable?: boolean | undefined;
   /** How many databases all nodes of the site have. */
   readonly databases?: number | undefined;
-  readonly backup?: BackupStanding | undefined;
+  readonly backup?: BackupStatus | undefined;
   /** For a box with a Sentinel port: the ports of the nodes that answer, and the number of the site's boxes. */
   readonly nodePorts?: readonly NodePorts[] | undefined;
   readonly boxCount?: number | undefined;
@@ -75,11 +75,11 @@ export interface SiteOrders extends ShardOrders {
   readonly silentNodeIds?: readonly string[] | undefined;
 }
 
-export function hasAbsences(orders: SiteOrders | undefined): boolean {
-  return (orders?.deaths ?? orders?.silentNodeIds) !== undefined;
+export function hasAbsences(instructions: SiteInstructions | undefined): boolean {
+  return (instructions?.deaths ?? instructions?.silentNodeIds) !== undefined;
 }
 
-export function wordsOfOrders({
+export function wordsOfInstructions({
   health,
   voterIds,
   isUnfit,
@@ -87,7 +87,7 @@ export function wordsOfOrders({
   nodePorts,
   deaths,
   ...rest
-}: SiteOrders): string[] {
+}: SiteInstructions): string[] {
   const values = {
     level: health.level,
     reason: health.reason,
@@ -119,10 +119,10 @@ const numberNames = [
   "holdBytes",
   "boxCount",
   "databases",
-] satisfies (keyof SiteOrders)[];
+] satisfies (keyof SiteInstructions)[];
 
-/** Ignores names that it does not know. Returns undefined if the words are no orders. */
-export function ordersOfWords(words: readonly string[]): SiteOrders | undefined {
+/** Ignores names that it does not know. Returns undefined if the words are not instructions. */
+export function instructionsOfWords(words: readonly string[]): SiteInstructions | undefined {
   const values = new Map<string | undefined, string | undefined>();
   for (let at = 0; at < words.length; at += 2) values.set(words[at], words[at + 1]);
   const numbers = Object.fromEntries(
@@ -176,7 +176,7 @@ export interface SiteFacts extends LimitFacts {
   /** Releases without TLS have none of these three. */
   readonly hasTls?: boolean | undefined;
   readonly configVersion?: string | undefined;
-  /** The directives of the shared text that have another value here. */
+  /** The directives of the shared configuration that have another value here. */
   readonly oddSettings?: readonly string[] | undefined;
   /** Boxes report these two since release 0.4.0. */
   readonly plainPort?: number | undefined;
@@ -211,12 +211,12 @@ export function readSiteFacts(info: string): SiteFacts | undefined {
   };
 }
 
-// The shared text of the site. Strings have one character for each byte.
+// The shared configuration of the site. Strings have one character for each byte.
 
 /** In a node's folder: the `NodeShare` with which it starts. */
 export const SHARE_FILE = "shared.json";
 
-/** The shared text, as it applies to the nodes of one box. */
+/** The shared configuration, as it applies to the nodes of one box. */
 export interface NodeShare {
   readonly version: string;
   /** Values as CONFIG SET takes them. */

@@ -3,7 +3,7 @@
  * restored from an older copy, so progress is recorded at both and compared. The uplink's code uses these terms:
  *
  *   branch      one process's run over one unbroken history of the key. It has a random name
- *   checkpoint  (`Stamp`) stored with the key at the site, one per branch. It says:
+ *   checkpoint  stored with the key at the site, one per branch. It says:
  *               "the branch has read this copy of the key up to this position"
  *   cursor      stored at the centre, one per branch. It says:
  *               "everything that the branch read up to this position has arrived"
@@ -37,7 +37,7 @@ export interface Span {
 }
 
 /** Progress in one key: the items up to the position `through` have been handled. */
-export interface Mark {
+export interface Watermark {
   readonly through: Position;
   /**
    * `count` is the number of items ever added to the key up to `through`. `lost` is how many of them were deleted
@@ -53,11 +53,11 @@ export interface Mark {
 }
 
 /** A checkpoint at the site, which records how far one branch has read the key. */
-export interface Stamp {
+export interface Checkpoint {
   readonly branch: string;
   /** The checkpoint in the serialized form in which the site stores it. */
   readonly note: string;
-  readonly mark: Mark;
+  readonly watermark: Watermark;
   /** The number of items that had already been deleted when an uplink first saw the key. They do not count as lost. */
   readonly base: number;
   /** The number of items ever added to the key at the time this checkpoint was written. */
@@ -66,11 +66,11 @@ export interface Stamp {
   readonly late: Span | undefined;
 }
 
-/** The centre's progress marks for one key, indexed by branch name. */
-export type Cursors = ReadonlyMap<string, Mark>;
+/** The centre's watermarks for one key, indexed by branch name. */
+export type Cursors = ReadonlyMap<string, Watermark>;
 
 /** The maximum number of checkpoints per key. It is small because every read of the key returns all of them. */
-export const stampsMax = 12;
+export const checkpointsMax = 12;
 
 /** Parses a sample's timestamp, a stream entry's ID, or "none". */
 export function parsePosition(text: string): Position {
@@ -80,32 +80,35 @@ export function parsePosition(text: string): Position {
   return (BigInt(text.slice(0, dash)) << 64n) | BigInt(text.slice(dash + 1));
 }
 
-/** Serializes a mark as `through:count:lost`, followed by `:from:to` if it has a range to resend. */
-export function markText(mark: Mark, textOf: (position: Position) => string): string {
-  const { through, count, lost, hole } = mark;
+/** Serializes a watermark as `through:count:lost`, followed by `:from:to` if it has a range to resend. */
+export function watermarkText(
+  watermark: Watermark,
+  textOf: (position: Position) => string,
+): string {
+  const { through, count, lost, hole } = watermark;
   const text = `${through === nowhere ? "none" : textOf(through)}:${count}:${lost}`;
   return hole === undefined ? text : `${text}:${textOf(hole.from)}:${textOf(hole.to)}`;
 }
 
-const markPattern =
+const watermarkPattern =
   /^(none|\d{1,20}(?:-\d{1,20})?):(\d{1,15}):(\d{1,15})(?::(\d{1,20}):(\d{1,20}))?$/;
 
 /**
- * Parses a serialized mark. Returns undefined for a value that no uplink wrote. Ignoring such a value is safe: at
+ * Parses a serialized watermark. Returns undefined for a value that no uplink wrote. Ignoring such a value is safe: at
  * worst, items are sent again.
  */
-export function parseMark(text: string): Mark | undefined {
-  const [, through, count, lost, from, to] = markPattern.exec(text) ?? [];
+export function parseWatermark(text: string): Watermark | undefined {
+  const [, through, count, lost, from, to] = watermarkPattern.exec(text) ?? [];
   if (through === undefined) return undefined;
   const hole = from && to ? { from: BigInt(from), to: BigInt(to) } : undefined;
   return { through: parsePosition(through), count: Number(count), lost: Number(lost), hole };
 }
 
-/** Parses a stored checkpoint. `note` has the format `base:added:mark`. */
-export function parseStamp(branch: string, note: string, late?: Span): Stamp | undefined {
+/** Parses a stored checkpoint. `note` has the format `base:added:watermark`. */
+export function parseCheckpoint(branch: string, note: string, late?: Span): Checkpoint | undefined {
   const [, base, added, text = ""] = /^(\d{1,15}):(\d{1,15}):(.*)/.exec(note) ?? [];
-  const mark = /^\d{1,15}\.\w+$/.test(branch) ? parseMark(text) : undefined;
-  return mark && { branch, note, mark, base: Number(base), added: Number(added), late };
+  const watermark = /^\d{1,15}\.\w+$/.test(branch) ? parseWatermark(text) : undefined;
+  return watermark && { branch, note, watermark, base: Number(base), added: Number(added), late };
 }
 
 /** Returns the serialized checkpoint for a new branch that has not read any items yet. */
@@ -127,9 +130,9 @@ export function oldestOf(branches: readonly string[]): string {
 }
 
 export interface Start {
-  readonly mark: Mark;
+  readonly watermark: Watermark;
   /**
-   * The branch whose checkpoint and cursor prove that the centre has the items up to `mark`. Undefined if the centre
+   * The branch whose checkpoint and cursor prove that the centre has the items up to `watermark`. Undefined if the centre
    * has nothing from this copy of the key.
    */
   readonly branch: string | undefined;
@@ -140,10 +143,10 @@ export interface Start {
  * prefers the one with less to resend, and then the one that has sent more items. The late samples of `own`, this
  * process's branch, are left to the next branch, because the range that a checkpoint records for them never shrinks.
  */
-export function startOf(cursors: Cursors, stamps: readonly Stamp[], own?: string): Start {
-  const count = Math.min(...stamps.map(({ base }) => base));
-  let best: Start = { mark: { through: nowhere, count, lost: 0 }, branch: undefined };
-  for (const { branch, mark: seen, late } of stamps) {
+export function startOf(cursors: Cursors, checkpoints: readonly Checkpoint[], own?: string): Start {
+  const count = Math.min(...checkpoints.map(({ base }) => base));
+  let best: Start = { watermark: { through: nowhere, count, lost: 0 }, branch: undefined };
+  for (const { branch, watermark: seen, late } of checkpoints) {
     const cursor = cursors.get(branch);
     if (cursor === undefined) continue;
     const lower = cursor.through <= seen.through ? cursor : seen;
@@ -151,10 +154,10 @@ export function startOf(cursors: Cursors, stamps: readonly Stamp[], own?: string
       [cursor.hole, lower.hole, branch === own ? undefined : late],
       lower.through,
     );
-    const ahead = lower.through - best.mark.through;
-    const narrower = widthOf(best.mark.hole) - widthOf(hole);
-    if ((ahead || narrower || lower.count - best.mark.count) > 0)
-      best = { mark: { ...lower, hole }, branch };
+    const ahead = lower.through - best.watermark.through;
+    const narrower = widthOf(best.watermark.hole) - widthOf(hole);
+    if ((ahead || narrower || lower.count - best.watermark.count) > 0)
+      best = { watermark: { ...lower, hole }, branch };
   }
   return best;
 }
@@ -165,13 +168,13 @@ export function startOf(cursors: Cursors, stamps: readonly Stamp[], own?: string
  */
 export function witnessOf(
   cursors: Cursors,
-  stamps: readonly Stamp[],
+  checkpoints: readonly Checkpoint[],
   hole: Span,
 ): string | undefined {
-  const covers = (mark: Mark | undefined): boolean =>
-    mark !== undefined && mark.hole === undefined && mark.through >= hole.to;
-  return stamps
-    .filter(({ branch, mark }) => covers(mark) && covers(cursors.get(branch)))
+  const covers = (watermark: Watermark | undefined): boolean =>
+    watermark !== undefined && watermark.hole === undefined && watermark.through >= hole.to;
+  return checkpoints
+    .filter(({ branch, watermark }) => covers(watermark) && covers(cursors.get(branch)))
     .sort((one, other) => numberOf(other.branch) - numberOf(one.branch))[0]?.branch;
 }
 
@@ -197,11 +200,14 @@ function widthOf(span: Span | undefined): bigint {
  * checkpoint, so the oldest is kept, and the others are thinned out more the older they are. The checkpoint of the
  * branch `needed` is also kept, because the current resume position depends on it.
  */
-export function surplusOf(stamps: readonly Stamp[], needed: string | undefined): Stamp[] {
-  const kept = stamps.toSorted((one, other) => numberOf(one.branch) - numberOf(other.branch));
+export function surplusOf(
+  checkpoints: readonly Checkpoint[],
+  needed: string | undefined,
+): Checkpoint[] {
+  const kept = checkpoints.toSorted((one, other) => numberOf(one.branch) - numberOf(other.branch));
   const numberAt = (at: number): number => numberOf(kept.at(at)!.branch);
-  const surplus: Stamp[] = [];
-  while (kept.length >= stampsMax) {
+  const surplus: Checkpoint[] = [];
+  while (kept.length >= checkpointsMax) {
     const gaps = kept.map(({ branch }, at) =>
       at === 0 || at === kept.length - 1 || branch === needed
         ? Infinity
@@ -216,6 +222,8 @@ export function surplusOf(stamps: readonly Stamp[], needed: string | undefined):
 export const jumpSuffix = "j";
 
 /** Whether an uplink has put any item of the key into a batch. */
-export function hasSent(stamps: readonly Stamp[]): boolean {
-  return stamps.some(({ branch, base, mark }) => mark.count > base && !branch.endsWith(jumpSuffix));
+export function hasSent(checkpoints: readonly Checkpoint[]): boolean {
+  return checkpoints.some(
+    ({ branch, base, watermark }) => watermark.count > base && !branch.endsWith(jumpSuffix),
+  );
 }

@@ -22,9 +22,9 @@ for (const before of ["nothing", "the same process", "another process"]) {
     await refuseWrites(true);
     await sender.settle();
     expect(await valuesAt(key)).toEqual(counting(1, 30));
-    expect(sender.track.stamps.refusal).toStartWith("NOREPLICAS");
+    expect(sender.track.checkpoints.refusal).toStartWith("NOREPLICAS");
     await refuseWrites(false);
-    expect((await sender.settle()).track.stamps.refusal).toBeUndefined();
+    expect((await sender.settle()).track.checkpoints.refusal).toBeUndefined();
     const next = await new Sender(key, "stream").settle();
     expect([next.sent, next.lost, sender.lost]).toEqual([0, 0, 0]);
   });

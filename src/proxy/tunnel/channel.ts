@@ -1,17 +1,17 @@
-/** A lane is one client's channel within a tunnel. This file implements its flow control, for both ends. */
+/** A channel carries one client's traffic within a tunnel. This file implements its flow control, for both ends. */
 import { type ByteWriter, SendQueue } from "../../base/bytes/send-queue.ts";
 import { FrameType, payloadBytesMax, windowBytes } from "./frames.ts";
 
-/** The part of `Wire` that a lane uses. */
-export interface LaneWire {
+/** The part of `Wire` that a channel uses. */
+export interface ChannelWire {
   /** False while the shared connection has too many unsent bytes. */
   readonly hasRoom: boolean;
   send(type: FrameType, id: number, value?: number): void;
   sendPayload(type: FrameType, id: number, from: Uint8Array, offset: number, length: number): void;
-  /** Schedules the lane's `sendWaiting` for when the connection has room. Waiting lanes are served round-robin. */
-  enqueue(lane: Lane): void;
-  /** Removes the lane from the tunnel. */
-  remove(lane: Lane): void;
+  /** Schedules the channel's `sendWaiting` for when the connection has room. Waiting channels are served round-robin. */
+  enqueue(channel: TunnelChannel): void;
+  /** Removes the channel from the tunnel. */
+  remove(channel: TunnelChannel): void;
 }
 
 /** Credit is granted in steps of at least this size, so most event loop iterations need no Credit frame. */
@@ -25,7 +25,7 @@ const creditBytesMin = windowBytes / 4;
  * In each direction, the sender's credit, the data and credit in flight, and the receiver's `owedBytes` add up to
  * `windowBytes`. If the peer violates this rule, the tunnel is closed, but the process keeps running.
  */
-export abstract class Lane implements ByteWriter {
+export abstract class TunnelChannel implements ByteWriter {
   protected readonly unsent = new SendQueue();
   private credit = windowBytes;
   /** Received bytes for which no credit has been given yet. */
@@ -33,7 +33,7 @@ export abstract class Lane implements ByteWriter {
 
   constructor(
     readonly id: number,
-    protected readonly wire: LaneWire,
+    protected readonly wire: ChannelWire,
   ) {}
 
   /** Receives the payload of a Data frame. `bytes` is valid only until this method returns. */
@@ -83,7 +83,7 @@ export abstract class Lane implements ByteWriter {
   sendWaiting(): void {
     if (this.unsent.bytes === 0) return;
     this.unsent.flush(this);
-    // A lane without credit leaves the queue. `takeCredit` brings it back.
+    // A channel without credit leaves the queue. `takeCredit` brings it back.
     if (this.unsent.bytes > 0 && this.credit > 0) this.wire.enqueue(this);
     this.onUnsentChanged();
   }

@@ -1,17 +1,17 @@
 /**
  * Formats and parses the annotations that let the replication stream be read back from the append-only file, which
- * nodes do in a site and in durable mode. A check mark states that the commands after it are exactly the bytes of the
+ * nodes do in a site and in durable mode. A check marker states that the commands after it are exactly the bytes of the
  * stream, starting at the given offset:
  *
  *   #CHECK:<offset>:<CRC-32 of the span>[:<replication ID>:<descent>]:<CRC-32 of this line> CRLF
  *
- * A "span" is the commands between two check marks, and may cross files. A "record" is an unbroken series of spans; a
- * mark with an empty span checksum starts a new record. Any stream bytes between two spans, such as pings, change no
- * data. The first mark of each file and of each replication history also carries the lineage
+ * A "span" is the commands between two check markers, and may cross files. A "record" is an unbroken series of spans; a
+ * marker with an empty span checksum starts a new record. Any stream bytes between two spans, such as pings, change no
+ * data. The first marker of each file and of each replication history also carries the lineage
  * (`src/base/redis/lineage.ts`) and the offset at which the last write ended.
  *
- * For compatibility with earlier releases, each check mark is followed by a `#REPL` mark (`aof-marks.ts`). A `#REPL`
- * mark without a preceding check mark ends the record, because its writer did not follow these rules.
+ * For compatibility with earlier releases, each check marker is followed by a `#REPL` marker (`aof-markers.ts`). A `#REPL`
+ * marker without a preceding check marker ends the record, because its writer did not follow these rules.
  *
  * The annotation shown below precedes a write for which a primary sent its replicas different commands than it logged.
  * From there on, loading the files does not reproduce the data of that history, or of any history that continues it:
@@ -20,7 +20,7 @@
  *
  * With `:client`, the line precedes the first write that a client made directly to a replica.
  *
- * After a crash, no checksum covers the last commands, and the next mark would vouch for whatever happened to be
+ * After a crash, no checksum covers the last commands, and the next marker would vouch for whatever happened to be
  * loaded. The node therefore first records the offset at which these commands begin. The same line without an offset
  * means that they have since been accepted:
  *
@@ -31,34 +31,34 @@ import { crcDigits } from "../base/hashes/checksums.ts";
 import { crc32 } from "../base/hashes/crc32.ts";
 import { loadChunkBytes } from "../base/limits.ts";
 import { type Descent, descentText, parseDescent } from "../base/redis/lineage.ts";
-import type { ReadableFile } from "./aof-marks.ts";
+import type { ReadableFile } from "./aof-markers.ts";
 import { type Annotation, AofScanner } from "./aof-scan.ts";
 import { hasFiller } from "./reserve-format.ts";
 
-export interface CheckMark {
+export interface CheckMarker {
   readonly offset: number;
   /**
-   * CRC-32 of the commands since the previous check mark. Undefined if the file starts mirroring the stream afresh at
-   * this mark.
+   * CRC-32 of the commands since the previous check marker. Undefined if the file starts mirroring the stream afresh at
+   * this marker.
    */
   readonly spanCrc: number | undefined;
   readonly history: (Descent & { readonly replid: string }) | undefined;
 }
 
 /**
- * One element of an append-only file: a run of command bytes or a mark. `bytes` may contain partial commands, and is
+ * One element of an append-only file: a run of command bytes or a marker. `bytes` may contain partial commands, and is
  * valid until the file is read again.
  */
 export type Item =
   | { readonly kind: "commands"; readonly position: number; readonly bytes: Uint8Array }
-  | { readonly kind: "check"; readonly position: number; readonly mark: CheckMark }
+  | { readonly kind: "check"; readonly position: number; readonly marker: CheckMarker }
   | { readonly kind: "apart"; readonly replid: string; readonly isByClient: boolean }
   | { readonly kind: "unverified"; readonly offset: number | undefined }
-  /** A checksummed position mark of durable mode (`position-sums.ts`). `held` is its term and offset. */
+  /** A checksummed position marker of durable mode (`position-sums.ts`). `held` is its term and offset. */
   | { readonly kind: "sum"; readonly held: string }
   /**
    * "end": the file stops mirroring the replication stream here. "changed": the file is corrupt, for example because a
-   * check mark fails its own checksum.
+   * check marker fails its own checksum.
    */
   | { readonly kind: "end" | "changed" };
 
@@ -66,7 +66,7 @@ const checkPattern = /^(#CHECK:(\d+):([0-9a-f]*)(?::([0-9a-f]{40}):([^:]+))?):([
 
 const digitsOf = (head: string): string => crcDigits(crc32(latin1(head), 0));
 
-export function checkLine({ offset, spanCrc, history }: CheckMark): Uint8Array {
+export function checkLine({ offset, spanCrc, history }: CheckMarker): Uint8Array {
   const lineage = history === undefined ? "" : `:${history.replid}:${descentText(history)}`;
   const head = `#CHECK:${offset}:${spanCrc === undefined ? "" : crcDigits(spanCrc)}${lineage}`;
   return latin1(`${head}:${digitsOf(head)}\r\n`);
@@ -99,17 +99,17 @@ function parseCheck({ text, start }: Annotation): Item {
   const [, head, offset, spanCrc = "", replid, rest, digits] = checkPattern.exec(text) ?? [];
   if (head === undefined || digits !== digitsOf(head)) return { kind: "changed" };
   const descent = parseDescent(rest);
-  const mark = {
+  const marker = {
     offset: Number(offset),
     spanCrc: spanCrc === "" ? undefined : Number.parseInt(spanCrc, 16),
     history: descent && replid ? { ...descent, replid } : undefined,
   };
-  return { kind: "check", position: start, mark };
+  return { kind: "check", position: start, marker };
 }
 
 /**
- * Yields the commands and marks of a file from `start`, which must be the beginning of a command or a mark. The
- * commands are parsed, so a client's value can never be mistaken for a mark.
+ * Yields the commands and markers of a file from `start`, which must be the beginning of a command or a marker. The
+ * commands are parsed, so a client's value can never be mistaken for a marker.
  */
 export function* itemsOf(file: ReadableFile, start: number): Generator<Item, void> {
   const scanner = new AofScanner(start);

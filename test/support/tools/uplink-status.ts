@@ -1,10 +1,10 @@
-import type { UplinkStanding } from "../../../src/health/uplink.ts";
+import type { UplinkStatus } from "../../../src/health/uplink.ts";
 
 /** A report of `atoll uplink`. */
-export function standingOf(
-  state: UplinkStanding["state"],
-  changes: Partial<UplinkStanding> = {},
-): UplinkStanding {
+export function statusOf(
+  state: UplinkStatus["state"],
+  changes: Partial<UplinkStatus> = {},
+): UplinkStatus {
   return {
     state,
     reason: "",

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { NodeLink, ownNodeOf } from "../../../src/box/look.ts";
+import { NodeLink, ownNodeOf } from "../../../src/box/node-link.ts";
 import type { Reply } from "../../../src/resp/reply.ts";
 
 const nodes = [
@@ -11,7 +11,7 @@ const list = (items: Reply[]): Reply => ({ type: "array", text: "", items });
 const job = (state: string): Reply =>
   list(["state", state].map((text) => ({ type: "string", text, items: [] })));
 
-function look(fields: Record<string, string | number>, states: string[] = []) {
+function poll(fields: Record<string, string | number>, states: string[] = []) {
   const all = { master_host: "10.0.0.2", master_port: 7000, master_link_status: "up", ...fields };
   const info = Object.entries(all).map(([name, value]) => `${name}:${value}\r\n`);
   return ownNodeOf(7001, info.join(""), nodes, list(states.map(job)));
@@ -25,7 +25,7 @@ test("the figures of a node", () => {
     cluster_keeper_paused: 1,
     db3: "keys=2,expires=0",
   };
-  expect(look(busy, ["success", "streaming"])).toMatchObject({
+  expect(poll(busy, ["success", "streaming"])).toMatchObject({
     port: 7001,
     usedBytes: 5,
     limitBytes: 9,
@@ -37,7 +37,7 @@ test("the figures of a node", () => {
     isSynchronized: true,
   });
   const idle = { maxmemory_policy: "noeviction", cluster_state: "fail", cluster_keeper_paused: 0 };
-  expect(look(idle, ["success", "failed", "cancelled"])).toMatchObject({
+  expect(poll(idle, ["success", "failed", "cancelled"])).toMatchObject({
     evicts: false,
     isOk: false,
     isPaused: false,
@@ -52,7 +52,7 @@ test.each([
   { master_port: 7001 },
   { replica_lacks_data: "memory" },
 ])("a replica with %j is not synchronized", (fields) => {
-  expect(look(fields as Record<string, string | number>).isSynchronized).toBe(false);
+  expect(poll(fields as Record<string, string | number>).isSynchronized).toBe(false);
 });
 
 test.each([
@@ -62,7 +62,7 @@ test.each([
   const socket = { data: (client: Bun.Socket) => void client.write(`${reply}\r\n`) };
   using server = Bun.listen({ hostname: "127.0.0.1", port: 0, socket });
   const link = new NodeLink({ host: "127.0.0.1", port: server.port, directory: "" }, () => ({}));
-  expect(await link.look()).toBe(expected);
+  expect(await link.poll()).toBe(expected);
   link.close();
 });
 

@@ -1,7 +1,11 @@
 import { expect, test } from "bun:test";
 import { usualCause } from "../../../src/health/cause.ts";
 import { healthFrom } from "../../../src/health/site.ts";
-import { ordersOfWords, readSiteFacts, wordsOfOrders } from "../../../src/resp/site-orders.ts";
+import {
+  instructionsOfWords,
+  readSiteFacts,
+  wordsOfInstructions,
+} from "../../../src/resp/site-instructions.ts";
 
 const least = { health: { level: "healthy", causes: [], reason: "" }, isUnfit: false };
 
@@ -20,14 +24,18 @@ test.each([
     limitingBoxes: ["a", "b:7010"],
     holdBytes: 7,
   },
-])("orders arrive as they were sent, also beside later ones", (orders) => {
-  expect(ordersOfWords([...wordsOfOrders(orders), "later", "1"])).toEqual(orders);
+])("instructions arrive as they were sent, also beside later ones", (instructions) => {
+  expect(instructionsOfWords([...wordsOfInstructions(instructions), "later", "1"])).toEqual(
+    instructions,
+  );
 });
 
 test.each(["level fine", "bootMs soon", "shares 0", "limitBytes -1", "ip"])(
   "%s is refused",
   (text) => {
-    expect(ordersOfWords([...wordsOfOrders(least), ...text.split(" ")])).toBeUndefined();
+    expect(
+      instructionsOfWords([...wordsOfInstructions(least), ...text.split(" ")]),
+    ).toBeUndefined();
   },
 );
 

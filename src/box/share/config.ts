@@ -1,5 +1,5 @@
 /**
- * Parses and formats a site's shared configuration (`SiteText`). It is stored as sorted lines in the syntax of
+ * Parses and formats a site's shared configuration (`ParsedSiteConfig`). It is stored as sorted lines in the syntax of
  * redis.conf, one for each setting and user.
  */
 import { describeUser, type User } from "../../acl/user.ts";
@@ -10,15 +10,15 @@ import { asArgument, quote, splitArguments } from "../../config/quoting.ts";
  */
 export const DELETED_USER = "deleted-user";
 
-export interface SiteText {
+export interface ParsedSiteConfig {
   /** Values as CONFIG GET shows them. */
   readonly settings: Map<string, string>;
   /** The rules of each user; null for a deleted one. */
   readonly users: Map<string, readonly string[] | null>;
 }
 
-export function parseText(text: string): SiteText {
-  const parsed: SiteText = { settings: new Map(), users: new Map() };
+export function parseSiteConfig(text: string): ParsedSiteConfig {
+  const parsed: ParsedSiteConfig = { settings: new Map(), users: new Map() };
   for (const line of text.split("\n")) {
     const [directive, first = "", ...rules] = splitArguments(line) ?? [];
     if (directive === "user") parsed.users.set(first, rules);
@@ -40,7 +40,7 @@ export function linesOf(rows: Iterable<readonly string[]>): string[] {
     .sort();
 }
 
-export function formatText({ settings, users }: SiteText): string {
+export function formatSiteConfig({ settings, users }: ParsedSiteConfig): string {
   const rows = [...users].map(([name, rules]) =>
     rules === null ? [DELETED_USER, name] : ["user", name, ...rules],
   );

@@ -1,29 +1,29 @@
-/** One client's channel ("lane") in a tunnel, on the primary that executes its commands. */
+/** One client's channel in a tunnel, on the primary that executes its commands. */
 import { assert } from "../../base/assert.ts";
 import { latin1 } from "../../base/bytes/bytes.ts";
 import { type Client, type ClientLink, ClientState } from "../../node/clients/client.ts";
 import type { ClientMemory } from "../../node/clients/memory.ts";
 import type { DirectClient } from "../local-client.ts";
+import { type ChannelWire, TunnelChannel } from "./channel.ts";
 import { FrameType, type Opening } from "./frames.ts";
-import { Lane, type LaneWire } from "./lane.ts";
 
-/** The part of `TunnelExit` that its lanes use. */
-export interface ExitWire extends LaneWire {
+/** The part of `TunnelExit` that its channels use. */
+export interface ExitWire extends ChannelWire {
   /** The `Client` object that represents the tunnel's own connection. */
   readonly carrier: Client;
   readonly memory: ClientMemory;
-  /** Removes the lane's replies from the frames that have not been sent. */
-  discard(lane: ExitLane): void;
-  /** Schedules a call to the lane's `settle` between two commands. */
-  settleSoon(lane: ExitLane): void;
+  /** Removes the channel's replies from the frames that have not been sent. */
+  discard(channel: ExitChannel): void;
+  /** Schedules a call to the channel's `settle` between two commands. */
+  settleSoon(channel: ExitChannel): void;
 }
 
 /**
  * The `ClientLink` of a tunnelled client on the primary. Replies that wait for flow-control credit count as its pending
- * output. While reading is paused, the lane grants no credit, so at most one window of requests can still arrive. The
+ * output. While reading is paused, the channel grants no credit, so at most one window of requests can still arrive. The
  * node buffers those as it does for any client.
  */
-export class ExitLane extends Lane implements ClientLink {
+export class ExitChannel extends TunnelChannel implements ClientLink {
   readonly remoteAddress: string;
   readonly localAddress: string;
   readonly carrier: Client;
@@ -37,9 +37,9 @@ export class ExitLane extends Lane implements ClientLink {
   private isPeerDone = false;
   /** True once the End frame has arrived, so that no more requests will follow. */
   private isInputOver = false;
-  /** True once the client has disconnected or the lane is closed. Further replies are discarded. */
+  /** True once the client has disconnected or the channel is closed. Further replies are discarded. */
   private isGone = false;
-  /** True if this node has asked for the lane to be closed once its pending output has been sent. */
+  /** True if this node has asked for the channel to be closed once its pending output has been sent. */
   private isEnding = false;
   private isClosed = false;
 
@@ -55,9 +55,9 @@ export class ExitLane extends Lane implements ClientLink {
     this.fileDescriptor = wire.carrier.link.fileDescriptor;
   }
 
-  /** Rejects the client with this error and closes the lane, before any of its commands has run. */
+  /** Rejects the client with this error and closes the channel, before any of its commands has run. */
   refuse(error: string): void {
-    // Nothing has been sent on this lane yet, so there is certainly enough flow-control credit for this short reply.
+    // Nothing has been sent on this channel yet, so there is certainly enough flow-control credit for this short reply.
     const reply = latin1(`-${error}\r\n`);
     this.wire.sendPayload(FrameType.Data, this.id, reply, 0, reply.length);
     this.close(FrameType.End);

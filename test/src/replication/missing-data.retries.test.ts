@@ -57,14 +57,14 @@ describe("a replica that lacks data", () => {
       return seconds;
     });
     expect(waits).toEqual([1, 2, 4, 1]);
-    expect(replica.core.shortfall).toBeUndefined();
+    expect(replica.core.missingData).toBeUndefined();
   });
 
   test("does not continue a history whose data is gone", () => {
     const replica = connected();
     replica.do({ kind: "primaryClosed", linkId: replica.linkId, reason: "closed" });
-    expect(replica.core.shortfall).toBeUndefined();
+    expect(replica.core.missingData).toBeUndefined();
     replica.do({ kind: "dataLost", reason: "emptied" });
-    expect([replica.core.shortfall, replica.core.historyToSave()]).toEqual(["emptied", null]);
+    expect([replica.core.missingData, replica.core.historyToSave()]).toEqual(["emptied", null]);
   });
 });

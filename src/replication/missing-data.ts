@@ -1,6 +1,6 @@
 import { backOff } from "../base/backoff.ts";
 import { printable } from "../base/text/printable.ts";
-import { RETRY_MS_MAX, RETRY_MS_MIN, SHORTFALL_TEXT_MAX } from "./limits.ts";
+import { MISSING_DATA_TEXT_MAX, RETRY_MS_MAX, RETRY_MS_MIN } from "./limits.ts";
 
 /**
  * Records a "shortfall": the reason why a replica is known to be missing some of its primary's data, and when it will
@@ -10,7 +10,7 @@ import { RETRY_MS_MAX, RETRY_MS_MIN, SHORTFALL_TEXT_MAX } from "./limits.ts";
  * Each attempt costs the primary a snapshot, and the cause of a failure usually persists. The delay therefore doubles
  * with each failure, and is reset only after a link has stayed up for as long as the maximum delay.
  */
-export class Shortfall {
+export class MissingData {
   /**
    * Why data is missing, as one line of printable text for the log and INFO. Null if nothing is known to be missing.
    */
@@ -24,7 +24,7 @@ export class Shortfall {
   private linkUpMs: number | null = null;
 
   note(reason: string): void {
-    this.reason = printable(reason.slice(0, SHORTFALL_TEXT_MAX), (found) =>
+    this.reason = printable(reason.slice(0, MISSING_DATA_TEXT_MAX), (found) =>
       "?".repeat(found.length),
     );
   }

@@ -18,11 +18,11 @@ function field(pair: Pair, name: string): number {
 }
 
 /** Returns the number of bytes that the client gets when it reads again. */
-function readAll(pair: Pair, { link, lane }: Carried): number {
+function readAll(pair: Pair, { link, channel }: Carried): number {
   let length = 0;
   for (pair.settle(); link.text !== ""; pair.settle()) {
     length += link.take().length;
-    lane.onDrained();
+    channel.onDrained();
   }
   return length;
 }
@@ -50,7 +50,7 @@ describe("a client that does not read", () => {
       repliesAheadBytesMax + bigReplyBytes,
     );
     expect(pair.admin.say("GET n")).toBe("$-1\r\n");
-    slow.lane.close();
+    slow.channel.close();
     pair.settle();
     expect(pair.admin.say("GET n")).toBe("$1\r\n1\r\n");
     expect(pair.primary.clients.size).toBe(3);
@@ -113,7 +113,7 @@ describe("a blocked client that keeps sending", () => {
     const client = pair.open();
     client.say("BRPOP jobs 0");
     fill(pair, client);
-    client.lane[end]();
+    client.channel[end]();
     expect(pair.open().say("RPUSH jobs a\r\nLLEN jobs")).toBe(":1\r\n:1\r\n");
     expect(pair.tunnel.clientCount).toBe(1);
   });
@@ -124,7 +124,7 @@ describe("at the end of a client", () => {
     const pair = Pair.ready();
     const client = pair.open();
     client.write(`INCR n${" ".repeat(1000)}\r\n`.repeat(1000));
-    client.lane.close();
+    client.channel.close();
     expect(client.say()).toBe("");
     expect(pair.admin.say("GET n")).toBe("$4\r\n1000\r\n");
     expect([pair.tunnel.clientCount, pair.primary.clients.size]).toEqual([0, 2]);
@@ -135,7 +135,7 @@ describe("at the end of a client", () => {
     const client = pair.open();
     client.link.reads = false;
     client.write("GET big\r\nPING\r\n");
-    client.lane.onInputEnd();
+    client.channel.onInputEnd();
     expect([readAll(pair, client), client.link.end]).toEqual([bigReplyBytes + 7, "closed"]);
   });
 
@@ -144,7 +144,7 @@ describe("at the end of a client", () => {
     const worker = pair.open();
     const producer = pair.open();
     worker.say("BRPOP jobs 0");
-    worker.lane.close();
+    worker.channel.close();
     expect(producer.say("RPUSH jobs a\r\nLLEN jobs")).toBe(":1\r\n:1\r\n");
   });
 });
