@@ -145,15 +145,18 @@ export enum Stat {
   InvalidationLost = 22,
   /** The wall clock time from which keys may have to be expired or evicted. Only a hint: the cron looks anyway. */
   DueMs = 23,
-  /** 1: hidden samples of a time series have returned. The host copies its data to replicas that lack them, and resets this. */
+  /**
+   * 1: hidden samples of a time series have returned. The host copies its data to replicas that lack them, and resets
+   * this.
+   */
   SeriesRepaired = 24,
   /** 1: a client has changed the data of this replica. The host resets this. */
   ClientWroteToReplica = 26,
   /** 1: a command that `Setting.OlderReplicas` lack was journaled. The host logs that, and resets this. */
   LaterEffect = 27,
   /**
-   * A bit for each `ValueType` of a module of which a value was changed, restored, or written to a snapshot. The host names
-   * replicas without that module, and resets this.
+   * A bit for each `ValueType` of a module of which a value was changed, restored, or written to a snapshot. The host
+   * names replicas without that module, and resets this.
    */
   ModuleTypesWritten = 28,
   /** Clients that watch keys, and the different keys that they watch. */
@@ -430,16 +433,17 @@ export enum KeyEvent {
   /** RESTORE has refused the value for this key. The second word is the value's RDB type, not a database. */
   Refused = 4,
   /**
-   * A command for clients in MONITOR mode. In place of the key, length (u32) and bytes of each argument. `ScriptCommand`:
-   * a script has called it. `ExecBegin`: it is EXEC, which is shown when it ends (`ExecEnd`, without arguments).
+   * A command for clients in MONITOR mode. In place of the key, length (u32) and bytes of each argument.
+   * `ScriptCommand`: a script has called it. `ExecBegin`: it is EXEC, which is shown when it ends (`ExecEnd`, without
+   * arguments).
    */
   Command = 5,
   ScriptCommand = 6,
   ExecBegin = 7,
   ExecEnd = 8,
   /**
-   * Clients must remove the key from their caches. Their number and their IDs follow, u32 each. The second word is the ID
-   * of the tracking client that has changed the key, or 0.
+   * Clients must remove the key from their caches. Their number and their IDs follow, u32 each. The second word is the
+   * ID of the tracking client that has changed the key, or 0.
    */
   Invalidated = 9,
   /** A key has changed while `Setting.Broadcasts` is on. The second word is as for `Invalidated`. */
@@ -455,9 +459,9 @@ export enum KeyEvent {
   LargeRequest = 13,
   LargeReply = 14,
   /**
-   * ACL rules have refused a command. The second word has the `Denial` in its first byte, the `DenialContext` in the second,
-   * then the index of the command's counters. The key may be a channel, or a database; empty: the
-   * command does not name the refused database.
+   * ACL rules have refused a command. The second word has the `Denial` in its first byte, the `DenialContext` in the
+   * second, then the index of the command's counters. The key may be a channel, or a database; empty: the command does
+   * not name the refused database.
    */
   Denied = 15,
   /** A command has used the slot in the second word. In place of the key: the bytes of request and reply, u32 each. */
@@ -609,8 +613,8 @@ export const replyTooLarge =
   "OOM the reply is too large for the output limit or the free memory. The command may have run.";
 
 /**
- * As the first argument of a query by labels, this word asks for one node's part: see `types/series/coverage.ts`. The reply
- * begins with the version of its format.
+ * As the first argument of a query by labels, this word asks for one node's part: see `types/series/coverage.ts`. The
+ * reply begins with the version of its format.
  */
 export const partMarker = "ATOLL-PART";
 export const partVersion = 1;

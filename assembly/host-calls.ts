@@ -183,8 +183,8 @@ const keysToDelete: usize = memory.data(512 * 4, 16);
 const DELETE_MAX: u32 = 512;
 
 /**
- * Deletes up to 512 keys of the slot, all from the same database, and appends a DEL for each to the journal. Returns their
- * number; 0 when no key is left, or the journal has no space.
+ * Deletes up to 512 keys of the slot, all from the same database, and appends a DEL for each to the journal. Returns
+ * their number; 0 when no key is left, or the journal has no space.
  */
 export function deleteKeysInSlot(slot: u32, nowMs: f64, notifies: bool): u32 {
   setNow(<i64>nowMs);
@@ -230,8 +230,8 @@ export function evictMore(nowMs: f64): i32 {
 }
 
 /**
- * Continues to resize and then to pack tables, about `budget` buckets per call. Returns 1 when work is left; with a budget
- * of 0, only when keys must be moved.
+ * Continues to resize and then to pack tables, about `budget` buckets per call. Returns 1 when work is left; with a
+ * budget of 0, only when keys must be moved.
  */
 export function resizeTables(budget: u32): u32 {
   const more = continueMoves(budget) != 0 || (budget > 0 && packTables(budget)) ? 1 : 0;

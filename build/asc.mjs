@@ -1,6 +1,7 @@
 /**
- * Runs the AssemblyScript compiler for `compiler.ts`, once for each argument, which is a JSON list of flags. One process
- * serves several modules, because the compiler needs seconds to warm up. It prints a JSON list of the files that it read.
+ * Runs the AssemblyScript compiler for `compiler.ts`, once for each argument, which is a JSON list of flags. One
+ * process serves several modules, because the compiler needs seconds to warm up. It prints a JSON list of the files
+ * that it read.
  */
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";

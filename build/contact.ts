@@ -5,7 +5,8 @@ import { root } from "./tools.ts";
 
 const ADVICE = 'set "author" in package.json to a text of the form "Name <mail address>"';
 
-export const NO_CONTACT_WARNING = `warning: this release names nobody to whom users can report a vulnerability; ${ADVICE}`;
+export const NO_CONTACT_WARNING = `warning: this release names nobody to whom users can report a vulnerability; \
+${ADVICE}`;
 
 /** Returns undefined while there is no contact. Throws if it has a form that a Debian package cannot use. */
 export function ownerContact(directory = root): string | undefined {

@@ -105,8 +105,8 @@ const SHARED_FLAGS = [
   "--sourcemap",
   "--no-compile-autoload-dotenv",
   "--no-compile-autoload-bunfig",
-  // The environment cannot open a debugger or load other code: docs/reference/security.md. And only with an argument of its own
-  // does the runtime start in a directory that was deleted.
+  // The environment cannot open a debugger or load other code: docs/reference/security.md. And only with an argument of
+  // its own does the runtime start in a directory that was deleted.
   "--compile-exec-argv=--disallow-code-generation-from-strings=strict",
 ];
 

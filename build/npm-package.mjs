@@ -13,9 +13,9 @@ export function isPackageWanted(root) {
 }
 
 /**
- * For `npm install -g <git URL>`, npm runs `npm install` in a temporary clone, and that inherits `-g`. So it puts a link
- * to the clone where the package belongs. npm would then unpack the package through the link, and delete it with the
- * clone (https://github.com/npm/cli/issues/6984). This puts the empty directory back.
+ * For `npm install -g <git URL>`, npm runs `npm install` in a temporary clone, and that inherits `-g`. So it puts a
+ * link to the clone where the package belongs. npm would then unpack the package through the link, and delete it with
+ * the clone (https://github.com/npm/cli/issues/6984). This puts the empty directory back.
  */
 export function removeLinkToClone(root) {
   const { npm_config_global_prefix: prefix, _PACOTE_NO_PREPARE_: isInnerInstall } = process.env;

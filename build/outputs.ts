@@ -60,8 +60,8 @@ export async function produce({ outputs, script, variant = "", make }: Step): Pr
 }
 
 /**
- * Waits for the next tick of the file system's clock, which takes from milliseconds to two seconds, and returns its time.
- * Each earlier change of a file has a lower time, and no later change has.
+ * Waits for the next tick of the file system's clock, which takes from milliseconds to two seconds, and returns its
+ * time. Each earlier change of a file has a lower time, and no later change has.
  */
 async function nextFileTime(marker: string): Promise<bigint> {
   const beforeNs = fileTime(marker);

@@ -1,7 +1,7 @@
 /**
- * `npm test`: runs everything that must pass before a change is merged: types, lint, the builds, then the tests, pool by
- * pool. It ends with the costs of the files. The last line is `N passed, N failed`, with `, N skipped` if there are any;
- * each of the four checks counts as one. The exit code is 1 when anything failed.
+ * `npm test`: runs everything that must pass before a change is merged: types, lint, the builds, then the tests, pool
+ * by pool. It ends with the costs of the files. The last line is `N passed, N failed`, with `, N skipped` if there are
+ * any; each of the four checks counts as one. The exit code is 1 when anything failed.
  */
 import { availableParallelism } from "node:os";
 import { relative } from "node:path";

@@ -6,9 +6,9 @@
  *   engine-verify.wasm  the same as engine-release, with invariant checks and assertions. It is scalar, so that the
  *                       engine's tests run both kinds of code.
  *   engine-draft.wasm   engine-verify with SIMD and without optimization, which replaces the last two in quick tests
- * They import only the clock, the limits for replies, the renewal of views, and the release of pages. `engine-release` is also searched for parts of AssemblyScript's managed runtime. That
- * needs its text format, which takes two seconds more, so the first build does not do it. `engine-draft` keeps the names of its
- * functions, so it is searched directly.
+ * They import only the clock, the limits for replies, the renewal of views, and the release of pages. `engine-release`
+ * is also searched for parts of AssemblyScript's managed runtime. That needs its text format, which takes two seconds
+ * more, so the first build does not do it. `engine-draft` keeps the names of its functions, so it is searched directly.
  *
  * Another module, lua.wasm, runs scripts. It is scalar on every processor: see `lua.ts`.
  */
@@ -145,7 +145,8 @@ function checkRuntime(flavour: Flavour, text: string): void {
   const found = text.match(/~lib\/rt\/[a-z]+\/__(?:new|pin|collect|link|renew)/);
   if (found)
     throw new Error(
-      `${flavour} uses the managed runtime (${found[0]}): remove the "new", Array, Map, closure or string operation from assembly/`,
+      `${flavour} uses the managed runtime (${found[0]}): remove the "new", Array, Map, ` +
+        "closure or string operation from assembly/",
     );
 }
 

@@ -51,7 +51,8 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
   server: runServer,
   sentinel: runSentinel,
   ...tools,
-  // Files for the container images of Redis and Valkey start their command with these: `command: redis-server --appendonly yes`.
+  // Files for the container images of Redis and Valkey start their command with these:
+  // `command: redis-server --appendonly yes`.
   "redis-server": runServer,
   "redis-sentinel": runSentinel,
   "redis-cli": tools.cli,

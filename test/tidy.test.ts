@@ -100,6 +100,8 @@ const FORBIDDEN_IN_CORES: readonly (readonly [name: string, pattern: RegExp])[] 
 /** Longer files than the first limit are printed. Longer ones than the second make the test fail. */
 const LINES_WANTED = 500;
 const LINES_MAX = 800;
+/** The formatter wraps code at 100 columns, but leaves comments and strings as they are. */
+const COLUMNS_MAX = 120;
 
 interface Source {
   /** Relative to the root, with forward slashes. */
@@ -125,14 +127,14 @@ function sources(pattern: string): Source[] {
  */
 function withoutComments(text: string): string {
   const token =
-    /"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`(?:\\.|[^`\\])*`|\/\*[\s\S]*?\*\/|\/\/[^\n]*/g;
+    /"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`(?:\\.|[^`\\])*`|\/\*[\s\S]*?\*\/|\/\/[^\n]*/gs;
   return text.replace(token, (found) =>
     found.startsWith("/*") || found.startsWith("//") ? found.replace(/[^\n]/g, " ") : found,
   );
 }
 
 function withoutStrings(code: string): string {
-  return code.replace(/"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`(?:\\.|[^`\\$])*`/g, '""');
+  return code.replace(/"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`(?:\\.|[^`\\$])*`/gs, '""');
 }
 
 /** Returns the paths of all imports and re-exports. */
@@ -394,6 +396,17 @@ describe("form of files", () => {
       if (lines > LINES_WANTED) process.stderr.write(`${path} is long: ${lines} lines\n`);
     }
     expect(lengths.filter(({ lines }) => lines > LINES_MAX)).toEqual([]);
+  });
+
+  test(`no line of source is wider than ${COLUMNS_MAX} columns`, () => {
+    const found = everyFile
+      .filter(({ path }) => !path.startsWith("test/"))
+      .flatMap(({ path, text }) =>
+        text
+          .split("\n")
+          .flatMap((line, index) => (line.length > COLUMNS_MAX ? [`${path}:${index + 1}`] : [])),
+      );
+    expect(found).toEqual([]);
   });
 
   test("no paths of a particular machine", () => {

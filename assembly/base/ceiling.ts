@@ -4,8 +4,8 @@
  * make the kernel kill the process.
  *
  * Existing data must always fit. The budget is therefore suspended while the engine loads a file or applies a primary's
- * writes, and is afterwards raised as far as that data requires. Even then, the engine defragments its memory and returns
- * free pages to stay within the budget.
+ * writes, and is afterwards raised as far as that data requires. Even then, the engine defragments its memory and
+ * returns free pages to stay within the budget.
  */
 import { Stat } from "../abi";
 import { budgetMemory } from "./pages";

@@ -6,7 +6,8 @@
  * whatever order its objects were freed. Larger objects are runs. All bookkeeping is in the page table, so objects have
  * no header, and `free` needs only the address.
  *
- *   classes: 8, 12, ... 64 (every 4), 72 ... 128 (every 8), 144 ... 512 (every 16), then eight per doubling: 576 ... 16 384
+ *   classes: 8, 12, ... 64 (every 4), 72 ... 128 (every 8), 144 ... 512 (every 16),
+ *            then eight per doubling: 576 ... 16 384
  *
  * The steps are small up to the largest size of small hashes, lists and sorted sets: for these, rounding costs as much
  * memory as all other overhead together.
@@ -203,8 +204,8 @@ function noReservations(): bool {
 }
 
 /**
- * Sets the hooks. `recover` loses no data. The others return false when there is nothing left to free; `tries` counts the earlier calls of
- * `freeMore` for the same request.
+ * Sets the hooks. `recover` loses no data. The others return false when there is nothing left to free; `tries` counts
+ * the earlier calls of `freeMore` for the same request.
  */
 export function setShortageHooks(
   recover: (bytes: usize) => void,

@@ -103,8 +103,8 @@ export let firstPage: u32 = 0;
 export let freePages: u32 = 0;
 
 /**
- * Limits the allocator to `pages` of 64 KiB. A sixteenth more is reserved for replies. Before `initMemory`, this also sets
- * the size of the page table, so the limit must not be raised later.
+ * Limits the allocator to `pages` of 64 KiB. A sixteenth more is reserved for replies. Before `initMemory`, this also
+ * sets the size of the page table, so the limit must not be raised later.
  */
 export function limitMemory(pages: u32): void {
   addressPagesMax = min(pages, MAX_PAGES >> 4);
@@ -133,7 +133,8 @@ const RETURNED_PAGES_MIN: u32 = 64;
 
 /**
  * Limits the allocator to `bytes`, or to what it holds already with room to work. From `ceilingBytes` on, memory counts
- * as nearly full. 0 means no limit for both. A suspended budget refuses nothing, but memory is still recovered to meet it.
+ * as nearly full. 0 means no limit for both. A suspended budget refuses nothing, but memory is still recovered to meet
+ * it.
  */
 export function budgetMemory(bytes: f64, ceilingBytes: f64, isSuspended: bool): void {
   ceilingPages = ceilingBytes == 0 ? u32.MAX_VALUE : pagesIn(ceilingBytes);
@@ -472,9 +473,9 @@ export function purgeLength(): usize {
 }
 
 /**
- * Returns the address of free pages whose memory can be returned to the system; 0 when there are none. Looks for at least
- * `pages` in a row, and takes about `most` of them. They count as returned from then on, so the caller must return them
- * before anything is allocated. The engine never relies on the content of free runs.
+ * Returns the address of free pages whose memory can be returned to the system; 0 when there are none. Looks for at
+ * least `pages` in a row, and takes about `most` of them. They count as returned from then on, so the caller must
+ * return them before anything is allocated. The engine never relies on the content of free runs.
  */
 export function takePurgeable(pages: u32, most: u32): usize {
   if (spareDirty > 0) {

@@ -2,10 +2,10 @@
  * Sine, cosine and arc sine, rounded to the nearest double in nearly all cases: about one result in ten thousand is
  * rounded to the wrong side. With the C library of a Redis server it is about ten, with `NativeMath` hundreds.
  *
- * This keeps distances the same as those of Redis. With `NativeMath`, one in eight of the distances that STOREDIST stores
- * for places all over the earth would differ from redis-server's, instead of one in 400. A search whose radius is a
- * distance that Redis has stored would find other members once in a hundred times, and GEODIST of nearly opposite places
- * would have other digits once in 25.
+ * This keeps distances the same as those of Redis. With `NativeMath`, one in eight of the distances that STOREDIST
+ * stores for places all over the earth would differ from redis-server's, instead of one in 400. A search whose radius
+ * is a distance that Redis has stored would find other members once in a hundred times, and GEODIST of nearly opposite
+ * places would have other digits once in 25.
  *
  * The first terms of the Taylor series are computed with pairs of doubles: the low one holds what the high one cannot
  * represent (T. J. Dekker, "A floating-point technique for extending the available precision", 1971). For the other

@@ -46,8 +46,8 @@ export function digestString(cursor: SaveCursor, e: usize): bool {
 }
 
 /**
- * Only the registers of a HyperLogLog count, because its layout depends on a directive, and its header caches the result
- * of a read. Returns false if the string is no valid HyperLogLog.
+ * Only the registers of a HyperLogLog count, because its layout depends on a directive, and its header caches the
+ * result of a read. Returns false if the string is no valid HyperLogLog.
  */
 function digestHyperLogLog(ptr: usize, length: u32): bool {
   if (length < HEADER_BYTES || load<u32>(ptr) != MAGIC) return false;

@@ -1,4 +1,7 @@
-/** Digests lists, sets, sorted sets and hashes. Each function continues at the cursor, and returns whether it has finished. */
+/**
+ * Digests lists, sets, sorted sets and hashes. Each function continues at the cursor, and returns whether it has
+ * finished.
+ */
 import { Encoding } from "../abi";
 import { SaveCursor } from "../rdb/save-cursor";
 import { FieldRecord } from "../structures/hash/record";

@@ -1,6 +1,7 @@
 /**
- * Digests a stream: its entries, its counters, its groups, and which consumer has which pending entry. The times and counts
- * of deliveries, idle consumers and the IDs of idempotent producers are left out, because reads and the clock change them.
+ * Digests a stream: its entries, its counters, its groups, and which consumer has which pending entry. The times and
+ * counts of deliveries, idle consumers and the IDs of idempotent producers are left out, because reads and the clock
+ * change them.
  */
 import { SaveCursor } from "../rdb/save-cursor";
 import { TreeCursor, treeFirst, treeNext } from "../structures/id-tree/id-tree";

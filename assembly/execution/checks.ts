@@ -73,8 +73,8 @@ export const WATCHED_FLAGS: u32 =
 export const ANY_SLOT_FLAGS: u32 = ClientFlag.Primary | ClientFlag.Internal | ClientFlag.AnySlots;
 
 /**
- * Runs all checks in the order of Redis 7.0's processCommand: authentication, ACL, slot ownership, then the conditions of
- * client and node. The dispatcher omits this call when no check can fail.
+ * Runs all checks in the order of Redis 7.0's processCommand: authentication, ACL, slot ownership, then the conditions
+ * of client and node. The dispatcher omits this call when no check can fail.
  */
 export function checkAll(row: CommandRow): Verdict {
   const watched = (clientFlags & WATCHED_FLAGS & ~ClientFlag.Restricted) != 0;

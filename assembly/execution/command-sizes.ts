@@ -1,6 +1,6 @@
 /**
- * Reports the sizes of requests and replies as key events: large ones for COMMANDLOG, and all for CLUSTER SLOT-STATS. The
- * host measures its own commands.
+ * Reports the sizes of requests and replies as key events: large ones for COMMANDLOG, and all for CLUSTER SLOT-STATS.
+ * The host measures its own commands.
  */
 import { ClientFlag, KeyEvent, Logged } from "../abi";
 import { copyBytes } from "../base/bytes";

@@ -61,8 +61,8 @@ class Rule {
 }
 
 /**
- * Four bytes for each command: the `Permit` bits that its first key needs (0: it has no keys), those for its other keys,
- * its `DatabaseUse`, and an unused one.
+ * Four bytes for each command: the `Permit` bits that its first key needs (0: it has no keys), those for its other
+ * keys, its `DatabaseUse`, and an unused one.
  */
 const keyPermitsPointer: usize = memory.data(CommandLimit.Rows * 4, 16);
 
@@ -139,7 +139,10 @@ export function mayReadAllKeys(row: CommandRow): bool {
 let checkedRow: usize = 0;
 let checkedPermits: u32 = 0;
 
-/** Returns a function that says whether the current command has these `Permit`s for a key that is not among its arguments. */
+/**
+ * Returns a function that says whether the current command has these `Permit`s for a key that is not among its
+ * arguments.
+ */
 export function keyCheckFor(row: CommandRow, permits: u32): (key: usize, length: u32) => bool {
   checkedRow = changetype<usize>(row);
   checkedPermits = Permit.Key | permits;

@@ -68,7 +68,9 @@ export function beginRejection(row: CommandRow): void {
 /** Returns the error that writes and PING get after a disk failure, or an empty string if there is no failure. */
 export function diskRefusal(): string {
   if ((gates & Gate.DiskError) != 0) {
-    return "MISCONF Redis is configured to save RDB snapshots, but it's currently unable to persist to disk. Commands that may modify the data set are disabled, because this instance is configured to report errors during writes if RDB snapshotting fails (stop-writes-on-bgsave-error option). Please check the Redis logs for details about the RDB error.";
+    return "MISCONF Redis is configured to save RDB snapshots, but it's currently unable to persist to disk. Commands \
+that may modify the data set are disabled, because this instance is configured to report errors during writes if RDB \
+snapshotting fails (stop-writes-on-bgsave-error option). Please check the Redis logs for details about the RDB error.";
   }
   if ((gates & Gate.AofError) == 0) return "";
   if (Settings.isOn(Setting.AofIoError)) {

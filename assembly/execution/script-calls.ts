@@ -427,8 +427,8 @@ export function scriptContinue(): void {
 }
 
 /**
- * Makes the arguments of the caller's command the current ones, for the host to read, and drops the reply of the script's
- * last command. Called before other clients are served.
+ * Makes the arguments of the caller's command the current ones, for the host to read, and drops the reply of the
+ * script's last command. Called before other clients are served.
  */
 export function scriptShowCaller(): void {
   LateBuckets.settle();

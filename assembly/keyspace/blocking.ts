@@ -2,9 +2,9 @@
  * Keys for which clients are blocked (blocked.c). The engine knows these keys, and notifies the host when one of them
  * may serve a client. The host keeps the clients, their order and their deadlines.
  *
- * A blocked command has changed nothing, except that XREADGROUP creates its consumer. It is put back into its client's input, and runs again when one of its keys is
- * ready. When it still finds nothing, it calls `blockOn`
- * again and keeps its place and its deadline.
+ * A blocked command has changed nothing, except that XREADGROUP creates its consumer. It is put back into its client's
+ * input, and runs again when one of its keys is ready. When it still finds nothing, it calls `blockOn` again and keeps
+ * its place and its deadline.
  */
 import { ClientFlag, Frame, KeyEvent, ValueType } from "../abi";
 import { bytesEqual, copyBytes } from "../base/bytes";

@@ -1,7 +1,7 @@
 /**
  * Eviction (evict.c): deletes keys when the used memory exceeds `maxmemory`, the machine's ceiling or the engine's own
- * limit. As in Redis, the policy decides which keys are the best candidates. A few keys are sampled at a time, and a pool
- * keeps the best candidates of all samples so far.
+ * limit. As in Redis, the policy decides which keys are the best candidates. A few keys are sampled at a time, and a
+ * pool keeps the best candidates of all samples so far.
  */
 
 import { ClientFlag, EvictionResult, Notify, Stat, ValueType } from "../abi";
@@ -197,9 +197,9 @@ function mayEvict(): bool {
 }
 
 /**
- * Frees memory when an allocation of `bytes` would fail: first garbage, then keys or hidden samples. `tries` is the number of earlier attempts for
- * the same allocation. Returns false when nothing can be freed, or after too many attempts: a large value may not fit
- * because the free pages are fragmented.
+ * Frees memory when an allocation of `bytes` would fail: first garbage, then keys or hidden samples. `tries` is the
+ * number of earlier attempts for the same allocation. Returns false when nothing can be freed, or after too many
+ * attempts: a large value may not fit because the free pages are fragmented.
  */
 export function freeForAllocation(tries: u32, bytes: usize): bool {
   if (freeSomeGarbage()) return true;
@@ -314,8 +314,8 @@ function evictOne(sparesLasting: bool): Victim {
 }
 
 /**
- * Evicts a candidate. Returns `None` when that was not possible, for example because the key was deleted or has lost its
- * expiry time since it was sampled.
+ * Evicts a candidate. Returns `None` when that was not possible, for example because the key was deleted or has lost
+ * its expiry time since it was sampled.
  */
 function drop(chosen: Candidate, volatile: bool, sparesLasting: bool): Victim {
   if (!databaseExists(chosen.database) || HiddenSlots.has(chosen.slot)) return Victim.None;

@@ -1,7 +1,7 @@
 /**
- * `import-mode` of Valkey 8.1: a tool copies the writes of another primary to this one. That primary decides when its keys
- * expire and are evicted, so this node deletes none of its own accord. The tool's connection (CLIENT IMPORT-SOURCE) sees
- * expired keys, as the link to a primary does. Other clients do not.
+ * `import-mode` of Valkey 8.1: a tool copies the writes of another primary to this one. That primary decides when its
+ * keys expire and are evicted, so this node deletes none of its own accord. The tool's connection (CLIENT
+ * IMPORT-SOURCE) sees expired keys, as the link to a primary does. Other clients do not.
  */
 import { ClientFlag } from "../abi";
 import { clientFlags, isReplica, Settings } from "../base/frame";
@@ -26,7 +26,9 @@ export function isRecreating(): bool {
   return isReplayed() || RestoreSession.isCurrent;
 }
 
-/** Returns whether the command comes from the replication stream, which this node's journal must repeat byte for byte. */
+/**
+ * Returns whether the command comes from the replication stream, which this node's journal must repeat byte for byte.
+ */
 export function isFromPrimary(): bool {
   return (clientFlags & (ClientFlag.Primary | ClientFlag.Internal)) == ClientFlag.Primary;
 }

@@ -6,7 +6,8 @@
  *   block       +0 16 x `SlotTable`   +128 16 x `SlotFacts`   +512 `SlotBlock`
  *
  * All missing blocks share `emptyBlock`, and all databases without blocks share `emptyDirectory`. A lookup therefore
- * needs no branch, but code that stores anything for a slot without keys must call `allocateSlot` first. Blocks never move.
+ * needs no branch, but code that stores anything for a slot without keys must call `allocateSlot` first. Blocks never
+ * move.
  */
 import { Interest, Stat } from "../abi";
 import { alloc, free } from "../base/memory";

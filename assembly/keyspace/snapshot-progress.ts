@@ -12,7 +12,8 @@ import { SnapshotMarks } from "./snapshot-marks";
 import { valueCount, valueSize } from "./value";
 
 /**
- * Collections with more elements or bytes than this are big: they are saved in slices. Others take less than a millisecond.
+ * Collections with more elements or bytes than this are big: they are saved in slices. Others take less than a
+ * millisecond.
  */
 const BIG_COUNT: u32 = 4096;
 const BIG_BYTES: usize = 256 << 10;

@@ -121,7 +121,9 @@ export function scanBucket(table: SlotTable, from: u32, cells: usize): u32 {
   return count;
 }
 
-/** Collects the entries with a hash in [from, to], which have one home, until the cells are full. Returns their number. */
+/**
+ * Collects the entries with a hash in [from, to], which have one home, until the cells are full. Returns their number.
+ */
 function collectHome(buckets: usize, bucketCount: u32, from: u32, to: u32, cells: usize): u32 {
   let index = KeyHash.home(from, bucketCount);
   let count: u32 = 0;
@@ -171,7 +173,10 @@ export function freeEntries(database: Database, budget: u32): u32 {
 /** The result is stored so that the compiler keeps the loads. */
 let touched: u32 = 0;
 
-/** Loads what is needed to free or move the entries of a bucket, so that the processor handles the cache misses in parallel. */
+/**
+ * Loads what is needed to free or move the entries of a bucket, so that the processor handles the cache misses in
+ * parallel.
+ */
 export function prefetchEntries(bucket: usize, taken: i32): void {
   let sum: u32 = 0;
   for (let left = taken; left != 0; left &= left - 1) {

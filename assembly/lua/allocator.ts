@@ -1,6 +1,6 @@
 /**
- * Lua's allocator (`lua_Alloc`). Scripts create and drop small strings and tables all the time, so freed blocks of these
- * sizes wait in lists, and do not go back to `malloc`.
+ * Lua's allocator (`lua_Alloc`). Scripts create and drop small strings and tables all the time, so freed blocks of
+ * these sizes wait in lists, and do not go back to `malloc`.
  */
 import { copyBytes } from "../base/bytes";
 import { free, realloc } from "./api";

@@ -64,8 +64,8 @@ export function runProtected(state: LuaState, fn: usize, data: usize): i32 {
 /**
  * Raises the value on top of the stack. The function that Lua has called must return the result at once.
  *
- * An exception takes as long as ten commands. It is not needed if only functions in Lua lie between here and `pcall`, and
- * there is no error handler: the interpreter then returns as for a yield, and `lua_pcall` finds the status.
+ * An exception takes as long as ten commands. It is not needed if only functions in Lua lie between here and `pcall`,
+ * and there is no error handler: the interpreter then returns as for a yield, and `lua_pcall` finds the status.
  */
 export function raise(state: LuaState): i32 {
   const isDirect = <i32>load<u16>(state, DEPTH_OFFSET) == protectedDepth;

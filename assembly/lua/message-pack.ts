@@ -1,4 +1,6 @@
-/** `cmsgpack.pack` (https://github.com/antirez/lua-cmsgpack). The formats are those of the MessagePack specification. */
+/**
+ * `cmsgpack.pack` (https://github.com/antirez/lua-cmsgpack). The formats are those of the MessagePack specification.
+ */
 import { LuaType, valueSteps } from "../lua-abi";
 import { LuaState, lua_checkstack } from "./api";
 import { toLong, withPlainNaN } from "./arguments";

@@ -54,7 +54,9 @@ export let captureCount: i32 = 0;
 export let matchStart: usize = 0;
 export let matchEnd: usize = 0;
 
-/** Looks for the first match from `from` on. With `isAnchored` it must begin there, and the pattern's `^` is skipped. */
+/**
+ * Looks for the first match from `from` on. With `isAnchored` it must begin there, and the pattern's `^` is skipped.
+ */
 export function search(
   caller: LuaState,
   text: LuaString,

@@ -22,7 +22,10 @@ export class ParseArg {
   }
 }
 
-/** As `ParseArg.integer`, for the count of HRANDFIELD and the like. The word `option` may follow, which doubles the reply. */
+/**
+ * As `ParseArg.integer`, for the count of HRANDFIELD and the like. The word `option` may follow, which doubles the
+ * reply.
+ */
 export function parseRandomCount(option: string): bool {
   if (!ParseArg.integer(2)) return false;
   const count = parsedInt64();

@@ -211,7 +211,10 @@ function shortest(bits: u64): void {
   shortDigits = middle < between || (middle == between && !(below & 1)) ? below : below + 1;
 }
 
-/** Moves the zeros at the end of `shortDigits` to `shortExponent`. Each of them needs a zero bit, which is cheap to test. */
+/**
+ * Moves the zeros at the end of `shortDigits` to `shortExponent`. Each of them needs a zero bit, which is cheap to
+ * test.
+ */
 function dropZeros(): void {
   for (let count = 16; count > 0; count >>= 1) {
     if (<i32>ctz(shortDigits) < count) continue;

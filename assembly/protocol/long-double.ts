@@ -281,7 +281,9 @@ function writeWhole(out: usize): i32 {
   return <i32>(end - at);
 }
 
-/** A number that is kept for several calculations, as INCREX needs. An infinite one has an exponent above all others. */
+/**
+ * A number that is kept for several calculations, as INCREX needs. An infinite one has an exponent above all others.
+ */
 @unmanaged
 export class LongDouble {
   mantissa: u64;

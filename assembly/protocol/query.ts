@@ -31,7 +31,9 @@ const UNAUTHENTICATED_QUERY: f64 = 1048576;
 /** The latest `inputReserve` has failed for the client's own limit. */
 let exceededLimit: bool = false;
 
-/** After `inputReserve` has returned 0: returns true if memory was short, false if the client has exceeded its limit. */
+/**
+ * After `inputReserve` has returned 0: returns true if memory was short, false if the client has exceeded its limit.
+ */
 export function inputLackedMemory(): bool {
   return !exceededLimit;
 }

@@ -94,8 +94,8 @@ export function replyBulk(ptr: usize, length: u32): void {
 }
 
 /**
- * Lets the host send a long value from its own place, if that cannot change before it is sent: the engine yields after a
- * reply of this length, unless a script or a transaction goes on. Clients in any special state get a copy.
+ * Lets the host send a long value from its own place, if that cannot change before it is sent: the engine yields after
+ * a reply of this length, unless a script or a transaction goes on. Clients in any special state get a copy.
  */
 function leaveInPlace(ptr: usize, length: u32): bool {
   const isSpecial = (clientFlags & ~ClientFlag.Forwarded) != 0;

@@ -61,7 +61,10 @@ function saveCompressed(document: usize): bool {
   return true;
 }
 
-/** Goes through the document twice: for the length of its text, which `begin` writes, and for the text. Returns true at the end. */
+/**
+ * Goes through the document twice: for the length of its text, which `begin` writes, and for the text. Returns true at
+ * the end.
+ */
 export function saveTextParts(cursor: SaveCursor, begin: (length: u32) => void): bool {
   for (let i: u32 = 0; i < PARTS_PER_STEP; i++) {
     writeTextPart(cursor.ptr, cursor.index, changetype<usize>(cursor));
@@ -78,7 +81,10 @@ export function saveTextParts(cursor: SaveCursor, begin: (length: u32) => void):
   return false;
 }
 
-/** Returns true also if the version is unknown, or the first item is no valid document. `continueSkipped` reads the rest. */
+/**
+ * Returns true also if the version is unknown, or the first item is no valid document. `continueSkipped` reads the
+ * rest.
+ */
 export function beginDocument(version: u32): bool {
   if (version < OLDEST_VERSION || version > CBOR_VERSION) return true;
   if (!RdbReader.hasBytes(1)) return false;

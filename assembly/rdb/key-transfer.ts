@@ -1,6 +1,7 @@
 /**
- * What MIGRATE needs from the engine: it marks a key as moving, gets its DUMP payload, and deletes it when the other node
- * has it. The payload of a large value is written in steps, and the value does not change meanwhile (`moving-keys.ts`).
+ * What MIGRATE needs from the engine: it marks a key as moving, gets its DUMP payload, and deletes it when the other
+ * node has it. The payload of a large value is written in steps, and the value does not change meanwhile
+ * (`moving-keys.ts`).
  */
 import { Family, MoveStatus, Notify, Stat, ValueType } from "../abi";
 import { publishFrame, Streams, setNow } from "../base/frame";

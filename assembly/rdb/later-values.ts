@@ -62,7 +62,10 @@ export function holdsExpiringFields(): bool {
   return false;
 }
 
-/** The noted expiry times remain after HPERSIST or DEL. They are removed here, so that no slot is searched in vain twice. */
+/**
+ * The noted expiry times remain after HPERSIST or DEL. They are removed here, so that no slot is searched in vain
+ * twice.
+ */
 function hasExpiringFields(database: Database): bool {
   if (database.fieldExpiry == 0) return false;
   let slot = nextOccupied(database, 0);

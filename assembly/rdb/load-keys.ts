@@ -1,6 +1,6 @@
 /**
- * Reads the keys of the RDB file that `load.ts` is loading. They are stored directly in the databases, which the host has
- * emptied before.
+ * Reads the keys of the RDB file that `load.ts` is loading. They are stored directly in the databases, which the host
+ * has emptied before.
  */
 
 import { LoadMode, LoadStatus } from "../abi";

@@ -33,7 +33,9 @@ export class WriteItem {
   }
 }
 
-/** Reads items one after the other. After the first failure nothing is read, so a caller asks `isOk` once for several. */
+/**
+ * Reads items one after the other. After the first failure nothing is read, so a caller asks `isOk` once for several.
+ */
 export class ReadItem {
   static isOk: bool = true;
 

@@ -1,6 +1,6 @@
 /**
- * DUMP payloads: the value's RDB type, the value as in an RDB file, the RDB version (u16, little-endian) and the CRC64 of
- * all that. They are written to the output region.
+ * DUMP payloads: the value's RDB type, the value as in an RDB file, the RDB version (u16, little-endian) and the CRC64
+ * of all that. They are written to the output region.
  */
 import { Family } from "../abi";
 import { Streams } from "../base/frame";

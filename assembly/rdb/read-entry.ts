@@ -35,8 +35,8 @@ export function loadedEntry(key: usize, keyLength: u32, expireAt: i64, clock: u3
 }
 
 /**
- * Reads a string value. Returns a new entry with the key, which is not in any table yet, or 0 when this fails. `expireAt`
- * < 0: the key does not expire. The value's bytes in a file's buffer may be lost afterwards.
+ * Reads a string value. Returns a new entry with the key, which is not in any table yet, or 0 when this fails.
+ * `expireAt` < 0: the key does not expire. The value's bytes in a file's buffer may be lost afterwards.
  */
 export function readStringEntry(
   key: usize,

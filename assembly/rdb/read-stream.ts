@@ -1,7 +1,8 @@
 /**
  * Reads stream values of RDB files (rdb.c):
  *
- *   count { 16-byte key, listpack }  length  last id  [first id  largest deleted id  entries added]  groups  [producers]
+ *   count { 16-byte key, listpack }  length  last id  [first id  largest deleted id  entries added]
+ *     groups  [producers]
  *   group: name  last id  [entries read]  count { id, i64 time, deliveries }  count { consumer }  [count { id }]
  *   consumer: name  i64 seen  [i64 active]  count { id }
  *

@@ -40,7 +40,9 @@ export function saveHolds(series: Series): void {
   WriteItem.string(decoded, writeHolds(series));
 }
 
-/** Replaces the holds of a series. Returns false, and changes nothing, for any other text. It allocates `HOLDS_BYTES`. */
+/**
+ * Replaces the holds of a series. Returns false, and changes nothing, for any other text. It allocates `HOLDS_BYTES`.
+ */
 export function parseHolds(series: Series, text: usize, length: u32): bool {
   if (!equalsWord(text, min<u32>(length, PREFIX.length), PREFIX)) return false;
   Fields.begin(text + PREFIX.length, length - PREFIX.length);

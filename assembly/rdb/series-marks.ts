@@ -51,7 +51,9 @@ function saveLate(marks: Marks): void {
   WriteItem.string(decoded, <u32>(at - decoded));
 }
 
-/** Returns the address of new `Marks`; 0 if the text is malformed. The caller has checked for twice `MARKS_BYTES_MAX`. */
+/**
+ * Returns the address of new `Marks`; 0 if the text is malformed. The caller has checked for twice `MARKS_BYTES_MAX`.
+ */
 export function parseMarks(text: usize, length: u32): usize {
   Fields.begin(text, length);
   const high = readNumber();
@@ -78,7 +80,10 @@ export function parseMarks(text: usize, length: u32): usize {
   return 0;
 }
 
-/** Reads the second label, and returns the new address of the marks. If it is malformed, each mark keeps its one interval. */
+/**
+ * Reads the second label, and returns the new address of the marks. If it is malformed, each mark keeps its one
+ * interval.
+ */
 export function parseLate(marks: Marks, text: usize, length: u32): usize {
   Fields.begin(text, length);
   if (!equalsWord(text, skipField(), "late")) return marks.ptr;

@@ -140,7 +140,9 @@ export function beginSeries(version: u32): bool {
   return true;
 }
 
-/** After `beginSeries`: puts the samples of `earlier` before those that will be read. Both series share these chunks. */
+/**
+ * After `beginSeries`: puts the samples of `earlier` before those that will be read. Both series share these chunks.
+ */
 export function continueFrom(earlier: Series): bool {
   if (Loading.state > 0) return RdbReader.corrupt();
   if (!hasRoom(0, earlier.chunkCount << 4)) return RdbReader.outOfMemory();

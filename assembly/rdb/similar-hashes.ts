@@ -32,7 +32,9 @@ export function expectFieldsOf(lp: usize): void {
   expectedCount = count;
 }
 
-/** Returns a copy with names if these bytes are a valid listpack with the expected fields, at most `fieldsMax`; else 0. */
+/**
+ * Returns a copy with names if these bytes are a valid listpack with the expected fields, at most `fieldsMax`; else 0.
+ */
 export function copyIfExpected(source: usize, length: u32, fieldsMax: f64): usize {
   if (expectedCount == 0 || <f64>expectedCount > fieldsMax || length > BYTES_MAX) return 0;
   if (!lpValid(source, length, false) || <u32>load<u16>(source, 4) != expectedCount << 1) return 0;

@@ -79,8 +79,8 @@ const cells: usize = memory.data(SCAN_MAX * 4, 16);
 
 /**
  * Starts a snapshot. The `headerLength` bytes at `header` are the start of the file: signature, auxiliary fields,
- * functions. `slots` selects the slots to save: 0 for all, or the address of one bit for each. Returns 0 when a snapshot
- * is running or memory is short.
+ * functions. `slots` selects the slots to save: 0 for all, or the address of one bit for each. Returns 0 when a
+ * snapshot is running or memory is short.
  */
 export function snapshotBegin(
   header: usize,

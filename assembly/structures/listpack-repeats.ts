@@ -3,7 +3,10 @@ import { hash32, hashSeed } from "../base/hash";
 import { lpCount, lpFind, lpFirst, lpNext } from "./listpack";
 import { LpElement, lpRead } from "./listpack-element";
 
-/** One bit for each value of a part of the hash. Each false alarm costs a search, so there are many more bits than elements. */
+/**
+ * One bit for each value of a part of the hash. Each false alarm costs a search, so there are many more bits than
+ * elements.
+ */
 const SEEN_WORDS_MAX: u32 = 1024;
 const seen: usize = memory.data(SEEN_WORDS_MAX * 8, 16);
 let seenMask: u32 = 0;

@@ -1,6 +1,6 @@
 /**
- * PING and ECHO; ASKING, READONLY and READWRITE, which control which slots of other nodes a client may access. Behaviour:
- * Redis 7.0 server.c, cluster.c.
+ * PING and ECHO; ASKING, READONLY and READWRITE, which control which slots of other nodes a client may access.
+ * Behaviour: Redis 7.0 server.c, cluster.c.
  */
 import { ClientFlag } from "../abi";
 import { Arg, argc, changeFlags, clientFlags, gates, resp3, showsCluster } from "../base/frame";

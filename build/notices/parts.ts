@@ -60,10 +60,12 @@ export const RUNTIME_PARTS: readonly Part[] = [
   ["llhttp", "https://github.com/nodejs/llhttp", MIT, "Copyright Fedor Indutny, 2018."],
   ["lol-html", "https://github.com/cloudflare/lol-html", BSD_3, "Copyright (C) 2019, Cloudflare, Inc."],
   ["ls-hpack", "https://github.com/litespeedtech/ls-hpack", MIT, "Copyright (c) 2018 LiteSpeed Technologies Inc"],
-  ["ls-qpack", "https://github.com/litespeedtech/ls-qpack", MIT, "Copyright (c) 2018 - 2021 LiteSpeed Technologies Inc"],
+  ["ls-qpack", "https://github.com/litespeedtech/ls-qpack", MIT,
+    "Copyright (c) 2018 - 2021 LiteSpeed Technologies Inc"],
   ["lsquic", "https://github.com/litespeedtech/lsquic", [...MIT, ...BSD_3],
     "Copyright (c) 2017 - 2018 LiteSpeed Technologies Inc", "Copyright The Chromium Authors"],
-  ["mimalloc", "https://github.com/microsoft/mimalloc", MIT, "Copyright (c) 2018-2025 Microsoft Corporation, Daan Leijen"],
+  ["mimalloc", "https://github.com/microsoft/mimalloc", MIT,
+    "Copyright (c) 2018-2025 Microsoft Corporation, Daan Leijen"],
   ["Node.js, in parts", "https://github.com/nodejs/node", MIT,
     "Copyright Node.js contributors. All rights reserved.",
     "Copyright Joyent, Inc. and other Node contributors. All rights reserved."],
@@ -85,7 +87,9 @@ export const RUNTIME_PARTS: readonly Part[] = [
 /** Licenses, and the names of the parts that have them. */
 type PartGroup = readonly [licenses: readonly string[], names: string];
 
-/** What Bun has ported for its compiler, linter and formatter. Source: `LICENSE.md` and `Cargo.toml` of its repository. */
+/**
+ * What Bun has ported for its compiler, linter and formatter. Source: `LICENSE.md` and `Cargo.toml` of its repository.
+ */
 // biome-ignore format: a table
 const PORTS: readonly PartGroup[] = [
   [MIT, `acornjs/acorn ajv-validator/ajv angular/angular babel/babel biomejs/biome cvazac/eslint-plugin-react-perf

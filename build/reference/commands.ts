@@ -97,7 +97,8 @@ export function commandsPage(): string {
 
 ${generatedNote}
 
-Atoll has every command of Redis 7.0. The column "from" is empty for these. It names the version for commands of a later Redis or
+Atoll has every command of Redis 7.0. The column "from" is empty for these. \
+It names the version for commands of a later Redis or
 Valkey, and marks what is **Atoll's own**. [Differences](differences.md) says what behaves differently and what is
 missing. \`atoll cli help <command>\` shows a command in the terminal.
 

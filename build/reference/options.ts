@@ -46,10 +46,12 @@ export function optionsPage(): string {
 
 ${generatedNote}
 
-These are the options of Atoll's own subcommands. \`atoll help SUBCOMMAND\` prints them, too. \`atoll cli\` and \`atoll benchmark\` take
+These are the options of Atoll's own subcommands. \`atoll help SUBCOMMAND\` prints them, too. \
+\`atoll cli\` and \`atoll benchmark\` take
 the options of redis-cli and redis-benchmark, and a server takes its [directives](directives.md).
 
-A \`TIME\` is a number with one of the units \`ms\`, \`s\`, \`m\`, \`h\` and \`d\`, such as \`500ms\`, \`1.5s\` or \`1h30m\`.
+A \`TIME\` is a number with one of the units \`ms\`, \`s\`, \`m\`, \`h\` and \`d\`, such as \`500ms\`, \
+\`1.5s\` or \`1h30m\`.
 
 ${sections([["Login and TLS", loginSection()], ...bodies])}
 `;

@@ -1,4 +1,7 @@
-/** Generates the tables of the directives that CONFIG GET does not know: file-only lines, and the settings of sites and sentinels. */
+/**
+ * Generates the tables of the directives that CONFIG GET does not know: file-only lines, and the settings of sites and
+ * sentinels.
+ */
 import { boxSettingNames, uplinkOptions } from "../../src/box/share/box-settings.ts";
 import { fileOnlyNames } from "../../src/config/rewrite.ts";
 import { backupDefaults } from "../../src/keeper/backup-plan.ts";

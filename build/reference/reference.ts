@@ -1,6 +1,7 @@
 /**
  * `npm run reference`: updates the pages of the manual that are derived from the source. It writes commands.md and
- * options.md entirely. In the other pages it replaces only the marked parts, and the text around them is written by hand.
+ * options.md entirely. In the other pages it replaces only the marked parts, and the text around them is written by
+ * hand.
  */
 
 import { readFileSync, writeFileSync } from "node:fs";

@@ -1,4 +1,6 @@
-/** Compares the processor time of a run with its budget and with the recorded costs. It only reports, and fails no run. */
+/**
+ * Compares the processor time of a run with its budget and with the recorded costs. It only reports, and fails no run.
+ */
 import type { Costs, Measurement } from "./costs.ts";
 
 /** The processor seconds that all test files may take, on the machine of the recorded costs. */
@@ -67,7 +69,8 @@ export function totalLines(
   const verdict = seconds > budgetSeconds ? "OVER" : "within";
   return [
     ...lines,
-    `the median file without servers took ${factor.toFixed(2)} times its recorded cost, which counts as the speed of this machine`,
+    `the median file without servers took ${factor.toFixed(2)} times its recorded cost, ` +
+      "which counts as the speed of this machine",
     `at the recorded speed: ${seconds.toFixed(0)} s, ${verdict} the budget of ${budgetSeconds} s`,
   ];
 }

@@ -1,6 +1,6 @@
 /**
- * Gives test processes cgroups (version 2) below the runner's own. A cgroup counts the processor time of all its processes,
- * also of daemons and of the nodes of a killed box, for which no test waits. These cgroups limit nothing.
+ * Gives test processes cgroups (version 2) below the runner's own. A cgroup counts the processor time of all its
+ * processes, also of daemons and of the nodes of a killed box, for which no test waits. These cgroups limit nothing.
  * The memory limits of test boxes also use these functions.
  */
 import {
@@ -70,7 +70,9 @@ export function processorSecondsOf(cgroup: string): number {
   return Number(/^usage_usec (\d+)/m.exec(stat)?.[1]) / 1e6;
 }
 
-/** Removes a cgroup and those below it. It kills the processes that tests have left there, and returns their commands. */
+/**
+ * Removes a cgroup and those below it. It kills the processes that tests have left there, and returns their commands.
+ */
 export async function removeCgroup(path: string): Promise<string[]> {
   const commands: string[] = [];
   for (const entry of readdirSync(path, { withFileTypes: true })) {

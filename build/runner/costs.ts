@@ -1,4 +1,7 @@
-/** Reads and writes the tables of what each test file costs. The runner schedules by them, and compares each run with them. */
+/**
+ * Reads and writes the tables of what each test file costs. The runner schedules by them, and compares each run with
+ * them.
+ */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "../tools.ts";
@@ -52,14 +55,16 @@ export function writeCosts(path: string, costs: Costs): void {
   writeFileSync(path, `${HEADING}\n${lines.join("")}`);
 }
 
-/** Returns for how many seconds a file occupies a test process, which gets about half a core. A file may also just wait. */
+/**
+ * Returns for how many seconds a file occupies a test process, which gets about half a core. A file may also just wait.
+ */
 function weightOf({ processor, elapsed }: Cost): number {
   return Math.max(2 * processor, elapsed);
 }
 
 /**
- * Returns the text of a file for `bun test --timings`. Bun divides the files among processes and shards by it, and begins
- * with the longest. It depends on nothing but the table, so that all machines cut the same shards.
+ * Returns the text of a file for `bun test --timings`. Bun divides the files among processes and shards by it, and
+ * begins with the longest. It depends on nothing but the table, so that all machines cut the same shards.
  */
 export function timingsOf(files: readonly string[], costs: Costs): string {
   const entries = files.map((file) => {

@@ -1,4 +1,6 @@
-/** `bun-test.ts` preloads this file into each test process. After each test file, it appends that file's cost to a list. */
+/**
+ * `bun-test.ts` preloads this file into each test process. After each test file, it appends that file's cost to a list.
+ */
 import { afterAll } from "bun:test";
 import { appendFileSync, readFileSync } from "node:fs";
 import { relative } from "node:path";
@@ -13,7 +15,9 @@ const list = process.env["ATOLL_METER_FILE"] ?? "/dev/null";
 const parent = process.env["ATOLL_METER_CGROUP"];
 const cgroup = parent ? enterCgroup(parent) : undefined;
 
-/** Returns the time of this process and of the descendants that it has waited for: fields 14 to 17 of proc_pid_stat(5). */
+/**
+ * Returns the time of this process and of the descendants that it has waited for: fields 14 to 17 of proc_pid_stat(5).
+ */
 function familySeconds(): number {
   const stat = readFileSync("/proc/self/stat", "latin1");
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");

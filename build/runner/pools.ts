@@ -20,11 +20,13 @@ export interface Pool {
 const SITE_FOUNDERS = ["test/support/site/site.ts", "test/src/box/box.slow.test.ts"];
 const SERVER_HELPER = join(root, "test/support/servers/server.ts");
 const SCALED_TIMES = join(root, "test/support/run/machine-speed.ts");
-/** These keep the cores busy with packages, a browser or random commands. Their own nodes have timeouts of 3 s or more. */
+/**
+ * These keep the cores busy with packages, a browser or random commands. Their own nodes have timeouts of 3 s or more.
+ */
 const HEAVY_FILES = /\.install\.ts$|\.browser\.|^test\/compat\/differential\//;
 /**
- * The runtime has room for only a few WebAssembly memories, and collects all garbage whenever that runs short. Most tests
- * of the engine create several. The other pools do without this variable, because their servers would inherit it.
+ * The runtime has room for only a few WebAssembly memories, and collects all garbage whenever that runs short. Most
+ * tests of the engine create several. The other pools do without this variable, because their servers would inherit it.
  */
 const MANY_ENGINES = { BUN_JSC_maxNumWasmFastMemories: "64" };
 const cachedImportsOf = memoize(importsOf);
@@ -43,7 +45,10 @@ export function poolOf(file: string): PoolName {
 
 const SITES_MAX = 4;
 
-/** Returns the pools in the order in which they run. Tests often wait, so a pool has more processes than cores, up to a limit. */
+/**
+ * Returns the pools in the order in which they run. Tests often wait, so a pool has more processes than cores, up to a
+ * limit.
+ */
 export function poolsFor(cores: number): Pool[] {
   // `meter.ts` needs two processes, and there are ports for `WORKERS`.
   const size = (perCore: number, max = WORKERS): number =>

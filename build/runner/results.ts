@@ -6,7 +6,9 @@ export class Results {
   failed = 0;
   /** What has failed. One line may stand for several failures. */
   readonly failures: string[] = [];
-  /** The output of the failed tests, and warnings. They are printed at the end, where they are visible after a long run. */
+  /**
+   * The output of the failed tests, and warnings. They are printed at the end, where they are visible after a long run.
+   */
   readonly reasons: string[] = [];
   /** The file and the name of each skipped test. */
   readonly skipped: string[] = [];

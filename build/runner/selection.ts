@@ -40,8 +40,8 @@ export async function changedFiles(commit: string): Promise<string[]> {
 }
 
 /**
- * Returns true if `bun test --changed` can choose among the files of a pool. It follows imports, and so does not see that
- * a test depends on the compiled engine, on the executable, on a file that it reads, or on one that was deleted.
+ * Returns true if `bun test --changed` can choose among the files of a pool. It follows imports, and so does not see
+ * that a test depends on the compiled engine, on the executable, on a file that it reads, or on one that was deleted.
  * After such a change the whole pool runs.
  */
 export function canFollowImports(pool: PoolName, changed: readonly string[]): boolean {

@@ -39,7 +39,8 @@ export function parseAclFile(
   }
   if (errors.length + users.size === 0)
     warn(
-      `WARNING: ${path} has no users. Only 'default' exists, with all rights, and with no password unless 'requirepass' is set.`,
+      `WARNING: ${path} has no users. ` +
+        "Only 'default' exists, with all rights, and with no password unless 'requirepass' is set.",
     );
   if (errors.length === 0) return { ok: true, value: users };
   errors.push(

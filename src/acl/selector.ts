@@ -1,6 +1,6 @@
 /**
- * A selector: the commands, keys, channels and databases that one set of ACL rules allows. Source: "ACL" in the Redis documentation.
- * All texts have one code unit per byte.
+ * A selector: the commands, keys, channels and databases that one set of ACL rules allows. Source: "ACL" in the Redis
+ * documentation. All texts have one code unit per byte.
  */
 
 import { Permit } from "../../assembly/abi.ts";

@@ -111,7 +111,8 @@ export async function capture(
     if (mustSearch && shards.length > 1 && infoVersion(shards[0]!.info, "atoll") === undefined)
       tool.say(
         "warning",
-        `This user may not read the key ${UNFINISHED_KEY}, so a restore that finishes during the backup would not be detected.`,
+        `This user may not read the key ${UNFINISHED_KEY}, ` +
+          "so a restore that finishes during the backup would not be detected.",
       );
     // The mark comes last, so that it shows a restore that begins meanwhile.
     for (const shard of shards.toSorted((one, other) => +holdsMark(one) - +holdsMark(other))) {
@@ -147,7 +148,8 @@ export async function capture(
       if (unknownKeys > 0)
         tool.say(
           "warning",
-          `${shards[file]!.node.address} has ${unknownKeys} keys of types that Atoll does not support. Such a backup can be unpacked, but not restored.`,
+          `${shards[file]!.node.address} has ${unknownKeys} keys of types that Atoll does not support. ` +
+            "Such a backup can be unpacked, but not restored.",
         );
       files[file] = { ...files[file]!, keys: keys + unknownKeys };
     }

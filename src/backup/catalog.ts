@@ -130,7 +130,10 @@ const halvingsMax = 10;
 /** Giving up a shard, and then moving slots back to a new one, can change the layout of the slots several times. */
 const earlierLayoutsMax = 3;
 
-/** Returns true if `other` lacks more than half of the keys or bytes: of all, or of one shard, as after FLUSHALL in a cluster. */
+/**
+ * Returns true if `other` lacks more than half of the keys or bytes: of all, or of one shard, as after FLUSHALL in a
+ * cluster.
+ */
 export function dwarfs({ manifest: one }: Backup, { manifest: other }: Backup): boolean {
   const twins = new Map(other.files.map((file) => [String(file.slots), file]));
   const shards = one.files.filter(({ keys }) => keys >= shardKeysMin);
@@ -175,8 +178,8 @@ export function rotate(
 }
 
 /**
- * Returns the last backups from before the slots were divided differently. A shard may have been given up at that point,
- * and new keys in other shards can hide such a loss from `dwarfs`.
+ * Returns the last backups from before the slots were divided differently. A shard may have been given up at that
+ * point, and new keys in other shards can hide such a loss from `dwarfs`.
  */
 function lastOfEarlierLayouts(entries: readonly Entry[]): Backup[] {
   const backups = entries.filter(isWhole);

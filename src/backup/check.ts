@@ -42,6 +42,7 @@ export async function checkBackup(
   Object.assign(result, { number: manifest.number, madeMs: manifest.createdMs });
   tool.say(
     "success",
-    `Backup ${manifest.number}, from ${timeText(manifest)}, can be opened, and all its files are present. Their contents were not verified.`,
+    `Backup ${manifest.number}, from ${timeText(manifest)}, can be opened, and all its files are present. ` +
+      "Their contents were not verified.",
   );
 }

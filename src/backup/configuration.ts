@@ -35,7 +35,8 @@ export function unpackConfiguration(
 ): SavedConfiguration {
   if (configuration === undefined)
     throw new BackupFault(
-      `Backup ${number} has no configuration. Choose another from atoll backup --list, or leave out --with-configuration`,
+      `Backup ${number} has no configuration. ` +
+        "Choose another from atoll backup --list, or leave out --with-configuration",
     );
   const saved = attempt(() => {
     const bytes = packer.unpack(Buffer.from(configuration, "base64"), FILE_INDEX, 0);

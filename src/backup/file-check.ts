@@ -1,4 +1,7 @@
-/** Checks and measures the keys of an RDB file in bounded memory. The engine decodes each value, or each part of a large one, and drops it. */
+/**
+ * Checks and measures the keys of an RDB file in bounded memory. The engine decodes each value, or each part of a large
+ * one, and drops it.
+ */
 import type { Engine } from "../engine/engine.ts";
 import type { FileWalk, StoredKey } from "./file-walk.ts";
 import { collectYoung, noteGarbage } from "./garbage.ts";
@@ -19,7 +22,10 @@ export function loadPlaceholder(walk: FileWalk, stored: StoredKey): void {
   walk.loadPart(stored, [Uint8Array.of(0)], RdbType.String);
 }
 
-/** Returns the keys that a server would load, and those that have expired. The engine's load must have the option `check`. */
+/**
+ * Returns the keys that a server would load, and those that have expired. The engine's load must have the option
+ * `check`.
+ */
 export function* checkKeys({ rdbReader }: Engine, walk: FileWalk): Generator<CheckedKey> {
   for (const stored of walk.keys()) {
     let { keys, valueBytes } = rdbReader;

@@ -49,8 +49,8 @@ export class FileWalk {
   private isExactCopy = true;
 
   /**
-   * The caller has begun the engine's load, and the input stands at the start of the file. With `partsDatabase`, the input
-   * may stand anywhere, and the walk only serves to load parts into that database.
+   * The caller has begun the engine's load, and the input stands at the start of the file. With `partsDatabase`, the
+   * input may stand anywhere, and the walk only serves to load parts into that database.
    */
   constructor(
     private readonly engine: Engine,
@@ -77,7 +77,10 @@ export class FileWalk {
     return this.passed;
   }
 
-  /** The caller may `load` each key, or its parts, or nothing. For a file that has been checked, `known` has its divided keys, by `recordStart`. */
+  /**
+   * The caller may `load` each key, or its parts, or nothing. For a file that has been checked, `known` has its divided
+   * keys, by `recordStart`.
+   */
   *keys(known?: ReadonlyMap<number, StoredKey>): Generator<StoredKey> {
     const { input } = this;
     const isValkey = this.signature.startsWith("VALKEY");

@@ -44,7 +44,8 @@ export class FolderStore implements Store {
     const { address, folder } = this;
     if (remotePattern.test(address))
       throw new BackupFault(
-        `${address} looks like a folder on another machine. Mount it, or use S3. For a local folder, start the path with ./`,
+        `${address} looks like a folder on another machine. Mount it, or use S3. ` +
+          "For a local folder, start the path with ./",
       );
     await this.timed("use", "", 0, async () => {
       const found = await realpath(folder).catch(ignoring("ENOENT"));

@@ -94,7 +94,10 @@ export function decodeManifest(bytes: Uint8Array): Manifest | string {
   return isKnown ? manifest : "needs a later release of Atoll";
 }
 
-/** Packs and unpacks the pieces of one backup. Its key follows from its random ID, so the place of a piece is a safe nonce. */
+/**
+ * Packs and unpacks the pieces of one backup. Its key follows from its random ID, so the place of a piece is a safe
+ * nonce.
+ */
 export class Packer {
   private readonly key: Uint8Array | undefined;
 

@@ -1,4 +1,6 @@
-/** Collects the garbage of backups and restores early. The runtime would let it grow to more than a small box has free. */
+/**
+ * Collects the garbage of backups and restores early. The runtime would let it grow to more than a small box has free.
+ */
 import { edenGC } from "bun:jsc";
 
 const YOUNG_BYTES_MAX = 1024 * 1024;

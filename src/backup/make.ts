@@ -102,7 +102,9 @@ function holds(
   return saved !== undefined && isUpToDate(saved, wanted);
 }
 
-/** The machine that has made the newest backup keeps the usual name. Once a source has its second name, it stays there. */
+/**
+ * The machine that has made the newest backup keeps the usual name. Once a source has its second name, it stays there.
+ */
 async function seriesOf(
   tool: BackupTool,
   source: SourceName,
@@ -119,12 +121,16 @@ async function seriesOf(
   if (manifest === undefined || !usual.isForeign(manifest)) return usual;
   tool.say(
     "warning",
-    `The existing backups named ${source.name} come from another machine, so this machine's backups are named ${secondName(source)}. If it is the same server, give --name ${source.name}.`,
+    `The existing backups named ${source.name} come from another machine, so this machine's backups are named ` +
+      `${secondName(source)}. If it is the same server, give --name ${source.name}.`,
   );
   return second;
 }
 
-/** A backup from the future has no known age. Nor has one of another process, if the clock began in 1970 again, or it may be another source's. */
+/**
+ * A backup from the future has no known age. Nor has one of another process, if the clock began in 1970 again, or it
+ * may be another source's.
+ */
 function ageOf(
   manifest: Manifest | undefined,
   shards: readonly Shard[],

@@ -37,8 +37,8 @@ export interface Place {
 }
 
 /**
- * If `use` fails, the download stays for the next try. With `useConfiguration`, the backup must have a configuration, which that
- * function gets before the download.
+ * If `use` fails, the download stays for the next try. With `useConfiguration`, the backup must have a configuration,
+ * which that function gets before the download.
  */
 export async function withBackup(
   tool: BackupTool,
@@ -62,7 +62,8 @@ export async function withBackup(
   if (number === undefined && larger !== undefined)
     tool.say(
       "warning",
-      `Backup ${larger.number} is much larger, in total or in one shard: it has ${totalOf(larger.manifest, "keys")} keys. To use it instead, select it with --number.`,
+      `Backup ${larger.number} is much larger, in total or in one shard: ` +
+        `it has ${totalOf(larger.manifest, "keys")} keys. To use it instead, select it with --number.`,
     );
   if (useConfiguration !== undefined) await useConfiguration(unpackConfiguration(packer, manifest));
   else if (manifest.configuration !== undefined)

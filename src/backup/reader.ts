@@ -1,6 +1,6 @@
 /**
- * Reads the keys in a backup's RDB files. The engine decodes one key at a time, and a large value is divided into parts,
- * so the memory does not depend on the data.
+ * Reads the keys in a backup's RDB files. The engine decodes one key at a time, and a large value is divided into
+ * parts, so the memory does not depend on the data.
  */
 
 import { LoadStatus, MoveStatus } from "../../assembly/abi.ts";
@@ -159,7 +159,10 @@ export class BackupReader {
     yield batch;
   }
 
-  /** Writes the commands that create a large value, without its expiry time. `onValue` gets the small values that were made on the way. */
+  /**
+   * Writes the commands that create a large value, without its expiry time. `onValue` gets the small values that were
+   * made on the way.
+   */
   *write(
     { part, stored, splitter }: LargeKey,
     output: CommandOutput,

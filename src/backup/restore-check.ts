@@ -14,7 +14,9 @@ import { ask, nextReply, refusalOf, type Shard, settingOf } from "./shards.ts";
 import { BackupFault } from "./store.ts";
 import type { BackupTool } from "./tool.ts";
 
-const LEFTOVER_HINT = `. If a restore was just interrupted, wait ${STAGING_MS / 60_000} minutes for its temporary key to expire`;
+const LEFTOVER_HINT =
+  ". If a restore was just interrupted, " +
+  `wait ${STAGING_MS / 60_000} minutes for its temporary key to expire`;
 
 function tryPayload(
   node: Shard["node"],
@@ -44,7 +46,10 @@ async function replacedBytesOf(tool: BackupTool, { node }: Shard, load: Load): P
   return bytes;
 }
 
-/** Throws if the primary would not take its load, or the commands that come before it. `coming` has settings that will apply by then. */
+/**
+ * Throws if the primary would not take its load, or the commands that come before it. `coming` has settings that will
+ * apply by then.
+ */
 export async function checkShard(
   tool: BackupTool,
   shard: Shard,
@@ -79,7 +84,8 @@ export async function checkShard(
     lengthMax = Math.min(lengthMax, Number(setting ?? Infinity));
     if (length > lengthMax)
       throw new BackupFault(
-        `The key ${quote(key.slice(0, 100))} is ${megabytes(length)}, which is more than '${name}' of ${node.address} allows. Raise that setting`,
+        `The key ${quote(key.slice(0, 100))} is ${megabytes(length)}, ` +
+          `which is more than '${name}' of ${node.address} allows. Raise that setting`,
       );
   }
   if (load.abilities.appendsSeries && coming === undefined)
@@ -124,7 +130,10 @@ async function tryCommands(
   await ask(node, "DISCARD");
 }
 
-/** A server decodes a value whose time has passed, but does not store it. FLUSHALL will free the memory that it may lack now. */
+/**
+ * A server decodes a value whose time has passed, but does not store it. FLUSHALL will free the memory that it may lack
+ * now.
+ */
 async function tryValue({ node }: Shard, sample: Sample | undefined): Promise<void> {
   let number = 0;
   while (!node.slots.has(keyHashSlot(`atoll-trial-${number}`))) number++;

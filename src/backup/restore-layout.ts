@@ -42,7 +42,9 @@ export async function withSteadyShards<Result>(
   }
 }
 
-/** A keeper that waits in a healthy site is between two steps. In any other site, it may be waiting for the operator. */
+/**
+ * A keeper that waits in a healthy site is between two steps. In any other site, it may be waiting for the operator.
+ */
 function showsBusyKeeper(info: string): boolean {
   const { state, health } = readKeeperInfo(info) ?? {};
   if (state === "waiting") return health?.level === "healthy";

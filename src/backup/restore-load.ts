@@ -6,7 +6,9 @@ import { RdbType } from "./rdb/format.ts";
 import type { BackupKey, LargeKey } from "./reader.ts";
 
 export interface RestoreRules {
-  /** Also refuses what might not fit, and bad functions. Scripts rely on `cluster restore` to bring the keys back then. */
+  /**
+   * Also refuses what might not fit, and bad functions. Scripts rely on `cluster restore` to bring the keys back then.
+   */
   readonly isWary: boolean;
   /** Overrules an uncertain estimate of memory, and the trial of the functions. */
   readonly isForced: boolean;

@@ -72,7 +72,8 @@ export class RestoreMark {
     if (!this.isSet)
       tool.say(
         "warning",
-        `This user may not set and delete ${UNFINISHED_KEY}, so if the restore is interrupted, nothing will mark the data as incomplete.`,
+        `This user may not set and delete ${UNFINISHED_KEY}, so if the restore is interrupted, ` +
+          "nothing will mark the data as incomplete.",
       );
     return false;
   }
@@ -96,7 +97,10 @@ async function selectFirst(node: ManagedNode): Promise<void> {
 /** A string's type, and the length of its name. No compression shortens that name. */
 const markInFile = Buffer.from(`\0${String.fromCharCode(UNFINISHED_KEY.length)}${UNFINISHED_KEY}`);
 
-/** Returns a function that takes an RDB file piece by piece, and returns true at the mark. It serves a user who may read no key. */
+/**
+ * Returns a function that takes an RDB file piece by piece, and returns true at the mark. It serves a user who may read
+ * no key.
+ */
 export function markFinder(): (bytes: Uint8Array) => boolean {
   let tail = Buffer.alloc(0);
   return (bytes) => {

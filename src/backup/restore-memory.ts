@@ -2,9 +2,10 @@
  * Decides whether a primary has the memory for its part of a backup. The estimate is never exact, so the rules keep its
  * error away from the point where a restore would fail:
  *
- * - In a session, Atoll takes data beyond its limit. A low estimate must be near that limit, so that the backup of a full
- *   server passes, and a high estimate must fit the budget, which is larger.
- * - Other servers refuse writes or evict keys at their limit, so the high estimate must fit that. With --force, the low one must.
+ * - In a session, Atoll takes data beyond its limit. A low estimate must be near that limit, so that the backup of a
+ *   full server passes, and a high estimate must fit the budget, which is larger.
+ * - Other servers refuse writes or evict keys at their limit, so the high estimate must fit that. With --force, the low
+ *   one must.
  */
 import { dataShare, engineBudget, stretchedDataShare } from "../base/memory-shares.ts";
 import { megabytes } from "../base/text/megabytes.ts";
@@ -69,7 +70,10 @@ export function memoryRefusal(load: Load, room: Room): string | undefined {
   return most > limit && !isForced ? refusalText(room, "may", most, estimate) : undefined;
 }
 
-/** Returns the most that Atoll may allocate. In a site, a coming `maxmemory` only raises that if the present one holds it down. */
+/**
+ * Returns the most that Atoll may allocate. In a site, a coming `maxmemory` only raises that if the present one holds
+ * it down.
+ */
 function budgetOf({ info, budgetBytes, comingLimit }: Room): number {
   const limit = infoNumber(info, "maxmemory") || Infinity;
   if (infoText(info, "maxmemory_source") !== "maxmemory") return budgetBytes ?? limit / dataShare;
@@ -110,7 +114,11 @@ function lastChanceRefusal(
 ): string | undefined {
   const emptyLimit = infoNumber(info, "cluster_site_empty_maxmemory") || Infinity;
   if (needed <= Math.max(emptyLimit, comingLimit)) return undefined;
-  return `The backup needs about ${megabytes(needed)} on ${address}, but the boxes of that shard allow only ${megabytes(emptyLimit)} for new data. If the restore is interrupted, they will need more memory before you can repeat it. Give them more memory first, or add --force`;
+  return (
+    `The backup needs about ${megabytes(needed)} on ${address}, ` +
+    `but the boxes of that shard allow only ${megabytes(emptyLimit)} for new data. If the restore is interrupted, ` +
+    "they will need more memory before you can repeat it. Give them more memory first, or add --force"
+  );
 }
 
 function refusalText(
@@ -123,7 +131,10 @@ function refusalText(
   const advice = isConfigured
     ? "Raise that limit if its machine and those of its replicas have the memory"
     : "Use machines with more memory";
-  return `The backup ${verb} not fit: ${address} needs ${need} during the restore, and its ${isConfigured ? "'maxmemory'" : "memory"} allows ${megabytes(limit)}. ${advice}`;
+  return (
+    `The backup ${verb} not fit: ${address} needs ${need} during the restore, ` +
+    `and its ${isConfigured ? "'maxmemory'" : "memory"} allows ${megabytes(limit)}. ${advice}`
+  );
 }
 
 function estimateOf(load: Load, room: Room): Estimate {

@@ -20,7 +20,9 @@ import type { Shard } from "./shards.ts";
 import { BackupFault } from "./store.ts";
 import type { BackupTool } from "./tool.ts";
 
-/** Returns the load of each shard. `reconnect` returns the same shards, whose connections may have been closed as idle. */
+/**
+ * Returns the load of each shard. `reconnect` returns the same shards, whose connections may have been closed as idle.
+ */
 export async function rehearse(
   tool: BackupTool,
   reader: BackupReader,
@@ -195,8 +197,8 @@ const EXAMPLE_WORDS_MAX = 8;
 export const TRIAL_FUNCTION = "atoll_trial";
 
 /**
- * Returns a payload for FUNCTION RESTORE, which loads all libraries or none. The last two define the same function. So it
- * always fails, and names that function only if the others are good.
+ * Returns a payload for FUNCTION RESTORE, which loads all libraries or none. The last two define the same function. So
+ * it always fails, and names that function only if the others are good.
  */
 function trialOf({ engine }: BackupReader, libraries: readonly string[]): Uint8Array {
   const twins = [1, 2].map(

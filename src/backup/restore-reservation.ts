@@ -1,4 +1,7 @@
-/** Holds the session of a restore on one primary, and tells it how much memory to keep free for the keys that are still to come. */
+/**
+ * Holds the session of a restore on one primary, and tells it how much memory to keep free for the keys that are still
+ * to come.
+ */
 import { infoNumber } from "../resp/info-fields.ts";
 import { type LargeLoad, type Load, RESERVATION_STEP_BYTES } from "./restore-load.ts";
 import { reservationOf } from "./restore-memory.ts";

@@ -54,7 +54,8 @@ export class SeriesRuleCheck {
     if (running === undefined)
       tool.say(
         "warning",
-        "TS.INFO is not allowed, so compaction rules of time series that were created after the backup may stop without a warning.",
+        "TS.INFO is not allowed, so compaction rules of time series that were created after the backup may stop " +
+          "without a warning.",
       );
     const all = new Map([...(running ?? []), ...this.inBackup]);
     const byProblem = Map.groupBy(all.values(), (rule) =>

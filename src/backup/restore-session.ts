@@ -1,4 +1,7 @@
-/** Finds out how a primary can take a restore. In a session (CLIENT RESTORING), Atoll suspends eviction and its limit for data. */
+/**
+ * Finds out how a primary can take a restore. In a session (CLIENT RESTORING), Atoll suspends eviction and its limit
+ * for data.
+ */
 import { ManagedNode } from "../remote/managed-node.ts";
 import { infoReplicas, infoVersion } from "../resp/info-fields.ts";
 import type { Abilities } from "./large/splitter.ts";

@@ -155,7 +155,8 @@ async function guardMissingSlots(
 ): Promise<void> {
   if (shards.every(({ info }) => infoKeyCount(info) === 0) || (await hasMark(tool, shards))) return;
   throw new BackupFault(
-    `The backup lacks ${missing} slots, whose present keys would be deleted. Add --keys '*' to restore its keys and keep all others, or delete all keys first`,
+    `The backup lacks ${missing} slots, whose present keys would be deleted. ` +
+      "Add --keys '*' to restore its keys and keep all others, or delete all keys first",
   );
 }
 

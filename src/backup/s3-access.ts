@@ -105,7 +105,9 @@ function readSmall(path: string): string {
   }
 }
 
-/** Reads lines for a shell as well as those of `~/.aws`. If a line with the server were skipped, Amazon would be called. */
+/**
+ * Reads lines for a shell as well as those of `~/.aws`. If a line with the server were skipped, Amazon would be called.
+ */
 function valuesIn(path: string, profile: string, isStrict: boolean): Values {
   const values = new Map<string, string>();
   let section = profile;

@@ -15,10 +15,15 @@ const triesMax = 3;
 /** For a listing of 1000 names, each of at most 1024 bytes, or an error. */
 const textBytesMax = 2 * 1024 * 1024;
 const skewMsMax = 60_000;
-/** What may pass by itself, beside the statuses from 500 on: "Error responses" of S3, and "Retry behavior" of its SDKs. */
+/**
+ * What may pass by itself, beside the statuses from 500 on: "Error responses" of S3, and "Retry behavior" of its SDKs.
+ */
 const passingStatuses = [307, 408, 425, 429];
-const passingCodes =
-  /Timeout|Digest|SHA256|Incomplete|Throttl|SlowDown|TooManyRequests|RequestLimitExceeded|BandwidthLimit|PriorRequestNotComplete|OperationAborted|ConditionalRequestConflict|InternalError|ServiceUnavailable/;
+const passingCodes = new RegExp(
+  "Timeout|Digest|SHA256|Incomplete|Throttl|SlowDown|TooManyRequests|RequestLimitExceeded|" +
+    "BandwidthLimit|PriorRequestNotComplete|OperationAborted|ConditionalRequestConflict|InternalError|" +
+    "ServiceUnavailable",
+);
 
 const entry = z.object({ Key: z.string(), Size: z.string() });
 const listing = z.object({

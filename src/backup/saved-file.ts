@@ -18,7 +18,9 @@ export async function readSavedFile(
   const directory = await settingOf(tool, node, "dir");
   const path = `${directory}/${await settingOf(tool, node, "dbfilename")}`;
   const elsewhere = new BackupFault(
-    `${node.address} refuses SYNC while its primary is down, and its folder cannot be read from here. Run this command on its machine, as a user who may read its files. Or send it SAVE and copy its RDB file, which atoll restore accepts`,
+    `${node.address} refuses SYNC while its primary is down, and its folder cannot be read from here. ` +
+      "Run this command on its machine, as a user who may read its files. " +
+      "Or send it SAVE and copy its RDB file, which atoll restore accepts",
   );
   if (directory === undefined || versionOf(directory) === undefined) throw elsewhere;
   const before = versionOf(path);

@@ -13,13 +13,17 @@ export interface SeriesRule {
 
 export const ruleProblems = {
   split:
-    "These compaction rules of time series will stop, because their keys belong to different shards. Give each source a new destination in the same slot, using a hash tag, and run TS.CREATERULE",
+    "These compaction rules of time series will stop, because their keys belong to different shards. " +
+    "Give each source a new destination in the same slot, using a hash tag, and run TS.CREATERULE",
   dropped:
-    "These compaction rules of time series will stop, because only Atoll keeps them in DUMP and RESTORE. Create them again with TS.CREATERULE",
+    "These compaction rules of time series will stop, because only Atoll keeps them in DUMP and RESTORE. " +
+    "Create them again with TS.CREATERULE",
   newer:
-    "These compaction rules of time series will stop, because the backup does not have them. Create them again with TS.CREATERULE",
+    "These compaction rules of time series will stop, because the backup does not have them. " +
+    "Create them again with TS.CREATERULE",
   halved:
-    "These compaction rules of time series may not be restored, because only one of their two keys matches the pattern. Restore both keys to be sure",
+    "These compaction rules of time series may not be restored, " +
+    "because only one of their two keys matches the pattern. Restore both keys to be sure",
 };
 
 export type RuleProblem = keyof typeof ruleProblems;

@@ -124,7 +124,10 @@ export class Series {
     return cut;
   }
 
-  /** Returns warnings about those that stay beyond `keep`. A box with a wrong key file must not replace what the right one opens. */
+  /**
+   * Returns warnings about those that stay beyond `keep`. A box with a wrong key file must not replace what the right
+   * one opens.
+   */
   async prune(keep = Infinity): Promise<string[]> {
     const keys = [undefined, ...this.secrets.map(({ fingerprint }) => fingerprint)];
     const locked = this.entries.filter(({ manifest }) => !keys.includes(manifest?.key));

@@ -65,7 +65,10 @@ export async function shardOf(
   return { node, info, isCluster };
 }
 
-/** Returns a new connection that is ready for SYNC. The server may have closed the idle one while another shard was read. */
+/**
+ * Returns a new connection that is ready for SYNC. The server may have closed the idle one while another shard was
+ * read.
+ */
 export async function openForSync(
   tool: BackupTool,
   { node, info }: Shard,

@@ -58,7 +58,10 @@ export class Silence implements Disposable {
   }
 }
 
-/** Returns the bytes that wait for an acknowledgement, for each connection of this process: proc_net_tcp in the kernel's manual. */
+/**
+ * Returns the bytes that wait for an acknowledgement, for each connection of this process: proc_net_tcp in the kernel's
+ * manual.
+ */
 function sendQueues(): string {
   const own = new Set(
     readdirSync("/proc/self/fd").map((name) =>

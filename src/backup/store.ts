@@ -24,7 +24,10 @@ export interface Store {
   readonly address: string;
   /** Set if the objects are files below this folder. */
   readonly folder?: string;
-  /** Returns the sizes of the objects of one source, or of all. Those of all include a single backup, or a single source, at the top. */
+  /**
+   * Returns the sizes of the objects of one source, or of all. Those of all include a single backup, or a single
+   * source, at the top.
+   */
   list(source?: string): Promise<Map<string, number>>;
   /** `bytes` is the size from the listing. */
   read(name: string, bytes: number): Promise<Uint8Array>;

@@ -85,7 +85,9 @@ export function verify(folder: string, manifest: Manifest, begin: BeginStep): bo
   return areIntact(folder, manifest, begin("Verifying", totalOf(manifest, "pieces"), "pieces"));
 }
 
-/** Fills the spool with verified pieces, also from a folder: a share may hang or vanish after the old data is deleted. */
+/**
+ * Fills the spool with verified pieces, also from a folder: a share may hang or vanish after the old data is deleted.
+ */
 export async function download(
   store: Store,
   spool: Spool,

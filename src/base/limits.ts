@@ -1,6 +1,6 @@
 /**
- * Fixed limits and intervals of the host (the TypeScript side of Atoll), which no directive changes. A few folders have a
- * `limits.ts` of their own.
+ * Fixed limits and intervals of the host (the TypeScript side of Atoll), which no directive changes. A few folders have
+ * a `limits.ts` of their own.
  */
 import { Logged } from "../../assembly/abi.ts";
 
@@ -45,8 +45,8 @@ export const keeperPassingMs = 5000;
 /** The text of CLUSTER KEEPER and the reason of UPLINK REPORT are cut to this length. */
 export const keeperTextBytesMax = 512;
 /**
- * A box sends its instructions or a heartbeat every second. After the first time without either, the node no longer calls the site healthy.
- * After the second, it calls the keeper absent.
+ * A box sends its instructions or a heartbeat every second. After the first time without either, the node no longer
+ * calls the site healthy. After the second, it calls the keeper absent.
  */
 export const siteHealthMsMax = 2500;
 export const keeperAbsentMs = 15_000;
@@ -106,7 +106,9 @@ export const slotDeletionMs = 2;
 
 /** Milliseconds per turn for executing the input of clients that send a lot at once. */
 export const inputSliceMs = 2;
-/** Even in a turn that is used up, a client's host commands run this long, so that a pipeline's replies leave together. */
+/**
+ * Even in a turn that is used up, a client's host commands run this long, so that a pipeline's replies leave together.
+ */
 export const hostCommandsMsMin = 0.2;
 
 /**
@@ -123,7 +125,10 @@ export const streamAheadBytesMax = 1024 * 1024;
 export const repliesAheadBytesMax = 16 * 1024 * 1024;
 /** The same while memory for clients is short. A client that holds no more is never closed to make room. */
 export const modestClientBytes = 64 * 1024;
-/** All clients together may hold what the data leaves of the node's budget, but at least this share of it, and these bytes. */
+/**
+ * All clients together may hold what the data leaves of the node's budget, but at least this share of it, and these
+ * bytes.
+ */
 export const clientsShareMin = 1 / 4;
 export const clientsBytesMin = 16 * 1024 * 1024;
 /** A reply that the host builds is held this many times, until it is sent. */
@@ -141,8 +146,8 @@ export const heldInputBytesMax = 64 * 1024 * 1024;
 export const readAheadBytesMax = 64 * 1024;
 
 /**
- * A tunnel for plain clients takes no more of their data while `tunnelAheadBytesMax` are unsent. Its other frames are small,
- * and reach `tunnelUnsentBytesMax` only if the other node does not read. The tunnel ends then.
+ * A tunnel for plain clients takes no more of their data while `tunnelAheadBytesMax` are unsent. Its other frames are
+ * small, and reach `tunnelUnsentBytesMax` only if the other node does not read. The tunnel ends then.
  */
 export const tunnelAheadBytesMax = 256 * 1024;
 export const tunnelUnsentBytesMax = 64 * 1024 * 1024;
@@ -152,7 +157,10 @@ export const tunnelGreetingBytesMax = 4096;
 export const tunnelPingsMax = 4;
 /** The shortest time between two pings. During a long script a node shows this often that it is alive. */
 export const tunnelScriptPongMs = 50;
-/** A plain client waits for a way to the data for the node timeout and this long. Of its input, about this much is read meanwhile. */
+/**
+ * A plain client waits for a way to the data for the node timeout and this long. Of its input, about this much is read
+ * meanwhile.
+ */
 export const plainWaitExtraMs = 5000;
 export const plainWaitingBytesMax = 64 * 1024;
 /** A waiting client that closes more than this long after its last request has given up. Its requests are dropped. */
@@ -227,7 +235,9 @@ export const queryLinksIdleMax = 256;
 export const scanRangesMax = 64;
 /** Steps that one call of SCAN takes to reach a cursor below 2^53. */
 export const scanStepsMax = 1024;
-/** Keys that one call of SCAN examines despite a smaller COUNT, to reach the end of a slot and so a cursor below 2^31. */
+/**
+ * Keys that one call of SCAN examines despite a smaller COUNT, to reach the end of a slot and so a cursor below 2^31.
+ */
 export const scanSlotKeysMax = 512;
 
 /** The dashboard's search for keys: COUNT of one SCAN, the nodes that are asked at once, and the pause after that. */
@@ -242,7 +252,10 @@ export const keyListBytesMax = 32 * 1024 * 1024;
 /** A key with a longer name is listed without details; and the same for opening it, as its name is in the address. */
 export const keyListedNameBytesMax = 1024;
 export const keyOpenedNameBytesMax = 64 * 1024;
-/** The dashboard draws so many time series together, one for each of its colours; and of each so many samples or buckets. */
+/**
+ * The dashboard draws so many time series together, one for each of its colours; and of each so many samples or
+ * buckets.
+ */
 export const seriesCurvesMax = 8;
 export const seriesPointsMax = 500;
 /** The dashboard loads and edits a value up to this size as a whole. A page of elements aims at the same size. */
@@ -320,17 +333,23 @@ export const aofReserveBytesMax = 128 * 1024;
 export const rewriteSpareBytes = 5 * 1024 * 1024;
 /** A rewrite for lack of room must free at least so much. */
 export const rewriteGainBytesMin = 1024 * 1024;
-/** The free room is read again when the log has grown by a quarter of its headroom, within these bounds, or after this time. */
+/**
+ * The free room is read again when the log has grown by a quarter of its headroom, within these bounds, or after this
+ * time.
+ */
 export const roomPollBytesMin = 128 * 1024;
 export const roomPollBytesMax = 16 * 1024 * 1024;
 export const roomPollPeriodMs = 1000;
-/** A replica compares at most so much of its stream with its journal. It cannot serve the stream from before a longer write. */
+/**
+ * A replica compares at most so much of its stream with its journal. It cannot serve the stream from before a longer
+ * write.
+ */
 export const matchedBytesMax = 16 * 1024 * 1024;
 /** The append-only file is passed to the engine in pieces of this many bytes. */
 export const aofPieceBytes = 64 * 1024;
 /**
- * After so many failed rewrites of the append-only file (AOF_REWRITE_LIMITE_THRESHOLD), the next one starts by itself only
- * after this time, which doubles up to the maximum.
+ * After so many failed rewrites of the append-only file (AOF_REWRITE_LIMITE_THRESHOLD), the next one starts by itself
+ * only after this time, which doubles up to the maximum.
  */
 export const aofRewriteFailuresMax = 3;
 export const aofRewriteRetryMs = 60_000;
@@ -371,8 +390,8 @@ export const migrationReplyBytesMax = 64 * 1024;
 
 /**
  * Migration of slots: the snapshot stops while so many bytes wait for the target, and the job fails when writes of
- * `exportHeldBytesMax` wait. Slots are handed over when fewer than `exportLagBytes` were written while the target caught
- * up. Writes are then paused, for two steps of at most `exportPauseMsMax` each.
+ * `exportHeldBytesMax` wait. Slots are handed over when fewer than `exportLagBytes` were written while the target
+ * caught up. Writes are then paused, for two steps of at most `exportPauseMsMax` each.
  */
 export const exportAheadBytes = 4 * 1024 * 1024;
 export const exportHeldBytesMax = 256 * 1024 * 1024;
@@ -380,14 +399,17 @@ export const exportLagBytes = 256 * 1024;
 export const exportPauseMsMax = 10_000;
 /** The target takes the slots only so long after its last reply. The source must learn of it within its pause. */
 export const importTakeOverMsMax = exportPauseMsMax / 2;
-/** After this many node timeouts, a silent target counts as failed, other nodes reach it, or the source is in a minority. */
+/**
+ * After this many node timeouts, a silent target counts as failed, other nodes reach it, or the source is in a
+ * minority.
+ */
 export const exportSilenceNodeTimeouts = 3;
 /** A migration waits so long for a cluster that is down: enough for a failover, or for a node that has just started. */
 export const migrationDownNodeTimeouts = 3;
 export const migrationDownMsMin = 10_000;
 /**
- * Migration of slots key by key: keys of one MIGRATE (redis-server stops meanwhile, so it gets few), milliseconds that a
- * node may take for a reply, and for how long and how often a slot is tried again after an error.
+ * Migration of slots key by key: keys of one MIGRATE (redis-server stops meanwhile, so it gets few), milliseconds that
+ * a node may take for a reply, and for how long and how often a slot is tried again after an error.
  */
 export const keyByKeyBatch = 1000;
 export const keyByKeyRemoteBatch = 10;
@@ -397,8 +419,8 @@ export const keyByKeyRetryMs = 200;
 /** How long another node may take to reply to a command, such as CLUSTER FAILOVER. */
 export const peerReplyMsMax = 1000;
 /**
- * How long a replica may take to replace a primary that stops, also after the last replica has disconnected, and how often
- * the primary checks it.
+ * How long a replica may take to replace a primary that stops, also after the last replica has disconnected, and how
+ * often the primary checks it.
  */
 export const stepDownMsMax = 5000;
 export const stepDownAloneMsMax = 1000;
@@ -424,7 +446,9 @@ export const copiesValidMs = 3 * copiesRepeatMs;
 /** How many slot migrations of a Valkey primary a replica keeps track of. It does not hide the keys of further ones. */
 export const followedMovesMax = 256;
 
-/** Unsent replies to a client that has not logged in. Anybody could fill the memory otherwise (CVE-2025-21605 of Redis). */
+/**
+ * Unsent replies to a client that has not logged in. Anybody could fill the memory otherwise (CVE-2025-21605 of Redis).
+ */
 export const unauthenticatedOutputBytesMax = 1024;
 
 /** The client looks at this much of its standard input, at most, to find the encoding and the line ends. */
@@ -460,7 +484,10 @@ export const httpBodyBytesMax = 4096;
 export const httpEagerBodyBytesMax = 16 * 1024;
 /** While the bodies and the unsent responses of other connections take this much, long bodies are refused. */
 export const httpHeldBytesMax = 128 * 1024 * 1024;
-/** The port may hold twice that in all, or less on a small machine. It counts on this much room, whatever other clients hold. */
+/**
+ * The port may hold twice that in all, or less on a small machine. It counts on this much room, whatever other clients
+ * hold.
+ */
 export const httpHeldBytesMin = 8 * 1024 * 1024;
 /** Replies leave this much of the port's memory to garbage that the runtime has not freed yet. */
 export const httpGarbageBytes = 40 * 1024 * 1024;
@@ -481,7 +508,9 @@ export const restReplyBytesMax = 64 * 1024 * 1024;
 export const restEventBytesMax = 8 * 1024 * 1024;
 /** A request whose commands are not answered in this time fails. */
 export const restWaitSecondsMax = 60;
-/** How often commands that have not run are sent again, and how long the nodes get to agree on a primary before that. */
+/**
+ * How often commands that have not run are sent again, and how long the nodes get to agree on a primary before that.
+ */
 export const restResendsMax = 6;
 export const restResendMs = 100;
 /** The first pause is short, because this node usually knows the new primary by then. */

@@ -29,8 +29,8 @@ export function dataCeiling(machineBytes: number, count: number): number {
 
 /**
  * What a busy box needs beside its engines, as measured on bad days. Each node has its runtime. The box adds its own
- * process (22 MB), a tool such as a backup (40 MB), and the plain port and REST on one node. With two nodes on 512 MB or
- * more, `engineBudget` leaves that much anyway.
+ * process (22 MB), a tool such as a backup (40 MB), and the plain port and REST on one node. With two nodes on 512 MB
+ * or more, `engineBudget` leaves that much anyway.
  */
 const busyRuntimeBytes = 50 * 2 ** 20;
 const boxAndToolBytes = 76 * 2 ** 20;

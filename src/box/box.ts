@@ -413,8 +413,8 @@ export class Box {
   }
 
   /**
-   * Returns false if the record cannot be saved. The nodes then keep running, but the box closes its links: other boxes must
-   * not learn of a change that a crash would undo.
+   * Returns false if the record cannot be saved. The nodes then keep running, but the box closes its links: other boxes
+   * must not learn of a change that a crash would undo.
    */
   private save(record: BoxRecord): boolean {
     const { directory } = this.start;

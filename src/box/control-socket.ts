@@ -1,7 +1,7 @@
 /**
- * The Unix socket in a box's directory, through which `atoll status`, `leave`, `restart` and `config` reach the box. A connection
- * carries one line of JSON in each direction. During an upgrade the two ends have different versions: fields may be
- * added, but not changed.
+ * The Unix socket in a box's directory, through which `atoll status`, `leave`, `restart` and `config` reach the box. A
+ * connection carries one line of JSON in each direction. During an upgrade the two ends have different versions: fields
+ * may be added, but not changed.
  */
 
 import { chmodSync, rmSync } from "node:fs";

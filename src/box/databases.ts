@@ -1,4 +1,7 @@
-/** How many databases the nodes of a box get. A cluster node ignores `databases`, so the box turns it into `cluster-databases`. */
+/**
+ * How many databases the nodes of a box get. A cluster node ignores `databases`, so the box turns it into
+ * `cluster-databases`.
+ */
 import { infoDatabases } from "../resp/info-fields.ts";
 import type { OwnSettings } from "./settings.ts";
 
@@ -38,7 +41,10 @@ export function databasesWarning(own: Values, count: number): string | undefined
   if (own["cluster-databases"] !== undefined)
     return `${start} cluster-databases ${count} overrides it.`;
   if (Number(given) > DATABASES_MAX) return `${start} the limit in a site is ${DATABASES_MAX}.`;
-  return `${start} the node keeps its ${count} databases, which may have keys. To lower the number, use cluster-databases.`;
+  return (
+    `${start} the node keeps its ${count} databases, which may have keys. ` +
+    "To lower the number, use cluster-databases."
+  );
 }
 
 /**

@@ -127,7 +127,9 @@ export class DiskWatch {
     }
   }
 
-  /** Writes, syncs and deletes a small file. All calls are asynchronous, because on a hanging disk even `open` blocks. */
+  /**
+   * Writes, syncs and deletes a small file. All calls are asynchronous, because on a hanging disk even `open` blocks.
+   */
   private async probe(): Promise<void> {
     const path = join(this.directory, PROBE_FILE);
     let wasLate = false;

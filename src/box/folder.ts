@@ -100,8 +100,8 @@ export function isDamaged(directory: string): boolean {
 }
 
 /**
- * Copies the damaged file, and returns a line for the log. The original stays until it is replaced, because a directory with
- * data but no box file is refused.
+ * Copies the damaged file, and returns a line for the log. The original stays until it is replaced, because a directory
+ * with data but no box file is refused.
  */
 export function keepDamaged(directory: string): string {
   const path = join(directory, BOX_FILE);
@@ -196,7 +196,10 @@ export function plainUpRefusal(directory: string): string {
   const file = readBoxFile(resolve(directory));
   const contains = `${resolve(directory)} contains a box of a cluster on several machines`;
   if (typeof file !== "object") return file ?? contains;
-  return `${contains}. For a cluster on this machine, choose another --dir. This starts the box:\n${startCommand(directory, file)}`;
+  return (
+    `${contains}. For a cluster on this machine, choose another --dir. This starts the box:\n` +
+    `${startCommand(directory, file)}`
+  );
 }
 
 /**
@@ -215,7 +218,10 @@ export function matchFolder(
   }
   if (typeof file === "string") return file;
   if (options.requiresTls && !file.record.site.isEncrypted)
-    return "--require-tls would shut out boxes of earlier releases. Add it when atoll status says that the site is encrypted";
+    return (
+      "--require-tls would shut out boxes of earlier releases. " +
+      "Add it when atoll status says that the site is encrypted"
+    );
   if (options.wantsDurable && !file.record.site.isDurable) return notDurableText(file.record.site);
   return mismatch(directory, options, file, file.record) ?? file.record;
 }
@@ -250,7 +256,10 @@ function mismatch(
     const wanted = options.shape[name];
     if (wanted === undefined || wanted === was) continue;
     const created = was === undefined ? `without --${name}` : `with --${name} ${was}`;
-    return `${contains} of a cluster that was created ${created}, which only atoll reshape can change; omit --${name} ${wanted}`;
+    return (
+      `${contains} of a cluster that was created ${created}, which only atoll reshape can change; ` +
+      `omit --${name} ${wanted}`
+    );
   }
   return undefined;
 }

@@ -10,7 +10,8 @@ import { missingFeatureWarnings } from "../config/unsupported-settings.ts";
 import { nodesUser } from "../secret/derived.ts";
 
 const NEEDS_PASSWORD =
-  "clients of a site still need its password. For local programs that cannot send one, use atoll up --socket-user NAME or --loopback-user NAME";
+  "clients of a site still need its password. " +
+  "For local programs that cannot send one, use atoll up --socket-user NAME or --loopback-user NAME";
 
 interface Rule {
   readonly reason: string;

@@ -3,8 +3,8 @@
  * loop. Used by `nodes.ts`.
  *
  * After one kill, the node simply restarts, because another program may have needed the memory for a moment. After a
- * second kill on the box, the node is *starved*: it stays down until more memory is free, or for a time that doubles with
- * each kill. If another box serves its shard, the keeper sets its files aside meanwhile, and it returns empty.
+ * second kill on the box, the node is *starved*: it stays down until more memory is free, or for a time that doubles
+ * with each kill. If another box serves its shard, the keeper sets its files aside meanwhile, and it returns empty.
  */
 import { killDoublingsMax, killRetryPart, killTimeouts } from "../keeper/limits.ts";
 import type { KillReport } from "../keeper/report.ts";
@@ -98,7 +98,8 @@ export class MemoryKills {
     if (last !== undefined && atMs - last.atMs < sameEventMs) return last;
     const number = last === undefined || atMs - last.atMs > forgottenMs ? 0 : last.number + 1;
     const firstMs = killTimeouts * this.modules.nodeTimeoutMs;
-    // The keeper offers the data again as soon as a kill is no longer recent, so a kill just after that is a repetition too.
+    // The keeper offers the data again as soon as a kill is no longer recent, so a kill just after that is a repetition
+    // too.
     const isRepeated = last !== undefined && atMs - last.atMs < last.recentMs + firstMs;
     const recentMs = firstMs * 2 ** Math.min(number, killDoublingsMax);
     return { port, isRepeated, number, atMs, recentMs };

@@ -60,8 +60,8 @@ export class MemoryGauge {
 
   /**
    * Records a node's end, and returns a phrase about it if a lack of memory has caused it. The kernel kills the largest
-   * process, which may be a primary. If that happens repeatedly, one of the `running` replicas is stopped in its favour,
-   * so that the operator can still read and delete keys.
+   * process, which may be a primary. If that happens repeatedly, one of the `running` replicas is stopped in its
+   * favour, so that the operator can still read and delete keys.
    */
   handleExit(
     node: NodeProcess,

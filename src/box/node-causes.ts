@@ -1,4 +1,6 @@
-/** Finds the trouble that concerns only one node in that node's INFO. The keeper adds the node's name as the subject. */
+/**
+ * Finds the trouble that concerns only one node in that node's INFO. The keeper adds the node's name as the subject.
+ */
 import { type Cause, cause, usualCause } from "../health/cause.ts";
 import { type ComparisonStatus, comparisonCause } from "../resp/comparison-info.ts";
 import { fileCheckCause, readFileCheck } from "../resp/file-check-info.ts";

@@ -74,7 +74,10 @@ interface KeptNode {
 
 const READY_WITHIN_MS = 60_000;
 const STOPPED_WITHIN_MS = 60_000;
-/** A node's directory is renamed to this before it is deleted, so that a crash leaves no partial directory under its port. */
+/**
+ * A node's directory is renamed to this before it is deleted, so that a crash leaves no partial directory under its
+ * port.
+ */
 const REMOVED = "removed-node";
 const OUTDATED = "uses its previous ports or access settings until it has restarted";
 

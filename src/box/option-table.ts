@@ -82,7 +82,8 @@ export const commonOptions = {
   port: {
     ...text(
       "PORT",
-      `the port of the first node; the others use the following ports, and the cluster bus uses each port + ${busPortIncrement} (default ${DEFAULT_PORT})`,
+      "the port of the first node; the others use the following ports, " +
+        `and the cluster bus uses each port + ${busPortIncrement} (default ${DEFAULT_PORT})`,
     ),
     valueIn: (box) => (box.port === DEFAULT_PORT ? undefined : box.port),
     directive: { name: "port", advice: "use --port of atoll up for a new box" },
@@ -90,7 +91,8 @@ export const commonOptions = {
   "plain-port": {
     ...count(
       "PORT",
-      "a second port for each node, starting at this number, for clients without cluster support; can be changed at a later start; 0 removes these ports",
+      "a second port for each node, starting at this number, for clients without cluster support; " +
+        "can be changed at a later start; 0 removes these ports",
       0,
       PORT_MAX,
     ),
@@ -101,7 +103,9 @@ export const commonOptions = {
   "dashboard-port": {
     ...count(
       "PORT",
-      "the port of the first node's dashboard, always on 127.0.0.1 and without TLS; the others use the following ports; can be changed at a later start; 0 turns the dashboard off (default: --port + 21000; off with --tls)",
+      "the port of the first node's dashboard, always on 127.0.0.1 and without TLS; " +
+        "the others use the following ports; can be changed at a later start; 0 turns the dashboard off (default: " +
+        "--port + 21000; off with --tls)",
       0,
       PORT_MAX,
     ),
@@ -126,7 +130,8 @@ export const commonOptions = {
   },
   detach: {
     ...flag(
-      "exit when the cluster is running, and leave it in the background; a box waits for the cluster only if all boxes answer",
+      "exit when the cluster is running, and leave it in the background; " +
+        "a box waits for the cluster only if all boxes answer",
       { short: "d" },
     ),
     valueIn: notStored,
@@ -210,7 +215,8 @@ export const siteOptions = grouped("For a box of a site", {
   "loopback-user": {
     ...text(
       "NAME",
-      "log clients of the plain port in as this user if they connect from 127.0.0.1 or ::1; beware that a proxy on this box makes remote clients look local",
+      "log clients of the plain port in as this user if they connect from 127.0.0.1 or ::1; " +
+        "beware that a proxy on this box makes remote clients look local",
     ),
     valueIn: (box) => box.loopbackUser,
     directive: { name: "cluster-plain-loopback-user", passedTo: "all-nodes" },

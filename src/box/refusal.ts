@@ -17,14 +17,20 @@ import { BOX_FILE, REFUSAL_FILE } from "./paths.ts";
 /** Returns the error text. The refusal is saved only if the twin is established, so that it never bars both boxes. */
 export function refuseTwin(directory: string, { ip, isEstablished }: Twin): string {
   if (!isEstablished)
-    return `the box on ${ip} is starting with a copy of ${directory}, or with its original. Two boxes cannot share an identity, so start only the original.\n${rejoinText(directory)}`;
+    return (
+      `the box on ${ip} is starting with a copy of ${directory}, or with its original. ` +
+      `Two boxes cannot share an identity, so start only the original.\n${rejoinText(directory)}`
+    );
   const path = join(directory, REFUSAL_FILE);
   // A full disk may still have room for an empty file.
   const failure =
     failureOf(() => writeIfChanged(path, `${ip}\n`)) && failureOf(() => writeFileSync(path, ""));
   const finding = `the box on ${ip} runs with a copy of ${directory}, or with its original`;
   if (failure === undefined) return refusalText(finding, directory);
-  return `${finding}. This refusal cannot be saved (${failure}), so keep this box switched off, or it may take the other one's place. ${rejoinText(directory)}`;
+  return (
+    `${finding}. This refusal cannot be saved (${failure}), so keep this box switched off, ` +
+    `or it may take the other one's place. ${rejoinText(directory)}`
+  );
 }
 
 /** Returns an error text if this box has been refused before. The caller must hold the directory's lock. */
@@ -46,7 +52,8 @@ function refusalText(finding: string, directory: string): string {
   return (
     `${finding}. Two boxes cannot share an identity, so this one does not start, even while the other one is off.\n` +
     `${rejoinText(directory)}\n` +
-    `To use this box in place of the other one, stop that one for good, delete ${join(directory, REFUSAL_FILE)}, and start this one again. ` +
+    `To use this box in place of the other one, stop that one for good, delete ${join(directory, REFUSAL_FILE)}, ` +
+    "and start this one again. " +
     "This box's data may be old, so if the other boxes still serve all keys, join as a new box instead."
   );
 }

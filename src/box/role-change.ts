@@ -1,6 +1,6 @@
 /**
- * Tells the operator how a witness can become a box with data, or the reverse, when `folder.ts` refuses to start a box in
- * its other role. Which way works depends on the boxes that would remain.
+ * Tells the operator how a witness can become a box with data, or the reverse, when `folder.ts` refuses to start a box
+ * in its other role. Which way works depends on the boxes that would remain.
  */
 import { siteFlaw } from "../keeper/reshape/record.ts";
 import { type BoxRecord, soleVoterOf } from "../keeper/site.ts";
@@ -22,5 +22,8 @@ export function roleChangeAdvice({ id, site }: BoxRecord, isWitness: boolean): s
   if (isWitness)
     return `To let it hold data, start it without --witness in an empty directory, with a copy of its ${SITE_CONFIG}`;
   if (siteFlaw(site, others) === undefined) return LEAVE_FIRST;
-  return "To change that, start it as before, let a witness with another --dir and --port join, and then run atoll leave for this box";
+  return (
+    "To change that, start it as before, let a witness with another --dir and --port join, " +
+    "and then run atoll leave for this box"
+  );
 }

@@ -106,7 +106,10 @@ interface Settings {
 function readSettings(directory: string, options: BoxOptions): Settings | string {
   const line = parseCommandLine(options.serverArguments.map(toByteText));
   if (line.path !== undefined || line.readsStandardInput) {
-    return `only options such as --maxmemory 1gb may follow "--"; put the lines of a configuration file into ${join(directory, SITE_CONFIG)}`;
+    return (
+      `only options such as --maxmemory 1gb may follow "--"; ` +
+      `put the lines of a configuration file into ${join(directory, SITE_CONFIG)}`
+    );
   }
   const texts = new Map([['the options after "--"', line.options]]);
   const real = configEnvironment(() => true);
@@ -160,7 +163,10 @@ function readSettings(directory: string, options: BoxOptions): Settings | string
 
 function storageProblem(settings: Configuration, names: readonly string[]): string | undefined {
   if (names.includes("appendonly") && !settings.get("appendonly") && !names.includes("save")) {
-    return 'with appendonly no the nodes would store nothing; also set save, such as save 60 1, or save "" if you mean that';
+    return (
+      "with appendonly no the nodes would store nothing; also set save, such as save 60 1, " +
+      'or save "" if you mean that'
+    );
   }
   return undefined;
 }
@@ -178,7 +184,8 @@ function socketProblem(settings: Configuration, nodeDirectory: string): string |
   return path === "" ||
     (dirname(resolve(nodeDirectory, path)) === nodeDirectory && !path.startsWith("/"))
     ? undefined
-    : "they cannot share one unixsocket; use a file name without a directory to give each node its own socket, or --plain-socket of atoll up to give applications one socket for the box";
+    : "they cannot share one unixsocket; use a file name without a directory to give each node its own socket, " +
+        "or --plain-socket of atoll up to give applications one socket for the box";
 }
 
 function usersProblem(settings: Configuration, nodeDirectory: string): string | undefined {
@@ -187,7 +194,10 @@ function usersProblem(settings: Configuration, nodeDirectory: string): string | 
   const { users, includedUsers } = settings.fileOnly;
   if (users.length + includedUsers.length > 0) return "there are both user lines and an aclfile";
   if (dirname(resolve(nodeDirectory, path)) === nodeDirectory) {
-    return `the aclfile must be outside the nodes' directories, which the box creates and deletes; use for example ../users.acl`;
+    return (
+      "the aclfile must be outside the nodes' directories, which the box creates and deletes; " +
+      "use for example ../users.acl"
+    );
   }
   const file = settings.environment.readFile(path);
   if (!file.ok) return `cannot read the aclfile ${resolve(nodeDirectory, path)}: ${file.error}`;

@@ -1,6 +1,6 @@
 /**
- * Performs the keeper's steps on a node of this box. The node may have changed since the keeper decided, so each step reads
- * its state again.
+ * Performs the keeper's steps on a node of this box. The node may have changed since the keeper decided, so each step
+ * reads its state again.
  */
 
 import { messageOf } from "../base/attempt.ts";

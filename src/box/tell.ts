@@ -10,8 +10,8 @@ import { type SiteInstructions, wordsOfInstructions } from "../resp/site-instruc
 import type { NodeLink } from "./node-link.ts";
 
 /**
- * The box resends unchanged instructions to a node after this time. It is just below the interval between idle rounds, so
- * that every such round resends them.
+ * The box resends unchanged instructions to a node after this time. It is just below the interval between idle rounds,
+ * so that every such round resends them.
  */
 const TELL_EVERY_MS = 900;
 
@@ -19,8 +19,8 @@ export class Teller {
   private readonly told = new WeakMap<NodeLink, { readonly text: string; readonly atMs: number }>();
 
   /**
-   * Sends the status and instructions to a node if they have changed, or if they must be repeated before they expire. `seen`
-   * is the node's report, which is undefined while it loads its data.
+   * Sends the status and instructions to a node if they have changed, or if they must be repeated before they expire.
+   * `seen` is the node's report, which is undefined while it loads its data.
    */
   tell(
     link: NodeLink,

@@ -1,6 +1,6 @@
 /**
- * `atoll consistency-test host:port`: increments counters of a cluster, reads them back, and counts what the cluster has
- * lost. Known from the cluster tutorial of Redis (consistency-test.rb).
+ * `atoll consistency-test host:port`: increments counters of a cluster, reads them back, and counts what the cluster
+ * has lost. Known from the cluster tutorial of Redis (consistency-test.rb).
  */
 
 import { messageOf } from "../base/attempt.ts";

@@ -155,8 +155,8 @@ export class ClusterContext {
   /** The primary's address in the last `replicate` effect ("" and 0: unknown). Null: no such effect is in force. */
   replicatedAddress: { readonly ip: string; readonly port: number } | null = null;
   /**
-   * What the box that manages this node has told it; null if no box has sent instructions. `isUnfit` means that the box has
-   * disk or clock trouble, so other replicas should be elected first. For `isAlone`, see the "site" event.
+   * What the box that manages this node has told it; null if no box has sent instructions. `isUnfit` means that the box
+   * has disk or clock trouble, so other replicas should be elected first. For `isAlone`, see the "site" event.
    */
   site: { readonly isUnfit: boolean; readonly isAlone: boolean } | null = null;
   /**
@@ -271,8 +271,9 @@ export class ClusterContext {
   }
 
   /**
-   * The replication offset to compare with the other replicas of this shard. It is 0 while our data is being loaded, and
-   * usually while it belongs to another history (`held-data.ts`). A replica with the offset 0 is not shown to clients.
+   * The replication offset to compare with the other replicas of this shard. It is 0 while our data is being loaded,
+   * and usually while it belongs to another history (`held-data.ts`). A replica with the offset 0 is not shown to
+   * clients.
    */
   get comparableOffset(): number {
     const { facts, myself, state } = this;

@@ -152,7 +152,10 @@ export class ClusterCore {
     this.publishSlots();
   }
 
-  /** Records our offset between two ticks (`lag.ts`). The shell calls it every `offsetSamplePeriodMs` while clients are active. */
+  /**
+   * Records our offset between two ticks (`lag.ts`). The shell calls it every `offsetSamplePeriodMs` while clients are
+   * active.
+   */
   sampleOffset(offset: number, nowMs: number): void {
     const { context } = this;
     context.nowMs = nowMs;

@@ -32,7 +32,9 @@ export const fullTickPeriodMs = 5000;
 export const fullPingPeriodMs = 30_000;
 /** A node of a site pings each peer on its own link at least once in this many node timeouts. */
 export const siteOwnPingTimeouts = 2;
-/** A site is at risk while a ping between two of its nodes has gone unanswered for this long, or for the node timeout. */
+/**
+ * A site is at risk while a ping between two of its nodes has gone unanswered for this long, or for the node timeout.
+ */
 export const sitePongMsMax = 2000;
 
 /**

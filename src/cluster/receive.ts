@@ -216,7 +216,8 @@ function noteStatus(
   if (!sender.isFailed)
     context.log(
       "warning",
-      "This node's master is not running in durable mode, so it is marked as failed. Run it with 'cluster-durable yes'.",
+      "This node's master is not running in durable mode, so it is marked as failed. " +
+        "Run it with 'cluster-durable yes'.",
     );
   // Repeat the FAIL message every time, because each one makes the primary refuse writes for a while.
   declareFailed(context, sender);

@@ -284,7 +284,9 @@ export class ClusterState {
   durable: Durable | null = null;
   /** In a site with several shards: the IDs of the voters, one node per box. */
   boxVoterIds: readonly string[] | null = null;
-  /** True in a site that has been reshaped. Its boxes vote with any number of shards, and nodes.conf has their voters. */
+  /**
+   * True in a site that has been reshaped. Its boxes vote with any number of shards, and nodes.conf has their voters.
+   */
   keepsBoxVoters = false;
   /** Nodes in PFAIL, counted by the last tick. Gossip contains all of them. */
   suspectedCount = 0;

@@ -61,7 +61,8 @@ export const bloomCommands = family({ group: "bf", categories: "bloom", host: fa
     writes,
     forEachItem,
     "Adds items, with options for a new filter",
-    "key#0 [CAPACITY capacity:integer] [ERROR error:double] [EXPANSION expansion:integer] [NOCREATE] [NONSCALING] ITEMS item...",
+    "key#0 [CAPACITY capacity:integer] [ERROR error:double] [EXPANSION expansion:integer] [NOCREATE] " +
+      "[NONSCALING] ITEMS item...",
   ),
   row(
     "bf.loadchunk",

@@ -20,7 +20,8 @@ export const geoCommands = family({ group: "geo", categories: "geo", host: false
     summary: "Adds places, or moves existing ones",
     history: ["6.2.0: `CH`, `NX` and `XX`."],
     syntax:
-      "key#0 [condition(NX | XX)@6.2.0] [CH=change@6.2.0] longitude_latitude_member(longitude:double latitude:double member)...",
+      "key#0 [condition(NX | XX)@6.2.0] [CH=change@6.2.0] longitude_latitude_member(longitude:double " +
+      "latitude:double member)...",
   },
   {
     name: "geodist",
@@ -67,7 +68,8 @@ export const geoCommands = family({ group: "geo", categories: "geo", host: false
     deprecated: ["6.2.0", "`GEOSEARCH` and `GEOSEARCHSTORE` with the `BYRADIUS` argument"],
     history: ["6.2.0: `ANY` after `COUNT`.", "7.0.0: Units in upper case."],
     syntax:
-      "key#0 longitude:double latitude:double radius:double unit(M | KM | FT | MI) [WITHCOORD] [WITHDIST] [WITHHASH] [count(COUNT count:integer [ANY@6.2.0])] [order(ASC | DESC)] [STORE key#1] [STOREDIST key#2]",
+      "key#0 longitude:double latitude:double radius:double unit(M | KM | FT | MI) [WITHCOORD] [WITHDIST] " +
+      "[WITHHASH] [count(COUNT count:integer [ANY@6.2.0])] [order(ASC | DESC)] [STORE key#1] [STOREDIST key#2]",
   },
   {
     name: "georadius_ro",
@@ -80,7 +82,8 @@ export const geoCommands = family({ group: "geo", categories: "geo", host: false
     deprecated: ["6.2.0", "`GEOSEARCH` with the `BYRADIUS` argument"],
     history: ["6.2.0: `ANY` after `COUNT`."],
     syntax:
-      "key#0 longitude:double latitude:double radius:double unit(M | KM | FT | MI) [WITHCOORD] [WITHDIST] [WITHHASH] [count(COUNT count:integer [ANY@6.2.0])] [order(ASC | DESC)]",
+      "key#0 longitude:double latitude:double radius:double unit(M | KM | FT | MI) [WITHCOORD] [WITHDIST] " +
+      "[WITHHASH] [count(COUNT count:integer [ANY@6.2.0])] [order(ASC | DESC)]",
   },
   {
     name: "georadiusbymember",
@@ -100,7 +103,8 @@ export const geoCommands = family({ group: "geo", categories: "geo", host: false
     ],
     history: ["7.0.0: Units in upper case."],
     syntax:
-      "key#0 member radius:double unit(M | KM | FT | MI) [WITHCOORD] [WITHDIST] [WITHHASH] [count(COUNT count:integer [ANY])] [order(ASC | DESC)] [STORE key#1] [STOREDIST key#2]",
+      "key#0 member radius:double unit(M | KM | FT | MI) [WITHCOORD] [WITHDIST] [WITHHASH] [count(COUNT " +
+      "count:integer [ANY])] [order(ASC | DESC)] [STORE key#1] [STOREDIST key#2]",
   },
   {
     name: "georadiusbymember_ro",
@@ -112,7 +116,8 @@ export const geoCommands = family({ group: "geo", categories: "geo", host: false
     summary: "Finds the places within a distance of another one",
     deprecated: ["6.2.0", "`GEOSEARCH` with the `BYRADIUS` and `FROMMEMBER` arguments"],
     syntax:
-      "key#0 member radius:double unit(M | KM | FT | MI) [WITHCOORD] [WITHDIST] [WITHHASH] [count(COUNT count:integer [ANY])] [order(ASC | DESC)]",
+      "key#0 member radius:double unit(M | KM | FT | MI) [WITHCOORD] [WITHDIST] [WITHHASH] [count(COUNT " +
+      "count:integer [ANY])] [order(ASC | DESC)]",
   },
   {
     name: "geosearch",

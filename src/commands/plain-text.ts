@@ -1,4 +1,6 @@
-/** Recognizes commands such as INFO whose reply is multi-line text, which our clients print without quotes or escapes. */
+/**
+ * Recognizes commands such as INFO whose reply is multi-line text, which our clients print without quotes or escapes.
+ */
 
 /** The first words of such commands. With a number, the command must have exactly that many words. */
 const plainTextCommands: readonly (readonly [words: string, count?: number])[] = [

@@ -1,6 +1,6 @@
 /**
- * Recognizes commands that contain a password or another secret, so that `atoll cli` and the dashboard's console keep them
- * out of their history.
+ * Recognizes commands that contain a password or another secret, so that `atoll cli` and the dashboard's console keep
+ * them out of their history.
  */
 import { containsSecret } from "../base/text/secret-text.ts";
 

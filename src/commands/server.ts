@@ -1,6 +1,6 @@
 /**
- * The command table's entries for commands that deal with databases, configuration, persistence and information about the
- * server.
+ * The command table's entries for commands that deal with databases, configuration, persistence and information about
+ * the server.
  */
 import { key } from "./key-specs.ts";
 import { family, helpRow } from "./row.ts";

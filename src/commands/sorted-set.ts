@@ -57,7 +57,8 @@ export const sortedSetCommands = family(
         "6.2.0: `GT` and `LT`.",
       ],
       syntax:
-        "key#0 [condition(NX | XX)@3.0.2] [comparison(GT | LT)@6.2.0] [CH=change@3.0.2] [INCR=increment@3.0.2] score_member(score:double member)...",
+        "key#0 [condition(NX | XX)@3.0.2] [comparison(GT | LT)@6.2.0] [CH=change@3.0.2] [INCR=increment@3.0.2] " +
+        "score_member(score:double member)...",
     },
     {
       name: "zcard",
@@ -120,7 +121,8 @@ export const sortedSetCommands = family(
       complexity: "O(N*K)+O(M*log(M)) for K sets, N members in the smallest one, M in the result",
       summary: "Returns the members that are in all of the sets",
       syntax:
-        "numkeys:integer key#0... [WEIGHTS weight:integer...] [AGGREGATE aggregate(SUM | MIN | MAX | COUNT@8.8.0)] [WITHSCORES]",
+        "numkeys:integer key#0... " +
+        "[WEIGHTS weight:integer...] [AGGREGATE aggregate(SUM | MIN | MAX | COUNT@8.8.0)] [WITHSCORES]",
     },
     {
       name: "zintercard",
@@ -141,7 +143,8 @@ export const sortedSetCommands = family(
       complexity: "O(N*K)+O(M*log(M)) for K sets, N members in the smallest one, M in the result",
       summary: "Stores the members that are in all of the sets",
       syntax:
-        "destination#0 numkeys:integer key#1... [WEIGHTS weight:integer...] [AGGREGATE aggregate(SUM | MIN | MAX | COUNT@8.8.0)]",
+        "destination#0 numkeys:integer key#1... " +
+        "[WEIGHTS weight:integer...] [AGGREGATE aggregate(SUM | MIN | MAX | COUNT@8.8.0)]",
     },
     {
       name: "zlexcount",
@@ -214,7 +217,8 @@ export const sortedSetCommands = family(
       summary: "Returns a range of members, by rank, score or bytes",
       history: ["6.2.0: `REV`, `BYSCORE`, `BYLEX` and `LIMIT`."],
       syntax:
-        "key#0 start stop [sortby(BYSCORE | BYLEX)@6.2.0] [REV@6.2.0] [LIMIT offset_count(offset:integer count:integer)@6.2.0] [WITHSCORES]",
+        "key#0 start stop [sortby(BYSCORE | BYLEX)@6.2.0] [REV@6.2.0] [LIMIT offset_count(offset:integer " +
+        "count:integer)@6.2.0] [WITHSCORES]",
     },
     {
       name: "zrangebylex",
@@ -379,7 +383,8 @@ export const sortedSetCommands = family(
       complexity: "O(N)+O(M*log(M)) for N members in all sets, M in the result",
       summary: "Returns the members of all of the sets, their scores merged",
       syntax:
-        "numkeys:integer key#0... [WEIGHTS weight:integer...] [AGGREGATE aggregate(SUM | MIN | MAX | COUNT@8.8.0)] [WITHSCORES]",
+        "numkeys:integer key#0... " +
+        "[WEIGHTS weight:integer...] [AGGREGATE aggregate(SUM | MIN | MAX | COUNT@8.8.0)] [WITHSCORES]",
     },
     {
       name: "zunionstore",
@@ -390,7 +395,8 @@ export const sortedSetCommands = family(
       complexity: "O(N)+O(M log(M)) for N members in all sets, M in the result",
       summary: "Stores the members of all of the sets, their scores merged",
       syntax:
-        "destination#0 numkeys:integer key#1... [WEIGHTS weight:integer...] [AGGREGATE aggregate(SUM | MIN | MAX | COUNT@8.8.0)]",
+        "destination#0 numkeys:integer key#1... " +
+        "[WEIGHTS weight:integer...] [AGGREGATE aggregate(SUM | MIN | MAX | COUNT@8.8.0)]",
     },
   ],
 );

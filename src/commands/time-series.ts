@@ -10,7 +10,8 @@ const options = `${retention} [ENCODING encoding(COMPRESSED | UNCOMPRESSED)] ${l
 const filters =
   "[LATEST] [FILTER_BY_TS time:integer...] [FILTER_BY_VALUE values(min:double max:double)]";
 const buckets =
-  "[COUNT count:integer] [ALIGN alignment] [AGGREGATION aggregation(aggregators milliseconds:integer [BUCKETTIMESTAMP place] [EMPTY])]";
+  "[COUNT count:integer] [ALIGN alignment] [AGGREGATION aggregation(aggregators milliseconds:integer " +
+  "[BUCKETTIMESTAMP place] [EMPTY])]";
 const shownLabels = "[labels(WITHLABELS | SELECTED_LABELS label...)]";
 const range = `key#0 from to ${filters} ${buckets}`;
 const ranges = `from to ${filters} ${shownLabels} ${buckets} FILTER filter... [GROUPBY group(label REDUCE reducer)]`;

@@ -1,6 +1,6 @@
 /**
- * The interface that every configuration directive implements (parsing, formatting and rewriting its value), and helpers
- * for implementing it.
+ * The interface that every configuration directive implements (parsing, formatting and rewriting its value), and
+ * helpers for implementing it.
  */
 import { type core, safeParse } from "zod/mini";
 import { type ConfigError, isPlainCode } from "./errors.ts";

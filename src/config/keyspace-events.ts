@@ -9,7 +9,8 @@ export const unsentClasses = "ocSTIV";
 /**
  * Parses a value of `notify-keyspace-events`. Returns its letters once each, with `A` replaced by the classes it
  * includes, or undefined when a letter is unknown. Letters: K keyspace channel, E keyevent channel, g generic, $
- * string, l list, s set, h hash, z sorted set, x expired, e evicted, t stream, m key miss, d module, a array, n new key.
+ * string, l list, s set, h hash, z sorted set, x expired, e evicted, t stream, m key miss, d module, a array, n new
+ * key.
  */
 export function parseEventClasses(text: string): string | undefined {
   const chosen = text.replaceAll("A", allClasses);

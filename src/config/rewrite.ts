@@ -23,8 +23,8 @@ export const fileOnlyNames: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Start-only directives whose lines stay as they are. Storing an argument would keep a way in open after the operator has
- * removed that argument, and would keep an earlier release from starting a box's node.
+ * Start-only directives whose lines stay as they are. Storing an argument would keep a way in open after the operator
+ * has removed that argument, and would keep an earlier release from starting a box's node.
  */
 const untouchedNames: ReadonlySet<string> = new Set([
   ...localAccessDirectives,

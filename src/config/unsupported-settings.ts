@@ -1,6 +1,6 @@
 /**
- * Detects settings that Atoll cannot honour. If such a setting protects data or access, it stops the start and CONFIG SET
- * refuses it. Any other causes a warning. See docs/reference/configuration.md.
+ * Detects settings that Atoll cannot honour. If such a setting protects data or access, it stops the start and CONFIG
+ * SET refuses it. Any other causes a warning. See docs/reference/configuration.md.
  */
 
 import type { Logger } from "../base/log.ts";
@@ -149,7 +149,10 @@ const refusals: readonly Check[] = [
         isIpAddress(name) || isWellFormedName(name.replace(/^\*\./, ""));
       const bad = names.find((name, at) => at >= certificateHostsMax || !isValid(name));
       if (bad === undefined) return undefined;
-      return `cluster-tls-names takes at most ${certificateHostsMax} host names or addresses, with spaces between them; not '${bad}'.`;
+      return (
+        `cluster-tls-names takes at most ${certificateHostsMax} host names or addresses, ` +
+        `with spaces between them; not '${bad}'.`
+      );
     },
   },
   {

@@ -74,7 +74,9 @@ export function isLost({ standing, problem }: FleetNode): boolean {
   return problem?.code === "silent" || (standing === "failed" && problem !== null);
 }
 
-/** Returns `host:port` as a fleet writes it; undefined if the text is no such address. It never begins with a hyphen. */
+/**
+ * Returns `host:port` as a fleet writes it; undefined if the text is no such address. It never begins with a hyphen.
+ */
 export function typedAddress(text: string): string | undefined {
   const form = /^(\w[\w.-]{0,252}|\[[\da-f:.]{2,45}\]):([1-9]\d{0,4})$/i;
   return Number(form.exec(text.trim())?.[2]) <= 65535 ? text.trim().toLowerCase() : undefined;
@@ -204,7 +206,10 @@ function foreignFormat(changes: readonly SlotChange[]): string | undefined {
     if (after > before || keyCountOf(node) === 0) continue;
     const target = others.find((it) => it.after > it.before && !reads(it.node.facts!, node.facts!));
     if (target !== undefined)
-      return `${name(target.node)} cannot read the keys of ${name(node)}. Choose the targets yourself, with "atoll cluster reshard".`;
+      return (
+        `${name(target.node)} cannot read the keys of ${name(node)}. ` +
+        `Choose the targets yourself, with "atoll cluster reshard".`
+      );
   }
   return undefined;
 }
@@ -240,7 +245,10 @@ function lackOfRoom(changes: readonly SlotChange[]): string | undefined {
     const comingBytes = (after - before) * slotBytes;
     const freeBytes = Math.max(0, ceilingBytes - memoryBytes);
     if (ceilingBytes > 0 && comingBytes > freeBytes)
-      return `${node.label} would get about ${bytesText(comingBytes)}, but has room for ${bytesText(freeBytes)}. Raise its maxmemory, or add a primary first.`;
+      return (
+        `${node.label} would get about ${bytesText(comingBytes)}, but has room for ${bytesText(freeBytes)}. ` +
+        "Raise its maxmemory, or add a primary first."
+      );
   }
   return undefined;
 }

@@ -15,7 +15,10 @@ export interface Calls {
   readonly session: Call<null, SessionInfo | null>;
   readonly login: Call<{ readonly user: string; readonly password: string }, SessionInfo>;
   readonly logout: Call<null, null>;
-  /** For each command, whether this node's rules let the user run it. Nothing runs, and nothing is logged. Missing arguments count as empty. */
+  /**
+   * For each command, whether this node's rules let the user run it. Nothing runs, and nothing is logged. Missing
+   * arguments count as empty.
+   */
   readonly may: Call<readonly Words[], readonly boolean[]>;
   /** The batches run side by side. */
   readonly run: Call<readonly Batch[], readonly BatchResult[]>;
@@ -74,8 +77,8 @@ export const wholeFleet = "*";
 
 /**
  * Commands that run in order on one connection, which is logged in as the user and speaks RESP2. Without a `line` they
- * must not block or change the connection, but a batch may begin with READONLY (to read the keys of a cluster's replica),
- * and may have ASKING before a command and MULTI with its EXEC. If MULTI fails, nothing after it is sent.
+ * must not block or change the connection, but a batch may begin with READONLY (to read the keys of a cluster's
+ * replica), and may have ASKING before a command and MULTI with its EXEC. If MULTI fails, nothing after it is sent.
  */
 export interface Batch {
   /** `wholeFleet`, or the `address` of a node of the `Fleet`. Other addresses are refused. */
@@ -84,7 +87,8 @@ export interface Batch {
   readonly database?: number;
   /**
    * Batches of a session with the same line and target get a connection of their own, which keeps its state (SELECT,
-   * WATCH, MULTI) for some minutes and may block. If it is lost with such a state, one batch fails, and the next has a new one.
+   * WATCH, MULTI) for some minutes and may block. If it is lost with such a state, one batch fails, and the next has a
+   * new one.
    */
   readonly line?: string;
   readonly commands: readonly Words[];

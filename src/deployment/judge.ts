@@ -83,8 +83,8 @@ const serverRules: readonly Rule[] = [
 const commonRules: readonly Rule[] = [storage, lag, placement, mixedVersions];
 
 /**
- * The keeper has judged the slots, the votes and the copies, so a site needs only the rules for what its verdict leaves out. The
- * reason of a site that is down has the cause and the remedy, and other advice could contradict it.
+ * The keeper has judged the slots, the votes and the copies, so a site needs only the rules for what its verdict leaves
+ * out. The reason of a site that is down has the cause and the remedy, and other advice could contradict it.
  */
 const siteRules: Readonly<Record<Verdict, readonly Rule[]>> = {
   healthy: [lostNodes, refusals, links, idleKeeper, unsettled, gaps],
@@ -105,7 +105,10 @@ function rulesFor(fleet: Fleet, health: Health | undefined): readonly Rule[] {
   }
 }
 
-/** There are no findings for a user who may not see the fleet. A tool on a box passes the verdict of that box, which is newer than the copy in its nodes. */
+/**
+ * There are no findings for a user who may not see the fleet. A tool on a box passes the verdict of that box, which is
+ * newer than the copy in its nodes.
+ */
 export function judge(fleet: Fleet, keeperHealth = siteHealthOf(fleet)): Judgement {
   if (fleet.missingRight !== null) return { verdict: "at-risk", findings: [] };
   const health = keeperHealth && correctedHealth(fleet, keeperHealth);
@@ -163,7 +166,10 @@ export function judgeBoxAlone(state: string, hasServingNode: boolean): Judgement
   return { verdict: verdictsBySeverity[finding.severity], findings: [finding] };
 }
 
-/** Judges a deployment whose first node could not be asked. A server that refuses the user is running, but that is all that is known. */
+/**
+ * Judges a deployment whose first node could not be asked. A server that refuses the user is running, but that is all
+ * that is known.
+ */
 export function judgeUnasked(address: string, problem: Problem): Judgement {
   const text = `Cannot ask ${address}: ${(problem.shortText ?? problem.text).replace(/\.$/, "")}.`;
   const nodes = [address];
@@ -208,7 +214,10 @@ export function reassuranceOf(fleet: Fleet): string {
       ? ""
       : `, and ${counted(replicaCount, "replica is", "replicas are")} in sync`;
   if (fleet.kind === "cluster")
-    return `${counted(owners.length, "primary serves", "primaries serve")} all ${countText(allSlotCount)} slots${copies}.`;
+    return (
+      `${counted(owners.length, "primary serves", "primaries serve")} all ` +
+      `${countText(allSlotCount)} slots${copies}.`
+    );
   if (fleet.kind === "servers")
     return replicaCount === 0 ? "The server is up." : `The primary is up${copies}.`;
   if (owners.length === 0) return "This sentinel monitors nothing yet.";

@@ -1,6 +1,9 @@
 /** Defines `Problem`, which describes why a query to a server failed while a deployment's state was being collected. */
 export interface Problem {
-  /** `silent`: no reply. `denied`: the server refuses this user or this question. `remote`: an address that only works elsewhere, such as the loopback address of another machine. */
+  /**
+   * `silent`: no reply. `denied`: the server refuses this user or this question. `remote`: an address that only works
+   * elsewhere, such as the loopback address of another machine.
+   */
   readonly code: "silent" | "denied" | "remote";
   readonly text: string;
   /** Set for a silent server that is running, but replies with an error: because of a script, or for another reason. */

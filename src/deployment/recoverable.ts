@@ -1,4 +1,6 @@
-/** Decides whether `atoll recover` is the right tool for an outage. The flag in JSON and the advice both follow from it. */
+/**
+ * Decides whether `atoll recover` is the right tool for an outage. The flag in JSON and the advice both follow from it.
+ */
 import { advisesRecovery, type Health, isShutOut } from "../health/site.ts";
 import { confirmingOf, isDurable, isolatedPrimary, mayServeElsewhere } from "./findings/durable.ts";
 import { type Finding, isDown, ownersOf } from "./findings/finding.ts";

@@ -44,8 +44,8 @@ const purgePagesMax = 1024;
 export type ClientHandle = number;
 
 /**
- * The engine for the host: one WASM instance that holds the whole data set. `docs/contributing/engine.md` describes a call. Calls
- * never wait.
+ * The engine for the host: one WASM instance that holds the whole data set. `docs/contributing/engine.md` describes a
+ * call. Calls never wait.
  */
 export class Engine {
   readonly memory: EngineMemory;
@@ -214,8 +214,8 @@ export class Engine {
   }
 
   /**
-   * Returns the region for the input of `executeDirect`: the shared one, or the rest of a large argument. Undefined if the
-   * client has another incomplete command.
+   * Returns the region for the input of `executeDirect`: the shared one, or the rest of a large argument. Undefined if
+   * the client has another incomplete command.
    */
   directInput(client: ClientHandle): InputRegion | undefined {
     return this.holdsInput(client) ? this.restOfArgument(client) : this.memory.input;

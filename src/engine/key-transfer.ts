@@ -41,7 +41,9 @@ export class KeyTransfer {
     return this.modules.wasm.moveHasValkeyForm(moving) !== 0;
   }
 
-  /** Returns the source and the destination of each rule that a time series names, in turn. Other types give undefined. */
+  /**
+   * Returns the source and the destination of each rule that a time series names, in turn. Other types give undefined.
+   */
   ruleKeys(moving: MovingKey): Uint8Array[] | "memory" | undefined {
     const result = this.modules.wasm.moveRuleKeys(moving);
     if (result === 0) return undefined;

@@ -63,22 +63,26 @@ export function loadFailure(
     case LoadStatus.ModuleData:
       return fail(
         "corrupt",
-        `The RDB file contains module data I can't load: no matching module type '${moduleName(detail)}' ${place}${howToSkip}`,
+        "The RDB file contains module data I can't load: " +
+          `no matching module type '${moduleName(detail)}' ${place}${howToSkip}`,
       );
     case LoadStatus.BadDocument:
       return fail(
         "corrupt",
-        `A JSON document in format ${detail & 1023n} cannot be read ${place}: it must be valid, in format 2, 3 or 4, and within 128 levels and 64 MB${howToSkip}`,
+        `A JSON document in format ${detail & 1023n} cannot be read ${place}: it must be valid, in format 2, ` +
+          `3 or 4, and within 128 levels and 64 MB${howToSkip}`,
       );
     case LoadStatus.BadFilter:
       return fail(
         "corrupt",
-        `A Bloom filter in format ${detail & 1023n} cannot be read ${place}: it must be valid, in format 4, and use 64-bit hashes${howToSkip}`,
+        `A Bloom filter in format ${detail & 1023n} cannot be read ${place}: it must be valid, in format 4, ` +
+          `and use 64-bit hashes${howToSkip}`,
       );
     case LoadStatus.ModuleAux:
       return fail(
         "corrupt",
-        `The RDB file contains AUX module data I can't load: no matching module '${moduleName(detail)}' ${place}${howToSkip}`,
+        "The RDB file contains AUX module data I can't load: " +
+          `no matching module '${moduleName(detail)}' ${place}${howToSkip}`,
       );
     case LoadStatus.NoDatabase:
       return fail(

@@ -65,7 +65,9 @@ export class EngineMemory {
   }
 }
 
-/** At most `lengthMax` bytes of input may be written at `offset` of `bytes`. Valid until the next call into the engine. */
+/**
+ * At most `lengthMax` bytes of input may be written at `offset` of `bytes`. Valid until the next call into the engine.
+ */
 export interface InputRegion {
   readonly bytes: Uint8Array;
   readonly offset: number;

@@ -84,7 +84,9 @@ export class RdbFileReader {
     return this.modules.wasm.loadFunctions() < 0 ? undefined : this.modules.output.strings();
   }
 
-  /** Returns the code of the function libraries in records like those of a file; undefined if there is anything else. */
+  /**
+   * Returns the code of the function libraries in records like those of a file; undefined if there is anything else.
+   */
   functionsIn(records: Uint8Array): Uint8Array[] | undefined {
     const start = latin1("REDIS0010");
     const file = new Uint8Array(start.length + records.length + 9);

@@ -52,7 +52,9 @@ export class ReplyRegion {
     return this.modules.memory.frame[Frame.UncopiedLength]!;
   }
 
-  /** Returns pairs of address and length: the replies up to a value that was not copied, that value, and its line end. */
+  /**
+   * Returns pairs of address and length: the replies up to a value that was not copied, that value, and its line end.
+   */
   parts(): number[] {
     const { address, uncopiedLength } = this;
     const headLength = this.length - uncopiedLength - 2;

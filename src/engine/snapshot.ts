@@ -20,7 +20,8 @@ export class Snapshot {
 
   /**
    * Starts a snapshot. `header` has the bytes before the first database: signature, auxiliary fields, functions;
-   * none for `SnapshotForm.Commands`. `slots` selects the slots to save, one bit for each. Returns false when a snapshot is already running, or memory is short.
+   * none for `SnapshotForm.Commands`. `slots` selects the slots to save, one bit for each. Returns false when a
+   * snapshot is already running, or memory is short.
    */
   begin(
     header: Uint8Array,

@@ -27,8 +27,8 @@ export class TrackingTable {
   }
 
   /**
-   * Forgets all clients but `ids` (ascending); in a cluster also invalidates the keys of other shards. Returns the cursor
-   * for the next call; 0 at the end, undefined when memory is short.
+   * Forgets all clients but `ids` (ascending); in a cluster also invalidates the keys of other shards. Returns the
+   * cursor for the next call; 0 at the end, undefined when memory is short.
    */
   sweep(cursor: number, budget: number, ids: Uint32Array, isCluster: boolean): number | undefined {
     const { wasm } = this.modules;

@@ -1,6 +1,7 @@
 /**
- * The fixed phrases by which boxes report a silent box and a bad disk, and the cause that each stands for. They serve as
- * the values of an enumeration, which boxes and tools of all releases exchange, and are printed after the box's name.
+ * The fixed phrases by which boxes report a silent box and a bad disk, and the cause that each stands for. They serve
+ * as the values of an enumeration, which boxes and tools of all releases exchange, and are printed after the box's
+ * name.
  */
 import { type Cause, usualCause } from "./cause.ts";
 

@@ -1,6 +1,6 @@
 /**
- * A `Cause` says what is wrong with a site or an uplink, what it concerns, and what helps. It is created where the trouble
- * is found, and travels as data. Code that depends on a cause reads its `code`, and never its sentence.
+ * A `Cause` says what is wrong with a site or an uplink, what it concerns, and what helps. It is created where the
+ * trouble is found, and travels as data. Code that depends on a cause reads its `code`, and never its sentence.
  */
 import { plainRemedyText, type Remedy, type ShownRemedy, shownRemedy } from "./remedy.ts";
 import type { ReportedRow } from "./table/row.ts";

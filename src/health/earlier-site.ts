@@ -100,7 +100,9 @@ const recoveries: readonly (readonly [RegExp, (node: string) => Remedy])[] = [
   ],
 ];
 
-/** Returns a verdict with its causes. If its sender has named none that are known here, they are read from the reason. */
+/**
+ * Returns a verdict with its causes. If its sender has named none that are known here, they are read from the reason.
+ */
 export function withCauses(
   health: Omit<Health, "causes"> & { readonly causes?: readonly Cause[] | undefined },
 ): Health {
@@ -144,7 +146,10 @@ function causeAtStart(text: string): Cause | undefined {
   return undefined;
 }
 
-/** Returns the remedies that the sentence leaves out. If one needs a value, there are none, because it may be the safest. */
+/**
+ * Returns the remedies that the sentence leaves out. If one needs a value, there are none, because it may be the
+ * safest.
+ */
 function missingAdvice(code: CauseCode): Remedy[] {
   const codes: readonly Remedy["code"][] = causeRows[code].remedies;
   const needsValue = codes.some((each) => namesIn(remedyTemplates[each]).length > 0);

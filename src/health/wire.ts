@@ -1,6 +1,6 @@
 /**
- * Encodes causes as one word, for INFO and for commands, and checks causes that another process has sent. The sender may
- * run a later release, so unknown causes and remedies are left out. The sender's sentence travels beside them.
+ * Encodes causes as one word, for INFO and for commands, and checks causes that another process has sent. The sender
+ * may run a later release, so unknown causes and remedies are left out. The sender's sentence travels beside them.
  */
 import { attempt } from "../base/attempt.ts";
 import type { Cause } from "./cause.ts";

@@ -26,7 +26,9 @@ export function requireCommand(node: BareNode, command: string): MiddlewareHandl
   };
 }
 
-/** Returns the ACL user of a request that `requireCommand` has admitted. A token and `http-auth none` involve no user. */
+/**
+ * Returns the ACL user of a request that `requireCommand` has admitted. A token and `http-auth none` involve no user.
+ */
 export function admittedUser(
   context: Context<HttpEnv>,
   { configuration }: BareNode,

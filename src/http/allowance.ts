@@ -6,7 +6,9 @@ import { modestClientBytes } from "../base/limits.ts";
 import type { BareNode } from "../node/bare-node.ts";
 import { HttpMemory, httpMemoryOf } from "../node/clients/http-memory.ts";
 
-/** A reply reserves the memory of its response, too. For a moment there is one more copy, in the engine or in pieces. */
+/**
+ * A reply reserves the memory of its response, too. For a moment there is one more copy, in the engine or in pieces.
+ */
 const heldCopies = 2;
 
 /** How many bytes of replies may be held. */

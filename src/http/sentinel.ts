@@ -13,9 +13,9 @@ export function createSentinelApp(modules: SentinelHttpModules): Routes {
 }
 
 /**
- * The addresses in the file may be from before a failover. So a sentinel is not ready until it has checked them, for one
- * period of INFO at most. Nothing else counts: in Kubernetes, servers and sentinels may find each other only once they
- * are ready, and during a failure clients need the sentinels most.
+ * The addresses in the file may be from before a failover. So a sentinel is not ready until it has checked them, for
+ * one period of INFO at most. Nothing else counts: in Kubernetes, servers and sentinels may find each other only once
+ * they are ready, and during a failure clients need the sentinels most.
  */
 function whyNotReady({ node, context }: SentinelHttpModules): string | undefined {
   const { groups, periods } = context.state;

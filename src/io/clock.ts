@@ -16,7 +16,10 @@ const siteToleranceMs = 500;
  */
 export class SystemClock implements Clock {
   private offsetMs: number = offsetAtTick(this);
-  /** How far the system's clock is ahead of the site's time; undefined outside of a site. The second is that of the last `follow`. */
+  /**
+   * How far the system's clock is ahead of the site's time; undefined outside of a site. The second is that of the last
+   * `follow`.
+   */
   private errorMs: number | undefined;
   private toldErrorMs = 0;
 

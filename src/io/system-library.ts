@@ -31,7 +31,9 @@ export function systemFunctions<Functions extends Record<string, FFIFunction>>(
   return undefined;
 }
 
-/** Like `systemFunctions`, but they are loaded at their first use, and only once: each load compiles code that stays. */
+/**
+ * Like `systemFunctions`, but they are loaded at their first use, and only once: each load compiles code that stays.
+ */
 export function systemFunctionsOnDemand<Functions extends Record<string, FFIFunction>>(
   functions: Functions,
 ) {

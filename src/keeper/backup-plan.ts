@@ -51,7 +51,8 @@ export function targetProblem(text: string): string | undefined {
   const isValid = /^s3:\/\/\w[\w.-]+(?:\/[^?@]*)?$/.test(text) && !/\/\.\.?(?:\/|$)/.test(text);
   return isValid
     ? undefined
-    : "must be a folder or s3://bucket/name. Put access keys and the endpoint in AWS_* variables, or in a credentials file";
+    : "must be a folder or s3://bucket/name. " +
+        "Put access keys and the endpoint in AWS_* variables, or in a credentials file";
 }
 
 export function pathProblem(text: string): string | undefined {
@@ -66,8 +67,8 @@ export function pathProblem(text: string): string | undefined {
  */
 export const backupSettings: ReadonlyMap<string, (text: string) => string | undefined> = new Map([
   /**
-   * Turns automatic backups on, and names their destination: `s3://bucket/name`, or the absolute path of a folder that all
-   * boxes share.
+   * Turns automatic backups on, and names their destination: `s3://bucket/name`, or the absolute path of a folder that
+   * all boxes share.
    */
   [
     "backup-target",

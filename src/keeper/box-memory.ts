@@ -160,8 +160,9 @@ export class BoxMemory {
   }
 
   /**
-   * Returns the size to which a copy can grow for as long as the box keeps its extra replicas. Each round gives out only
-   * half of the room, because the sizes that other boxes report are a round old, and may hide as much growth again.
+   * Returns the size to which a copy can grow for as long as the box keeps its extra replicas. Each round gives out
+   * only half of the room, because the sizes that other boxes report are a round old, and may hide as much growth
+   * again.
    */
   limitBesideExtras(copy: Copy): number {
     const { copies } = this;
@@ -206,7 +207,9 @@ export class BoxMemory {
     return this.isStretched ? (this.facts.report?.memory?.swapBytes ?? 0) : 0;
   }
 
-  /** Returns how much data `count` copies may hold together. Each node beyond the usual number needs its own runtime. */
+  /**
+   * Returns how much data `count` copies may hold together. Each node beyond the usual number needs its own runtime.
+   */
   private capacity(count: number): number {
     const { usualCount } = this.facts;
     const part = this.isStretched ? stretchedDataShare : dataShare;

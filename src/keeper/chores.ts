@@ -42,8 +42,8 @@ export function meetings(survey: Survey, own: readonly OwnNode[]): KeeperEffect[
 }
 
 /**
- * Returns true for a new box that the voting box of a small site has not recorded yet. If its nodes introduced themselves
- * and then fell silent, they would be forgotten as belonging to no box, and shut out for a minute.
+ * Returns true for a new box that the voting box of a small site has not recorded yet. If its nodes introduced
+ * themselves and then fell silent, they would be forgotten as belonging to no box, and shut out for a minute.
  */
 function isUnheardOf(survey: Survey): boolean {
   const unaware = survey.boxes.filter((box) => !survey.isRecordedBy(box));

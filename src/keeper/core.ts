@@ -3,9 +3,9 @@
  * the I/O. All boxes derive the same next step from each other's reports. The box that must perform it first obtains
  * the turn, a site-wide lock (`turn.ts`).
  *
- * In one round, the box passes the state of its nodes to `observe`, sends the `report` to all `contacts`, and passes their
- * answers to `round`. The next round begins after `pauseMs` or, in a healthy site, when a heartbeat-only rest ends
- * (`rest.ts`). `onCall` and `submit` may be called at any time.
+ * In one round, the box passes the state of its nodes to `observe`, sends the `report` to all `contacts`, and passes
+ * their answers to `round`. The next round begins after `pauseMs` or, in a healthy site, when a heartbeat-only rest
+ * ends (`rest.ts`). `onCall` and `submit` may be called at any time.
  *
  * A box without a stored record only searches for its site (`founding.ts`). Once it has a record it is a member, and
  * never founds a site again (`membership.ts`). Between the two, it may have to wait for its admission (`admission.ts`).
@@ -82,7 +82,8 @@ import { firstVoterId, ownVoterId, voterIdsOf } from "./voters.ts";
 import { Watch } from "./watch.ts";
 
 const FOUND_ALONE =
-  "if this box replaces one of an existing site, start the other boxes of that site; only to begin a new site with this box alone, run atoll found";
+  "if this box replaces one of an existing site, start the other boxes of that site; " +
+  "only to begin a new site with this box alone, run atoll found";
 const NOT_JOINED = "this box has not joined a site yet";
 
 export class Keeper {
@@ -471,7 +472,9 @@ export class Keeper {
       const refusal = removalProblem(survey, id);
       if (refusal !== undefined) return { refusal };
       if (this.seen.diskTrouble !== undefined) {
-        const remedy = `stop it when its primaries have moved, and run atoll leave --box ${stage.own.name} on another box`;
+        const remedy =
+          "stop it when its primaries have moved, " +
+          `and run atoll leave --box ${stage.own.name} on another box`;
         return { refusal: `this box ${this.seen.diskTrouble}; ${remedy}` };
       }
       stage.setState(id, "leaving");

@@ -338,7 +338,8 @@ function awaitEqualCopies({ survey }: Plan): Wait | undefined {
   return (
     owner &&
     wait(
-      `no data is moved while the copies of ${owner.shown} differ; run atoll recover, or set cluster-compare-data no if they differ on purpose`,
+      `no data is moved while the copies of ${owner.shown} differ; run atoll recover, ` +
+        "or set cluster-compare-data no if they differ on purpose",
     )
   );
 }

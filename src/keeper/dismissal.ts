@@ -44,13 +44,15 @@ export function dismissal(
     return refuse("the only box that votes does not answer; start it, or run atoll recover");
   if (isRecovery && !isAlone && !hasEnoughApplicants(survey)) {
     return refuse(
-      "this box does not reach the majority of the boxes; start the others, or repair the network. If they are lost, let more boxes join first",
+      "this box does not reach the majority of the boxes; start the others, or repair the network. " +
+        "If they are lost, let more boxes join first",
     );
   }
   const isServing = survey.isServed && survey.owners.every(({ isOk }) => isOk);
   if (isRecovery && !isServing && !losesData) {
     return refuse(
-      "most boxes do not answer, and they may have newer data; run atoll recover to see what would be lost, or add --lose-data to accept any loss",
+      "most boxes do not answer, and they may have newer data; run atoll recover to see what would be lost, " +
+        "or add --lose-data to accept any loss",
     );
   }
   // The remaining boxes must still be able to survive the loss of one. That needs no check if new boxes have replaced
@@ -68,7 +70,8 @@ export function dismissal(
   );
   if (stalledOwner(survey) && !losesData) {
     return refuse(
-      `the site confirms no writes, and ${name} may hold confirmed writes that the other boxes lack; start it again, or give those writes up with --lose-data`,
+      `the site confirms no writes, and ${name} may hold confirmed writes that the other boxes lack; ` +
+        "start it again, or give those writes up with --lose-data",
     );
   }
   if (survey.unserved.length === 0) return { kind: "granted", site: rest };
@@ -76,7 +79,8 @@ export function dismissal(
   // primary.
   if (survey.unattendedIds.length > 0) {
     return refuse(
-      "the nodes of a box that does not answer still serve slots; start that box again, or stop them there with atoll down",
+      "the nodes of a box that does not answer still serve slots; start that box again, " +
+        "or stop them there with atoll down",
     );
   }
   // Data that still exists is never given up, even with --lose-data.

@@ -22,7 +22,9 @@ const RESHAPE = `atoll reshape --shards 1 --replicas ${durableReplicasMin}`;
  * boxes, and for a second list. Of five, the other three would be enough for both.
  */
 const RESHAPED_BOXES_MAX = 4;
-const FEWER_BOXES = `a reshaped site can become durable only while it has at most ${RESHAPED_BOXES_MAX} boxes; remove the others with atoll leave, and let them join again afterwards`;
+const FEWER_BOXES =
+  `a reshaped site can become durable only while it has at most ${RESHAPED_BOXES_MAX} boxes; ` +
+  "remove the others with atoll leave, and let them join again afterwards";
 
 /** Returns why a cluster with these numbers of shards and replicas, or with a witness, cannot use durable mode. */
 export function durableShapeProblem(
@@ -89,8 +91,8 @@ export function switchProblem(survey: Survey): string | undefined {
 
 /**
  * Returns true if a new box must not take its vote yet, because that could exceed `RESHAPED_BOXES_MAX` during a switch
- * to the durable mode. Any box may grant that switch until it has recorded a fifth box, so a fifth voter needs an answer
- * from each of them. That answer either rules the switch out or announces it.
+ * to the durable mode. Any box may grant that switch until it has recorded a fifth box, so a fifth voter needs an
+ * answer from each of them. That answer either rules the switch out or announces it.
  */
 export function mustDeferVote(survey: Survey): boolean {
   const { site, own, boxes, awaited, nodes } = survey;

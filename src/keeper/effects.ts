@@ -50,7 +50,8 @@ export type KeeperEffect =
   /** Sends a command to a node. The reply is ignored, because the next poll of the node shows the result. */
   | { readonly kind: "command"; readonly port: number; readonly words: readonly string[] }
   /**
-   * Starts a step in the background. Rounds continue while it runs, and the box reports its outcome in `Observation.ended`.
+   * Starts a step in the background. Rounds continue while it runs, and the box reports its outcome in
+   * `Observation.ended`.
    */
   | { readonly kind: "begin"; readonly step: Step }
   /** Runs `atoll backup`, and reports its progress and result to `Keeper.backups`. */

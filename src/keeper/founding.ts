@@ -154,7 +154,9 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
   }
   const applicant = found.find(({ appliesTo }) => appliesTo !== undefined);
   if (applicant !== undefined) {
-    const text = `${applicant.shown} waits to join an earlier site; if that site is lost, start that box with an empty folder`;
+    const text =
+      `${applicant.shown} waits to join an earlier site; if that site is lost, ` +
+      "start that box with an empty folder";
     return { kind: "wait", text };
   }
   // A box that is not in the `--join` list cannot be a founder. The others do not call it, so they would never propose

@@ -95,8 +95,8 @@ export const callBackMs = 60_000;
 export const calledMs = 10_000;
 
 /**
- * A box founds a site alone only after it has listened this long for calls from an existing one. That covers a dial that
- * times out, the longest pause before the next, and a round.
+ * A box founds a site alone only after it has listened this long for calls from an existing one. That covers a dial
+ * that times out, the longest pause before the next, and a round.
  */
 export const listeningMs = 8000;
 
@@ -104,7 +104,9 @@ export const boxesMin = 3;
 export const boxesMax = 32;
 /** How many of the boxes that recoveries have admitted stay in the record of the site. */
 export const admittedMax = 2 * boxesMax;
-/** A recovery raises the rank by at least this, which exceeds the changes of the configuration that it may have missed. */
+/**
+ * A recovery raises the rank by at least this, which exceeds the changes of the configuration that it may have missed.
+ */
 export const recoveryRankStep = 1000;
 /**
  * The maximum number of member entries in a site's record. That includes removed boxes, which are remembered so that
@@ -132,7 +134,9 @@ export const usedBytesTolerance = 48 * 1024;
  */
 export const memoryFactor = 1.2;
 export const memoryReserveBytes = 32 * 2 ** 20;
-/** Replaces `memoryFactor` on a box whose nodes the kernel has killed repeatedly, where that factor has proved too low. */
+/**
+ * Replaces `memoryFactor` on a box whose nodes the kernel has killed repeatedly, where that factor has proved too low.
+ */
 export const memoryFactorAfterKills = 2;
 /**
  * A box takes an extra replica only if that fills at most the first part of its capacity, and gives it up beyond the
@@ -141,8 +145,8 @@ export const memoryFactorAfterKills = 2;
 export const extraCopyStartPart = 0.85;
 export const extraCopyEndPart = 0.95;
 /**
- * An extra replica also gives way if its box has less free memory than this, as when other programs or fragmentation use
- * what the plan counts on. A box takes one only if it has this much to spare.
+ * An extra replica also gives way if its box has less free memory than this, as when other programs or fragmentation
+ * use what the plan counts on. A box takes one only if it has this much to spare.
  */
 export const extraCopyFreeBytesMin = 48 * 2 ** 20;
 /** A change of shape fills a box only up to this part, so that clients can still write, and it can be taken back. */
@@ -159,7 +163,9 @@ export const emptyShardBytes = 8 * 2 ** 20;
 export const shardBytesMax = 3570 * 2 ** 20;
 /** A box counts as larger than another if it has at least this multiple of its memory. */
 export const largerBoxFactor = 1.1;
-/** The site's record keeps a box's size to within this part of it, so that small changes cause no write to the disks. */
+/**
+ * The site's record keeps a box's size to within this part of it, so that small changes cause no write to the disks.
+ */
 export const recordedMemoryTolerance = 0.01;
 /**
  * A kill for lack of memory counts as recent for this many node timeouts. Each further kill doubles that time, at most

@@ -1,4 +1,6 @@
-/** Finds the boxes that run on one machine, for `health.ts`. That is only a note, so that a trial site can be healthy. */
+/**
+ * Finds the boxes that run on one machine, for `health.ts`. That is only a note, so that a trial site can be healthy.
+ */
 import { listed } from "../base/text/format.ts";
 import { type Cause, usualCause } from "../health/cause.ts";
 import type { Survey } from "./survey.ts";

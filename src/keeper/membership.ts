@@ -1,6 +1,6 @@
 /**
- * The keeper's state for a box that belongs to a site: its stored record, and the rules for renaming members and letting
- * them leave.
+ * The keeper's state for a box that belongs to a site: its stored record, and the rules for renaming members and
+ * letting them leave.
  */
 
 import { assert } from "../base/assert.ts";

@@ -6,8 +6,8 @@
  * - A shard's limit is the lowest that any box allows which holds a regular copy of it, or is expected to get one. So a
  *   box that is switched off still counts, and can load its copies when it returns.
  * - A box that is too small for a shard gets no copy of it, and does not limit it.
- * - An extra replica lowers no limit. It gives way when its box is almost full, and a primary that grows faster than the
- *   keeper can react holds its writes back meanwhile.
+ * - An extra replica lowers no limit. It gives way when its box is almost full, and a primary that grows faster than
+ *   the keeper can react holds its writes back meanwhile.
  *
  * A limit may be below the present size of its shard. The primary then keeps its data, and only stops growing
  * (`src/node/stats/site-ceiling.ts`).
@@ -60,8 +60,8 @@ export function shardIdOf({ id, primaryId }: NodeReport): string {
 }
 
 /**
- * Returns the size of a node's data. A full node is slightly above the plan's limit, which must not make its box seem too
- * small. But `maxmemory` may have been lowered to far below the data.
+ * Returns the size of a node's data. A full node is slightly above the plan's limit, which must not make its box seem
+ * too small. But `maxmemory` may have been lowered to far below the data.
  */
 export function heldBytes({ usedBytes, limitBytes, site }: NodeReport): number {
   return limitBytes === site?.configuredBytes ? usedBytes : Math.min(usedBytes, limitBytes);
@@ -180,7 +180,8 @@ function copiesOn(survey: Survey, box: Box, regularCount: number): Copy[] {
     const shardId = shardIdOf(node);
     const primary = survey.nodes.find(({ id }) => id === shardId);
     const isExtra = at < extraCount && otherCopies(node) > 0;
-    // Pooled limits follow the data, so a replica that is still empty must not set the size of a shard without a primary.
+    // Pooled limits follow the data, so a replica that is still empty must not set the size of a shard without a
+    // primary.
     const copies = isReshaping(survey.site) ? survey.followersOf(shardId) : [node];
     const bytes = primary ? heldBytes(primary) : Math.max(...copies.map(heldBytes));
     return { node, shardId, bytes, isExtra };
@@ -189,8 +190,8 @@ function copiesOn(survey: Survey, box: Box, regularCount: number): Copy[] {
 
 /**
  * Returns how many copies a box may still hold from before the site has grown. With a fixed number of shards, a new box
- * lowers the usual number before it has taken any copy over. That must not turn the only replica of a shard into an extra
- * one. While a box with copies is missing, those beyond the usual number stand in for it.
+ * lowers the usual number before it has taken any copy over. That must not turn the only replica of a shard into an
+ * extra one. While a box with copies is missing, those beyond the usual number stand in for it.
  */
 function earlierCount({ site, awaited }: Survey): number {
   const hasStandIns = awaited.some(({ member }) => !member.isWitness && !member.isEmpty);

@@ -38,8 +38,8 @@ export function nextMove(
   const count = Math.max(1, Math.min(transfer.count, Math.floor(mostBytes / bytesPerSlot)));
   const bytes = count * bytesPerSlot;
   const what = `${count} slots from ${source.shown} to ${target.shown}`;
-  // A new box must not cost a cache its keys. But in a cache that is full anyway, new writes soon fill the target too, and
-  // the slots would never even out.
+  // A new box must not cost a cache its keys. But in a cache that is full anyway, new writes soon fill the target too,
+  // and the slots would never even out.
   const isEvicting = source.usedBytes * fitTolerance >= source.limitBytes && !isOverbooked;
   const mayEvict = dissolved > 0 || isEvicting || target.site?.limitingBoxes === undefined;
   // The target primary and all its replicas receive the data, so each of them needs enough memory.

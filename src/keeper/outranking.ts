@@ -1,6 +1,7 @@
 /**
- * Raises the epochs of a box's primaries, and the version of its shared configuration, once after each recovery in which
- * the box took part. The lost boxes may have higher ones, with which they would undo all later changes if they returned.
+ * Raises the epochs of a box's primaries, and the version of its shared configuration, once after each recovery in
+ * which the box took part. The lost boxes may have higher ones, with which they would undo all later changes if they
+ * returned.
  */
 
 import type { KeeperEffect } from "./effects.ts";

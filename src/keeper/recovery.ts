@@ -40,7 +40,9 @@ export function afterRecovery(
   return withMember(next, stays ? own : { ...own, state: "gone" });
 }
 
-/** Notices CLUSTER FAILOVER TAKEOVER and LOSE-DATA on this box's nodes. Without a majority, they count as a recovery. */
+/**
+ * Notices CLUSTER FAILOVER TAKEOVER and LOSE-DATA on this box's nodes. Without a majority, they count as a recovery.
+ */
 export class ForcedFailovers {
   /** For each port, the number of such commands that no longer count. */
   private readonly pastCounts = new Map<number, number>();

@@ -54,7 +54,9 @@ function holdersIn({ boxes }: Survey): Holder[] {
   });
 }
 
-/** Returns the boxes whose last secret no box has superseded. If there are several such secrets, the commonest counts. */
+/**
+ * Returns the boxes whose last secret no box has superseded. If there are several such secrets, the commonest counts.
+ */
 function withNewestSecret(holders: readonly Holder[]): Holder[] {
   const leading = holders.filter(({ newest }) => !holders.some(({ older }) => older === newest));
   const groups = Map.groupBy(leading.length > 0 ? leading : holders, ({ newest }) => newest);

@@ -23,8 +23,8 @@ export function sizeOf(shape: Shape, boxes: Boxes): Size {
 }
 
 /**
- * Returns how many nodes a box runs when no box is missing. Memory is divided by this number, because a new box gets its
- * nodes one by one, and the first must leave room for the others.
+ * Returns how many nodes a box runs when no box is missing. Memory is divided by this number, because a new box gets
+ * its nodes one by one, and the first must leave room for the others.
  */
 export function usualNodeCount(site: Site): number {
   const { members, seats, wasWhole } = site;
@@ -52,7 +52,10 @@ export function shapeFlaw(shape: Shape, boxes: Boxes, isReshaped = false): strin
   const votes = (shards === 1 ? 1 + replicas : shards) + witnesses;
   const mostOnOneBox = Math.ceil(shards / hosts);
   if (replicas === 0 || (votes - mostOnOneBox) * 2 > votes) return undefined;
-  return `with ${shapeText(shape)}, one of ${boxes.length} boxes has ${mostOnOneBox} of ${votes} votes, so no failover could replace it`;
+  return (
+    `with ${shapeText(shape)}, one of ${boxes.length} boxes has ${mostOnOneBox} of ${votes} votes, ` +
+    "so no failover could replace it"
+  );
 }
 
 /**

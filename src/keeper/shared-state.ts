@@ -1,6 +1,6 @@
 /**
- * The types in which a box stores and reports the site's shared configuration (`SharedConfig`). `shared-config.ts` has the
- * protocol for changing it.
+ * The types in which a box stores and reports the site's shared configuration (`SharedConfig`). `shared-config.ts` has
+ * the protocol for changing it.
  */
 
 /**

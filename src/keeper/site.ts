@@ -73,8 +73,8 @@ export interface Site {
   /** The default of `cluster-shared-users`, which the founders have chosen. */
   readonly sharesUsers?: boolean | undefined;
   /**
-   * The default of `backup-configuration`. It is true in sites founded since release 0.4.0, until the operator turns the
-   * setting off. False is final. Earlier releases drop this field.
+   * The default of `backup-configuration`. It is true in sites founded since release 0.4.0, until the operator turns
+   * the setting off. False is final. Earlier releases drop this field.
    */
   readonly backsUpConfiguration?: boolean | undefined;
   /** The default of `aof-preallocate`. It is true in sites founded since release 0.5.0. Earlier releases drop it. */

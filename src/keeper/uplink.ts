@@ -7,10 +7,10 @@
  *      comes back does not take the uplink back.
  *   3. If the running uplink cannot send, the cause may be that box's network connection or files. So the other boxes
  *      periodically test the centre. A box that reaches it claims the next term, unless the uplink recovers soon.
- *   4. Release 0.3.0 writes no status record, and ignores the outbox and the limits at the centre. A newer box therefore
- *      takes the uplink from it as soon as it has reached the centre. If the old box got the uplink by rule 3, the newer
- *      box waits before its test, because its own uplink may be the one that has failed. That wait doubles with each
- *      such takeover.
+ *   4. Release 0.3.0 writes no status record, and ignores the outbox and the limits at the centre. A newer box
+ *      therefore takes the uplink from it as soon as it has reached the centre. If the old box got the uplink by rule
+ *      3, the newer box waits before its test, because its own uplink may be the one that has failed. That wait doubles
+ *      with each such takeover.
  *
  * This needs neither a majority nor a disk. Boxes that cannot reach each other may both run the uplink, which only
  * wastes bandwidth.
@@ -40,8 +40,8 @@ import type { BoxReport, UplinkReport } from "./report.ts";
 import type { Box, Survey } from "./survey.ts";
 
 /**
- * A period in which the uplink on another box cannot send or is outdated, with the times at which this box will test the
- * centre and take over.
+ * A period in which the uplink on another box cannot send or is outdated, with the times at which this box will test
+ * the centre and take over.
  */
 interface Outage {
   readonly claim: string;

@@ -1,7 +1,8 @@
 /**
- * The global variables of scripts. All scripts share them, so they are read-only. Lua 5.1 cannot freeze a table: scripts
- * get an empty table instead, whose metatable leads to the real one. Functions that would go around the metatable are
- * replaced. The memory safety of `assembly/lua/young-strings.ts` depends on this: no script may keep a value.
+ * The global variables of scripts. All scripts share them, so they are read-only. Lua 5.1 cannot freeze a table:
+ * scripts get an empty table instead, whose metatable leads to the real one. Functions that would go around the
+ * metatable are replaced. The memory safety of `assembly/lua/young-strings.ts` depends on this: no script may keep a
+ * value.
  */
 
 import { LuaName, LuaWord } from "../../assembly/lua-abi.ts";
@@ -14,7 +15,9 @@ import { loadFunctions } from "./load.ts";
 import { randomFunctions } from "./random.ts";
 import { type LuaVm, luaNames } from "./vm.ts";
 
-/** Functions of Lua that scripts do not get, because they read files, write to the terminal or change other functions. */
+/**
+ * Functions of Lua that scripts do not get, because they read files, write to the terminal or change other functions.
+ */
 const removed = ["dofile", "loadfile", "print", "newproxy", "getfenv", "setfenv"];
 
 export class LuaGlobals {

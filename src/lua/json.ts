@@ -1,6 +1,6 @@
 /**
- * The library `cjson` (https://github.com/mpx/lua-cjson, version 2.1.0) and its options. `encode` and `decode` are in the
- * bridge: see `assembly/lua/json-options.ts`.
+ * The library `cjson` (https://github.com/mpx/lua-cjson, version 2.1.0) and its options. `encode` and `decode` are in
+ * the bridge: see `assembly/lua/json-options.ts`.
  */
 import { InvalidNumbers, JsonOption } from "../../assembly/lua-abi.ts";
 import { globalsIndex, type LuaFunction, type LuaState, LuaType } from "./api.ts";

@@ -1,7 +1,7 @@
 /**
  * One instance of Lua 5.1, compiled to WebAssembly. Functions of the host are called like C functions: they get the Lua
- * state, find their arguments on its stack, and return how many results they have pushed. An error of Lua passes through
- * them as a `WebAssembly.Exception`, which they must not catch.
+ * state, find their arguments on its stack, and return how many results they have pushed. An error of Lua passes
+ * through them as a `WebAssembly.Exception`, which they must not catch.
  */
 import { LuaName } from "../../assembly/lua-abi.ts";
 import { latin1, latin1Part, latin1Text } from "../base/bytes/bytes.ts";

@@ -27,8 +27,8 @@ export interface BareNode extends ExecutionParts {
 }
 
 /**
- * Creates the parts, each from those before it. Where one must call a later one, it gets a function here. No constructor
- * calls these.
+ * Creates the parts, each from those before it. Where one must call a later one, it gets a function here. No
+ * constructor calls these.
  */
 export function createBareNode(modules: NodeModules): BareNode {
   const { engine, commands, clock } = modules;

@@ -15,8 +15,8 @@ export interface Clock {
   /** Adjusts to a system clock that was changed. Called by the cron. */
   resync(): void;
   /**
-   * From now on, the wall clock is that of a site, by which the machine has started at `bootMs`. It ignores jumps of the
-   * system's. Returns how far the system's clock is ahead, or undefined if that cannot be found now.
+   * From now on, the wall clock is that of a site, by which the machine has started at `bootMs`. It ignores jumps of
+   * the system's. Returns how far the system's clock is ahead, or undefined if that cannot be found now.
    */
   follow(bootMs: number): number | undefined;
 }

@@ -26,8 +26,8 @@ interface CronTask {
 }
 
 /**
- * Periodic work, `hz` times a second: expiry, lazy freeing, idle clients, metrics. At a light load these rounds come late
- * (`src/server/cron-timer.ts`), and keys that are due meanwhile get a timer.
+ * Periodic work, `hz` times a second: expiry, lazy freeing, idle clients, metrics. At a light load these rounds come
+ * late (`src/server/cron-timer.ts`), and keys that are due meanwhile get a timer.
  *
  * Active expiry follows Redis's slow cycle (expire.c): at most 25 % of the CPU at effort 1, 43 % at effort 10, and it
  * continues only while a large share of the checked keys had expired. Unlike Redis, it does not use its time at once:
@@ -43,7 +43,10 @@ export class Cron {
   private readonly defrag: Defrag;
   private readonly tasks: CronTask[] = [];
   private readonly clientQueue: Client[] = [];
-  /** Monotonic times: of the last check of due keys, of the next one by a timer, and until which the next round may wait. */
+  /**
+   * Monotonic times: of the last check of due keys, of the next one by a timer, and until which the next round may
+   * wait.
+   */
   private polledMs = 0;
   private pollAtMs = Number.POSITIVE_INFINITY;
   private lateUntilMs = 0;

@@ -3,8 +3,8 @@ import { expireSliceMs, lazyFreeSliceKeys } from "../base/limits.ts";
 import type { NodeModules } from "./modules.ts";
 
 /**
- * Frees deleted values in slices. While no client sends commands, each slice follows the previous one directly. Otherwise
- * a timer separates them, which leaves clients two thirds of the time.
+ * Frees deleted values in slices. While no client sends commands, each slice follows the previous one directly.
+ * Otherwise a timer separates them, which leaves clients two thirds of the time.
  */
 export class LazyFree {
   isScheduled = false;

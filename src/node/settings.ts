@@ -101,8 +101,8 @@ function applyTimeSeries({ configuration, engine }: BareNode): void {
 }
 
 /**
- * Applies the configuration to the engine and to the node's parts, now and after each CONFIG SET. Directives of the log, sockets,
- * replication and the cluster are applied in the files of those.
+ * Applies the configuration to the engine and to the node's parts, now and after each CONFIG SET. Directives of the
+ * log, sockets, replication and the cluster are applied in the files of those.
  */
 export function applySettings(node: BareNode): void {
   const { configuration, engine } = node;

@@ -111,7 +111,9 @@ const garbagePerStep = 256;
 const copiesPerStep = 3;
 const largeBufferBytes = 64 * 1024;
 
-/** Counts a step of the host that has handled `bytes`. A script or a transaction may take any number within one turn. */
+/**
+ * Counts a step of the host that has handled `bytes`. A script or a transaction may take any number within one turn.
+ */
 export function noteGarbage({ garbage }: Pick<NodeSystem, "garbage">, bytes: number): void {
   const copied = bytes < garbagePerStep ? 0 : copiesPerStep * bytes;
   garbage?.add(garbagePerStep + copied, bytes < largeBufferBytes ? 0 : copied);

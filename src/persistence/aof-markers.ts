@@ -35,7 +35,9 @@ export interface EarlierFiles {
   readonly bytes: number;
 }
 
-/** The greatest distance between markers, except for single large writes. It keeps the search for the last one short. */
+/**
+ * The greatest distance between markers, except for single large writes. It keeps the search for the last one short.
+ */
 export const markerDistanceBytes = 1024 * 1024;
 const markerBytesMax = 80;
 export const markerPattern = /#REPL:([0-9a-f]{40}):(\d{1,15}):(\d{1,15})\r\n/g;
@@ -55,9 +57,9 @@ export class AofMarkers {
   }
 
   /**
-   * Returns true if the last marker already implies that file position `position` corresponds to this replication ID and
-   * offset, so no new marker is needed. Replicas pass false for `isExact` to skip the offset comparison, because their
-   * offset advances slightly after they write.
+   * Returns true if the last marker already implies that file position `position` corresponds to this replication ID
+   * and offset, so no new marker is needed. Replicas pass false for `isExact` to skip the offset comparison, because
+   * their offset advances slightly after they write.
    */
   implies(position: number, replid: string, offset: number, isExact: boolean): boolean {
     const distance = position - this.end;

@@ -1,6 +1,6 @@
 /**
- * The length and checksum of what a node has written to a file or loaded from it. They are kept in memory, and cover every
- * byte, whether or not the file's format has a checksum for it. `file-check.ts` compares them with the disk.
+ * The length and checksum of what a node has written to a file or loaded from it. They are kept in memory, and cover
+ * every byte, whether or not the file's format has a checksum for it. `file-check.ts` compares them with the disk.
  */
 import { crc32 } from "../base/hashes/crc32.ts";
 import { loadChunkBytes } from "../base/limits.ts";

@@ -2,7 +2,8 @@
  * Finds where the log ends in a file with reserved space (`reserve-format.ts`), for the loader and `atoll check-aof`.
  *
  * A sector that a power cut has kept from the disk still ends in filler. The log ends at the first such sector that no
- * sync marker covers. Zeros and changed bytes are not filler, so damage stays in the log, where the usual checks find it.
+ * sync marker covers. Zeros and changed bytes are not filler, so damage stays in the log, where the usual checks find
+ * it.
  */
 import { latin1Text } from "../base/bytes/bytes.ts";
 import { loadChunkBytes } from "../base/limits.ts";
@@ -62,17 +63,21 @@ export function* findStrayFiller(file: ReadableFile): Generator<void, StrayFille
   }
   if (offset === file.length) return undefined;
   if (offset < (format.lastSyncMarker(file)?.syncedBytes ?? 0)) {
-    const text = `has a gap at offset ${offset}. It was copied while the server was writing, or the disk has lost a write. Use another copy, or give up all later writes with atoll check-aof --fix`;
+    const text =
+      `has a gap at offset ${offset}. It was copied while the server was writing, or the disk has lost a write. ` +
+      "Use another copy, or give up all later writes with atoll check-aof --fix";
     return { offset, text, isContinued: false };
   }
   if (!isContinuedByRedis(file, format, offset)) return undefined;
-  const text = `was continued by another server after reserved space at offset ${offset}. To keep those writes, start that server again and run BGREWRITEAOF`;
+  const text =
+    `was continued by another server after reserved space at offset ${offset}. ` +
+    "To keep those writes, start that server again and run BGREWRITEAOF";
   return { offset, text, isContinued: true };
 }
 
 /**
- * `redis-check-aof --fix` leaves a kilobyte of filler, after which Redis appends its own writes. Unlike the data after an
- * unwritten sector, these begin in the middle of a sector.
+ * `redis-check-aof --fix` leaves a kilobyte of filler, after which Redis appends its own writes. Unlike the data after
+ * an unwritten sector, these begin in the middle of a sector.
  */
 function isContinuedByRedis(file: ReadableFile, format: ReserveFormat, gap: number): boolean {
   const bytes = file.read(gap, 4 * sectorBytes);
@@ -148,7 +153,9 @@ function isShortGap(format: ReserveFormat, { text, start }: Annotation): boolean
   return text.startsWith(latin1Text(format.filler(start, start + count, start)));
 }
 
-/** Returns true if no data follows `length`. Filler that was being added or removed at a power cut can read as zeros. */
+/**
+ * Returns true if no data follows `length`. Filler that was being added or removed at a power cut can read as zeros.
+ */
 function isUnused(file: ReadableFile, format: ReserveFormat, length: number): boolean {
   for (let start = length; start < file.length; start += loadChunkBytes) {
     const chunk = file.read(start, loadChunkBytes);

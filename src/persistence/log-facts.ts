@@ -1,6 +1,6 @@
 /**
- * Reads the markers and verifies the checksums in the append-only files. `recovery.ts` uses the results to decide how far
- * the files can be trusted.
+ * Reads the markers and verifies the checksums in the append-only files. `recovery.ts` uses the results to decide how
+ * far the files can be trusted.
  */
 import { wholenessOf } from "../base/hashes/checksums.ts";
 import type { StreamPoint } from "../base/redis/lineage.ts";
@@ -47,8 +47,8 @@ export interface LogFacts {
 }
 
 /**
- * Scans the files, yielding between steps. Check markers are read only if there is an `index` to fill. The position markers
- * of durable mode are read only if `isCopy` is set.
+ * Scans the files, yielding between steps. Check markers are read only if there is an `index` to fill. The position
+ * markers of durable mode are read only if `isCopy` is set.
  */
 export function* readLogFacts(
   folder: LogFolder,

@@ -1,11 +1,11 @@
 /**
- * Formats and finds the position markers of durable mode. Before each sync of the append-only file, a marker is appended
- * with the leader's term and the replication offset that the preceding data has reached:
+ * Formats and finds the position markers of durable mode. Before each sync of the append-only file, a marker is
+ * appended with the leader's term and the replication offset that the preceding data has reached:
  *
  *   #HELD:<first characters of the node's ID>:<term>:<offset>:<position of this marker in the file> CRLF
  *
- * The marker is synced together with the data, so it never claims more than the file contains. Markers in files that were
- * copied from another node are ignored.
+ * The marker is synced together with the data, so it never claims more than the file contains. Markers in files that
+ * were copied from another node are ignored.
  */
 import { latin1 } from "../base/bytes/bytes.ts";
 import { lastMarker, type ReadableFile } from "./aof-markers.ts";

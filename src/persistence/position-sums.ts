@@ -1,7 +1,8 @@
 /**
- * Checksums for the position markers of durable mode (`position-markers.ts`), which keep a corrupted copy from replacing
- * the good ones. Each marker's line begins with a CRC that covers the file from `start` up to that line, followed by the
- * marker itself. Each process starts a new checksum range. Markers written by earlier releases have no checksum.
+ * Checksums for the position markers of durable mode (`position-markers.ts`), which keep a corrupted copy from
+ * replacing the good ones. Each marker's line begins with a CRC that covers the file from `start` up to that line,
+ * followed by the marker itself. Each process starts a new checksum range. Markers written by earlier releases have no
+ * checksum.
  *
  *   #SUM:<start>:<CRC-32>#HELD:...
  */

@@ -116,13 +116,15 @@ interface Case {
 const noPoint: StreamPoint = { replid: "", offset: 0 };
 
 const lossText = (part: string): string =>
-  `The append-only file has lost its ${part} since the last shutdown. Treating this as data loss, not as a restore. If another node has more data, its copy will be used`;
+  `The append-only file has lost its ${part} since the last shutdown. ` +
+  "Treating this as data loss, not as a restore. If another node has more data, its copy will be used";
 /**
  * The warning for an append-only file that was truncated after the shutdown. Its advice helps only with a future
  * truncation, because this startup discards the shutdown record with which the folder's time is compared.
  */
 const shortenedText = (part: string): string =>
-  `${lossText(part)}. For a deliberate truncation to count as a restore, run 'touch' on the file's folder after truncating it and before starting the node`;
+  `${lossText(part)}. For a deliberate truncation to count as a restore, ` +
+  "run 'touch' on the file's folder after truncating it and before starting the node";
 
 const isWrittenAgain = (print: DataPrint | undefined, stop: Stop | undefined): boolean =>
   print !== undefined && stop !== undefined && print.modifiedMs > stop.timeMs;
@@ -138,7 +140,8 @@ const cases: readonly Case[] = [
       marker.term > (copy?.term ?? 0) &&
       (!log?.hasChangedMarkers || !copy?.term),
     reason: ({ marker, copy }) =>
-      `nodes.conf has term ${copy?.term}, but the append-only file has term ${marker?.term}: one of the two files is damaged or outdated. Remove nodes.conf, and add the node to its cluster again`,
+      `nodes.conf has term ${copy?.term}, but the append-only file has term ${marker?.term}: ` +
+      "one of the two files is damaged or outdated. Remove nodes.conf, and add the node to its cluster again",
   },
   {
     // This case comes before the checksum case, because an operator may deliberately edit a file to remove a command.
@@ -196,14 +199,16 @@ const cases: readonly Case[] = [
     kind: "changed",
     applies: ({ log }) => log?.change !== undefined,
     reason: ({ log }) =>
-      `${log?.change}. Unless this is a restore, the data of a node with intact files will be used instead, if there is one`,
+      `${log?.change}. Unless this is a restore, ` +
+      "the data of a node with intact files will be used instead, if there is one",
   },
   {
     name: "commands failed",
     kind: "behind",
     applies: ({ log }) => log?.lacksWrites === true,
     reason: () =>
-      "Some commands in the append only file failed during loading. If another node has all of these writes, its copy will be used",
+      "Some commands in the append only file failed during loading. " +
+      "If another node has all of these writes, its copy will be used",
   },
   {
     name: "end lost",
@@ -218,7 +223,8 @@ const cases: readonly Case[] = [
     applies: ({ log, marker, copy }) =>
       log !== undefined && (marker?.term ?? 0) < (copy?.heldTerm ?? 0),
     reason: ({ copy }) =>
-      `The append-only file is missing the writes of election term ${copy?.heldTerm}. This node will count towards the durable majority again once it has synchronized with another node`,
+      `The append-only file is missing the writes of election term ${copy?.heldTerm}. ` +
+      "This node will count towards the durable majority again once it has synchronized with another node",
   },
   {
     name: "log ends too early",

@@ -132,7 +132,8 @@ export class StreamIndex {
   }
 
   /**
-   * Adds a check marker to the index. Returns false if the commands since the previous marker do not match its checksum.
+   * Adds a check marker to the index. Returns false if the commands since the previous marker do not match its
+   * checksum.
    */
   addMarker(name: string, position: number, { offset, spanCrc, history }: CheckMarker): boolean {
     const isIntact = spanCrc === undefined || spanCrc === (this.tail?.crc ?? spanCrc);
@@ -194,8 +195,8 @@ export class StreamIndex {
       else if (item.position + item.bytes.length > selectEnd) this.end();
       yield;
     }
-    // A file without a check marker cannot continue the stream, because only a marker guarantees that the right database is
-    // selected.
+    // A file without a check marker cannot continue the stream, because only a marker guarantees that the right
+    // database is selected.
     if (!hasMarker) this.end();
     return isIntact;
   }

@@ -1,7 +1,7 @@
 /**
- * Matches a replica's journal against its primary's replication stream, for `StreamMarkers`. A replica's append-only file
- * is fed by its own journal, which usually equals the stream except for commands that change no data. The file may be
- * marked as mirroring the stream only where the two really match.
+ * Matches a replica's journal against its primary's replication stream, for `StreamMarkers`. A replica's append-only
+ * file is fed by its own journal, which usually equals the stream except for commands that change no data. The file may
+ * be marked as mirroring the stream only where the two really match.
  */
 import { ByteSink } from "../base/bytes/byte-sink.ts";
 import { equal, latin1Text } from "../base/bytes/bytes.ts";

@@ -77,8 +77,8 @@ function lastChecksumPosition(file: ReadableFile): number | undefined {
   const position = Number(marker.at(-1));
   const durableMarker = lastMarker(file, positionPattern, position);
   if (durableMarker !== undefined) return Number(durableMarker.at(-1));
-  // Without a check marker, the file was not being checksummed, so the commands after this position may already have been
-  // synced.
+  // Without a check marker, the file was not being checksummed, so the commands after this position may already have
+  // been synced.
   return matchBefore(file, checkEndPattern, position) === null ? undefined : position;
 }
 

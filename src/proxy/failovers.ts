@@ -1,4 +1,6 @@
-/** Tells the proxy when a primary has failed or has been replaced, so that clients follow without waiting for a timer. */
+/**
+ * Tells the proxy when a primary has failed or has been replaced, so that clients follow without waiting for a timer.
+ */
 import { replacedSilenceMs } from "../base/limits.ts";
 import type { ClusterQueries } from "../cluster/commands/queries.ts";
 import type { ClusterRuntime } from "../node/cluster/cluster.ts";
@@ -39,8 +41,8 @@ export function isDown(peer: Peer): boolean {
 
 /**
  * Returns true if no reply can be expected from a node that has, or once had, slots. A forced failover replaces a
- * primary before any node suspects it. Losing the slots proves nothing by itself: after an orderly hand-over, the former
- * primary still says which commands have not run. But that primary also answers pings.
+ * primary before any node suspects it. Losing the slots proves nothing by itself: after an orderly hand-over, the
+ * former primary still says which commands have not run. But that primary also answers pings.
  */
 export function isOwnerGone(peer: Peer, nowMs: number): boolean {
   if (peer === null || isDown(peer)) return true;

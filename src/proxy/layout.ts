@@ -20,7 +20,10 @@ export type Route =
   | { readonly strategy: "waiting"; readonly reason: string };
 
 export interface Layout {
-  /** Notified before a change of this node's slots or state reaches the engine. Other changes of `route` are not reported. */
+  /**
+   * Notified before a change of this node's slots or state reaches the engine. Other changes of `route` are not
+   * reported.
+   */
   readonly changing: Observers;
   route(): Route;
   /** Calls `onChange` from now on, whenever a primary has failed or has been replaced. */

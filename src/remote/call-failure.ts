@@ -3,7 +3,10 @@
  */
 import { messageOf } from "../base/attempt.ts";
 
-/** `refused`: an error reply. `unexpected`: a reply of the wrong type. `lost`: the connection has ended, or any other error. */
+/**
+ * `refused`: an error reply. `unexpected`: a reply of the wrong type. `lost`: the connection has ended, or any other
+ * error.
+ */
 type FailureCode = "unreachable" | "timeout" | "refused" | "unexpected" | "lost";
 
 /** The error replies that a tool has advice for. */

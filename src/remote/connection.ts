@@ -66,7 +66,9 @@ export class ServerConnection {
     wake(this.waiting);
   }
 
-  /** Sends a command and returns the next reply. That may be an error which the server has sent unasked, as a greeting. */
+  /**
+   * Sends a command and returns the next reply. That may be an error which the server has sent unasked, as a greeting.
+   */
   call(...args: string[]): Promise<Reply> {
     return this.callWithin(Infinity, args);
   }

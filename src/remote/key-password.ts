@@ -12,8 +12,8 @@ const PASSWORD_BYTES_MAX = 1024;
 const CODE_AFTER_SIGINT = 130;
 
 /**
- * Returns "" if the key needs no password. Asks at the terminal, because standard input may have data. Without a terminal,
- * the password is the first line of standard input.
+ * Returns "" if the key needs no password. Asks at the terminal, because standard input may have data. Without a
+ * terminal, the password is the first line of standard input.
  */
 export function keyPassword(path: string): string {
   if (!isEncrypted(path)) return "";

@@ -57,7 +57,10 @@ export class RespClient {
     });
   }
 
-  /** Connects without logging in. If that fails, `link.loss` has the reason. Rejects only if the files for TLS are invalid. */
+  /**
+   * Connects without logging in. If that fails, `link.loss` has the reason. Rejects only if the files for TLS are
+   * invalid.
+   */
   static async dial(target: LinkTarget, options: DialOptions): Promise<RespClient> {
     const link = await openLink(target, options);
     return new RespClient(link, `${target.host}:${target.port}`, options);
@@ -108,7 +111,9 @@ export class RespClient {
     return this.link.loss === undefined;
   }
 
-  /** Sends a command whose texts have one character for each byte. `done` gets the reply, or the loss of the connection. */
+  /**
+   * Sends a command whose texts have one character for each byte. `done` gets the reply, or the loss of the connection.
+   */
   request(words: readonly Text[], done: Done, replyMsMax = Infinity): void {
     const onOutcome: Done = (outcome) => {
       this.silence?.endWait();

@@ -69,7 +69,9 @@ export class TlsOptions {
     return 1;
   }
 
-  /** Returns the login of `--secret-file`, unless the user has given one. A bad file gives none, and `load` says why. */
+  /**
+   * Returns the login of `--secret-file`, unless the user has given one. A bad file gives none, and `load` says why.
+   */
   loginInsteadOf(
     user: string | undefined,
     password: string | undefined,
@@ -83,10 +85,14 @@ export class TlsOptions {
   get advice(): string {
     return this.settings.loginSecret === undefined
       ? ""
-      : ". The server may have a different secret, or no TLS, as in release 0.1.0. If it has no TLS, use -a with the output of 'atoll secret --password'";
+      : ". The server may have a different secret, or no TLS, as in release 0.1.0. " +
+          "If it has no TLS, use -a with the output of 'atoll secret --password'";
   }
 
-  /** Returns undefined without `--tls`. The first call reads the files and may wait for the key's password. Throws if they are invalid. */
+  /**
+   * Returns undefined without `--tls`. The first call reads the files and may wait for the key's password. Throws if
+   * they are invalid.
+   */
   load(): OpenSession | undefined {
     if (!this.isOn) return undefined;
     const secretFile = this.settings.loginSecret ?? this.settings.trustedSecret;
@@ -131,7 +137,10 @@ function secretsIn(path: string): Secrets {
   return read.secrets;
 }
 
-/** Each session reads the file again, because an uplink outlives a change of the secret. A bad file changes nothing then. */
+/**
+ * Each session reads the file again, because an uplink outlives a change of the secret. A bad file changes nothing
+ * then.
+ */
 function trusting(path: string): OpenSession {
   const {
     SecretTls,

@@ -317,7 +317,8 @@ export class ReplicationCore {
   }
 
   /**
-   * The reason why this replica is known to be missing some of its primary's data (see `missing-data.ts`), or undefined.
+   * The reason why this replica is known to be missing some of its primary's data (see `missing-data.ts`), or
+   * undefined.
    */
   get missingData(): string | undefined {
     return (

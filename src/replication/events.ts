@@ -232,7 +232,10 @@ export type ReplicationEvent =
   | { readonly kind: "primaryData"; readonly linkId: number; readonly bytes: Uint8Array }
   /** Sent after `rdbEnd`, when the new data set is loaded and in use, perhaps without some keys. */
   | { readonly kind: "rdbLoaded"; readonly linkId: number; readonly leftOutKeys?: number }
-  /** May be sent at any time after `rdbBegin`: the RDB file cannot be used. The old data set is kept, unless `dataLost` was sent. */
+  /**
+   * May be sent at any time after `rdbBegin`: the RDB file cannot be used. The old data set is kept, unless `dataLost`
+   * was sent.
+   */
   | { readonly kind: "rdbFailed"; readonly linkId: number; readonly reason: string }
   /**
    * The stream contains `REPLCONF GETACK *`. Sent after `appendExecuted` for the bytes before the command and before

@@ -11,9 +11,9 @@ const getAck = ["REPLCONF", "GETACK", "*"];
 const ticketPattern = /^[\w:]{1,128}$/;
 
 /**
- * Lazy replicas get the signal once their waiting writes have taken this long on the primary. The count restarts after a
- * second or `LAZY_BYTES_MAX`, because they wake that often anyway. They do so at other moments, so up to twice as much
- * work may wait.
+ * Lazy replicas get the signal once their waiting writes have taken this long on the primary. The count restarts after
+ * a second or `LAZY_BYTES_MAX`, because they wake that often anyway. They do so at other moments, so up to twice as
+ * much work may wait.
  */
 const workMsMax = 3;
 /** If the writes need more signals than this, the replicas become eager. That limits the traffic on a slow line. */
@@ -94,8 +94,8 @@ export class LazyGrants {
   }
 
   /**
-   * Calls `send` for each replica that must get `WAKE_SIGNAL` now. A signal waits until the replica's socket has taken the
-   * whole stream, because it must not overtake a write or end up inside a command.
+   * Calls `send` for each replica that must get `WAKE_SIGNAL` now. A signal waits until the replica's socket has taken
+   * the whole stream, because it must not overtake a write or end up inside a command.
    */
   takeSignals(send: (clientId: number) => void): void {
     if (this.owedSignal.size === 0) return;

@@ -4,8 +4,8 @@
  * A lazy replica lets the stream wait on its machine. It executes it when it wakes for another reason, when
  * `LAZY_BYTES_MAX` have arrived, or when its primary sends `WAKE_SIGNAL`. Four rules hide that delay from clients:
  *
- * 1. The replica executes what has arrived before it handles any other event. So every reply, vote and election uses the
- *    same data as on an eager replica. The event loop ensures this (`src/io/epoll/lazy-input.ts`).
+ * 1. The replica executes what has arrived before it handles any other event. So every reply, vote and election uses
+ *    the same data as on an eager replica. The event loop ensures this (`src/io/epoll/lazy-input.ts`).
  * 2. It is not lazy while a write must have an effect at once, such as a message to a subscriber (`mayBeLazy`).
  * 3. It is lazy only from its primary's grant to the next request for an acknowledgement, which the signal follows. All
  *    three use the replication link, so none overtakes another, and waking works whenever replication does.
@@ -29,8 +29,8 @@ export const LAZY_CAPABILITY = "lazy2";
 
 /**
  * The bytes by which a sleeping replica recognizes the signal without parsing or decrypting its input. They begin the
- * header of every TLS record of 512 to 767 bytes (RFC 8446, section 5.2), and the signal is sent as one such record. For
- * links without TLS, the signal contains them. Where they occur by chance, the replica merely wakes early.
+ * header of every TLS record of 512 to 767 bytes (RFC 8446, section 5.2), and the signal is sent as one such record.
+ * For links without TLS, the signal contains them. Where they occur by chance, the replica merely wakes early.
  */
 export const WAKE_MARK = "\x17\x03\x03\x02";
 export const WAKE_OPTION = "wake";

@@ -75,4 +75,5 @@ export function leftOutText(keys: number): string {
 }
 
 export const clientWritesText =
-  "a client has written to it directly. It will get a full sync within a day, or at once if you run CLIENT KILL TYPE master on it";
+  "a client has written to it directly. " +
+  "It will get a full sync within a day, or at once if you run CLIENT KILL TYPE master on it";

@@ -3,7 +3,8 @@
  *
  *   Valkey 8 and later                     version 9.1.0
  *   Redis 8                                capa rdb-channel-repl, unless `repl-rdb-channel` is off
- *   Atoll                                  capa atoll, capa hidden-samples since 0.4.0, and a capa for each built-in module
+ *   Atoll                                  capa atoll, capa hidden-samples since 0.4.0,
+ *                                          and a capa for each built-in module
  *   Redis 7, Valkey 7.2, earlier Atolls    nothing
  *   `--rdb` of each family's cli           rdb-only 1
  */

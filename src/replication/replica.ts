@@ -42,7 +42,8 @@ interface PrimaryAddress {
  * The link to our primary: replication.c of Redis 7.0 from "REPLICA_SIDE" on.
  *
  *   connect -> connecting -> handshake -> transfer -> connected
- *      ^___________|____________|___________|____________|   (any failure; retried once a second, or as `MissingData` says)
+ *      ^___________|____________|___________|____________|   (any failure; retried once a second,
+ *                                                              or as `MissingData` says)
  *
  * If `resumable`, we ask to continue from the history that we have: our own if we were a primary, or that of our last
  * primary. Its ID and offset are in `context.history`, because a replica appends exactly the bytes that it has applied.

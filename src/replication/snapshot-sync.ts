@@ -31,10 +31,10 @@ const isMember = (link: ReplicaLink): boolean => link.traits.member !== undefine
 /**
  * Full synchronization: which replica gets which snapshot.
  *
- * One snapshot is made at a time. Replicas that wait when it starts share it, if they need the same content and formats. If
- * all of them understand `$EOF:` and `repl-diskless-sync` is on, the RDB file is streamed while it is made. Otherwise it
- * is spooled and its length is sent first. Replicas that arrive while a file is being spooled may still join, because the
- * stream from its position on is kept.
+ * One snapshot is made at a time. Replicas that wait when it starts share it, if they need the same content and
+ * formats. If all of them understand `$EOF:` and `repl-diskless-sync` is on, the RDB file is streamed while it is made.
+ * Otherwise it is spooled and its length is sent first. Replicas that arrive while a file is being spooled may still
+ * join, because the stream from its position on is kept.
  */
 export class SnapshotSync {
   /** The engine is busy with another snapshot. */
@@ -101,7 +101,8 @@ export class SnapshotSync {
     for (const link of readers) {
       this.context.log(
         "warning",
-        `Aborting the snapshot for ${linkName(link)}: a replica of this shard needs a snapshot first, so that durable writes can resume.`,
+        `Aborting the snapshot for ${linkName(link)}: a replica of this shard needs a snapshot first, ` +
+          "so that durable writes can resume.",
       );
       this.replicas.drop(link);
     }

@@ -1,7 +1,9 @@
 /** Reads what INFO says about hidden samples of time series, for `atoll status`. */
 import { infoNumber, infoText } from "./info-fields.ts";
 
-/** Returns a clause that follows the name of the node. A replica has none, because the repair is made on its primary. */
+/**
+ * Returns a clause that follows the name of the node. A replica has none, because the repair is made on its primary.
+ */
 export function hiddenSamplesText(info: string): string | undefined {
   const count = infoNumber(info, "hidden_series") ?? 0;
   if (count === 0 || infoText(info, "role") !== "master") return undefined;

@@ -58,7 +58,9 @@ export interface LinkOptions extends ReplyLimits {
   /** Errors stay whole, for a person who has typed the commands. See `withoutEcho`. */
   readonly keepsEcho?: boolean;
   readonly onOpen?: () => void;
-  /** Gets pushes, messages of subscriptions, and replies that no request waits for. Without it, the last end the link. */
+  /**
+   * Gets pushes, messages of subscriptions, and replies that no request waits for. Without it, the last end the link.
+   */
   readonly onMessage?: (reply: Reply) => void;
   /** Called when all bytes have left the process, after some had to wait. */
   readonly onDrained?: () => void;

@@ -48,8 +48,8 @@ const lineFeed = 0x0a;
 const noItems: readonly Reply[] = [];
 
 /**
- * Decodes RESP2 and RESP3 that arrives in any pieces. It looks at each byte once, and keeps only bytes that have arrived:
- * an announced length reserves nothing. Attributes are skipped.
+ * Decodes RESP2 and RESP3 that arrives in any pieces. It looks at each byte once, and keeps only bytes that have
+ * arrived: an announced length reserves nothing. Attributes are skipped.
  */
 export class ReplyReader {
   /** Once this is set, nothing more is read. */

@@ -1,4 +1,6 @@
-/** A reply of another server, in RESP2 or RESP3. The replies that this server sends are in `src/base/redis/reply.ts`. */
+/**
+ * A reply of another server, in RESP2 or RESP3. The replies that this server sends are in `src/base/redis/reply.ts`.
+ */
 
 export type ScalarType =
   | "status"

@@ -13,13 +13,19 @@ import { type LimitFacts, readLimitFacts } from "./site-memory.ts";
 
 /** Set for a node that a box starts. It then waits for the site's time before it lets any key expire. */
 export const BOX_VARIABLE = "ATOLL_BOX";
-/** This key exists in database 0 from a restore's FLUSHALL to its end, also after a failure. No backup is made of such data. */
+/**
+ * This key exists in database 0 from a restore's FLUSHALL to its end, also after a failure. No backup is made of such
+ * data.
+ */
 export const UNFINISHED_KEY = "atoll-restore-is-unfinished";
 /** A restore builds a large value under a name that begins with this. */
 export const STAGING_PREFIX = "atoll-restoring:";
 /** In the directory of a box. */
 export const BOX_SOCKET = "atoll-box.sock";
-/** For a node that has more databases than the site: how many of them its clients may use, until the instructions name more. */
+/**
+ * For a node that has more databases than the site: how many of them its clients may use, until the instructions name
+ * more.
+ */
 export const BOX_DATABASES_VARIABLE = "ATOLL_BOX_DATABASES";
 /** In a small site: the ID of the only voter, which applies until the first instructions arrive. */
 export const BOX_VOTER_VARIABLE = "ATOLL_BOX_VOTER";
@@ -50,7 +56,10 @@ export interface SiteInstructions extends ShardInstructions {
   readonly keepsVoters?: boolean | undefined;
   /** Another replica should be elected first. */
   readonly isUnfit: boolean;
-  /** The site's time at which this machine has started. Unlike the present time, it stays true while it waits in a socket. */
+  /**
+   * The site's time at which this machine has started. Unlike the present time, it stays true while it waits in a
+   * socket.
+   */
   readonly bootMs?: number | undefined;
   /** Where the other boxes reach this one, if its connections come from another address. */
   readonly ip?: string | undefined;

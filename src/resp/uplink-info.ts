@@ -4,7 +4,10 @@ import { decodeCauses, encodeCauses } from "../health/wire.ts";
 import { infoText } from "./info-fields.ts";
 import { unescaped } from "./keeper-info.ts";
 
-/** The arguments of UPLINK REPORT. A warning has a name of its own, because a node of 0.3.0 takes any reason for a failure. */
+/**
+ * The arguments of UPLINK REPORT. A warning has a name of its own, because a node of 0.3.0 takes any reason for a
+ * failure.
+ */
 export function wordsOfUplink(status: UplinkStatus): string[] {
   return Object.entries({ ...status, causes: encodeCauses(status.causes) }).flatMap(
     ([name, value]) => [name === "reason" && isSending(status) ? "warning" : name, String(value)],

@@ -17,8 +17,8 @@ export function authorityOf(
 }
 
 /**
- * Returns a new certificate for these hosts, and whom to trust. With two secrets the new authority signs it, and the old one
- * signs the new one. So a peer needs only one of them.
+ * Returns a new certificate for these hosts, and whom to trust. With two secrets the new authority signs it, and the
+ * old one signs the new one. So a peer needs only one of them.
  */
 export function certificatesOf(secrets: Secrets, hosts: readonly string[]): TlsSettings {
   const authorities = secrets.map((secret) => authorityOf(secret));

@@ -17,7 +17,9 @@ export function readSecrets(path: string): SecretsRead {
   return "secrets" in found ? found : { problem: `The secret file ${path} ${found.problem}.` };
 }
 
-/** Returns one character for each byte. A problem continues a sentence about the file; `hint` says what belongs into it. */
+/**
+ * Returns one character for each byte. A problem continues a sentence about the file; `hint` says what belongs into it.
+ */
 export function readSmallFile(path: string, hint: string): string | { readonly problem: string } {
   try {
     const status = statSync(path);

@@ -138,8 +138,8 @@ export interface GroupSettings {
 }
 
 /**
- * Why we fail over. `forced` needs no election. `emptied`: the primary has restarted without its data. `confirm` changes
- * no server: it gives our primary a new epoch, so that sentinels which name another one follow.
+ * Why we fail over. `forced` needs no election. `emptied`: the primary has restarted without its data. `confirm`
+ * changes no server: it gives our primary a new epoch, so that sentinels which name another one follow.
  */
 export type Cause = "down" | "forced" | "coordinated" | "emptied" | "confirm";
 

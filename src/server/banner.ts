@@ -13,7 +13,8 @@ export function logStart(
 ): void {
   log.warning("oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo");
   log.warning(
-    `Redis version=${reportedVersion(configuration)}, bits=64, commit=${gitSha}, modified=${gitDirty}, pid=${process.pid}, ` +
+    `Redis version=${reportedVersion(configuration)}, bits=64, commit=${gitSha}, modified=${gitDirty}, ` +
+      `pid=${process.pid}, ` +
       "just started",
   );
   if (given) log.warning("Configuration loaded");

@@ -38,7 +38,10 @@ export interface DataServices {
   readonly connect: Connect<PrimarySocket>;
   /** For MIGRATE, whose target may be no member, and then lacks the secret. */
   readonly connectToAny: (isMember: IsMember) => Connect;
-  /** Does the same for the commands of plain clients: in our own loop, if there is one. So events also come during a long script. */
+  /**
+   * Does the same for the commands of plain clients: in our own loop, if there is one. So events also come during a
+   * long script.
+   */
   readonly forward: Connect<PrimarySocket>;
   /** Does the same for the dashboard, which also reaches primaries and replicas outside of a cluster. */
   readonly visit: Connect<ServerConnection>;

@@ -75,7 +75,8 @@ function warnOfEarlyClock({ clock, configuration, log }: Node, { dataFiles }: Da
   );
   log.warning(
     `WARNING The clock says ${now}, but the data files were written later, at ${written}. If the clock is wrong, ` +
-      "keys that get an expiry time now will expire early when the clock is corrected. Set the clock before Atoll starts.",
+      "keys that get an expiry time now will expire early when the clock is corrected. " +
+      "Set the clock before Atoll starts.",
   );
 }
 
@@ -111,7 +112,8 @@ export function loadDataset(
     const { hasFile } = persistence;
     if (fault !== undefined && outdatesLog)
       node.log.warning(
-        `${persistence.path} has changed since the shutdown, so it is treated as a restored backup. Remove it to start from the append-only file.`,
+        `${persistence.path} has changed since the shutdown, so it is treated as a restored backup. ` +
+          "Remove it to start from the append-only file.",
       );
     if (fault !== undefined || !isOn) {
       finish(fault, history, hasFile);

@@ -29,7 +29,10 @@ export interface OpenCluster {
   readonly bus: TcpClusterBus;
 }
 
-/** Opens nodes.conf and the bus, and joins the node to its cluster. Returns undefined if that fails; the reason is in the log. */
+/**
+ * Opens nodes.conf and the bus, and joins the node to its cluster. Returns undefined if that fails; the reason is in
+ * the log.
+ */
 export function openCluster(
   data: DataServices,
   tls: ServerTls,
@@ -122,7 +125,9 @@ export function openCluster(
   return { cluster, bus };
 }
 
-/** Returns false if the file is not whole, or the node lacks a part of it. The box writes the file before each start. */
+/**
+ * Returns false if the file is not whole, or the node lacks a part of it. The box writes the file before each start.
+ */
 function followShare({ node, site }: ClusterRuntime): boolean {
   const share = node.configuration.environment.readFile(SHARE_FILE);
   return share.ok && site.config.follow(share.value);

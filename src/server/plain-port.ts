@@ -80,7 +80,8 @@ export class PlainPort {
     if (cluster === undefined || configuration.get("cluster-databases") > 1) return;
     if (!takesPlainClients(configuration)) return;
     log.notice(
-      "The plain port has only database 0, so SELECT 1 fails. If an application needs more, set cluster-databases on all nodes.",
+      "The plain port has only database 0, so SELECT 1 fails. " +
+        "If an application needs more, set cluster-databases on all nodes.",
     );
   }
 
@@ -92,7 +93,8 @@ export class PlainPort {
       const user = configuration.get(name);
       if (user === "") continue;
       const line = unusable.includes(user)
-        ? `The user ${user} is missing or disabled, so local clients are not logged in (${name}). Create or enable that user.`
+        ? `The user ${user} is missing or disabled, so local clients are not logged in (${name}). ` +
+          "Create or enable that user."
         : `Local clients are logged in as the user ${user} without a password (${name}).`;
       if (line !== this.loggedUsers.get(name)) log.warning(line);
       this.loggedUsers.set(name, line);

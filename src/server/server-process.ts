@@ -50,7 +50,9 @@ export interface ServerOptions {
   readonly name: string;
 }
 
-/** Returns true if another process must run in the background. As in Redis, a supervised server stays in the foreground. */
+/**
+ * Returns true if another process must run in the background. As in Redis, a supervised server stays in the foreground.
+ */
 export function needsDaemon(configuration: Configuration): boolean {
   const supervisor = findSupervisor(configuration.get("supervised"), process.env);
   return configuration.get("daemonize") && supervisor === "no" && !isDaemon();
@@ -200,7 +202,10 @@ export class ServerProcess {
     handleSignals(onSignal, () => this.log.warning("Received SIGALRM"));
   }
 
-  /** Runs the cron, and after it `task`. `openedCount` counts all connections so far that are not of the usual ports or HTTP. */
+  /**
+   * Runs the cron, and after it `task`. `openedCount` counts all connections so far that are not of the usual ports or
+   * HTTP.
+   */
   runCron(task?: () => void, openedCount?: () => number): void {
     const { node, http, listener } = this;
     assert(http !== undefined && listener !== undefined, "the ports are open");
@@ -242,8 +247,8 @@ export class ServerProcess {
 }
 
 /**
- * Cluster nodes have `cluster-databases`. With 1, clients can use only database 0, but files with keys in others must still
- * load, so that the start can end with the message of Redis.
+ * Cluster nodes have `cluster-databases`. With 1, clients can use only database 0, but files with keys in others must
+ * still load, so that the start can end with the message of Redis.
  */
 function databaseCount(configuration: Configuration): number {
   const clusterDatabases = configuration.get("cluster-databases");

@@ -82,7 +82,8 @@ export class UpDashboard {
     const lines: string[] = [];
     if (taken.length > 0) {
       lines.push(
-        `[WARNING] No dashboard on port ${taken.join(", ")}: the port is in use or not permitted. Choose other ports with --dashboard-port.`,
+        `[WARNING] No dashboard on port ${taken.join(", ")}: the port is in use or not permitted. ` +
+          "Choose other ports with --dashboard-port.",
       );
     }
     if (earlier.length > 0) {
@@ -111,7 +112,10 @@ export function addressLines(served: ReadonlyMap<NodeProcess, number>, width: nu
   });
 }
 
-/** Returns the ports that the nodes really have. It asks the kernel: a request would make each node load the page's code. */
+/**
+ * Returns the ports that the nodes really have. It asks the kernel: a request would make each node load the page's
+ * code.
+ */
 export function servedPorts(nodes: readonly NodeProcess[]): Map<NodeProcess, number> {
   const asked = nodes.map((node) => [node, askedPort(node.pid)] as const);
   return new Map(asked.filter(([{ pid }, port]) => port !== 0 && listensOn(pid, port, LOOPBACK)));

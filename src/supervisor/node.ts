@@ -125,8 +125,8 @@ export class NodeProcess {
   }
 
   /**
-   * Returns the node that the pid file names, if it runs. A shell may have that number and that directory, too. But only
-   * the node writes to the log, or listens on the port if it was started by hand.
+   * Returns the node that the pid file names, if it runs. A shell may have that number and that directory, too. But
+   * only the node writes to the log, or listens on the port if it was started by hand.
    */
   static find(place: NodePlace): NodeProcess | undefined {
     const pid = attempt(() => pidIn(place.directory));
@@ -137,8 +137,8 @@ export class NodeProcess {
   }
 
   /**
-   * Like `find`, but does not rely on the pid file. That is missing if the process that started the node was killed just
-   * then, and has another number if the node runs in a container.
+   * Like `find`, but does not rely on the pid file. That is missing if the process that started the node was killed
+   * just then, and has another number if the node runs in a container.
    */
   static search(place: NodePlace): NodeProcess | undefined {
     const found = NodeProcess.find(place);

@@ -16,7 +16,10 @@ export interface PortRanges {
 export function busPortsProblem({ nodes, port }: PortRanges): string | undefined {
   const lastBusPort = port + nodes - 1 + busPortIncrement;
   if (lastBusPort > PORT_MAX) {
-    return `${nodes} nodes starting at port ${port} need bus ports up to ${lastBusPort}; the highest possible port is ${PORT_MAX}`;
+    return (
+      `${nodes} nodes starting at port ${port} need bus ports up to ${lastBusPort}; ` +
+      `the highest possible port is ${PORT_MAX}`
+    );
   }
   return nodes > busPortIncrement ? "too many nodes" : undefined;
 }

@@ -41,8 +41,8 @@ export function holdsLock(pid: number, path: string): boolean {
 }
 
 /**
- * Like `holdsLock`, for a process of this user whose descriptors are hidden because it has more capabilities than this one.
- * The device in proc_locks(5) is not compared, because some file systems report a different one to `stat`.
+ * Like `holdsLock`, for a process of this user whose descriptors are hidden because it has more capabilities than this
+ * one. The device in proc_locks(5) is not compared, because some file systems report a different one to `stat`.
  */
 export function isListedWithLock(pid: number, path: string): boolean {
   const inode = attempt(() => statSync(path, { bigint: true }).ino);
@@ -53,7 +53,9 @@ export function isListedWithLock(pid: number, path: string): boolean {
 /** 127.0.0.1, as the kernel's tables show it. */
 export const LOOPBACK = "0100007F";
 
-/** Returns true if a process listens on a TCP port, in its own network, on any address or this one. See proc_net_tcp(5). */
+/**
+ * Returns true if a process listens on a TCP port, in its own network, on any address or this one. See proc_net_tcp(5).
+ */
 export function listensOn(pid: number, port: number, address?: string): boolean {
   const own = new Set(descriptorTargets(pid).values());
   const table = readProc(`${pid}/net/tcp`) + readProc(`${pid}/net/tcp6`);

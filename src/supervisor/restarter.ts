@@ -1,4 +1,6 @@
-/** Restarts nodes of `atoll up` or a box that have died, in a way that loses no data and does not overload the machine. */
+/**
+ * Restarts nodes of `atoll up` or a box that have died, in a way that loses no data and does not overload the machine.
+ */
 
 import { messageOf } from "../base/attempt.ts";
 import { backOff } from "../base/backoff.ts";

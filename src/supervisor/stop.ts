@@ -78,7 +78,8 @@ export class NodeStop {
 
   /** Returns why the node is still running after SIGTERM, or undefined while it may still end. */
   private async refusalOf(node: NodeProcess, logOffset: number, askedAt: number) {
-    // A signal has no reply, and the node may let nobody log in. It may also be of another release, so the log must tell.
+    // A signal has no reply, and the node may let nobody log in. It may also be of another release, so the log must
+    // tell.
     const said = refusalIn(node.logFrom(logOffset));
     if (said !== undefined || Date.now() < askedAt + SERVING_MS_MAX) return said;
     // The log may be in another file, if the configuration says so or the node was started by hand.

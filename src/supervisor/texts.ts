@@ -58,5 +58,8 @@ export function suggest(
 }
 
 export function describeRoles(primaries: number, replicas: number): string {
-  return `${primaries} ${primaries === 1 ? "primary" : "primaries"} and ${replicas} ${replicas === 1 ? "replica" : "replicas"}`;
+  return (
+    `${primaries} ${primaries === 1 ? "primary" : "primaries"} and ${replicas} ` +
+    `${replicas === 1 ? "replica" : "replicas"}`
+  );
 }

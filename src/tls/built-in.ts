@@ -1,4 +1,6 @@
-/** TLS with the runtime's library (BoringSSL), for systems without OpenSSL 3. docs/reference/tls.md lists what it lacks. */
+/**
+ * TLS with the runtime's library (BoringSSL), for systems without OpenSSL 3. docs/reference/tls.md lists what it lacks.
+ */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import type { Duplex } from "node:stream";
 import type { SecureContext, SecureContextOptions, TLSSocket } from "node:tls";

@@ -1,6 +1,6 @@
 /**
- * Chooses the TLS library. The system's OpenSSL is preferred: Redis uses it, so all settings mean the same, and it works
- * inside our own event loop. Without it the runtime's library is used, so that the executable needs nothing else.
+ * Chooses the TLS library. The system's OpenSSL is preferred: Redis uses it, so all settings mean the same, and it
+ * works inside our own event loop. Without it the runtime's library is used, so that the executable needs nothing else.
  */
 import { BuiltInContext } from "./built-in.ts";
 import { OpenSslContext } from "./openssl/context.ts";

@@ -13,7 +13,10 @@ const RECORD_HEADER_BYTES = 5;
 /** The choice must be possible with one record. */
 const firstBytesMax = RECORD_HEADER_BYTES + 16 * 1024;
 
-/** `choose` gets all bytes so far. When they are enough, it returns the real session, and how many of them it must not see. */
+/**
+ * `choose` gets all bytes so far. When they are enough, it returns the real session, and how many of them it must not
+ * see.
+ */
 function late(
   greeting: Uint8Array | undefined,
   choose: (bytes: Buffer) => readonly [OpenSession, skipped: number] | undefined,

@@ -42,8 +42,8 @@ export class Connection {
   }
 
   /**
-   * Whether a lost connection was idle when it ended. A router drops an idle connection without notice, which only shows
-   * when the next request gets no answer at all.
+   * Whether a lost connection was idle when it ended. A router drops an idle connection without notice, which only
+   * shows when the next request gets no answer at all.
    */
   get wasIdle(): boolean {
     const quietMs = this.askedMs - this.client.link.receivedMs;

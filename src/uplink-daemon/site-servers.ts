@@ -41,7 +41,9 @@ export class SiteServers extends Servers {
     return this.missingRight ?? super.problem;
   }
 
-  /** Returns the addresses of all known nodes. If the first search is under way, it waits for that, up to the timeout. */
+  /**
+   * Returns the addresses of all known nodes. If the first search is under way, it waits for that, up to the timeout.
+   */
   async addresses(): Promise<Address[]> {
     const isSettled = async (): Promise<boolean> =>
       this.isKnown || this.search === undefined || this.problem !== undefined;

@@ -1,7 +1,7 @@
 /**
- * Advances a `Watermark`, the uplink's progress in one key, and counts lost items. Every item ever added to a key has been
- * sent, is lost, or is still waiting. An item that the watermark has not counted is therefore lost as soon as the key can no
- * longer contain it.
+ * Advances a `Watermark`, the uplink's progress in one key, and counts lost items. Every item ever added to a key has
+ * been sent, is lost, or is still waiting. An item that the watermark has not counted is therefore lost as soon as the
+ * key can no longer contain it.
  */
 import { assert } from "../base/assert.ts";
 import type { KeyState } from "./source.ts";
@@ -12,8 +12,8 @@ export function hasUnsent(watermark: Watermark, keyState: KeyState): boolean {
 }
 
 /**
- * Returns the watermark, updated with the losses that the key's state in `keyState` proves. `hasLate` means that out-of-order
- * samples are waiting outside the watermark's range to resend (`hole`).
+ * Returns the watermark, updated with the losses that the key's state in `keyState` proves. `hasLate` means that
+ * out-of-order samples are waiting outside the watermark's range to resend (`hole`).
  */
 export function watermarkAt(watermark: Watermark, keyState: KeyState, hasLate: boolean): Watermark {
   const mayWait = hasUnsent(watermark, keyState) || hasLate;
@@ -45,8 +45,8 @@ export function watermarkAfter(start: Watermark, keyState: KeyState): Watermark 
 }
 
 /**
- * Raises the watermark's count to `count`, the number of items known to be either sent or deleted. The increase is counted
- * as lost, because those items were never sent.
+ * Raises the watermark's count to `count`, the number of items known to be either sent or deleted. The increase is
+ * counted as lost, because those items were never sent.
  */
 function withLosses(watermark: Watermark, count: number): Watermark {
   return count <= watermark.count

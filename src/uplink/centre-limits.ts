@@ -33,12 +33,12 @@ local function whole(number) return string.format('%.0f', number) end`;
 /**
  * Lua code that defines `add`, which appends the entry found at a given index of `words`. The last XADD of a batch uses
  * MAXLEN, so XTRIM is not needed. Entries that a consumer group at the centre has not read and acknowledged are never
- * trimmed, because the site may have deleted its own copy. `surplus` is the number of the batch's first entries that the
- * rest of the site's backlog will push out.
+ * trimmed, because the site may have deleted its own copy. `surplus` is the number of the batch's first entries that
+ * the rest of the site's backlog will push out.
  *
- * An ID can stay pending after its entry was deleted. XPENDING can skip such IDs, but the user may lack the right to it.
- * XINFO then shows the oldest pending ID, and trimming waits until even that one is acknowledged.
- * `countProcessed` reads one entry at a time, because old entries may be large.
+ * An ID can stay pending after its entry was deleted. XPENDING can skip such IDs, but the user may lack the right to
+ * it. XINFO then shows the oldest pending ID, and trimming waits until even that one is acknowledged. `countProcessed`
+ * reads one entry at a time, because old entries may be large.
  */
 export const lengthLimit = `${helpers}
 ${mayFunction}

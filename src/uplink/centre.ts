@@ -184,8 +184,8 @@ end`;
 /**
  * The script that appends to a stream at the centre. Its first type-specific argument is 0, or an ID above which the
  * centre's entries came from another history of the stream. The length limit and the size of the site's backlog may
- * follow in the same argument, separated by spaces. The entries come next, each as its ID, the number of its field names
- * and values, and those names and values.
+ * follow in the same argument, separated by spaces. The entries come next, each as its ID, the number of its field
+ * names and values, and those names and values.
  *
  * The script tries to add the first entry without inspecting the stream, because XINFO STREAM copies two whole entries,
  * which may be large. An entry whose ID is not above the centre's last ID may have been sent before. These rules apply
@@ -269,7 +269,8 @@ deleteParts()
 ${after}`;
 
 const unconfirmedJump =
-  "ERR a jump in time would push out the series' history, and the centre's clock cannot confirm it. Check both clocks, or give the user there +time +ts.info +ts.alter +ts.range";
+  "ERR a jump in time would push out the series' history, and the centre's clock cannot confirm it. " +
+  "Check both clocks, or give the user there +time +ts.info +ts.alter +ts.range";
 
 /**
  * The script that adds samples to a time series at the centre. Its first type-specific argument is the number of
@@ -299,7 +300,8 @@ if isMissing then
   for at = 8, first - 1, 2 do owners[ARGV[at]] = at end
   for at = 8, first - 1 do
     local word, isName = ARGV[at], at % 2 == 0
-    if (isName or not isAtoll) and options:find(' ' .. (isAtoll and word or word:upper()) .. ' ', 1, true) then word = word .. '_' end
+    if (isName or not isAtoll) and options:find(' ' .. (isAtoll and word or word:upper()) .. \
+' ', 1, true) then word = word .. '_' end
     while isName and (owners[word] or at) ~= at do word = word .. '_' end
     if word ~= ARGV[at] then tell('label', word) end
     creation[#creation + 1] = word
@@ -351,7 +353,8 @@ if redis.acl_check_cmd('HSET', state, '', '') and redis.acl_check_cmd('HDEL', st
   redis.call('HSET', state, 'check', '')
   redis.call('HDEL', state, 'check')
 end
-local series = not has('TS.ADD', key, 1, 1) and 'absent' or redis.acl_check_cmd('TS.ADD', key, 1, 1) and 'allowed' or 'denied'
+local series = not has('TS.ADD', key, 1, 1) and 'absent' or redis.acl_check_cmd('TS.ADD', key, 1, \
+1) and 'allowed' or 'denied'
 ${mayAlterFunction}
 ${clockFunction}
 return {denied, series, policy() or '', mayAlter() and 1 or 0, readClock() and 1 or 0}`;

@@ -3,9 +3,9 @@
  * disk has failed refuses all writes, which is when forwarding matters most. Redis may also evict the hash that holds a
  * stream's checkpoints.
  *
- * A checkpoint in memory is not rolled back together with the data, although rule 2 of `watermarks.ts` requires that. It is
- * therefore valid only for the current connection: a server that loses writes in a restart or a failover also closes
- * that connection.
+ * A checkpoint in memory is not rolled back together with the data, although rule 2 of `watermarks.ts` requires that.
+ * It is therefore valid only for the current connection: a server that loses writes in a restart or a failover also
+ * closes that connection.
  */
 import { isError, type Reply } from "../resp/reply.ts";
 import { nameTagOf } from "./names.ts";

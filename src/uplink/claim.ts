@@ -1,7 +1,7 @@
 /**
  * Tells whether a status record belongs to this site. The site stores no ID for that, because a clone would copy it.
- * Instead, the record quotes a few of the site's checkpoints (see `watermarks.ts`). They survive restarts and failovers with
- * the data, and those of two clones differ as soon as one of them sends something.
+ * Instead, the record quotes a few of the site's checkpoints (see `watermarks.ts`). They survive restarts and failovers
+ * with the data, and those of two clones differ as soon as one of them sends something.
  *
  * A claim is the name of the process that made it, followed by these quotes. Each has the form `origin/branch/count`,
  * where `origin` identifies the key without naming it.

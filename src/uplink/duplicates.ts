@@ -14,12 +14,14 @@
  * The field `exempt` of the key's state hash holds the number of exempt entries, and of those that have followed them.
  */
 
-/** Where rule 1 applies, a restore adds no more entries than the limit. So this leaves room for two restores in a row. */
+/**
+ * Where rule 1 applies, a restore adds no more entries than the limit. So this leaves room for two restores in a row.
+ */
 const lengthFactorMax = 3;
 
 /**
- * Lua code that defines `exempt`, the number of entries that do not count towards the limit. `countEntry` must be called
- * for each added entry, and `saveExemption` after the batch.
+ * Lua code that defines `exempt`, the number of entries that do not count towards the limit. `countEntry` must be
+ * called for each added entry, and `saveExemption` after the batch.
  */
 export const exemption = `local storedExemption = get('exempt')
 local exempt, followers = storedExemption:match('^(%d+) (%d+)$')

@@ -1,9 +1,9 @@
 /**
  * A jump moves an uplink past items without sending them. `atoll uplink start-now` and `atoll uplink skip` use it.
  *
- * A jump creates its own branch (see `watermarks.ts`): it writes a checkpoint at the site, and then a cursor at the centre.
- * To a running uplink, it looks as if a second uplink had sent the items. A jump that is interrupted before it writes
- * the cursor has no effect.
+ * A jump creates its own branch (see `watermarks.ts`): it writes a checkpoint at the site, and then a cursor at the
+ * centre. To a running uplink, it looks as if a second uplink had sent the items. A jump that is interrupted before it
+ * writes the cursor has no effect.
  */
 
 import type { Cause } from "../health/cause.ts";

@@ -57,7 +57,8 @@ export function checkpointsKeyOf(prefix: string, key: string): string {
 }
 
 /**
- * Returns the name of the stream whose checkpoints the hash `name` holds, if any. This is the inverse of `checkpointsKeyOf`.
+ * Returns the name of the stream whose checkpoints the hash `name` holds, if any. This is the inverse of
+ * `checkpointsKeyOf`.
  */
 export function streamOfCheckpointsKey(prefix: string, name: string): string | undefined {
   const key = name.slice(name.indexOf("}") + 1, name.lastIndexOf(":"));

@@ -3,8 +3,8 @@
  * centre. The server then refuses to delete later entries with ACKED, and the uplink deletes the entries that all
  * groups have acknowledged. Each centre has its own group.
  *
- * The group only follows the progress recorded by `watermarks.ts`, and never determines what is sent. It may therefore lag
- * after a crash or a failover, and two uplinks may both move it. At worst, this delays a deletion.
+ * The group only follows the progress recorded by `watermarks.ts`, and never determines what is sent. It may therefore
+ * lag after a crash or a failover, and two uplinks may both move it. At worst, this delays a deletion.
  */
 
 import { type Cause, cause } from "../health/cause.ts";

@@ -32,7 +32,8 @@ export function centreProblem(text: string): string | undefined {
   if (parseCentre(text) !== undefined) return undefined;
   // redis-cli treats a single word before the @ as a password, so a user name is not allowed in the URL either.
   return /@|password=/i.test(text)
-    ? "must not have a password or a user name in it, because others could read them. Use the separate settings for the user and the password file"
+    ? "must not have a password or a user name in it, because others could read them. " +
+        "Use the separate settings for the user and the password file"
     : "must look like rediss://centre.example.org:6380, or redis:// without TLS";
 }
 

@@ -59,8 +59,8 @@ export const probeScript = readOnly(
 
 /**
  * The common start of the scripts below. Their first arguments are the names of the consumer group and the hash that
- * may hold checkpoints, the `CheckpointPlace`, and the entry fingerprints. The hash is not declared in KEYS, because a user
- * without access to it could then not run the script at all. The last argument is the centre's address.
+ * may hold checkpoints, the `CheckpointPlace`, and the entry fingerprints. The hash is not declared in KEYS, because a
+ * user without access to it could then not run the script at all. The last argument is the centre's address.
  */
 const checkpoints = `local key, group, hash, place, prints = KEYS[1], ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 local ARGV = {unpack(ARGV)}
@@ -185,7 +185,8 @@ if hashed or place == 'hash' then
 end
 local first = info['first-entry'] and info['first-entry'][1] or 'none'
 return {
-  {info['entries-added'], info.length, first, last, info['max-deleted-entry-id'], groups, groups > 0 and outboxes() or {}},
+  {info['entries-added'], info.length, first, last, info['max-deleted-entry-id'], groups, \
+groups > 0 and outboxes() or {}},
   {hashed or grouped or {}, hashed and 'hash' or grouped and 'group' or '', table.concat(kept, ' '), differs},
   {words, #page, from or '', large, sliced}}`);
 

@@ -207,7 +207,8 @@ end
 date('lost_at', isNews or lost + 0 > known)
 date('gap_at', census ~= '' and stored ~= '' and not (' ' .. census .. ' '):find(' ' .. stored .. ' ', 1, true))
 if census ~= '' then put('census', census:match('%S+')) end
-if get('gap_at') and now - get('gap_at') < ${dayMs} then report = report:gsub('"reason":""', '"reason":"keys-changed"') end
+if get('gap_at') and now - get('gap_at') < ${dayMs} then report = report:gsub('"reason":""', \
+'"reason":"keys-changed"') end
 if dataAge ~= '' then set('data_at', math.max(0, now - dataAge)) end
 if lag ~= '' then set('caught_at', now - lag) elseif (get('caught_at') or 0) > now then put('caught_at', '') end
 if newOwner ~= '' then put('owner', newOwner) end

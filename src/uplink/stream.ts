@@ -151,8 +151,8 @@ export class StreamSource implements Source {
   }
 
   /**
-   * Fetches a large entry in slices. `keyState.page` holds only the lengths and digests of its fields and values, and the
-   * result has the actual content instead.
+   * Fetches a large entry in slices. `keyState.page` holds only the lengths and digests of its fields and values, and
+   * the result has the actual content instead.
    */
   private *readSlices(keyState: KeyState): SiteSteps<Reading> {
     const [id = "", count = "", ...summaries] = keyState.page.words;

@@ -1,7 +1,7 @@
 /**
  * `Track` implements the uplink protocol for one key, without doing any I/O itself. The forwarder calls `visit` to poll
- * the key at the site and learn what to send, and later passes in the centre's replies. `watermarks.ts` defines the terms
- * and rules, and `copy.ts` builds the requests to the centre.
+ * the key at the site and learn what to send, and later passes in the centre's replies. `watermarks.ts` defines the
+ * terms and rules, and `copy.ts` builds the requests to the centre.
  */
 
 import { type Cause, cause } from "../health/cause.ts";

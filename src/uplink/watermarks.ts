@@ -132,8 +132,8 @@ export function oldestOf(branches: readonly string[]): string {
 export interface Start {
   readonly watermark: Watermark;
   /**
-   * The branch whose checkpoint and cursor prove that the centre has the items up to `watermark`. Undefined if the centre
-   * has nothing from this copy of the key.
+   * The branch whose checkpoint and cursor prove that the centre has the items up to `watermark`. Undefined if the
+   * centre has nothing from this copy of the key.
    */
   readonly branch: string | undefined;
 }

@@ -75,7 +75,9 @@ export const FILTER_HEAD_BYTES: u32 = 32;
 export const FILTER_FACTS_BYTES: u32 = 20;
 if (offsetof<Filter>("first") != FILTER_FACTS_BYTES) ERROR("a Filter must have no padding");
 
-/** Describes the layer that `newLayer` makes. It has no bits, and is valid only within one step of a command or a load. */
+/**
+ * Describes the layer that `newLayer` makes. It has no bits, and is valid only within one step of a command or a load.
+ */
 export const draft: Layer = changetype<Layer>(memory.data(LAYER_HEAD_BYTES, 16));
 
 /** Fills `draft`. Returns false if there can be no such layer. */
@@ -102,7 +104,9 @@ export function isValidLayer(layer: Layer): bool {
   return layer.errorRate > 0 && layer.errorRate < 1 && layer.bitsPerItem > 0;
 }
 
-/** A filter with hashes of 32 bits is refused: with the hashes of this file it would seem to have forgotten its items. */
+/**
+ * A filter with hashes of 32 bits is refused: with the hashes of this file it would seem to have forgotten its items.
+ */
 export function isValidFilter(layerCount: u64, options: u64, expansion: u64): bool {
   if (layerCount == 0 || layerCount > <u64>LAYERS_MAX || expansion > <u64>u32.MAX_VALUE)
     return false;

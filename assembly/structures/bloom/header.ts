@@ -1,5 +1,6 @@
 /**
- * The first chunk of BF.SCANDUMP, which describes a filter without its bits. Numbers are little endian, without padding.
+ * The first chunk of BF.SCANDUMP, which describes a filter without its bits. Numbers are little endian, without
+ * padding.
  *
  *   filter       items 8 | layers 4 | options 4 | expansion 4
  *   each layer   bytes 8 | bits 8 | items 8 | error rate 8 | bits per item 8 | positions 4 | capacity 8 | exponent 1

@@ -111,7 +111,9 @@ export class CurrentHash {
     return CurrentHash.found != 0;
   }
 
-  /** Restores the result of `find` after `willChange`, which may search other dicts. A place in a listpack stays valid. */
+  /**
+   * Restores the result of `find` after `willChange`, which may search other dicts. A place in a listpack stays valid.
+   */
   static findAgain(field: usize, length: u32): void {
     if (!isPacked(CurrentHash.encoding)) CurrentHash.find(field, length);
   }

@@ -100,7 +100,9 @@ export class Build {
     return true;
   }
 
-  /** As `close`, for a container from outside. A name that is repeated keeps its first place, and gets its last value. */
+  /**
+   * As `close`, for a container from outside. A name that is repeated keeps its first place, and gets its last value.
+   */
   static closeRead(start: u32, count: u32): bool {
     if (!Build.close(start, count)) return false;
     if (count < 2 || !Json.isObject(Build.at(start))) return true;

@@ -193,8 +193,8 @@ function planInside(value: usize): i64 {
 }
 
 /**
- * Needs at least one edit. Returns false after a fault. With `areDistinct`, several insertions at one place are all kept,
- * in their order.
+ * Needs at least one edit. Returns false after a fault. With `areDistinct`, several insertions at one place are all
+ * kept, in their order.
  */
 export function planEdits(root: usize, areDistinct: bool = false): bool {
   dropsRepeats = !areDistinct;

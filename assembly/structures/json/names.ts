@@ -29,7 +29,9 @@ export class Names {
     return table;
   }
 
-  /** Returns the value of the member with this name, and marks it as taken. Returns 0 if there is none, or it was taken. */
+  /**
+   * Returns the value of the member with this name, and marks it as taken. Returns 0 if there is none, or it was taken.
+   */
   static take(table: u32, object: usize, name: usize): usize {
     const cell = cellOf(table, object, name);
     const offset = load<i32>(cell);

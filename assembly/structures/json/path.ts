@@ -19,7 +19,9 @@ import { Fault, Scratch } from "./scratch";
 import { Json, Kind } from "./value";
 
 const PATH_BYTES_MAX: u32 = 64 << 10;
-/** Bounds the recursion. A filter counts more than a parenthesis, because each may descend through the whole document. */
+/**
+ * Bounds the recursion. A filter counts more than a parenthesis, because each may descend through the whole document.
+ */
 const NESTING_MAX: u32 = 64;
 const NESTING_OF_FILTER: u32 = 8;
 /** Stands for all indexes beyond any array. */

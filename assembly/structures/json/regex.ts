@@ -26,12 +26,14 @@ const INSTRUCTIONS_MAX: u32 = 10_000;
 const NESTING_MAX: u32 = 32;
 const TOO_LONG = "ERR the regular expression is too long, or nested too deeply";
 const LEFT_OUT =
-  "ERR \\p, \\<, \\>, \\b{...}, [:^...:], classes in classes, operations on classes, and the flags u, x and R are not supported in a regular expression";
+  "ERR \\p, \\<, \\>, \\b{...}, [:^...:], classes in classes, operations on classes, and the flags u, \
+x and R are not supported in a regular expression";
 /** In the order of `Flag`. `U` changes which match is found, and not whether there is one. */
 const FLAG_LETTERS = "imsU";
 /** Each name of POSIX is followed by its ranges. */
 const POSIX_CLASSES =
-  "alnum:09AZaz|alpha:AZaz|ascii:\0\x7f|blank:\t\t  |cntrl:\0\x1f\x7f\x7f|digit:09|graph:!~|lower:az|print: ~|punct:!/:@[`{~|space:\t\r  |upper:AZ|word:09AZ__az|xdigit:09AFaf|";
+  "alnum:09AZaz|alpha:AZaz|ascii:\0\x7f|blank:\t\t  |cntrl:\0\x1f\x7f\x7f|digit:09|graph:!~|lower:az|\
+print: ~|punct:!/:@[`{~|space:\t\r  |upper:AZ|word:09AZ__az|xdigit:09AFaf|";
 
 enum Flag {
   AnyCase = 1,

@@ -7,10 +7,15 @@ import { byteOf, Char } from "./input";
 import { KEPT_BYTES, putByte, putEscaped, Text } from "./text";
 import { JSON_DEPTH_MAX, Json, Kind } from "./value";
 
-/** `Text` keeps a whole part, because no stored byte makes seven of text: the most is -1e15 with its comma, 20 for 3. */
+/**
+ * `Text` keeps a whole part, because no stored byte makes seven of text: the most is -1e15 with its comma, 20 for 3.
+ */
 export const PART_BYTES: u32 = KEPT_BYTES >> 3;
 
-/** For each depth, the element or member at which the last part has ended. Without it, each part would walk from the start. */
+/**
+ * For each depth, the element or member at which the last part has ended. Without it, each part would walk from the
+ * start.
+ */
 const stops: usize = memory.data(JSON_DEPTH_MAX * 4, 16);
 let ownerOfStops: usize = 0;
 let hasStops: bool = false;

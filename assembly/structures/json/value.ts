@@ -7,8 +7,8 @@
  *   e8..ed   i8 power of ten, 1 to 6 bytes    f8..fa   array:  length, [count], values
  *   ee       f64                              fc..fe   object: length, [count], { string, value }
  *
- * From f4 on, the last two bits say whether length and count have 1, 2 or 4 bytes. A container of up to 255 bytes has no
- * count. Each value has exactly one form, so equal scalars have equal bytes. Files never hold this form.
+ * From f4 on, the last two bits say whether length and count have 1, 2 or 4 bytes. A container of up to 255 bytes has
+ * no count. Each value has exactly one form, so equal scalars have equal bytes. Files never hold this form.
  */
 import { bytesEqual, Search } from "../../base/bytes";
 

@@ -184,7 +184,10 @@ function beginChunk(series: Series, time: i64, value: f64): void {
   series.insertChunk(series.chunkCount, encodeChunk(decoded, 1));
 }
 
-/** Begins to append many samples, which the caller writes from the returned address on. It is after those of a short last chunk. */
+/**
+ * Begins to append many samples, which the caller writes from the returned address on. It is after those of a short
+ * last chunk.
+ */
 export function beginMany(series: Series): usize {
   const last = series.chunkCount - 1;
   if (series.count == 0 || <u32>series.chunkAt(last).count >= FULL >> 1) return decoded;
@@ -193,7 +196,9 @@ export function beginMany(series: Series): usize {
   return end;
 }
 
-/** Appends up to `SAMPLES_MAX` decoded samples. The last few may get a chunk of their own, which `beginMany` takes back. */
+/**
+ * Appends up to `SAMPLES_MAX` decoded samples. The last few may get a chunk of their own, which `beginMany` takes back.
+ */
 export function endMany(series: Series, end: usize): void {
   if (end == decoded) return;
   for (let at = decoded; at < end; ) {

@@ -1,7 +1,7 @@
 /**
  * A chunk holds about a thousand samples in order of time, in one allocation:
  *
- *   │ Chunk │ Column of times │ Column of values │ Levels, if any │ bits: for each sample its time, then its value │ room to append │
+ *   │ Chunk │ Column of times │ Column of values │ Levels, if any │ bits: each sample's time and value │ free room │
  *
  * The columns' codes are chosen for the samples that the chunk has when it is written. Later samples are appended in
  * these codes, as long as they fit. Copies of a series share their chunks, and a shared chunk never changes.
@@ -41,7 +41,9 @@ export const CHUNK_BYTES_MAX: u32 = HEADER + (SAMPLES_MAX * CODE_BITS_MAX) / 4 +
 const GOOD_BITS: f64 = 16;
 /** The scheme in which the integer is an index into the chunk's `Levels`. */
 const INDEXED: i32 = -2;
-/** A table of levels is tried from this many samples on, if each value would otherwise take more than this many bits. */
+/**
+ * A table of levels is tried from this many samples on, if each value would otherwise take more than this many bits.
+ */
 const INDEXED_SAMPLES_MIN: u32 = 512;
 const INDEXED_BITS_MIN: f64 = 12;
 /** Smaller allocations are rounded by so little that filling them is not worth the time. */
@@ -154,8 +156,8 @@ export class Chunk {
   }
 
   /**
-   * Writes all samples to `target`. Returns their end. Queries spend their time in the inner loop, which reads usual codes.
-   * It has no calls, so that the compiler keeps its values in registers.
+   * Writes all samples to `target`. Returns their end. Queries spend their time in the inner loop, which reads usual
+   * codes. It has no calls, so that the compiler keeps its values in registers.
    */
   decode(target: usize): usize {
     const times = this.times;
@@ -233,7 +235,10 @@ function bytesFor(bitCount: u32): u32 {
   return HEADER + (bitCount >> 3) + BITS_SLACK;
 }
 
-/** Returns a new chunk with 1 to `SAMPLES_MAX` samples. With `mayLeaveOut`, it has only as many as fill an allocation well. */
+/**
+ * Returns a new chunk with 1 to `SAMPLES_MAX` samples. With `mayLeaveOut`, it has only as many as fill an allocation
+ * well.
+ */
 export function encodeChunk(samples: usize, count: u32, mayLeaveOut: bool = false): Chunk {
   const chunk = Chunk.at(draft);
   chunk.users = 1;

@@ -76,14 +76,20 @@ export class Column {
     }
   }
 
-  /** Returns the integer after `before`. After an exception, that is `before` again; the caller resets `Code.isException`. */
+  /**
+   * Returns the integer after `before`. After an exception, that is `before` again; the caller resets
+   * `Code.isException`.
+   */
   read(before: i64): i64 {
     if (this.unit == 0) return before + this.step;
     const miss = readMiss(<u32>ctz(Bits.peek()), this.width);
     return Code.isException ? before : before + this.difference(miss);
   }
 
-  /** Returns the miss in a usual code, which is at the start of `bits` and begins with so many zeros. `mask` has `width` ones. */
+  /**
+   * Returns the miss in a usual code, which is at the start of `bits` and begins with so many zeros. `mask` has `width`
+   * ones.
+   */
   @inline static usualMiss(bits: u64, zeros: u64, mask: u64): u64 {
     return zeros * mask + zeros + ((bits >> (zeros + 1)) & mask);
   }
@@ -92,7 +98,10 @@ export class Column {
     return this.step + <i64>(((miss >> 1) ^ (0 - (miss & 1))) * this.unit);
   }
 
-  /** Chooses the code for `count` integers at `ptr`, and makes the column empty. Returns about how many bits they will take. */
+  /**
+   * Chooses the code for `count` integers at `ptr`, and makes the column empty. Returns about how many bits they will
+   * take.
+   */
   plan(ptr: usize, count: u32, hasExceptions: bool): f64 {
     this.step = medianStep(ptr, count);
     this.origin = (count == 0 ? 0 : load<i64>(ptr)) - this.step;

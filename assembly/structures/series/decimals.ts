@@ -58,7 +58,9 @@ export class Decimal {
   }
 }
 
-/** Returns the scheme that suits `count` doubles, `stride` bytes apart. Each place costs all; too few make exceptions. */
+/**
+ * Returns the scheme that suits `count` doubles, `stride` bytes apart. Each place costs all; too few make exceptions.
+ */
 export function chooseScheme(ptr: usize, count: u32, stride: u32): i32 {
   const form = chooseForm(ptr, count, stride);
   memory.fill(needs, 0, 23 * 4);

@@ -24,15 +24,23 @@ export class Hold {
   ageMs: i64;
   /** For a shorter retention: the retention before the change. */
   retention: i64;
-  /** For a jump: the newest time went from `before` to `after`. Samples from `from` up to, but without, `after` are kept. */
+  /**
+   * For a jump: the newest time went from `before` to `after`. Samples from `from` up to, but without, `after` are
+   * kept.
+   */
   from: i64;
   before: i64;
   after: i64;
-  /** For a jump: how far later samples have continued the series from `before`. It is `after` once they have closed the gap. */
+  /**
+   * For a jump: how far later samples have continued the series from `before`. It is `after` once they have closed the
+   * gap.
+   */
   reached: i64;
   cause: HoldCause;
 
-  /** A notice keeps nothing. It reports that a doubtful clock hides the samples before `from` in a series that stays. */
+  /**
+   * A notice keeps nothing. It reports that a doubtful clock hides the samples before `from` in a series that stays.
+   */
   get isNotice(): bool {
     return this.cause == HoldCause.Clock && this.from != 0;
   }

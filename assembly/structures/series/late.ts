@@ -7,7 +7,9 @@ import { LATE_MAX, Marks } from "./marks";
 import { Series } from "./series";
 import { hasSamples } from "./walk";
 
-/** Records a late write. Samples before `visibleFrom` must not affect the result, because a replica may not have them. */
+/**
+ * Records a late write. Samples before `visibleFrom` must not affect the result, because a replica may not have them.
+ */
 export function recordLate(series: Series, from: i64, to: i64, visibleFrom: i64): void {
   let marks = Marks.at(series.marks);
   marks.widen(from, to);
@@ -64,8 +66,9 @@ function merge(marks: Marks, first: i32, second: i32): void {
 }
 
 /**
- * Merges the closest pair in the oldest generation that has a pair. One exists, since there are more intervals than marks.
- * The two newest generations rank equally, because the uplink usually asks about its second newest mark, which sees both.
+ * Merges the closest pair in the oldest generation that has a pair. One exists, since there are more intervals than
+ * marks. The two newest generations rank equally, because the uplink usually asks about its second newest mark, which
+ * sees both.
  */
 function mergeLeastUseful(marks: Marks): void {
   let best = 0;

@@ -34,7 +34,9 @@ export class Levels {
     return reinterpret<u64>(this.valueAt(index)) == reinterpret<u64>(value) ? <i32>index : -1;
   }
 
-  /** Fills the table from `count` doubles, `stride` bytes apart, without NaN. Returns false if too many of them differ. */
+  /**
+   * Fills the table from `count` doubles, `stride` bytes apart, without NaN. Returns false if too many of them differ.
+   */
   collect(ptr: usize, count: u32, stride: u32): bool {
     this.count = 0;
     this.areFloats = false;

@@ -185,7 +185,9 @@ export class Series {
     return this.copyBytes + CHANGE_BYTES + directory + marks + HOLDS_BYTES;
   }
 
-  /** Returns a copy that shares the chunks. The caller has checked for `ownBytes`, and for the growth of the registry. */
+  /**
+   * Returns a copy that shares the chunks. The caller has checked for `ownBytes`, and for the growth of the registry.
+   */
   copy(): Series {
     const copy = Series.make(this.key.copy(), this.labels.copy());
     memory.copy(copy.ptr, this.ptr, offsetof<Series>("users"));

@@ -97,9 +97,9 @@ export class Summary {
   }
 
   /**
-   * Does what `add` does, and with `hasLine` what `addInnerArea` and `endLineAt` do, for the decoded samples from `at` to `end`.
-   * Stops at a time outside of `from` to `to`, at NaN, and before the sum overflows. Returns where it has stopped.
-   * The summary must have a value, and no overflow. Queries spend their time here, so the sums are in locals.
+   * Does what `add` does, and with `hasLine` what `addInnerArea` and `endLineAt` do, for the decoded samples from `at`
+   * to `end`. Stops at a time outside of `from` to `to`, at NaN, and before the sum overflows. Returns where it has
+   * stopped. The summary must have a value, and no overflow. Queries spend their time here, so the sums are in locals.
    */
   addRun(
     at: usize,
@@ -167,7 +167,10 @@ export class Summary {
     this.lineValue = value;
   }
 
-  /** Adds the area under the line to this sample, as far as it lies from `from` to `to`. The sample may be earlier or later. */
+  /**
+   * Adds the area under the line to this sample, as far as it lies from `from` to `to`. The sample may be earlier or
+   * later.
+   */
   addArea(time: i64, value: f64, from: i64, to: i64): void {
     if (F64.isNaN(value) || F64.isNaN(this.lineValue)) return;
     const begin = max(min(time, this.lineTime), from);

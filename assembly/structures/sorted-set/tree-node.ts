@@ -1,7 +1,8 @@
 /**
- * Members in the order of (score, bytes), with ranks: a B+ tree. Leaves hold only the addresses of records: a second copy
- * of each score would add a quarter to the set's memory. An inner node holds for each child its smallest {score, record},
- * its address, and the number of records below it. Records are allocations of the caller; the tree only points to them:
+ * Members in the order of (score, bytes), with ranks: a B+ tree. Leaves hold only the addresses of records: a second
+ * copy of each score would add a quarter to the set's memory. An inner node holds for each child its smallest {score,
+ * record}, its address, and the number of records below it. Records are allocations of the caller; the tree only points
+ * to them:
  *
  *   record   u32 member length | f64 score | member bytes
  *

@@ -76,7 +76,9 @@ export class StreamNode {
     return this.listpackRest + integerEntryBytes(this.entries) + integerEntryBytes(this.deleted);
   }
 
-  /** Makes this an empty node with the key `ms`-`seq`. The caller then writes the master fields and calls `endMaster`. */
+  /**
+   * Makes this an empty node with the key `ms`-`seq`. The caller then writes the master fields and calls `endMaster`.
+   */
   begin(ms: u64, seq: u64, masterFields: u32): void {
     this.listpackRest = LISTPACK_FRAME + integerEntryBytes(masterFields);
     this.entries = 0;
@@ -218,7 +220,9 @@ export class StoredEntry {
   }
 }
 
-/** Checks the invariants, for tests: sizes, counts, backlens, and that the steps lead from the key to the last entry. */
+/**
+ * Checks the invariants, for tests: sizes, counts, backlens, and that the steps lead from the key to the last entry.
+ */
 export function checkEntries(node: StreamNode, ms: u64, seq: u64): bool {
   if (<usize>node.bytes > usableSize(changetype<usize>(node))) return false;
   let p = node.master;

@@ -1,6 +1,7 @@
 /**
  * A stream: entries in nodes (stream/node.ts), each stored under the identifier of its first entry, and consumer
- * groups (stream/group.ts). An identifier is (milliseconds, sequence), 128 bits. Fields and their meaning: Redis 7.0 stream.h.
+ * groups (stream/group.ts). An identifier is (milliseconds, sequence), 128 bits. Fields and their meaning: Redis 7.0
+ * stream.h.
  */
 import { alloc } from "../../base/memory";
 import { TREE_BYTES } from "../id-tree/id-tree";

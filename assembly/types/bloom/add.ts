@@ -44,7 +44,9 @@ export function bfAdd(isList: bool): void {
   addItems(2, isList, true);
 }
 
-/** BF.INSERT key [CAPACITY capacity] [ERROR rate] [EXPANSION expansion] [NOCREATE] [NONSCALING] ITEMS item [item ...] */
+/**
+ * BF.INSERT key [CAPACITY capacity] [ERROR rate] [EXPANSION expansion] [NOCREATE] [NONSCALING] ITEMS item [item ...]
+ */
 export function bfInsert(): void {
   Wanted.useDefaults();
   let mayCreate = true;

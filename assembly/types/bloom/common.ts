@@ -36,7 +36,9 @@ export function existingFilter(e: usize): Filter | null {
   return e == 0 || rejectType(e, ValueType.Bloom) ? null : Filter.at(Entry.pointer(e));
 }
 
-/** A short command can ask for gigabytes, so the limits are checked before. What a primary or a file has must be stored. */
+/**
+ * A short command can ask for gigabytes, so the limits are checked before. What a primary or a file has must be stored.
+ */
 export function mayTake(bytes: u64): bool {
   if (bytes < CHECKED_BYTES) return true;
   if (bytes > <u64>u32.MAX_VALUE || (!isReplayed() && !fitsMemoryLimits(<f64>bytes))) return false;

@@ -1,6 +1,6 @@
 /**
- * HSETEX, as in Redis 8.8, with Valkey's NX and XX. Redis 8 and Valkey 9 also write HINCRBYFLOAT in this form to their replicas and append-only
- * files.
+ * HSETEX, as in Redis 8.8, with Valkey's NX and XX. Redis 8 and Valkey 9 also write HINCRBYFLOAT in this form to their
+ * replicas and append-only files.
  */
 import { Notify } from "../../abi";
 import { Arg, isReplica, journalOn, slot } from "../../base/frame";

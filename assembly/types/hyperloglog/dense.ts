@@ -52,7 +52,8 @@ const FIELDS: usize = memory.data<u64>([TOPS << 16, TOPS, RESTS << 16, RESTS]);
 
 /**
  * Raises each dense register of `target` to at least that of `source`, without unpacking them. One subtraction compares
- * the lower bits of eight registers, and decides where their highest bits are equal. Reads two bytes before and after both.
+ * the lower bits of eight registers, and decides where their highest bits are equal. Reads two bytes before and after
+ * both.
  */
 export function raiseDense(target: usize, source: usize): void {
   const length = <usize>(DENSE_BYTES - HEADER_BYTES);

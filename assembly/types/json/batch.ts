@@ -1,6 +1,6 @@
 /**
- * Collects the changes that JSON.MSET makes to one document, so that its bytes move once instead of once for each change.
- * A change joins the batch only if its path leads to the same place before and after the pending changes.
+ * Collects the changes that JSON.MSET makes to one document, so that its bytes move once instead of once for each
+ * change. A change joins the batch only if its path leads to the same place before and after the pending changes.
  */
 import { hash32, hashSeed } from "../../base/hash";
 import { Build } from "../../structures/json/build";
@@ -21,8 +21,8 @@ const EDITS_MAX: u32 = 16384;
 const VALUE_BYTES_MAX: u32 = 1 << 20;
 
 /**
- * A hash table in `Scratch.tables` finds the pending edit of a place. Its cells hold the numbers of edits, counted from 1
- * over the whole command. A cell whose edit has been applied counts as free, so the table is never cleared.
+ * A hash table in `Scratch.tables` finds the pending edit of a place. Its cells hold the numbers of edits, counted from
+ * 1 over the whole command. A cell whose edit has been applied counts as free, so the table is never cleared.
  */
 let table: u32 = 0;
 let cellBits: u32 = 0;
@@ -83,7 +83,9 @@ function childOf(document: usize, parent: usize, selector: PathNode): usize {
   return index < 0 || index >= count ? 0 : elementOf(document, parent, <u32>index);
 }
 
-/** Replaces the value, or adds a member if `value` is 0. A later change of the same place overwrites the earlier one. */
+/**
+ * Replaces the value, or adds a member if `value` is 0. A later change of the same place overwrites the earlier one.
+ */
 function setChild(parent: usize, selector: PathNode, value: usize): bool {
   const isNew = value == 0;
   if (Fault.any || (isNew && selector.op != Op.Name)) return false;

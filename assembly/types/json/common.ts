@@ -200,8 +200,8 @@ export function refuseMatches(kinds: i32): void {
 }
 
 /**
- * Lets `visit` reply for each match of these kinds. A path with `$` gets an array, with null for other kinds. An old path
- * gets only the last reply.
+ * Lets `visit` reply for each match of these kinds. A path with `$` gets an array, with null for other kinds. An old
+ * path gets only the last reply.
  */
 function visitMatches(kinds: i32, visit: (match: Match) => void): void {
   let hasFound = false;

@@ -10,7 +10,10 @@ import { Json } from "../../structures/json/value";
 import { compareArguments, Doc, NO_PATH, pathArgument, replyText } from "./common";
 import { Format, formatArgument, NEEDS_RESP3, replyInFormat, WRONG_FORMAT } from "./format";
 
-/** For JSON.GET, the first table has two words for each path: its argument, and where its matches end. A repeated path has the argument 0. */
+/**
+ * For JSON.GET, the first table has two words for each path: its argument, and where its matches end. A repeated path
+ * has the argument 0.
+ */
 let pathCount: u32 = 0;
 let areAllOld: bool = false;
 

@@ -146,8 +146,8 @@ function compareTriples(left: u32, right: u32): i32 {
 }
 
 /**
- * Makes a draft of each document, with its triples in their order. The keys change only when all drafts are complete. The
- * first table holds each draft at the last triple of its key.
+ * Makes a draft of each document, with its triples in their order. The keys change only when all drafts are complete.
+ * The first table holds each draft at the last triple of its key.
  */
 export function jsonMSet(): void {
   if (argc % 3 != 1) Fault.set("ERR wrong number of arguments for 'json.mset' command");
@@ -186,7 +186,9 @@ export function jsonMSet(): void {
   replyOk();
 }
 
-/** Applies one triple to a draft, or adds it to the batch. `draft` is 0 at first. Returns the draft, also after a fault. */
+/**
+ * Applies one triple to a draft, or adds it to the batch. `draft` is 0 at first. Returns the draft, also after a fault.
+ */
 function setInDraft(draft: usize, key: u32): usize {
   if (Edits.count == 0) Scratch.values.length = 0;
   Match.keep(0);

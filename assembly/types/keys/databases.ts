@@ -44,8 +44,8 @@ import { Setting } from "../../settings";
 import { DirtyCount } from "../dirty";
 
 /**
- * Returns true if clients can use only database 0: on a cluster node, unless `cluster-databases` (Valkey 9.0) allows more.
- * A plain client gets the replies of a single server with `databases 1` instead.
+ * Returns true if clients can use only database 0: on a cluster node, unless `cluster-databases` (Valkey 9.0) allows
+ * more. A plain client gets the replies of a single server with `databases 1` instead.
  */
 export function hasOneDatabase(): bool {
   return showsCluster() && Settings.value(Setting.ClusterDatabases) < 2;

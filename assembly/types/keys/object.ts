@@ -85,12 +85,14 @@ export function object(): void {
   else if (Arg.is(1, "idletime")) {
     if (lfuPolicy()) {
       replyError(
-        "ERR An LFU maxmemory policy is selected, idle time not tracked. Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.",
+        "ERR An LFU maxmemory policy is selected, idle time not tracked. \
+Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.",
       );
     } else replyInt(idleSeconds(e));
   } else if (!lfuPolicy()) {
     replyError(
-      "ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.",
+      "ERR An LFU maxmemory policy is not selected, access frequency not tracked. \
+Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.",
     );
   } else replyInt(lfuDecayed(Entry.clock(e)));
 }

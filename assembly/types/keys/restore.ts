@@ -4,8 +4,9 @@
  * A large value is read in slices, so that other clients need not wait. The command runs again in each slice, and
  * continues at `Restoring`. There is one such value at a time; another RESTORE waits for it.
  *
- * With APPEND, which only Atoll has, the payload is a time series that replaces the one at the key, but keeps its samples
- * before its own. `atoll restore` sends a large series in such parts, because no other command recreates all its state.
+ * With APPEND, which only Atoll has, the payload is a time series that replaces the one at the key, but keeps its
+ * samples before its own. `atoll restore` sends a large series in such parts, because no other command recreates all
+ * its state.
  */
 
 import { ClientFlag, LoadStatus, Notify, ValueType } from "../../abi";
@@ -37,8 +38,8 @@ import { mayUseLinks } from "../series/links";
 import { journalRestore, prepareRestoreJournal } from "./restore-journal";
 
 /**
- * How much of a payload one slice checks, and how much it reads: about a millisecond each. An element of a list is a node
- * with many of them.
+ * How much of a payload one slice checks, and how much it reads: about a millisecond each. An element of a list is a
+ * node with many of them.
  */
 const CHECKED_BYTES: u32 = 1 << 20;
 const ELEMENTS: u32 = 4096;

@@ -1,6 +1,6 @@
 /**
- * Journals a collection that a command has stored, instead of the command: as DEL, then ZADD or RPUSH in pieces. That is
- * for commands which a replica may not know, or may calculate differently.
+ * Journals a collection that a command has stored, instead of the command: as DEL, then ZADD or RPUSH in pieces. That
+ * is for commands which a replica may not know, or may calculate differently.
  */
 import { Arg } from "../../base/frame";
 import { Journal } from "../../keyspace/journal";
@@ -13,8 +13,8 @@ const ELEMENT_BYTES: u64 = 80;
 
 export class ResultJournal {
   /**
-   * Reserves space for `count` elements of `bytes` in total, under the key at argument `keyAt`. Must precede the change.
-   * Returns false when memory is short.
+   * Reserves space for `count` elements of `bytes` in total, under the key at argument `keyAt`. Must precede the
+   * change. Returns false when memory is short.
    */
   static reserve(keyAt: u32, count: u32, bytes: u64): bool {
     // The further commands are the last piece, DEL, and the DEL of a target that has expired.

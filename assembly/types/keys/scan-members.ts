@@ -1,6 +1,6 @@
 /**
- * One step of SSCAN, HSCAN or ZSCAN in a hash table of members. Positions in the table have 32 bits. A step stops only at
- * an even position, and the cursor is half of it, so that it fits a signed 32-bit integer.
+ * One step of SSCAN, HSCAN or ZSCAN in a hash table of members. Positions in the table have 32 bits. A step stops only
+ * at an even position, and the cursor is half of it, so that it fits a signed 32-bit integer.
  */
 import { Streams } from "../../base/frame";
 import { Dict } from "../../structures/dict/layout";

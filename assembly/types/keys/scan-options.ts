@@ -67,8 +67,8 @@ export function parseScanCursor(argument: u32): bool {
 }
 
 /**
- * Parses MATCH, COUNT, NOVALUES, NOSCORES and, if `allowType` is set, TYPE, beginning at argument `first`. Returns false after an error
- * reply.
+ * Parses MATCH, COUNT, NOVALUES, NOSCORES and, if `allowType` is set, TYPE, beginning at argument `first`. Returns
+ * false after an error reply.
  */
 export function parseScanOptions(first: u32, allowType: bool): bool {
   ScanOptions.pattern = 0;

@@ -123,7 +123,8 @@ function parsePositionOptions(): bool {
       rank = parsedInt64();
       if (rank == 0) {
         replyError(
-          "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use negative to start from the end of the list",
+          "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... \
+or use negative to start from the end of the list",
         );
         return false;
       }

@@ -134,7 +134,8 @@ function addSample(e: usize, time: i64, value: f64, chosen: Policy, journaled: u
   if (old != 0) {
     if (!mayMerge(policy, Sample.at(old).value, value))
       return refuse(
-        "Error at upsert, update is not supported when DUPLICATE_POLICY is set to BLOCK mode, or either current or new value is NaN and DUPLICATE_POLICY is MAX/MIN/SUM",
+        "Error at upsert, update is not supported when DUPLICATE_POLICY is set to BLOCK mode, \
+or either current or new value is NaN and DUPLICATE_POLICY is MAX/MIN/SUM",
       );
     value = merge(policy, Sample.at(old).value, value);
     if (abs(value) == Infinity) return refuse("invalid value");
@@ -287,7 +288,8 @@ export function del(): bool {
     reliesOnHold = undoesJump(known, Rule.at(at), from, to);
     if (!reliesOnHold)
       return refuse(
-        "When a series has compactions, deleting samples or compaction buckets beyond the series retention period is not possible",
+        "When a series has compactions, \
+deleting samples or compaction buckets beyond the series retention period is not possible",
       );
   }
   replyInt(countSamples(known, max(from, shownFrom(known)), to));

@@ -67,7 +67,8 @@ function refuseAsOutdated(series: Series, time: i64): bool {
     const hold = series.holdAt(index);
     if (hold.cause == HoldCause.Jump && time >= hold.from && time < hold.after && !isCaughtUp(hold))
       return refuse(
-        "Timestamp is older than retention, because the time of this series has jumped ahead. INFO hidden-series shows how to undo that",
+        "Timestamp is older than retention, because the time of this series has jumped ahead. \
+INFO hidden-series shows how to undo that",
       );
     if (hold.cause == HoldCause.Retention && time >= retainedFrom(series, hold.retention))
       return refuse(
@@ -76,7 +77,8 @@ function refuseAsOutdated(series: Series, time: i64): bool {
   }
   if (time >= visibleFrom(series))
     return refuse(
-      "Timestamp is older than retention, which counts back from the server's clock because ts-retention-follows-clock is on",
+      "Timestamp is older than retention, \
+which counts back from the server's clock because ts-retention-follows-clock is on",
     );
   return refuseAsOlder(series, time, "Timestamp is older than retention");
 }
@@ -88,7 +90,8 @@ export function refuseAsOlder(series: Series, time: i64, text: string): bool {
   errorText("ERR TSDB: ");
   errorText(text);
   errorText(
-    ". The newest sample is ahead of the server's clock. If that clock is right, delete the samples that are ahead with TS.DEL key ",
+    ". The newest sample is ahead of the server's clock. \
+If that clock is right, delete the samples that are ahead with TS.DEL key ",
   );
   errorBytes(digits, <u32>writeInt64(digits, firstTimeAhead(series)));
   errorText(" +");

@@ -45,7 +45,10 @@ export function hasPartMarker(): bool {
   return equalsWord(Arg.ptr(1), min(length, MARKER_BYTES), "atoll-part");
 }
 
-/** Returns whether this node's own series are what is asked for. Otherwise it has replied an error, or yields to the host. */
+/**
+ * Returns whether this node's own series are what is asked for. Otherwise it has replied an error, or yields to the
+ * host.
+ */
 export function mayAnswer(isPart: bool): bool {
   if (!clusterEnabled) return true;
   if (isPart || hasAllSlots()) {
@@ -120,7 +123,9 @@ function addSlot(slots: ByteStream, slot: u32): void {
   if (cell != 0) store<u16>(cell, slot);
 }
 
-/** Keys in other slots may be outdated copies, or wait for their deletion. Valid after `beginPart`, in the same step. */
+/**
+ * Keys in other slots may be outdated copies, or wait for their deletion. Valid after `beginPart`, in the same step.
+ */
 export function isCovered(key: Name): bool {
   const slot = keySlot(key.bytes, <i32>key.length);
   return (<u32>load<u8>(covered + (slot >> 3)) & (1 << (slot & 7))) != 0;

@@ -25,7 +25,9 @@ export function isFilter(index: u32): bool {
   return labelLength > 0;
 }
 
-/** The indexes of the arguments that name labels for SELECTED_LABELS and GROUPBY. Such a name may look like a filter. */
+/**
+ * The indexes of the arguments that name labels for SELECTED_LABELS and GROUPBY. Such a name may look like a filter.
+ */
 let firstSelected: u32 = 0;
 let endSelected: u32 = 0;
 let groupLabel: u32 = 0;

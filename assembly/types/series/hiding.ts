@@ -78,7 +78,10 @@ export function holdsSamples(series: Series): bool {
   return series.holdCount > 1 || (series.holdCount == 1 && !series.holdAt(0).isNotice);
 }
 
-/** Prefers a second change of the retention, because the first keeps its samples too. Otherwise it takes the smallest jump. */
+/**
+ * Prefers a second change of the retention, because the first keeps its samples too. Otherwise it takes the smallest
+ * jump.
+ */
 function leastUsefulHold(series: Series): u32 {
   let least: u32 = 0;
   let leastCount = i64.MAX_VALUE;

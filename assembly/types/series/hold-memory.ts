@@ -16,7 +16,9 @@ import { isDead } from "./sweep";
 
 /** When memory is needed, the largest of this many series is freed. */
 const CANDIDATES: u32 = 16;
-/** A full server asks for the total before each command, so a total that took many steps to count is reused for a while. */
+/**
+ * A full server asks for the total before each command, so a total that took many steps to count is reused for a while.
+ */
 const CHEAP_STEPS: u32 = 128;
 const REUSE_MS: i64 = 100;
 

@@ -82,7 +82,10 @@ export function holdsBegin(nowMs: f64): usize {
   return rows;
 }
 
-/** Describes the holds of the next series that has hidden samples, the newest first. Returns their number, or 0 at the end. */
+/**
+ * Describes the holds of the next series that has hidden samples, the newest first. Returns their number, or 0 at the
+ * end.
+ */
 export function holdsNext(countsSamples: bool): u32 {
   let count: u32 = 0;
   for (; seriesLeft > 0 && count == 0; seriesLeft--) {

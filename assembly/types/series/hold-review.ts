@@ -43,7 +43,10 @@ export function reviewHolds(budget: u32): u32 {
   return changed;
 }
 
-/** Ages are saved after 2, 4, 8 and so on minutes. That makes ten writes in all, and a restart loses at most half of a run. */
+/**
+ * Ages are saved after 2, 4, 8 and so on minutes. That makes ten writes in all, and a restart loses at most half of a
+ * run.
+ */
 function isDue(holds: Holds): bool {
   for (let index: u32 = 0; index < holds.count; index++) {
     const hold = holds.holdAt(index);

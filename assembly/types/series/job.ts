@@ -84,7 +84,9 @@ export class Job {
   restTo: i64;
   /** Where the current bucket begins, or `NO_BUCKET`. */
   bucket: i64;
-  /** The number that follows the current run of NaNs, in the direction of the query. The value is NaN if none follows. */
+  /**
+   * The number that follows the current run of NaNs, in the direction of the query. The value is NaN if none follows.
+   */
   nextTime: i64;
   nextValue: f64;
   /** Whether the search for that number is still running. It continues at `nextTime`. */

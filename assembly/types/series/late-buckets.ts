@@ -107,7 +107,9 @@ function settleAffected(series: Series, time: i64, value: f64, replacesNan: bool
   }
 }
 
-/** Returns false if the sample may close the bucket, free its samples, cut its line, or change whether it has a value. */
+/**
+ * Returns false if the sample may close the bucket, free its samples, cut its line, or change whether it has a value.
+ */
 function mayWait(bucket: LateBucket, time: i64, value: f64, replacesNan: bool): bool {
   const series = bucket.series;
   const rule = bucket.rule;

@@ -21,7 +21,9 @@ import { Rule } from "../../structures/series/rule";
 import { Series } from "../../structures/series/series";
 import { changeSeries, ensureRoom, isSeries, seriesOf } from "./common";
 
-/** Returns the entry of a series, or 0. Only a write deletes one that has expired; it has reserved the journal for that. */
+/**
+ * Returns the entry of a series, or 0. Only a write deletes one that has expired; it has reserved the journal for that.
+ */
 export function seriesNamed(database: Database, key: Name, isWrite: bool): usize {
   const slot = slotOf(key.bytes, key.length);
   const e = isWrite
@@ -61,7 +63,9 @@ export function sourceOf(database: Database, series: Series, isWrite: bool): usi
   return e != 0 && seriesOf(e).ruleFor(series.key) != 0 ? e : 0;
 }
 
-/** Returns whether a key of a link may be on its way between two nodes, so that the link must not be used or judged now. */
+/**
+ * Returns whether a key of a link may be on its way between two nodes, so that the link must not be used or judged now.
+ */
 function isAway(key: Name, isHere: bool): bool {
   const slot = slotOf(key.bytes, key.length);
   if (isHere)

@@ -25,7 +25,9 @@ import { beginPair, replyEntries, replyLabels, replyName, replyRow } from "./rep
 export const RECORD_WORK: i32 = 32;
 const VALUE_WORK: i32 = 8;
 
-/** Returns the end of the record at `ptr`; 0 unless it is valid and ends before `end`. Another node may have sent it. */
+/**
+ * Returns the end of the record at `ptr`; 0 unless it is valid and ends before `end`. Another node may have sent it.
+ */
 export function recordEnd(ptr: usize, end: usize): usize {
   const record = Record.at(ptr);
   if (end - ptr < offsetof<Record>() || !isNameWithin(record.key, end)) return 0;
@@ -55,7 +57,10 @@ function compareGroups(a: usize, b: usize): i32 {
   return Query.groupLabel == 0 ? 0 : Name.at(groupOf(a)).compare(Name.at(groupOf(b)));
 }
 
-/** Of two records of a key, the earlier one counts. It is from the source of a migration, whose target may have an old copy. */
+/**
+ * Of two records of a key, the earlier one counts. It is from the source of a migration, whose target may have an old
+ * copy.
+ */
 function isRecordBefore(a: usize, b: usize): bool {
   let order = compareGroups(a, b);
   if (order == 0) order = Record.at(a).key.compare(Record.at(b).key);

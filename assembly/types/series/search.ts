@@ -257,11 +257,14 @@ function orderRecord(job: Job, mayRead: (key: usize, length: u32) => bool): bool
   return true;
 }
 
-/** Moves what this slice has replied to the job, because other clients need the region. Applies the limits of replies. */
+/**
+ * Moves what this slice has replied to the job, because other clients need the region. Applies the limits of replies.
+ */
 function keepText(job: Job): void {
   const length = replyAt - replyMark;
   if (replyLost) return;
-  // A row takes at least a quarter as many bytes in the reply as in the part. A group may have far fewer rows than its part.
+  // A row takes at least a quarter as many bytes in the reply as in the part. A group may have far fewer rows than its
+  // part.
   const least = max(job.text.length + length, Query.groupLabel == 0 ? job.part.length >> 2 : 0);
   const start = replyMark;
   dropReply();

@@ -85,7 +85,10 @@ function isAlive(e: usize): bool {
   return holdsSamples(seriesOf(e)) || (seriesOf(e).count > 0 && !isDead(seriesOf(e)));
 }
 
-/** Returns whether the source or a destination has samples to show, or a hold. Then all stay, so that the rules work when a sensor returns. */
+/**
+ * Returns whether the source or a destination has samples to show, or a hold. Then all stay, so that the rules work
+ * when a sensor returns.
+ */
 function isFamilyAlive(database: Database, member: Series): bool {
   const source = sourceOf(database, member, false);
   if (isAlive(source)) return true;

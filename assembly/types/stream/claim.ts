@@ -62,7 +62,9 @@ let minIdle: i64 = 0;
 let force: bool = false;
 /** Whether the entry need not exist: see `writeForce` in rewrite/stream.ts. */
 let forcesMissing: bool = false;
-/** The journal gets the command as it is. A replica may have another time and count for the delivery than its primary. */
+/**
+ * The journal gets the command as it is. A replica may have another time and count for the delivery than its primary.
+ */
 let isVerbatim: bool = false;
 let justId: bool = false;
 let retryCount: i64 = -1;

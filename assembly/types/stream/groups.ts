@@ -96,7 +96,8 @@ export function xGroup(): void {
   if (!makeStream) {
     if (e == 0) {
       replyError(
-        "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the MKSTREAM option to create an empty stream automatically.",
+        "ERR The XGROUP subcommand requires the key to exist. \
+Note that for CREATE you may want to use the MKSTREAM option to create an empty stream automatically.",
       );
       return;
     }

@@ -107,13 +107,15 @@ function checkPair(database: Database, index: u32): bool {
   if (isMark(id, DOLLAR)) {
     if (!ofGroup) return true;
     return refuse(
-      "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty result set.",
+      "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by \
+specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty result set.",
     );
   }
   if (isMark(id, PLUS)) {
     if (!ofGroup) return true;
     return refuse(
-      "ERR The + ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The + ID would just return an empty result set.",
+      "ERR The + ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by \
+specifying a proper ID, or use the > ID to get new messages. The + ID would just return an empty result set.",
     );
   }
   if (claimIdleMs >= 0 && !prepareClaim(Group.at(groupIn(e)))) return false;
@@ -307,7 +309,10 @@ function hasReadyStream(database: Database): bool {
   return false;
 }
 
-/** Replies the entries of the key that has become ready, or blocks again. From Redis 7.2 on, the whole command runs instead. */
+/**
+ * Replies the entries of the key that has become ready, or blocks again. From Redis 7.2 on, the whole command runs
+ * instead.
+ */
 function serveAgain(database: Database): void {
   for (let i: u32 = 0; i < keyCount; i++) {
     const index = firstKey + i;

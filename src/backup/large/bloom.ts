@@ -1,4 +1,7 @@
-/** Divides a large Bloom filter into BF.LOADCHUNK commands. `assembly/rdb/bloom.ts` and `assembly/structures/bloom/header.ts` describe the formats. */
+/**
+ * Divides a large Bloom filter into BF.LOADCHUNK commands. `assembly/rdb/bloom.ts` and
+ * `assembly/structures/bloom/header.ts` describe the formats.
+ */
 import { ModuleItem, RdbDamage } from "../rdb/format.ts";
 import type { RdbInput } from "../rdb/input.ts";
 import { expectItem, readDouble, readUnsigned } from "./module-items.ts";
@@ -6,7 +9,9 @@ import { Indivisible, type Splitter } from "./splitter.ts";
 
 const FILTER_BYTES = 20;
 const LAYER_BYTES = 53;
-/** Options and limits, as in `assembly/structures/bloom/filter.ts`. The engine judges a filter that is outside of them. */
+/**
+ * Options and limits, as in `assembly/structures/bloom/filter.ts`. The engine judges a filter that is outside of them.
+ */
 const option = { anySize: 1n, wideHashes: 4n, fixed: 8n };
 const most = { layers: 1075, positions: 1075, layerBytes: 512 * 2 ** 20, expansion: 2 ** 32 - 1 };
 

@@ -99,7 +99,8 @@ function endOfHead(input: RdbInput): number {
   const hasSource = readUnsigned(input) !== 0n;
   skipItems(hasSource ? 3 : 2);
   skipItems(2 * Number(readUnsigned(input)));
-  // Rules differ in length, but each has one string. The next string belongs to the first chunk, so count back from there.
+  // Rules differ in length, but each has one string. The next string belongs to the first chunk, so count back from
+  // there.
   const starts: number[] = [];
   for (let strings = Number(readUnsigned(input)) + 1; strings > 0; ) {
     if (starts.push(input.position) > numbers + 2) starts.shift();

@@ -1,6 +1,6 @@
 /**
- * A large value is built under a temporary name, so that no other client uses it before it is complete. The temporary key
- * expires unless the tool keeps renewing it, so an interrupted restore leaves nothing behind.
+ * A large value is built under a temporary name, so that no other client uses it before it is complete. The temporary
+ * key expires unless the tool keeps renewing it, so an interrupted restore leaves nothing behind.
  */
 import { keyHashSlot } from "../../base/redis/hash-slot.ts";
 import { STAGING_PREFIX } from "../../resp/site-instructions.ts";

@@ -1,7 +1,7 @@
 /**
- * Writes the pending entries of a stream as XCLAIM and XNACK commands. A file lists their times and counts for the whole
- * group, sorted by ID, and then the IDs of each consumer. To join both in bounded memory, this holds one section of the
- * group's list at a time, and reads the consumers again for each section.
+ * Writes the pending entries of a stream as XCLAIM and XNACK commands. A file lists their times and counts for the
+ * whole group, sorted by ID, and then the IDs of each consumer. To join both in bounded memory, this holds one section
+ * of the group's list at a time, and reads the consumers again for each section.
  */
 import { freeBuffer } from "../../base/bytes/bytes.ts";
 import { RdbDamage, RdbType, STREAM_ID_BYTES } from "../rdb/format.ts";
@@ -10,7 +10,10 @@ import { skipConsumerTimes, skipPending } from "../rdb/skip.ts";
 import type { CommandOutput, Writing } from "./command-output.ts";
 
 const SECTION_ENTRIES = 65_536;
-/** An entry of a section has its ID, the time of its last delivery, the number of deliveries, and whether a list has named it. */
+/**
+ * An entry of a section has its ID, the time of its last delivery, the number of deliveries, and whether a list has
+ * named it.
+ */
 const TIME_OFFSET = STREAM_ID_BYTES;
 const COUNT_OFFSET = TIME_OFFSET + 8;
 const NAMED_OFFSET = COUNT_OFFSET + 8;
@@ -88,7 +91,10 @@ function readSection(input: RdbInput, section: Buffer, lastId: Buffer): Buffer {
   return section;
 }
 
-/** Reads the IDs of a consumer, or the released ones, and writes those that are in the section. Returns the length of the list. */
+/**
+ * Reads the IDs of a consumer, or the released ones, and writes those that are in the section. Returns the length of
+ * the list.
+ */
 function* writeList(
   input: RdbInput,
   section: Buffer,

@@ -23,7 +23,10 @@ import { writePending } from "./stream-pending.ts";
 const PENDING_AT_ONCE_MAX = 16_384;
 /** The memory of a pending entry, with its places in the lists of its group and its consumer. */
 const PENDING_BYTES = 72;
-/** The length, and two numbers each for the last, the first and the largest deleted ID. The count of added entries follows. */
+/**
+ * The length, and two numbers each for the last, the first and the largest deleted ID. The count of added entries
+ * follows.
+ */
 const COUNTERS = 7;
 
 const DELETED = 1;
@@ -187,7 +190,10 @@ function readNames(node: ListpackReader): Word[] {
   return names;
 }
 
-/** XSETID refuses a deleted ID above the last ID. Such a mark only makes the lag of a group unknown, and so does the last ID. */
+/**
+ * XSETID refuses a deleted ID above the last ID. Such a mark only makes the lag of a group unknown, and so does the
+ * last ID.
+ */
 function* writeCounters({ last, largestDeleted, added }: State, output: CommandOutput): Writing {
   const deleted = largestDeleted > last ? last : largestDeleted;
   yield* output.command(

@@ -1,4 +1,7 @@
-/** The numbers of the RDB format that the tools need to find and divide values. `assembly/rdb/format.ts` describes the format. */
+/**
+ * The numbers of the RDB format that the tools need to find and divide values. `assembly/rdb/format.ts` describes the
+ * format.
+ */
 
 export enum Opcode {
   HashTemplate = 242,

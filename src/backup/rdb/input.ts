@@ -1,4 +1,6 @@
-/** Reads the numbers and strings of RDB data of any length, through a window of fixed size. Damage throws `RdbDamage`. */
+/**
+ * Reads the numbers and strings of RDB data of any length, through a window of fixed size. Damage throws `RdbDamage`.
+ */
 import { latin1 } from "../../base/bytes/bytes.ts";
 import { RdbDamage } from "./format.ts";
 import { decompress, LZF_BUFFER_BYTES } from "./lzf.ts";

@@ -1,4 +1,7 @@
-/** Finds the end of each record and value of an RDB file, without decoding them. The files in `assembly/rdb` describe the formats. */
+/**
+ * Finds the end of each record and value of an RDB file, without decoding them. The files in `assembly/rdb` describe
+ * the formats.
+ */
 import {
   ModuleItem,
   Opcode,
@@ -139,7 +142,10 @@ function skipStreamState(input: RdbInput, type: number): void {
   input.skipLengths(2);
 }
 
-/** Skips the consumer groups of a stream, and returns the number of pending entries. `onList` gets the place of each list of them. */
+/**
+ * Skips the consumer groups of a stream, and returns the number of pending entries. `onList` gets the place of each
+ * list of them.
+ */
 export function skipGroups(
   input: RdbInput,
   type: number,

@@ -16,7 +16,9 @@ export class ByteSink {
     this.buffer[this.length++] = value;
   }
 
-  /** Appends bytes, or a text with one character for each byte. Some replies have hundreds of thousands of short ones. */
+  /**
+   * Appends bytes, or a text with one character for each byte. Some replies have hundreds of thousands of short ones.
+   */
   append(text: string | Uint8Array): void {
     if (typeof text === "string") this.appendText(text);
     else this.appendPart(text, 0, text.length);

@@ -109,7 +109,9 @@ export function copyBytes(
   else for (let at = 0; at < length; at++) target[to + at] = source[from + at] as number;
 }
 
-/** Frees a buffer at once, so that the next one gets its pages. The runtime would leave hundreds of megabytes of them. */
+/**
+ * Frees a buffer at once, so that the next one gets its pages. The runtime would leave hundreds of megabytes of them.
+ */
 export function freeBuffer(bytes: Uint8Array): void {
   (bytes.buffer as ArrayBuffer).transfer(0);
 }

@@ -9,7 +9,10 @@ export interface MessagePackLimits {
 
 type Fault = "tooDeep" | "tooMany" | "hasObject";
 
-/** The decoder reserves memory for each array that is announced, so depth and size are checked before. Throws if the body ends early. */
+/**
+ * The decoder reserves memory for each array that is announced, so depth and size are checked before. Throws if the
+ * body ends early.
+ */
 export function checkMessagePack(
   body: Uint8Array,
   limits: MessagePackLimits,

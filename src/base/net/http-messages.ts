@@ -21,7 +21,10 @@ export interface HttpRequest {
 /** A text is sent as UTF-8. A list has at least one part. */
 export type Content = string | Uint8Array | readonly Uint8Array[];
 
-/** Returns the headers that let the sender's page read the response; undefined if `http-rest-origins` does not allow that. */
+/**
+ * Returns the headers that let the sender's page read the response; undefined if `http-rest-origins` does not allow
+ * that.
+ */
 export function corsHeaders(
   headers: HttpRequest["headers"],
   origins: string,

@@ -13,8 +13,8 @@ export interface StreamPoint {
 
 export interface Lineage extends StreamPoint {
   /**
-   * The earlier IDs, the oldest first, each with the offset at which its successor began to write. Only the first ones may
-   * be missing: with a gap, or a point that is too early, two histories would seem to part earlier than they do.
+   * The earlier IDs, the oldest first, each with the offset at which its successor began to write. Only the first ones
+   * may be missing: with a gap, or a point that is too early, two histories would seem to part earlier than they do.
    */
   readonly ancestors: readonly StreamPoint[];
 }

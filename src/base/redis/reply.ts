@@ -42,7 +42,9 @@ export type ReplyValue =
   | { readonly kind: "encoded"; readonly bytes: Uint8Array }
   | KeptReply;
 
-/** A reply that never changes. It is created and encoded when a protocol first needs it, and only its bytes are kept. */
+/**
+ * A reply that never changes. It is created and encoded when a protocol first needs it, and only its bytes are kept.
+ */
 export class KeptReply {
   readonly kind = "kept";
   private resp2: Uint8Array | undefined;

@@ -7,7 +7,9 @@ export const unitMs = { ms: 1, s: 1000, m: 60_000, min: 60_000, h: 3_600_000, d:
 /** What a number without a unit can mean. */
 export type BareUnit = "ms" | "s";
 
-/** Returns the whole milliseconds of a text such as `500ms`, `1.5s` or `1 d 12 h`, or undefined if it is no duration. */
+/**
+ * Returns the whole milliseconds of a text such as `500ms`, `1.5s` or `1 d 12 h`, or undefined if it is no duration.
+ */
 export function parseDuration(typed: string, bareUnit: BareUnit): number | undefined {
   const text = /^[\d.]+$/.test(typed) ? typed + bareUnit : typed;
   let sum = 0;

@@ -1,6 +1,6 @@
 /**
- * Formats a size in megabytes for display. The rounded forms give whole megabytes: use `"rounded up"` for a requirement,
- * and `"rounded down"` for an allowance.
+ * Formats a size in megabytes for display. The rounded forms give whole megabytes: use `"rounded up"` for a
+ * requirement, and `"rounded down"` for an allowance.
  */
 export function megabytes(
   bytes: number,

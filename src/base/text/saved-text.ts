@@ -44,7 +44,9 @@ export function returnsEndLines(text: string, { hasQuotes }: TextFormat): boolea
   return /\r[^ \t\r]/.test(hasQuotes ? outsideQuotes(text) : text);
 }
 
-/** Returns the line without what is in straight quotes: `a "b c" d` becomes `a "" d`. An open quote lasts to the end. */
+/**
+ * Returns the line without what is in straight quotes: `a "b c" d` becomes `a "" d`. An open quote lasts to the end.
+ */
 export function outsideQuotes(line: string): string {
   const quotes = /["']/g;
   let outside = "";

@@ -36,7 +36,9 @@ const characterSlips: readonly Slip[] = [
   },
 ];
 
-/** Returns the end of a sentence about the first misleading character in the text, such as "has a no-break space ...". */
+/**
+ * Returns the end of a sentence about the first misleading character in the text, such as "has a no-break space ...".
+ */
 export function characterSlip(text: string): string | undefined {
   if (text.includes(colorCode)) return "has terminal color codes. Type the line again.";
   if (!/[\x80-\xff]/.test(text)) return undefined;

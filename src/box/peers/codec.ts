@@ -1,6 +1,6 @@
 /**
- * Encodes and decodes reports as MessagePack. Encoding and validating one takes a millisecond, and usually only its clock
- * differs from the last one. So the clock is the last field, and the bytes before it are cached.
+ * Encodes and decodes reports as MessagePack. Encoding and validating one takes a millisecond, and usually only its
+ * clock differs from the last one. So the clock is the last field, and the bytes before it are cached.
  */
 
 import { decode, encode } from "@msgpack/msgpack";

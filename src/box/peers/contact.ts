@@ -80,7 +80,10 @@ export class Contact {
     this.heartbeatLink?.sendHeartbeat(wallMs);
   }
 
-  /** Dials again now, unless the link is open. That also replaces a running dial, which may be waiting for a lost packet. */
+  /**
+   * Dials again now, unless the link is open. That also replaces a running dial, which may be waiting for a lost
+   * packet.
+   */
   hurry(): void {
     if (this.link !== undefined) return;
     this.pauseMs = this.settings.times.redialMs;

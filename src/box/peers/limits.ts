@@ -19,8 +19,8 @@ export const boxAddressesMax = 8;
 export const boxWakeBytes = 256;
 export const boxLinkTimes = {
   /**
-   * The timeout for connecting and the handshakes, which take four round trips. It exceeds the three seconds that the kernel
-   * needs to find that a host on the same network is off.
+   * The timeout for connecting and the handshakes, which take four round trips. It exceeds the three seconds that the
+   * kernel needs to find that a host on the same network is off.
    */
   proofMs: 5000,
   /**

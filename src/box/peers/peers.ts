@@ -1,6 +1,6 @@
 /**
- * The connections between boxes. The only request is "here is my report, give me yours". Each box dials the ones that it
- * calls and keeps these links, so two boxes have one for each direction.
+ * The connections between boxes. The only request is "here is my report, give me yours". Each box dials the ones that
+ * it calls and keeps these links, so two boxes have one for each direction.
  */
 
 import { silences } from "../../health/box-phrases.ts";

@@ -64,7 +64,10 @@ const flag = z.boolean();
 
 /** Names and IDs are compared between boxes, so an invalid one is refused instead of being cleaned up. */
 const word = z.string().check(z.maxLength(boxTextLengthMax), z.regex(/^[^\p{C}\p{Z}]*$/u));
-/** A sentence is only displayed, and may quote any error. So it is shortened and made printable instead of being refused. */
+/**
+ * A sentence is only displayed, and may quote any error. So it is shortened and made printable instead of being
+ * refused.
+ */
 const sentence = z.pipe(
   z.string(),
   z.transform((text) => printableUnicode(toByteText(text.slice(0, boxTextLengthMax)))),

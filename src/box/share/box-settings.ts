@@ -53,7 +53,9 @@ const laterUplinkOptions: readonly UplinkOption[] = [
   ["uplink-maxlen", "centre-maxlen", lengthProblem],
   /** How long the centre keeps samples, such as `48h` or `365d`. */
   ["uplink-retention", "centre-retention", retentionProblem],
-  /** With `yes`, deletes stream entries at the site once they are sent and all consumer groups have acknowledged them. */
+  /**
+   * With `yes`, deletes stream entries at the site once they are sent and all consumer groups have acknowledged them.
+   */
   ["uplink-outbox", "outbox", switchProblem],
   /** Replaces `uplink-outbox`, and turns the outbox on only for the streams with these patterns, all on one line. */
   ["uplink-outbox-keys", "outbox-keys", keysProblem],
@@ -133,7 +135,11 @@ export function boxSettingsOf(rows: readonly (readonly string[])[]): Settings | 
   if (count(/^backup-(?!configuration$)/) > 0 && !settings.has("backup-target"))
     return "the settings for backups need backup-target";
   if (count(/^uplink-/) > 0 && count(/^uplink-(?:target|keys|prefix)$/) < 3)
-    return "an uplink needs uplink-target, uplink-keys and uplink-prefix. To add them together, save the output of atoll config show, add the lines, and give that file to atoll config apply. To remove them, unset them together";
+    return (
+      "an uplink needs uplink-target, uplink-keys and uplink-prefix. To add them together, save the output of " +
+      "atoll config show, add the lines, and give that file to atoll config apply. " +
+      "To remove them, unset them together"
+    );
   for (const list of [KEYS, OUTBOX_KEYS]) {
     if (pairs.filter(([name]) => name === list).length > 1)
       return `${list} needs all its patterns on one line`;
@@ -160,7 +166,11 @@ function withOutboxKeys(settings: Map<string, string>): Settings | string {
     settings.get("uplink-outbox") === "no" ||
     names.indexOf("uplink-outbox") > names.indexOf(OUTBOX_KEYS)
   )
-    return "uplink-outbox-keys replaces uplink-outbox, so they cannot be combined. To protect all streams, set uplink-outbox-keys to '*'. To turn the outbox off, run atoll config unset uplink-outbox-keys uplink-outbox-groups";
+    return (
+      "uplink-outbox-keys replaces uplink-outbox, so they cannot be combined. To protect all streams, set " +
+      "uplink-outbox-keys to '*'. " +
+      "To turn the outbox off, run atoll config unset uplink-outbox-keys uplink-outbox-groups"
+    );
   settings.delete("uplink-outbox");
   return settings.set("uplink-outbox-groups", settings.get("uplink-outbox-groups") ?? "1");
 }
@@ -200,7 +210,8 @@ export function ignoredUplinkSettings(
     )
     .map(
       ({ name }) =>
-        `${name} has release 0.4, and cannot run the uplink with ${OUTBOX_KEYS}, so nothing is sent while no newer box is up; upgrade it`,
+        `${name} has release 0.4, and cannot run the uplink with ${OUTBOX_KEYS}, ` +
+        "so nothing is sent while no newer box is up; upgrade it",
     );
   return boxes
     .filter(({ release, isWitness }) => !isWitness && hasOutdatedUplink(release))

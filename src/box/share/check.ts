@@ -20,9 +20,15 @@ import { NO_PEER_CHECKS, PEER_CHECKS, problemAsNode, reservation } from "../sett
 import { boxLineProblem, boxSettingsOf, isForBoxes } from "./box-settings.ts";
 import { DELETED_USER, type ParsedSiteConfig, rulesOf } from "./config.ts";
 
-/** Directives that cannot be shared: they name files, ports or addresses, or decide whether a node finds and loads its data. */
-const OF_ONE_BOX =
-  /^(?:include|loadmodule|(?:log|acl)file|(?:db|append)filename|append(?:dirname|only)|unixsocket.*|tls-.*|(?:cluster|replica)-announce-.*|http-(?:port|bind|tls.*)|(?:cluster-)?databases|cluster-preferred-endpoint-type)$/;
+/**
+ * Directives that cannot be shared: they name files, ports or addresses, or decide whether a node finds and loads its
+ * data.
+ */
+const OF_ONE_BOX = new RegExp(
+  "^(?:include|loadmodule|(?:log|acl)file|(?:db|append)filename|append(?:dirname|only)|unixsocket.*|" +
+    "tls-.*|(?:cluster|replica)-announce-.*|http-(?:port|bind|tls.*)|(?:cluster-)?databases|" +
+    "cluster-preferred-endpoint-type)$",
+);
 
 /**
  * The lowest client limits that the shared configuration may set. Boxes and nodes connect as clients too, and need
@@ -87,7 +93,10 @@ function rowProblem(
   if (/key-\w+-delay$/.test(name))
     return `${name} is for tests, and could keep the nodes from starting`;
   if (PEER_CHECKS.test(name))
-    return `${name} cannot be set: ${NO_PEER_CHECKS}. For the HTTP port, put it into each ${SITE_CONFIG} with http-tls yes`;
+    return (
+      `${name} cannot be set: ${NO_PEER_CHECKS}. ` +
+      `For the HTTP port, put it into each ${SITE_CONFIG} with http-tls yes`
+    );
   if (name === "appendonly" && isDurable) return `${name} cannot be set: ${NEEDS_LOG}`;
   if (OF_ONE_BOX.test(name))
     return `${name} depends on the files or addresses of a box; put it into each ${SITE_CONFIG}`;

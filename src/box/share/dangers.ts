@@ -46,7 +46,8 @@ export function dangersOf(
     ...nodeDangers(before, after, boxes),
     /^\d+$/.test(interval) &&
       Number(interval) < secondsMin &&
-      `backup-interval ${interval} means seconds, so new backups soon replace all old ones. Write ${interval}h, or ${interval}s`,
+      `backup-interval ${interval} means seconds, so new backups soon replace all old ones. ` +
+        `Write ${interval}h, or ${interval}s`,
     surplus > 0 && `backup-keep ${keptBy(after)} deletes up to ${surplus} backups`,
     before.has("backup-key-file") &&
       !after.has("backup-key-file") &&
@@ -96,12 +97,14 @@ function uplinkDangers(before: Settings, after: Settings): (string | false)[] {
       "uplink-outbox deletes all entries at the site that are sent and acknowledged, including existing ones",
     hadOutbox &&
       hasOtherStreams &&
-      `the outbox's group stays in streams that the uplink no longer sends, so ACKED deletes nothing there. First run atoll config unset ${outboxNames.join(" ")}, or run atoll uplink remove afterwards`,
+      "the outbox's group stays in streams that the uplink no longer sends, so ACKED deletes nothing there. " +
+        `First run atoll config unset ${outboxNames.join(" ")}, or run atoll uplink remove afterwards`,
     hadOutbox &&
       oldCentre !== undefined &&
       newCentre !== undefined &&
       oldCentre !== newCentre &&
-      `the outbox keeps all new entries for the former address too, until you run atoll uplink remove --outbox-of=${shellWord(oldCentre)}`,
+      "the outbox keeps all new entries for the former address too, " +
+        `until you run atoll uplink remove --outbox-of=${shellWord(oldCentre)}`,
   ];
 }
 

@@ -107,7 +107,10 @@ export class ShareDesk {
     const version = versionName(this.keeper.shared.version);
     return this.keeper.memberLines().flatMap(({ name, silence, nodes }) => {
       if (silence !== undefined)
-        return `${name} ${silence}, and ${isEdit ? "gets the change when it returns" : "may have a newer configuration"}`;
+        return (
+          `${name} ${silence}, and ` +
+          `${isEdit ? "gets the change when it returns" : "may have a newer configuration"}`
+        );
       if (!isEdit) return [];
       if (nodes.some(({ site }) => site?.configVersion !== version))
         return `the nodes of ${name} do not have the change yet`;

@@ -67,7 +67,8 @@ export function setLine(
     return refused("set user needs a name and all rules of that user, each as its own argument");
   if (name === "requirepass" && first === "")
     return refused(
-      `a site always has a password. To use the password derived from its secret, ${restrictsDefault(config) ? KEEP_RULES : "unset requirepass"}`,
+      "a site always has a password. To use the password derived from its secret, " +
+        `${restrictsDefault(config) ? KEEP_RULES : "unset requirepass"}`,
     );
 
   const known = checkedWith(config, [], isDurable);
@@ -115,7 +116,8 @@ export function unsetLines(
       if (found.name === "user") return refused("to remove a user, write unset user NAME");
       if (found.name === "requirepass" && restrictsDefault(config))
         return refused(
-          `the user default has rules besides its password. To keep them, ${KEEP_RULES}. To remove them too, unset user default`,
+          `the user default has rules besides its password. To keep them, ${KEEP_RULES}. ` +
+            "To remove them too, unset user default",
         );
       if (found.name === "requirepass") removeUser("default");
       else if (!config.settings.delete(found.name)) absent.push(found.name);
@@ -141,7 +143,8 @@ export function lockOuts(
   const inability = inabilityOf(users.get(name) ?? []);
   if (inability === undefined) return [];
   return [
-    `${verb} replaces all rules, so the user ${asArgument(name)} could not ${inability}. Give on, a password, keys and commands, or add single rules with ACL SETUSER`,
+    `${verb} replaces all rules, so the user ${asArgument(name)} could not ${inability}. ` +
+      "Give on, a password, keys and commands, or add single rules with ACL SETUSER",
   ];
 }
 

@@ -67,7 +67,8 @@ export function nodeDangers(
   return [
     onAnyCopy((node, inEffect) => memoryDanger(node, inEffect, plannedBytes)),
     tooSmall &&
-      `the memory of ${tooSmall.shown} fits a maxmemory of at most ${maxmemoryText(tooSmall.shareBytes)}. With more, the site is at risk, and a shard still stops growing when that box is full`,
+      `the memory of ${tooSmall.shown} fits a maxmemory of at most ${maxmemoryText(tooSmall.shareBytes)}. ` +
+        "With more, the site is at risk, and a shard still stops growing when that box is full",
     isSwitchedOn("ts-retention-follows-clock") &&
       "ts-retention-follows-clock deletes each time series whose samples are older than its retention",
     onAnyCopy((node, inEffect) => replicasDanger(node, inEffect, replicas)),
@@ -78,8 +79,8 @@ export function nodeDangers(
 }
 
 /**
- * A node takes a new value only if the shared line changes and its box does not override it (`node-share.ts`). A box that
- * has not reported its directives is assumed to override none.
+ * A node takes a new value only if the shared line changes and its box does not override it (`node-share.ts`). A box
+ * that has not reported its directives is assumed to override none.
  */
 function inEffectOn(box: RunningBox, before: Settings, after: Settings): InEffect {
   return (name, reported) => {

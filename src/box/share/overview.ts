@@ -1,4 +1,6 @@
-/** What a box knows about the settings of its whole site, for `atoll config get` and for backups of the configuration. */
+/**
+ * What a box knows about the settings of its whole site, for `atoll config get` and for backups of the configuration.
+ */
 import { toByteText } from "../../base/bytes/bytes.ts";
 import { containsSecret } from "../../base/text/secret-text.ts";
 import { parseCommandLine } from "../../config/command-line.ts";

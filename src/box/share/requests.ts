@@ -91,7 +91,8 @@ export async function answerShare(request: ShareRequest, host: ShareHost): Promi
 }
 
 const PASSWORD_ENDS =
-  "with this change, clients can no longer log in as the user default with a password that you have not given it, such as the one derived from the secret";
+  "with this change, clients can no longer log in as the user default with a password that you have not given " +
+  "it, such as the one derived from the secret";
 
 async function carryOut(edit: Edit | string, host: ShareHost): Promise<ShareReply> {
   if (typeof edit === "string") return { refusal: edit, lines: [], warnings: [] };
@@ -113,7 +114,9 @@ async function carryOut(edit: Edit | string, host: ShareHost): Promise<ShareRepl
     return text.length <= sharedConfigBytesMax
       ? text
       : {
-          refusal: `the site's users and settings may take up at most ${sharedConfigBytesMax / 1024} KB, including deleted-user lines`,
+          refusal:
+            `the site's users and settings may take up at most ${sharedConfigBytesMax / 1024} KB, ` +
+            "including deleted-user lines",
         };
   };
   const refusal = edit.isTrial ? refusalOf(change(host.text)) : await host.edit(change);
@@ -159,7 +162,10 @@ async function applying(
   const base = new RegExp(`${BASE_MARK}[0-9a-f]{12}`).exec(cleanText(file))?.[0];
   const next: Edit["next"] = (_, before, stored) => {
     if (base !== undefined && base !== baseLine(stored) && formatSiteConfig(checked) !== stored)
-      return `the configuration has changed since atoll config show made this file. Show it again, or remove the line "${base}" to overwrite those changes`;
+      return (
+        "the configuration has changed since atoll config show made this file. " +
+        `Show it again, or remove the line "${base}" to overwrite those changes`
+      );
     const text = { settings: new Map(checked.settings), users: new Map(checked.users) };
     keepDeleted(before, text, host, true);
     // Keep `cluster-shared-users yes` if the file does not mention it. A mere omission must not make ACL DELUSER affect
@@ -228,7 +234,10 @@ function passwordProblem({ users }: ParsedSiteConfig, host: ShareHost): string |
   if (ownUsers.includes("default"))
     return `the files of a box define the user default, and requirepass would give that user all rights. ${advice}`;
   if (ownUsers.includes(undefined))
-    return `a box has not reported whether it restricts the user default, and requirepass would give that user all rights. ${advice}`;
+    return (
+      "a box has not reported whether it restricts the user default, " +
+      `and requirepass would give that user all rights. ${advice}`
+    );
   return undefined;
 }
 

@@ -11,8 +11,10 @@ import { DEFAULT_USER, holdsCredentials, isSensitive, type SiteOverview } from "
 type LocalSetting = SavedConfiguration["local"][number];
 
 /** Directives for which any non-default value admits more clients, or gives them more permissions. */
-const OPENS_ACCESS =
-  /^(?:enable-.*|acl-pubsub-default|http-(?:auth|bind|dashboard(?:-hosts)?|rest(?:-origins|-.*token)?)|cluster-plain-(?:loopback|socket)-user)$/;
+const OPENS_ACCESS = new RegExp(
+  "^(?:enable-.*|acl-pubsub-default|http-(?:auth|bind|dashboard(?:-hosts)?|rest(?:-origins|-.*token)?)|" +
+    "cluster-plain-(?:loopback|socket)-user)$",
+);
 /** Directives for which any non-default value restricts access. None of them is allowed in the shared configuration. */
 const GUARDS_ACCESS = /^(?:cluster-require-tls|http-(?:token|tls|tls-auth-clients))$/;
 const REPLICAS_MIN = "min-replicas-to-write";
@@ -87,7 +89,8 @@ export function planRestore(
   const notes = [...keepRestrictions(text, saved, site.boxes), ...missingParts(saved, site.boxes)];
   if (Number(text.settings.get(REPLICAS_MIN)) > replicaCount) {
     notes.push(
-      `${REPLICAS_MIN} ${text.settings.get(REPLICAS_MIN)} is left out, because a primary of this site has fewer replicas and would refuse all writes.`,
+      `${REPLICAS_MIN} ${text.settings.get(REPLICAS_MIN)} is left out, ` +
+        "because a primary of this site has fewer replicas and would refuse all writes.",
     );
     text.settings.delete(REPLICAS_MIN);
   }
@@ -96,7 +99,8 @@ export function planRestore(
   const openings = site.boxes.filter(hasReported).flatMap((box) => openingsOf(box, saved, text));
   if (openings.length > 0)
     notes.push(
-      `This site may allow more access than the one that was backed up: ${openings.join("; ")}. If that is not intended, change ${SITE_CONFIG} or the options of atoll up, and restart the box.`,
+      `This site may allow more access than the one that was backed up: ${openings.join("; ")}. ` +
+        `If that is not intended, change ${SITE_CONFIG} or the options of atoll up, and restart the box.`,
     );
   return {
     text: withTargets(text, targetsIn(parseSiteConfig(site.text))),
@@ -147,7 +151,8 @@ function keepRestrictions(
   if (isUnprotected || omitted.includes(DEFAULT_USER)) {
     text.users.set("default", ["off"]);
     notes.push(
-      "The user default is turned off, because its password and rules are not in the backup. Define it again with atoll config set user default RULE...",
+      "The user default is turned off, because its password and rules are not in the backup. " +
+        "Define it again with atoll config set user default RULE...",
     );
   }
   return notes;
@@ -164,7 +169,8 @@ function missingParts(saved: SavedConfiguration, boxes: readonly BoxLine[]): str
   const missing = [...names].filter((name) => !allHave(boxes, name));
   if (missing.length > 0)
     notes.push(
-      `The boxes of the saved site had the following settings in their ${SITE_CONFIG} or on their command line, which no backup holds. Set them again: ${missing.join(", ")}.`,
+      `The boxes of the saved site had the following settings in their ${SITE_CONFIG} or on their command line, ` +
+        `which no backup holds. Set them again: ${missing.join(", ")}.`,
     );
   if (saved.omitted.length > 0)
     notes.push(

@@ -47,7 +47,8 @@ s3://bucket/name. After an interruption, the same command continues the upload.`
     ),
     unpack: flag("write a backup as plain RDB files"),
     "with-configuration": flag(
-      "on a box of a site: also save its shared settings and users, with their password hashes; with --unpack: also write them to shared.conf",
+      "on a box of a site: also save its shared settings and users, with their password hashes; with --unpack: " +
+        "also write them to shared.conf",
     ),
     ...commonOptions,
   },

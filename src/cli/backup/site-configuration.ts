@@ -56,7 +56,8 @@ export async function findLocalSite(
   if (!holdsBox(directory))
     throw new BackupFault(
       accessProblem(directory) ??
-        `--with-configuration works only on a box of the site, and there is none in ${directory}. Set its directory with --dir`,
+        `--with-configuration works only on a box of the site, and there is none in ${directory}. ` +
+          "Set its directory with --dir",
     );
   const overview = await overviewOf(directory);
   const [first, ...others] = knownShards ?? (await findShards(tool, address));
@@ -81,7 +82,9 @@ export async function checkLogin({ shards }: LocalSite): Promise<void> {
     );
 }
 
-/** Checks the saved configuration as `atoll config apply` would, and prints what it would change. It changes nothing. */
+/**
+ * Checks the saved configuration as `atoll config apply` would, and prints what it would change. It changes nothing.
+ */
 export async function prepareConfiguration(
   tool: BackupTool,
   { directory, overview, shards }: LocalSite,
@@ -141,7 +144,8 @@ export async function prepareConfiguration(
         const changed = changedTargets(overview.text, text).join(", ");
         if (changed !== "")
           throw new Unfinished(
-            `${failure}, because somebody has changed ${changed} meanwhile. Set the saved values that you still want with atoll config: ${fromByteText(linesOf(plan.targets).join("; ")) || "(none)"}`,
+            `${failure}, because somebody has changed ${changed} meanwhile. Set the saved values that you still ` +
+              `want with atoll config: ${fromByteText(linesOf(plan.targets).join("; ")) || "(none)"}`,
           );
         await store(withTargets(parseSiteConfig(text), plan.targets), text, failure);
       }
@@ -164,7 +168,10 @@ function targetNotes({ text, targets }: RestorePlan, takesTargets: boolean): str
   if (changed.length === 0) return [];
   if (!takesTargets)
     return [
-      `The settings for backups and the uplink are left out, so that this site cannot write to the backup target or the centre of the original site: ${linesOf(changed).join("; ")}. If that site is gone, set them with atoll config, or restore with --with-targets.`,
+      "The settings for backups and the uplink are left out, " +
+        "so that this site cannot write to the backup target or the centre of the original site: " +
+        `${linesOf(changed).join("; ")}. ` +
+        "If that site is gone, set them with atoll config, or restore with --with-targets.",
     ];
   const needs = changed.filter(([name]) => name.endsWith("-file")).map(([, path]) => path);
   if (targets.get("backup-target")?.startsWith("s3:") && !targets.has("backup-credentials-file"))

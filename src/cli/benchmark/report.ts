@@ -7,7 +7,8 @@ import type { BenchmarkOptions } from "./options.ts";
 const milliseconds = (microseconds: number): string => (microseconds / 1000).toFixed(3);
 
 export const csvTitles =
-  '"test","rps","avg_latency_ms","min_latency_ms","p50_latency_ms","p95_latency_ms","p99_latency_ms","max_latency_ms"\n';
+  '"test","rps","avg_latency_ms","min_latency_ms","p50_latency_ms","p95_latency_ms","p99_latency_ms",' +
+  '"max_latency_ms"\n';
 
 export function liveLine(title: string, now: Progress, all: Progress): string {
   return (

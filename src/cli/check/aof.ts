@@ -63,7 +63,8 @@ The exit code is 0 if they are valid or were made valid, otherwise 1.`,
     fix: flag("truncate the last file where the damage begins; asks for confirmation"),
     "truncate-to-timestamp": text(
       "SECONDS",
-      "remove everything that was written after this Unix time; needs a file that was written with aof-timestamp-enabled yes",
+      "remove everything that was written after this Unix time; " +
+        "needs a file that was written with aof-timestamp-enabled yes",
     ),
   },
 } satisfies CommandTable;
@@ -227,7 +228,8 @@ function judgeReserved(
     ? "reserved space with parts of writes whose sync did not complete"
     : "unused reserved space";
   printLine(
-    `The log in ${name} ends at offset ${file.length}, followed by ${fileBytes - file.length} bytes of ${rest}. Atoll removes them when it starts. For Redis, stop the server and remove them with --fix.`,
+    `The log in ${name} ends at offset ${file.length}, followed by ${fileBytes - file.length} bytes of ${rest}. ` +
+      "Atoll removes them when it starts. For Redis, stop the server and remove them with --fix.",
   );
   if (!fix && isTorn)
     return failed(`AOF ${name} is not valid. Use the --fix option to try fixing it.`);
@@ -255,7 +257,8 @@ function cutAtTimestamp(
   if (!isLast) {
     return failed(
       `Failed to truncate AOF ${name} to timestamp ${secondsMax} to offset ${validEnd} because it is not the last file.
-If you insist, please delete all files after this file according to the manifest file and delete the corresponding records in manifest file manually. Then re-run redis-check-aof.`,
+If you insist, please delete all files after this file according to the manifest file and delete the corresponding \
+records in manifest file manually. Then re-run redis-check-aof.`,
     );
   }
   const failure = cut(file, validEnd, siblings);
@@ -266,7 +269,8 @@ If you insist, please delete all files after this file according to the manifest
   const untouched = failureOf(() => utimesSync(pathBytes(dirname(path)), new Date(), new Date()));
   if (untouched !== undefined)
     printLine(
-      `Could not update the modification time of the file's folder: ${untouched}. In a site, run touch on that folder, so that the node treats the shorter file as a restore.`,
+      `Could not update the modification time of the file's folder: ${untouched}. ` +
+        "In a site, run touch on that folder, so that the node treats the shorter file as a restore.",
     );
   return passed(`Successfully truncated AOF ${name} to timestamp ${secondsMax}`);
 }
@@ -308,7 +312,8 @@ function cut(file: CheckedFile, length: number, siblings: readonly string[]): st
   const isCopy = [file.path, ...siblings].some(hasPosition);
   if (!isCopy || isTorn(file, length)) return file.truncate(length);
   printLine(
-    "This is a durable copy. After truncation, its node does not count towards the majority until it has copied the data from another node.",
+    "This is a durable copy. After truncation, " +
+      "its node does not count towards the majority until it has copied the data from another node.",
   );
   return file.truncate(length, positionLine(voidMarker, length));
 }

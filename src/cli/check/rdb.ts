@@ -1,6 +1,7 @@
 /**
  * `atoll check-rdb`, also called through a link named `redis-check-rdb`: checks an RDB file. The engine decodes it as
- * the server would, but one key or one part of a large value at a time. Texts and exit codes are those of redis-check-rdb.
+ * the server would, but one key or one part of a large value at a time. Texts and exit codes are those of
+ * redis-check-rdb.
  */
 import { LoadStatus } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
@@ -130,7 +131,10 @@ function checksumVerdict(file: CheckedFile, length: number): string {
     : "RDB file was saved with checksum disabled: no check performed.";
 }
 
-/** Prints the auxiliary fields at the beginning of a file. The engine gets one byte at a time, so that their offsets are known. */
+/**
+ * Prints the auxiliary fields at the beginning of a file. The engine gets one byte at a time, so that their offsets are
+ * known.
+ */
 function printFields({ rdbReader }: Engine, head: Uint8Array): void {
   let decodedBytes = SIGNATURE_BYTES;
   let fieldCount = 0;

@@ -1,6 +1,6 @@
 /**
- * Finds a key that occurs twice in an RDB file, without holding all keys. In the first pass, a Bloom filter picks out the
- * few keys that may have occurred before. A second pass watches only those.
+ * Finds a key that occurs twice in an RDB file, without holding all keys. In the first pass, a Bloom filter picks out
+ * the few keys that may have occurred before. A second pass watches only those.
  */
 import type { StoredKey } from "../../backup/file-walk.ts";
 

@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { latin1Text, toByteText } from "../../base/bytes/bytes.ts";
 
 /**
- * Returns `words`, the last arguments of this process, as Latin-1. The runtime decodes arguments as UTF-8 and so damages
- * other bytes; the system still has them.
+ * Returns `words`, the last arguments of this process, as Latin-1. The runtime decodes arguments as UTF-8 and so
+ * damages other bytes; the system still has them.
  */
 export function byteArguments(words: readonly string[]): string[] {
   const isDamaged = (word: string): boolean => word.includes("\ufffd");

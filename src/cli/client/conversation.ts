@@ -119,7 +119,8 @@ export class Conversation {
   /** A node that cannot be reached is left, so that the next command has a chance. */
   private goBack(): void {
     this.output.printError(
-      "The cluster redirected the command to this address. If it is wrong for this machine, run 'atoll cluster check' for details.\n",
+      "The cluster redirected the command to this address. " +
+        "If it is wrong for this machine, run 'atoll cluster check' for details.\n",
     );
     [this.host, this.port] = this.beforeRedirect;
   }

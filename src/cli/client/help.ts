@@ -20,7 +20,10 @@ To set redis-cli preferences:
 Set your preferences in ~/.redisclirc
 `;
 
-/** Prints help for a command (its first words are enough) or for a group such as `@string`. Returns false if there is none. */
+/**
+ * Prints help for a command (its first words are enough) or for a group such as `@string`. Returns false if there is
+ * none.
+ */
 export async function printHelp(
   conversation: Conversation,
   topic: readonly string[],

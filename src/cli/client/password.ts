@@ -8,7 +8,10 @@ import { Output } from "./output.ts";
 
 export const passwordPrompt = "Please input password: ";
 
-/** From a terminal the password is read without showing it, else it is the first line of standard input. The result has one character for each byte. */
+/**
+ * From a terminal the password is read without showing it, else it is the first line of standard input. The result has
+ * one character for each byte.
+ */
 export async function readPassword(prompt: string, output: Output): Promise<string> {
   if (!isTerminal(0)) return readLine();
   return (await import("./terminal/interactive.ts")).askPassword(prompt, output);

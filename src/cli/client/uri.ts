@@ -44,7 +44,9 @@ export function parseUri(uri: string): ServerAddress | string {
   return address;
 }
 
-/** Libraries have many parameters of their own, so unknown ones are no error. Returns what is wrong with a known one. */
+/**
+ * Libraries have many parameters of their own, so unknown ones are no error. Returns what is wrong with a known one.
+ */
 function readQuery(query: string, address: ServerAddress): string | undefined {
   const ignored: string[] = [];
   for (const parameter of query.split("&").filter((each) => each !== "")) {

@@ -32,7 +32,9 @@ export const RUN_AGAIN = `Check the cause of that failure. ${AGAIN} It continues
 export const USE_A_BOX = instruction("use-a-box");
 export const NO_MEMBER = `No box with data answers; ${instruction("start-members")}.`;
 export const CHECK_NETWORK = `${instruction("check-both-ports")} ${AGAIN}`;
-export const NEW_ADDRESSES = `This box does not listen at the address by which the site knows it. ${instruction("use-new-addresses")} ${AGAIN}`;
+export const NEW_ADDRESSES =
+  "This box does not listen at the address by which the site knows it. " +
+  `${instruction("use-new-addresses")} ${AGAIN}`;
 export const SAVE_BACKUPS = instruction("save-backups");
 export const MERGE_VERSIONS = instruction("merge-versions");
 export const KEEP_VERSION = instruction("keep-version");
@@ -48,7 +50,9 @@ const repairableCodes: readonly CauseCode[] = [
   "disk-failing",
 ];
 
-/** Returns the notes for the first of the remaining steps. Nodes that will be forgotten must not return with their data. */
+/**
+ * Returns the notes for the first of the remaining steps. Nodes that will be forgotten must not return with their data.
+ */
 export function notesFor(steps: readonly Step[]): string[] {
   const expels = steps.some(({ kind }) => kind === "expel");
   return steps
@@ -106,7 +110,10 @@ export function forLostBoxes(site: SiteState, { causes }: Health): string {
   const awaited = awaitedBoxes(site);
   const witnesses = awaited.filter(({ isWitness }) => isWitness);
   const note = witnesses.length > 0 ? ` For ${boxNames(witnesses)}, that includes --witness.` : "";
-  return `${first}${spareNote(site)}${instruction("replace-lost-boxes", { boxes: boxNames(awaited) })}${note} ${AGAIN}${offer}${salvageAdvice(site, causes)}`;
+  return (
+    `${first}${spareNote(site)}${instruction("replace-lost-boxes", { boxes: boxNames(awaited) })}${note} ` +
+    `${AGAIN}${offer}${salvageAdvice(site, causes)}`
+  );
 }
 
 /** Returns what to do when `--alone` is refused. */
@@ -120,10 +127,14 @@ export function insteadOfAlone(site: SiteState): string {
 function spareNote(site: SiteState): string {
   const waiting = site.boxes.filter(({ isApplicant }) => isApplicant);
   if (waiting.length > 0)
-    return `The empty boxes so far (${boxNames(waiting)}) are not enough. Each lost box needs one, with --witness only if it was a witness. `;
+    return (
+      `The empty boxes so far (${boxNames(waiting)}) are not enough. ` +
+      "Each lost box needs one, with --witness only if it was a witness. "
+    );
   const isEarlier = answeringBoxes(site).every(({ isApplicant }) => isApplicant === undefined);
   return isEarlier && !answersInMajority(site)
-    ? "Stop this box and start it with this release first. Otherwise empty boxes join at once, and the old ones may not be able to return. "
+    ? "Stop this box and start it with this release first. " +
+        "Otherwise empty boxes join at once, and the old ones may not be able to return. "
     : "";
 }
 

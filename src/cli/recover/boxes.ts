@@ -26,7 +26,9 @@ export function aloneProblem(site: SiteState): string | undefined {
   return isEarlier ? "the last box runs an earlier release; start it with this one" : undefined;
 }
 
-/** Returns true if the recovery makes one box the only voter. A site that is small already needs no `--alone` for that. */
+/**
+ * Returns true if the recovery makes one box the only voter. A site that is small already needs no `--alone` for that.
+ */
 export function goesAlone(site: SiteState): boolean {
   return (site.wantsAlone === true || isSmall(site)) && aloneProblem(site) === undefined;
 }
@@ -53,8 +55,8 @@ export function canDoWithoutSilent(site: SiteState): boolean {
 }
 
 /**
- * Returns the names of the boxes to remove. If promotions are all that the data needs, a majority can serve while another
- * box stays missing.
+ * Returns the names of the boxes to remove. If promotions are all that the data needs, a majority can serve while
+ * another box stays missing.
  */
 export function boxesToRemove(site: SiteState, needsOnlyPromotions: boolean): string[] {
   const staysShort = needsOnlyPromotions && answersInMajority(site) && !canDoWithoutSilent(site);

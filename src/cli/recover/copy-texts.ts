@@ -1,4 +1,6 @@
-/** The sentences in which `atoll recover` describes a copy: its size, its age, and how its history relates to others. */
+/**
+ * The sentences in which `atoll recover` describes a copy: its size, its age, and how its history relates to others.
+ */
 import { durationText } from "../../base/text/duration.ts";
 import { bytesText, counted } from "../../base/text/format.ts";
 import { type FleetNode, keyCountOf } from "../../deployment/fleet.ts";
@@ -47,7 +49,10 @@ export function comparisonText(situation: Situation, node: FleetNode, other: Fle
   const relation = relationText(node, other, nodeName(situation, other));
   const missingData = missingDataOf(node);
   const flaw = missingData === undefined ? "" : ` It is incomplete, because ${missingData}.`;
-  return `${nodeName(situation, node)} ${relation}. It has ${counted(keyCountOf(node), "key")}.${flaw} ${ageText(node)}`;
+  return (
+    `${nodeName(situation, node)} ${relation}. ` +
+    `It has ${counted(keyCountOf(node), "key")}.${flaw} ${ageText(node)}`
+  );
 }
 
 function relationText(node: FleetNode, other: FleetNode, name: string): string {

@@ -1,6 +1,6 @@
 /**
- * Performs one step of `atoll recover`. It uses only node commands and box requests (`OperatorRequest`) that an operator could
- * also send by hand.
+ * Performs one step of `atoll recover`. It uses only node commands and box requests (`OperatorRequest`) that an
+ * operator could also send by hand.
  */
 import { assert, unreachable } from "../../base/assert.ts";
 import { messageOf } from "../../base/attempt.ts";
@@ -118,8 +118,8 @@ async function viewFrom(nodes: Nodes, node: FleetNode): Promise<NodeLine[]> {
 }
 
 /**
- * The lost primary stays known, so it yields to the higher epoch if it returns. The transaction keeps an interruption from
- * leaving the slots without an owner.
+ * The lost primary stays known, so it yields to the higher epoch if it returns. The transaction keeps an interruption
+ * from leaving the slots without an owner.
  */
 async function claim(nodes: Nodes, heir: FleetNode, lost: FleetNode): Promise<void> {
   const slots = lost.slots.map(([first, last]) => ({ first, last }));

@@ -74,7 +74,9 @@ const ELECTION_TIMEOUTS = 5;
 const ELECTION_MS_MIN = 5_000;
 /** A primary that has started refuses writes for two seconds, whatever its node timeout is. */
 const STEADY_MS_MIN = 3_000;
-/** Allows for a connection attempt to an old address, a handshake, and a failure flag, which lasts two node timeouts. */
+/**
+ * Allows for a connection attempt to an old address, a handshake, and a failure flag, which lasts two node timeouts.
+ */
 const RECONNECT_TIMEOUTS = 5;
 /** A restarted primary waits up to 30 seconds for its replicas, after it has loaded its data. */
 const REPLICA_WAIT_SECONDS = 40;

@@ -79,7 +79,8 @@ async function nodeTarget(word: string, values: LoginValues): Promise<Target> {
 function boxTarget(directory: string): Target {
   if (findLayout(directory) !== undefined)
     throw new Error(
-      `${directory} was created by atoll up without --join, which repairs its own nodes. If it is stopped, start it with ${suggest("up", directory)}. If it stays down, give atoll recover the HOST:PORT of a node`,
+      `${directory} was created by atoll up without --join, which repairs its own nodes. If it is stopped, ` +
+        `start it with ${suggest("up", directory)}. If it stays down, give atoll recover the HOST:PORT of a node`,
     );
   if (!holdsBox(directory))
     throw new Error(`there is no box in ${directory}; give --dir or HOST:PORT`);

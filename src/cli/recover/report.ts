@@ -25,7 +25,8 @@ import { leavesNoKeys, rivalsOf, type Step } from "./steps.ts";
 
 const RANGES_SHOWN_MAX = 8;
 const SHARED_CHANGES =
-  "Any changes of users and of the shared configuration that the lost boxes accepted while the others were off or cut off. A deleted user or an old password may work again.";
+  "Any changes of users and of the shared configuration that the lost boxes accepted while the others were off " +
+  "or cut off. A deleted user or an old password may work again.";
 
 export function verdictLine({ health }: Situation): string {
   return health.level === "healthy"
@@ -70,7 +71,8 @@ function aloneLines({ site }: Situation): string[] {
 function earlierRunLines({ fleet }: Situation): string[] {
   if (!fleet.nodes.some(({ epoch = 0 }) => epoch >= LEAP)) return [];
   return [
-    "This advice no longer holds if you have confirmed a recovery during this outage, even an interrupted one. Returning nodes then give up their newer writes, so copy their folders first.",
+    "This advice no longer holds if you have confirmed a recovery during this outage, even an interrupted one. " +
+      "Returning nodes then give up their newer writes, so copy their folders first.",
   ];
 }
 
@@ -94,7 +96,8 @@ function warningLines(situation: Situation, steps: readonly Step[]): string[] {
     "The writes of one side are then lost. Make sure that these nodes are off before you continue.",
     ...(isDurable
       ? [
-          "Never start the lost copies with their old files again. Together they could confirm writes that are dropped later.",
+          "Never start the lost copies with their old files again. " +
+            "Together they could confirm writes that are dropped later.",
         ]
       : []),
   ]);
@@ -112,7 +115,9 @@ function lossesOf(situation: Situation, step: Step): string[] {
       return [
         ...step.owners.map(
           (node) =>
-            `Any writes to ${slotsText(node)} that the lost nodes accepted while ${nodeName(situation, node)} was off or cut off. That node keeps these slots, with ${counted(keyCountOf(node), "key")}. ${ageText(node)}`,
+            `Any writes to ${slotsText(node)} that the lost nodes accepted while ${nodeName(situation, node)} ` +
+            `was off or cut off. That node keeps these slots, with ${counted(keyCountOf(node), "key")}. ` +
+            `${ageText(node)}`,
         ),
         ...(situation.site ? [SHARED_CHANGES] : []),
       ];
@@ -125,7 +130,8 @@ function lossesOf(situation: Situation, step: Step): string[] {
       const slots = movedSlotsText(step.slots);
       if (heir !== undefined) return successionLosses(situation, slots, lost, { ...step, heir });
       return [
-        `The keys in ${slots} that were moved to ${nodeName(situation, lost)} or created there. No reachable node has a copy of them.`,
+        `The keys in ${slots} that were moved to ${nodeName(situation, lost)} or created there. ` +
+          "No reachable node has a copy of them.",
       ];
     }
     case "takeOver":
@@ -149,7 +155,8 @@ function lossesOf(situation: Situation, step: Step): string[] {
       ];
     case "forget":
       return [
-        `The votes of ${nodeNames(situation, step.lost)}, and any writes that were accepted there since the contact ended.`,
+        `The votes of ${nodeNames(situation, step.lost)}, ` +
+          "and any writes that were accepted there since the contact ended.",
       ];
     case "keep":
       return [
@@ -202,7 +209,8 @@ function noCopyText(situation: Situation): string {
   const strays = strayCopies(fleet).filter((node) => !placed.includes(node));
   return strays.length === 0
     ? "No reachable node has a copy of them."
-    : `No reachable node is known to have a copy, but the keys on ${nodeNames(situation, strays)} belong to an unknown shard. Save those first.`;
+    : "No reachable node is known to have a copy, " +
+        `but the keys on ${nodeNames(situation, strays)} belong to an unknown shard. Save those first.`;
 }
 
 function movedSlotsText(slots: readonly number[]): string {
@@ -212,7 +220,11 @@ function movedSlotsText(slots: readonly number[]): string {
 export function stepText(situation: Situation, step: Step): string {
   switch (step.kind) {
     case "outrank":
-      return `Raise the epoch of ${nodeNames(situation, step.nodes)}${situation.cannotOutrank ? "" : ", so that no lost node can take slots back"}.`;
+      return (
+        "Raise the epoch of " +
+        `${nodeNames(situation, step.nodes)}` +
+        `${situation.cannotOutrank ? "" : ", so that no lost node can take slots back"}.`
+      );
     case "endMove":
       return step.heir
         ? `Make ${nodeName(situation, step.heir)} the target of the move of ${movedSlotsText(step.slots)}.`
@@ -233,7 +245,10 @@ export function stepText(situation: Situation, step: Step): string {
     case "forget":
       return `Remove ${nodeNames(situation, step.lost)} from the cluster.`;
     case "keep":
-      return `Copy the data of ${nodeName(situation, step.heir)} to ${nodeNames(situation, step.overwritten)}, and compare again.`;
+      return (
+        `Copy the data of ${nodeName(situation, step.heir)} to ${nodeNames(situation, step.overwritten)}, ` +
+        "and compare again."
+      );
     default:
       return unreachable(step);
   }

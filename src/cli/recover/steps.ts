@@ -26,7 +26,9 @@ import {
 } from "./situation.ts";
 
 export type Step =
-  /** The survivors take epochs that no lost node can have. The slots of `owners` stay as they are, even if they are old. */
+  /**
+   * The survivors take epochs that no lost node can have. The slots of `owners` stay as they are, even if they are old.
+   */
   | {
       readonly kind: "outrank";
       readonly nodes: readonly FleetNode[];
@@ -43,7 +45,9 @@ export type Step =
   | ({ readonly kind: "loseData"; readonly lost: FleetNode | undefined } & Succession)
   /** In a cluster by hand, another primary takes slots of which no copy is left. */
   | { readonly kind: "claim"; readonly lost: FleetNode; readonly heir: FleetNode }
-  /** In a site, the keeper removes the silent boxes, admits new ones, and gives out the slots of which no copy is left. */
+  /**
+   * In a site, the keeper removes the silent boxes, admits new ones, and gives out the slots of which no copy is left.
+   */
   | {
       readonly kind: "abandon";
       readonly lost: readonly FleetNode[];
@@ -136,7 +140,9 @@ function claimant({ nodes }: Fleet, promoted: FleetNode | undefined): FleetNode 
   return primaries.toSorted((left, right) => slotCountOf(left) - slotCountOf(right))[0] ?? promoted;
 }
 
-/** The votes of a lost primary and of its replicas end when another node has its slots. Other voters must be forgotten. */
+/**
+ * The votes of a lost primary and of its replicas end when another node has its slots. Other voters must be forgotten.
+ */
 function voterSteps(fleet: Fleet): Step[] {
   const voters = votersOf(fleet);
   if (voters.filter(isPresent).length >= majorityOf(voters.length)) return [];
@@ -165,7 +171,8 @@ export function stakesOf(step: Step): string[] {
       // A copy that has restarted may hold less than was announced.
       const { lost, heir } = step;
       return [
-        `${step.kind} ${lost?.id} ${lost?.slots} ${heir.id} ${heir.facts?.runId} ${keyCountOf(heir) > 0} ${missingDataOf(heir)}`,
+        `${step.kind} ${lost?.id} ${lost?.slots} ${heir.id} ${heir.facts?.runId} ${keyCountOf(heir) > 0} ` +
+          `${missingDataOf(heir)}`,
       ];
     }
     case "claim":

@@ -78,7 +78,8 @@ async function readBox(
     if (!reply.isDown)
       throw new Error(`${reply.problem}; restart it, or run atoll recover on another box`);
     throw new Error(
-      `${reply.problem}. Start it, with the new addresses if they have changed, and run atoll recover again:\n${startCommand(directory, file)}`,
+      `${reply.problem}. Start it, with the new addresses if they have changed, and run atoll recover again:\n` +
+        `${startCommand(directory, file)}`,
     );
   }
   const { boxes, outlook, health, settlesInMs = 0 } = reply.state;

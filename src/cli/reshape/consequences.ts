@@ -12,14 +12,17 @@ export interface Findings {
 }
 
 const OF_SEVERAL_SHARDS = [
-  "On the plain port and in REST, transactions, scripts and most commands with keys of several slots will fail with CROSSSLOT. MGET, MSET and DEL still work, but are atomic only within a slot.",
+  "On the plain port and in REST, transactions, scripts and most commands with keys of several slots will fail " +
+    "with CROSSSLOT. MGET, MSET and DEL still work, but are atomic only within a slot.",
   "Sidekiq, Celery and RQ will stop working, and the plain port will refuse CLIENT TRACKING and SWAPDB.",
-  "Connections to the plain port are closed when the first slots move, as in a failover. Clients connect again with the same settings.",
+  "Connections to the plain port are closed when the first slots move, as in a failover. " +
+    "Clients connect again with the same settings.",
   "Clients of the nodes' usual ports need their cluster mode.",
 ];
 
 const OF_ONE_SHARD =
-  "Connections to the plain port are closed soon after the last slots have moved. Clients connect again with the same settings.";
+  "Connections to the plain port are closed soon after the last slots have moved. " +
+  "Clients connect again with the same settings.";
 
 export function isSplitting({ present, target }: Change): boolean {
   return present.shards === 1 && target.shards > 1;
@@ -34,7 +37,8 @@ export function consequencesOf(boxes: readonly BoxLine[], change: Change): Findi
   const warnings: string[] = [];
   if (replicasMin > target.replicas) {
     obstacles.push(
-      `min-replicas-to-write ${replicasMin} would stop all writes. Choose --replicas ${replicasMin}, or lower that setting; atoll config get min-replicas-to-write shows where it is set.`,
+      `min-replicas-to-write ${replicasMin} would stop all writes. Choose --replicas ${replicasMin}, ` +
+        "or lower that setting; atoll config get min-replicas-to-write shows where it is set.",
     );
   }
   if (nodes.some(isRestoring)) {

@@ -1,6 +1,6 @@
 /**
- * Finds a slot that is too large for a change of shape. The keeper plans with slots of equal size, and the engine does not
- * count the bytes of a slot, so this adds up the estimates of MEMORY USAGE.
+ * Finds a slot that is too large for a change of shape. The keeper plans with slots of equal size, and the engine does
+ * not count the bytes of a slot, so this adds up the estimates of MEMORY USAGE.
  */
 import { keyHashSlot, SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { megabytes } from "../../base/text/megabytes.ts";
@@ -40,14 +40,16 @@ export async function largeSlotFindings(
     return change.isWayBack ? { ...none, warnings: [text] } : { ...none, obstacles: [text] };
   }
   if (bytes <= backBytesMax) return none;
-  const warning = `${found}. Once this change has finished, you can take it back only if no slot exceeds about ${megabytes(backBytesMax)}.`;
+  const warning =
+    `${found}. Once this change has finished, ` +
+    `you can take it back only if no slot exceeds about ${megabytes(backBytesMax)}.`;
   return { ...none, warnings: [warning] };
 }
 
 /**
- * A slot moves as a whole, so it must fit into the free room of the shard that gets it. One of several shards then keeps
- * it on top of an equal share of the data, and must still have room for writes. A single shard needs no such margin,
- * because its final size does not depend on the sizes of the slots.
+ * A slot moves as a whole, so it must fit into the free room of the shard that gets it. One of several shards then
+ * keeps it on top of an equal share of the data, and must still have room for writes. A single shard needs no such
+ * margin, because its final size does not depend on the sizes of the slots.
  */
 function slotBytesMax(
   { present, target, usedBytes }: ReshapePreview,

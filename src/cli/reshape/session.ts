@@ -38,7 +38,8 @@ interface Plan {
 
 const QUESTION = "Reshape the site? (type 'yes' to accept): ";
 const NOT_READY =
-  "this box has not joined a site yet, or still runs a release that cannot reshape one. After an upgrade, run atoll restart";
+  "this box has not joined a site yet, or still runs a release that cannot reshape one. " +
+  "After an upgrade, run atoll restart";
 
 export class ReshapeSession {
   constructor(

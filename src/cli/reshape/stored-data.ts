@@ -170,7 +170,8 @@ async function libraryObstacles(primaries: readonly RespClient[]): Promise<strin
   }
   return [...conflicts].map(
     (name) =>
-      `The ${name} differs between the shards, so keys that move would get other code. Give all primaries the same libraries, with FUNCTION LOAD REPLACE or FUNCTION DELETE.`,
+      `The ${name} differs between the shards, so keys that move would get other code. ` +
+      "Give all primaries the same libraries, with FUNCTION LOAD REPLACE or FUNCTION DELETE.",
   );
 }
 

@@ -8,7 +8,8 @@ import { sizeText } from "../../keeper/reshape/texts.ts";
 const OF_FIRST_CHANGE =
   "No box of this site can run release 0.4.0 or earlier again, even if you take the change back.";
 const OF_FIXED_SHARDS =
-  "A new box will no longer get a shard of its own until you run atoll reshape again, even if you take this change back.";
+  "A new box will no longer get a shard of its own until you run atoll reshape again, " +
+  "even if you take this change back.";
 
 export function unchangedText({ target, replacesDefault }: ReshapePreview): string {
   const more = replacesDefault ? " Nothing was changed, so each new box still adds a shard." : "";

@@ -63,7 +63,9 @@ export async function withAskedPassword<Values extends LoginValues>(
   return { ...values, password: await readLoginPassword() };
 }
 
-/** Does not ask for a password. Each call reads the secret file again, so a long-running tool can follow a new secret. */
+/**
+ * Does not ask for a password. Each call reads the secret file again, so a long-running tool can follow a new secret.
+ */
 export function loginOf(values: LoginValues, tls = tlsOf(values)): Login & { tls: TlsOptions } {
   const { user, password } = tls.loginInsteadOf(values.user, values.password) ?? values;
   return { tls, user, password: password ?? clientVariable("AUTH") };

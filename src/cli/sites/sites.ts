@@ -31,7 +31,8 @@ Atoll. Nothing is changed.`,
   options: {
     expect: repeated(
       "PREFIXES",
-      "list these sites as silent if the centre has no record of them; separate them with commas, spaces or line breaks",
+      "list these sites as silent if the centre has no record of them; separate them with commas, " +
+        "spaces or line breaks",
     ),
     json: flag("print the list as JSON"),
     ...deploymentOptions,

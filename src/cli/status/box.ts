@@ -42,7 +42,10 @@ const ABSENCES: Readonly<Record<AbsentNode["reason"], string>> = {
   down: "is down",
 };
 
-/** The status is good when all boxes and nodes answer, and all slots take writes. `strict`: only when it is healthy. After an error, returns the exit code. */
+/**
+ * The status is good when all boxes and nodes answer, and all slots take writes. `strict`: only when it is healthy.
+ * After an error, returns the exit code.
+ */
 export async function boxStatus(
   directory: string,
   { strict, json }: { strict: boolean; json: boolean },
@@ -226,7 +229,8 @@ function nodeText(
   const ranges = slots.length > RANGES_SHOWN_MAX ? `in ${slots.length} ranges` : rangesText(slots);
   const role =
     primaryId !== undefined
-      ? `replica of ${names.get(primaryId) ?? `node ${primaryId.slice(0, 8)}`}${node.isSynchronized ? "" : " (not in sync)"}`
+      ? "replica of " +
+        `${names.get(primaryId) ?? `node ${primaryId.slice(0, 8)}`}${node.isSynchronized ? "" : " (not in sync)"}`
       : slots.length > 0
         ? `primary, ${countOf(slots)} slots ${ranges}`
         : "no role yet";

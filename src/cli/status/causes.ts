@@ -1,4 +1,7 @@
-/** The lines of `atoll status` that stand above the verdict on a site: its notes, and the advice that its reason leaves out. */
+/**
+ * The lines of `atoll status` that stand above the verdict on a site: its notes, and the advice that its reason leaves
+ * out.
+ */
 import { type Cause, causeWithAdvice } from "../../health/cause.ts";
 import { adviceLines } from "../../health/site.ts";
 

@@ -1,4 +1,7 @@
-/** The output of `atoll status --json`. Programs read it, so fields may only be added. docs/reference/status.md describes them. */
+/**
+ * The output of `atoll status --json`. Programs read it, so fields may only be added. docs/reference/status.md
+ * describes them.
+ */
 
 import { adviceOf } from "../../deployment/findings/finding.ts";
 import type { SlotRanges } from "../../deployment/fleet.ts";

@@ -1,4 +1,6 @@
-/** Judges the nodes that `atoll up` runs on this machine, for `atoll status --dir` and the status line of `atoll up`. */
+/**
+ * Judges the nodes that `atoll up` runs on this machine, for `atoll status --dir` and the status line of `atoll up`.
+ */
 import { addressText } from "../../base/net/address.ts";
 import { collectFromAny } from "../../deployment/collect/entry.ts";
 import { silence } from "../../deployment/collect/source.ts";

@@ -81,7 +81,10 @@ export async function localStatus(
   return { lines: [...lines, verdictLine(report)], isGood: isOk && isAccepted };
 }
 
-/** Returns a node's line of `atoll status`. `pid` is undefined when its process was not found. `failure`: see `StatusProbe`. */
+/**
+ * Returns a node's line of `atoll status`. `pid` is undefined when its process was not found. `failure`: see
+ * `StatusProbe`.
+ */
 export function describeNode(
   node: NodeReading | undefined,
   pid: number | undefined,

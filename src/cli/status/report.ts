@@ -47,7 +47,10 @@ export function reportOf(address: string, state: Fleet | Problem): Report {
   return { ...judge(fleet), fleet };
 }
 
-/** As in a box, the status is good if all nodes answer and all writes are accepted. `isStrict`: only if it is also healthy. */
+/**
+ * As in a box, the status is good if all nodes answer and all writes are accepted. `isStrict`: only if it is also
+ * healthy.
+ */
 export function isGood({ verdict, fleet }: Report, isStrict: boolean): boolean {
   const answers = (node: FleetNode): boolean =>
     node.standing === "joining" || (node.facts?.isLoading === false && !isDown(node));

@@ -35,7 +35,10 @@ export function siteAccess(directory: string): SiteAccess {
   };
 }
 
-/** The nodes of a new box have never heard of lost primaries, so the nodes that know the owners of the most slots come first. */
+/**
+ * The nodes of a new box have never heard of lost primaries, so the nodes that know the owners of the most slots come
+ * first.
+ */
 export function siteEntries(boxes: readonly BoxLine[], ownHost: string): string[] {
   return boxes
     .toSorted((left, right) => Number(right.isOwn) - Number(left.isOwn))

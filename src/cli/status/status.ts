@@ -1,4 +1,6 @@
-/** `atoll status`: says whether a deployment is healthy, at risk or down, given an address or a directory of `atoll up`. */
+/**
+ * `atoll status`: says whether a deployment is healthy, at risk or down, given an address or a directory of `atoll up`.
+ */
 import { messageOf } from "../../base/attempt.ts";
 import { addressText } from "../../base/net/address.ts";
 import { PORT_MAX } from "../../base/net/ip.ts";

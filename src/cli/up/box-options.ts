@@ -79,7 +79,8 @@ function parseSentinel(
   const sentinelName = values["sentinel-name"] ?? "mymaster";
   if (!/^\w[\w.:/@-]{0,99}$/.test(sentinelName)) {
     throw new BadArgument(
-      `--sentinel-name must begin with a letter or a digit, and have at most 100 letters, digits and the characters _ . : / @ -, not "${sentinelName}"`,
+      "--sentinel-name must begin with a letter or a digit, and have at most 100 letters, " +
+        `digits and the characters _ . : / @ -, not "${sentinelName}"`,
     );
   }
   return { sentinelPort, sentinelName };

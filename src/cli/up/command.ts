@@ -1,4 +1,6 @@
-/** Reads the arguments of the commands that act on a directory of `atoll up`: status, down, restart, leave and config. */
+/**
+ * Reads the arguments of the commands that act on a directory of `atoll up`: status, down, restart, leave and config.
+ */
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { type CommandTable, text } from "../../base/tools/option-rows.ts";
@@ -15,7 +17,10 @@ export const directoryOption = {
   ),
 };
 
-/** Does what `readArguments` does for a table with `directoryOption`. It also checks the directory, and adds its absolute path. */
+/**
+ * Does what `readArguments` does for a table with `directoryOption`. It also checks the directory, and adds its
+ * absolute path.
+ */
 export function readDirectoryCommand<Rows extends typeof directoryOption>(
   table: CommandTable<Rows>,
   argv: readonly string[],

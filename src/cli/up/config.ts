@@ -40,7 +40,8 @@ shell's history.`,
   options: {
     "dry-run": flag("only check the change, and say what it would do"),
     yes: flag(
-      "do not ask before a change that deletes keys or backups, stops writes, gives a user incomplete rules, or makes the uplink send everything again",
+      "do not ask before a change that deletes keys or backups, stops writes, gives a user incomplete rules, " +
+        "or makes the uplink send everything again",
     ),
     ...directoryOption,
   },

@@ -97,7 +97,10 @@ async function acquireLock(directory: string): Promise<DirectoryLock | string> {
     if (lock.held) return lock;
     unknownPolls = lock.holder === undefined ? unknownPolls + 1 : 0;
     if (unknownPolls > UNKNOWN_HOLDER_POLLS_MAX) {
-      return `the atoll up of ${directory} runs in another container, on another machine, or as another user; run atoll down there`;
+      return (
+        `the atoll up of ${directory} runs in another container, on another machine, or as another user; ` +
+        "run atoll down there"
+      );
     }
     const suspended = lock.holder === undefined ? undefined : suspension(lock.holder);
     if (suspended !== undefined) return `atoll up (process ${lock.holder}) ${suspended}`;

@@ -30,7 +30,8 @@ returns when the box has left and stopped. After Ctrl-C the box continues to lea
       "remove another box instead, which does not respond and will not return; atoll status shows the names",
     ),
     "lose-data": flag(
-      "with --box: remove it even if no other box has a copy of its slots, which then start empty, or if a durable site confirms no writes without it",
+      "with --box: remove it even if no other box has a copy of its slots, which then start empty, " +
+        "or if a durable site confirms no writes without it",
     ),
     ...directoryOption,
   },
@@ -69,7 +70,8 @@ async function dismiss(directory: string, name: string, losesData: boolean): Pro
   const state = await makeRequest("leave", directory, { kind: "dismiss", name, losesData });
   if (typeof state === "number") return state;
   newProgress().print(
-    `${name} has been removed from the site. The other boxes will replace its nodes; ${suggest("status", directory)} shows their progress.`,
+    `${name} has been removed from the site. ` +
+      `The other boxes will replace its nodes; ${suggest("status", directory)} shows their progress.`,
   );
   if (losesData && state.isDurable)
     newProgress().print("If too few copies are left, run atoll recover.");

@@ -1,4 +1,7 @@
-/** Parses the options of `atoll up --join` for programs on the box itself: the plain socket, and logins without a password. */
+/**
+ * Parses the options of `atoll up --join` for programs on the box itself: the plain socket, and logins without a
+ * password.
+ */
 import { resolve } from "node:path";
 import { isLoopback, normalIp } from "../../base/net/ip.ts";
 import { BadArgument } from "../../base/tools/option-rows.ts";
@@ -59,6 +62,7 @@ function parseLoopbackUser(values: OptionValues, hasPlainPort: boolean): string 
     throw new BadArgument("--loopback-user needs --plain-port, because it applies only there");
   if (bind === undefined || isLoopback(normalIp(bind) ?? bind)) return user;
   throw new BadArgument(
-    `--loopback-user needs the loopback address, which --bind ${bind} excludes; remove --bind, or use --plain-socket with --socket-user`,
+    `--loopback-user needs the loopback address, which --bind ${bind} excludes; remove --bind, ` +
+      "or use --plain-socket with --socket-user",
   );
 }

@@ -19,7 +19,8 @@ import { DIRECTORY, NODES_MAX } from "../../supervisor/directory.ts";
 
 const localOptions = grouped("On one machine", {
   sentinel: flag(
-    'instead of a cluster, start a primary and two replicas on the ports 7050 to 7052, and three sentinels on 7053 to 7055, which call the primary "mymaster"',
+    "instead of a cluster, start a primary and two replicas on the ports 7050 to 7052, " +
+      'and three sentinels on 7053 to 7055, which call the primary "mymaster"',
   ),
   nodes: count("N", "the number of nodes (default 6, or what --shards needs)", 1, NODES_MAX),
   host: text("ADDRESS", "the IP address to listen on and to announce (default 127.0.0.1)"),

@@ -45,7 +45,9 @@ export type UpArguments =
   | { readonly kind: "help" }
   | BadArguments;
 
-/** With --sentinel: a primary, its replicas, and then the sentinels. Steps of 100 from 7000 are for further clusters. */
+/**
+ * With --sentinel: a primary, its replicas, and then the sentinels. Steps of 100 from 7000 are for further clusters.
+ */
 export const SENTINEL_SETUP = {
   nodes: 6,
   replicas: 2,

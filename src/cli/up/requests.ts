@@ -1,6 +1,6 @@
 /**
- * The code that `atoll leave`, `restart`, `reshape` and `durable` share. Each sends a request (an `OperatorRequest`) to the
- * running box process, and shows the progress until the request is carried out.
+ * The code that `atoll leave`, `restart`, `reshape` and `durable` share. Each sends a request (an `OperatorRequest`) to
+ * the running box process, and shows the progress until the request is carried out.
  */
 
 import {
@@ -22,7 +22,9 @@ export const FOLLOW_EVERY_MS = 200;
 /** The code that a shell shows after Ctrl-C. */
 export const INTERRUPTED = 130;
 
-/** Returns the box's state after it has accepted the request. Otherwise prints the reason, and returns the exit code. */
+/**
+ * Returns the box's state after it has accepted the request. Otherwise prints the reason, and returns the exit code.
+ */
 export async function makeRequest(
   tool: string,
   directory: string,
@@ -40,7 +42,8 @@ export async function sendRequest(
 ): Promise<ControlReply | number> {
   if (!holdsBox(directory)) {
     const reason = findLayout(directory)
-      ? `${directory} was created by atoll up without --join, and this command is for a box of a cluster on several machines`
+      ? `${directory} was created by atoll up without --join, ` +
+        "and this command is for a box of a cluster on several machines"
       : `there is no box in ${directory}; set its directory with --dir`;
     return reportError(tool, reason);
   }

@@ -35,7 +35,10 @@ export function clusterProblem(shape: Shape): string | undefined {
 function sizeProblem({ nodes, replicas, shards }: Shape): string | undefined {
   if (shards !== undefined) {
     if (replicasOfShard(nodes, shards) === replicas) return undefined;
-    return `--shards ${shards} with ${replicas} replicas for each primary makes ${shards * (replicas + 1)} nodes, not ${nodes}; omit --nodes`;
+    return (
+      `--shards ${shards} with ${replicas} replicas for each primary makes ${shards * (replicas + 1)} nodes, ` +
+      `not ${nodes}; omit --nodes`
+    );
   }
   const primaries = countPrimaries(nodes, replicas);
   if (primaries >= PRIMARIES_MIN) return undefined;

@@ -20,7 +20,9 @@ export interface Summary {
 
 type Readings = readonly (NodeReading | undefined)[];
 
-/** `readings` are in the order of the ports. `isDown` says that the verdict is down, although the nodes may all be ok. */
+/**
+ * `readings` are in the order of the ports. `isDown` says that the verdict is down, although the nodes may all be ok.
+ */
 export function summarize(layout: Layout, readings: Readings, isDown = false): Summary {
   const up = readings.filter((each) => each !== undefined);
   const {

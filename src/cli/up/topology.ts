@@ -26,8 +26,8 @@ export interface Topology {
   /** Brings a node's files up to date before it starts. */
   prepare?(place: NodePlace): void;
   /**
-   * Waits until a replica has replaced this node, if it is a dead primary. If it were restarted before that, it would come
-   * back with the data of its last save, and its replicas would discard their newer data.
+   * Waits until a replica has replaced this node, if it is a dead primary. If it were restarted before that, it would
+   * come back with the data of its last save, and its replicas would discard their newer data.
    */
   waitForTakeover(place: NodePlace): Promise<void>;
   /** Waits until the running nodes work together. Throws if new ones do not. */

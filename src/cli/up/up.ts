@@ -76,7 +76,8 @@ async function startIn(options: UpOptions, modules: UpModules): Promise<number> 
   if (found.isUnfinished && running.length > 0) {
     return fail(
       modules,
-      `the last start failed before the ${nounOf(layout)} was created, but some of its nodes are still running; run ${suggest("down", options.directory)}`,
+      `the last start failed before the ${nounOf(layout)} was created, but some of its nodes are still running; ` +
+        `run ${suggest("down", options.directory)}`,
     );
   }
   const taken = new Set(running.map(({ place }) => place.port));

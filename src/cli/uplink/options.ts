@@ -118,7 +118,8 @@ Three jobs take the arguments of the uplink. On a box of a site, they need none.
       "keep samples at the centre for this many hours or days, such as 48h or 365d",
     ),
     outbox: flag(
-      "make ACKED keep unsent entries, and delete entries at the site once they are sent and all groups have acknowledged them",
+      "make ACKED keep unsent entries, " +
+        "and delete entries at the site once they are sent and all groups have acknowledged them",
     ),
     "outbox-keys": repeated(
       "PATTERN",

@@ -52,7 +52,10 @@ export async function keepVersion(nodes: Nodes, name: string, isConfirmed: boole
   }
 }
 
-/** Makes `loser` a connected replica of a node with the kept version, by a failover if necessary. Returns that node's ID. */
+/**
+ * Makes `loser` a connected replica of a node with the kept version, by a failover if necessary. Returns that node's
+ * ID.
+ */
 async function followedId(
   nodes: Nodes,
   loser: NodeLine,

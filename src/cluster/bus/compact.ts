@@ -1,9 +1,9 @@
 /**
  * Run-length encoding of bus messages, which `io/net/bus-link.ts` uses between Atoll nodes on a closed bus.
  *
- * A settled site sends only short pings, so it can be healthy on a slow or lossy network. After a failure, all nodes send
- * full messages of more than 2 KB, which would overload that network just when an election needs it. Most of a message is
- * the bitmap of slots and padding, so its compact form usually fits one small packet.
+ * A settled site sends only short pings, so it can be healthy on a slow or lossy network. After a failure, all nodes
+ * send full messages of more than 2 KB, which would overload that network just when an election needs it. Most of a
+ * message is the bitmap of slots and padding, so its compact form usually fits one small packet.
  *
  * A compact frame has its own signature and its length. Pieces follow, each of which begins with a count from 1 to 127.
  * If the count has `RUN_BIT`, the next byte is repeated that many times. Otherwise that many bytes follow unchanged.

@@ -52,8 +52,8 @@ import { itemBytes } from "./publications.ts";
 import { voterListText } from "./voter-list.ts";
 
 /**
- * Encodes a message, into the start of `space` if it fits there. Asserts that its values fit the format; one that does not
- * fit is a bug of the caller.
+ * Encodes a message, into the start of `space` if it fits there. Asserts that its values fit the format; one that does
+ * not fit is a bug of the caller.
  */
 export function encodeMessage(message: BusMessage, space?: Uint8Array): Uint8Array {
   const { body } = message;

@@ -54,7 +54,8 @@ export class MemberElectorate extends RoleElectorate {
     if (!canLead(other)) return "it has no durable data";
     if (own.position === null) return "I cannot compare its data with mine";
     if (hasMoreData(own, other)) return "it lacks data that I have";
-    // Refuse if another replica has more data. That replica never votes for this candidate, and it needs our vote to win.
+    // Refuse if another replica has more data. That replica never votes for this candidate, and it needs our vote to
+    // win.
     const hasBetter = this.rivalsOf(candidate).some(([, rival]) => hasMoreData(rival, other));
     return hasBetter && !isForced(request) ? "another replica has more data" : null;
   }

@@ -2,8 +2,8 @@
  * Elections as in Redis: the primaries with slots vote, and the replica with the highest offset stands first.
  *
  * Witnesses (`cluster-witness`) vote, too: nodes without data, for sites with two large machines and a third small one.
- * While a witness is known and one primary has all slots, its replicas also vote. A primary, a replica and a witness are
- * then three voters, and any one of them may fail. With only two voters the loss of either would stop the cluster.
+ * While a witness is known and one primary has all slots, its replicas also vote. A primary, a replica and a witness
+ * are then three voters, and any one of them may fail. With only two voters the loss of either would stop the cluster.
  */
 
 import { majorityOf, votesByRole } from "../../base/redis/votes.ts";
@@ -82,8 +82,8 @@ export class RoleElectorate implements Electorate {
   }
 
   /**
-   * Replicas with more data come first, and of those with the same offset the ones with smaller IDs. (In Redis, replicas
-   * with the same offset have the same rank, and may split the votes again and again.)
+   * Replicas with more data come first, and of those with the same offset the ones with smaller IDs. (In Redis,
+   * replicas with the same offset have the same rank, and may split the votes again and again.)
    */
   rank(): number {
     const { myself, comparableOffset: offset } = this.context;
@@ -102,7 +102,9 @@ export class RoleElectorate implements Electorate {
   }
 }
 
-/** Returns true if this node is a replica whose primary has failed or died, or is to be replaced by a manual failover. */
+/**
+ * Returns true if this node is a replica whose primary has failed or died, or is to be replaced by a manual failover.
+ */
 export function mayReplacePrimary(context: ClusterContext, manualReady: boolean): boolean {
   const { myself, options, facts } = context;
   const { primary } = myself;

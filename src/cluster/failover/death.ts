@@ -2,7 +2,8 @@
  * The early election in a site, after a box has reported that the process of its primary has ended. That primary would
  * lose nothing by a restart from its own files, so the election must lose nothing either.
  *
- * 1. A report names one run of the primary by its history tag, and the offset up to which that run has confirmed writes.
+ * 1. A report names one run of the primary by its history tag, and the offset up to which that run has confirmed
+ *    writes.
  * 2. A node believes the report only if the primary's last message had that tag, and the primary's link has closed. A
  *    restarted primary confirms writes only after a majority of the voters has heard it (`lease.ts`). So a late or
  *    repeated report finds no majority.

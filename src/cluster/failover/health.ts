@@ -62,7 +62,8 @@ export function onStalled(context: ClusterContext): void {
   if (state.state === "ok") {
     context.log(
       "warning",
-      "The process was stopped for longer than the node timeout. Refusing writes for now, because a replica may have taken over.",
+      "The process was stopped for longer than the node timeout. " +
+        "Refusing writes for now, because a replica may have taken over.",
     );
   }
   distrustRole(context);

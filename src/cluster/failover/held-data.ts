@@ -3,11 +3,11 @@
  * changes its primary keeps its old data and its old offset until the first synchronization with the new primary is
  * complete. Until then its offset counts as 0, and if its data belongs to another shard, it must not be elected. (Redis
  * may elect it, because its larger offset from another shard beats the replicas that have the right data.) The same
- * applies to a replica that was away while its primary got more slots, and to one that could not load or follow the data
- * of its primary.
+ * applies to a replica that was away while its primary got more slots, and to one that could not load or follow the
+ * data of its primary.
  *
- * A new primary may fail before any replica has synchronized with it. The replicas then compare how much they have of the
- * history that they shared with it before it took over.
+ * A new primary may fail before any replica has synchronized with it. The replicas then compare how much they have of
+ * the history that they shared with it before it took over.
  */
 
 import type { ClusterContext } from "../context.ts";

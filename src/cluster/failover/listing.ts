@@ -217,6 +217,7 @@ function setList(context: ClusterContext, list: VoterList | null): void {
     "notice",
     count === 0
       ? "The replicas of this shard no longer vote in failover elections."
-      : `Replicas vote in this shard: ${majorityOf(count)} of ${count} nodes are needed for the master to accept writes, or to elect a new master.`,
+      : `Replicas vote in this shard: ${majorityOf(count)} of ${count} nodes are needed for the master to accept ` +
+          "writes, or to elect a new master.",
   );
 }

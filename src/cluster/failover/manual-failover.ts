@@ -1,8 +1,8 @@
 /**
  * CLUSTER FAILOVER without options. The replica sends MFSTART to its primary. The primary pauses commands that write,
- * and sets PAUSED in its pings to that replica. The replica waits until it has processed everything that the paused primary had
- * written, then starts an election that needs no FAIL (FORCEACK). No write is lost. Both sides give up after five
- * seconds.
+ * and sets PAUSED in its pings to that replica. The replica waits until it has processed everything that the paused
+ * primary had written, then starts an election that needs no FAIL (FORCEACK). No write is lost. Both sides give up
+ * after five seconds.
  */
 import { type BusMessage, MessageFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";

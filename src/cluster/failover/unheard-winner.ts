@@ -1,14 +1,17 @@
 /**
  * Protects a primary's slots from a replica that may have won an election, and has failed before it could tell anyone.
- * The primary then raises its config epoch. (In Redis, that replica takes the slots when it returns, and all writes made
- * since are lost.)
+ * The primary then raises its config epoch. (In Redis, that replica takes the slots when it returns, and all writes
+ * made since are lost.)
  */
 import type { ClusterContext } from "../context.ts";
 import { outbidUnheardClaim } from "../slots/epochs.ts";
 import { electionTimeoutMs } from "./election.ts";
 import { mayBeOutdated } from "./health.ts";
 
-/** The attempts of early elections take fewer epochs than this. A recovery by an operator takes far more, and must stand. */
+/**
+ * The attempts of early elections take fewer epochs than this. A recovery by an operator takes far more, and must
+ * stand.
+ */
 const missedEpochsMax = 100;
 
 export function watchCandidates(context: ClusterContext): void {

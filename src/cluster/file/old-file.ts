@@ -54,7 +54,8 @@ export function onReminder(context: ClusterContext, { configEpoch, slots }: Upda
   if (myself.isReplica && countSlots(taken) === 0) return;
   context.log(
     "warning",
-    `nodes.conf is old: other nodes know this one as a master with epoch ${configEpoch}. Adopting that epoch and its slots.`,
+    `nodes.conf is old: other nodes know this one as a master with epoch ${configEpoch}. ` +
+      "Adopting that epoch and its slots.",
   );
   if (myself.isReplica) becomePrimary(context);
   myself.configEpoch = configEpoch;

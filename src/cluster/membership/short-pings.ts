@@ -1,12 +1,14 @@
 /**
- * Short pings between settled nodes (`settled.ts`). A full ping repeats the sender's whole configuration in more than 2 KB.
- * A short one says: "I am alive, this is my offset, and nothing else has changed since our last full ping on this link."
+ * Short pings between settled nodes (`settled.ts`). A full ping repeats the sender's whole configuration in more than
+ * 2 KB. A short one says: "I am alive, this is my offset, and nothing else has changed since our last full ping on this
+ * link."
  *
- * 1. A settled node says so in its full pings and pongs. Both ends of a link agree on short pings when a full ping and its
- *    pong both say so. Redis, Valkey and earlier releases never do, so they get only full messages.
+ * 1. A settled node says so in its full pings and pongs. Both ends of a link agree on short pings when a full ping and
+ *    its pong both say so. Redis, Valkey and earlier releases never do, so they get only full messages.
  * 2. When a node stops being settled, all its agreements end.
- * 3. A node without an agreement answers a short ping with "retry", never with a pong. The sender may be a primary that has
- *    been replaced. Only its full ping shows the outdated claim, which is then corrected. A pong would just renew its lease.
+ * 3. A node without an agreement answers a short ping with "retry", never with a pong. The sender may be a primary that
+ *    has been replaced. Only its full ping shows the outdated claim, which is then corrected. A pong would just renew
+ *    its lease.
  * 4. A short pong counts only while the agreement lasts, because only a full pong clears a suspicion.
  * 5. The sender renews an agreement by a full ping after `fullPingPeriodMs`, so gossip never stops completely.
  */

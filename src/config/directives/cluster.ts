@@ -38,13 +38,19 @@ export const clusterDirectives = {
   "cluster-plain-socket": optionalText({ immutable: true }),
   /** The permissions of the `cluster-plain-socket` file, which must let its owner read and write. */
   "cluster-plain-socket-permissions": permissions(0o660, { immutable: true }),
-  /** The group that owns the `cluster-plain-socket` file, by name or number; unless Atoll runs as root, it must be a member. */
+  /**
+   * The group that owns the `cluster-plain-socket` file, by name or number; unless Atoll runs as root, it must be a
+   * member.
+   */
   "cluster-plain-socket-group": optionalText({ immutable: true }),
   /** Logs clients of `cluster-plain-socket` in as this ACL user, without a password. */
   "cluster-plain-socket-user": optionalText({ immutable: true }),
   /** Logs clients that reach a plain port over a loopback address in as this ACL user, without a password. */
   "cluster-plain-loopback-user": optionalText({ immutable: true }),
-  /** A port on which a node of a site answers like a sentinel, for clients that find their server that way; 0 opens none. */
+  /**
+   * A port on which a node of a site answers like a sentinel, for clients that find their server that way; 0 opens
+   * none.
+   */
   "cluster-sentinel-port": integer(0, portNumber, "port", { immutable: true }),
   /** The name of the primary that clients ask for on `cluster-sentinel-port`. */
   "cluster-sentinel-name": text("mymaster", { immutable: true }),
@@ -55,26 +61,30 @@ export const clusterDirectives = {
   "cluster-bus-port-protected-mode": yesOrNo(false),
   /** The file with the shared secret that a node must know to be admitted to the cluster bus. */
   "cluster-bus-secret-file": optionalText(),
-  /** Also makes and accepts bus links without the secret, which leaves the bus unprotected while you introduce a secret. */
+  /**
+   * Also makes and accepts bus links without the secret, which leaves the bus unprotected while you introduce a secret.
+   */
   "cluster-bus-accept-open": yesOrNo(false),
   /** A name for the cluster; nodes with different names refuse each other even if they share the secret. */
   "cluster-bus-site": optionalText({ immutable: true }),
   /** Derives the passwords of the user `default` and of the nodes' own user from the bus secret. */
   "cluster-secret-users": yesOrNo(false),
   /**
-   * Offers TLS on the usual ports with certificates derived from the bus secret; `accept` uses it with nodes that support
-   * it, and `yes` requires it between nodes.
+   * Offers TLS on the usual ports with certificates derived from the bus secret; `accept` uses it with nodes that
+   * support it, and `yes` requires it between nodes.
    */
   "cluster-secret-tls": enumeration("no", ["no", "accept", "yes"]),
   /** Refuses connections without TLS from other machines, and needs `cluster-secret-tls yes`. */
   "cluster-require-tls": yesOrNo(false),
   /** Additional host names and addresses for the certificate of `cluster-secret-tls`, separated by spaces. */
   "cluster-tls-names": optionalText(),
-  /** Makes `ACL SETUSER` and `ACL DELUSER` change the users on all nodes of a site; a newly created site turns it on. */
+  /**
+   * Makes `ACL SETUSER` and `ACL DELUSER` change the users on all nodes of a site; a newly created site turns it on.
+   */
   "cluster-shared-users": yesOrNo(false),
   /**
-   * Keeps a replica from taking over automatically if it has been out of contact with its primary for about this many node
-   * timeouts; 0 lets it take over however old its data is.
+   * Keeps a replica from taking over automatically if it has been out of contact with its primary for about this many
+   * node timeouts; 0 lets it take over however old its data is.
    */
   "cluster-replica-validity-factor": integer(10, natural, "count", {
     alias: "cluster-slave-validity-factor",
@@ -92,13 +102,15 @@ export const clusterDirectives = {
   /** Regularly compares the data of replicas with that of their primary, in a site or a durable shard. */
   "cluster-compare-data": yesOrNo(true),
   /**
-   * Confirms a write only when a majority of the shard's copies has it on disk; `nodes.conf` records the mode, so removing
-   * the directive does not end it.
+   * Confirms a write only when a majority of the shard's copies has it on disk; `nodes.conf` records the mode, so
+   * removing the directive does not end it.
    */
   "cluster-durable": yesOrNo(false),
   /** Lets a durable primary answer reads while it is cut off from the majority, so they may return old data. */
   "cluster-durable-stale-reads": yesOrNo(false),
-  /** Lets replicas vote in a cluster of one shard, so that it can fail over; `auto` does so if a node has a plain port. */
+  /**
+   * Lets replicas vote in a cluster of one shard, so that it can fail over; `auto` does so if a node has a plain port.
+   */
   "cluster-replicas-vote": enumeration("auto", ["auto", "yes", "no"]),
   /** Lets a replica take over before `SIGTERM` stops its primary, like `shutdown-on-sigterm failover`. */
   "cluster-failover-on-shutdown": yesOrNo(false),
@@ -108,13 +120,16 @@ export const clusterDirectives = {
   "cluster-allow-reads-when-down": yesOrNo(false),
   /** Lets a node serve the shard channels of its own slots while the cluster is down. */
   "cluster-allow-pubsubshard-when-down": yesOrNo(true),
-  /** Measures processor time and traffic per slot for `CLUSTER SLOT-STATS`; each of `yes`, `cpu` and `net` turns on both. */
+  /**
+   * Measures processor time and traffic per slot for `CLUSTER SLOT-STATS`; each of `yes`, `cpu` and `net` turns on
+   * both.
+   */
   "cluster-slot-stats-enabled": slotMeasures(),
   /** The amount of unsent data at which a link of the cluster bus is closed; 0 disables this limit. */
   "cluster-link-sendbuf-limit": memory(0, unsigned64),
   /**
-   * A host name for this node, which clients can be given, and by which nodes find each other again when all addresses have
-   * changed.
+   * A host name for this node, which clients can be given, and by which nodes find each other again when all addresses
+   * have changed.
    */
   "cluster-announce-hostname": optionalText({
     schema: textWhere(
@@ -124,7 +139,9 @@ export const clusterDirectives = {
   }),
   /** Whether redirections and `CLUSTER SLOTS` identify nodes by address, by host name, or only by port. */
   "cluster-preferred-endpoint-type": enumeration("ip", ["ip", "hostname", "unknown-endpoint"]),
-  /** The address at which other nodes and clients reach this node, behind NAT or on a machine with several addresses. */
+  /**
+   * The address at which other nodes and clients reach this node, behind NAT or on a machine with several addresses.
+   */
   "cluster-announce-ip": optionalText({
     schema: textWhere([isAddressText, "announced-address"]),
   }),
@@ -141,8 +158,8 @@ export const clusterDirectives = {
   /** The TLS port of this node that outside clients get in redirections and `CLUSTER` replies. */
   "cluster-announce-client-tls-port": integer(0, portNumber, "port"),
   /**
-   * The networks whose clients get the nodes' own addresses instead of those for outside clients, such as `"172.18.0.0/16
-   * !172.18.0.1"`.
+   * The networks whose clients get the nodes' own addresses instead of those for outside clients, such as
+   * `"172.18.0.0/16 !172.18.0.1"`.
    */
   "cluster-internal-networks": optionalText({
     schema: textWhere([(list) => parseNetworks(list) !== null, "networks"]),

@@ -35,7 +35,10 @@ export const generalDirectives = {
   "log-format": enumeration("legacy", ["legacy", "logfmt", "json"]),
   /** The format of times in the log: Redis's traditional one, ISO 8601, or milliseconds since 1970. */
   "log-timestamp-format": enumeration("legacy", ["legacy", "iso8601", "milliseconds"]),
-  /** Logs `*redacted*` in place of keys, arguments, errors that may quote them, and the names of clients and their users. */
+  /**
+   * Logs `*redacted*` in place of keys, arguments, errors that may quote them, and the names of clients and their
+   * users.
+   */
   "hide-user-data-from-log": yesOrNo(false),
   /** The file to which the log is appended, instead of standard output. */
   logfile: text("", { immutable: true }),
@@ -76,20 +79,20 @@ export const generalDirectives = {
   /** The options of the `SHUTDOWN` that `SIGINT` triggers, as for `shutdown-on-sigterm`. */
   "shutdown-on-sigint": exitModifiers(),
   /**
-   * The options of the `SHUTDOWN` that `SIGTERM` triggers; `failover` lets a replica take over first, and `safe` without
-   * `force` keeps a primary running while it owns slots.
+   * The options of the `SHUTDOWN` that `SIGTERM` triggers; `failover` lets a replica take over first, and `safe`
+   * without `force` keeps a primary running while it owns slots.
    */
   "shutdown-on-sigterm": exitModifiers(),
   /**
-   * Whether the server applies `oom-score-adj-values`, either added to its initial score (`yes`, `relative`) or as they are
-   * (`absolute`).
+   * Whether the server applies `oom-score-adj-values`, either added to its initial score (`yes`, `relative`) or as they
+   * are (`absolute`).
    */
   "oom-score-adj": enumeration("no", ["no", "yes", "relative", "absolute"], {
     synonyms: { relative: "yes" },
   }),
   /**
-   * The scores that Linux's out-of-memory killer gives to a primary and to a replica; the third score is unused, because
-   * Atoll does not fork.
+   * The scores that Linux's out-of-memory killer gives to a primary and to a replica; the third score is unused,
+   * because Atoll does not fork.
    */
   "oom-score-adj-values": oomScores([0, 200, 800]),
   /** A name for the server's location, which appears in `INFO server` and `HELLO`, but not in `CLUSTER` replies. */

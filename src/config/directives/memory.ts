@@ -1,4 +1,7 @@
-/** Defines the directives for memory limits, eviction and expiry. The comment on each one is its description in the manual. */
+/**
+ * Defines the directives for memory limits, eviction and expiry. The comment on each one is its description in the
+ * manual.
+ */
 import {
   enumeration,
   integer,
@@ -18,11 +21,14 @@ const mebibyte = 1024 * 1024;
 
 /** Memory limits, eviction, expiry, client buffers and lazy freeing. */
 export const memoryDirectives = {
-  /** The memory use at which `maxmemory-policy` takes effect; with 0, the node derives a ceiling from the available memory. */
+  /**
+   * The memory use at which `maxmemory-policy` takes effect; with 0, the node derives a ceiling from the available
+   * memory.
+   */
   maxmemory: memory(0, unsigned64),
   /**
-   * Which keys are evicted when memory is full: any keys (`allkeys-...`), only keys with an expiry time (`volatile-...`), or
-   * none, so that writes are refused.
+   * Which keys are evicted when memory is full: any keys (`allkeys-...`), only keys with an expiry time
+   * (`volatile-...`), or none, so that writes are refused.
    */
   "maxmemory-policy": enumeration("noeviction", [
     "volatile-lru",
@@ -41,8 +47,8 @@ export const memoryDirectives = {
   /** Controls how many keys a single command may evict before the rest is left to the background. */
   "maxmemory-eviction-tenacity": integer(10, range(0n, 100n), "percent"),
   /**
-   * The memory that all clients' buffers may use together before the largest clients are disconnected; 0 leaves only the
-   * built-in limits.
+   * The memory that all clients' buffers may use together before the largest clients are disconnected; 0 leaves only
+   * the built-in limits.
    */
   "maxmemory-clients": memoryOrPercent(0),
   /** How slowly a key's access counter grows under an LFU policy; a higher factor needs more accesses per step. */

@@ -1,6 +1,6 @@
 /**
- * Defines the directives for the client ports, TLS, the HTTP port and REST. The comment on each one is its description in
- * the manual.
+ * Defines the directives for the client ports, TLS, the HTTP port and REST. The comment on each one is its description
+ * in the manual.
  */
 import {
   enumeration,
@@ -21,8 +21,8 @@ import { addresses } from "../special.ts";
 /** Listening addresses and connections. */
 export const networkDirectives = {
   /**
-   * The addresses on which the server listens, where `*` means all interfaces and a leading `-` marks an address that may be
-   * unavailable.
+   * The addresses on which the server listens, where `*` means all interfaces and a leading `-` marks an address that
+   * may be unavailable.
    */
   bind: addresses(["*", "-::*"]),
   /** The local IP address for outgoing connections, including those of `MIGRATE`; a host name is ignored. */
@@ -88,7 +88,9 @@ export const tlsDirectives = {
   "tls-ca-cert-file": optionalText({ volatile: true }),
   /** A directory with the certificates of the trusted authorities, prepared with `openssl rehash`. */
   "tls-ca-cert-dir": optionalText({ volatile: true }),
-  /** Whether TLS clients must present a valid certificate; `optional` checks a certificate only if the client sends one. */
+  /**
+   * Whether TLS clients must present a valid certificate; `optional` checks a certificate only if the client sends one.
+   */
   "tls-auth-clients": enumeration("yes", ["no", "yes", "optional"]),
   /** Logs a TLS client in as the ACL user that this field of its certificate names. */
   "tls-auth-clients-user": enumeration("off", ["CN", "URI", "off"]),
@@ -127,8 +129,8 @@ export const httpDirectives = {
   /** Makes the HTTP port accept only TLS, with the node's certificate; it does not need `tls-port`. */
   "http-tls": yesOrNo(false),
   /**
-   * Requires a certificate signed by `tls-ca-cert-file` from every HTTPS client, including health probes, but does not log
-   * the client in.
+   * Requires a certificate signed by `tls-ca-cert-file` from every HTTPS client, including health probes, but does not
+   * log the client in.
    */
   "http-tls-auth-clients": yesOrNo(false),
   /** The maximum number of HTTP connections, beyond which requests get status 503. */
@@ -140,7 +142,10 @@ export const httpDirectives = {
   "http-max-body-size": memory(16 * 1024 * 1024, range(4096n, 1024n ** 3n)),
   /** How long an HTTP client may stay idle, or take to send its headers or the next 16 KB of a body. */
   "http-timeout": integer(10, range(1n, uint32Max), "seconds"),
-  /** Who may read `/metrics` when `http-token` is not set: `acl` admits users who may run `INFO`, and `none` admits everybody. */
+  /**
+   * Who may read `/metrics` when `http-token` is not set: `acl` admits users who may run `INFO`, and `none` admits
+   * everybody.
+   */
   "http-auth": enumeration("acl", ["acl", "none"]),
   /** Serves the dashboard on the HTTP port. */
   "http-dashboard": yesOrNo(false),

@@ -1,4 +1,7 @@
-/** Defines the directives for RDB files and the append-only file. The comment on each one is its description in the manual. */
+/**
+ * Defines the directives for RDB files and the append-only file. The comment on each one is its description in the
+ * manual.
+ */
 import {
   enumeration,
   integer,
@@ -46,8 +49,8 @@ export const persistenceDirectives = {
   /** Makes a replica without persistence delete the RDB file that it received from its primary. */
   "rdb-del-sync-files": yesOrNo(false),
   /**
-   * Whether data that Atoll cannot store, such as that of other modules, stops the loading of an RDB file, or is skipped and
-   * logged.
+   * Whether data that Atoll cannot store, such as that of other modules, stops the loading of an RDB file, or is
+   * skipped and logged.
    */
   "rdb-load-unknown": enumeration("stop", ["stop", "skip"]),
   /** Whether files and `DUMP` use the formats of Redis or of Valkey, where the two differ. */
@@ -74,15 +77,19 @@ export const persistenceDirectives = {
     schema: textWhere([isNotEmpty, "appenddirname-empty"], [isFileName, "appenddirname-path"]),
   }),
   /**
-   * When the append-only file is synced to disk: once a second, before each write is confirmed, or when the operating system
-   * decides.
+   * When the append-only file is synced to disk: once a second, before each write is confirmed, or when the operating
+   * system decides.
    */
   appendfsync: enumeration("everysec", ["everysec", "always", "no"]),
   /** Skips syncing the append-only file during a snapshot or rewrite, so a power cut can lose more writes. */
   "no-appendfsync-on-rewrite": yesOrNo(false),
-  /** Rewrites the append-only files when they have grown by this much more than the data has; 0 disables this trigger. */
+  /**
+   * Rewrites the append-only files when they have grown by this much more than the data has; 0 disables this trigger.
+   */
   "auto-aof-rewrite-percentage": integer(100, natural, "percent"),
-  /** The size that the append-only files must reach before their growth triggers a rewrite, unless disk space is low. */
+  /**
+   * The size that the append-only files must reach before their growth triggers a rewrite, unless disk space is low.
+   */
   "auto-aof-rewrite-min-size": memory(64 * 1024 * 1024, natural64),
   /** Lets the server start when the append-only file ends in an incomplete command, which is then cut off. */
   "aof-load-truncated": yesOrNo(true),

@@ -1,4 +1,6 @@
-/** Defines the directives for primaries and their replicas. The comment on each one is its description in the manual. */
+/**
+ * Defines the directives for primaries and their replicas. The comment on each one is its description in the manual.
+ */
 import type { Directive } from "../directive.ts";
 import {
   enumeration,
@@ -20,8 +22,8 @@ const backlogBytesMin = 16n * 1024n;
 type DisklessLoad = "disabled" | "on-empty-db" | "swapdb";
 
 /**
- * `flushdb` (Redis) and `flush-before-load` (Valkey) ask for a load without the disk. A replica must not delete its data
- * before it has the new, so both work as `swapdb`. They are stored as given, for CONFIG REWRITE.
+ * `flushdb` (Redis) and `flush-before-load` (Valkey) ask for a load without the disk. A replica must not delete its
+ * data before it has the new, so both work as `swapdb`. They are stored as given, for CONFIG REWRITE.
  */
 const disklessLoad: Directive<DisklessLoad | "flushdb" | "flush-before-load", DisklessLoad> = {
   ...enumeration(
@@ -57,15 +59,17 @@ export const replicationDirectives = {
   "replica-announce-ip": optionalText({ alias: "slave-announce-ip" }),
   /** The port under which the primary lists this replica, or 0 for the port on which it listens. */
   "replica-announce-port": integer(0, portNumber, "port", { alias: "slave-announce-port" }),
-  /** Streams the snapshot for a full synchronization directly to replicas, instead of writing a temporary file first. */
+  /**
+   * Streams the snapshot for a full synchronization directly to replicas, instead of writing a temporary file first.
+   */
   "repl-diskless-sync": yesOrNo(true),
   /** How long a diskless synchronization waits for more replicas that could share its snapshot. */
   "repl-diskless-sync-delay": integer(5, natural, "seconds"),
   /** Ends the wait of `repl-diskless-sync-delay` as soon as this many replicas are waiting; 0 never ends it early. */
   "repl-diskless-sync-max-replicas": integer(0, natural, "count"),
   /**
-   * Whether a replica loads its primary's snapshot directly from the network: never (`disabled`), only when it has no keys
-   * (`on-empty-db`), or beside its old data (all other values).
+   * Whether a replica loads its primary's snapshot directly from the network: never (`disabled`), only when it has no
+   * keys (`on-empty-db`), or beside its old data (all other values).
    */
   "repl-diskless-load": disklessLoad,
   /** How often a primary pings its replicas. */
@@ -74,13 +78,15 @@ export const replicationDirectives = {
   }),
   /** How long a replication link may be silent before it is closed. */
   "repl-timeout": integer(60, positive, "seconds"),
-  /** How much of the replication stream stays in memory, so that a replica can resume without a full synchronization. */
+  /**
+   * How much of the replication stream stays in memory, so that a replica can resume without a full synchronization.
+   */
   "repl-backlog-size": memory(1024 * 1024, positive64, {
     settle: (bytes) => (bytes < backlogBytesMin ? backlogBytesMin : bytes),
   }),
   /**
-   * How long a primary keeps its replication backlog after the last replica has disconnected; it is kept forever with 0,
-   * and where replicas can catch up from the append-only files, as in a site.
+   * How long a primary keeps its replication backlog after the last replica has disconnected; it is kept forever with
+   * 0, and where replicas can catch up from the append-only files, as in a site.
    */
   "repl-backlog-ttl": integer(3600, natural64, "seconds"),
   /** Makes a primary refuse writes unless this many replicas are connected and within `min-replicas-max-lag`. */

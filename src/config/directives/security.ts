@@ -1,6 +1,6 @@
 /**
- * Defines the directives for passwords, ACL users and restricted commands. The comment on each one is its description in
- * the manual.
+ * Defines the directives for passwords, ACL users and restricted commands. The comment on each one is its description
+ * in the manual.
  */
 import { enumeration, integer, natural64, optionalText, text } from "../kinds.ts";
 

@@ -14,7 +14,9 @@ function isDifference(value: string): boolean {
 
 /** The defaults of new time series, and their retention. */
 export const timeSeriesDirectives = {
-  /** How long a new time series keeps samples by default, counted back from its newest sample; 0 keeps them for ever. */
+  /**
+   * How long a new time series keeps samples by default, counted back from its newest sample; 0 keeps them for ever.
+   */
   "ts-retention-policy": integer(0, span, "milliseconds"),
   /** Also counts retention back from the server's clock, and deletes a time series whose newest sample is too old. */
   "ts-retention-follows-clock": yesOrNo(false),
@@ -27,13 +29,13 @@ export const timeSeriesDirectives = {
   /** The default `ENCODING` of a new time series. */
   "ts-encoding": enumeration("compressed", ["compressed", "uncompressed"]),
   /**
-   * The default time difference for the option `IGNORE`, which drops a sample that is close to the previous one in both time
-   * and value.
+   * The default time difference for the option `IGNORE`, which drops a sample that is close to the previous one in both
+   * time and value.
    */
   "ts-ignore-max-time-diff": integer(0, span, "milliseconds"),
   /**
-   * The default value difference for the option `IGNORE`, which drops a sample that is close to the previous one in both
-   * time and value.
+   * The default value difference for the option `IGNORE`, which drops a sample that is close to the previous one in
+   * both time and value.
    */
   "ts-ignore-max-val-diff": text("0", { schema: textWhere([isDifference, "difference"]) }),
   /**

@@ -31,15 +31,22 @@ export const typeDirectives = {
   "stream-node-max-bytes": memory(4096, natural64),
   /** The maximum number of entries in each block of a stream. */
   "stream-node-max-entries": integer(100, natural64, "count"),
-  /** How long a stream remembers a message of an idempotent `XADD` to detect duplicates, unless `XCFGSET` overrides it. */
+  /**
+   * How long a stream remembers a message of an idempotent `XADD` to detect duplicates, unless `XCFGSET` overrides it.
+   */
   "stream-idmp-duration": integer(100, range(1n, 86400n), "seconds"),
   /** How many messages of each idempotent producer a stream remembers, unless `XCFGSET` overrides it. */
   "stream-idmp-maxsize": integer(100, range(1n, 10000n), "count"),
-  /** The default rate of false positives for a new Bloom filter, above 0 and below 1; more than 0.25 is treated as 0.25. */
+  /**
+   * The default rate of false positives for a new Bloom filter, above 0 and below 1; more than 0.25 is treated as 0.25.
+   */
   "bf-error-rate": text("0.01", { schema: textWhere([isFraction, "not-a-fraction"]) }),
   /** The default number of items that the first layer of a new Bloom filter holds. */
   "bf-initial-size": integer(100, range(1n, 1n << 30n), "count"),
-  /** The default factor by which each further layer of a Bloom filter is larger; with 0, a full filter refuses new items. */
+  /**
+   * The default factor by which each further layer of a Bloom filter is larger; with 0, a full filter refuses new
+   * items.
+   */
   "bf-expansion-factor": integer(2, range(0n, 32768n), "count"),
   /** The locale for sorting strings; Atoll always compares bytes, and warns about a locale that sorts differently. */
   "locale-collate": text(""),

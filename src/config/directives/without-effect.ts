@@ -1,7 +1,7 @@
 /**
- * Directives of Redis and Valkey that Atoll validates, stores and shows, but otherwise ignores. A directive belongs here
- * only if it tunes a feature that Atoll lacks, or if ignoring it makes Atoll stricter. None of them may protect data or
- * access.
+ * Directives of Redis and Valkey that Atoll validates, stores and shows, but otherwise ignores. A directive belongs
+ * here only if it tunes a feature that Atoll lacks, or if ignoring it makes Atoll stricter. None of them may protect
+ * data or access.
  */
 import {
   enumeration,
@@ -135,8 +135,8 @@ const data = {
   /** Would run commands on vector sets on the main thread. */
   "vset-force-single-threaded-execution": yesOrNo(false),
   /**
-   * Would make `SCAN` cursors valid across nodes; in Atoll a cursor is valid on one node only, and `CLUSTERSCAN` needs no
-   * seed.
+   * Would make `SCAN` cursors valid across nodes; in Atoll a cursor is valid on one node only, and `CLUSTERSCAN` needs
+   * no seed.
    */
   "hash-seed": optionalText(immutable),
   /** Would choose whether commands such as `SCAN` delete expired keys inside a transaction or script. */
@@ -148,7 +148,9 @@ const files = {
   "aof-rewrite-incremental-fsync": yesOrNo(true),
   /** Would choose whether an RDB file is synced in portions. */
   "rdb-save-incremental-fsync": yesOrNo(true),
-  /** Would allow RDB files of unknown versions; Atoll loads the known versions of both Redis and Valkey, and no others. */
+  /**
+   * Would allow RDB files of unknown versions; Atoll loads the known versions of both Redis and Valkey, and no others.
+   */
   "rdb-version-check": enumeration("strict", ["strict", "relaxed"]),
   // Early builds of Redis 8.4 have these in place of `aof-load-corrupt-tail-max-size`.
   /** Would allow cutting off a damaged end of the append-only file; use `aof-load-corrupt-tail-max-size` instead. */

@@ -47,7 +47,10 @@ function contactsOf({ kind, nodes, groups }: Fleet, node: FleetNode): string[] {
   }
 }
 
-/** The primary may know the replica by another host, such as a loopback address. Then all replicas with its port must be heard. */
+/**
+ * The primary may know the replica by another host, such as a loopback address. Then all replicas with its port must be
+ * heard.
+ */
 function hearsReplica({ facts }: FleetNode, address: string): boolean {
   const { host, port } = splitAddress(address);
   const candidates = facts?.replication.replicas?.filter((each) => each.port === port) ?? [];

@@ -1,4 +1,7 @@
-/** Finds the deployment behind any address that a user may know: a node, a sentinel, a plain port or a site's Sentinel port. */
+/**
+ * Finds the deployment behind any address that a user may know: a node, a sentinel, a plain port or a site's Sentinel
+ * port.
+ */
 import { addressText, splitAddress } from "../../base/net/address.ts";
 import { infoNumber, infoParts, infoText } from "../../resp/info-fields.ts";
 import type { Fleet } from "../fleet.ts";
@@ -20,7 +23,10 @@ import {
 const HELLO_CHANNEL = "__sentinel__:hello";
 
 export interface ListeningSource extends Source {
-  /** Anyone who may publish can forge a sentinel's announcement. This is false if following one could give a password away. */
+  /**
+   * Anyone who may publish can forge a sentinel's announcement. This is false if following one could give a password
+   * away.
+   */
   readonly followsAnnouncements: boolean;
   /** False if trying the sentinels' login on an unknown server could give a second password away. */
   readonly triesSentinelLogin: boolean;
@@ -100,11 +106,15 @@ async function behindSentinelPort(
   );
   const state = remoteProblem(place) ?? (await behindPlainPort(source, addressText(place)));
   if (!isProblem(state) || !isOutOfReach(state)) return state;
-  const text = `it is the Sentinel port of a box, and the working primary that it names, ${named}, cannot be reached from here; use the usual port of a node`;
+  const text =
+    `it is the Sentinel port of a box, and the working primary that it names, ${named}, ` +
+    "cannot be reached from here; use the usual port of a node";
   return { code: "remote", text };
 }
 
-/** A plain port hides the cluster. The run ID shows whether the usual port on the same host leads to the same cluster. */
+/**
+ * A plain port hides the cluster. The run ID shows whether the usual port on the same host leads to the same cluster.
+ */
 async function behindPlainPort(source: Source, plainAddress: string): Promise<Fleet | Problem> {
   const reading = await source.read(plainAddress, "server");
   if (!isAnswer(reading)) return reading;
@@ -123,7 +133,9 @@ async function behindPlainPort(source: Source, plainAddress: string): Promise<Fl
   return hidden("the node behind it cannot be asked on this host");
 }
 
-/** Sentinels subscribe to a channel of each server, and announce themselves there. Returns undefined if there are none. */
+/**
+ * Sentinels subscribe to a channel of each server, and announce themselves there. Returns undefined if there are none.
+ */
 async function sentinelsOf(
   source: ListeningSource,
   server: string,
@@ -135,7 +147,8 @@ async function sentinelsOf(
   if (!Number(counts.items[1]?.text)) return undefined;
   if (!source.followsAnnouncements) {
     const text =
-      "their address is known only from a Pub/Sub message, and passwords are sent to such an address only if you give --sentinel-password";
+      "their address is known only from a Pub/Sub message, " +
+      "and passwords are sent to such an address only if you give --sentinel-password";
     return { code: "denied", text };
   }
   const hello = await source.listen(server, HELLO_CHANNEL);

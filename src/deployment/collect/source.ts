@@ -16,8 +16,8 @@ export type LoginKind = "server" | "sentinel";
 
 export interface Source {
   /**
-   * A thorough collection waits for every node, and also asks each for its own view and its settings. The dashboard repeats
-   * its collection all the time, so it only reads INFO from the other nodes and does not wait for slow ones.
+   * A thorough collection waits for every node, and also asks each for its own view and its settings. The dashboard
+   * repeats its collection all the time, so it only reads INFO from the other nodes and does not wait for slow ones.
    */
   readonly isThorough: boolean;
   /** True on a machine of the deployment itself, where a node that cannot be reached counts as down at once. */

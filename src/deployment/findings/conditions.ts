@@ -86,7 +86,8 @@ export function damages(fleet: Fleet): Finding[] {
       remedy("verify-deployment", { address: first.address }),
     ]),
     ...about(emptied, "warning", "missing-keys", ({ names, pick }) => [
-      `${names} ${pick("has fewer than half of its primary's", "have fewer than half of their primaries'")} keys, although replication is up to date.`,
+      `${names} ${pick("has fewer than half of its primary's", "have fewer than half of their primaries'")} ` +
+        "keys, although replication is up to date.",
       remedy("copy-afresh"),
     ]),
   ];
@@ -106,7 +107,8 @@ export function storage(fleet: Fleet): Finding[] {
   const hiding = fleet.nodes.filter(({ role, facts }) => role === "primary" && facts?.hiddenSeries);
   return [
     ...about(near, "warning", "memory-high", ({ names, first, pick }) => [
-      `${names} ${pick("uses", "use up to")} ${percentText(memoryPartOf(first.facts))} of ${pick("its", "their")} memory, and cannot evict keys.`,
+      `${names} ${pick("uses", "use up to")} ${percentText(memoryPartOf(first.facts))} of ` +
+        `${pick("its", "their")} memory, and cannot evict keys.`,
       ...roomRemedies(fleet, first),
     ]),
     ...about(hiding, "warning", "hidden-samples", ({ names, pick }) => [
@@ -114,7 +116,10 @@ export function storage(fleet: Fleet): Finding[] {
       remedy("show-hidden-series"),
     ]),
     ...about(unsaved, "remark", "unsaved", ({ names, first, pick }) => [
-      `${names} ${pick(`has not saved for ${durationText(first.facts!.save.ageSeconds)}`, "have not saved for over an hour")}: a restart may lose the changes since.`,
+      `${names} ${pick(
+        `has not saved for ${durationText(first.facts!.save.ageSeconds)}`,
+        "have not saved for over an hour",
+      )}: a restart may lose the changes since.`,
       remedy("enable-append-only"),
       remedy("keep-setting"),
     ]),
@@ -138,13 +143,16 @@ export function links(fleet: Fleet): Finding[] {
   const cut = replicas.filter((node) => linkStateOf(node) === "down" && !node.facts?.isLoading);
   return [
     ...about(cut, "warning", "link-down", ({ names, first, pick }) => [
-      `${names} ${pick("has no link to its primary: its copy is", "have no link to their primaries: their copies are")} out of date.`,
+      `${names} ` +
+        `${pick("has no link to its primary: its copy is", "have no link to their primaries: their copies are")} ` +
+        "out of date.",
       remedy("read-replica-log"),
       // A box manages the login of its nodes.
       ...(first.facts?.keeper ? [] : [remedy("set-replica-login"), remedy("keep-setting")]),
     ]),
     ...about(copying, "warning", "synchronizing", ({ names, pick }) => [
-      `${names} ${pick("is copying all data from its primary", "are copying all data from their primaries")}, and cannot take over yet.`,
+      `${names} ${pick("is copying all data from its primary", "are copying all data from their primaries")}, ` +
+        "and cannot take over yet.",
       remedy("await-end"),
       remedy("raise-backlog"),
     ]),
@@ -154,12 +162,15 @@ export function links(fleet: Fleet): Finding[] {
 export function lag(fleet: Fleet): Finding[] {
   const behind = worstOf(fleet, lagBytesHigh, ({ link }) => link?.lagBytes ?? 0);
   return about(behind, "warning", "lag", ({ names, first, pick }) => [
-    `${names} ${pick("is", "are up to")} ${bytesText(first.facts?.link?.lagBytes ?? 0)} behind: a failure of the primary would lose those writes.`,
+    `${names} ${pick("is", "are up to")} ${bytesText(first.facts?.link?.lagBytes ?? 0)} behind: ` +
+      "a failure of the primary would lose those writes.",
     remedy("check-replica-load"),
   ]);
 }
 
-/** A missing fact counts against health. But a visitor of the dashboard often has a login for only some of the nodes. */
+/**
+ * A missing fact counts against health. But a visitor of the dashboard often has a login for only some of the nodes.
+ */
 export function gaps(fleet: Fleet): Finding[] {
   const denied = fleet.nodes.filter(({ problem }) => problem?.code === "denied");
   const gapOf = ({ problem, view, replicasToWrite }: FleetNode): string | undefined => {

@@ -29,7 +29,9 @@ export function lacksMajority(
   return state === "confirming" && memberIds.filter(answers).length < majorityOf(memberIds.length);
 }
 
-/** Returns a primary that has lost most of its copies. While it is idle, it reports no trouble until its links time out. */
+/**
+ * Returns a primary that has lost most of its copies. While it is idle, it reports no trouble until its links time out.
+ */
 export function isolatedPrimary({ nodes, isThorough }: Fleet): FleetNode | undefined {
   const isLost = (node: FleetNode): boolean => {
     if (!isThorough) return isGivenUp(node);
@@ -41,7 +43,10 @@ export function isolatedPrimary({ nodes, isThorough }: Fleet): FleetNode | undef
   return nodes.find(({ facts }) => facts?.durable && lacksMajority(facts.durable, answers));
 }
 
-/** Returns true if a primary that seems lost may be running, or the other side of a partition serves. Nothing may be given up then. */
+/**
+ * Returns true if a primary that seems lost may be running, or the other side of a partition serves. Nothing may be
+ * given up then.
+ */
 export function mayServeElsewhere(fleet: Fleet): boolean {
   const lost = ownersOf(fleet).filter(isDown);
   if (lost.some((node) => nodesReaching(fleet, node).length > 0)) return true;

@@ -186,7 +186,8 @@ export function unprotected(fleet: Fleet): Finding[] {
     .sort((left, right) => slotSumOf(right) - slotSumOf(left));
   const cause = machines.length === 1 ? "this machine stops" : "one machine can stop";
   return about(bare, "warning", "no-replica", ({ names, pick }) => [
-    `${names} ${pick("has", "have")} no ${hasDead ? "working " : ""}replica: a failure of ${cause} ${stakeOf(fleet, worst)}.`,
+    `${names} ${pick("has", "have")} no ${hasDead ? "working " : ""}replica: ` +
+      `a failure of ${cause} ${stakeOf(fleet, worst)}.`,
     hasDead || fleet.nodes.some(isReplaced)
       ? remedy("start-or-add-replica")
       : remedy("add-replica"),
@@ -202,7 +203,8 @@ export function placement(fleet: Fleet): Finding[] {
   });
   return [
     ...about(beside, "warning", "replica-beside", ({ names, pick }) => [
-      `${names} ${pick("has its replica on its", "have their replicas on their")} own machine: if that machine fails, both copies are unavailable.`,
+      `${names} ${pick("has its replica on its", "have their replicas on their")} own machine: ` +
+        "if that machine fails, both copies are unavailable.",
       remedy("add-replica"),
     ]),
     ...about(

@@ -21,7 +21,10 @@ export type Finding<Code extends FindingCode = FindingCode> = {
 }[Code];
 
 interface FindingWith<Code extends FindingCode> {
-  /** `bad`: clients suffer now. `warning`: they will after one more mishap. A `remark` does not keep all from being well. */
+  /**
+   * `bad`: clients suffer now. `warning`: they will after one more mishap. A `remark` does not keep all from being
+   * well.
+   */
   readonly severity: "bad" | "warning" | "remark";
   /** With `nodes`, it tells the same finding from one collection to the next, while its numbers change. */
   readonly code: Code;
@@ -35,7 +38,9 @@ interface FindingWith<Code extends FindingCode> {
   readonly reason?: string;
   /** The causes that the boxes or the durable nodes have reported. */
   readonly causes?: readonly Cause[];
-  /** With Sentinel: whether this prevents a failover (or makes it lose data), leaves it possible, or hides the answer. */
+  /**
+   * With Sentinel: whether this prevents a failover (or makes it lose data), leaves it possible, or hides the answer.
+   */
   readonly failover?: "prevented" | "possible" | "unknown";
   /** Addresses. */
   readonly nodes: readonly string[];

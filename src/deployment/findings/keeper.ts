@@ -26,7 +26,8 @@ export function idleKeeper(fleet: Fleet): Finding[] {
   const machines = machinesOf(unkept);
   const [process, is] = machines.length > 1 ? ["processes", "are"] : ["process", "is"];
   const findings: Finding[] = about(unkept, "warning", "keeper-absent", () => [
-    `The box ${process} on ${listed(machines) || "this machine"} ${is} not reporting: if a node there exits, it will not be restarted.`,
+    `The box ${process} on ${listed(machines) || "this machine"} ${is} not reporting: if a node there exits, ` +
+      "it will not be restarted.",
     remedy("start-box-process"),
   ]);
   if (state === "paused") {
@@ -35,7 +36,9 @@ export function idleKeeper(fleet: Fleet): Finding[] {
     findings.push({
       severity: "warning",
       code: "keeper-paused",
-      text: `The keeper is paused${isNamed ? ` on ${namesOf(pausing)}` : ""}: after a failure, nothing restores replicas and primaries.`,
+      text:
+        `The keeper is paused${isNamed ? ` on ${namesOf(pausing)}` : ""}: after a failure, ` +
+        "nothing restores replicas and primaries.",
       evidence: `Failovers still happen.${isSilent ? " The node that has paused it does not answer." : ""}`,
       remedies: [
         isSilent

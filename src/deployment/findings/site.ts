@@ -13,7 +13,10 @@ const headlines = {
   down: { severity: "bad", text: "The site is down." },
 } as const;
 
-/** Returns undefined outside of a site. While no box process runs, the nodes repeat an old verdict, which cannot know of an outage. */
+/**
+ * Returns undefined outside of a site. While no box process runs, the nodes repeat an old verdict, which cannot know of
+ * an outage.
+ */
 export function siteHealthOf(fleet: Fleet): Health | undefined {
   const keeping = keepingOf(fleet);
   if (keeping?.state !== "absent" || keeping.health?.level !== "at-risk") return keeping?.health;

@@ -40,7 +40,9 @@ export function uncovered(fleet: Fleet): Finding[] {
   const count = allSlotCount - slotSumOf(fleet.nodes);
   const holders = strandedReplicas(fleet);
   if (holders.length > 0) {
-    const text = `${counted(count, "slot has", "slots have")} no owner, but the keys of a forgotten primary are still on ${namesOf(holders)}.`;
+    const text =
+      `${counted(count, "slot has", "slots have")} no owner, ` +
+      `but the keys of a forgotten primary are still on ${namesOf(holders)}.`;
     return [{ ...outage, code: "uncovered", text, remedies: [recovery(fleet)] }];
   }
   if (count === allSlotCount) {
@@ -99,7 +101,8 @@ export function unsettled(fleet: Fleet): Finding[] {
       remedy("rebalance", { address }),
     ]),
     ...about(keeping?.isActive ? [] : uneven, "remark", "imbalance", ({ names }) => [
-      `The slots are spread unevenly: ${names} has ${countText(most)}, and ${owners.at(-1)?.label} has ${countText(least)}.`,
+      `The slots are spread unevenly: ${names} has ${countText(most)}, ` +
+        `and ${owners.at(-1)?.label} has ${countText(least)}.`,
       remedy("rebalance", { address }),
     ]),
   ];

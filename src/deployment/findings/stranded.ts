@@ -47,7 +47,8 @@ export function lostTargets(fleet: Fleet): Finding[] {
   const count = moves.flatMap(({ slots }) => slots).length;
   const targets = [...new Set(moves.map(({ lost }) => lost))];
   return about(targets, "bad", "lost-target", ({ names, pick }) => [
-    `${names} stopped answering while ${counted(count, "slot was", "slots were")} being moved to ${pick("it", "them")}: the keys that have already moved are not served.`,
+    `${names} stopped answering while ${counted(count, "slot was", "slots were")} being moved to ` +
+      `${pick("it", "them")}: the keys that have already moved are not served.`,
     remedy("start-nodes", { nodes: names }),
     recovery(fleet),
   ]);

@@ -21,7 +21,10 @@ import {
   restartCautions,
 } from "./finding.ts";
 
-/** Returns the voters of a cluster: the primaries, then the replicas, then the witnesses. Not for a site whose boxes vote. */
+/**
+ * Returns the voters of a cluster: the primaries, then the replicas, then the witnesses. Not for a site whose boxes
+ * vote.
+ */
 export function votersOf(fleet: Fleet): FleetNode[] {
   const owners = new Set(ownersOf(fleet).map(({ address }) => address));
   const hasWitness = fleet.nodes.some(({ isWitness }) => isWitness);
@@ -88,7 +91,8 @@ export function crowdedVoters(fleet: Fleet): Finding[] {
     .map((machine) => voters.filter(({ host }) => host === machine))
     .filter((crowd) => voters.length - crowd.length < majorityOf(voters.length));
   return about(crowds.flat(), "warning", "crowded-votes", () => [
-    `${listed(machinesOf(crowds.flat()))} ${crowds.length === 1 ? "has" : "each have"} ${crowds[0]!.length} of the ${voters.length} voters: if that machine fails, nothing fails over.`,
+    `${listed(machinesOf(crowds.flat()))} ${crowds.length === 1 ? "has" : "each have"} ${crowds[0]!.length} of ` +
+      `the ${voters.length} voters: if that machine fails, nothing fails over.`,
     remedy("spread-voters"),
   ]);
 }

@@ -4,9 +4,10 @@
  */
 
 /**
- * Returns at most `countMax` of these distinct names. A site can invent any number of names, but they all begin with its prefix.
- * So the names are grouped by their next character, small groups are kept whole, and large groups share the remaining room.
- * If the other sites need at most half of the room, only names with the flooding site's prefix are dropped.
+ * Returns at most `countMax` of these distinct names. A site can invent any number of names, but they all begin with
+ * its prefix. So the names are grouped by their next character, small groups are kept whole, and large groups share the
+ * remaining room. If the other sites need at most half of the room, only names with the flooding site's prefix are
+ * dropped.
  */
 export function fairShare(
   names: readonly string[],

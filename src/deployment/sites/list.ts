@@ -46,12 +46,14 @@ export interface SiteList {
  * The hashes beside the data also count, because they reveal a site that has no record. A prefix may itself contain
  * `namePart`, so each occurrence is compared with the forms that `stateKeyOf` builds.
  */
-const scanScript = `local page, prefixes, seen = redis.call('SCAN', ARGV[1], 'MATCH', '*${namePart}[s:{#]*', 'COUNT', ${keysPerScan}), {}, {}
+const scanScript = `local page, prefixes, seen = redis.call('SCAN', ARGV[1], 'MATCH', '*${namePart}[s:{#]*', 'COUNT', \
+${keysPerScan}), {}, {}
 local part = '${namePart.replace("-", "%-")}'
 local function prefixOf(name)
   for from, to in name:gmatch('()' .. part .. '()') do
     local prefix, rest = name:sub(1, from - 1), name:sub(to)
-    if from > 1 and (rest:find('{' .. prefix, 1, true) == 1 or rest:find('^#{') or rest:find('^:')) then return prefix end
+    if from > 1 and (rest:find('{' .. \
+prefix, 1, true) == 1 or rest:find('^#{') or rest:find('^:')) then return prefix end
   end
 end
 for _, name in ipairs(page[2]) do
@@ -76,7 +78,8 @@ export async function findSites(ask: AskNode, fleet: Fleet): Promise<FoundSites>
   const limit = (): void => {
     prefixes = new Set(fairShare([...prefixes], sitesMax));
     gaps.add(
-      `There are more than ${countText(sitesMax)} sites. Some are not listed; they were omitted from the largest groups of similar prefixes.`,
+      `There are more than ${countText(sitesMax)} sites. ` +
+        "Some are not listed; they were omitted from the largest groups of similar prefixes.",
     );
   };
   const scan = async (node: FleetNode): Promise<void> => {

@@ -55,7 +55,8 @@ export const nodeCauses = {
   },
   "no-rewrite-room": {
     summary: "a disk has no room for a rewrite of the append-only file",
-    text: "{subject} has no room on its disk for a second copy of the data, which a rewrite of its append-only file needs",
+    text: "{subject} has no room on its disk for a second copy of the data, \
+which a rewrite of its append-only file needs",
     remedies: ["free-disk"],
     isAdviceApart: true,
     group: "box-disk",

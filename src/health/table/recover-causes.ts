@@ -1,4 +1,6 @@
-/** The situations in which `atoll recover` needs the operator, and its instructions. Each consists of whole sentences. */
+/**
+ * The situations in which `atoll recover` needs the operator, and its instructions. Each consists of whole sentences.
+ */
 import type { Row } from "./row.ts";
 
 export const recoverRemedies = {
@@ -9,7 +11,8 @@ export const recoverRemedies = {
   "check-both-ports":
     "Check that all running nodes reach each other on their client ports and their bus ports (client port + 10000).",
   "use-new-addresses":
-    "If the boxes have new addresses, stop each with `atoll down`, and start it with its old folder and the new addresses in `--join`. That loses nothing.",
+    "If the boxes have new addresses, stop each with `atoll down`, \
+and start it with its old folder and the new addresses in `--join`. That loses nothing.",
   "meet-moved-node":
     "If a node runs at a new address, send `CLUSTER MEET {host} {port}` to it, so that the others find it.",
   "start-with-old-files": "Start {names} with the old files, or repair the network.",
@@ -17,44 +20,55 @@ export const recoverRemedies = {
   "use-old-folder":
     "If the old folder of a lost box still exists, start that box with it instead of the empty one.",
   "replace-lost-boxes":
-    "Bring back {boxes}. If a box is lost for good, make sure that it stays off, and start an empty box with the `atoll up` command that the lost box had, preferably under its name or address.",
+    "Bring back {boxes}. If a box is lost for good, make sure that it stays off, \
+and start an empty box with the `atoll up` command that the lost box had, preferably under its name or address.",
   "carry-on-alone":
     "If you have no spare, `atoll recover --alone` continues as a site of one box, which can grow again.",
   "join-running-box": "To add an empty box, list a running box in its --join, such as {box}.",
   "keep-old-boxes-off":
-    "Keep {boxes} switched off until you have emptied the folders there. With the old files and no contact to this box, that would be a second site, whose writes are lost later.",
+    "Keep {boxes} switched off until you have emptied the folders there. \
+With the old files and no contact to this box, that would be a second site, whose writes are lost later.",
   "remove-lost-box":
     "Bring back {boxes}. If {box} is lost for good, remove it with `atoll leave --box {box}`.",
   "start-listed-boxes": "Start all boxes that the site is being created from.",
   "salvage-data":
-    "To save the data that is left at any time, run `atoll backup {address} FOLDER --salvage --secret-file FILE` with the site's secret file.",
+    "To save the data that is left at any time, \
+run `atoll backup {address} FOLDER --salvage --secret-file FILE` with the site's secret file.",
   "examine-copy":
     "Copy the folder of {node}, and examine its damaged files on {host} with: `{command}`",
   "move-files-away":
     "If they cannot be repaired, stop that box, move the node's folder away, and start the box.",
   "choose-takeover":
-    "Choose the copy that stays, and run this command again with `--keep HOST:PORT`. For several shards, separate the nodes with commas.",
+    "Choose the copy that stays, and run this command again with `--keep HOST:PORT`. \
+For several shards, separate the nodes with commas.",
   "return-empty":
-    "After a recovery without a majority, start the lost nodes only with empty folders. With their old files they may take slots back, and erase the writes since the recovery.",
+    "After a recovery without a majority, start the lost nodes only with empty folders. \
+With their old files they may take slots back, and erase the writes since the recovery.",
   "fix-stopped-node":
-    "Read the log of {node} on its box, and fix whatever prevents the node from running. If that is impossible, stop that box.",
+    "Read the log of {node} on its box, and fix whatever prevents the node from running. \
+If that is impossible, stop that box.",
   "correct-or-stop": "Correct that, or stop the node.",
   "reach-node": "Repair the network, or use a machine that reaches that node.",
   "start-monitored": "Start the primary and the missing sentinels.",
   "sentinel-takeover":
     "`SENTINEL FAILOVER {group}` on a sentinel promotes a replica, and gives up the writes that it lacks.",
   "add-durable-replicas":
-    "Start two empty nodes with `--appendonly yes --cluster-durable yes`, and add each with `atoll cluster add-node NEW_ADDRESS {address} --replica`.",
+    "Start two empty nodes with `--appendonly yes --cluster-durable yes`, \
+and add each with `atoll cluster add-node NEW_ADDRESS {address} --replica`.",
   "replace-node":
-    "Start {nodes} again. If {node} is lost for good, remove it with `atoll cluster del-node {address} {id}`, and add a new node with `atoll cluster add-node NEW_ADDRESS {address} --replica`.",
+    "Start {nodes} again. If {node} is lost for good, remove it with `atoll cluster del-node {address} {id}`, \
+and add a new node with `atoll cluster add-node NEW_ADDRESS {address} --replica`.",
   "copy-folder-first":
     "A replaced node drops its own data when it returns. If you need that data, copy its folder first.",
   "save-backups":
-    "If you have backups, copy them to another place first. New backups will lack these keys, and will replace the old ones over time.",
+    "If you have backups, copy them to another place first. \
+New backups will lack these keys, and will replace the old ones over time.",
   "restore-keys":
-    "To get these keys back, give `atoll restore` the `--number` of a backup from before the outage. Without `--keys`, it also resets all other keys to that backup.",
+    "To get these keys back, give `atoll restore` the `--number` of a backup from before the outage. \
+Without `--keys`, it also resets all other keys to that backup.",
   "merge-versions":
-    "Read the keys on each node (on a replica, after `READONLY`), write the right values on the primary, and run `atoll verify`.",
+    "Read the keys on each node (on a replica, after `READONLY`), write the right values on the primary, \
+and run `atoll verify`.",
   "keep-version":
     "Run this command again with `--keep HOST:PORT`, naming a node that has the right version.",
 } as const;

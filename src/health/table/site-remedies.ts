@@ -11,16 +11,19 @@ export const siteRemedies = {
   "copy-secret":
     "give all boxes the same secret file, or stop that box if it belongs to another site",
   "copy-newest-secret":
-    "if the last secret in the file of {other} is the one that you want to keep, copy that file to the other boxes. Otherwise correct that file",
+    "if the last secret in the file of {other} is the one that you want to keep, copy that file to the other boxes. \
+Otherwise correct that file",
   "check-secret-file": "check its secret file before you remove the old secret from all boxes",
   "drop-old-secret":
     "once all boxes and clients have the new one, remove the first secret from the file on each box",
   "separate-boxes": "unless this is a trial, give each box its own machine",
   "copy-set-aside":
-    "if you miss data, copy that folder before its files expire after a week, and see 'Writes that were set aside' in the manual",
+    "if you miss data, copy that folder before its files expire after a week, \
+and see 'Writes that were set aside' in the manual",
   "upgrade-box": "give all boxes the same release",
   "correct-box":
-    "check which program runs at that address, and start the box there with its own folder, or with an empty one if that is lost",
+    "check which program runs at that address, and start the box there with its own folder, \
+or with an empty one if that is lost",
   "free-port": "stop the program that uses the port",
   "empty-twin": "stop the box with the copied folder, and start it with an empty one",
   "check-load": "check the load and the network of that box",
@@ -59,14 +62,17 @@ export const siteRemedies = {
 
   // Durable shards. The `atoll recover` of release 0.4.0 reads the address after the words "LOSE-DATA on".
   "recover-durable":
-    "if the others are lost for good, `atoll recover` (CLUSTER FAILOVER LOSE-DATA on {node}) continues with two new nodes, and may lose confirmed writes",
+    "if the others are lost for good, \
+`atoll recover` (CLUSTER FAILOVER LOSE-DATA on {node}) continues with two new nodes, and may lose confirmed writes",
   "force-failover": "if no replica takes over, send `CLUSTER FAILOVER FORCE` to {node}",
   "check-late-copies": "check the disk and the replication of {nodes}",
   "restart-best-copy": "restart it, or wait for the other nodes",
 
   // Clients and settings
   "kill-script":
-    "stop it with `atoll cli -h {host} -p {port} SCRIPT KILL`, or with `FUNCTION KILL` if it is a function. If the script has written data, send `SHUTDOWN NOSAVE` instead. A box then restarts the node, which loses what it has not saved",
+    "stop it with `atoll cli -h {host} -p {port} SCRIPT KILL`, or with `FUNCTION KILL` if it is a function. If the \
+script has written data, send `SHUTDOWN NOSAVE` instead. \
+A box then restarts the node, which loses what it has not saved",
   "end-pause": "`atoll cli -h {host} -p {port} CLIENT UNPAUSE` ends that",
   "bring-replica-back": "bring a replica back",
   "change-setting": "change that setting, whose origin `atoll config get {name}` shows",
@@ -82,7 +88,8 @@ export const siteRemedies = {
   "stop-programs": "stop other programs there",
   "raise-site-limit": "raise the limit as far as it fits with `atoll config set maxmemory {size}`",
   "raise-box-limit":
-    "write `maxmemory {size}` in place of the present limit in the site.conf of each box, and run `atoll restart` on one box at a time. If the limit is an option, start the boxes with the new value",
+    "write `maxmemory {size}` in place of the present limit in the site.conf of each box, \
+and run `atoll restart` on one box at a time. If the limit is an option, start the boxes with the new value",
   "remove-site-limit":
     "remove that setting, which `atoll config unset maxmemory` does unless a box or node has its own",
   "lower-site-limit": "lower it with `atoll config set maxmemory {size}`",

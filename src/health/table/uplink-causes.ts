@@ -14,7 +14,8 @@ export const uplinkGroups = {
     "keys that the site has deleted may be incomplete here, because the uplink was not running or the centre lost data",
   "lag-unknown": "the site has a backlog of unknown age",
   "outbox-unsafe":
-    "the outbox deletes entries that may not be on the centre's disk; the centre needs WAITAOF, appendonly yes and appendfsync everysec, and the site's user needs +waitaof +wait +info",
+    "the outbox deletes entries that may not be on the centre's disk; the centre needs WAITAOF, \
+appendonly yes and appendfsync everysec, and the site's user needs +waitaof +wait +info",
 };
 
 export const uplinkCauses = {
@@ -122,7 +123,8 @@ export const uplinkCauses = {
   },
   "uplink-outdated": {
     summary: "a box with release 0.3 runs the uplink",
-    text: "{subject} runs the uplink with release 0.3, which sends no status record, and ignores the outbox and the limits at the centre",
+    text: "{subject} runs the uplink with release 0.3, which sends no status record, \
+and ignores the outbox and the limits at the centre",
     remedies: ["upgrade-uplink-box", "repair-centre-test"],
     group: "other",
   },
@@ -133,21 +135,24 @@ export const uplinkCauses = {
   },
   "outbox-centre-volatile": {
     summary: "the outbox deletes entries that the centre does not sync to an append-only file",
-    text: "the outbox deletes entries that a crash of the centre would lose, because the centre does not sync them to an append-only file",
+    text: "the outbox deletes entries that a crash of the centre would lose, \
+because the centre does not sync them to an append-only file",
     remedies: ["persist-centre"],
     group: "outbox-unsafe",
   },
   "outbox-centre-denied": {
     summary:
       "the outbox deletes entries that may not be on the centre's disk; the site's user needs +waitaof +wait +info",
-    text: "the outbox deletes entries that a crash of the centre could lose, because the site's user may not ask whether they are on its disk",
+    text: "the outbox deletes entries that a crash of the centre could lose, \
+because the site's user may not ask whether they are on its disk",
     remedies: ["grant-waitaof"],
     group: "outbox-unsafe",
   },
   "outbox-centre-unsupported": {
     summary:
       "the outbox deletes entries that may not be on the centre's disk, because the centre lacks WAITAOF",
-    text: "the outbox deletes entries that a crash of the centre could lose, because the centre lacks WAITAOF and cannot confirm that they are on its disk",
+    text: "the outbox deletes entries that a crash of the centre could lose, \
+because the centre lacks WAITAOF and cannot confirm that they are on its disk",
     remedies: ["upgrade-centre"],
     group: "outbox-unsafe",
   },
@@ -183,7 +188,8 @@ export const uplinkCauses = {
   },
   "record-foreign": {
     summary: "the status record at the centre belongs to another site",
-    text: "the centre does not list this site, because its status record describes other data: two sites have the same prefix, or this one was restored or replaced",
+    text: "the centre does not list this site, because its status record describes other data: \
+two sites have the same prefix, or this one was restored or replaced",
     remedies: ["own-prefix", "accept-site", "accept-any-site"],
     group: "shared-prefix",
   },

@@ -31,25 +31,29 @@ export const uplinkKeyCauses = {
   },
   "entry-without-room": {
     summary: "the centre has no room for a large entry",
-    text: "{subject}: at the centre: the centre has had no room for a large entry, so it is retried at growing intervals",
+    text: "{subject}: at the centre: the centre has had no room for a large entry, \
+so it is retried at growing intervals",
     remedies: ["enlarge-centre", "skip-entry", "delete-entry"],
     group: "centre-full",
   },
   "prefix-outranked": {
     summary: "the site holds its data back, because another site has the same prefix",
-    text: "{subject}: at the centre: another site writes to this key: two sites have the same prefix, or one is a clone. This site holds its data back",
+    text: "{subject}: at the centre: another site writes to this key: two sites have the same prefix, \
+or one is a clone. This site holds its data back",
     remedies: ["own-prefix"],
     group: "shared-prefix",
   },
   "prefix-contested": {
     summary: "the centre has data from two sites with the same prefix",
-    text: "{subject}: at the centre: another site writes to this key: two sites have the same prefix, or one is a clone. The centre now has data from both sites",
+    text: "{subject}: at the centre: another site writes to this key: two sites have the same prefix, \
+or one is a clone. The centre now has data from both sites",
     remedies: ["own-prefix"],
     group: "shared-prefix",
   },
   "shared-prefix": {
     summary: "another site may have the same prefix",
-    text: "{subject}: the centre has data from another copy of this key. That is normal after a restore; otherwise two sites have the same prefix",
+    text: "{subject}: the centre has data from another copy of this key. \
+That is normal after a restore; otherwise two sites have the same prefix",
     remedies: ["own-prefix"],
   },
   "key-evicted": {
@@ -60,7 +64,8 @@ export const uplinkKeyCauses = {
   },
   "key-vanished": {
     summary: "a key is missing at a centre that does not tell whether it evicts keys",
-    text: "{subject}: the key was evicted or deleted at the centre, and the uplink needs the permission +info there to tell which",
+    text: "{subject}: the key was evicted or deleted at the centre, \
+and the uplink needs the permission +info there to tell which",
     remedies: ["resend-evicted", "accept-centre-loss", "read-manual"],
     group: "centre-evicts",
   },
@@ -72,17 +77,20 @@ export const uplinkKeyCauses = {
   },
   renumbered: {
     summary: "stream entries are given different IDs at the centre",
-    text: "{subject}: its entries get other IDs at the centre, because the stream there has already reached the later timestamp {time}. After a restore of the site, they may be duplicates",
+    text: "{subject}: its entries get other IDs at the centre, because the stream there has already reached the later \
+timestamp {time}. After a restore of the site, they may be duplicates",
     remedies: ["resend-renumbered"],
   },
   shrinking: {
     summary: "history beyond the limit is being deleted at the centre",
-    text: "{subject}: the centre has more than the limit allows, so each new item now deletes about two old ones there. That is normal after its consumers have caught up, or after duplicates",
+    text: "{subject}: the centre has more than the limit allows, so each new item now deletes about two old ones \
+there. That is normal after its consumers have caught up, or after duplicates",
     remedies: ["correct-maxlen", "correct-retention"],
   },
   unread: {
     summary: "unread or pending entries exceed the limit at the centre",
-    text: "{subject}: the stream exceeds its limit at the centre, because a consumer group there has not read or not acknowledged the oldest entries",
+    text: "{subject}: the stream exceeds its limit at the centre, \
+because a consumer group there has not read or not acknowledged the oldest entries",
     remedies: ["start-workers", "give-up-pending", "delete-centre-group"],
   },
   "retention-denied": {
@@ -92,12 +100,15 @@ export const uplinkKeyCauses = {
   },
   "retention-ahead": {
     summary: "samples are ahead of the centre's clock, so a retention is unsafe",
-    text: "{subject}: samples are ahead of the centre's clock, so a retention would delete too much there. It is extended if the user's rights allow that. If they are forecasts, keep them, and set the retention at the centre instead of in the uplink",
+    text: "{subject}: samples are ahead of the centre's clock, so a retention would delete too much there. \
+It is extended if the user's rights allow that. \
+If they are forecasts, keep them, and set the retention at the centre instead of in the uplink",
     remedies: ["delete-future-samples", "grant-retention"],
   },
   "retention-lacks-clock": {
     summary: "the site's user needs +time for a safe retention",
-    text: "{subject}: the retention cannot be checked or shortened at the centre, because the user may not read the clock there",
+    text: "{subject}: the retention cannot be checked or shortened at the centre, \
+because the user may not read the clock there",
     remedies: ["grant-clock"],
   },
   "key-unreadable": {
@@ -113,7 +124,8 @@ export const uplinkKeyCauses = {
   },
   "key-restless": {
     summary: "something keeps changing the uplink's checkpoints",
-    text: "{subject}: at the site: the key cannot be sent, because something keeps changing the uplink's checkpoints for it",
+    text: "{subject}: at the site: the key cannot be sent, \
+because something keeps changing the uplink's checkpoints for it",
     remedies: [],
     group: "key-unreadable",
   },
@@ -153,7 +165,8 @@ export const uplinkKeyCauses = {
   },
   "outbox-unsupported": {
     summary: "the site's server is too old for the outbox",
-    text: "{subject}: at the site: the outbox does not work: it needs Atoll, or Redis 8.2 or later, because this server lacks ACKED",
+    text: "{subject}: at the site: the outbox does not work: it needs Atoll, or Redis 8.2 or later, \
+because this server lacks ACKED",
     remedies: [],
     group: "outbox",
   },

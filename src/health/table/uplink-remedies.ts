@@ -11,10 +11,12 @@ export const uplinkRemedies = {
   "grant-role": "to find its primary, the site's user needs the right `+role`",
   "grant-xtrim": "the site's user needs the right `+xtrim`",
   "grant-checkpoints":
-    "to let the uplink store its progress in a hash instead, give the site's user `~atoll-uplink:* +hgetall +hset +hdel +touch` and restart the uplink",
+    "to let the uplink store its progress in a hash instead, \
+give the site's user `~atoll-uplink:* +hgetall +hset +hdel +touch` and restart the uplink",
   "grant-clock": "give the user there `+time +ts.info +ts.alter +ts.range`",
   "delete-future-samples":
-    "correct the clock that is wrong; if it was not the centre's, run `TS.DEL {key} FROM +` there, where FROM is the first wrong timestamp",
+    "correct the clock that is wrong; if it was not the centre's, run `TS.DEL {key} FROM +` there, \
+where FROM is the first wrong timestamp",
   "grant-retention": "give the user there `+ts.info +ts.alter +ts.range`",
 
   "skip-entry":
@@ -25,9 +27,11 @@ export const uplinkRemedies = {
 
   "stop-centre-evictions": "set `maxmemory-policy noeviction` at the centre",
   "resend-evicted":
-    "set `maxmemory-policy noeviction` at the centre, and run `MULTI`, `RENAMENX {key} {spare}`, `DEL {hash}` and `EXEC` there to get what the site still has (consumer groups must be created again)",
+    "set `maxmemory-policy noeviction` at the centre, and run `MULTI`, `RENAMENX {key} {spare}`, \
+`DEL {hash}` and `EXEC` there to get what the site still has (consumer groups must be created again)",
   "resend-renumbered":
-    "if a clock was wrong, run `MULTI`, `RENAMENX {key} {spare}`, `DEL {hash}` and `EXEC` there to get what the site still has (consumer groups must be created again)",
+    "if a clock was wrong, run `MULTI`, `RENAMENX {key} {spare}`, \
+`DEL {hash}` and `EXEC` there to get what the site still has (consumer groups must be created again)",
   "accept-centre-loss": "accept the loss with `HSET {hash} accepted 1` there",
   "read-manual":
     "see {code} in the manual's list of causes for commands that are too long for this report",
@@ -53,17 +57,21 @@ export const uplinkRemedies = {
     "give up the abandoned entries that `XPENDING {key} GROUP - + 100` lists with `XACK {key} GROUP ID` there",
   "delete-centre-group": "delete an unused group with `XGROUP DESTROY {key} GROUP` there",
   "choose-outbox-keys":
-    "name only the queues with `--outbox-keys` (`uplink-outbox-keys` on a box), so that other streams keep their entries",
+    "name only the queues with `--outbox-keys` (`uplink-outbox-keys` on a box), \
+so that other streams keep their entries",
   "persist-centre":
-    "run `CONFIG SET appendonly yes appendfsync everysec` on each node of the centre, and then add both settings to its configuration",
+    "run `CONFIG SET appendonly yes appendfsync everysec` on each node of the centre, \
+and then add both settings to its configuration",
   "grant-waitaof": "give the user there `+waitaof +wait +info`",
   "upgrade-centre": "use Redis 7.2 or later, Valkey or Atoll as the centre, without a proxy",
   "repair-centre-disk":
     "check the centre's disk and replicas, and that it has `appendfsync everysec` or stricter",
   "trust-centre":
-    "give the user there `-waitaof` to delete entries without confirmation, although a crash of the centre can then lose them",
+    "give the user there `-waitaof` to delete entries without confirmation, \
+although a crash of the centre can then lose them",
   "remove-former-centre":
-    "if that address is no longer used, run `atoll uplink remove --outbox-of={centre}` (outside a box, add the running uplink's arguments)",
+    "if that address is no longer used, run `atoll uplink remove --outbox-of={centre}` (outside a box, \
+add the running uplink's arguments)",
   "remove-former-uplink":
     "if that prefix is no longer used, run `atoll uplink remove --prefix={prefix}` with that uplink's other arguments",
   "delete-former-outbox":

@@ -41,7 +41,9 @@ interface Exchange {
 
 const tooLong: Failure = {
   code: "too-long",
-  text: `The replies are too long for the dashboard, which shows ${megabytes(dashboardBatchBytesMax, "rounded up")} at most.`,
+  text:
+    "The replies are too long for the dashboard, " +
+    `which shows ${megabytes(dashboardBatchBytesMax, "rounded up")} at most.`,
 };
 
 const noRoom: Failure = {

@@ -1,6 +1,6 @@
 /**
- * The pool of the dashboard's connections to nodes, each held by a `BatchQueue`. It enforces the connection limits for all
- * sessions.
+ * The pool of the dashboard's connections to nodes, each held by a `BatchQueue`. It enforces the connection limits for
+ * all sessions.
  */
 import {
   dashboardIdleMsMax,
@@ -71,7 +71,8 @@ export class ConnectionPool {
     const lines = this.of(route.session).filter((it) => it.isLine && (it.isOpen || it.load > 0));
     if (lines.length >= dashboardLinesMax && !closeQuietest(lines))
       return refused(
-        `This session already has ${dashboardLinesMax} consoles that are waiting for replies. Try again when one has finished.`,
+        `This session already has ${dashboardLinesMax} consoles that are waiting for replies. ` +
+          "Try again when one has finished.",
       );
     queues[0] ??= new BatchQueue(route, true);
     return queues[0];
@@ -85,7 +86,8 @@ export class ConnectionPool {
       const same = [...this.open].filter((it) => it.isOpen && needsSocket(it.route) === hasSocket);
       if (same.length >= countMax && !closeQuietest(same.filter(({ isLine }) => !isLine)))
         return refused(
-          `The dashboard has ${countMax} connections in use, which is its limit. Try again later, or raise http-max-connections.`,
+          `The dashboard has ${countMax} connections in use, which is its limit. ` +
+            "Try again later, or raise http-max-connections.",
         );
     }
     queue.channel = dial();

@@ -10,7 +10,9 @@ import { isSameSecret } from "../access.ts";
 
 const refusal: Failure = {
   code: "denied",
-  text: "The sentinel learnt this address from a Pub/Sub message that any publisher can forge, so your password is not sent there.",
+  text:
+    "The sentinel learnt this address from a Pub/Sub message that any publisher can forge, " +
+    "so your password is not sent there.",
 };
 
 export function refusalOfHearsay(

@@ -42,8 +42,9 @@ interface Task extends RunOptions {
 }
 
 /**
- * The garbage that is reported for a batch, for a command, and for each byte of its replies. The first is about four times the truth:
- * a page makes few calls, so it can afford to have its garbage collected before that takes much memory.
+ * The garbage that is reported for a batch, for a command, and for each byte of its replies. The first is about four
+ * times the truth: a page makes few calls, so it can afford to have its garbage collected before that takes much
+ * memory.
  */
 const youngBytesPerBatch = 128 * 1024;
 const youngBytesPerCommand = 2000;

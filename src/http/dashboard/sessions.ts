@@ -125,7 +125,9 @@ export class Sessions {
     return session;
   }
 
-  /** The least recently used one of the user and the network that have the most, so that nobody pushes out the others. */
+  /**
+   * The least recently used one of the user and the network that have the most, so that nobody pushes out the others.
+   */
   private mostDispensable(): Session {
     const all = [...this.sessions.values()].sort((left, right) => left.usedMs - right.usedMs);
     const byUser = Map.groupBy(all, ({ user }) => user);

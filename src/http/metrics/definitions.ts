@@ -45,12 +45,14 @@ export const ownMetrics = {
     "subject",
   ),
   atoll_site_note: gauge(
-    "1 for each note about the site, which does not affect its health. The codes one-box and one-voter mean that it is small by choice.",
+    "1 for each note about the site, which does not affect its health. " +
+      "The codes one-box and one-voter mean that it is small by choice.",
     "code",
     "subject",
   ),
   atoll_keeper_state: gauge(
-    `${stateHelp("state of the site's keeper", keeperStates)} Idle means that it has no step to take although the site is not healthy, and absent that the box process is silent.`,
+    `${stateHelp("state of the site's keeper", keeperStates)} Idle means that it has no step to take although ` +
+      "the site is not healthy, and absent that the box process is silent.",
     "state",
   ),
   atoll_keeper_paused: gauge("1 if cluster-keeper-paused is set on this node."),
@@ -62,11 +64,13 @@ export const ownMetrics = {
   atoll_uplink_state: gauge(stateHelp("state of the uplink", uplinkStates), "state"),
   atoll_uplink_state_seconds: gauge("How long the uplink has been in its current state."),
   atoll_uplink_failure: gauge(
-    `1 while the uplink is offline, failing or stopped. The reason is cut to ${reasonLengthMax} bytes, and has N in place of long numbers.`,
+    "1 while the uplink is offline, failing or stopped. " +
+      `The reason is cut to ${reasonLengthMax} bytes, and has N in place of long numbers.`,
     "reason",
   ),
   atoll_uplink_cause: gauge(
-    "1 for the cause of the uplink's failure or, without a failure, of its first warning, with the key or address that it concerns.",
+    "1 for the cause of the uplink's failure or, without a failure, of its first warning, " +
+      "with the key or address that it concerns.",
     "code",
     "subject",
   ),

@@ -1,6 +1,6 @@
 /**
- * Fields of INFO and CLUSTER INFO, and the names that redis_exporter gives them after `redis_`. Dashboards depend on these
- * names and types, even where they break the conventions of Prometheus.
+ * Fields of INFO and CLUSTER INFO, and the names that redis_exporter gives them after `redis_`. Dashboards depend on
+ * these names and types, even where they break the conventions of Prometheus.
  */
 
 export const gaugeNames: Readonly<Record<string, string>> = {

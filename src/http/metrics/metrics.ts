@@ -1,6 +1,6 @@
 /**
- * Builds the `/metrics` page of a data server, with the metrics that redis_exporter would give (`redis_...`) and Atoll's
- * own (`atoll_...`).
+ * Builds the `/metrics` page of a data server, with the metrics that redis_exporter would give (`redis_...`) and
+ * Atoll's own (`atoll_...`).
  */
 import { atollVersion } from "../../base/version.ts";
 import { commandRows } from "../../node/info/commands.ts";

@@ -1,6 +1,6 @@
 /**
- * Reads the status records that sites send to a centre, for `http-sites-metrics`. A primary reads only the records in its
- * own slots, so each site appears in the metrics of exactly one node.
+ * Reads the status records that sites send to a centre, for `http-sites-metrics`. A primary reads only the records in
+ * its own slots, so each site appears in the metrics of exactly one node.
  */
 import { SlotState } from "../../../assembly/abi.ts";
 import { Gate } from "../../../assembly/settings.ts";

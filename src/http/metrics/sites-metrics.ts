@@ -1,6 +1,6 @@
 /**
- * Builds the metrics that a centre shows about the sites that send data to it. A site's key prefix is the only label value
- * that the site controls; no text from its status record becomes a label.
+ * Builds the metrics that a centre shows about the sites that send data to it. A site's key prefix is the only label
+ * value that the site controls; no text from its status record becomes a label.
  */
 import { type SiteRow, siteConditions } from "../../deployment/sites/row.ts";
 import { type AddDefinedSample, Exposition, gauge } from "./exposition.ts";
@@ -14,7 +14,8 @@ export const centreMetrics = {
     "0 if sites may be missing from this node's metrics, otherwise 1.",
   ),
   atoll_centre_site_condition: gauge(
-    `1 for each condition that applies to a site: ${siteConditions.join(", ")}. Conditions that do not apply have no series.`,
+    `1 for each condition that applies to a site: ${siteConditions.join(", ")}. ` +
+      "Conditions that do not apply have no series.",
     "prefix",
     "condition",
   ),

@@ -57,7 +57,10 @@ export class Admission {
     return refusalWithoutSecret(headers, /^bearer\b/i.test(header ?? "")) ?? caller;
   }
 
-  /** Guesses of passwords have the limit of the other routes. Anyone can make a user's token from a guess, so those count. */
+  /**
+   * Guesses of passwords have the limit of the other routes. Anyone can make a user's token from a guess, so those
+   * count.
+   */
   private judge(shown: string, peer: HttpPeer): Caller | RestRefusal {
     const { node, judged } = this;
     const known = this.remembered(shown);

@@ -18,7 +18,9 @@ const partLength = 48 * 1024;
 const copiesOfText = 2;
 const bytesPerText = 64;
 
-/** Returns the body for one reply, or for the replies of a pipeline. Returns undefined if it needs more than `bytesMax`. */
+/**
+ * Returns the body for one reply, or for the replies of a pipeline. Returns undefined if it needs more than `bytesMax`.
+ */
 export function contentOf(
   format: Format,
   replies: RawReply | readonly RawReply[],

@@ -153,8 +153,8 @@ export class EventStream {
   }
 
   /**
-   * A failover closes the client. The SDK would neither tell the application nor subscribe again, so the stream does that.
-   * The new `subscribe` event shows that messages may be missing.
+   * A failover closes the client. The SDK would neither tell the application nor subscribe again, so the stream does
+   * that. The new `subscribe` event shows that messages may be missing.
    */
   onListenerLost(): void {
     if (this.hasEnded) return;
@@ -258,8 +258,8 @@ function eventText({ type, text, items }: Reply): string {
 }
 
 /**
- * A line break would end the event, and the SDK does not join lines. But it parses messages as JSON if it can. So it gets
- * the right value if JSON loses its line breaks, and other text becomes a JSON string.
+ * A line break would end the event, and the SDK does not join lines. But it parses messages as JSON if it can. So it
+ * gets the right value if JSON loses its line breaks, and other text becomes a JSON string.
  */
 function oneLine(text: string): string {
   if (text.search(lineBreaks) < 0) return text;

@@ -26,7 +26,8 @@ const late = unknownFate(`no reply in ${restWaitSecondsMax} seconds`);
 function repliesLost(cause: string): RestRefusal {
   return new RestRefusal(
     413,
-    `ERR ${cause}. The command has run, and is not undone: only its reply is lost. Of several commands, all may have run.`,
+    `ERR ${cause}. The command has run, and is not undone: only its reply is lost. ` +
+      "Of several commands, all may have run.",
   );
 }
 
@@ -35,7 +36,9 @@ export const noRoom = repliesLost(
   "the node currently has too little memory for replies of this size",
 );
 
-/** Returns the answer to `count` commands, of which the first are `done`. Its status must not say that nothing has run. */
+/**
+ * Returns the answer to `count` commands, of which the first are `done`. Its status must not say that nothing has run.
+ */
 export function afterRefusal(
   done: readonly RawReply[],
   refusal: RestRefusal,
@@ -66,8 +69,8 @@ export class RequestLink extends RestLink {
   private wake: (() => void) | undefined;
 
   /**
-   * Returns the replies when what the commands have written is as safe as `appendfsync` demands. If there are fewer replies
-   * than commands, the client was dismissed, as in a planned failover.
+   * Returns the replies when what the commands have written is as safe as `appendfsync` demands. If there are fewer
+   * replies than commands, the client was dismissed, as in a planned failover.
    */
   run(commands: readonly Words[]): Answer | Promise<Answer> {
     this.replies = [];

@@ -42,9 +42,9 @@ export function createRest(node: Node): Hono<HttpEnv> {
 /**
  * This chooses the route, and gives hono its name in place of the path. Hono only answers HEAD and catches errors.
  *
- * Any path that is not listed here is a command. As a route `*`, that would match beside each of the others, and with two
- * matches hono uses promises. As a pattern that excludes the others, it doubles the time to route a command. Hono's own
- * `getPath` is of no use either way: it decodes the keys in a path, and knows no names in upper case.
+ * Any path that is not listed here is a command. As a route `*`, that would match beside each of the others, and with
+ * two matches hono uses promises. As a pattern that excludes the others, it doubles the time to route a command. Hono's
+ * own `getPath` is of no use either way: it decodes the keys in a path, and knows no names in upper case.
  */
 function getPath({ url }: Request): string {
   const { path } = targetOf(url);
@@ -189,7 +189,9 @@ class Rest {
     return new WholeResponse(status, headers, content).asResponse();
   }
 
-  /** Returns how long the response to long replies may be. Near the bound, it first frees what earlier ones have left. */
+  /**
+   * Returns how long the response to long replies may be. Near the bound, it first frees what earlier ones have left.
+   */
   private makeRoom(replyBytes: number): number {
     const { memory } = this;
     // The engine has had a copy, too.

@@ -116,7 +116,8 @@ function connect(loop: PolledLoop, target: DialTarget, events: DialEvents): Prom
     };
     // If the source address cannot be used, the system chooses one, as with Redis.
     if (source !== undefined) library().bind(fd, source, source.length);
-    // A repeated call returns the outcome of the first. An event alone proves nothing: it may be from the descriptor's last use.
+    // A repeated call returns the outcome of the first. An event alone proves nothing: it may be from the descriptor's
+    // last use.
     const attempt = (): number => {
       const errno = library().connect(fd, remote, remote.length) === 0 ? 0 : system.errno;
       if (errno !== Errno.EINPROGRESS && errno !== Errno.EALREADY) finish(errno);

@@ -85,7 +85,9 @@ export class LazyInput {
     return this.searched.subarray(start, this.length).includes(wakeMark);
   }
 
-  /** Passes on what was collected, and what has arrived since. The socket itself handles errors and the end of input. */
+  /**
+   * Passes on what was collected, and what has arrived since. The socket itself handles errors and the end of input.
+   */
   catchUp(): void {
     const { system, socket, collected } = this;
     if (socket.isPaused) return;

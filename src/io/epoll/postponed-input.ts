@@ -4,7 +4,9 @@
  * the replication stream and before any client, so a new subscriber gets none that arrived before it subscribed.
  */
 export class PostponedInput {
-  /** True from the first such read until the replication stream is executed. The bus must then pass its events to `add`. */
+  /**
+   * True from the first such read until the replication stream is executed. The bus must then pass its events to `add`.
+   */
   isActive = false;
   /** The size of the waiting messages. It is infinite if one of them needs a turn at once. */
   bytes = 0;

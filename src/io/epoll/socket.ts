@@ -166,8 +166,8 @@ export class PolledSocket implements AcceptedSocket {
   }
 
   /**
-   * Handles the result of an incomplete send. Returns how many bytes the system has accepted. The rest may be sent again unless the
-   * socket has failed.
+   * Handles the result of an incomplete send. Returns how many bytes the system has accepted. The rest may be sent
+   * again unless the socket has failed.
    */
   private notAllTaken(taken: number): number {
     if (taken < 0 && !isTemporary(this.loop.system.errno)) {

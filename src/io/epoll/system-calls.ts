@@ -84,8 +84,8 @@ export interface SocketAddress {
 }
 
 /**
- * The system calls of the socket loop, called directly in the C library: docs/contributing/engine.md, "Sockets". Calls allocate
- * nothing. After a result below 0, `errno` has the error number until the next call.
+ * The system calls of the socket loop, called directly in the C library: docs/contributing/engine.md, "Sockets". Calls
+ * allocate nothing. After a result below 0, `errno` has the error number until the next call.
  *
  * Reading and writing bypass the library's wrappers. Those are cancellation points, which costs two atomic operations
  * per call in a process with threads.

@@ -120,7 +120,8 @@ export const diskAppendFiles: AppendFiles = {
 export function cutFile(path: string, length: number, line: Uint8Array = new Uint8Array()): void {
   withFile(path, "r+", (file) => {
     if (line.length > 0) {
-      // First, so that the file is never cut without it. After an interruption, the invalid byte keeps the old end from looking whole.
+      // First, so that the file is never cut without it. After an interruption, the invalid byte keeps the old end from
+      // looking whole.
       writeAll(file, Uint8Array.of(...line, 0x21), length);
       fsyncSync(file);
     }

@@ -59,7 +59,10 @@ export class CheckedFile {
     return this.chunks().next().value ?? new Uint8Array();
   }
 
-  /** Cuts the file off and waits until that is on disk. `end` follows the rest, and is there first. Returns the reason if that fails. */
+  /**
+   * Cuts the file off and waits until that is on disk. `end` follows the rest, and is there first. Returns the reason
+   * if that fails.
+   */
   truncate(length: number, end?: Uint8Array): string | undefined {
     return failureOf(() => cutFile(this.path, length, end));
   }

@@ -1,8 +1,9 @@
 /**
  * Reads a file from the disk in the thread pool, and compares it with what the node has written or loaded.
  *
- * The file's pages are dropped from the cache before they are read. O_DIRECT is no alternative: some file systems refuse or
- * ignore it, and open(2) advises against it for a file that also gets ordinary writes, as the append-only file does.
+ * The file's pages are dropped from the cache before they are read. O_DIRECT is no alternative: some file systems
+ * refuse or ignore it, and open(2) advises against it for a file that also gets ordinary writes, as the append-only
+ * file does.
  */
 import { constants, promises } from "node:fs";
 import type { Reading } from "../../persistence/file-check.ts";

@@ -24,7 +24,10 @@ import { createSuccessor, destinationOf, finishReplacement, moveOver } from "./r
 /** Matches the names of temporary RDB files, which consist of a purpose, a process ID and a number. */
 const temporaryName = /^temp-[a-z]+-\d+\.\d+\.rdb$/;
 
-/** Snapshot files on disk. A temporary one is in the directory of the file that it will replace: `dir` may be on another disk. */
+/**
+ * Snapshot files on disk. A temporary one is in the directory of the file that it will replace: `dir` may be on another
+ * disk.
+ */
 export class DiskSnapshotFiles implements SnapshotFiles {
   private count = 0;
 

@@ -48,8 +48,8 @@ export class TextInPlace {
 
   /**
    * Overwrites a file of one block without changing its length: the disk stores content and length at different times.
-   * Spaces replace the rest of a longer old text. Does not sync. Returns the file's new content, or undefined if that is
-   * not possible.
+   * Spaces replace the rest of a longer old text. Does not sync. Returns the file's new content, or undefined if that
+   * is not possible.
    */
   writeBlock(content: Uint8Array): Uint8Array | undefined {
     try {

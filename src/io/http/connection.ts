@@ -33,8 +33,8 @@ export interface ConnectionHost {
 type Phase = "reading" | "ready" | "routed" | "streaming" | "sending" | "lingering" | "closed";
 
 /**
- * One connection of the HTTP port. It serves one request at a time, and reads only what that needs. A short body is read
- * before the routes get the request; a long one only when they ask for it, which they do after authentication.
+ * One connection of the HTTP port. It serves one request at a time, and reads only what that needs. A short body is
+ * read before the routes get the request; a long one only when they ask for it, which they do after authentication.
  */
 export class HttpConnection implements ClientSocketEvents {
   /** True if it is above the limit of connections. It then gets one response. */

@@ -1,4 +1,7 @@
-/** Accepts the connections of a listening socket, in our own loop if there is one, for the client ports and the HTTP port. */
+/**
+ * Accepts the connections of a listening socket, in our own loop if there is one, for the client ports and the HTTP
+ * port.
+ */
 import type { Socket, SocketHandler } from "bun";
 import type { Logger } from "../../base/log.ts";
 import { PolledListener } from "../epoll/listener.ts";

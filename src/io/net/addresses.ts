@@ -2,8 +2,8 @@
 import { isHostName } from "../../base/net/address.ts";
 
 /**
- * Returns the addresses of a host. `Bun.connect` would use an old address for 30 seconds, and a primary that restarts in
- * Kubernetes has a new one.
+ * Returns the addresses of a host. `Bun.connect` would use an old address for 30 seconds, and a primary that restarts
+ * in Kubernetes has a new one.
  */
 export async function addressesOf(host: string): Promise<readonly string[]> {
   // Few nodes need the module, and a static import would delay every start.

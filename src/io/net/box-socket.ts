@@ -1,4 +1,7 @@
-/** Calls a box through the Unix socket in its directory, for the tools and for its nodes. `src/box/control-socket.ts` answers. */
+/**
+ * Calls a box through the Unix socket in its directory, for the tools and for its nodes. `src/box/control-socket.ts`
+ * answers.
+ */
 import { closeSync, constants, lstatSync, openSync, statSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { attempt, messageOf } from "../../base/attempt.ts";

@@ -26,7 +26,9 @@ export type BusRefusal = SealFault | "no-answer" | "no-own-secret" | "no-tls";
 const sameFile = "All nodes need the same cluster-bus-secret-file";
 const refusalTexts: Readonly<Record<BusRefusal, string>> = {
   "no-secret": `${faultTexts["no-secret"]}. ${sameFile}`,
-  "no-answer": `closed the link before proving that it knows the secret, so it ${faultTexts["no-secret"]} or is stopping`,
+  "no-answer":
+    "closed the link before proving that it knows the secret, " +
+    `so it ${faultTexts["no-secret"]} or is stopping`,
   "no-own-secret": "asks for a secret, but this node has no cluster-bus-secret-file",
   "wrong-secret": `${faultTexts["wrong-secret"]}. ${sameFile}`,
   "other-site": `${faultTexts["other-site"]}: its cluster-bus-site differs`,

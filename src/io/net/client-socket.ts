@@ -40,8 +40,8 @@ export interface ClientSocketEvents {
   onData(chunk: Uint8Array): void;
   onDrain?(): void;
   /**
-   * Called with bytes from `writeSoon` that could not be sent. They are valid only during the call and must be written again
-   * after `onDrain`.
+   * Called with bytes from `writeSoon` that could not be sent. They are valid only during the call and must be written
+   * again after `onDrain`.
    */
   onReturned?(bytes: Uint8Array, offset: number, length: number): void;
   onClose(): void;

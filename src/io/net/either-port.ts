@@ -11,7 +11,10 @@ export function needsTls(configuration: Configuration, remoteIp: string, localIp
   return configuration.get("cluster-require-tls") && remoteIp !== localIp && !isLoopback(remoteIp);
 }
 
-/** Stands between a socket and its connection, which exists from the start: so it counts for `maxclients`, and times out. */
+/**
+ * Stands between a socket and its connection, which exists from the start: so it counts for `maxclients`, and times
+ * out.
+ */
 export class FirstByte implements ClientSocketEvents {
   private isDecided = false;
 

@@ -63,8 +63,8 @@ export class HttpPort {
   }
 
   /**
-   * Closes all connections, and changes to the configured port and addresses. Returns false if that fails; the reason is
-   * in the log.
+   * Closes all connections, and changes to the configured port and addresses. Returns false if that fails; the reason
+   * is in the log.
    */
   open(): boolean {
     const { configuration, log } = this.modules;
@@ -181,5 +181,6 @@ export class HttpPort {
 }
 
 const needsTlsResponse = latin1(
-  "HTTP/1.1 403 Forbidden\r\nConnection: close\r\n\r\nThis node takes only TLS from other machines. Set 'http-tls yes'.\n",
+  "HTTP/1.1 403 Forbidden\r\nConnection: close\r\n\r\nThis node takes only TLS from other machines. " +
+    "Set 'http-tls yes'.\n",
 );

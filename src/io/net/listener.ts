@@ -273,7 +273,8 @@ export class Listener<Client> {
         if (isEstablished) log.verbose(`Reading from client: ${reason}`);
         else
           log.warning(
-            `Error accepting a client connection: ${reason} (addr=${addressText(remote.address, remote.port)} laddr=${addressText(local.address, local.port)})`,
+            `Error accepting a client connection: ${reason} (addr=${addressText(remote.address, remote.port)} ` +
+              `laddr=${addressText(local.address, local.port)})`,
           );
       },
     });

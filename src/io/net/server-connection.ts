@@ -14,7 +14,10 @@ import { type Dial, type Dialed, type DialedChannel, dialInRuntime } from "./dia
  */
 const readBytesMax = 256 * 1024;
 
-/** One connection to another server, as its client. Bytes that the socket does not accept at once are kept, and sent when it drains. */
+/**
+ * One connection to another server, as its client. Bytes that the socket does not accept at once are kept, and sent
+ * when it drains.
+ */
 export class ServerConnection implements PrimarySocket {
   remoteAddress = "";
   localAddress = "";

@@ -44,7 +44,10 @@ export class ServerTls {
     this.ofSecret = new NodeCertificate(configuration, () => algorithms(configuration));
   }
 
-  /** Opens a session on a port that also takes clear connections. Clients get the operator's certificate if there is one. */
+  /**
+   * Opens a session on a port that also takes clear connections. Clients get the operator's certificate if there is
+   * one.
+   */
   readonly forEither = (localIp: string): OpenSession => {
     const { ofSecret } = this;
     const forOthers = this.hasFiles
@@ -71,7 +74,9 @@ export class ServerTls {
   readonly forClient: OpenSession = (events) =>
     this.opener({ side: "server", peerCheck: this.configuration.get("tls-auth-clients") })(events);
 
-  /** Opens a session of the HTTP port. It has its own directive, because probes and edge functions have no certificate. */
+  /**
+   * Opens a session of the HTTP port. It has its own directive, because probes and edge functions have no certificate.
+   */
   readonly forHttp = (localIp: string): OpenSession => {
     if (!this.hasFiles) return this.ofSecret.forClient(localIp);
     const peerCheck = this.configuration.get("http-tls-auth-clients") ? "yes" : "no";

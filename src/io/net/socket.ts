@@ -37,8 +37,8 @@ export function descriptorOf(socket: object): number {
 }
 
 /**
- * For a socket's `error` handler, to which the runtime also reports exceptions of the other handlers. Those are bugs and
- * fatal. They are thrown outside of the callback, which would swallow them.
+ * For a socket's `error` handler, to which the runtime also reports exceptions of the other handlers. Those are bugs
+ * and fatal. They are thrown outside of the callback, which would swallow them.
  */
 export function throwIfBug(reason: Error): void {
   if ("syscall" in reason) return;

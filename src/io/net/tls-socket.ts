@@ -25,8 +25,8 @@ interface TlsSocketModules {
 }
 
 /**
- * A client's socket with TLS, between the real socket and the connection. Short replies wait in the outbox as plaintext, so
- * that several share one record, and so that they can still be discarded.
+ * A client's socket with TLS, between the real socket and the connection. Short replies wait in the outbox as
+ * plaintext, so that several share one record, and so that they can still be discarded.
  */
 export class TlsSocket implements ClientSocket, ClientSocketEvents, OutboxSocket {
   readonly fd: number;

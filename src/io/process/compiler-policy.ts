@@ -18,8 +18,8 @@ const heavyChecksMin = 3;
 /** Checks may come more often, but rates are not counted for a shorter time. */
 const spanMsMin = 100;
 /**
- * Other work, such as messages of the cluster bus, counts as load when it takes this much processor time between checks,
- * and this share of a core, several times in a row. An idle cluster node needs about a quarter of it.
+ * Other work, such as messages of the cluster bus, counts as load when it takes this much processor time between
+ * checks, and this share of a core, several times in a row. An idle cluster node needs about a quarter of it.
  */
 const busyMsMin = 10;
 const busyShareMin = 0.025;
@@ -40,8 +40,8 @@ const reluctant = 1000;
 const never = 1_000_000;
 
 /**
- * Decides when the runtime compiles the host's code: while the server is under load. Code of the start runs only once, and
- * an idle server runs so little code that the compiler would need more processor time and memory than it saves.
+ * Decides when the runtime compiles the host's code: while the server is under load. Code of the start runs only once,
+ * and an idle server runs so little code that the compiler would need more processor time and memory than it saves.
  */
 export class CompilerPolicy {
   private commandsBefore = 0;
@@ -125,8 +125,8 @@ export function compileHostCode(): void {
 }
 
 /**
- * For a process that does little, for months. Compiling more than its inner loops takes megabytes, and saves little time.
- * Code that has not become hot in the first minutes is not compiled later either, so that the memory stays level.
+ * For a process that does little, for months. Compiling more than its inner loops takes megabytes, and saves little
+ * time. Code that has not become hot in the first minutes is not compiled later either, so that the memory stays level.
  */
 export function compileHotCode(after: (ms: number, action: () => void) => void): void {
   after(selectiveMsMax, () => Bun.unsafe.setJITPolicy(never));

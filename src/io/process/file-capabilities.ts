@@ -8,10 +8,10 @@ import { systemFunctions } from "../system-library.ts";
 const PR_SET_DUMPABLE = 4;
 
 /**
- * When a process gains capabilities at its start, the kernel assigns its files in /proc to root. The process then cannot
- * repeat its start or set its title, and `atoll down` cannot identify it. This function returns the files to the user.
- * The kernel still lets only processes with the same capabilities inspect or trace this one (ptrace(2), "Ptrace access mode
- * checking"). A process that is hidden for another reason, such as a setuid executable, stays hidden.
+ * When a process gains capabilities at its start, the kernel assigns its files in /proc to root. The process then
+ * cannot repeat its start or set its title, and `atoll down` cannot identify it. This function returns the files to the
+ * user. The kernel still lets only processes with the same capabilities inspect or trace this one (ptrace(2), "Ptrace
+ * access mode checking"). A process that is hidden for another reason, such as a setuid executable, stays hidden.
  */
 export function reclaimProcFiles(): void {
   attempt(() => {

@@ -97,10 +97,11 @@ const allGapMsMax = 300_000;
 type MemoryUse = Pick<NodeJS.MemoryUsage, "heapTotal" | "rss">;
 
 /**
- * Collects garbage when the process has grown, in place of the runtime's timer (see `quiet-runtime.ts`). The runtime has no
- * counter of allocated bytes, so two sizes stand in for it. The heap shows new objects even if they fill pages that were
- * resident already. The resident memory also shows the contents of strings and buffers, which lie outside the heap. Growth
- * counts from the lowest size since the last collection, because the runtime frees memory some time after collecting.
+ * Collects garbage when the process has grown, in place of the runtime's timer (see `quiet-runtime.ts`). The runtime
+ * has no counter of allocated bytes, so two sizes stand in for it. The heap shows new objects even if they fill pages
+ * that were resident already. The resident memory also shows the contents of strings and buffers, which lie outside the
+ * heap. Growth counts from the lowest size since the last collection, because the runtime frees memory some time after
+ * collecting.
  *
  * Objects can also become garbage while nothing grows. So a full collection follows a burst at growing intervals, and
  * then every `allGapMsMax`.

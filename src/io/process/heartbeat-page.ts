@@ -6,7 +6,8 @@
  * opens it through /proc, which only the node's own user may do. Each word has one writer, and is read and written
  * atomically.
  *
- * A primary also records there how far it has confirmed writes. The box reads that after the primary's process has ended.
+ * A primary also records there how far it has confirmed writes. The box reads that after the primary's process has
+ * ended.
  */
 
 import { FFIType, ptr } from "bun:ffi";

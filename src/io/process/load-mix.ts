@@ -6,12 +6,17 @@ export type WorkCounts = ReadonlyMap<string | number, number>;
 const sampleGapMs = 5000;
 /** A kind of work is worth compiling from this rate on. */
 const frequentPerMs = 0.005;
-/** It already counts as compiled at this lower rate, so that a rate that varies a little does not start the compiler. */
+/**
+ * It already counts as compiled at this lower rate, so that a rate that varies a little does not start the compiler.
+ */
 const presentPerMs = 0.002;
 /** The number of samples for which the compiler runs for each kind. */
 const compiledSamplesMax = 6;
 
-/** Each kind of work starts the compiler only once in the life of a process, which bounds the time and memory that it takes. */
+/**
+ * Each kind of work starts the compiler only once in the life of a process, which bounds the time and memory that it
+ * takes.
+ */
 export class LoadMix {
   /** True if the last sample had frequent work that has not had its time with the compiler. */
   hasNewWork = false;

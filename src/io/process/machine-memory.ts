@@ -96,7 +96,8 @@ export function cgroupWarning(read = readText): string | undefined {
   const controllers = read(`${unescaped(mount.split(" ")[4] ?? "")}/cgroup.controllers`);
   if (controllers === "" || /\bmemory\b/.test(controllers)) return undefined;
   return (
-    "There is no memory cgroup here, so docker run --memory and systemd's MemoryMax have no effect; maxmemory still works. " +
+    "There is no memory cgroup here, so docker run --memory and systemd's MemoryMax have no effect; " +
+    "maxmemory still works. " +
     "On Raspberry Pi OS, add cgroup_enable=memory to /boot/firmware/cmdline.txt, and reboot."
   );
 }

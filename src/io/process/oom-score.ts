@@ -10,7 +10,9 @@ import { systemErrorText } from "../system-error.ts";
 const path = "/proc/self/oom_score_adj";
 const scoreMax = 1000;
 
-/** Makes the kernel end a tool first if memory runs out. It would otherwise end the largest process, which has the data. */
+/**
+ * Makes the kernel end a tool first if memory runs out. It would otherwise end the largest process, which has the data.
+ */
 export function offerToOomKiller(pid: number | "self"): void {
   attempt(() => writeFileSync(`/proc/${pid}/oom_score_adj`, String(scoreMax)));
 }

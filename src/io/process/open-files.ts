@@ -47,8 +47,8 @@ export function limitMaxClients(configuration: Configuration, log: Logger): bool
 }
 
 /**
- * Returns the descriptors for each of `http-max-connections`. Without REST and the dashboard the port has few connections,
- * and takes none from the clients. The dashboard may have as many again to other nodes.
+ * Returns the descriptors for each of `http-max-connections`. Without REST and the dashboard the port has few
+ * connections, and takes none from the clients. The dashboard may have as many again to other nodes.
  */
 function httpFactor(configuration: Configuration): number {
   if (configuration.get("http-port") === 0) return 0;
@@ -61,8 +61,8 @@ function httpShare(configuration: Configuration): number {
 }
 
 /**
- * Makes room for the connections of the HTTP port, if it serves REST or the dashboard. If the descriptors are too few for both,
- * HTTP gets what `maxclients` leaves, but at least a quarter of them, and the clients get the rest.
+ * Makes room for the connections of the HTTP port, if it serves REST or the dashboard. If the descriptors are too few
+ * for both, HTTP gets what `maxclients` leaves, but at least a quarter of them, and the clients get the rest.
  */
 export function reserveForHttp(configuration: Configuration, log: Logger): void {
   if (httpShare(configuration) === 0) return;

@@ -15,8 +15,8 @@ const library = systemFunctionsOnDemand({
 });
 
 /**
- * Reaps zombies that two polls in a row have seen. The runtime reaps our own children in the next turn, and must get their
- * exit codes, so `waitpid(-1)` would not do.
+ * Reaps zombies that two polls in a row have seen. The runtime reaps our own children in the next turn, and must get
+ * their exit codes, so `waitpid(-1)` would not do.
  */
 export class Orphans {
   private before: readonly number[] = [];

@@ -6,7 +6,9 @@ import { attempt } from "../../base/attempt.ts";
 /** Leads to the running program, also after an upgrade has replaced its file. */
 export const RUNNING_PROGRAM = "/proc/self/exe";
 
-/** Returns the command line that runs Atoll with these words. During development `program` is Bun, and needs the script. */
+/**
+ * Returns the command line that runs Atoll with these words. During development `program` is Bun, and needs the script.
+ */
 export function ownCommand(words: readonly string[], program = process.execPath): string[] {
   const isCompiled = Bun.main.startsWith("/$bunfs/");
   return [program, ...(isCompiled ? [] : [Bun.main]), ...words];
@@ -18,8 +20,8 @@ export function ownWords(): string[] {
 }
 
 /**
- * Returns the path by which the user started the program, without resolving links: the kernel names a process after that
- * path. The working directory must be the original one.
+ * Returns the path by which the user started the program, without resolving links: the kernel names a process after
+ * that path. The working directory must be the original one.
  */
 export function calledPath(): string {
   const { argv0, execPath } = process;

@@ -20,7 +20,10 @@ export interface ToolStart {
 }
 
 export interface RunningTool {
-  /** Resolves when the process has ended and all its output was read. The value is its exit code, or null after a signal. */
+  /**
+   * Resolves when the process has ended and all its output was read. The value is its exit code, or null after a
+   * signal.
+   */
   readonly ended: Promise<number | null>;
   signal(name: "SIGTERM" | "SIGKILL"): void;
 }

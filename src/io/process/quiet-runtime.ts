@@ -1,6 +1,6 @@
 /**
- * Stops the runtime from waking a server, a sentinel or a box that has nothing to do. The runtime reads these settings only
- * from the environment at its start, so a process that was started without them starts itself again.
+ * Stops the runtime from waking a server, a sentinel or a box that has nothing to do. The runtime reads these settings
+ * only from the environment at its start, so a process that was started without them starts itself again.
  */
 import { reclaimProcFiles } from "./file-capabilities.ts";
 import { repeatStart } from "./repeat-start.ts";
@@ -15,13 +15,14 @@ const sharedVariables: Readonly<Record<string, string>> = {
   BUN_JSC_useConcurrentGC: "0",
   // A thread would keep half a megabyte of empty heap blocks ready, and wake to replace those that were taken.
   BUN_JSC_useWarmUpMarkedBlocks: "0",
-  // Under a light load, the last tier of the compiler costs more than it saves. A heavy load still reaches this threshold.
+  // Under a light load, the last tier of the compiler costs more than it saves. A heavy load still reaches this
+  // threshold.
   BUN_JSC_thresholdForFTLOptimizeAfterWarmUp: "1500000",
 };
 
 /**
- * The runtime would discard compiled code that has not run for some minutes. That frees little memory, and after a pause a
- * light load would stay interpreted (see `compiler-policy.ts`). This factor turns the minutes into years.
+ * The runtime would discard compiled code that has not run for some minutes. That frees little memory, and after a
+ * pause a light load would stay interpreted (see `compiler-policy.ts`). This factor turns the minutes into years.
  */
 export const quietVariables: Readonly<Record<string, string>> = {
   ...sharedVariables,
@@ -29,8 +30,9 @@ export const quietVariables: Readonly<Record<string, string>> = {
 };
 
 /**
- * Whenever the runtime's event loop sleeps, a thread of the allocator looks for unused pages, by default up to every 100 ms.
- * A server sleeps in its own loop, so a longer interval would save it no wake-ups, and its memory would return later.
+ * Whenever the runtime's event loop sleeps, a thread of the allocator looks for unused pages, by default up to every
+ * 100 ms. A server sleeps in its own loop, so a longer interval would save it no wake-ups, and its memory would return
+ * later.
  */
 export const quietBoxVariables: Readonly<Record<string, string>> = {
   ...sharedVariables,
@@ -40,7 +42,10 @@ export const quietBoxVariables: Readonly<Record<string, string>> = {
 /** Lists the variables that Atoll has added, to tell them from those that the user has set. */
 const addedMark = "ATOLL_ADDED_VARIABLES";
 
-/** Returns the variables to add to the environment of a server that this process starts, which saves it the second start. */
+/**
+ * Returns the variables to add to the environment of a server that this process starts, which saves it the second
+ * start.
+ */
 export function missingQuietVariables(wanted = quietVariables): Record<string, string> {
   const missing = Object.entries(wanted).filter(([name]) => !(name in process.env));
   if (missing.length === 0) return {};
@@ -48,10 +53,12 @@ export function missingQuietVariables(wanted = quietVariables): Record<string, s
 }
 
 /**
- * Starts the program again with the variables, if that is necessary and possible. When this function returns, `process.env`
- * is the user's environment, so other programs do not inherit the variables. Call it once, before any input is read.
+ * Starts the program again with the variables, if that is necessary and possible. When this function returns,
+ * `process.env` is the user's environment, so other programs do not inherit the variables. Call it once, before any
+ * input is read.
  *
- * `essential` has further variables, without which the process may fail. Those stay in the environment for its children.
+ * `essential` has further variables, without which the process may fail. Those stay in the environment for its
+ * children.
  */
 export function quietenRuntime(
   wanted = quietVariables,

@@ -1,7 +1,8 @@
 /**
  * Re-executes this process with additional environment variables, without its parent noticing. The runtime's
- * `process.execve` is only the last resort: it closes inherited descriptors, such as the pipe in `redis-server <(make-config)`,
- * corrupts arguments and variables that are not UTF-8, and prints a warning when it fails.
+ * `process.execve` is only the last resort: it closes inherited descriptors, such as the pipe in
+ * `redis-server <(make-config)`, corrupts arguments and variables that are not UTF-8, and prints a warning when it
+ * fails.
  */
 import { CString, FFIType, ptr } from "bun:ffi";
 import { readFileSync, statSync } from "node:fs";
@@ -23,8 +24,8 @@ const runtimeTargets = /^(?:anon_inode:|\/proc\/|\/sys\/|\/dev\/urandom$)/;
  * Returns only if the start cannot be repeated, and leaves the process as it was. That happens without /proc or the C
  * library, in an emulator, after the executable was replaced or deleted, and if the system refuses the call.
  *
- * If the variables are essential, the runtime's function is tried as well. Under a low limit of addresses the runtime cannot
- * call the C library, and that is when the variables matter most.
+ * If the variables are essential, the runtime's function is tried as well. Under a low limit of addresses the runtime
+ * cannot call the C library, and that is when the variables matter most.
  */
 export function repeatStart(
   variables: Readonly<Record<string, string>>,
@@ -57,7 +58,9 @@ function execThroughLibrary(variables: Readonly<Record<string, string>>): void {
   });
 }
 
-/** A new start would leave an emulator. QEMU imitates /proc/self/exe, but the link of the thread leads to QEMU itself. */
+/**
+ * A new start would leave an emulator. QEMU imitates /proc/self/exe, but the link of the thread leads to QEMU itself.
+ */
 function isRunningProgram(path: string): boolean {
   const named = statSync(path);
   const running = statSync("/proc/thread-self/exe");
@@ -71,7 +74,10 @@ function inheritedDescriptors(): number[] {
     .map(([descriptor]) => descriptor);
 }
 
-/** Turns strings that each end in a zero byte into an array for C: their addresses, a null pointer, and then the strings. */
+/**
+ * Turns strings that each end in a zero byte into an array for C: their addresses, a null pointer, and then the
+ * strings.
+ */
 function stringArray(text: string): Buffer {
   const strings = text.split("\0").slice(0, -1);
   const tableBytes = 8 * (strings.length + 1);

@@ -12,7 +12,10 @@ const keptCommitBytes = 190 * 2 ** 20;
 /** The least in which a full engine can save. */
 const engineCommitBytesMin = 32 * 2 ** 20;
 
-/** Returns how many addresses the engine may take. It takes them at once, so it leaves half of the machine's to other programs. */
+/**
+ * Returns how many addresses the engine may take. It takes them at once, so it leaves half of the machine's to other
+ * programs.
+ */
 export function engineAddresses(
   { source, bytes, shares }: MemoryBound,
   holdsData: boolean,
@@ -29,13 +32,14 @@ export function preventsCompiling({ bytes }: MemoryBound): boolean {
 }
 
 /**
- * Returns the variables that make the reservations smaller, where addresses are short and the environment lacks them. They
- * take effect only at the start of a process, so `quietenRuntime` adds them to its second start.
+ * Returns the variables that make the reservations smaller, where addresses are short and the environment lacks them.
+ * They take effect only at the start of a process, so `quietenRuntime` adds them to its second start.
  */
 export function missingReservationVariables(): Record<string, string> {
   const limit = addressLimit();
   const wanted = {
-    // glibc reserves 64 MiB for a thread that allocates (mallopt(3)). That may leave none for the stack of the next thread.
+    // glibc reserves 64 MiB for a thread that allocates (mallopt(3)). That may leave none for the stack of the next
+    // thread.
     ...(limit?.source === "ulimit-v" &&
       limit.bytes < compilerLimitBytes && { MALLOC_ARENA_MAX: "1" }),
     // The runtime would take 1 GiB for its heap, as much for compiled code, and up to 4 GiB for the shapes of objects.

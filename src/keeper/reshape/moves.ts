@@ -1,6 +1,6 @@
 /**
- * Plans the slot migrations of a change of shape. A box may hold both the source and the target, and then has the moving
- * keys twice. So the slots move in parts that leave room for the clients' writes, and for the way back.
+ * Plans the slot migrations of a change of shape. A box may hold both the source and the target, and then has the
+ * moving keys twice. So the slots move in parts that leave room for the clients' writes, and for the way back.
  */
 import { assert } from "../../base/assert.ts";
 import { fitTolerance } from "../../base/memory-shares.ts";
@@ -20,7 +20,9 @@ import { countOf, lastOf } from "../ranges.ts";
 import { type Task, task, type Wait, wait } from "../verdict.ts";
 import { PooledMemory } from "./pooled-memory.ts";
 
-/** One migration fills at most this part of the room in its target, because slots differ in size and clients write too. */
+/**
+ * One migration fills at most this part of the room in its target, because slots differ in size and clients write too.
+ */
 export const movedRoomPart = 0.5;
 
 interface Bound {

@@ -10,7 +10,9 @@ export interface ReshapePreview {
   /** The shards that have slots now, and the fewest replicas that one of them has. */
   readonly present: SiteSize;
   readonly target: SiteSize;
-  /** True if the site has this target already, so that the request changes nothing. It may still be on its way there. */
+  /**
+   * True if the site has this target already, so that the request changes nothing. It may still be on its way there.
+   */
   readonly isUnchanged: boolean;
   /** True if the site has never been reshaped. */
   readonly isFirst: boolean;

@@ -73,7 +73,9 @@ function nodeCountProblem({ real: { shown, report }, nodes }: ModelBox): string 
   return isTiny ? `${shown} has too little memory for ${nodes.length} nodes` : undefined;
 }
 
-/** The keys that leave a node stay in its log until a rewrite, which needs room for another copy of that node's data. */
+/**
+ * The keys that leave a node stay in its log until a rewrite, which needs room for another copy of that node's data.
+ */
 function diskProblem({ real, nodes, receivedBytes }: ModelBox): string | undefined {
   const { diskFreeBytes = Infinity } = real.report;
   const rewriteBytes = Math.max(...nodes.map(({ usedBytes }) => usedBytes));

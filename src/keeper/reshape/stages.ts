@@ -62,7 +62,9 @@ function prepare(survey: Survey, reshaping: Reshaping): Site | undefined {
   return { ...site, reshaping: { ...reshaping, voterlessIds: voterlessIds.slice(1) } };
 }
 
-/** Once all nodes have stored the present voters, one more may be added: the old and the new majorities then overlap. */
+/**
+ * Once all nodes have stored the present voters, one more may be added: the old and the new majorities then overlap.
+ */
 function areVotersStored(survey: Survey): boolean {
   const count = voterIdsOf(survey)?.length;
   return survey.nodes.every(({ site }) => site?.keepsVoters && site.voterCount === count);

@@ -11,7 +11,10 @@ export function sizeText({ shards, replicas }: SiteSize): string {
 }
 
 export function postponedText({ target }: ReshapeProgress): string {
-  return `the change to ${sizeText(target)} is postponed until the site has enough boxes for it, and at least three; start empty boxes with a running box in --join`;
+  return (
+    `the change to ${sizeText(target)} is postponed until the site has enough boxes for it, and at least three; ` +
+    "start empty boxes with a running box in --join"
+  );
 }
 
 export function reshapingLines(progress: ReshapeProgress | undefined): string[] {

@@ -20,7 +20,9 @@ export function carryingOnProblem(
   return smallnessAfterLoss(survey) ? undefined : "no box with data answers";
 }
 
-/** Gives the vote to the box that has the most slots. The site keeps the shards that are left, so no data has to move. */
+/**
+ * Gives the vote to the box that has the most slots. The site keeps the shards that are left, so no data has to move.
+ */
 export function smallnessAfterLoss({ boxes, owners }: Survey): Smallness | undefined {
   const slotsOn = ({ report }: Box): number => countOf(report.nodes.flatMap(({ slots }) => slots));
   const [voter] = boxes

@@ -7,8 +7,9 @@
  * 2. When its nodes count those voters, it saves the end of the small state. Only then do the other nodes elect without
  *    it, and each of their majorities overlaps with the one that gives the lease.
  *
- * The keepers need no step in between. A majority by the old rule includes an answer of this box, and that answer brings
- * the new rule before it is counted. All boxes have stored the shared configuration at that moment, and none has the turn.
+ * The keepers need no step in between. A majority by the old rule includes an answer of this box, and that answer
+ * brings the new rule before it is counted. All boxes have stored the shared configuration at that moment, and none has
+ * the turn.
  */
 
 import { isWhole } from "../decide.ts";
@@ -55,8 +56,8 @@ function votingNodeOf(site: Site): string | undefined {
 }
 
 /**
- * Returns the only voter that a node of this box must count from its start. By the usual rules, the nodes of two further
- * boxes could elect a primary before their first instructions arrive.
+ * Returns the only voter that a node of this box must count from its start. By the usual rules, the nodes of two
+ * further boxes could elect a primary before their first instructions arrive.
  */
 export function startingVoterOf({ id, site }: BoxRecord): string | undefined {
   return soleVoterOf(site)?.id === id ? undefined : votingNodeOf(site);

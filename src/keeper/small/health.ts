@@ -1,6 +1,6 @@
 /**
- * What `health.ts` says about a small site. Its size is the operator's choice, so that is a note and not a risk. The site
- * is healthy when it has all the protection that its boxes can give.
+ * What `health.ts` says about a small site. Its size is the operator's choice, so that is a note and not a risk. The
+ * site is healthy when it has all the protection that its boxes can give.
  */
 import { type Cause, cause, usualCause } from "../../health/cause.ts";
 import { remedy } from "../../health/remedy.ts";

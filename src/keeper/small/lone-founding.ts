@@ -44,7 +44,10 @@ export class LoneFounding {
     if (this.settings.former !== undefined)
       return "the nodes of this box hold the data of a site; start the other boxes of that site";
     if (this.lastCall !== undefined)
-      return `a box of an existing site has called from ${this.lastCall.ip} within the last minute; run atoll status there`;
+      return (
+        `a box of an existing site has called from ${this.lastCall.ip} within the last minute; ` +
+        "run atoll status there"
+      );
     for (const answer of this.answers) {
       const shown = shortName(answer.contact, port);
       if ("silence" in answer)
@@ -58,11 +61,20 @@ export class LoneFounding {
   private misfit(own: BoxReport): string | undefined {
     if (own.isWitness) return "a witness holds no data; run this command on a box that does";
     if (own.wantsDurable)
-      return "durable writes need three boxes; start this box without --durable, and run atoll durable when the site has grown";
+      return (
+        "durable writes need three boxes; start this box without --durable, " +
+        "and run atoll durable when the site has grown"
+      );
     if ((own.shape.shards ?? 1) > 1)
-      return "a site of one box has one shard; start this box without --shards, and run atoll reshape when the site has grown";
+      return (
+        "a site of one box has one shard; start this box without --shards, " +
+        "and run atoll reshape when the site has grown"
+      );
     if (own.shape.replicas !== undefined)
-      return "a fixed number of replicas could keep the site from getting automatic failover; start this box without --replicas, and run atoll reshape when the site has grown";
+      return (
+        "a fixed number of replicas could keep the site from getting automatic failover; " +
+        "start this box without --replicas, and run atoll reshape when the site has grown"
+      );
     if (own.list.length >= boxesMin)
       return "three or more listed boxes create their site together; to begin with one, list only this box in --join";
     // If a script runs the command on both listed boxes at once, only one of them may accept it.

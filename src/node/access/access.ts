@@ -32,8 +32,8 @@ function userOf({ user }: Account): User {
 }
 
 /**
- * Returns false if the user is gone or disabled, or has lost a password. Redis 7.4 keeps the clients of a user that still
- * exists, but operators of earlier versions revoke access in these ways.
+ * Returns false if the user is gone or disabled, or has lost a password. Redis 7.4 keeps the clients of a user that
+ * still exists, but operators of earlier versions revoke access in these ways.
  */
 function keepsLogins(before: Account | undefined, after: Account | undefined): boolean {
   if (before === undefined || after === undefined) return false;
@@ -301,8 +301,8 @@ export class AccessControl {
   // Denials.
 
   /**
-   * Checks whether a user may run a command in a database; user and command must exist. Returns undefined if so, and otherwise what is refused.
-   * A command that is too large for the engine's memory counts as refused.
+   * Checks whether a user may run a command in a database; user and command must exist. Returns undefined if so, and
+   * otherwise what is refused. A command that is too large for the engine's memory counts as refused.
    */
   dryRun(
     name: string | undefined,

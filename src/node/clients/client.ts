@@ -67,7 +67,8 @@ export enum ClientState {
   Blocked = 2,
   /**
    * The peer does not read its replies, the client has used up its share of the turn, or its next command waits until a
-   * snapshot has saved a value. It runs no commands until that has changed. In the last two cases its socket is not read.
+   * snapshot has saved a value. It runs no commands until that has changed. In the last two cases its socket is not
+   * read.
    */
   Congested = 3,
   /** Its input is no longer commands, and goes to `diversion`. */
@@ -123,7 +124,10 @@ export class Client {
   /** Its ACL user; undefined for clients of the server itself, to which no rules apply. */
   user: string | undefined = "default";
   authenticated = false;
-  /** For links that act for it on other nodes. Null: its user needs none. Undefined: it has shown a certificate or a token. */
+  /**
+   * For links that act for it on other nodes. Null: its user needs none. Undefined: it has shown a certificate or a
+   * token.
+   */
   password: string | null | undefined = null;
   /** Set by CLIENT SETINFO. */
   libraryName = "";

@@ -189,7 +189,8 @@ export class ClientLimits {
       if (excess <= 0 || this.clients.call.isCurrent(client)) return;
       excess -= bufferBytesOf(client);
       this.modules.log.warning(
-        `Closing the client with the largest buffers, because memory has room for only ${humanBytes(shareBytes)} of unread ` +
+        "Closing the client with the largest buffers, " +
+          `because memory has room for only ${humanBytes(shareBytes)} of unread ` +
           `replies and waiting input: ${this.clients.describeForLog(client)}`,
       );
       this.diagnostics.stats.evictedClients++;

@@ -107,7 +107,9 @@ export class Pauses {
     return this.pauses.size > 0;
   }
 
-  /** Records a client whose next command is held: by a pause, or until the snapshot has saved the value that it changes. */
+  /**
+   * Records a client whose next command is held: by a pause, or until the snapshot has saved the value that it changes.
+   */
   hold(client: Client): void {
     this.held.add(client);
     const { snapshot } = this.modules.engine;

@@ -3,7 +3,10 @@
  * plain port or a REST request.
  */
 
-/** The node's side of such a client. Its replies, and the end of its connection, go to the `ClientLink` that it was opened with. */
+/**
+ * The node's side of such a client. Its replies, and the end of its connection, go to the `ClientLink` that it was
+ * opened with.
+ */
 export interface PlainClient {
   /** The chunk is valid only during the call. */
   receive(chunk: Uint8Array): void;
@@ -34,14 +37,15 @@ export interface Login {
 }
 
 /**
- * A link with forwarded commands has this name, followed by the ID of its node. `HELLO ... SETNAME` needs no right, and every
- * server accepts it. The name only restricts the link, so nobody gains by forging it.
+ * A link with forwarded commands has this name, followed by the ID of its node. `HELLO ... SETNAME` needs no right, and
+ * every server accepts it. The name only restricts the link, so nobody gains by forging it.
  */
 export const forwarderPrefix = "atoll-plain-";
 
 /**
- * On such a link, this empty attribute comes before an error that a script has chosen, unless that is inside of the reply to
- * EXEC. A node asks for it with an earlier SETNAME of this word in its HELLO, whose reply then has such a field.
+ * On such a link, this empty attribute comes before an error that a script has chosen, unless that is inside of the
+ * reply to EXEC. A node asks for it with an earlier SETNAME of this word in its HELLO, whose reply then has such a
+ * field.
  */
 export const scriptErrorMark = "|0\r\n";
 export const scriptErrorMarkField = "marks_script_errors";

@@ -106,8 +106,8 @@ export class ClientRegistry {
   }
 
   /**
-   * Returns the bytes that the server holds for a client: record, input, queued commands, unsent output, and an estimate
-   * for what it watches, subscribes to and tracks. A large argument counts in full once its length is known.
+   * Returns the bytes that the server holds for a client: record, input, queued commands, unsent output, and an
+   * estimate for what it watches, subscribes to and tracks. A large argument counts in full once its length is known.
    */
   memoryBytes(client: Client): number {
     const { engine } = this.modules;

@@ -32,7 +32,9 @@ export class TurnShare<Client> {
     return nowMs >= this.endMs;
   }
 
-  /** The engine yields for each host command. A client that began at `startedMs` gets more than one of them per turn. */
+  /**
+   * The engine yields for each host command. A client that began at `startedMs` gets more than one of them per turn.
+   */
   isOverForHostCommands(nowMs: number, startedMs: number): boolean {
     return this.isOver(nowMs) && nowMs >= startedMs + hostCommandsMsMin;
   }

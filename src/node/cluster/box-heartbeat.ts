@@ -22,8 +22,8 @@ export class BoxHeartbeat {
   /** The connection on which the box last sent its instructions. */
   private boxClient: Client | undefined;
   /**
-   * Notified on each heartbeat from the box, with the `steadyMs` time at which the box confirmed that its last instructions
-   * still apply.
+   * Notified on each heartbeat from the box, with the `steadyMs` time at which the box confirmed that its last
+   * instructions still apply.
    */
   readonly confirmed = new Observers<number>();
   private changeCount = 0;
@@ -38,8 +38,8 @@ export class BoxHeartbeat {
   ) {}
 
   /**
-   * Records which connection has sent instructions. A different connection counts as a change, so that the box notices if
-   * another client has replaced its instructions, and sends them again.
+   * Records which connection has sent instructions. A different connection counts as a change, so that the box notices
+   * if another client has replaced its instructions, and sends them again.
    */
   onToldBy(client: Client): void {
     if (client !== this.boxClient) this.changeCount++;

@@ -553,7 +553,10 @@ export class ClusterRuntime implements BusEvents {
     if (this.isInSite && this.hasSlots) this.onHistoryShared(this.node.replication.replicationId);
   }
 
-  /** Called when a replica that has writes that we lost asks for synchronization. Returns true if it should take over instead. */
+  /**
+   * Called when a replica that has writes that we lost asks for synchronization. Returns true if it should take over
+   * instead.
+   */
   onReplicaAhead(): boolean {
     this.dispatch({ kind: "replicaAhead" });
     const { isHandingOver } = this.core.queries;

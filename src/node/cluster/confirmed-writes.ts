@@ -5,8 +5,8 @@
  * 1. It gives the stream to its replicas' sockets. Otherwise a busy primary would often die with confirmed writes that
  *    no replica has.
  * 2. During a sync, the append-only file keeps new writes in memory, so that clients do not wait for the disk. That is
- *    allowed only while those writes have left the machine for a replica. A shard without a current replica is exempt: it
- *    is at risk anyway, and waiting for a slow disk could cost the remaining primaries their leases.
+ *    allowed only while those writes have left the machine for a replica. A shard without a current replica is exempt:
+ *    it is at risk anyway, and waiting for a slow disk could cost the remaining primaries their leases.
  * 3. It writes its offset on the page that it shares with its box.
  *
  * The durable mode needs only the last step, and its fresh reads rely on the stream being sent at the end of a turn.

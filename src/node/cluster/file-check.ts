@@ -1,4 +1,7 @@
-/** Connects the weekly check of a node's files (`src/persistence/file-check.ts`) with the append-only file and nodes.conf. */
+/**
+ * Connects the weekly check of a node's files (`src/persistence/file-check.ts`) with the append-only file and
+ * nodes.conf.
+ */
 import {
   FileCheckCore,
   type FileCheckEffect,

@@ -25,7 +25,9 @@ export class Lingering {
     });
   }
 
-  /** True while clients of a Sentinel port may still depend on this node. It does not matter who began the hand-over. */
+  /**
+   * True while clients of a Sentinel port may still depend on this node. It does not matter who began the hand-over.
+   */
   get isUseful(): boolean {
     const { node, site } = this.cluster;
     if (this.isNamed || node.clock.steadyMs() - this.replacedMs >= lingerMsMax) return false;

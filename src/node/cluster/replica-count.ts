@@ -20,8 +20,9 @@ export class ReplicaCount {
   }
 
   /**
-   * The number of replicas that can confirm a write, in the shard that has the fewest. A shard counts at least one until
-   * the cluster has agreed that all its replicas have failed. A primary that is cut off never learns of such an agreement.
+   * The number of replicas that can confirm a write, in the shard that has the fewest. A shard counts at least one
+   * until the cluster has agreed that all its replicas have failed. A primary that is cut off never learns of such an
+   * agreement.
    */
   get value(): number {
     const { node, queries } = this;

@@ -33,7 +33,8 @@ export function eventSharing(
       if (current() !== value) tell(id);
       else if (type === "error")
         node.log.warning(
-          `Cannot pass ${directive} on to ${other.host}:${other.port}: ${text}. Set it on that node, or the setting may be lost in a failover`,
+          `Cannot pass ${directive} on to ${other.host}:${other.port}: ${text}. ` +
+            "Set it on that node, or the setting may be lost in a failover",
         );
     });
   };

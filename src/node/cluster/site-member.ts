@@ -1,6 +1,6 @@
 /**
- * The part of a node that applies the instructions of the box that manages it in a site: the voters, time, memory limit and
- * shared configuration. While the box is silent, its last instructions stay in force.
+ * The part of a node that applies the instructions of the box that manages it in a site: the voters, time, memory limit
+ * and shared configuration. While the box is silent, its last instructions stay in force.
  */
 
 import { Gate, Setting } from "../../../assembly/settings.ts";
@@ -99,8 +99,8 @@ export class SiteMember {
   }
 
   /**
-   * On a node that a box has started, restricts the service until the box has sent its instructions. Called before the data
-   * is loaded.
+   * On a node that a box has started, restricts the service until the box has sent its instructions. Called before the
+   * data is loaded.
    */
   start(): void {
     if (!this.modules.isStartedByBox) return;
@@ -138,7 +138,8 @@ export class SiteMember {
     if (hasAbsences(instructions) || hasAbsences(before)) this.reportAbsences(instructions, before);
     if (instructions.isEncrypted && node.configuration.get("cluster-secret-tls") !== "yes")
       node.configuration.set(["cluster-secret-tls", "yes"]);
-    // Turning durable mode on fails while data is being loaded. It is tried again when the box repeats its instructions.
+    // Turning durable mode on fails while data is being loaded. It is tried again when the box repeats its
+    // instructions.
     if (instructions.isDurable && !node.configuration.get("cluster-durable"))
       node.configuration.set(["cluster-durable", "yes"]);
     // Apply the shared configuration before setting the site's time below, because the node starts to serve keys once
@@ -288,7 +289,8 @@ export class SiteMember {
     this.okSinceMs = this.state === "ok" ? (this.okSinceMs ?? nowMs) : undefined;
     if (nowMs - (this.okSinceMs ?? nowMs) < siteTimeWaitMsMax) return;
     this.node.log.warning(
-      "The box has not compared its clock with the other boxes in time. This node starts serving with the unchecked clock, so keys may expire at the wrong time.",
+      "The box has not compared its clock with the other boxes in time. " +
+        "This node starts serving with the unchecked clock, so keys may expire at the wrong time.",
     );
     this.setAwaitsTime(false);
   }

@@ -57,8 +57,8 @@ export function publishSlots(
 
 /**
  * Unblocks clients that wait for a key which this node no longer serves: its slot has moved, or the cluster is down
- * (clusterRedirectBlockedClientIfNeeded). All keys of a command are in one slot. `lost`: slots that have just moved, which
- * the engine does not know yet.
+ * (clusterRedirectBlockedClientIfNeeded). All keys of a command are in one slot. `lost`: slots that have just moved,
+ * which the engine does not know yet.
  */
 export function redirectBlocked(
   node: BareNode,

@@ -77,11 +77,13 @@ export class StartFiles {
     const isOtherRdb = rdb !== undefined && rdb.digest !== record.stop?.rdb;
     if (kind === "restoredLog" && isOtherRdb)
       node.log.warning(
-        "The RDB file has changed since the last shutdown, as has the append-only file. With 'appendonly yes', only the append-only file is loaded.",
+        "The RDB file has changed since the last shutdown, as has the append-only file. " +
+          "With 'appendonly yes', only the append-only file is loaded.",
       );
     if (kind === "whole" && (rdb?.modifiedMs ?? 0) > (record.stop?.timeMs ?? 0))
       node.log.warning(
-        "The RDB file was rewritten after the last shutdown with the same content, so this is not treated as a restore. To restore it, use 'atoll restore'.",
+        "The RDB file was rewritten after the last shutdown with the same content, " +
+          "so this is not treated as a restore. To restore it, use 'atoll restore'.",
       );
     // Loading repairs damaged files, and the next start would mistake that change for a restore. So replace the
     // shutdown record with the flag for possibly incomplete files. A durable node is exempt: neither a repair nor a
@@ -158,7 +160,8 @@ export class StartFiles {
       );
     } else if (this.worth.kind !== "whole") {
       this.keep(
-        "Another node has taken over. This node has no record of a clean shutdown with these data files, so it does not know whether they were restored from a backup",
+        "Another node has taken over. This node has no record of a clean shutdown with these data files, " +
+          "so it does not know whether they were restored from a backup",
       );
     }
   }

@@ -67,8 +67,8 @@ function replicate(call: HostCall): void {
 }
 
 /**
- * Replicates a command that may remove libraries. On a replica, that is a client's write. FUNCTION LOAD is not counted as
- * one, because programs send it to all nodes.
+ * Replicates a command that may remove libraries. On a replica, that is a client's write. FUNCTION LOAD is not counted
+ * as one, because programs send it to all nodes.
  */
 function replicateRemoval(call: HostCall): void {
   if (!call.hasFlag(ClientFlag.Primary)) call.node.replication.onClientWrite();

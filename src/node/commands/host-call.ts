@@ -125,7 +125,8 @@ export function addHandlers<Parts extends BareNode>(
 export type Subcommands<Parts extends BareNode = Node> = Readonly<Record<string, Handler<Parts>>>;
 
 /**
- * Returns a handler that calls the subcommand's handler. The caller has found the subcommand's row and checked its arity.
+ * Returns a handler that calls the subcommand's handler. The caller has found the subcommand's row and checked its
+ * arity.
  */
 export function container<Parts extends BareNode = Node>(
   subcommands: Subcommands<Parts>,

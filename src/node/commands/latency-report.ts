@@ -37,7 +37,8 @@ export function latencyReport(node: Commons): string {
   });
   if (events.has("command") && node.diagnostics.slowlog.threshold > thresholdMs * 1000) {
     lines.push(
-      `SLOWLOG does not have all of these commands. CONFIG SET slowlog-log-slower-than ${thresholdMs * 1000} changes that.\n`,
+      "SLOWLOG does not have all of these commands. " +
+        `CONFIG SET slowlog-log-slower-than ${thresholdMs * 1000} changes that.\n`,
     );
   }
   return lines.join("\n");
@@ -48,5 +49,8 @@ function figures({ samples, worst }: LatencySeries, nowSeconds: number): string 
   const mean = samples.reduce((sum, sample) => sum + sample.milliseconds, 0) / count;
   const oldest = samples[0]?.seconds ?? nowSeconds;
   const period = Math.max(1, Math.floor(nowSeconds - oldest)) / count;
-  return `${count} spikes, ${mean.toFixed(0)} ms on average, one every ${period.toFixed(1)} s; the worst took ${worst} ms.`;
+  return (
+    `${count} spikes, ${mean.toFixed(0)} ms on average, one every ${period.toFixed(1)} s; ` +
+    `the worst took ${worst} ms.`
+  );
 }

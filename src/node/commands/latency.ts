@@ -82,8 +82,8 @@ function distribution(latency: Histogram): ReplyValue {
 }
 
 /**
- * Limits of the ranges in microseconds: 1, 2, 4 ... 33, 66 ... They are those of Redis's histograms, which begin at 1024 ns
- * and are exact to 1/128. All that took longer than half a second is in the last range.
+ * Limits of the ranges in microseconds: 1, 2, 4 ... 33, 66 ... They are those of Redis's histograms, which begin at
+ * 1024 ns and are exact to 1/128. All that took longer than half a second is in the last range.
  */
 const histogramLimits = [
   ...Array.from({ length: 20 }, (_, power) => Math.floor((1032 * 2 ** power - 1) / 1000)),

@@ -67,7 +67,8 @@ const cancelReplies: Readonly<Record<"running" | "scheduled" | "none", ReplyValu
 };
 
 const otherSnapshot = error(
-  "ERR Another child process is active (AOF?): can't BGSAVE right now. Use BGSAVE SCHEDULE in order to schedule a BGSAVE whenever possible.",
+  "ERR Another child process is active (AOF?): can't BGSAVE right now. " +
+    "Use BGSAVE SCHEDULE in order to schedule a BGSAVE whenever possible.",
 );
 
 const busy = error("ERR Background save already in progress");

@@ -129,7 +129,8 @@ export function mayBeAhead(
   if (replication.core.isOvertaken(clientId, replid, cluster.historyBeforeStart)) return true;
   const { kind, endsEarly } = cluster.startFiles.worth;
   const last = endsEarly ? replid : cluster.historyBeforeStart;
-  // A restore clears `historyBeforeStart`. If it is set again, the node has served since, and its log may have lost that.
+  // A restore clears `historyBeforeStart`. If it is set again, the node has served since, and its log may have lost
+  // that.
   return replication.isBehind(request, last, kind === "whole");
 }
 

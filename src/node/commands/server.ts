@@ -100,7 +100,10 @@ function shutdown(call: HostCall): HostReply {
 export const noShutdown = error("ERR No shutdown in progress.");
 const shutdownFailed = error("ERR Errors trying to SHUTDOWN. Check logs.");
 
-/** Parses `SHUTDOWN [NOSAVE|SAVE] [NOW] [FORCE] [SAFE] [FAILOVER]` or `SHUTDOWN ABORT`. Returns undefined for a syntax error. */
+/**
+ * Parses `SHUTDOWN [NOSAVE|SAVE] [NOW] [FORCE] [SAFE] [FAILOVER]` or `SHUTDOWN ABORT`. Returns undefined for a syntax
+ * error.
+ */
 export function parseShutdown(call: BareCall): ShutdownRequest | "abort" | undefined {
   let save: ShutdownRequest["save"] = "default";
   let now = false;

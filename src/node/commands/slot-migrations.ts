@@ -1,6 +1,6 @@
 /**
- * Atomic migration of slots: the commands of Valkey 9 (CLUSTER MIGRATESLOTS, GETSLOTMIGRATIONS, CANCELSLOTMIGRATIONS), and
- * SYNCSLOTS, by which the two nodes talk (`slot-export.ts`).
+ * Atomic migration of slots: the commands of Valkey 9 (CLUSTER MIGRATESLOTS, GETSLOTMIGRATIONS, CANCELSLOTMIGRATIONS),
+ * and SYNCSLOTS, by which the two nodes talk (`slot-export.ts`).
  */
 import { untilZero } from "../../base/bytes/bytes.ts";
 import { array, bulks, error, integer, ok, type ReplyValue } from "../../base/redis/reply.ts";

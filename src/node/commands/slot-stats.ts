@@ -9,8 +9,8 @@ import { type HostCall, subcommandSyntaxError, syntaxError } from "./host-call.t
 type Metric = "key-count" | UsageMetric;
 
 /**
- * CLUSTER SLOT-STATS (Valkey 8.0): the number of keys in each slot of this shard; with `cluster-slot-stats-enabled` also
- * the time and the bytes of its commands.
+ * CLUSTER SLOT-STATS (Valkey 8.0): the number of keys in each slot of this shard; with `cluster-slot-stats-enabled`
+ * also the time and the bytes of its commands.
  */
 export function slotStats(cluster: ClusterRuntime, call: HostCall): HostReply {
   const form = call.word(2);

@@ -69,7 +69,8 @@ export class EventReaders implements KeyEventSink {
   onSplitRule(destination: Uint8Array): void {
     const { log } = this.node;
     log.warning(
-      `The time series ${log.userData(quote(latin1Text(destination)))} gets no more samples, because the source of its rule is in another shard. ` +
+      `The time series ${log.userData(quote(latin1Text(destination)))} gets no more samples, ` +
+        "because the source of its rule is in another shard. " +
         "Give both keys the same hash tag, and create the rule again. Other rules may have stopped, too.",
     );
   }

@@ -331,7 +331,10 @@ export class Execution {
     this.replies.takeEvents();
   }
 
-  /** Called when data has changed without a client's command: handles the key events, and serves clients whose keys are ready. */
+  /**
+   * Called when data has changed without a client's command: handles the key events, and serves clients whose keys are
+   * ready.
+   */
   afterChanges(): void {
     if (this.engine.eventsLength > 0) this.replies.takeEvents();
     if (this.node.clients.blocked.hasReady) this.turnEnd.add(() => undefined);

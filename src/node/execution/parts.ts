@@ -31,7 +31,8 @@ export type Gathered =
   | { readonly kind: "error"; readonly text: string };
 
 export const partsTooLarge =
-  "OOM the samples of all shards do not fit into this node's memory. Ask for fewer series, a shorter time range or an aggregation";
+  "OOM the samples of all shards do not fit into this node's memory. " +
+  "Ask for fewer series, a shorter time range or an aggregation";
 
 /** The other nodes, for commands that concern them. A cluster registers this with `Execution.routeWith`. */
 export interface Router {
@@ -40,8 +41,8 @@ export interface Router {
   /** Sends the engine's current command, a PUBLISH or SPUBLISH, to the other nodes that may have subscribers. */
   publish(isSharded: boolean): void;
   /**
-   * Monotonic time in milliseconds. From then on, `onDeadline` must be called before a client's commands run. The lease may
-   * have ended, or the process may have stood still for so long that the cluster has replaced this node.
+   * Monotonic time in milliseconds. From then on, `onDeadline` must be called before a client's commands run. The lease
+   * may have ended, or the process may have stood still for so long that the cluster has replaced this node.
    */
   readonly deadlineMs: number;
   onDeadline(nowMs: number): void;

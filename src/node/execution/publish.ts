@@ -7,8 +7,8 @@ import type { ExecutionParts, Router } from "./parts.ts";
 const command = new ByteSink();
 
 /**
- * Runs the engine's current command, a PUBLISH or SPUBLISH, and returns the number of receivers on this node. In a cluster
- * the router takes the message to the other nodes. Otherwise the replication stream takes it to the replicas.
+ * Runs the engine's current command, a PUBLISH or SPUBLISH, and returns the number of receivers on this node. In a
+ * cluster the router takes the message to the other nodes. Otherwise the replication stream takes it to the replicas.
  */
 export function publishCurrent(
   { engine, publisher, journal }: Pick<ExecutionParts, "engine" | "publisher" | "journal">,

@@ -57,7 +57,9 @@ export class Replies {
     if (node.tracking.isFlushDue) node.tracking.afterReplies(client);
   }
 
-  /** Returns the bytes of all replies to the current client so far. Some commands send earlier replies while they run. */
+  /**
+   * Returns the bytes of all replies to the current client so far. Some commands send earlier replies while they run.
+   */
   totalBytes(client: Client): number {
     return client.replyBytes + this.engine.memory.frame[Frame.ReplyLength]!;
   }

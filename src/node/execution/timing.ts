@@ -141,7 +141,9 @@ export class Timing {
     if (this.isSlow(total)) this.logSlow(client, total, argv);
   }
 
-  /** Returns the time at which a host command starts. After another one, the last reading of the clock is still good. */
+  /**
+   * Returns the time at which a host command starts. After another one, the last reading of the clock is still good.
+   */
   beginHost(client: Client): number {
     return client.hostCommand === "" ? this.node.clock.monotonicMs() : this.call.segmentStartMs;
   }
@@ -180,8 +182,8 @@ export class Timing {
   }
 
   /**
-   * Counts a host command for its slot, and adds it to COMMANDLOG if it or its reply is large. The engine reports its own
-   * commands.
+   * Counts a host command for its slot, and adds it to COMMANDLOG if it or its reply is large. The engine reports its
+   * own commands.
    */
   measureSizes(yielded: YieldedCommand, microseconds: number, replyBytes: number): void {
     const { largeRequests, largeReplies, slotUsage } = this.diagnostics;

@@ -20,7 +20,9 @@ interface Member {
    * cluster.
    */
   address: string;
-  /** The ID of the primary that it has replicated since it last got slots. Role and slots may change at different times. */
+  /**
+   * The ID of the primary that it has replicated since it last got slots. Role and slots may change at different times.
+   */
   followedId: string;
   /** Slots that it had, and that no other node has got yet. */
   lost: Uint8Array | undefined;

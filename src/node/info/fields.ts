@@ -13,8 +13,8 @@ const formats: Readonly<Record<string, (value: number) => string>> = {
 };
 
 /**
- * A template with one field in each line. Indentation is dropped, texts are made printable, and a number may be followed
- * by `|` and one of `formats`.
+ * A template with one field in each line. Indentation is dropped, texts are made printable, and a number may be
+ * followed by `|` and one of `formats`.
  *
  * The caller reads all values each time, so they are current. But most are the same as in the last call, and to format
  * them costs far more than to read them. So only those that differ are formatted again.

@@ -40,7 +40,9 @@ export function hiddenSeries(node: Node, nowMs: number, client?: Client): string
     const isShown = showsKeys && hold.key.length <= bytesLeft;
     if (isShown) bytesLeft -= hold.key.length;
     const key = isShown ? quotedKey(hold.key) : "<key>";
-    const facts = `db=${hold.database},cause=${causeNames[hold.cause]},samples=${hold.samples},seconds_left=${Math.floor(hold.leftMs / 1000)}`;
+    const facts =
+      `db=${hold.database},cause=${causeNames[hold.cause]},samples=${hold.samples},` +
+      `seconds_left=${Math.floor(hold.leftMs / 1000)}`;
     const jump =
       hold.cause === HoldCause.Jump
         ? `,jump_from=${hold.jumpFromMs},jump_ms=${hold.jumpMs},undo_deletes=${hold.wrongTo < 0n ? 0 : hold.deletes}`

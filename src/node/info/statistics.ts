@@ -1,4 +1,7 @@
-/** INFO stats. Forks, I/O threads and reply buffers do not exist here, and defragmentation is not counted, so these are 0. */
+/**
+ * INFO stats. Forks, I/O threads and reply buffers do not exist here, and defragmentation is not counted, so these are
+ * 0.
+ */
 import { Stat } from "../../../assembly/abi.ts";
 import type { AnyNode } from "../node.ts";
 import { fields } from "./fields.ts";

@@ -61,8 +61,8 @@ interface SlotReader {
 }
 
 /**
- * Takes the engine's record of writes out of its memory, and passes it to its readers: the replicas, the append-only file,
- * and a migration of slots. While nobody reads it, the engine does not write it.
+ * Takes the engine's record of writes out of its memory, and passes it to its readers: the replicas, the append-only
+ * file, and a migration of slots. While nobody reads it, the engine does not write it.
  */
 export class Journal {
   readonly barrier: ReplyBarrier;

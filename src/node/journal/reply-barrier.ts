@@ -59,8 +59,8 @@ export class ReplyBarrier {
   }
 
   /**
-   * True while more input should be read before `pass`. Busy clients would otherwise form two groups, each of which waits
-   * for the other one's sync, too. The disk is idle for this at most as long as the last sync took.
+   * True while more input should be read before `pass`. Busy clients would otherwise form two groups, each of which
+   * waits for the other one's sync, too. The disk is idle for this at most as long as the last sync took.
    */
   get expectsWriters(): boolean {
     if (this.writers.size === 0 || this.expected.size === 0) return false;

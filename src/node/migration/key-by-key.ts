@@ -139,8 +139,8 @@ export class KeyByKeyMigration {
   }
 
   /**
-   * Moves the keys of a database, then those of the next. Ends when all databases in a row (`emptyCount`) had none: MOVE
-   * may bring keys into one that was empty.
+   * Moves the keys of a database, then those of the next. Ends when all databases in a row (`emptyCount`) had none:
+   * MOVE may bring keys into one that was empty.
    */
   private moveKeys(slot: number, database = 0, emptyCount = 0): void {
     const isLocal = this.source instanceof LocalPeer;

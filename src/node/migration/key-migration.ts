@@ -160,7 +160,8 @@ export class KeyMigration {
     for (const piece of pieces) this.target.send(piece);
     if (this.misread.has(key) && parts[0]?.[0] === oldStreamType) {
       node.log.warning(
-        `MIGRATE: ${this.target.address} supports neither idempotent XADD nor XNACK, so a stream is sent to it without the state of those features`,
+        `MIGRATE: ${this.target.address} supports neither idempotent XADD nor XNACK, ` +
+          "so a stream is sent to it without the state of those features",
       );
     }
     this.parts = [];

@@ -15,7 +15,8 @@ export function isNameTaken(error: string): boolean {
 
 export function warnOfLibrary(log: Logger, job: SlotJob, reason: string): void {
   log.warning(
-    `Slot migration ${job.name}: the function libraries of the two nodes differ, and the target keeps its own: ${reason}`,
+    `Slot migration ${job.name}: the function libraries of the two nodes differ, ` +
+      `and the target keeps its own: ${reason}`,
   );
 }
 

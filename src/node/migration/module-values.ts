@@ -12,7 +12,10 @@ import {
 } from "../../resp/capabilities.ts";
 import type { Peer } from "./peer.ts";
 
-/** Calls `done` with one of `slots` that the target cannot hold, or with undefined. A node that does not answer shows none. */
+/**
+ * Calls `done` with one of `slots` that the target cannot hold, or with undefined. A node that does not answer shows
+ * none.
+ */
 export function findRefusedSlot(
   { source, target }: { readonly source: Peer; readonly target: Peer },
   { slots, databaseCount }: { readonly slots: ReadonlySet<number>; readonly databaseCount: number },

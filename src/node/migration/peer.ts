@@ -19,7 +19,9 @@ export function lacksSubcommand(reply: Reply): boolean {
   return isError(reply, /unknown subcommand|syntax error|only allowed for internal clients/i);
 }
 
-/** A node that gets commands as from a client. If the connection is lost, the reply is an error that begins with IOERR. */
+/**
+ * A node that gets commands as from a client. If the connection is lost, the reply is an error that begins with IOERR.
+ */
 export class Peer {
   protected readonly link: Link;
   private isClosed = false;

@@ -85,8 +85,8 @@ export class PrimaryMoves {
   }
 
   /**
-   * Called when this node is a primary, after a failover or at its start. The file of a source is complete, and may be a
-   * backup: its keys are treated like any others in slots of other nodes.
+   * Called when this node is a primary, after a failover or at its start. The file of a source is complete, and may be
+   * a backup: its keys are treated like any others in slots of other nodes.
    */
   takeOver(reason: "failover" | "start"): void {
     const { node, core } = this.cluster;

@@ -31,8 +31,8 @@ import { migrationLimits } from "./target.ts";
 const notInTime = "The target has not taken over the slots in time";
 
 /**
- * The source's side of a slot migration. It sends a snapshot of the slots as commands, and then all writes to them. When
- * the target has caught up, writes are paused for some milliseconds, and the target takes over all slots at once.
+ * The source's side of a slot migration. It sends a snapshot of the slots as commands, and then all writes to them.
+ * When the target has caught up, writes are paused for some milliseconds, and the target takes over all slots at once.
  *
  *   source                                         target
  *   CLUSTER SYNCSLOTS BEGIN ...              ->    +OK
@@ -239,8 +239,8 @@ export class SlotExport {
   }
 
   /**
-   * The ACK of release 0.1.0 can overtake the error of a command just before the MARK, such as JSON.SET. That target would
-   * take the slots without the key. The error does arrive before the next ACK.
+   * The ACK of release 0.1.0 can overtake the error of a command just before the MARK, such as JSON.SET. That target
+   * would take the slots without the key. The error does arrive before the next ACK.
    */
   private offerOrMark(): void {
     if (this.isMarkRepeated) this.offer();
@@ -272,11 +272,12 @@ export class SlotExport {
   }
 
   /**
-   * Gives the offer up when it is too late for the target to take the slots. It may have done so without our knowledge, but
-   * any message after `lastChanceMs` would have shown that. If it is silent, the majority must find that it has failed.
+   * Gives the offer up when it is too late for the target to take the slots. It may have done so without our knowledge,
+   * but any message after `lastChanceMs` would have shown that. If it is silent, the majority must find that it has
+   * failed.
    *
-   * `waitedMs` leaves out the time in which this process stood still. After that, old messages look new, the target's news
-   * may still wait in a socket, and every node seems to have failed.
+   * `waitedMs` leaves out the time in which this process stood still. After that, old messages look new, the target's
+   * news may still wait in a socket, and every node seems to have failed.
    */
   private watchOffer(waitedMs: number, lastChanceMs: number): void {
     const { cluster } = this.modules;

@@ -38,8 +38,8 @@ export class SlotImport {
   }
 
   /**
-   * Lets the source send the data once this node serves clients. A primary that has just restarted may lack writes that a
-   * replica still has (`hand-over.ts`). It would not notice that with new keys in its data.
+   * Lets the source send the data once this node serves clients. A primary that has just restarted may lack writes that
+   * a replica still has (`hand-over.ts`). It would not notice that with new keys in its data.
    */
   private requestData(): void {
     const { node, core } = this.cluster;
@@ -68,7 +68,9 @@ export class SlotImport {
     return "kept";
   }
 
-  /** The source's commands are never refused, and their keys are not evicted. So the job must end when memory is full. */
+  /**
+   * The source's commands are never refused, and their keys are not evicted. So the job must end when memory is full.
+   */
   checkMemory(): void {
     const { node } = this.cluster;
     const isFull = node.engine.evictsInVain(node.clock.nowMs());
@@ -103,8 +105,8 @@ export class SlotImport {
   }
 
   /**
-   * Waits until the snapshot is on disk, if there is an append-only file. Its keys may be years old, and a power failure
-   * must cost only the last writes.
+   * Waits until the snapshot is on disk, if there is an append-only file. Its keys may be years old, and a power
+   * failure must cost only the last writes.
    */
   private awaitDisk(offset: number): void {
     const { appendOnly, configuration, system } = this.cluster.node;
@@ -119,8 +121,9 @@ export class SlotImport {
   }
 
   /**
-   * Replies to MARK when all working replicas have the data too. The source will delete it, so a replica without it must
-   * not replace this node. A node that has just joined the cluster cannot take slots yet, nor one under CLIENT PAUSE.
+   * Replies to MARK when all working replicas have the data too. The source will delete it, so a replica without it
+   * must not replace this node. A node that has just joined the cluster cannot take slots yet, nor one under CLIENT
+   * PAUSE.
    */
   private awaitReplicas(offset: number): void {
     const { node, core } = this.cluster;

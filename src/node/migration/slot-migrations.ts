@@ -80,8 +80,9 @@ export class SlotMigrations {
   }
 
   /**
-   * Returns the error of Valkey 9 if the slot is part of an atomic migration, so that CLUSTER SETSLOT must not change it.
-   * The source would pass the deletions of MIGRATE on to the target, and a failed import deletes all keys of its slots.
+   * Returns the error of Valkey 9 if the slot is part of an atomic migration, so that CLUSTER SETSLOT must not change
+   * it. The source would pass the deletions of MIGRATE on to the target, and a failed import deletes all keys of its
+   * slots.
    */
   refusalOfChange(slot: number): string | undefined {
     const holds = (job: SlotJob): boolean =>
@@ -318,8 +319,8 @@ export class SlotMigrations {
   }
 
   /**
-   * Removes what is left of earlier attempts. The source has given them up, but their connection may still be open here.
-   * When it closes, the keys of its slots are deleted.
+   * Removes what is left of earlier attempts. The source has given them up, but their connection may still be open
+   * here. When it closes, the keys of its slots are deleted.
    */
   private endImportsOf(slots: readonly number[]): void {
     const { core, slotDeletions } = this.cluster;
@@ -336,7 +337,9 @@ export class SlotMigrations {
     for (const slot of slots) slotDeletions.finish(slot);
   }
 
-  /** Ends the atomic migrations that cannot succeed. The connection of a node that has failed may stay open for hours. */
+  /**
+   * Ends the atomic migrations that cannot succeed. The connection of a node that has failed may stay open for hours.
+   */
   cron(replication: ReplicationFacts): void {
     const { current, cluster } = this;
     const isLost = (nodeId: string): boolean => cluster.core.queries.node(nodeId)?.isFailed ?? true;

@@ -117,7 +117,9 @@ export class Target {
   }
 }
 
-/** The connections of MIGRATE. A free one is kept for some seconds, because many commands with the same target follow. */
+/**
+ * The connections of MIGRATE. A free one is kept for some seconds, because many commands with the same target follow.
+ */
 export class Targets {
   private readonly open = new Set<Target>();
 
@@ -130,7 +132,9 @@ export class Targets {
     },
   ) {}
 
-  /** Returns a free connection, or opens one. With `isMember`, the other end must prove that if the cluster has a way. */
+  /**
+   * Returns a free connection, or opens one. With `isMember`, the other end must prove that if the cluster has a way.
+   */
   take(host: string, port: number, isMember = false): Target {
     const address = `${host}:${port}${isMember ? " (member)" : ""}`;
     for (const target of this.open) if (target.isFree && target.address === address) return target;

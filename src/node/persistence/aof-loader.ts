@@ -207,7 +207,9 @@ export class AofLoader {
       const fault = this.cut(file, length, refill(source, length));
       if (fault !== undefined) return fault;
       this.node.log.warning(
-        `The last sync of the append only file ${file.name} did not complete, probably because of a power cut. The incomplete writes after offset ${length} were removed, and are kept in ${keptPath(file, length)} if the disk had room.`,
+        `The last sync of the append only file ${file.name} did not complete, probably because of a power cut. ` +
+          `The incomplete writes after offset ${length} were removed, ` +
+          `and are kept in ${keptPath(file, length)} if the disk had room.`,
       );
       return undefined;
     }
@@ -244,7 +246,8 @@ export class AofLoader {
     }
     source.close();
     log.warning(
-      `The append only file ${file.name} has a page of zeros after its last checksum, in the write at offset ${offset}. The last sync to disk did not complete, probably because of a power cut.`,
+      `The append only file ${file.name} has a page of zeros after its last checksum, ` +
+        `in the write at offset ${offset}. The last sync to disk did not complete, probably because of a power cut.`,
     );
     const fault = this.cut(file, offset);
     if (fault !== undefined) {
@@ -319,7 +322,8 @@ export class AofLoader {
     if (outcome.failures > 0) {
       this.hasFailures = true;
       log.warning(
-        `${outcome.failures} commands of the append only file ${file.name} failed. The first error: ${log.userData(outcome.error)}`,
+        `${outcome.failures} commands of the append only file ${file.name} failed. ` +
+          `The first error: ${log.userData(outcome.error)}`,
       );
       if (this.node.configuration.get("propagation-error-behavior") === "panic") {
         this.fail({
@@ -361,7 +365,8 @@ export class AofLoader {
     if (isDamaged && !mayCut) {
       const lines = [
         `The append only file ${place}, is damaged: ${cutBytes} bytes follow the last valid command.`,
-        `Bad file format reading the append only file ${file.name}: make a backup of your AOF file, then use ./redis-check-aof --fix <filename.manifest>`,
+        `Bad file format reading the append only file ${file.name}: make a backup of your AOF file, ` +
+          "then use ./redis-check-aof --fix <filename.manifest>",
       ];
       return { lines, damaged: "aof-end" };
     }
@@ -385,7 +390,9 @@ export class AofLoader {
     if (!this.node.configuration.get("aof-load-truncated")) {
       const lines = [
         `The append only file ${file.name}, at offset ${offset}, has an incomplete command of ${cutBytes} bytes.`,
-        `Unexpected end of file reading the append only file ${file.name}. You can: 1) Make a backup of your AOF file, then use ./redis-check-aof --fix <filename.manifest>. 2) Alternatively you can set the 'aof-load-truncated' configuration option to yes and restart the server.`,
+        `Unexpected end of file reading the append only file ${file.name}. ` +
+          "You can: 1) Make a backup of your AOF file, then use ./redis-check-aof --fix <filename.manifest>. 2) " +
+          "Alternatively you can set the 'aof-load-truncated' configuration option to yes and restart the server.",
       ];
       return { lines, damaged: "aof-end" };
     }

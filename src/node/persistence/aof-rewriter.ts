@@ -59,9 +59,9 @@ export interface RewrittenLog {
   /** Switches the log to this file, which receives all writes from now on. */
   continueIn(file: AppendFile, name: string): void;
   /**
-   * Ensures that a marker with the replication offset is on disk in the new incremental file, before the older files and
-   * their markers are deleted. Otherwise a power failure could leave data without an offset, and every replica would
-   * appear to be ahead. Returns false if the sync fails.
+   * Ensures that a marker with the replication offset is on disk in the new incremental file, before the older files
+   * and their markers are deleted. Otherwise a power failure could leave data without an offset, and every replica
+   * would appear to be ahead. Returns false if the sync fails.
    */
   secureMarkers(): boolean;
   /** Called when the base file is complete; `bytes` is its length. */
@@ -70,7 +70,8 @@ export interface RewrittenLog {
 }
 
 /**
- * Replaces the append-only file by a snapshot and the writes since then, without a fork and without interrupting the log:
+ * Replaces the append-only file by a snapshot and the writes since then, without a fork and without interrupting the
+ * log:
  *
  *   1. A new incremental file is created and added to the manifest.
  *   2. In one step between two commands, the snapshot begins and the log continues in the new file.

@@ -123,7 +123,8 @@ export class AofStart {
     node.log.notice(`Creating AOF base file ${base.name} on server start`);
     if (rdbFile !== undefined) {
       node.log.warning(
-        `'appendonly yes' without append-only files: the data was loaded from ${rdbFile}, and is now also in ${directory.path}.`,
+        `'appendonly yes' without append-only files: the data was loaded from ${rdbFile}, ` +
+          `and is now also in ${directory.path}.`,
       );
     }
     directory.manifest = { ...emptyManifest, base, baseBytes: bytes };

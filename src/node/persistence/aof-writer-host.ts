@@ -65,8 +65,10 @@ export function writerHost(
     onLost: (cause, reason) => {
       log.warning(
         cause === "sync"
-          ? `Error syncing the AOF file: ${reason}. It may lack writes, so it will be rewritten. Until then, writes are refused.`
-          : "The AOF file cannot be written, and the buffer of pending writes is full. Free some disk space: the file will then be rewritten.",
+          ? `Error syncing the AOF file: ${reason}. It may lack writes, so it will be rewritten. ` +
+              "Until then, writes are refused."
+          : "The AOF file cannot be written, and the buffer of pending writes is full. " +
+              "Free some disk space: the file will then be rewritten.",
       );
       events.onLost();
     },
@@ -74,7 +76,8 @@ export function writerHost(
     onDelayed: () => {
       events.onDelayed();
       log.notice(
-        "Asynchronous AOF fsync is taking too long (disk is busy?). Writing the AOF buffer without waiting for fsync to complete, this may slow down Redis.",
+        "Asynchronous AOF fsync is taking too long (disk is busy?). " +
+          "Writing the AOF buffer without waiting for fsync to complete, this may slow down Redis.",
       );
     },
   };

@@ -248,7 +248,10 @@ export class AofWriter {
     return true;
   }
 
-  /** Makes sure that the first bytes of the current file are on disk. Blocks if they are not. Returns false if that fails. */
+  /**
+   * Makes sure that the first bytes of the current file are on disk. Blocks if they are not. Returns false if that
+   * fails.
+   */
   syncFileStart(): boolean {
     return this.syncedChanges > this.changesBeforeFile || this.syncNow();
   }

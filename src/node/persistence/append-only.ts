@@ -294,8 +294,8 @@ export class AppendOnly implements StartedLog {
   }
 
   /**
-   * Returns the replication offset up to which the file is on disk: `ReplicationStream.writtenOffset` at the time of the
-   * last write that was synced; 0 while the first file is being written. Undefined: append-only files are disabled.
+   * Returns the replication offset up to which the file is on disk: `ReplicationStream.writtenOffset` at the time of
+   * the last write that was synced; 0 while the first file is being written. Undefined: append-only files are disabled.
    */
   fsyncedOffset(): number | undefined {
     return this.isOn ? this.syncedOffset : undefined;
@@ -307,8 +307,9 @@ export class AppendOnly implements StartedLog {
   }
 
   /**
-   * Starts a sync in the background for a client that waits, whatever `appendfsync` says. All requests of one event loop
-   * iteration share a sync, and so do those that arrive while one is running. The durable mode syncs at once anyway.
+   * Starts a sync in the background for a client that waits, whatever `appendfsync` says. All requests of one event
+   * loop iteration share a sync, and so do those that arrive while one is running. The durable mode syncs at once
+   * anyway.
    */
   syncSoon(): void {
     if (this.positions !== undefined) return;
@@ -430,7 +431,8 @@ export class AppendOnly implements StartedLog {
     }
     this.positions?.onNewFile();
     this.markers.onFile(this.writer, name, true);
-    // Repeat the replication marker in the new file, because the rewrite will delete the files with the earlier markers.
+    // Repeat the replication marker in the new file, because the rewrite will delete the files with the earlier
+    // markers.
     this.resetMarkers();
     this.markers.write(this.writer);
   }
@@ -589,8 +591,8 @@ export class AppendOnly implements StartedLog {
     this.markers.onFile(this.writer, name, file.length === 0);
     this.baseSequence = this.directory.manifest.base?.sequence ?? 0;
     this.resetMarkers();
-    // Write and sync a fresh position marker. The last marker in the loaded files may have been rejected as invalid, and
-    // the next startup would not know that.
+    // Write and sync a fresh position marker. The last marker in the loaded files may have been rejected as invalid,
+    // and the next startup would not know that.
     this.positions?.secure();
     this.noteSynced(node.journal.stream.writtenOffset);
     this.directory.deleteHistory();

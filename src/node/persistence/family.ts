@@ -45,7 +45,8 @@ export function warnOfLaterTypes({ engine, log }: NodeModules, reader: string): 
   ];
   if (needs.length === 0) return;
   log.warning(
-    `Replica ${reader} did not announce its version. Its snapshot contains ${needs.join(", and ")}: an older Redis cannot ` +
+    `Replica ${reader} did not announce its version. ` +
+      `Its snapshot contains ${needs.join(", and ")}: an older Redis cannot ` +
       "load it. If this is a tool that fetches a file for Valkey 9, set 'file-family valkey'.",
   );
 }

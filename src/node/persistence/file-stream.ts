@@ -75,7 +75,8 @@ export class FileStream implements StreamLog {
         const bytes = attempt(() => reader?.read(position, until)) ?? "changed";
         if (bytes !== "changed") return bytes;
         log.warning(
-          "An append only file is unreadable or corrupt; check the disk. The replica that was catching up from it will get a full sync.",
+          "An append only file is unreadable or corrupt; check the disk. " +
+            "The replica that was catching up from it will get a full sync.",
         );
         markers.endRecord(currentWriter());
         // Report corruption only if the file could be opened. A file that fails to open may still be intact.

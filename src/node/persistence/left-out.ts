@@ -33,7 +33,8 @@ export function leftOutWarnings(leftOut: LeftOut): readonly string[] {
   }
   if (importingKeys > 0) {
     lines.push(
-      `Left out ${importingKeys} keys of slots whose import was not complete: the node that owns these slots still has the keys`,
+      `Left out ${importingKeys} keys of slots whose import was not complete: ` +
+        "the node that owns these slots still has the keys",
     );
   }
   return lines;

@@ -125,8 +125,8 @@ export class PositionLog {
   }
 
   /**
-   * Appends a position marker if needed, and returns the current position. No marker is written if only pings have advanced
-   * the offset, so an idle node does not write to disk.
+   * Appends a position marker if needed, and returns the current position. No marker is written if only pings have
+   * advanced the offset, so an idle node does not write to disk.
    */
   private marker(writer: AofWriter): PositionMarker {
     const position = this.owner.takePosition();

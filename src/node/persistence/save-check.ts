@@ -48,7 +48,8 @@ export class SaveCheck {
         : "All writes will be lost when the server stops.";
     log.warning(
       `WARNING: ${persistence.path} cannot be saved in ${configuration.get("dir")}: ${reason}. ${effect} ` +
-        "Give the server's user write access there, or choose another 'dir'. For a cache that needs no file, start with --save \"\".",
+        "Give the server's user write access there, or choose another 'dir'. " +
+        'For a cache that needs no file, start with --save "".',
     );
     this.repeat();
   }

@@ -87,8 +87,8 @@ export class StreamMarkers {
   markClientWrites(writer: AofWriter | undefined): void {
     const line = apartLine(this.node.journal.stream.replicationId, true);
     const { loadedPoint: point } = this;
-    // Drop the ancestors from `loadedPoint`, so that no later check marker claims that the data still matches the loaded
-    // replication history.
+    // Drop the ancestors from `loadedPoint`, so that no later check marker claims that the data still matches the
+    // loaded replication history.
     this.loadedPoint = point && { replid: point.replid, offset: point.offset };
     this.skip(line.length);
     writer?.append(line);
@@ -183,8 +183,8 @@ export class StreamMarkers {
   }
 
   /**
-   * Appends a marker if one is due. With `closesSpan`, also appends one if any written commands are not yet covered by a
-   * checksum.
+   * Appends a marker if one is due. With `closesSpan`, also appends one if any written commands are not yet covered by
+   * a checksum.
    */
   write(writer: AofWriter | undefined, closesSpan = false): void {
     if (writer === undefined) return;
@@ -256,8 +256,8 @@ export class StreamMarkers {
   }
 
   /**
-   * Writes a plain `#REPL` offset marker, without a checksum, if one is due. `nextBytes` is the length of the write that
-   * will follow the marker, which a primary's stream offset already includes.
+   * Writes a plain `#REPL` offset marker, without a checksum, if one is due. `nextBytes` is the length of the write
+   * that will follow the marker, which a primary's stream offset already includes.
    */
   private markRoughly(writer: AofWriter, nextBytes: number): void {
     const { markers, index } = this;

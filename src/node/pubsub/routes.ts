@@ -8,7 +8,10 @@ import type { Topic, Topics } from "./topics.ts";
 const fewPatterns = 8;
 const sieve = new GlobSieve();
 
-/** Finds who gets the messages of a channel: its own listeners first, then those of patterns, in the order of the patterns. */
+/**
+ * Finds who gets the messages of a channel: its own listeners first, then those of patterns, in the order of the
+ * patterns.
+ */
 export class Routes<Listener extends object> {
   private readonly known = new Map<string, readonly Topic<Listener>[]>();
   private version = 0;

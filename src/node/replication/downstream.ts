@@ -149,7 +149,8 @@ export class Downstream {
     if (names === "" || names === this.warnedOf) return;
     this.warnedOf = names;
     log.warning(
-      `Clients use idempotent XADD, XCFGSET or XNACK, which only Atoll and Redis 8.8 support. These replicas receive all stream entries, but may miss the state that those commands set: ${names}`,
+      "Clients use idempotent XADD, XCFGSET or XNACK, which only Atoll and Redis 8.8 support. " +
+        `These replicas receive all stream entries, but may miss the state that those commands set: ${names}`,
     );
   }
 
@@ -167,8 +168,10 @@ export class Downstream {
       if (names === "" || names === this.namedForModule.get(module)) continue;
       this.namedForModule.set(module, names);
       log.warning(
-        `These replicas may be unable to hold the ${module.values} of this server: ${names}. If they run an earlier Atoll release, upgrade them. ` +
-          `Redis and Valkey need a ${module.title} module: without it they skip such writes, and cannot load a snapshot.`,
+        `These replicas may be unable to hold the ${module.values} of this server: ${names}. ` +
+          "If they run an earlier Atoll release, upgrade them. " +
+          `Redis and Valkey need a ${module.title} module: without it they skip such writes, ` +
+          "and cannot load a snapshot.",
       );
     }
   }

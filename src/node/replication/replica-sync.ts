@@ -310,7 +310,8 @@ export class ReplicaSync {
     } else this.dropAside();
     if (this.lacksMemory) {
       node.log.warning(
-        "Not enough memory to load the master's data alongside the old data ('repl-diskless-load swapdb'). The next attempt will delete the old data first.",
+        "Not enough memory to load the master's data alongside the old data ('repl-diskless-load swapdb'). " +
+          "The next attempt will delete the old data first.",
       );
     }
     this.finish(outcome);

@@ -71,8 +71,8 @@ export interface ReplicationModules {
  * Replication of this node: passes events to the core and performs its effects strictly in order.
  *
  * The core does not see the replication stream. On a primary, the engine's journal is copied to the backlog once per
- * turn, and from there to the replicas' sockets. On a replica, the engine executes the primary's bytes, which then go to
- * the backlog.
+ * turn, and from there to the replicas' sockets. On a replica, the engine executes the primary's bytes, which then go
+ * to the backlog.
  */
 export class NodeReplication implements ReplicationStream {
   /**
@@ -429,7 +429,9 @@ export class NodeReplication implements ReplicationStream {
     }
   }
 
-  /** Adds a command that changes no data to the stream, after all writes so far. The append-only file does not get it. */
+  /**
+   * Adds a command that changes no data to the stream, after all writes so far. The append-only file does not get it.
+   */
   sendToReplicas(words: readonly string[]): void {
     this.node.journal.take();
     if (!this.isReplica) this.core.grants.wake();

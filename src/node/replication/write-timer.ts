@@ -5,7 +5,9 @@
  */
 import type { BareNode } from "../bare-node.ts";
 
-/** At a light load, even the cheapest write takes about this long, because the caches are cold. A batch pays that once. */
+/**
+ * At a light load, even the cheapest write takes about this long, because the caches are cold. A batch pays that once.
+ */
 const coldMicroseconds = 50;
 
 export class WriteTimer {

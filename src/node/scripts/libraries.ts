@@ -312,7 +312,10 @@ export class FunctionLibraries {
     const { vm } = this.runtime;
     const { api } = vm;
     if (api.lua_type(state, 1) !== LuaType.Table) {
-      return "calling redis.register_function with a single argument is only applicable to Lua table (representing named arguments).";
+      return (
+        "calling redis.register_function with a single argument is only applicable to Lua table " +
+        "(representing named arguments)."
+      );
     }
     let name: string | undefined;
     let description: Uint8Array | undefined;

@@ -36,7 +36,9 @@ export interface ScriptCall {
   readonly startedMs: number;
 }
 
-/** The current or last call of a script or function. One object serves all calls: garbage would slow short scripts down. */
+/**
+ * The current or last call of a script or function. One object serves all calls: garbage would slow short scripts down.
+ */
 export class ScriptRun {
   /** The SHA-1 of the script, or the name of the function. */
   name = "";

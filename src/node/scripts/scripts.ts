@@ -27,7 +27,10 @@ import { type Script, type ScriptCall, type ScriptHost, ScriptRun } from "./scri
 
 /** How often others are served during a script that runs long. */
 const servePeriodMs = 1;
-/** What a new script counts as garbage beside its text. Only a collection of everything frees what has been in the cache. */
+/**
+ * What a new script counts as garbage beside its text. Only a collection of everything frees what has been in the
+ * cache.
+ */
 const garbagePerScript = 4096;
 
 /** What a script needs from the execution of commands, which has started it. */
@@ -50,7 +53,10 @@ export class Scripts implements ScriptHost {
   current: ScriptRun | undefined;
   /** The last call. It has its own copy of the arguments if other clients were served meanwhile. */
   last: ScriptRun | undefined;
-  /** Tells the site about a client's script. `isNamed` is true if the client has loaded it, or asked for it by its SHA-1. */
+  /**
+   * Tells the site about a client's script. `isNamed` is true if the client has loaded it, or asked for it by its
+   * SHA-1.
+   */
   onWanted: ((script: Script, isNamed: boolean) => void) | undefined;
 
   constructor(
@@ -128,8 +134,8 @@ export class Scripts implements ScriptHost {
   }
 
   /**
-   * Returns the script with this text, which is compiled if it is new, or an error. With `isLoaded` it stays until SCRIPT
-   * FLUSH.
+   * Returns the script with this text, which is compiled if it is new, or an error. With `isLoaded` it stays until
+   * SCRIPT FLUSH.
    */
   define(text: string, isLoaded = false): Script | ReplyValue {
     const known = this.cache.findText(text);
@@ -147,7 +153,9 @@ export class Scripts implements ScriptHost {
     return script;
   }
 
-  /** Keeps a script of the site until `release` or `flush`. It is compiled at its first call, so a replica needs no Lua. */
+  /**
+   * Keeps a script of the site until `release` or `flush`. It is compiled at its first call, so a replica needs no Lua.
+   */
   hold(text: string): void {
     const known = this.cache.findText(text);
     const script = known ?? this.parse(text, false);
@@ -368,7 +376,8 @@ export class Scripts implements ScriptHost {
     }
     if (node.engine.scripts.hasWritten) {
       return error(
-        "UNKILLABLE Sorry the script already executed write commands against the dataset. You can either wait the script termination or kill the server in a hard way using the SHUTDOWN NOSAVE command.",
+        "UNKILLABLE Sorry the script already executed write commands against the dataset. You can either wait " +
+          "the script termination or kill the server in a hard way using the SHUTDOWN NOSAVE command.",
       );
     }
     if (current.isFunction !== isFunction) return busyError(current.isFunction);

@@ -15,7 +15,10 @@ import { durationText } from "../../base/text/duration.ts";
 import type { Hold } from "../../engine/series-holds.ts";
 import type { NodeModules } from "../modules.ts";
 
-/** Quotes a key for the prompt of `atoll cli`. It also escapes all that a shell, or a parser of INFO's lists, would act on. */
+/**
+ * Quotes a key for the prompt of `atoll cli`. It also escapes all that a shell, or a parser of INFO's lists, would act
+ * on.
+ */
 export function quotedKey(key: Uint8Array): string {
   return `"${latin1Text(key).replace(/[^\w{}.:/@+ -]/g, (byte) => escapeByte(byte))}"`;
 }
@@ -40,10 +43,19 @@ function explainJump(hold: Hold, key: string): string {
   const jump = `its time jumped ahead by ${durationText(hold.jumpMs / 1000)} from ${start}.`;
   const samples = hold.deletes === 1 ? "1 sample" : `${hold.deletes} samples`;
   if (hold.wrongTo >= 0n)
-    return `${jump} If the server's clock is right and the series has no forecasts, delete the ${samples} ahead of that clock with ${undoCommand(hold, key)}`;
+    return (
+      `${jump} If the server's clock is right and the series has no forecasts, ` +
+      `delete the ${samples} ahead of that clock with ${undoCommand(hold, key)}`
+    );
   if (hold.undo < 0n)
-    return `${jump} Correct samples may have arrived since, so look for the wrong ones with TS.RANGE ${key} ${hold.jumpFromMs} +`;
-  return `${jump} That is normal after a pause in the data. Only if a clock was wrong, correct it, and delete everything since the jump (${samples} so far) with TS.DEL ${key} ${hold.undo} +`;
+    return (
+      `${jump} Correct samples may have arrived since, ` +
+      `so look for the wrong ones with TS.RANGE ${key} ${hold.jumpFromMs} +`
+    );
+  return (
+    `${jump} That is normal after a pause in the data. Only if a clock was wrong, correct it, ` +
+    `and delete everything since the jump (${samples} so far) with TS.DEL ${key} ${hold.undo} +`
+  );
 }
 
 function explanation(hold: Hold, key: string): string {
@@ -54,7 +66,10 @@ function explanation(hold: Hold, key: string): string {
       return `its retention was shortened. If that was a mistake, undo it with ${undoCommand(hold, key)}`;
     case HoldCause.Clock:
     case HoldCause.ClockNotice:
-      return `${hold.cause === HoldCause.Clock ? "all its samples" : "they"} are too old by the server's clock. If that is a mistake, correct the clock, or run ${undoCommand(hold, key)}`;
+      return (
+        `${hold.cause === HoldCause.Clock ? "all its samples" : "they"} are too old by the server's clock. ` +
+        `If that is a mistake, correct the clock, or run ${undoCommand(hold, key)}`
+      );
   }
 }
 
@@ -112,7 +127,8 @@ export class HiddenSamples {
     this.quietUntilMs.hidden = steadyMs + (hasGrown ? hiddenLogPeriodMs : hiddenCountPeriodMs);
     if (!hasGrown) return;
     log.warning(
-      `Samples of ${count} time series are hidden, and can still be brought back. INFO hidden-series lists the series. ${this.example((key) => log.userData(key))}`,
+      `Samples of ${count} time series are hidden, and can still be brought back. ` +
+        `INFO hidden-series lists the series. ${this.example((key) => log.userData(key))}`,
     );
   }
 

@@ -18,8 +18,8 @@ import { humanBytes } from "./format.ts";
 import { type SiteCeiling, siteCeiling } from "./site-ceiling.ts";
 
 /**
- * A warning is logged when the used share of the ceiling exceeds the first value. It is logged again only after the share
- * was below the second.
+ * A warning is logged when the used share of the ceiling exceeds the first value. It is logged again only after the
+ * share was below the second.
  */
 const warnShare = 0.9;
 const resetShare = 0.85;
@@ -61,7 +61,10 @@ export class MemoryWatch {
   private warned = false;
   private machine: MemoryBound | undefined;
   private addresses: MemoryBound | undefined;
-  /** With strict overcommit: the part of the engine's fixed memory that data may use, so that a full node can still save. */
+  /**
+   * With strict overcommit: the part of the engine's fixed memory that data may use, so that a full node can still
+   * save.
+   */
   private commitBytes: number | undefined;
   /** In a site: the ceiling that follows from the memory plan, which also caps `maxmemory`. */
   private site:
@@ -78,13 +81,16 @@ export class MemoryWatch {
     if (bound?.source === "overcommit") this.commitBytes = Math.floor(bytes * dataShare);
   }
 
-  /** Follows the instructions of the node's box in a site. A node that belongs to no shard gets no limit from the plan. */
+  /**
+   * Follows the instructions of the node's box in a site. A node that belongs to no shard gets no limit from the plan.
+   */
   share(
     instructions: Pick<SiteInstructions, "machineBytes" | "shares" | "budgetBytes" | "limitBytes">,
     isReplica: boolean,
   ): void {
     const { machine, site } = this;
-    // A restore has checked its data against the present limits. They may depend on the old data, which it deletes first.
+    // A restore has checked its data against the present limits. They may depend on the old data, which it deletes
+    // first.
     if (machine === undefined || (site?.isReplica === false && this.node.engine.isInRestore))
       return;
     const { machineBytes: bytes = machine.bytes, shares = machine.shares } = instructions;
@@ -103,7 +109,9 @@ export class MemoryWatch {
     if (site === undefined || this.engineLimits.join() !== before) this.apply();
   }
 
-  /** Returns true if writes get OOM. For a replica, whose ceiling follows its data: if they would at once on a primary. */
+  /**
+   * Returns true if writes get OOM. For a replica, whose ceiling follows its data: if they would at once on a primary.
+   */
   isFull(clientBytes: number, isReplica: boolean): boolean {
     const { engine, configuration } = this.node;
     const usedBytes = engine.usedMemory + (this.configured === 0 ? 0 : clientBytes);
@@ -114,7 +122,9 @@ export class MemoryWatch {
     return policy.startsWith("volatile-") ? !engine.hasExpiring : engine.isEmpty;
   }
 
-  /** The bytes that the data set may use: `maxmemory`, but no more than the engine can hold. Without it, the ceiling. */
+  /**
+   * The bytes that the data set may use: `maxmemory`, but no more than the engine can hold. Without it, the ceiling.
+   */
   get limitBytes(): number {
     return Math.min(this.configured || Number.POSITIVE_INFINITY, this.ceiling.bytes);
   }
@@ -129,7 +139,9 @@ export class MemoryWatch {
     );
   }
 
-  /** The part of `budgetBytes` that the engine can use. On a primary of a site, the smallest box of the shard sets it. */
+  /**
+   * The part of `budgetBytes` that the engine can use. On a primary of a site, the smallest box of the shard sets it.
+   */
   get engineBudgetBytes(): number {
     const [, budgetBytes] = this.engineLimits;
     return Math.min(budgetBytes || this.budgetBytes, this.node.engine.memoryMax);
@@ -148,8 +160,8 @@ export class MemoryWatch {
   }
 
   /**
-   * The most that a replica can be expected to survive, which ignores `maxmemory` and the ceiling. Servers that share the
-   * machine may need less than their part, and a large `maxmemory` says that there is swap space.
+   * The most that a replica can be expected to survive, which ignores `maxmemory` and the ceiling. Servers that share
+   * the machine may need less than their part, and a large `maxmemory` says that there is swap space.
    */
   get capacityBytes(): number {
     const { machine, configured } = this;
@@ -162,7 +174,10 @@ export class MemoryWatch {
     return this.node.configuration.get("maxmemory");
   }
 
-  /** Outside a site, `maxmemory` replaces the machine's ceiling: the operator may know better, for example of swap space. */
+  /**
+   * Outside a site, `maxmemory` replaces the machine's ceiling: the operator may know better, for example of swap
+   * space.
+   */
   private get ceiling(): Ceiling {
     return this.configured === 0 || this.site ? this.machineCeiling : this.engineCeiling;
   }
@@ -185,7 +200,8 @@ export class MemoryWatch {
     const { bytes, bound } = this.ceiling;
     if (!this.isMachine(bound)) return [this.commitBytes ?? 0, 0];
     if (this.site?.isReplica !== false) return [bytes, this.budgetBytes];
-    // One large command can take a primary beyond its ceiling, up to its budget. The smallest box must survive that too.
+    // One large command can take a primary beyond its ceiling, up to its budget. The smallest box must survive that
+    // too.
     const shardBytes = Math.max(engineBytesMin, Math.ceil(bytes / dataShare));
     return [bytes, Math.min(this.budgetBytes, shardBytes)];
   }
@@ -202,14 +218,16 @@ export class MemoryWatch {
     const { configured, ceiling, machine, machineCeiling } = this;
     const { log } = this.node;
     this.apply();
-    // In a site, the limit follows with the box's next instructions, and the site's health reports a value that does not fit.
+    // In a site, the limit follows with the box's next instructions, and the site's health reports a value that does
+    // not fit.
     if (this.node.configuration.mode === "sentinel" || this.site !== undefined) return;
     if (configured === 0) {
       log.notice(`maxmemory is not set. This node holds at most ${describe(ceiling)}.`);
     } else if (configured > ceiling.bytes) {
       const advice = ceiling.bound === undefined ? "Use more nodes" : "Raise that limit";
       log.warning(
-        `maxmemory is ${humanBytes(configured)}, but one node can hold at most ${describe(ceiling)}, so that limit applies. ` +
+        `maxmemory is ${humanBytes(configured)}, but one node can hold at most ${describe(ceiling)}, ` +
+          "so that limit applies. " +
           `${advice} for more data.`,
       );
     } else if (machine !== undefined && configured > budgetOf(machine)) {
@@ -232,7 +250,8 @@ export class MemoryWatch {
     this.warned = true;
     if (this.node.configuration.get("cluster-bus-site")) {
       log.warning(
-        `Memory is ${Math.floor(share * 100)}% full: ${humanBytes(engine.usedMemory)} of the ${humanBytes(bytes)} that this shard can hold. ` +
+        `Memory is ${Math.floor(share * 100)}% full: ` +
+          `${humanBytes(engine.usedMemory)} of the ${humanBytes(bytes)} that this shard can hold. ` +
           `When it is full, ${this.consequence(false)}. atoll status shows which box sets that limit.`,
       );
       return;

@@ -57,8 +57,8 @@ export class ServerStats {
   constructor(readonly loop: LoopCounts = { turns: 0, busyMs: 0 }) {}
 
   /**
-   * Counts an error reply of the host by its code. Codes that look the same count together. Scripts may make theirs from
-   * data, so as many places as they can take are left for those of the server.
+   * Counts an error reply of the host by its code. Codes that look the same count together. Scripts may make theirs
+   * from data, so as many places as they can take are left for those of the server.
    */
   countError(word: string, isFromScript = false): void {
     this.hostErrors++;

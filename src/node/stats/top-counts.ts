@@ -11,8 +11,9 @@ interface Counter {
 }
 
 /**
- * Finds the most frequent names of a stream with a fixed number of counters: Space-Saving (Metwally, Agrawal and El Abbadi,
- * 2005). A new name takes over the lowest counter. A name with more than `total / capacity` occurrences always has one.
+ * Finds the most frequent names of a stream with a fixed number of counters: Space-Saving (Metwally, Agrawal and El
+ * Abbadi, 2005). A new name takes over the lowest counter. A name with more than `total / capacity` occurrences always
+ * has one.
  */
 export class TopCounts {
   total = 0;

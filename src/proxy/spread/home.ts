@@ -41,7 +41,9 @@ export class Home {
     };
   }
 
-  /** Returns true if the user may not run the command here. The owner checks again, with its own rules for that user. */
+  /**
+   * Returns true if the user may not run the command here. The owner checks again, with its own rules for that user.
+   */
   denies({ row }: Rule, request: Request): boolean {
     const { client, node } = this;
     if ((this.flags & ClientFlag.Restricted) === 0) return false;

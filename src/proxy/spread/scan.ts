@@ -173,7 +173,8 @@ async function walk(asker: Asker, cursor: Cursor, texts: readonly string[]): Pro
 }
 
 const unknownCursor = errorBytes(
-  "ERR SCAN must ask the nodes which server software they run. Allow INFO for this user, or set masteruser and masterauth.",
+  "ERR SCAN must ask the nodes which server software they run. " +
+    "Allow INFO for this user, or set masteruser and masterauth.",
 );
 const clusterNodes = ["CLUSTER", "NODES"];
 

@@ -30,7 +30,9 @@ export class Shards {
   private outages = new Map<string, number>();
   /** Actions that are waiting for a shared timer, keyed by the delay in milliseconds. */
   private readonly sleepers = new Map<number, (() => void)[]>();
-  /** IDs of the primaries that `isSilent` has seen with slots. A new node that imports its first slot is not among them. */
+  /**
+   * IDs of the primaries that `isSilent` has seen with slots. A new node that imports its first slot is not among them.
+   */
   private readonly owners = new Set<string>();
 
   constructor(

@@ -8,7 +8,9 @@ export interface ChannelWire {
   readonly hasRoom: boolean;
   send(type: FrameType, id: number, value?: number): void;
   sendPayload(type: FrameType, id: number, from: Uint8Array, offset: number, length: number): void;
-  /** Schedules the channel's `sendWaiting` for when the connection has room. Waiting channels are served round-robin. */
+  /**
+   * Schedules the channel's `sendWaiting` for when the connection has room. Waiting channels are served round-robin.
+   */
   enqueue(channel: TunnelChannel): void;
   /** Removes the channel from the tunnel. */
   remove(channel: TunnelChannel): void;

@@ -20,8 +20,8 @@ export interface ExitWire extends ChannelWire {
 
 /**
  * The `ClientLink` of a tunnelled client on the primary. Replies that wait for flow-control credit count as its pending
- * output. While reading is paused, the channel grants no credit, so at most one window of requests can still arrive. The
- * node buffers those as it does for any client.
+ * output. While reading is paused, the channel grants no credit, so at most one window of requests can still arrive.
+ * The node buffers those as it does for any client.
  */
 export class ExitChannel extends TunnelChannel implements ClientLink {
   readonly remoteAddress: string;

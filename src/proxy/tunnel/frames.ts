@@ -1,5 +1,6 @@
 /**
- * The format of a tunnel, after `REPLCONF atoll-tunnel <version>` and its `+OK`. Both directions are a series of frames:
+ * The format of a tunnel, after `REPLCONF atoll-tunnel <version>` and its `+OK`. Both directions are a series of
+ * frames:
  *
  *     byte 0      1 to 3      4 to 7       from 8
  *          type   value       client's ID  `value` bytes, only in Open and Data

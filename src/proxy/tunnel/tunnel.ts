@@ -83,8 +83,8 @@ export class Tunnel extends Wire<EntryChannel> {
   }
 
   /**
-   * Opens a channel for a new client. Must be called only after `onReady`. A client that is refused gets an error and is
-   * closed.
+   * Opens a channel for a new client. Must be called only after `onReady`. A client that is refused gets an error and
+   * is closed.
    */
   open(link: ClientLink, login?: Login): EntryChannel {
     // IDs are reused only after wrapping around, so that late frames for a closed channel do not reach a new client.

@@ -143,7 +143,8 @@ export abstract class Wire<L extends TunnelChannel> implements ChannelWire {
   }
 
   /**
-   * Lets the queued channels send in turn while there is room. A channel that has more to send goes to the end of the queue.
+   * Lets the queued channels send in turn while there is room. A channel that has more to send goes to the end of the
+   * queue.
    */
   private serveQueued(): void {
     for (const channel of this.queued) {

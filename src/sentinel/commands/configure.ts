@@ -91,7 +91,8 @@ function setOption(
   const isScript = name.endsWith("-script");
   if (isScript && context.state.settings.denyScriptsReconfig)
     return error(
-      "ERR Reconfiguration of scripts path is denied for security reasons. Check the deny-scripts-reconfig configuration directive in your Sentinel configuration",
+      "ERR Reconfiguration of scripts path is denied for security reasons. " +
+        "Check the deny-scripts-reconfig configuration directive in your Sentinel configuration",
     );
   const reason = setting.set(draft, value, context);
   if (reason === undefined) return undefined;
@@ -109,7 +110,8 @@ export function config(context: Context, [action = "", ...words]: readonly strin
   if (action.toLowerCase() === "get" && words.length >= 1) return getConfig(context, words);
   if (action.toLowerCase() === "set" && words.length >= 2) return setConfig(context, words);
   return error(
-    "ERR Only SENTINEL CONFIG GET <param> [<param> <param> ...] / SET <param> <value> [<param> <value> ...] are supported.",
+    "ERR Only SENTINEL CONFIG GET <param> [<param> <param> ...] / SET <param> <value> [<param> <value> " +
+      "...] are supported.",
   );
 }
 

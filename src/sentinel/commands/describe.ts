@@ -1,4 +1,6 @@
-/** The replies that describe instances and scripts. Clients parse them, so fields and their order are those of Redis. */
+/**
+ * The replies that describe instances and scripts. Clients parse them, so fields and their order are those of Redis.
+ */
 import {
   array,
   bulk,

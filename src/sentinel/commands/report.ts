@@ -17,7 +17,10 @@ export function infoLines(context: Context): string[] {
     ...[...groups.values()].map((group, index) => {
       const { name, primary, replicas, peers } = group;
       const address = `${context.hostOf(primary.address)}:${primary.address.port}`;
-      return `master${index}:name=${name},status=${statusOf(group)},address=${address},slaves=${replicas.length},sentinels=${peers.length + 1}`;
+      return (
+        `master${index}:name=${name},status=${statusOf(group)},address=${address},slaves=${replicas.length},` +
+        `sentinels=${peers.length + 1}`
+      );
     }),
   ];
 }

@@ -133,7 +133,9 @@ export function standIfNeeded(context: Context, group: Group): void {
 
   // A minority cannot win. Its attempts would only raise the epoch, and make it wait when the others return.
   if (!canElect(group)) {
-    const text = `No failover of '${group.name}' is possible: fewer than ${votesNeeded(group)} of its ${group.peers.length + 1} sentinels can be reached.`;
+    const text =
+      `No failover of '${group.name}' is possible: ` +
+      `fewer than ${votesNeeded(group)} of its ${group.peers.length + 1} sentinels can be reached.`;
     context.warnOnce(group, "minority", text);
     return;
   }

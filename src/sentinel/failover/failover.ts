@@ -34,7 +34,9 @@ function enter({ nowMs }: Context, failover: Failover, step: Step): void {
   failover.stepMs = nowMs;
 }
 
-/** From now on our hellos make the others adopt our primary. A hello with a later epoch would have ended this failover. */
+/**
+ * From now on our hellos make the others adopt our primary. A hello with a later epoch would have ended this failover.
+ */
 function takeEpoch(group: Group, { epoch }: Failover): void {
   assert(epoch >= group.configEpoch, "the epoch of a group never goes back");
   group.configEpoch = epoch;
@@ -46,7 +48,8 @@ function awaitVotes(context: Context, group: Group, failover: Failover): void {
     const primary = context.label(group.primary.address);
     context.log(
       "warning",
-      `Some sentinels of '${group.name}' monitor a different primary. Confirming ${primary} in epoch ${failover.epoch}.`,
+      `Some sentinels of '${group.name}' monitor a different primary. ` +
+        `Confirming ${primary} in epoch ${failover.epoch}.`,
     );
     takeEpoch(group, failover);
     group.failover = undefined;

@@ -4,7 +4,9 @@ import { findServer, isReachable } from "../groups.ts";
 import type { Group, Server } from "../state.ts";
 import { hasInfo, type KnownServer } from "../watch/roles.ts";
 
-/** The lowest priority wins, then the greatest offset, then the smallest run ID. So each leader would choose the same. */
+/**
+ * The lowest priority wins, then the greatest offset, then the smallest run ID. So each leader would choose the same.
+ */
 export function selectReplica(
   context: Context,
   group: Group,

@@ -28,7 +28,9 @@ interface Directive {
   readonly read: Reader;
 }
 
-/** A line is the words after `sentinel`, and the order does not matter. Returns a line that is wrong, if there is one. */
+/**
+ * A line is the words after `sentinel`, and the order does not matter. Returns a line that is wrong, if there is one.
+ */
 export function loadLines(
   context: Context,
   lines: readonly (readonly string[])[],
@@ -80,7 +82,10 @@ export const directives = new Map<string, Directive>([
   ["myid", own(readId)],
   /** The latest election epoch that this sentinel knows, which it records itself. */
   ["current-epoch", own((context, text) => readEpoch(context, text))],
-  /** Watches the primary at `<host> <port>`, followed by the quorum: the number of sentinels that must agree that it is down. */
+  /**
+   * Watches the primary at `<host> <port>`, followed by the quorum: the number of sentinels that must agree that it is
+   * down.
+   */
   ["monitor", { round: 1, counts: [4], read: readMonitor }],
   /** The epoch of the primary's last failover, which the sentinel records itself. */
   ["config-epoch", ofGroup([2], readConfigEpoch)],

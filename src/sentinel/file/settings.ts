@@ -135,8 +135,8 @@ export const groupSettings = new Map<string, Setting<GroupSettings>>([
   /** How long a server may go without a valid reply before the sentinel considers it down. */
   ["down-after-milliseconds", numeric("downAfterMs", defaultDownAfter, [1], notPositive)],
   /**
-   * The time limit in milliseconds for each step of a failover; after an attempt or a vote, a sentinel waits twice as long
-   * before it tries again.
+   * The time limit in milliseconds for each step of a failover; after an attempt or a vote, a sentinel waits twice as
+   * long before it tries again.
    */
   ["failover-timeout", numeric("failoverTimeoutMs", defaultFailoverTimeout, [1], notPositive)],
   /** The number of replicas that are switched to the new primary at the same time. */

@@ -73,8 +73,8 @@ function groupLines(context: Context, group: Group): string[][] {
 }
 
 /**
- * A name stays a name, so that the next start resolves it again. Without `resolve-hostnames` it would stop that start, so
- * its IP address is stored. Empty if that is unknown.
+ * A name stays a name, so that the next start resolves it again. Without `resolve-hostnames` it would stop that start,
+ * so its IP address is stored. Empty if that is unknown.
  */
 function storedHost(context: Context, { host }: Address): string {
   return context.state.settings.resolveHostnames || isIpAddress(host) ? host : context.ipOf(host);

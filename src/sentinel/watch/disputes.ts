@@ -86,7 +86,9 @@ function otherClaims(context: Context, { peers, configEpoch, primary }: Group): 
   return found;
 }
 
-/** Where the servers say that the primary is: those that ours replicates in a chain, or its address for other machines. */
+/**
+ * Where the servers say that the primary is: those that ours replicates in a chain, or its address for other machines.
+ */
 function hintsOfServers(context: Context, group: Group): Address[] {
   const { primary, replicas } = group;
   if (!isLocal(context, primary) && primary.role === "master") return [];

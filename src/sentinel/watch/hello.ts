@@ -87,7 +87,9 @@ export function onHello(context: Context, text: string): Group | undefined {
   return group;
 }
 
-/** The greater epoch always wins, because only an election or an operator makes one. It ends our own earlier failover. */
+/**
+ * The greater epoch always wins, because only an election or an operator makes one. It ends our own earlier failover.
+ */
 function adopt(
   context: Context,
   group: Group,

@@ -58,7 +58,9 @@ function onRestart(
 function learnReplica(context: Context, group: Group, address: Address): void {
   if (!context.isUsable(address.host)) {
     if (context.state.settings.resolveHostnames) return;
-    const text = `A replica of '${group.name}' announces a host name. It is ignored without 'sentinel resolve-hostnames yes'.`;
+    const text =
+      `A replica of '${group.name}' announces a host name. ` +
+      "It is ignored without 'sentinel resolve-hostnames yes'.";
     context.warnOnce(group, "names", text);
     return;
   }
@@ -188,8 +190,8 @@ function isClaimed(context: Context, group: Group, server: Server): boolean {
 }
 
 /**
- * Returns true if no later failover can have chosen this server again: we lead the present one, or enough sentinels have
- * just named our epoch, and we have voted in no later one.
+ * Returns true if no later failover can have chosen this server again: we lead the present one, or enough sentinels
+ * have just named our epoch, and we have voted in no later one.
  */
 function isConfirmed({ nowMs, state }: Context, group: Group, server: Server): boolean {
   if (group.failover !== undefined) return true;

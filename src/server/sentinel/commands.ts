@@ -63,7 +63,9 @@ function sentinel(call: BareCall, driver: SentinelDriver, file: SentinelFile): H
   }
   const line = call.row.name === "remove" ? file.includedLineOf(group) : undefined;
   if (line !== undefined) {
-    const text = `ERR This master is named in ${placeText(line)}, and a sentinel does not write included files. Remove its lines from all files, and restart the sentinel.`;
+    const text =
+      `ERR This master is named in ${placeText(line)}, and a sentinel does not write included files. ` +
+      "Remove its lines from all files, and restart the sentinel.";
     return error(latin1(text));
   }
   if (call.row.name !== "monitor" || !state.settings.resolveHostnames || isIpAddress(name))

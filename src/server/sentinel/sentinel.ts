@@ -106,7 +106,8 @@ function start(server: ServerProcess, isPortAnOption: boolean): number | undefin
 }
 
 const masterauthWarning =
-  "WARNING: 'masterauth' does nothing in a sentinel. It logs in to the servers with 'sentinel auth-pass <name> <password>'.";
+  "WARNING: 'masterauth' does nothing in a sentinel. " +
+  "It logs in to the servers with 'sentinel auth-pass <name> <password>'.";
 
 const exposedWarning =
   "WARNING: other machines can reach this sentinel without a password, and so redirect its clients and its servers. " +

@@ -138,8 +138,8 @@ export class OpenSslContext implements TlsContext {
   }
 
   /**
-   * OpenSSL completes a single certificate with its authorities in every handshake. This does it once, and leaves out the
-   * root, which the peer has anyway. A chain from the certificate's file stays as it is.
+   * OpenSSL completes a single certificate with its authorities in every handshake. This does it once, and leaves out
+   * the root, which the peer has anyway. A chain from the certificate's file stays as it is.
    */
   private completeChain(): void {
     const { SSL_CTX_ctrl } = this.openSsl.functions;
@@ -199,7 +199,8 @@ export class OpenSslContext implements TlsContext {
     } else {
       this.control(Control.SessionCacheSize, sessionCache.size);
       functions.SSL_CTX_set_timeout(this.handle, sessionCache.timeoutSeconds);
-      // The default is two, and for each one OpenSSL parses the client's certificate again. A resumption brings a new one.
+      // The default is two, and for each one OpenSSL parses the client's certificate again. A resumption brings a new
+      // one.
       functions.SSL_CTX_set_num_tickets(this.handle, 1);
     }
   }

@@ -91,8 +91,8 @@ export class NativeBuffer {
 export class OpenSsl {
   private static loaded: OpenSsl | undefined;
   /**
-   * Queues of ciphertext from and to the peer. Each call of a session leaves them empty, so all sessions share them, and
-   * an idle connection has no buffers.
+   * Queues of ciphertext from and to the peer. Each call of a session leaves them empty, so all sessions share them,
+   * and an idle connection has no buffers.
    */
   readonly input: Pointer;
   readonly output: Pointer;
@@ -119,7 +119,9 @@ export class OpenSsl {
     }
   }
 
-  /** Replaces the content of `input`, without a copy (BIO_set_mem_buf). Nothing may write to that queue, or reset it. */
+  /**
+   * Replaces the content of `input`, without a copy (BIO_set_mem_buf). Nothing may write to that queue, or reset it.
+   */
   setInput(bytes: Uint8Array | undefined): void {
     const { inputFields } = this;
     const length = bytes?.length ?? 0;

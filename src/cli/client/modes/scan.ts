@@ -15,7 +15,9 @@ interface Interruption {
   readonly isRequested: boolean;
 }
 
-/** Yields the keys of each SCAN reply, until the end or until Ctrl-C. `options.scanCursor` is where the next keys begin. */
+/**
+ * Yields the keys of each SCAN reply, until the end or until Ctrl-C. `options.scanCursor` is where the next keys begin.
+ */
 async function* scanKeys(
   conversation: Conversation,
   keyCount = Number.POSITIVE_INFINITY,
@@ -75,8 +77,8 @@ export async function listKeys(conversation: Conversation): Promise<number> {
 }
 
 /**
- * The first Ctrl-C does not end the program but sets `isRequested`, so that a summary can follow. The second one ends it,
- * because the server may not answer.
+ * The first Ctrl-C does not end the program but sets `isRequested`, so that a summary can follow. The second one ends
+ * it, because the server may not answer.
  */
 export function untilInterrupted(): Interruption {
   const stop = { isRequested: false };

@@ -50,7 +50,10 @@ export async function backup(manager: ClusterManager, args: readonly string[]): 
   return true;
 }
 
-/** Unlike `atoll backup`, this also saves a cluster with problems, and files that Atoll cannot decode. So does redis-cli. */
+/**
+ * Unlike `atoll backup`, this also saves a cluster with problems, and files that Atoll cannot decode. So does
+ * redis-cli.
+ */
 async function saveShards(manager: ClusterManager, folder: string): Promise<void> {
   const tool = backupToolOf(manager);
   const shards: Shard[] = [];

@@ -28,7 +28,8 @@ export async function warnOfRules(
   if (rules === undefined) {
     manager.log(
       "warning",
-      `[WARNING] ${source.address} does not answer TS.INFO, so compaction rules of time series cannot be checked. They may stop working after the import.\n`,
+      `[WARNING] ${source.address} does not answer TS.INFO, ` +
+        "so compaction rules of time series cannot be checked. They may stop working after the import.\n",
     );
     return 0;
   }

@@ -33,7 +33,8 @@ export async function importKeys(
     );
   if (manager.options.user === nodesUser)
     manager.fail(
-      "[ERR] The source server receives the cluster's login and sends it unencrypted, so the site's internal user cannot be used. Log in as another user with --user or -a.\n",
+      "[ERR] The source server receives the cluster's login and sends it unencrypted, " +
+        "so the site's internal user cannot be used. Log in as another user with --user or -a.\n",
     );
   const source = new ManagedNode(address.host, address.port);
   manager.log("info", `>>> Importing data from ${source.address} to cluster ${host}:${port}\n`);
@@ -68,7 +69,8 @@ export async function importKeys(
   if (isDone && stoppedRules > 0)
     manager.log(
       "warning",
-      `[WARNING] The keys are imported. Compaction rules of time series that have stopped: ${stoppedRules}. They are named above.\n`,
+      `[WARNING] The keys are imported. Compaction rules of time series that have stopped: ${stoppedRules}. ` +
+        "They are named above.\n",
     );
   return isDone;
 }

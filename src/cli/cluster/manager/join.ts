@@ -90,7 +90,9 @@ function knowledge(views: Views): number {
   return members.length + members.filter((line) => line.slots.length > 0 || !line.isPrimary).length;
 }
 
-/** A new cluster serves clients only after its nodes know the owners of all slots. Returns false if it does not in time. */
+/**
+ * A new cluster serves clients only after its nodes know the owners of all slots. Returns false if it does not in time.
+ */
 export function untilServed(tool: ClusterTool, withinMs: number): Promise<boolean> {
   return poll(async () => {
     const infos = await askAll(tool, "INFO");

@@ -103,7 +103,8 @@ function sizeByShards(manager: ClusterManager): Size {
   const given = manager.number("replicas", replicas);
   if (given !== replicas) {
     manager.fail(
-      `[ERR] ${nodes.length} nodes in ${primaryCount} shard(s) give each primary ${replicas} replica(s), not ${given}.\n`,
+      `[ERR] ${nodes.length} nodes in ${primaryCount} shard(s) give each primary ${replicas} ` +
+        `replica(s), not ${given}.\n`,
     );
   }
   if (primaryCount === 2) manager.warnOnce(TWO_SHARDS);

@@ -62,7 +62,8 @@ export async function failover(manager: ClusterManager, args: readonly string[])
   await untilKnown(manager);
   if (replica.durable && mode === "takeover")
     manager.warnOnce(
-      "The new primary serves clients only while it reaches a majority of the durable copies; see cluster_durable_trouble in its INFO.",
+      "The new primary serves clients only while it reaches a majority of the durable copies; " +
+        "see cluster_durable_trouble in its INFO.",
     );
   manager.log("success", `[OK] ${replica.address} is the primary now.\n`);
   return true;

@@ -11,7 +11,8 @@ import type { ClusterTool } from "../manager/tool.ts";
 export const PRIMARIES_MIN = 3;
 
 export const TWO_SHARDS =
-  "Two shards do not fail over by themselves: the surviving primary alone is not a majority. Add a witness or a third shard.";
+  "Two shards do not fail over by themselves: the surviving primary alone is not a majority. " +
+  "Add a witness or a third shard.";
 
 /** The nodes that remain become additional replicas. */
 export function countPrimaries(nodeCount: number, replicasPerPrimary: number): number {
@@ -49,7 +50,9 @@ export function printPlan(tool: ClusterTool): void {
   }
 }
 
-/** Sends the plan to the nodes. `meetFirst` is the CLUSTER MEET that names the first one. Returns false after an error. */
+/**
+ * Sends the plan to the nodes. `meetFirst` is the CLUSTER MEET that names the first one. Returns false after an error.
+ */
 export async function applyPlan(tool: ClusterTool, meetFirst: readonly string[]): Promise<boolean> {
   const { nodes } = tool;
   for (const node of nodes) {

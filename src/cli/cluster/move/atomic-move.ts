@@ -131,7 +131,9 @@ interface Job {
   readonly cancel: () => Promise<unknown>;
 }
 
-/** CLUSTER MIGRATESLOTS of Valkey 9. It is sent to the source, and does not return a name. Returns the job or an error. */
+/**
+ * CLUSTER MIGRATESLOTS of Valkey 9. It is sent to the source, and does not return a name. Returns the job or an error.
+ */
 async function startExport(manager: ClusterManager, move: AtomicMove): Promise<Job | string> {
   const { source, target, slots } = move;
   const jobs = async (): Promise<Map<string, string>[]> =>

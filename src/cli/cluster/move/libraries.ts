@@ -73,8 +73,8 @@ export async function reportLibraries(
 }
 
 /**
- * Gives the target the source's libraries that it lacks, and warns of the others that differ. Returns true if it has all
- * of the source's libraries now, with the same code.
+ * Gives the target the source's libraries that it lacks, and warns of the others that differ. Returns true if it has
+ * all of the source's libraries now, with the same code.
  */
 export async function copyLibraries(
   manager: ClusterManager,
@@ -95,7 +95,9 @@ export async function copyLibraries(
   return areSame;
 }
 
-/** A replica gets its primary's libraries in place of its own. Prints an error and returns true if that would lose one. */
+/**
+ * A replica gets its primary's libraries in place of its own. Prints an error and returns true if that would lose one.
+ */
 export async function wouldLoseLibraries(
   manager: ClusterManager,
   replica: ManagedNode,

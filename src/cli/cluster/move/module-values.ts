@@ -12,7 +12,9 @@ import { isError } from "../../../resp/reply.ts";
 import { forEachDatabase } from "../manager/databases.ts";
 import type { ClusterManager } from "../manager/manager.ts";
 
-/** Returns false, after printing why, if `target` lacks a module and one of the sources has its values in these slots. */
+/**
+ * Returns false, after printing why, if `target` lacks a module and one of the sources has its values in these slots.
+ */
 export async function canHoldSlots(
   manager: ClusterManager,
   sources: readonly ManagedNode[],

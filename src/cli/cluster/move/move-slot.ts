@@ -62,8 +62,8 @@ export async function moveSlot(
 }
 
 /**
- * The target is the first to learn that it is the owner: if it fails before, the source still serves the slot. The other
- * nodes would learn it from the target, but later.
+ * The target is the first to learn that it is the owner: if it fails before, the source still serves the slot. The
+ * other nodes would learn it from the target, but later.
  */
 async function announceOwner(
   manager: ClusterManager,
@@ -86,8 +86,8 @@ async function announceOwner(
 }
 
 /**
- * Moves the keys that a node has of a slot to the slot's owner. In the importing state, a node does not redirect MIGRATE
- * for keys that it still has.
+ * Moves the keys that a node has of a slot to the slot's owner. In the importing state, a node does not redirect
+ * MIGRATE for keys that it still has.
  */
 export async function moveStrayKeys(
   manager: ClusterManager,

@@ -15,7 +15,10 @@ export interface SlotMove {
   readonly slot: number;
 }
 
-/** On a terminal, a bar shows the progress. Else `isShown` prints a line for each slot or source, or else a "#" per slot. */
+/**
+ * On a terminal, a bar shows the progress. Else `isShown` prints a line for each slot or source, or else a "#" per
+ * slot.
+ */
 export async function moveSlots(
   manager: ClusterManager,
   moves: readonly SlotMove[],

@@ -35,7 +35,8 @@ export async function warnOfSecondShard(
   const owner = await soleOwnerForPlainClients(manager);
   if (owner === undefined || owner === target) return;
   manager.warnOnce(
-    `${owner.address} is the only primary with slots, so clients of the plain ports can use any keys together. ${CONSEQUENCES}`,
+    `${owner.address} is the only primary with slots, so clients of the plain ports can use any keys together. ` +
+      `${CONSEQUENCES}`,
   );
 }
 

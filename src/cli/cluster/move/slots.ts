@@ -66,8 +66,8 @@ export async function takeSlot(
 }
 
 /**
- * Makes a node the only owner of a slot. The others give the slot up first: a node that learns of a new owner deletes the
- * keys of a slot that it still owns.
+ * Makes a node the only owner of a slot. The others give the slot up first: a node that learns of a new owner deletes
+ * the keys of a slot that it still owns.
  */
 export async function takeSlotFromAll(
   manager: ClusterManager,

@@ -60,8 +60,9 @@ export class SentinelTopology implements Topology {
   }
 
   /**
-   * Sentinels that were down as well may find the replicas' data too old. One is then promoted here, which is safe because
-   * the primary's process has certainly ended. If the sentinels do not follow in time, the primary returns as its replica.
+   * Sentinels that were down as well may find the replicas' data too old. One is then promoted here, which is safe
+   * because the primary's process has certainly ended. If the sentinels do not follow in time, the primary returns as
+   * its replica.
    */
   async waitForTakeover(place: NodePlace): Promise<void> {
     if (!this.isPrimary(place)) return;
@@ -146,7 +147,10 @@ export class SentinelTopology implements Topology {
   }
 }
 
-/** Returns true for a replica that has had a link, so that its data may be newer than the files, and that may be promoted. */
+/**
+ * Returns true for a replica that has had a link, so that its data may be newer than the files, and that may be
+ * promoted.
+ */
 function isHeir(info: string): boolean {
   return (
     infoText(info, "role") === "slave" &&

@@ -39,7 +39,8 @@ export async function optionsOfBox(
   const command = commandLine("uplink", job.name, ...access, ...words);
   if (words.length === 0)
     throw new Error(
-      `the site's configuration has no uplink. Add the centre's URL and the uplink's options to this command:\n${command}`,
+      "the site's configuration has no uplink. Add the centre's URL and the uplink's options to this command:\n" +
+        `${command}`,
     );
   if (job.name === "remove" && job.formerCentre === undefined && !job.isDryRun) {
     const names = [...settings.keys()].filter((name) => name.startsWith("uplink-"));

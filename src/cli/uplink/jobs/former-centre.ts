@@ -24,7 +24,9 @@ export async function planFormerCentre(session: JobSession, centre: string): Pro
       : "";
   return {
     lines: sources.map(({ key }) => `${shownKey(key)}: the outbox's group`),
-    summary: `${warning}This removes the outbox for ${centre} from ${counted(sources.length, "stream")}. Entries can then be deleted although that centre does not have them.`,
+    summary:
+      `${warning}This removes the outbox for ${centre} from ${counted(sources.length, "stream")}. ` +
+      "Entries can then be deleted although that centre does not have them.",
     perform: async () => {
       const removed = await session.each(
         sources,

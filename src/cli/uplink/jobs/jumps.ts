@@ -70,13 +70,15 @@ export class Jumps {
         lines: keys.map(nextItemLine),
         summary: `These will not be sent, and will count as lost. ${this.fateOf(keys)}`,
         perform: async () =>
-          `Skipped one item in ${counted(await this.perform(keys), "key")}. A running uplink resumes when it next retries.`,
+          `Skipped one item in ${counted(await this.perform(keys), "key")}. ` +
+          "A running uplink resumes when it next retries.",
       };
     if (id === undefined)
       return {
         lines: waiting.map(nextItemLine),
         summary:
-          "No entry was found that is too large to send. To skip the next item of a key for another reason, add --only KEY --id ID.",
+          "No entry was found that is too large to send. " +
+          "To skip the next item of a key for another reason, add --only KEY --id ID.",
       };
     const next = waiting[0]?.jump.skipped?.id;
     if (

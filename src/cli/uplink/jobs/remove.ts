@@ -89,7 +89,8 @@ export class Removal {
         ].join("\n"),
       };
     const summary = [
-      `This removes the checkpoints of the uplink ${this.prefix} from ${counted(site.marked.length, "key")} at the site, and ${counted(centreCount, "key")} with its progress and status at the centre.`,
+      `This removes the checkpoints of the uplink ${this.prefix} from ${counted(site.marked.length, "key")} at ` +
+        `the site, and ${counted(centreCount, "key")} with its progress and status at the centre.`,
       "The data stays. An uplink that starts later sends everything again, and may repeat entries.",
       ...this.notes,
     ].join("\n");
@@ -111,7 +112,8 @@ export class Removal {
       const reply = await peer.connection?.call(["CLIENT", "LIST"]);
       if (reply === undefined || reply.type === "error")
         this.notes.add(
-          "The uplink must be stopped first. Whether it is running could not be checked; the site's user needs +client|list for that.",
+          "The uplink must be stopped first. " +
+            "Whether it is running could not be checked; the site's user needs +client|list for that.",
         );
       else if (fields.some((field) => reply.text.includes(field))) return true;
     }
@@ -137,7 +139,8 @@ export class Removal {
     for (const { isOwn, centre } of keys.flatMap(({ keyState }) => keyState.outboxes ?? [])) {
       if (!isOwn && centre !== undefined)
         this.notes.add(
-          `The outbox for the centre ${centre} stays, and keeps entries at the site. If that address is no longer used, repeat this command with --outbox-of=${shellWord(centre)}`,
+          `The outbox for the centre ${centre} stays, and keeps entries at the site. ` +
+            `If that address is no longer used, repeat this command with --outbox-of=${shellWord(centre)}`,
         );
     }
     const isMarked = ({ keyState }: SiteKey): boolean =>
@@ -175,7 +178,9 @@ export class Removal {
     const pattern = `${prefix}${namePart}*`;
     const scanned = await session.scan("centre", pattern, "hash").catch(() => {
       this.notes.add(
-        `The centre could not be searched; its user needs +scan for that. The uplink's receipts, and its hashes for keys that the site has deleted, stay at the centre; they match ${pattern}. The hash ${record} stays too, and keeps the site off the list of sites.`,
+        "The centre could not be searched; its user needs +scan for that. " +
+          "The uplink's receipts, and its hashes for keys that the site has deleted, stay at the centre; " +
+          `they match ${pattern}. The hash ${record} stays too, and keeps the site off the list of sites.`,
       );
       return undefined;
     });
@@ -185,7 +190,9 @@ export class Removal {
     const progress = hashes.filter((name) => name !== record);
     if (!this.runsHere && (await this.isReporting(fields)) && !(await this.isOwn(progress, marked)))
       throw new Error(
-        `an uplink with this prefix has recently reported to the centre, and may be running at another site. If it was killed instead, wait until atoll sites calls it silent, or run HSET ${record} retired 1 at the centre, and repeat this command`,
+        "an uplink with this prefix has recently reported to the centre, and may be running at another site. " +
+          "If it was killed instead, wait until atoll sites calls it silent, " +
+          `or run HSET ${record} retired 1 at the centre, and repeat this command`,
       );
     return {
       hashes,
@@ -197,7 +204,8 @@ export class Removal {
   /** Plans to delete nothing at the centre, where another site needs the progress hashes and the record. */
   private spareCentre(claim: CentreTraces["claim"]): CentreTraces {
     this.notes.add(
-      `Another site has used this prefix, so the keys at the centre stay, and that site stays on the list. If it is gone for good, run HSET ${statusKeyOf(this.prefix)} retired 1 at the centre, and repeat this command.`,
+      "Another site has used this prefix, so the keys at the centre stay, and that site stays on the list. If it " +
+        `is gone for good, run HSET ${statusKeyOf(this.prefix)} retired 1 at the centre, and repeat this command.`,
     );
     return { hashes: [], clocks: [], mustRetire: false, claim };
   }
@@ -278,9 +286,14 @@ export class Removal {
     // Clear the uplink status that the site's nodes show. Only Atoll has this command. The site's other uplinks
     // reappear with their next report.
     for (const peer of session.site.primaries) await peer.connection?.call(["UPLINK", "FORGET"]);
-    const done = `Removed the checkpoints from ${counted(cleaned.length, "key")} at the site, and ${counted(hashes.length + clocks.length, "key")} at the centre.`;
+    const done =
+      `Removed the checkpoints from ${counted(cleaned.length, "key")} at the site, ` +
+      `and ${counted(hashes.length + clocks.length, "key")} at the centre.`;
     if (denied.length === 0) return done;
-    return `${done}\nThe user may not run DEL, so the streams that the uplink used to read the centre's clock remain. To remove them, run this at the centre: DEL ${denied.join(" ")}`;
+    return (
+      `${done}\nThe user may not run DEL, so the streams that the uplink used to read the centre's clock remain. ` +
+      `To remove them, run this at the centre: DEL ${denied.join(" ")}`
+    );
   }
 }
 

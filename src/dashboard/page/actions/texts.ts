@@ -117,12 +117,14 @@ function ofFailover(fleet: Fleet, replica: FleetNode, mode: FailoverMode): Forec
   else warnings.push(`${former} does not answer. Writes that have not reached ${now} are lost.`);
   if (mode === "takeover")
     warnings.push(
-      `Too few nodes are left for an election, so ${now} takes over without one. Do this only if the missing nodes are really down. If they are only cut off, both sides may accept writes, and one side loses them.`,
+      `Too few nodes are left for an election, so ${now} takes over without one. Do this only if the missing ` +
+        "nodes are really down. If they are only cut off, both sides may accept writes, and one side loses them.",
     );
   if (!isCluster && mode !== "safe") warnings.push(`If ${former} returns, it is a second primary.`);
   if (!isCluster)
     warnings.push(
-      `Clients must write to ${replica.address} from then on. Configuration files keep the old roles until you change them.`,
+      `Clients must write to ${replica.address} from then on. ` +
+        "Configuration files keep the old roles until you change them.",
     );
   return { sentences, warnings };
 }
@@ -160,7 +162,8 @@ function ofMove(fleet: Fleet, changes: readonly SlotChange[], leaving?: FleetNod
   const remaining = new Set([...slotOwnersOf(fleet), ...takers].filter((node) => node !== leaving));
   if (slotOwnersOf(fleet).length === 1 && remaining.size > 1)
     warnings.push(
-      "One primary has all slots now. Afterwards, transactions and scripts with keys of several slots fail on the plain ports, too. Job queues such as Sidekiq need them.",
+      "One primary has all slots now. Afterwards, transactions and scripts with keys of several slots fail on " +
+        "the plain ports, too. Job queues such as Sidekiq need them.",
     );
   const sentences = [
     `${counted(movedSlots(changes), "slot")} move from ${namesOf(givers)} to ${namesOf(takers)}${size}.`,
@@ -203,7 +206,8 @@ function ofRemoval(fleet: Fleet, node: FleetNode): Forecast {
   const currentIds = confirmingOf(fleet)?.currentIds.filter((id) => id !== node.id) ?? [];
   if (isMember && currentIds.length < VOTERS_MIN)
     warnings.push(
-      `Without ${label}, fewer than three durable copies are current, so confirmed writes can be lost. Add another replica first.`,
+      `Without ${label}, fewer than three durable copies are current, so confirmed writes can be lost. ` +
+        "Add another replica first.",
     );
   if (node.isWitness) warnings.push("Without its vote, the cluster may not fail over by itself.");
   if (node.isSelf) warnings.push(`${label} serves this page, which will then show only this node.`);

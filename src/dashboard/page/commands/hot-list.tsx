@@ -22,7 +22,9 @@ const changes: Record<"on" | "off", Change> = {
   off: () => ["0"],
 };
 const texts = {
-  on: `Each node then counts a sample of the keys that commands use, 1 % by default, and keeps the ${keysPerNode} most used. That costs some processor time for each command.`,
+  on:
+    "Each node then counts a sample of the keys that commands use, 1 % by default, " +
+    `and keeps the ${keysPerNode} most used. That costs some processor time for each command.`,
   off: "The nodes stop counting keys, also for other tools that read HOTKEYS.",
 };
 const needs = "That needs Atoll or Valkey 9.2; HOTKEYS in Redis is a different command.";

@@ -53,8 +53,8 @@ const notAscii =
   /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^ -~]/g;
 
 /**
- * Returns bytes as one line for the screen. What is not UTF-8 becomes `\xff`, and so do characters that are invisible or
- * change the direction of the text: with these one key could pose as another.
+ * Returns bytes as one line for the screen. What is not UTF-8 becomes `\xff`, and so do characters that are invisible
+ * or change the direction of the text: with these one key could pose as another.
  */
 export function shown(bytes: string, lengthMax = 200): string {
   const text = bytes.slice(0, lengthMax).replace(notAscii, (found) => {

@@ -155,7 +155,9 @@ function Browser({ address, place }: { address: Address; place: Place }): JSX.El
   );
 }
 
-/** Which names the user may create is not known, so those at hand are tried. The real one is checked before it is sent. */
+/**
+ * Which names the user may create is not known, so those at hand are tried. The real one is checked before it is sent.
+ */
 function NewKey({ desk }: { desk: Desk }): JSX.Element | null {
   const { address, search, store } = desk;
   const isAllowed = useRef(false);

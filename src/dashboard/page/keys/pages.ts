@@ -105,7 +105,9 @@ function itemsOf(words: Words, width: number): Item[] {
   }));
 }
 
-/** A step of a scan may return any number of elements: a small collection comes whole. The rest is for the next page. */
+/**
+ * A step of a scan may return any number of elements: a small collection comes whole. The rest is for the next page.
+ */
 async function scanned(
   { store, key, position, find, count }: PageQuery,
   [command, ...flags]: Words,

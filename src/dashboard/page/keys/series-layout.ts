@@ -83,7 +83,9 @@ export interface Layout {
   readonly lines: readonly (readonly Point[])[];
 }
 
-/** uPlot fails on numbers that are huge or very close. So it gets values in ticks, and huge times from their beginning. */
+/**
+ * uPlot fails on numbers that are huge or very close. So it gets values in ticks, and huge times from their beginning.
+ */
 export function layoutOf(all: Curves): Layout {
   const { curves, from, to } = all;
   const lines = curves.map(withGaps);

@@ -41,7 +41,10 @@ export function byTime(left: bigint, right: bigint): number {
   return Number(left - right);
 }
 
-/** `ends` has the oldest and newest time of each series. A span ends at the newest, so a sensor that has stopped shows its last samples. */
+/**
+ * `ends` has the oldest and newest time of each series. A span ends at the newest, so a sensor that has stopped shows
+ * its last samples.
+ */
 export function extentOf(ends: readonly bigint[], spanMs: number, nowMs: number): Extent {
   const sorted = ends.toSorted(byTime);
   const oldest = sorted[0] ?? 0n;
@@ -101,7 +104,9 @@ function pointOf({ items: [time, low, high = low, count, last = low] }: Reply): 
   };
 }
 
-/** Returns the filter for one label, as a user would type it. Undefined if the syntax of filters cannot name this label. */
+/**
+ * Returns the filter for one label, as a user would type it. Undefined if the syntax of filters cannot name this label.
+ */
 export function filterFor(name: string, value: string): string | undefined {
   if (/=|!$/.test(name)) return undefined;
   return escapedText(`${name}=${value}`).replaceAll(" ", "\\x20");

@@ -59,7 +59,8 @@ export function commandsOf({ key, checks, writes }: Change): Words[] {
 
 const explanations: Readonly<Record<string, string>> = {
   CROSSSLOT:
-    "In a cluster, both names must be in the same slot. Give them the same hash tag, as in {user1}:old and {user1}:new.",
+    "In a cluster, both names must be in the same slot. " +
+    "Give them the same hash tag, as in {user1}:old and {user1}:new.",
   WRONGTYPE: "The key has another type now. Reload it.",
   CLUSTERDOWN: "The cluster cannot serve this request now. See the overview for the reason.",
 };
@@ -141,7 +142,9 @@ export class Store {
     if (isNothing && change.ifNothing !== undefined) throw new Error(change.ifNothing);
   }
 
-  /** EXEC fails after any change of the key. One that the checks do not mind, as of another field, means a new attempt. */
+  /**
+   * EXEC fails after any change of the key. One that the checks do not mind, as of another field, means a new attempt.
+   */
   private async transact({ key, checks, writes }: Change): Promise<void> {
     const { target, database } = this;
     const onLine = (commands: readonly Words[]): Promise<readonly Reply[]> =>
@@ -160,7 +163,8 @@ export class Store {
       if (outcome.type !== "nil") return;
     }
     throw new Error(
-      "Other clients change this key so often that it cannot be edited safely. Nothing was saved. Try again, or use the console.",
+      "Other clients change this key so often that it cannot be edited safely. Nothing was saved. " +
+        "Try again, or use the console.",
     );
   }
 

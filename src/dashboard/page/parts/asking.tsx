@@ -12,8 +12,8 @@ import { type Gaps, gapsText, Inquiry, isSilent, nameOf } from "../data/inquiry.
 import { Notice } from "./parts.tsx";
 
 /**
- * The rules of a sentinel say nothing about those of its servers. So commands that read are tried there, and a server is
- * asked about CONFIG SET, which has a button.
+ * The rules of a sentinel say nothing about those of its servers. So commands that read are tried there, and a server
+ * is asked about CONFIG SET, which has a button.
  */
 async function rightsAtServers(
   fleet: Fleet,

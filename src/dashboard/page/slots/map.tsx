@@ -123,7 +123,9 @@ export function SlotMap({ picture, selected, onSelect }: MapProps): JSX.Element 
           style={{
             ...placeOf(hovered),
             // From the left edge to the right one, it moves from the right of the pointer to its left.
-            translate: `${(-100 * (hovered % grid.columns)) / grid.columns}% ${hovered < 8 * grid.columns ? "22px" : "-36px"}`,
+            translate:
+              `${(-100 * (hovered % grid.columns)) / grid.columns}% ` +
+              `${hovered < 8 * grid.columns ? "22px" : "-36px"}`,
           }}
         >
           {describe(picture, hovered)}

@@ -12,7 +12,9 @@ import { Switch } from "../parts/switch.tsx";
 import { statsCommand, statsDirective, statsOff, statsOn, type Usage } from "./usage.ts";
 
 const texts = {
-  on: "Each node then counts the bytes and the time of every command for its slot. In a pipeline, a command needs about a third more processor time for that, so a node at its limit becomes slower.",
+  on:
+    "Each node then counts the bytes and the time of every command for its slot. In a pipeline, " +
+    "a command needs about a third more processor time for that, so a node at its limit becomes slower.",
   off: `The nodes stop counting bytes and time for each slot, also for other tools that read ${statsCommand}.`,
 };
 

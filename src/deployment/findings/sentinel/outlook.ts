@@ -59,7 +59,8 @@ export function monitoring(fleet: Fleet): Finding[] {
   return [
     ...merged,
     ...about(primaries, "remark", "few-sentinels", () => [
-      `Fewer than three sentinels monitor ${listed(few.map(({ name }) => name))}: if one of them fails, no failover is possible.`,
+      `Fewer than three sentinels monitor ${listed(few.map(({ name }) => name))}: if one of them fails, ` +
+        "no failover is possible.",
       remedy("spread-sentinels"),
     ]),
     ...about(groups.length === 0 && fleet.isThorough ? nodes : [], "bad", "no-groups", () => [

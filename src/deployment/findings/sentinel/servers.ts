@@ -280,7 +280,8 @@ function judgeWrites({ sentinels }: Watched, { place, settings }: Audited): Find
       "too-few-replicas",
       [{ place }],
       "possible",
-      `As the primary, ${addressText(place)} would refuse writes: min-replicas-to-write is ${settings.replicasToWrite}, and the number of replicas left would be ${left}.`,
+      `As the primary, ${addressText(place)} would refuse writes: ` +
+        `min-replicas-to-write is ${settings.replicasToWrite}, and the number of replicas left would be ${left}.`,
       remedy("start-or-add-replica"),
       remedy("require-fewer-replicas", { count: left }),
       remedy("keep-setting"),

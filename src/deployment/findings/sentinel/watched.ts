@@ -103,7 +103,9 @@ export function notAsked(
 ): Finding[] {
   if (unasked === undefined || (unasked.code === "denied" && !isThorough)) return [];
   if (at(outOfReach, unasked.place) !== undefined) {
-    const text = `${noun} ${addressText(unasked.place)} cannot be reached from here, but sentinels are in contact with it.`;
+    const text =
+      `${noun} ${addressText(unasked.place)} cannot be reached from here, ` +
+      "but sentinels are in contact with it.";
     return [finding("out-of-reach", [unasked], "unknown", text, remedy("ask-from-inside"))];
   }
   const silentCode = isPrimary && isThorough ? "silent-primary" : "silent";

@@ -19,7 +19,10 @@ export async function failOverInCluster(
   const primary = nodeAt(work.fleet, replica.primary)!;
   work.summary = `${replica.label} is taking over from ${primary.label}.`;
   await runTool(work, "failover", replica.address, ...(mode === "safe" ? [] : [`--${mode}`]));
-  return `${replica.label} is now the primary of ${counted(slotCountOf(primary), "slot")}, in place of ${primary.label}.`;
+  return (
+    `${replica.label} is now the primary of ${counted(slotCountOf(primary), "slot")}, ` +
+    `in place of ${primary.label}.`
+  );
 }
 
 export async function addNode(work: Work, typed: string, primary?: FleetNode): Promise<string> {

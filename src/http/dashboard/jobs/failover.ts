@@ -51,7 +51,8 @@ async function handOver(work: Work, primary: FleetNode, replica: FleetNode): Pro
   }
   if (infoText(await info(), "role") === "slave") return;
   throw new JobFailure(
-    `${primary.label} stays the primary: ${replica.label} did not catch up in time, or ${primary.label} cannot log in there (masterauth).`,
+    `${primary.label} stays the primary: ${replica.label} did not catch up in time, ` +
+      `or ${primary.label} cannot log in there (masterauth).`,
   );
 }
 
