@@ -1,6 +1,6 @@
 /**
  * The entry point of the proxy for plain clients, which treat the cluster as a single server. It assigns each client a
- * "way": served locally, tunnelled to the only primary, or spread over several shards command by command.
+ * strategy: served locally, tunnelled to the only primary, or spread over several shards command by command.
  */
 import { latin1 } from "../base/bytes/bytes.ts";
 import { plainOneShardMs, plainWaitExtraMs, tunnelProbeMs } from "../base/limits.ts";

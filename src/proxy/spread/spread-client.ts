@@ -35,8 +35,6 @@ export interface SharedParts extends SpreadParts {
 }
 
 const silent = ClientFlag.ReplyOff | ClientFlag.ReplySkip;
-/** A retired client may finish its transaction. One that can only listen would lose messages, and gain nothing. */
-const keptOpen = ClientFlag.Multi | ClientFlag.Subscribed;
 
 /**
  * A plain client of a cluster with several shards. Decides when the client's next command may start, and when to pause
@@ -122,6 +120,13 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     if (this.isClosed) return;
     this.links.renewLogin(this.dispatch.transaction.isWatching);
     this.ownFeeds?.checkLogin();
+  }
+
+  /** A retired client may finish its transaction. One that can only listen would lose messages, and gain nothing. */
+  private get mustStayOpen(): boolean {
+    const { flags } = this.home;
+    const isListening = (flags & ClientFlag.Subscribed) !== 0 && this.links.profile.protocol === 2;
+    return isListening || (flags & ClientFlag.Multi) !== 0 || this.dispatch.transaction.isWatching;
   }
 
   retire(): void {
@@ -309,7 +314,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
         continue;
       }
       if (this.isAlone && !this.endAlone()) return false;
-      if (this.mustLogInAgain || (this.isRetired && (home.flags & keptOpen) === 0)) {
+      if (this.mustLogInAgain || (this.isRetired && !this.mustStayOpen)) {
         if (pipeline.isEmpty) this.out.closeAfterSending();
         return false;
       }

@@ -41,6 +41,24 @@ test.each([
   expect(client.isClosed).toBe(true);
 });
 
+test("a retired client keeps its WATCH, which a new connection would lack", async () => {
+  await rig.say(client, "WATCH a");
+  client.client.retire();
+  await rig.answer("A", "+OK\r\n");
+  await rig.say(client, "PING");
+  expect(client.isClosed).toBe(false);
+  await rig.say(client, "UNWATCH");
+  expect(client.isClosed).toBe(true);
+});
+
+test("a subscriber in RESP3 is retired, because it can run any command", async () => {
+  await rig.say(client, "HELLO 3");
+  await rig.say(client, "SUBSCRIBE news");
+  client.client.retire();
+  await rig.say(client, "PING");
+  expect(client.isClosed).toBe(true);
+});
+
 test("waiting input counts for maxmemory-clients", async () => {
   rig.admin("CONFIG SET maxmemory-clients 200kb");
   const other = rig.open();
