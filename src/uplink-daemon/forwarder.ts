@@ -114,7 +114,7 @@ export class Forwarder {
     this.site = site;
     this.centre = centre;
     this.line = new Line(options.rate, () => this.pump());
-    const receipts = new Receipts(centre, this.line, this.ledger.census, options.prefix);
+    const receipts = new Receipts(centre, this.line, options.prefix);
     this.deletedKeys = new DeletedKeys(centre, this.line, this.ledger, receipts);
     this.retries = new Retries(this.roundMs);
     this.verifier = new Verifier(this.heartbeatMs, {

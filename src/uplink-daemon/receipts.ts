@@ -9,7 +9,7 @@
  * process. A single server needs no receipt before the first deletion, because the census shows if it was emptied.
  */
 import { keyHashSlot } from "../base/redis/hash-slot.ts";
-import { type Census, voidCensus } from "../uplink/census.ts";
+import { voidCensus } from "../uplink/census.ts";
 import { receiptKeyOf } from "../uplink/names.ts";
 import { receiptField, statusKeyOf } from "../uplink/status.ts";
 import type { Line } from "./line.ts";
@@ -23,7 +23,6 @@ export class Receipts {
   private serial = 0;
   /** A renewal that has failed may have left a higher number than `serial` on some nodes. */
   private highestSerial = 0;
-  private areInherited = false;
   /** How the slots were divided at this process's last renewal. */
   private layout: string | undefined;
   /** The names of the receipts other than the record, by slot. */
@@ -34,7 +33,6 @@ export class Receipts {
   constructor(
     private readonly centre: Servers,
     private readonly line: Line,
-    private readonly census: Census,
     private readonly prefix: string,
   ) {
     this.record = statusKeyOf(prefix);
@@ -56,7 +54,6 @@ export class Receipts {
   adopt(text: string): void {
     if (serialOf(text) <= this.serial) return;
     this.serial = serialOf(text);
-    this.areInherited ||= this.serial > this.highestSerial;
     for (const slot of text.split(" ").slice(1).map(Number)) {
       const name = this.names.get(slot) ?? receiptKeyOf(this.prefix, slot);
       if (name !== undefined) this.names.set(slot, name);
@@ -71,10 +68,8 @@ export class Receipts {
     );
     if (!found.every((text) => text !== undefined)) return false;
     const hasLost = found.some((text) => serialOf(text) < serial);
-    const isReplaceable = this.census.hasAllSentKeys && !this.areInherited;
     // The next report turns this census into a warning. It must be stored before new receipts erase the evidence.
-    if (hasLost && !isReplaceable && !(await this.write(record, "census", voidCensus)))
-      return false;
+    if (hasLost && !(await this.write(record, "census", voidCensus))) return false;
     this.adopt(found[0] ?? "");
     this.highestSerial = Math.max(this.highestSerial, serial, ...found.map(serialOf));
     const added = this.missingNames();

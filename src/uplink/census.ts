@@ -30,11 +30,6 @@ export class Census {
     return this.written !== undefined && this.written !== textOf(this.current);
   }
 
-  /** True if the site still has every key that it has ever sent, so that a centre can get everything again. */
-  get hasAllSentKeys(): boolean {
-    return this.inheritedSent === 0 && !this.hasClosed;
-  }
-
   /** Records that an earlier process has left checkpoints for this account (see `ledger.ts`). */
   inherit(account: string, wasSent: boolean): void {
     if (wasSent) this.inheritedSent = (this.inheritedSent + digestOf(account)) >>> 0;
@@ -59,7 +54,8 @@ export class Census {
     const next = isSettled ? textOf(this.current) : expected;
     const accepted = new Set([next, expected, ...this.attempts]);
     if (this.written === undefined) accepted.add(textOf(this.inheritedSent));
-    if (this.hasAllSentKeys) accepted.add(blankCensus);
+    // A centre that has nothing can get everything, if the site still has every key that it has ever sent.
+    if (this.inheritedSent === 0 && !this.hasClosed) accepted.add(blankCensus);
     this.attempts = [...new Set([next, ...this.attempts])].slice(0, attemptsMax);
     return [...accepted];
   }

@@ -1,7 +1,7 @@
 /** The rules of the receipts, against a centre of two shards in memory. */
 import { expect, test } from "bun:test";
 import { keyHashSlot } from "../../../src/base/redis/hash-slot.ts";
-import { Census, voidCensus } from "../../../src/uplink/census.ts";
+import { voidCensus } from "../../../src/uplink/census.ts";
 import { statusKeyOf } from "../../../src/uplink/status.ts";
 import { Receipts } from "../../../src/uplink-daemon/receipts.ts";
 
@@ -27,18 +27,16 @@ function setUp() {
       return { text: "1" };
     },
   };
-  const census = new Census();
   const rig = {
     home,
     other,
     centre,
-    receipts: new Receipts(centre, line, census, prefix),
+    receipts: new Receipts(centre, line, prefix),
     deleteKey() {
-      census.close("key");
       rig.receipts.noteDeletion(16_383);
     },
     restart() {
-      rig.receipts = new Receipts(centre, line, new Census(), prefix);
+      rig.receipts = new Receipts(centre, line, prefix);
       rig.receipts.adopt(home.fields.get(`${record}receipt`));
     },
     async report() {
@@ -49,11 +47,9 @@ function setUp() {
   return rig;
 }
 
-test("an emptied shard matters from the moment of the first deletion", async () => {
+test("a shard that is emptied just after the first deletion is noticed", async () => {
   const { other, report, deleteKey } = setUp();
   await report();
-  other.fields.clear();
-  expect(await report()).toBe("ok");
   deleteKey();
   other.fields.clear();
   expect(await report()).toBe("keys-changed");
