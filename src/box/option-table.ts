@@ -36,9 +36,9 @@ export interface BoxRow extends OptionRow {
    * Set if the option opens ports in addition to those that follow from `--port`.
    * - "range": each node gets a port, counting up from the value.
    * - "single": one port, which must differ from all other ports that the box reserves.
-   * - "unchecked": one port, which may lie in a reserved range.
+   * - "spare": one port, which may lie in a reserved range as long as no node uses it.
    */
-  readonly ports?: "range" | "single" | "unchecked";
+  readonly ports?: "range" | "single" | "spare";
 }
 
 type BoxRows = Readonly<Record<string, BoxRow>>;
@@ -174,7 +174,7 @@ export const siteOptions = grouped("For a box of a site", {
       PORT_MAX,
     ),
     valueIn: (box) => box.probePort,
-    ports: "unchecked",
+    ports: "spare",
   },
   "sentinel-port": {
     ...count(

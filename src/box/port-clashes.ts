@@ -31,10 +31,9 @@ export function reservedPortsProblem(options: BoxOptions, httpPort: number): str
     if (problem !== undefined) return problem;
     reserved.push(http);
   }
-  reserved.push(...spansOf(options, "unchecked", 1));
+  reserved.push(...spansOf(options, "spare", 1));
   for (const single of spansOf(options, "single", 1)) {
-    if (reserved.some((other) => overlap(single, other)))
-      return `the box needs port ${single.first} for something else; choose another --${single.option}`;
+    if (reserved.some((other) => overlap(single, other))) return takenText(single);
     reserved.push(single);
   }
   return undefined;
@@ -46,6 +45,15 @@ export function nodePortsProblem(options: BoxOptions, nodes: number): string | u
   const clash = spansOf(options, "range", nodes).find((range) => overlap(range, boxPort));
   if (clash !== undefined)
     return `port ${boxPort.first} is reserved for connections between boxes; choose another --${clash.option}`;
+  const used = [
+    boxPort,
+    ...[0, busPortIncrement].map((offset) => ({ first: options.port + offset, count: nodes })),
+    ...spansOf(options, "range", nodes),
+  ];
+  const taken = spansOf(options, "spare", 1).find((spare) =>
+    used.some((span) => overlap(spare, span)),
+  );
+  if (taken !== undefined) return takenText(taken);
   return busPortsProblem({ nodes, port: options.port }) ?? rangesProblem(options, nodes);
 }
 
@@ -53,6 +61,10 @@ export function nodePortsProblem(options: BoxOptions, nodes: number): string | u
 export function rangesProblem(options: BoxOptions, nodes: number): string | undefined {
   const added = spansOf(options, "range", nodes).map(({ option, first }) => [option, first]);
   return addedPortsProblem({ nodes, port: options.port }, Object.fromEntries(added));
+}
+
+function takenText({ first, option }: OptionSpan): string {
+  return `the box needs port ${first} for something else; choose another --${option}`;
 }
 
 function httpPortsProblem(http: Span, reserved: readonly Span[]): string | undefined {
