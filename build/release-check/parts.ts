@@ -113,8 +113,8 @@ export function releaseParts(): Part[] {
       testsInOneProcess(`soak/${basename(file, ".soak.ts")}`, [file]),
     ),
     { ...part("guests", "test/guests/guests.ts"), queue: TESTS_QUEUE },
-    // Its goal is that the kernel kills no process, which is no matter of noise.
-    { ...part("bench/capacity", `${bench} capacity`), failsOn: MISSED_GOAL },
+    // Its goal is that sites work and the kernel kills no process. That is no matter of noise, and needs real limits.
+    { ...part("bench/capacity", `${bench} capacity`), failsOn: / MISSED\b|FAILED:|\(no cgroup\)/ },
     part("bench/job-queues", "test/bench/job-queues.ts"),
     ...group("bench", bench, benchmarks),
   ];
