@@ -59,13 +59,16 @@ function knowsVoters({ up, core, box }: BoxNode): boolean {
   return up && (core["context"].site !== null || stage !== "proposed");
 }
 
-function doMajoritiesOverlap(one: BoxNode, other: BoxNode): boolean {
-  const shared = votersOf(one).intersection(votersOf(other)).size;
+function doMajoritiesOverlap(owner: BoxNode, replica: BoxNode): boolean {
+  // Until a new replica has its primary's list, only that primary can elect it.
+  const { voterCount } = replica.core["context"].electorate;
+  if (voterCount === 1 && votersOf(replica).has(owner.id)) return true;
+  const shared = votersOf(owner).intersection(votersOf(replica)).size;
   const neededOfShared = ({ core }: BoxNode): number => {
     const { quorum, voterCount } = core["context"].electorate;
     return Math.max(0, quorum - (voterCount - shared));
   };
-  return neededOfShared(one) + neededOfShared(other) > shared;
+  return neededOfShared(owner) + neededOfShared(replica) > shared;
 }
 
 function votersOf({ core, state }: BoxNode): Set<string> {
