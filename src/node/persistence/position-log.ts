@@ -74,7 +74,7 @@ export class PositionLog {
     const { writer } = log;
     this.isSyncOwed = true;
     if (writer?.isFree !== true) return;
-    const position = this.marker(writer);
+    const position = this.writeMarker(writer);
     const report = (): void => {
       this.securedNumber = Math.max(this.securedNumber, fileNumber);
       // Report the position only if a restart would load this file. After a full synchronization, a restart loads the
@@ -95,7 +95,7 @@ export class PositionLog {
   secure(): boolean {
     const { writer } = this.log;
     if (writer === undefined || this.securedNumber === this.fileNumber) return true;
-    this.marker(writer);
+    this.writeMarker(writer);
     return writer.syncNow();
   }
 
@@ -128,7 +128,7 @@ export class PositionLog {
    * Appends a position marker if needed, and returns the current position. No marker is written if only pings have
    * advanced the offset, so an idle node does not write to disk.
    */
-  private marker(writer: AofWriter): PositionMarker {
+  private writeMarker(writer: AofWriter): PositionMarker {
     const position = this.owner.takePosition();
     if (this.endMarker?.term === position.term) return position;
     // The checksum is missing if durable mode was turned on after the file was opened.

@@ -109,7 +109,7 @@ export class ReservedSpace {
     if (!this.hasNewCommands || format === undefined || writer === undefined) return;
     this.hasNewCommands = false;
     this.hasUncovered = true;
-    this.marker(writer, format);
+    this.writeMarker(writer, format);
     const syncBytes = Math.min(writer.endBytes - writer.syncedBytes, 2 * aofReserveBytesMax);
     this.averageSyncBytes += (syncBytes - this.averageSyncBytes) / averagedSyncs;
     if (writer.reservedBytes < renewBelowBytes && this.mayRenew(writer)) this.renew(writer, format);
@@ -120,11 +120,11 @@ export class ReservedSpace {
     const { format } = this;
     const { writer } = this.log;
     if (this.hasUncovered && format !== undefined && writer !== undefined)
-      this.marker(writer, format);
+      this.writeMarker(writer, format);
     this.hasUncovered = false;
   }
 
-  private marker({ endBytes, syncedBytes }: AofWriter, format: ReserveFormat): void {
+  private writeMarker({ endBytes, syncedBytes }: AofWriter, format: ReserveFormat): void {
     this.log.annotate(format.syncMarker({ position: endBytes, syncedBytes }));
   }
 

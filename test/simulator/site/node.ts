@@ -74,7 +74,7 @@ export class BoxNode extends SimNode {
   beatMs = 0;
   /** What its box has read on that page after the end of its process. */
   death: Death | undefined;
-  private lastOrders: SiteInstructions | undefined;
+  private lastInstructions: SiteInstructions | undefined;
   private facts: object | undefined;
   /** The watched slots that had keys when it stopped. */
   private saved = new Set<number>();
@@ -189,9 +189,9 @@ export class BoxNode extends SimNode {
   tell(instructions: SiteInstructions): void {
     const { voterIds, isUnfit, limitBytes = Infinity, holdBytes = Infinity } = instructions;
     const { deaths = [], silentNodeIds = [] } = instructions;
-    if ([instructions, this.lastOrders].some(hasAbsences) && !this.box.lacksEarlyElections)
+    if ([instructions, this.lastInstructions].some(hasAbsences) && !this.box.lacksEarlyElections)
       this.handle({ kind: "absences", deaths, silentNodeIds });
-    this.lastOrders = instructions;
+    this.lastInstructions = instructions;
     this.holdBytes = holdBytes;
     this.ceiling = siteCeiling({
       plannedBytes: limitBytes,
