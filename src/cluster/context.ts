@@ -293,9 +293,20 @@ export class ClusterContext {
   get hasMissedNothing(): boolean {
     const { state } = this;
     // The primary had its lease from our own box, which has recorded any lag meanwhile (`saved-lag.ts`).
-    if (this.isAloneWithIntactFiles) return true;
+    if (this.isAloneWithIntactFiles && !this.mayHaveLoadedStaleFile) return true;
     // All reachable voters must be Atoll nodes, because Redis nodes would not tell us that we have missed writes.
     return state.fileFollows && reachableVoters(this).every(({ stance }) => stance !== undefined);
+  }
+
+  /**
+   * True if our data comes from a file that we may have written as a replica. The records of lag say nothing about such
+   * a file, because a replica whose disk fails stays current in memory.
+   */
+  private get mayHaveLoadedStaleFile(): boolean {
+    const { facts, state } = this;
+    // With a third node, "older" may also mean that one other primary has replaced another.
+    const wasPrimary = state.heldData === "older" && state.nodeList.length === 2;
+    return facts.lastContactMs === 0 && !wasPrimary;
   }
 
   /**

@@ -2,7 +2,16 @@
 import { expect, test } from "bun:test";
 import { NodeFlag } from "../../../../src/cluster/bus/message.ts";
 import type { ReplicationFacts } from "../../../../src/cluster/events.ts";
-import { a, b, me, ping, record, Teller, threePrimaries } from "../../../support/cluster/core.ts";
+import {
+  a,
+  b,
+  me,
+  ping,
+  record,
+  slotsOf,
+  Teller,
+  threePrimaries,
+} from "../../../support/cluster/core.ts";
 
 const loaded = { offset: 0, lastContactMs: 0, linkUp: false, loading: false, loadedOffset: 70 };
 
@@ -61,4 +70,24 @@ test.each([
   teller.hear(accuser, { type: "fail", nodeId: a }, { state: "fail" });
   const isScheduled = teller.wait(900).some(({ text }) => /^Start of elec/.test(text));
   expect(isScheduled).toBe(isStatus);
+});
+
+test.each([
+  ["takes over with a file that has followed", { fileFollows: true }, {}, [], true],
+  ["does not take over with a file that has stopped following", {}, {}, [], false],
+  ["takes over with the data in its memory", {}, { offset: 900, lastContactMs: 1 }, [], true],
+  ["takes over with the file that it wrote as the primary", { heldData: "older" }, {}, [], true],
+  ["does not trust that file if a third node may have led", { heldData: "older" }, {}, [b], false],
+])("the only voter, left alone, %s", (_, saved, facts, others, isElected) => {
+  const nodes = [
+    record(me, { flags: NodeFlag.myself | NodeFlag.replica, primaryId: a }),
+    record(a, { flags: NodeFlag.primary, slots: slotsOf([0, 16_383]) }),
+    ...others.map((id) => record(id, { flags: NodeFlag.primary })),
+  ];
+  const teller = new Teller({ nodes, currentEpoch: 5, lastVoteEpoch: 0, ...saved });
+  teller.handle({ kind: "site", voterIds: [me], isUnfit: false, isAlone: true });
+  teller.handle({ kind: "replication", facts: { ...loaded, hasCurrentFile: true, ...facts } });
+  teller.connect().wait(10_000);
+  const own = teller.core.queries.config().nodes.find(({ id }) => id === me);
+  expect((own.flags & NodeFlag.primary) !== 0).toBe(isElected);
 });
