@@ -161,6 +161,8 @@ function needsMoreBoxes(site: SiteState, steps: readonly Step[]): boolean {
 function planRemoval(situation: Situation, { consent }: Choices): Plan | undefined {
   const { site, health, fleet } = situation;
   if (site === undefined || health.level === "down" || !answersInMajority(site)) return undefined;
+  // The box's verdict may be a round behind its nodes. An outage needs the checks and the epochs of `planOutage`.
+  if (fleet.cluster?.isDown) return undefined;
   if (goesAlone(site)) {
     // The other boxes may have fallen silent only a moment ago, or their nodes may still be running.
     const obstacle = runningNode(situation);

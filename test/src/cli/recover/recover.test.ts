@@ -366,6 +366,27 @@ describe("a session", () => {
     );
   });
 
+  test("plans for an outage of the last box, although its verdict is still at risk", async () => {
+    const boxes = [
+      { name: "a", silence: "is off", nodes: [], absent: [] },
+      { name: "b", silence: "is off", nodes: [], absent: [] },
+      { name: "c", isApplicant: false, nodes: [], absent: [] },
+    ];
+    const nodes = [
+      lost("a", { role: "replica", primary: "c:7000" }),
+      lost("b", { role: "replica", primary: "c:7000" }),
+      running("c", { slots: [[0, 16_383]] }),
+    ];
+    const down = {
+      ...outage(),
+      fleet: { kind: "cluster", nodes, cluster: { isDown: true } },
+      site: { boxes, wantsAlone: true, outlook: { state: "waiting", text: "" } },
+    };
+    const early = { ...down, steadyMs: 0, health: { ...down.health, level: "at-risk" } };
+    const { code, steps } = await run([early, down, down, down, healthy], { answers: ["yes"] });
+    expect([code, ...steps.map((step) => step.split(" ")[0])]).toEqual([0, "outrank", "abandon"]);
+  });
+
   test("offers the lossless way, announces the loss, and collects before each step", async () => {
     const result = await run([outage(), outage(), outage(), outage(promoted), healthy], {
       answers: ["yes"],
