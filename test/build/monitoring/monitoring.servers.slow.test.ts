@@ -1,6 +1,7 @@
 /** The rules and the queries for Grafana, against a cluster, a single server, and a sentinel with its servers. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
+import { cause } from "../../../src/health/cause.ts";
 import { wordsOfInstructions } from "../../../src/resp/site-instructions.ts";
 import { nodesPassword, nodesUser } from "../../../src/secret/derived.ts";
 import { Secret } from "../../../src/secret/secret.ts";
@@ -75,9 +76,9 @@ async function startBoxed() {
   return node;
 }
 
-function tell(node: HttpNode, level, backup?) {
+function tell(node: HttpNode, level, backup?, notes?) {
   const orders = wordsOfInstructions({
-    health: { level, causes: [], reason: "a reason" },
+    health: { level, causes: [], reason: "a reason", notes },
     isUnfit: false,
     backup,
   });
@@ -105,7 +106,8 @@ function labelsIn(text: string): string[] {
 
 test("Atoll serves each metric that the files name, with the labels that they use", async () => {
   const told = await startBoxed();
-  await tell(told, "healthy", { state: "failing", ageSeconds: 5, note: "a has failed: full" });
+  const backup = { state: "failing", ageSeconds: 5, note: "a has failed: full" };
+  await tell(told, "healthy", backup, [cause("one-box", {})]);
   await told.client.must("UPLINK", "REPORT", "state", "offline");
   const served = new Map<string, string[]>([["up", []]]);
   const durable = await HttpNode.start(
