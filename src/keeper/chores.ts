@@ -57,10 +57,13 @@ function isUnheardOf(survey: Survey): boolean {
 export function farewells(survey: Survey, own: readonly OwnNode[]): KeeperEffect[] {
   if (!survey.isComplete) return [];
   // Being disconnected does not prove that a node was removed. Gossip can announce a new node, disconnected at first,
-  // before we know its box or that box's report lists it.
+  // before we know its box or that box's report lists it. So only its own box can tell, unless that box is leaving.
+  // The other nodes learn of a CLUSTER FORGET through gossip.
   const isRemoved = ({ host, port }: NodeLine): boolean =>
-    survey.boxes.some(({ ip }) => ip === host) &&
-    !survey.nodes.some((node) => node.box.ip === host && node.port === port);
+    survey.boxes.some(
+      ({ ip, member }) =>
+        ip === host && (member.id === survey.own.id || member.state === "leaving"),
+    ) && !survey.nodes.some((node) => node.box.ip === host && node.port === port);
   const isLost = (line: NodeLine): boolean =>
     isFailing(line) || (!line.isConnected && isRemoved(line));
   // Do not forget a primary that has replicas, because they need it for their election. Nor forget one whose slots have

@@ -52,7 +52,7 @@ describe("meetings", () => {
 });
 
 describe("farewells", () => {
-  const lost = line("W", { host: "10.0.0.2", port: 7005, isConnected: false });
+  const lost = line("W", { host: "10.0.0.1", port: 7005, isConnected: false });
   const owner = { ...lost, slots: [{ first: 0, last: 9 }] };
   const founding = { site: { wasWhole: false } };
   const noKeys = { all: { hasKeys: false } };
@@ -74,6 +74,11 @@ describe("farewells", () => {
       "a new node on a port for which the report still has the old one",
       usual,
       { ...lost, port: 7001 },
+    ],
+    [
+      "a node that another box may have started since its report",
+      usual,
+      { ...lost, host: "10.0.0.2" },
     ],
     ["a handshake", usual, { ...lost, flags: ["handshake"] }],
     ["a node that a box runs", usual, { ...lost, id: "Y" }],
