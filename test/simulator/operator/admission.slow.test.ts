@@ -109,7 +109,8 @@ test("with three shards, the manual steps also work on a new box at a new addres
   primary.box.nodes
     .find(({ primaryId }) => primaryId)
     .order({ kind: "failover", mode: "takeover" });
-  world.run(500);
+  // The survivor must poll its nodes, and then the new box must fetch its report.
+  world.run(1500);
   for (const name of silentNames(primary.box)) expect(dismiss(others[0].box, name)).toBeUndefined();
   settle(shelf.running, 0);
   expect(lastWrites(shelf.running)).not.toContain(undefined);

@@ -47,7 +47,9 @@ export class Reshaper {
   readonly checks: ReshapeChecks;
 
   constructor(readonly site: Site) {
-    site.world.lostMsMax = 2000;
+    // A shard's first replica can be elected when it has only just loaded its copy. The writes of that second were still
+    // on their way to it, and are lost in addition to those of the lease.
+    site.world.lostMsMax = site.layout.shape.replicas === 0 ? 3000 : 2000;
     this.checks = new ReshapeChecks(site);
     this.checks.copiesMin = 1 + this.sizeOf(this.target).replicas;
   }
