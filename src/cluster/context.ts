@@ -316,7 +316,7 @@ export class ClusterContext {
   get standsWithFile(): boolean {
     const { lastContactMs, loadedOffset } = this.facts;
     if (lastContactMs !== 0 || loadedOffset === undefined) return false;
-    // In a site, a primary that asks to be replaced has already compared our append-only file with its own
+    // A primary that asks to be replaced has already compared our append-only file with its own
     // (`hand-over.ts`), so we may stand for election.
     return this.isAskedToTakeOver || this.hasMissedNothing;
   }
@@ -329,9 +329,13 @@ export class ClusterContext {
     return this.site?.isAlone === true && !this.handOver.hasLostData && !this.state.wasSetBack;
   }
 
-  /** True in a site while our primary asks to be replaced. */
+  /**
+   * True while our primary asks to be replaced, if we report the end of our file to it. A site's replica does that even
+   * before its box has sent instructions.
+   */
   get isAskedToTakeOver(): boolean {
-    return this.site !== null && this.nowMs - this.dataCurrentMs < 4 * handOverRepeatMs;
+    const reportsFile = this.site !== null || this.facts.fileOffset !== undefined;
+    return reportsFile && this.nowMs - this.dataCurrentMs < 4 * handOverRepeatMs;
   }
 
   unsettle(): void {

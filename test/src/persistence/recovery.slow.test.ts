@@ -1,11 +1,11 @@
 /** Nodes of a site whose files are not the result of the replication stream. The tests share one shard. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { BOX_VARIABLE } from "../../../src/resp/site-instructions.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
-import { withFile } from "../../support/cluster/durable.ts";
+import { logOf, withFile } from "../../support/cluster/durable.ts";
 import { testUnfinishedSyncs } from "../../support/cluster/unfinished-sync.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { rewrite } from "../../support/servers/append-only.ts";
@@ -72,6 +72,22 @@ test("the writes of a primary whose log was switched off survive an orderly stop
   await startAll();
   await expectEqualData();
   expect(await cluster.callCluster("GET", "count")).toBe("50");
+});
+
+test("a replica takes over from a primary that has lost writes, before any box has given instructions", async () => {
+  const [primary, ...replicas] = await settled();
+  const earlierLog = readFileSync(logOf(primary));
+  await primary.must("SET", "last", "write");
+  await primary.must("WAITAOF", 1, 2, 0);
+  await Promise.all(cluster.members.map((member) => member.kill()));
+  writeFileSync(logOf(primary), earlierLog);
+  // A replica drops this variable if it first hears its primary more than a node timeout after its own start.
+  for (const { directory, nodesConf } of replicas)
+    writeFileSync(join(directory, "nodes.conf"), nodesConf.replace(" fileFollows 1", ""));
+  await Promise.all(replicas.map((replica) => replica.start()));
+  await primary.start();
+  await expectEqualData();
+  expect(await cluster.callCluster("GET", "last")).toBe("write");
 });
 
 const lackOf = async (member: ClusterMember) =>
