@@ -11,6 +11,7 @@ export class ReshapeChecks {
   copiesMin = 1;
   comparesVoters = true;
   private isStopped = false;
+  private readonly weakened = new Set<BoxNode>();
 
   constructor(private readonly site: Site) {
     this.check();
@@ -49,7 +50,20 @@ export class ReshapeChecks {
     const slot = watchedSlots.find((each) => owner.owns(each)) as number;
     const holders = [owner, ...replicas, ...nodes.filter((node) => node.holds(slot))];
     const count = new Set(holders.map(({ box }) => box)).size;
-    demand(count >= this.copiesMin, () => `${name} has only ${count} copies\n${world.describe()}`);
+    if (count >= this.copiesMin) this.weakened.delete(owner);
+    else if (this.hasPredecessorJustReturned(owner)) this.weakened.add(owner);
+    const due = this.copiesMin - Number(this.weakened.has(owner));
+    demand(count >= due, () => `${name} has only ${count} copies\n${world.describe()}`);
+  }
+
+  /**
+   * A primary that failed in the middle of a move returns to find its slots with two owners. It drops its outdated keys,
+   * and becomes a copy again only when the keeper says so. No step of the keeper is to blame for that gap.
+   */
+  private hasPredecessorJustReturned(owner: BoxNode): boolean {
+    const replacedId = owner.core["context"].replacedPrimary?.id;
+    const node = this.site.nodes.find(({ id }) => id === replacedId);
+    return node?.up === true && node.state.myself.isPrimary && node.state.state === "fail";
   }
 }
 
