@@ -253,6 +253,14 @@ function noteSlots(
     if (sender.isPrimary) adoptClaim(context, sender, message.configEpoch, message.slots);
     correctStaleClaim(context, sender, message, link);
   }
+  // A failure from before its first slots must not get the sender replaced while it confirms writes.
+  if (
+    sender.isFailed &&
+    sender.failedWithoutSlots &&
+    sender.slotCount > 0 &&
+    message.state === "ok"
+  )
+    clearFailure(context, sender, "it has returned with its first slots");
   if (message.configEpoch === context.myself.configEpoch) resolveEpochCollision(context, sender);
 }
 

@@ -9,7 +9,6 @@ import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import type { BusMessage, UpdateBody } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
 import type { SlotOwner, SlotState, SlotStateRange } from "../effects.ts";
-import { clearFailure } from "../failover/failure.ts";
 import { noteNewSlots } from "../failover/held-data.ts";
 import { onReminder } from "../file/old-file.ts";
 import { setNodeAsPrimary, setPrimary } from "../membership/roles.ts";
@@ -65,10 +64,6 @@ export function adoptClaim(
     context.successor = claimant;
   }
   if (takenCount > 0) {
-    // A node that failed without slots, and has returned, must not be replaced while it confirms its first writes.
-    const hasReturned = claimant.isFailed && claimant.dataReceivedMs > claimant.failedMs;
-    if (hasReturned && claimant.slotCount === 0)
-      clearFailure(context, claimant, "it has returned with its first slots");
     state.give(taken, claimant);
     for (const slot of state.importingFrom.keys()) {
       if (hasSlot(taken, slot)) state.setImporting(slot, claimant);
