@@ -155,7 +155,7 @@ export class ClusterContext {
   /** The primary's address in the last `replicate` effect ("" and 0: unknown). Null: no such effect is in force. */
   replicatedAddress: { readonly ip: string; readonly port: number } | null = null;
   /**
-   * What the box that manages this node has told it; null if no box has sent instructions. `isUnfit` means that the box
+   * What the box that manages this node has told it; null if no box manages it. `isUnfit` means that the box
    * has disk or clock trouble, so other replicas should be elected first. For `isAlone`, see the "site" event.
    */
   site: { readonly isUnfit: boolean; readonly isAlone: boolean } | null = null;
@@ -316,7 +316,7 @@ export class ClusterContext {
   get standsWithFile(): boolean {
     const { lastContactMs, loadedOffset } = this.facts;
     if (lastContactMs !== 0 || loadedOffset === undefined) return false;
-    // A primary that asks to be replaced has already compared our append-only file with its own
+    // In a site, a primary that asks to be replaced has already compared our append-only file with its own
     // (`hand-over.ts`), so we may stand for election.
     return this.isAskedToTakeOver || this.hasMissedNothing;
   }
@@ -329,13 +329,9 @@ export class ClusterContext {
     return this.site?.isAlone === true && !this.handOver.hasLostData && !this.state.wasSetBack;
   }
 
-  /**
-   * True while our primary asks to be replaced, if we report the end of our file to it. A site's replica does that even
-   * before its box has sent instructions.
-   */
+  /** True in a site while our primary asks to be replaced. */
   get isAskedToTakeOver(): boolean {
-    const reportsFile = this.site !== null || this.facts.fileOffset !== undefined;
-    return reportsFile && this.nowMs - this.dataCurrentMs < 4 * handOverRepeatMs;
+    return this.site !== null && this.nowMs - this.dataCurrentMs < 4 * handOverRepeatMs;
   }
 
   unsettle(): void {

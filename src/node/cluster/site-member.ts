@@ -107,8 +107,9 @@ export class SiteMember {
     this.setAwaitsTime(true);
     this.withholdDatabases();
     const { startingVoterId } = this.modules;
-    if (startingVoterId !== undefined)
-      this.modules.dispatch({ kind: "site", voterIds: [startingVoterId], isUnfit: false });
+    // The site's rules for leases and elections protect writes, so they must not wait for the box, which may have died.
+    const voterIds = startingVoterId === undefined ? null : [startingVoterId];
+    this.modules.dispatch({ kind: "site", voterIds, isUnfit: false });
     const { configuration } = this.node;
     configuration.onChange(["cluster-secret-tls"], () =>
       configuration.get("cluster-secret-tls") === "yes" && this.instructions?.isEncrypted

@@ -210,6 +210,7 @@ export class SimBox implements Box {
         node.start();
         const voterId = startingVoterOf(this.record);
         if (voterId !== undefined) node.tell({ voterIds: [voterId], isUnfit: false });
+        else node.enterSite();
       });
     }
   }

@@ -211,6 +211,14 @@ export class BoxNode extends SimNode {
     });
   }
 
+  enterSite(): void {
+    this.handle({ kind: "site", voterIds: null, isUnfit: false });
+  }
+
+  get hasInstructions(): boolean {
+    return this.told !== "";
+  }
+
   /** A cron round, as far as it concerns the box. */
   beat(): void {
     if (this.up && !this.isAsleep) this.poll();

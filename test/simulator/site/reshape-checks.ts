@@ -68,9 +68,9 @@ export class ReshapeChecks {
 }
 
 /** Until a site is reshaped, a node that has just started waits for its box to name the voters. */
-function knowsVoters({ up, core, box }: BoxNode): boolean {
+function knowsVoters({ up, hasInstructions, box }: BoxNode): boolean {
   const stage = box.record?.site.reshaping?.stage ?? "proposed";
-  return up && (core["context"].site !== null || stage !== "proposed");
+  return up && (hasInstructions || stage !== "proposed");
 }
 
 function doMajoritiesOverlap(owner: BoxNode, replica: BoxNode): boolean {
