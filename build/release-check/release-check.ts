@@ -71,7 +71,9 @@ export async function checkRelease(args: readonly string[], check: Check): Promi
     }
     const checkout = await readCheckout(directory);
     if (checkout.changes.length > 0)
-      throw new Error(`a result must belong to a commit, so commit ${checkout.changes[0]} first`);
+      throw new Error(
+        `a result must belong to a commit, but ${checkout.changes[0]} is not in one; commit it or move it away`,
+      );
     // The table of parts may have changed, too.
     if (checkout.code !== code) throw new Error("the code has changed; start the check again");
     const state = stateOf(resultsOf(directory, part), checkout);

@@ -1,20 +1,25 @@
 /** Stores the result of each run of a part, and decides from the results whether a release is checked. */
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { z } from "zod";
+import { attempt } from "../../src/base/attempt.ts";
 import type { Checkout } from "./checkout.ts";
 import type { Part } from "./parts.ts";
 
-export interface PartResult extends Pick<Checkout, "commit" | "code"> {
-  readonly part: string;
-  /** When the run began, in the format of ISO 8601. */
-  readonly startedAt: string;
+const resultSchema = z.object({
+  part: z.string(),
+  startedAt: z.iso.datetime(),
+  commit: z.string(),
+  code: z.string(),
   /** Undefined if the part has passed. */
-  readonly failure: string | undefined;
-  readonly missedGoals: number;
-  readonly seconds: number;
+  failure: z.string().optional(),
+  missedGoals: z.number(),
+  seconds: z.number(),
   /** The path of the log, from the root of the checkout. */
-  readonly log: string;
-}
+  log: z.string(),
+});
+
+export type PartResult = Readonly<z.infer<typeof resultSchema>>;
 
 /** An outdated part has passed, but on other code. */
 export type PartState = "passed" | "outdated" | "failed" | "missing";
@@ -37,16 +42,17 @@ export function resultsOf(directory: string, { name }: Part): PartResult[] {
   return [...new Map(results.map((result) => [JSON.stringify(result), result])).values()];
 }
 
-/** A damaged line is an error, because it could hide a failure. */
+/** A line that is damaged or from the future is an error, because it could hide a failure. */
 function readResults(path: string): PartResult[] {
   const lines = existsSync(path) ? readFileSync(path, "utf8").split("\n") : [];
   return lines.flatMap((line, index) => {
-    if (line === "") return [];
-    try {
-      return [JSON.parse(line)];
-    } catch {
-      throw new Error(`line ${index + 1} of ${path} is damaged; delete it, and repeat its part`);
-    }
+    // This also removes a carriage return and a byte order mark.
+    const text = line.trim();
+    if (text === "") return [];
+    const result = attempt(() => resultSchema.parse(JSON.parse(text)));
+    if (result !== undefined && Date.parse(result.startedAt) <= Date.now()) return [result];
+    const flaw = result === undefined ? "is damaged" : "is dated after this machine's clock";
+    throw new Error(`line ${index + 1} of ${path} ${flaw}; delete that line, and repeat its part`);
   });
 }
 

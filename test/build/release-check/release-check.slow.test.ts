@@ -58,7 +58,7 @@ describeWith({ programs: ["git", "tar", "setsid"] }, "the check of a release", (
 
     write({ "src/new.ts": "" });
     expect((await check(parts, ["--status"])).isChecked).toBe(false);
-    await expect(check(parts)).rejects.toThrow("commit src/new.ts first");
+    await expect(check(parts)).rejects.toThrow("src/new.ts is not in one");
     await commitAll(directory);
     const later = await check(parts, ["--skip-outdated"]);
     expect(later).toMatchObject({ isChecked: false, ran: [] });
@@ -85,7 +85,7 @@ describeWith({ programs: ["git", "tar", "setsid"] }, "the check of a release", (
     const onOtherCode = JSON.stringify({
       ...JSON.parse(failed),
       code: "",
-      startedAt: "2999-01-01",
+      startedAt: new Date().toISOString(),
     });
     write({ "test/release-results.jsonl": [passed, failed, failed, onOtherCode].join("\n") });
     await commitAll(directory);
@@ -93,6 +93,23 @@ describeWith({ programs: ["git", "tar", "setsid"] }, "the check of a release", (
     const { isChecked, ran, text } = await check(parts);
     expect([isChecked, ran]).toEqual([true, []]);
     expect(text).toContain("earlier failures on the same code: 1");
+  });
+
+  test("refuses a result that could hide a failure, and reads one as an editor saves it", async () => {
+    const parts = [script("a")];
+    await check(parts);
+    const file = "build/out/release-check/results.jsonl";
+    const line = read(file).trim();
+    for (const [text, error] of [
+      ["null", "is damaged"],
+      [line.replace("seconds", "other"), "is damaged"],
+      [line.replace(/"\d{4}-/, '"2996-'), "after this machine's clock"],
+    ]) {
+      write({ [file]: text });
+      await expect(check(parts)).rejects.toThrow(error);
+    }
+    write({ [file]: `\ufeff${line}\r\n\r\n` });
+    expect(await check(parts)).toMatchObject({ isChecked: true, ran: [] });
   });
 
   test("two checks share the parts, with different ports, and take turns in a queue", async () => {
