@@ -3,6 +3,7 @@
  * checksums to build/out/release. It needs `tar`, `gzip` and `dpkg-deb`.
  */
 import {
+  chmodSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -53,6 +54,8 @@ async function buildRelease(say: Say): Promise<string> {
 
   mkdirSync(outputDirectory, { recursive: true });
   const work = mkdtempSync(join(outputDirectory, "release-"));
+  // A shared folder passes its setgid bit on to all folders in it, and dpkg-deb refuses that bit.
+  chmodSync(work, 0o700);
   const fresh = join(work, "files");
   const output = join(outputDirectory, "release");
   try {

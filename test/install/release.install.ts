@@ -28,7 +28,8 @@ describeWith({ programs: ["dpkg-deb"] }, "npm run release", () => {
   let printed: string;
 
   beforeAll(async () => {
-    printed = await outputOf(["sh", "-c", "umask 077; npm run release"], { cwd: root });
+    const asInSharedFolder = "chmod g+s build/out; trap 'chmod g-s build/out' EXIT; umask 077";
+    printed = await outputOf(["sh", "-c", `${asInSharedFolder}; npm run release`], { cwd: root });
     for (const name of ["x64", "arm64"]) {
       mkdirSync(join(work, name));
       const archive = fileEndingWith(`-linux-${name}.tar.gz`);
