@@ -11,11 +11,17 @@ import type { BoxOptions } from "./options.ts";
 /** An undefined value stands for the directive's default. */
 export type AccessDirectives = { readonly [Name in DirectiveName]?: string | undefined };
 
+/** A flag that is not given leaves the directive at its default. */
+export function directiveText(value: unknown): string | undefined {
+  if (typeof value === "boolean") return value ? "yes" : undefined;
+  return value?.toString();
+}
+
 function startOnlyDirectives(options: BoxOptions, port: number): AccessDirectives {
   const entries = boxRows.flatMap(([, { directive, valueIn }]) => {
     if (directive?.passedTo === undefined) return [];
     const applies = directive.passedTo === "all-nodes" || port === options.port;
-    return [[directive.name, applies ? valueIn(options)?.toString() : undefined]];
+    return [[directive.name, applies ? directiveText(valueIn(options)) : undefined]];
   });
   return Object.fromEntries(entries);
 }

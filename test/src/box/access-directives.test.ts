@@ -1,5 +1,9 @@
 import { expect, test } from "bun:test";
-import { accessDirectives, outdatedDirectives } from "../../../src/box/access-directives.ts";
+import {
+  accessDirectives,
+  directiveText,
+  outdatedDirectives,
+} from "../../../src/box/access-directives.ts";
 import { boxOptions } from "../../support/site/box-folder.ts";
 
 // A node of an earlier release leaves out the directives that it lacks.
@@ -14,4 +18,8 @@ test.each([
   const wanted = accessDirectives(option ? boxOptions(option) : boxOptions(), 7000, true);
   const items = reply.split(" ").map((text) => ({ text }));
   expect(outdatedDirectives(wanted, { items }).join()).toBe(names);
+});
+
+test("an option that is a flag reaches the nodes as yes, or not at all", () => {
+  expect([true, false, 0].map(directiveText)).toEqual(["yes", undefined, "0"]);
 });
