@@ -49,7 +49,14 @@ async function upgrade(options: TestSiteOptions): Promise<void> {
   await using site = await TestSite.create(options);
   const isEarly = values["in-1970"];
   if (isEarly) new Machine(site, site.box(1)).setClockError(60_000 - Date.now());
-  await site.found();
+  if (isEarly) {
+    // A site with a wrong clock never calls itself healthy.
+    for (const box of site.boxes) box.start();
+    await site.until((states) =>
+      states.some(({ outlook }) => outlook.startsWith("idle")) ? undefined : "busy",
+    );
+    await site.untilCopied();
+  } else await site.found();
   const next = await useExecutable();
   const count = await underLoad(site, 0, async (writes) => {
     const replace = (afterEachBox?: () => Promise<void>) =>
