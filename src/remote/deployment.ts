@@ -42,7 +42,10 @@ export interface DeploymentAccess extends Access {
   readonly renamed?: ReadonlyMap<string, string> | undefined;
 }
 
-const PASSWORD_OPTIONS = { server: "--password", sentinel: "--sentinel-password" } as const;
+const PASSWORD_OPTIONS = {
+  server: "REDISCLI_AUTH or --password",
+  sentinel: "--sentinel-password",
+} as const;
 
 /** A sentinel announces itself at this interval. */
 const HELLO_EVERY_MS = 2_000;

@@ -25,6 +25,7 @@ keep working. The command returns when the primary confirms writes in this way.`
 } satisfies CommandTable;
 
 const QUESTION = `Each write will wait for the disks of the majority, and earlier releases cannot run this site.
+The site will always have one shard, so all of its data must fit into one box.
 This cannot be undone. Switch to durable writes? (type 'yes' to accept): `;
 
 /** Returns the exit code: 0 when writes are durable. */

@@ -43,7 +43,7 @@ export async function sendRequest(
   if (!holdsBox(directory)) {
     const reason = findLayout(directory)
       ? `${directory} was created by atoll up without --join, ` +
-        "and this command is for a box of a cluster on several machines"
+        "and this command is for a box of a site; set that box's directory with --dir"
       : `there is no box in ${directory}; set its directory with --dir`;
     return reportError(tool, reason);
   }

@@ -82,7 +82,9 @@ describeWithRedis(
 
     test("without the servers' password the answer is not known", async () => {
       const { code, output } = await check(address(2), "--sentinel-password", "watch");
-      expect(output).toContain(`Not checked: Server ${address(0)}: it needs a password`);
+      expect(output).toContain(
+        `Not checked: Server ${address(0)}: it needs a password; give it with REDISCLI_AUTH`,
+      );
       expect(code, output).toBe(2);
     });
 
