@@ -22,6 +22,7 @@ import type { LinkId } from "./effects.ts";
 import { onVoteRequest } from "./failover/ballot.ts";
 import { onVote, repeatVoteRequest } from "./failover/election.ts";
 import { clearFailure, declareFailed, onFail, onNodeReachable } from "./failover/failure.ts";
+import { tellIfRevoked } from "./failover/granted-lease.ts";
 import { noteOffset } from "./failover/lag.ts";
 import { noteList, noteStance, reviseList } from "./failover/listing.ts";
 import { notePausedOffset, onManualFailoverStart } from "./failover/manual-failover.ts";
@@ -124,6 +125,7 @@ function noteHeader(context: ClusterContext, sender: ClusterNode, message: BusMe
     context.due.save = true;
   }
   sender.replicationOffset = message.replicationOffset;
+  sender.reportsOk = message.state === "ok";
   sender.historyTag = message.historyTag;
   if (message.primaryId !== "") sender.offsetAsReplica = message.replicationOffset;
   if (isTimely) noteOffset(context, sender, message.replicationOffset, message.state === "ok");
@@ -144,6 +146,7 @@ function onPing(
       onMeetFromUnknownNode(context, link, message);
       learnFromGossip(context, body.gossip, null);
     }
+    if (sender !== null) tellIfRevoked(context, link, sender);
     // Report forgotten nodes only to peers that send extensions themselves. Redis 7.0 usually does not, and would log a
     // warning about this extension.
     const mayTell = sender !== null && (message.messageFlags & MessageFlag.extensions) !== 0;
@@ -253,14 +256,6 @@ function noteSlots(
     if (sender.isPrimary) adoptClaim(context, sender, message.configEpoch, message.slots);
     correctStaleClaim(context, sender, message, link);
   }
-  // A failure from before its first slots must not get the sender replaced while it confirms writes.
-  if (
-    sender.isFailed &&
-    sender.failedWithoutSlots &&
-    sender.slotCount > 0 &&
-    message.state === "ok"
-  )
-    clearFailure(context, sender, "it has returned with its first slots");
   if (message.configEpoch === context.myself.configEpoch) resolveEpochCollision(context, sender);
 }
 

@@ -6,7 +6,7 @@
 import { assert } from "../base/assert.ts";
 import type { Death } from "../base/redis/deaths.ts";
 import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
-import { NodeFlag, SLOT_BITMAP_BYTES, type Stance } from "./bus/message.ts";
+import { type BusMessage, NodeFlag, SLOT_BITMAP_BYTES, type Stance } from "./bus/message.ts";
 import type { VoterList } from "./bus/voter-list.ts";
 import type { Durable } from "./durable/state.ts";
 import type { LinkId } from "./effects.ts";
@@ -94,8 +94,6 @@ export class ClusterNode {
   dataReceivedMs = 0;
   /** When we learned that the node has failed, or 0 if that was before this process started. */
   failedMs = 0;
-  /** True if we knew of no slots of this node at that time. */
-  failedWithoutSlots = false;
   /**
    * When this primary began to announce a lower config epoch than the one we know for it (`old-file.ts`), or 0 if it
    * does not.
@@ -112,6 +110,12 @@ export class ClusterNode {
   votedMs = 0;
   /** The ID of this primary's replica that we last voted for. It is cleared when one of its replicas takes over. */
   votedFor = "";
+  /** True if its last full message had the cluster state ok. */
+  reportsOk = false;
+  /** When we were last ready to replace this primary (`failover/granted-lease.ts`). */
+  leaseRevokedMs = 0;
+  /** This replica's request for our vote, while that waits for the end of its primary's lease. */
+  heldRequest: { readonly message: BusMessage; readonly link: Link } | null = null;
   /** Since when this primary has had no working replica. */
   orphanedMs = 0;
   replicationOffset = 0;

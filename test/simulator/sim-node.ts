@@ -639,6 +639,8 @@ export class SimNode implements Host, Owner {
     // The core may have won an election whose effects still wait for the disk.
     if (!this.data.up || this.data.isReplica) return false;
     if (this.isAsleep || this.paused || this.lacksLease || this.leaving.has(slot)) return false;
+    // The next write would notice the end of the lease, even before a tick does.
+    if (this.clockMs >= this.core.leaseEndMs && !this.world.sabotage.skipsLeaseCheck) return false;
     if ((this.core.durable?.service ?? "confirming") !== "confirming") return false;
     return this.owns(slot) && this.core.queries.state === "ok";
   }

@@ -12,6 +12,7 @@ import { hasSlot } from "../slots/slot-bitmap.ts";
 import type { ClusterNode, Link } from "../state.ts";
 import { maySucceedEarly } from "./death.ts";
 import { postponeElection } from "./election.ts";
+import { revokeLease } from "./granted-lease.ts";
 import { isHandingOver } from "./hand-over.ts";
 
 /** Handles a replica's request for our vote. Votes if all rules allow it, else logs the first rule that does not. */
@@ -22,6 +23,7 @@ export function onVoteRequest(
   link: Link,
 ): void {
   const { state, myself, election, nowMs } = context;
+  sender.heldRequest = null;
   if (sender.primary === myself) context.candidate = { node: sender, requestedMs: nowMs };
   const competes = election.requested && request.currentEpoch >= election.epoch;
   if (competes && sender.primary !== myself.primary) election.rivals.add(sender.id);
@@ -31,6 +33,10 @@ export function onVoteRequest(
     context.log("warning", `Failover auth denied to ${sender.id}: ${refusal}`);
     // The candidate may have missed its dead primary's last config epoch. Tell it now, or all its requests are refused.
     correctStaleClaim(context, sender, request);
+    return;
+  }
+  if (!isForced(request) && !revokeLease(context, sender.primary)) {
+    sender.heldRequest = { message: request, link };
     return;
   }
   state.lastVoteEpoch = state.currentEpoch;
@@ -45,6 +51,17 @@ export function onVoteRequest(
   // cannot vote again in this epoch.
   context.send(link, context.message({ type: "failoverAuthAck" }));
   context.log("warning", `Failover auth granted to ${sender.id} for epoch ${state.currentEpoch}`);
+}
+
+/** Judges the requests again that wait for the end of a lease. A candidate repeats its request on a new link. */
+export function reviewHeldRequests(context: ClusterContext): void {
+  const { nodeList, links } = context.state;
+  for (const node of nodeList) {
+    const held = node.heldRequest;
+    if (held === null) continue;
+    if (links.has(held.link.id)) onVoteRequest(context, node, held.message, held.link);
+    else node.heldRequest = null;
+  }
 }
 
 function voteRefusal(

@@ -26,6 +26,7 @@ import { broadcastPong, sendPing } from "../membership/gossip.ts";
 import { becomePrimary } from "../membership/roles.ts";
 import { nextEpoch } from "../slots/epochs.ts";
 import type { ClusterNode, Link } from "../state.ts";
+import { revokeLease } from "./granted-lease.ts";
 import { continueList } from "./listing.ts";
 import { resetManualFailover } from "./manual-failover.ts";
 import { hasFallenSilent } from "./silence.ts";
@@ -247,6 +248,7 @@ function winElection(context: ClusterContext): void {
     requestVotes(context);
     return;
   }
+  if (!context.manual.canStart && !revokeLease(context, myself.primary)) return;
   context.log("warning", "Failover election won: I'm the new master.");
   if (myself.configEpoch < election.epoch) {
     myself.configEpoch = election.epoch;

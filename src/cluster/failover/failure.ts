@@ -124,7 +124,6 @@ function onOwnFailure(context: ClusterContext, senderId: string): void {
 function setFailed(context: ClusterContext, node: ClusterNode): void {
   node.flags = (node.flags & ~NodeFlag.pfail) | NodeFlag.fail;
   node.failedMs = context.nowMs;
-  node.failedWithoutSlots = node.slotCount === 0;
   countFailure(context, node);
   // The election need not wait for the next tick.
   if (node === context.myself.primary && hasFallenSilent(context, node))

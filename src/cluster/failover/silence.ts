@@ -8,7 +8,7 @@
  * 3. When such failures repeat, the cause is probably a poor network or an overloaded machine, and elections only
  *    disconnect clients. So rule 2 applies `quickFailureBurst` times in a row, and then only after a time without them.
  * 4. A site's primary that is cut off confirms writes until its lease ends. It is not suspected before that, however
- *    short the node timeout is, so that a slot never has two primaries.
+ *    short the node timeout is, because no replica may take over until then (`granted-lease.ts`).
  */
 
 import { boxSilenceMs } from "../../base/limits.ts";

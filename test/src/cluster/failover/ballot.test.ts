@@ -93,23 +93,6 @@ describe("votes (Replica election and promotion)", () => {
     expect(logs(request(rival, 7))).toEqual([`Failover auth denied to ${rival}: its master is up`]);
   });
 
-  test.each(["itself", "another node"])(
-    "a primary that failed without slots is not replaced when it returns with slots, as told by %s",
-    (source) => {
-      teller.hear(replica, ping("ping"), { primaryId: "", slots: new Uint8Array(2048) });
-      teller.hear(b, { type: "fail", nodeId: replica });
-      teller.nowMs += 100;
-      const slots = new Uint8Array(2048).fill(1, 2047);
-      if (source !== "itself")
-        teller.hear(b, { type: "update", nodeId: replica, configEpoch: 6, slots });
-      teller.hear(replica, ping("ping"), { primaryId: "", currentEpoch: 6, configEpoch: 6, slots });
-      teller.hear(rival, ping("ping"), { primaryId: replica });
-      expect(logs(request(rival, 7))).toEqual([
-        `Failover auth denied to ${rival}: its master is up`,
-      ]);
-    },
-  );
-
   test("a primary that is up is replaced only with FORCEACK", () => {
     teller = new Teller(threePrimaries()).connect();
     expect(logs(request(replica, 6))).toEqual([

@@ -93,6 +93,20 @@ describe("a replica", () => {
     expect(teller.core.queries.claim?.slots).toEqual(slotsOf([100, 199]));
   });
 
+  test("in a site, takes over only when the primary that it still hears has stopped serving", () => {
+    const teller = replicaOfA({ nodeTimeoutMs: 5000 });
+    teller.handle({ kind: "site", voterIds: null, isUnfit: false });
+    teller.hear(b, { type: "fail", nodeId: a });
+    teller.hear(a, ping("ping"));
+    teller.wait(1100);
+    for (const voter of [b, c])
+      teller.hear(voter, { type: "failoverAuthAck" }, { currentEpoch: 6 });
+    expect(teller.core.queries.primaryId).toBe(a);
+    teller.hear(a, ping("ping"), { state: "fail" });
+    teller.tick();
+    expect(teller.core.queries.primaryId).toBeNull();
+  });
+
   test("asks again on a new link, while that vote is missing and can still count", () => {
     const teller = replicaOfA({ nodeTimeoutMs: 5000 });
     const sentOnNewLink = (id: string): string[] => {
