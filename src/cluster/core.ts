@@ -220,7 +220,8 @@ export class ClusterCore {
         // Recount the voters now. The lease and elections need the new count even during the startup delay, in which
         // `updateHealth` does not recount them.
         chooseElectorate(context);
-        context.due.updateHealth = true;
+        // The first check starts that delay, which must not begin before the data is loaded.
+        if (context.health.firstCheckMs !== 0) context.due.updateHealth = true;
         return;
       case "absences":
         noteDeaths(context, event.deaths);

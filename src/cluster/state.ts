@@ -6,7 +6,7 @@
 import { assert } from "../base/assert.ts";
 import type { Death } from "../base/redis/deaths.ts";
 import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
-import { type BusMessage, NodeFlag, SLOT_BITMAP_BYTES, type Stance } from "./bus/message.ts";
+import { NodeFlag, SLOT_BITMAP_BYTES, type Stance } from "./bus/message.ts";
 import type { VoterList } from "./bus/voter-list.ts";
 import type { Durable } from "./durable/state.ts";
 import type { LinkId } from "./effects.ts";
@@ -112,10 +112,10 @@ export class ClusterNode {
   votedFor = "";
   /** True if its last full message had the cluster state ok. */
   reportsOk = false;
-  /** When we were last ready to replace this primary (`failover/granted-lease.ts`). */
-  leaseRevokedMs = 0;
-  /** This replica's request for our vote, while that waits for the end of its primary's lease. */
-  heldRequest: { readonly message: BusMessage; readonly link: Link } | null = null;
+  /** Until when we do not renew this primary's lease (`failover/granted-lease.ts`). */
+  leaseRevokedUntilMs = 0;
+  /** Our vote for this replica, while its delivery waits for the end of its primary's lease. */
+  heldVote: { readonly epoch: number; readonly expiresMs: number } | null = null;
   /** Since when this primary has had no working replica. */
   orphanedMs = 0;
   replicationOffset = 0;

@@ -5,7 +5,7 @@
 
 import { NodeFlag } from "./bus/message.ts";
 import type { ClusterContext } from "./context.ts";
-import { reviewHeldRequests } from "./failover/ballot.ts";
+import { sendHeldVotes } from "./failover/ballot.ts";
 import { advanceElection } from "./failover/election.ts";
 import { markFailingIfAgreed, suspectIfOverdue } from "./failover/failure.ts";
 import { advanceHandOver } from "./failover/hand-over.ts";
@@ -95,7 +95,7 @@ function doFullTick(context: ClusterContext): void {
   followGrandPrimary(context);
   watchOwnFile(context);
   advanceHandOver(context);
-  reviewHeldRequests(context);
+  sendHeldVotes(context);
   watchCandidates(context);
   reviseList(context);
   if (myself.isReplica && myself.primary !== null) replicate(context, myself.primary);

@@ -11,7 +11,7 @@ import { correctStaleClaim } from "../slots/claims.ts";
 import { hasSlot } from "../slots/slot-bitmap.ts";
 import type { ClusterNode, Link } from "../state.ts";
 import { maySucceedEarly } from "./death.ts";
-import { postponeElection } from "./election.ts";
+import { electionTimeoutMs, postponeElection } from "./election.ts";
 import { revokeLease } from "./granted-lease.ts";
 import { isHandingOver } from "./hand-over.ts";
 
@@ -23,7 +23,6 @@ export function onVoteRequest(
   link: Link,
 ): void {
   const { state, myself, election, nowMs } = context;
-  sender.heldRequest = null;
   if (sender.primary === myself) context.candidate = { node: sender, requestedMs: nowMs };
   const competes = election.requested && request.currentEpoch >= election.epoch;
   if (competes && sender.primary !== myself.primary) election.rivals.add(sender.id);
@@ -35,10 +34,6 @@ export function onVoteRequest(
     correctStaleClaim(context, sender, request);
     return;
   }
-  if (!isForced(request) && !revokeLease(context, sender.primary)) {
-    sender.heldRequest = { message: request, link };
-    return;
-  }
   state.lastVoteEpoch = state.currentEpoch;
   if (sender.primary !== null) {
     sender.primary.votedMs = nowMs;
@@ -47,20 +42,26 @@ export function onVoteRequest(
   if (context.electorate.votersCompete) postponeElection(context);
   // Effects put the save before the send. A vote that is not saved could be forgotten and given twice.
   context.due.save = true;
+  const maySend = isForced(request) || revokeLease(context, sender.primary);
+  const expiresMs = nowMs + electionTimeoutMs(context);
+  sender.heldVote = maySend ? null : { epoch: state.currentEpoch, expiresMs };
   // Reply on the link that carried the request. Our outbound link to the replica may be missing or broken, and we
   // cannot vote again in this epoch.
-  context.send(link, context.message({ type: "failoverAuthAck" }));
+  if (maySend) context.send(link, context.message({ type: "failoverAuthAck" }));
   context.log("warning", `Failover auth granted to ${sender.id} for epoch ${state.currentEpoch}`);
 }
 
-/** Judges the requests again that wait for the end of a lease. A candidate repeats its request on a new link. */
-export function reviewHeldRequests(context: ClusterContext): void {
-  const { nodeList, links } = context.state;
-  for (const node of nodeList) {
-    const held = node.heldRequest;
-    if (held === null) continue;
-    if (links.has(held.link.id)) onVoteRequest(context, node, held.message, held.link);
-    else node.heldRequest = null;
+/** Sends the votes that have waited for the end of a lease. Each still belongs to the epoch in which we gave it. */
+export function sendHeldVotes(context: ClusterContext): void {
+  for (const node of context.state.nodeList) {
+    const { heldVote, inboundLink } = node;
+    if (heldVote === null) continue;
+    if (context.nowMs > heldVote.expiresMs) node.heldVote = null;
+    else if (inboundLink !== null && revokeLease(context, node.primary)) {
+      node.heldVote = null;
+      const vote = context.message({ type: "failoverAuthAck" });
+      context.send(inboundLink, { ...vote, currentEpoch: heldVote.epoch });
+    }
   }
 }
 

@@ -154,6 +154,7 @@ function clearFailureIfAllowed(context: ClusterContext, node: ClusterNode): void
     clearFailure(context, node, "master without replicas is reachable again");
     return;
   }
+  if (node.replicas.some(({ heldVote }) => heldVote !== null)) return;
   // A primary that still owns its slots after this time was not replaced: no other node will serve them.
   const quietMs = context.options.nodeTimeoutMs * failUndoNodeTimeouts;
   if (node.isPrimary && context.nowMs - node.failedMs > quietMs) {

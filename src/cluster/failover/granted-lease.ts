@@ -3,9 +3,9 @@
  * reports behind it are from different moments, and the primary may have returned since.
  *
  * 1. A node takes no part in replacing a failed primary while that primary may still have a lease from it. A voter
- *    holds the request back, and a candidate delays its victory.
- * 2. During the election, the node sends FAIL to that primary before it answers any of its pings. So the primary
- *    stops serving instead of renewing its lease, and the wait ends.
+ *    decides at once but sends its vote later, and a candidate delays its victory.
+ * 2. During that wait and for `leaseMs` after it, the node sends FAIL to the primary before it answers a ping. So the
+ *    primary stops serving instead of renewing its lease. The time is short, because the candidate may never win.
  *
  * The durable mode needs neither rule, because a replaced primary cannot confirm a write there.
  */
@@ -13,20 +13,24 @@ import type { ClusterContext } from "../context.ts";
 import { leaseMs } from "../limits.ts";
 import type { ClusterNode, Link } from "../state.ts";
 
-function mayHoldLease({ site, state, nowMs }: ClusterContext, primary: ClusterNode): boolean {
-  if (site === null || state.activeDurableCore !== null || !primary.isFailed) return false;
+function mayHoldLease({ nowMs }: ClusterContext, primary: ClusterNode): boolean {
   return primary.slotCount > 0 && primary.reportsOk && nowMs - primary.dataReceivedMs <= leaseMs;
 }
 
 /** Ends the renewals of this primary's lease. Returns false while rule 1 demands a wait. */
 export function revokeLease(context: ClusterContext, primary: ClusterNode | null): boolean {
-  if (primary === null) return true;
-  primary.leaseRevokedMs = context.nowMs;
+  const { site, state, nowMs } = context;
+  if (site === null || state.activeDurableCore !== null || primary?.isFailed !== true) return true;
+  primary.leaseRevokedUntilMs = nowMs + leaseMs;
   return !mayHoldLease(context, primary);
+}
+
+function isLeaseRevoked({ nowMs }: ClusterContext, primary: ClusterNode): boolean {
+  return primary.isFailed && nowMs < primary.leaseRevokedUntilMs;
 }
 
 /** Rule 2. Must be called before the pong is sent on this link. */
 export function tellIfRevoked(context: ClusterContext, link: Link, sender: ClusterNode): void {
-  if (context.nowMs - sender.leaseRevokedMs <= leaseMs && mayHoldLease(context, sender))
+  if (isLeaseRevoked(context, sender) && mayHoldLease(context, sender))
     context.send(link, context.message({ type: "fail", nodeId: sender.id }));
 }

@@ -6,6 +6,7 @@ import {
   kinds,
   ping,
   replica,
+  rival,
   Teller,
   threePrimaries,
 } from "../../../support/cluster/core.ts";
@@ -35,4 +36,22 @@ test("a primary that still pings learns of its failure before the pong, and the 
   expect(sent.slice(0, 2)).toEqual(["send fail", "send pong"]);
   teller.hear(a, ping("ping"), { state: "fail" });
   expect(kinds(teller.tick())).toContain(VOTE);
+});
+
+test("the vote stays with the first candidate and its epoch, even if the failure grows old", () => {
+  const teller = asked();
+  teller.wait(1000);
+  teller.hear(rival, { type: "failoverAuthRequest" }, { currentEpoch: 7 });
+  teller.core.context.state.find(a).failedMs -= 60_000;
+  teller.pong(a);
+  expect(kinds(teller.tick())).not.toContain(VOTE);
+  teller.hear(a, ping("ping"), { state: "fail" });
+  const votes = teller.tick().filter(({ message }) => message?.body.type === "failoverAuthAck");
+  expect(votes.map(({ message }) => message.currentEpoch)).toEqual([6]);
+});
+
+test("learning of its site does not start a node's delay before its first writes", () => {
+  const teller = new Teller(threePrimaries());
+  teller.handle({ kind: "site", voterIds: null, isUnfit: false });
+  expect(teller.core.context.health.firstCheckMs).toBe(0);
 });
