@@ -231,6 +231,8 @@ function voteRequest(context: ClusterContext): BusMessage[] {
   const { primary } = context.myself;
   // A failure from before our start is not announced: the primary may have returned since.
   if (primary?.isFailed !== true || primary.failedMs === 0) return [request];
+  // A primary with the only vote ignores the announcement. Two replicas would renew each other's FAIL flag for ever.
+  if (context.electorate.voterCount === 1 && context.electorate.hasVote(primary)) return [request];
   // Send FAIL before the request, because a voter that does not know of the primary's failure yet would refuse.
   return [context.message({ type: "fail", nodeId: primary.id }), request];
 }

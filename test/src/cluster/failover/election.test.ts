@@ -107,6 +107,15 @@ describe("a replica", () => {
     expect(teller.core.queries.primaryId).toBeNull();
   });
 
+  test("does not spread the failure of a primary that has the only vote", () => {
+    const teller = replicaOfA({ nodeTimeoutMs: 5000 });
+    teller.handle({ kind: "site", voterIds: [a], isUnfit: false });
+    teller.hear(a, { type: "fail", nodeId: a });
+    const sent = kinds(teller.wait(1100));
+    expect(sent).toContain("send failoverAuthRequest");
+    expect(sent).not.toContain("send fail");
+  });
+
   test("asks again on a new link, while that vote is missing and can still count", () => {
     const teller = replicaOfA({ nodeTimeoutMs: 5000 });
     const sentOnNewLink = (id: string): string[] => {
