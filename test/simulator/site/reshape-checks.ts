@@ -10,6 +10,7 @@ export class ReshapeChecks {
   /** No shard may have fewer copies. A copy on a box that is switched off counts. */
   copiesMin = 1;
   comparesVoters = true;
+  demandsRoom = true;
   private isStopped = false;
   private readonly weakened = new Set<BoxNode>();
 
@@ -39,7 +40,7 @@ export class ReshapeChecks {
     const { world } = this.site;
     // A ceiling that only just covers the data would refuse the next writes.
     const hasRoom = usedBytes + 2 ** 20 < limitBytes;
-    demand(hasRoom, () => `${name} is full\n${world.describe()}`);
+    demand(hasRoom || !this.demandsRoom, () => `${name} is full\n${world.describe()}`);
     const replicas = nodes.filter(({ primaryId }) => primaryId === owner.id);
     for (const replica of replicas.filter(knowsVoters)) {
       const isSafe =

@@ -250,11 +250,15 @@ export function outgrown(reshaper: Reshaper): void {
   reshaper.insist(threeShards);
   reshaper.finish(threeShards);
   reshaper.insist(oneShard);
+  // The data doubles within one round of the keepers, so the limits need a moment to follow.
+  reshaper.checks.demandsRoom = false;
   while (world.slotBytes * SLOT_COUNT < 340 * megabyte) {
     world.slotBytes *= 1.05;
     world.run(30);
   }
-  world.run(6000);
+  world.run(1000);
+  reshaper.checks.demandsRoom = true;
+  world.run(5000);
   demand(!reshaper.isDone, () => "the data cannot fit one shard");
   reshaper.insist(threeShards);
   reshaper.finish(threeShards);
