@@ -115,6 +115,9 @@ compose stop box
 says 0 docker wait atoll-box-1
 compose start box
 soon says PONG logs_in "$newer"
+# The site is at risk until the unit has the new secret, too.
+cp site.key /etc/atoll/site.key
+systemctl reload atoll-site
 is_whole
 ok "the box follows its secret's file after >> and cp; after sed -i and mv, only when it restarts"
 
