@@ -106,7 +106,7 @@ export class ClusterNode {
   introducedMs = 0;
   /** When we last tried to connect to the node by its hostname. */
   lookedUpMs = 0;
-  /** When we last voted for a replica of this primary. */
+  /** When we last gave or delivered a vote for a replica of this primary. */
   votedMs = 0;
   /** The ID of this primary's replica that we last voted for. It is cleared when one of its replicas takes over. */
   votedFor = "";
@@ -114,8 +114,8 @@ export class ClusterNode {
   reportsOk = false;
   /** Until when we do not renew this primary's lease (`failover/granted-lease.ts`). */
   leaseRevokedUntilMs = 0;
-  /** Our vote for this replica, while its delivery waits for the end of its primary's lease. */
-  heldVote: { readonly epoch: number; readonly expiresMs: number } | null = null;
+  /** The epoch of our vote for `votedFor` while its delivery waits for the end of this primary's lease, or else 0. */
+  heldVoteEpoch = 0;
   /** Since when this primary has had no working replica. */
   orphanedMs = 0;
   replicationOffset = 0;

@@ -11,7 +11,7 @@ import { correctStaleClaim } from "../slots/claims.ts";
 import { hasSlot } from "../slots/slot-bitmap.ts";
 import type { ClusterNode, Link } from "../state.ts";
 import { maySucceedEarly } from "./death.ts";
-import { electionTimeoutMs, postponeElection } from "./election.ts";
+import { postponeElection, voteLifetimeMs } from "./election.ts";
 import { revokeLease } from "./granted-lease.ts";
 import { isHandingOver } from "./hand-over.ts";
 
@@ -35,33 +35,45 @@ export function onVoteRequest(
     return;
   }
   state.lastVoteEpoch = state.currentEpoch;
-  if (sender.primary !== null) {
-    sender.primary.votedMs = nowMs;
-    sender.primary.votedFor = sender.id;
-  }
-  if (context.electorate.votersCompete) postponeElection(context);
   // Effects put the save before the send. A vote that is not saved could be forgotten and given twice.
   context.due.save = true;
-  const maySend = isForced(request) || revokeLease(context, sender.primary);
-  const expiresMs = nowMs + electionTimeoutMs(context);
-  sender.heldVote = maySend ? null : { epoch: state.currentEpoch, expiresMs };
+  const { primary } = sender;
+  const maySend = isForced(request) || revokeLease(context, primary);
+  if (primary !== null) {
+    primary.votedFor = sender.id;
+    // This replaces a vote that is still held for another replica, so the two never arrive together.
+    primary.heldVoteEpoch = maySend ? 0 : state.currentEpoch;
+  }
+  beginPause(context, primary);
   // Reply on the link that carried the request. Our outbound link to the replica may be missing or broken, and we
   // cannot vote again in this epoch.
   if (maySend) context.send(link, context.message({ type: "failoverAuthAck" }));
   context.log("warning", `Failover auth granted to ${sender.id} for epoch ${state.currentEpoch}`);
 }
 
+/** Gives the candidate that has our vote some time to win, in which we support no other replica of its primary. */
+function beginPause(context: ClusterContext, primary: ClusterNode | null): void {
+  if (primary !== null) primary.votedMs = context.nowMs;
+  if (context.electorate.votersCompete) postponeElection(context);
+}
+
 /** Sends the votes that have waited for the end of a lease. Each still belongs to the epoch in which we gave it. */
 export function sendHeldVotes(context: ClusterContext): void {
-  for (const node of context.state.nodeList) {
-    const { heldVote, inboundLink } = node;
-    if (heldVote === null) continue;
-    if (context.nowMs > heldVote.expiresMs) node.heldVote = null;
-    else if (inboundLink !== null && revokeLease(context, node.primary)) {
-      node.heldVote = null;
-      const vote = context.message({ type: "failoverAuthAck" });
-      context.send(inboundLink, { ...vote, currentEpoch: heldVote.epoch });
+  const { state, nowMs } = context;
+  for (const primary of state.nodeList) {
+    if (primary.heldVoteEpoch === 0) continue;
+    const candidate = state.find(primary.votedFor);
+    const isExpired = nowMs - primary.votedMs > voteLifetimeMs(context);
+    if (candidate === null || !primary.isFailed || isExpired) {
+      primary.heldVoteEpoch = 0;
+      continue;
     }
+    const link = candidate.inboundLink ?? candidate.link;
+    if (!revokeLease(context, primary) || link?.open !== true) continue;
+    const vote = context.message({ type: "failoverAuthAck" });
+    context.send(link, { ...vote, currentEpoch: primary.heldVoteEpoch });
+    primary.heldVoteEpoch = 0;
+    beginPause(context, primary);
   }
 }
 

@@ -16,6 +16,7 @@ import {
   electionTimeoutMinMs,
   electionTimeoutNodeTimeouts,
   leaseMs,
+  leaseWaitMsMax,
   manualFailoverMarginMs,
   singleCandidateDelayMs,
   splitVoteDelayMs,
@@ -57,15 +58,14 @@ export function advanceElection(context: ClusterContext): void {
     logCannotFailover(context, obstacle);
     return;
   }
-  const timeoutMs = electionTimeoutMs(context);
   const ageMs = nowMs - election.startMs;
-  if (ageMs > timeoutMs * 2) {
+  if (ageMs > 2 * (isEarly ? earlyElectionTimeoutMs : electionTimeoutMs(context))) {
     scheduleElection(context);
     return;
   }
   updateRank(context);
   if (nowMs < election.startMs) logCannotFailover(context, "waitingDelay");
-  else if (ageMs > timeoutMs) logCannotFailover(context, "expired");
+  else if (hasExpired(context)) logCannotFailover(context, "expired");
   else if (!election.requested) requestVotes(context);
   else if (hasMajority(context)) winElection(context);
   else if (ageMs >= splitVoteRetryMs(context)) retryElection(context);
@@ -116,9 +116,19 @@ export function postponeElection(context: ClusterContext): void {
   election.startMs = nowMs + pace.votePauseMs() + election.rank * pace.delayPerRankMs;
 }
 
-export function electionTimeoutMs({ options, election }: ClusterContext): number {
-  if (election.isEarly) return earlyElectionTimeoutMs;
+function electionTimeoutMs({ options }: ClusterContext): number {
   return Math.max(options.nodeTimeoutMs * electionTimeoutNodeTimeouts, electionTimeoutMinMs);
+}
+
+/** Returns for how long after its request a candidate can win, unless its election is an early one. */
+export function voteLifetimeMs(context: ClusterContext): number {
+  return Math.max(electionTimeoutMs(context), context.site === null ? 0 : leaseWaitMsMax);
+}
+
+function hasExpired(context: ClusterContext): boolean {
+  const { election, nowMs } = context;
+  const lifetimeMs = election.isEarly ? earlyElectionTimeoutMs : voteLifetimeMs(context);
+  return nowMs - election.startMs > lifetimeMs;
 }
 
 function scheduleElection(context: ClusterContext): void {
@@ -214,8 +224,8 @@ function requestVotes(context: ClusterContext): void {
 
 /** Asks for a missing vote on a link that has just connected. The first request may have had no link to travel on. */
 export function repeatVoteRequest(context: ClusterContext, voter: ClusterNode, link: Link): void {
-  const { election, state, nowMs } = context;
-  if (!election.requested || nowMs - election.startMs > electionTimeoutMs(context)) return;
+  const { election, state } = context;
+  if (!election.requested || hasExpired(context)) return;
   // The current epoch has moved on since our election began. A repeated request would carry the new epoch in its
   // header, and take a vote away from another replica.
   if (election.epoch !== state.currentEpoch) return;

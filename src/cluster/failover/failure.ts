@@ -12,6 +12,7 @@ import { NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
 import { failReportNodeTimeouts, failUndoNodeTimeouts } from "../limits.ts";
 import type { ClusterNode } from "../state.ts";
+import { isLeaseRevoked } from "./granted-lease.ts";
 import { hasSuccessor } from "./hand-over.ts";
 import { distrustRole } from "./health.ts";
 import { mayOnlyStartLate, onLeftBehind } from "./own-file.ts";
@@ -154,7 +155,8 @@ function clearFailureIfAllowed(context: ClusterContext, node: ClusterNode): void
     clearFailure(context, node, "master without replicas is reachable again");
     return;
   }
-  if (node.replicas.some(({ heldVote }) => heldVote !== null)) return;
+  // We have stopped this primary for an election, which needs the FAIL flag until it has ended.
+  if (isLeaseRevoked(context, node)) return;
   // A primary that still owns its slots after this time was not replaced: no other node will serve them.
   const quietMs = context.options.nodeTimeoutMs * failUndoNodeTimeouts;
   if (node.isPrimary && context.nowMs - node.failedMs > quietMs) {

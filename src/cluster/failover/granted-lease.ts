@@ -6,15 +6,18 @@
  *    decides at once but sends its vote later, and a candidate delays its victory.
  * 2. During that wait and for `leaseMs` after it, the node sends FAIL to the primary before it answers a ping. So the
  *    primary stops serving instead of renewing its lease. The time is short, because the candidate may never win.
+ * 3. The wait does not spoil the election. The node keeps the FAIL flag meanwhile, and votes count for at least
+ *    `leaseWaitMsMax`, however short the node timeout is.
  *
- * The durable mode needs neither rule, because a replaced primary cannot confirm a write there.
+ * The durable mode needs none of these rules, because a replaced primary cannot confirm a write there.
  */
 import type { ClusterContext } from "../context.ts";
 import { leaseMs } from "../limits.ts";
 import type { ClusterNode, Link } from "../state.ts";
+import { hasFallenSilent } from "./silence.ts";
 
-function mayHoldLease({ nowMs }: ClusterContext, primary: ClusterNode): boolean {
-  return primary.slotCount > 0 && primary.reportsOk && nowMs - primary.dataReceivedMs <= leaseMs;
+function mayHoldLease(context: ClusterContext, primary: ClusterNode): boolean {
+  return primary.slotCount > 0 && primary.reportsOk && !hasFallenSilent(context, primary);
 }
 
 /** Ends the renewals of this primary's lease. Returns false while rule 1 demands a wait. */
@@ -25,7 +28,7 @@ export function revokeLease(context: ClusterContext, primary: ClusterNode | null
   return !mayHoldLease(context, primary);
 }
 
-function isLeaseRevoked({ nowMs }: ClusterContext, primary: ClusterNode): boolean {
+export function isLeaseRevoked({ nowMs }: ClusterContext, primary: ClusterNode): boolean {
   return primary.isFailed && nowMs < primary.leaseRevokedUntilMs;
 }
 

@@ -93,8 +93,9 @@ describe("a replica", () => {
     expect(teller.core.queries.claim?.slots).toEqual(slotsOf([100, 199]));
   });
 
-  test("in a site, takes over only when the primary that it still hears has stopped serving", () => {
-    const teller = replicaOfA({ nodeTimeoutMs: 5000 });
+  /** Returns a replica of a site that has its majority, but has heard its primary within the length of a lease. */
+  function electedBesidePrimary(nodeTimeoutMs: number): Teller {
+    const teller = replicaOfA({ nodeTimeoutMs });
     teller.handle({ kind: "site", voterIds: null, isUnfit: false });
     teller.hear(b, { type: "fail", nodeId: a });
     teller.hear(a, ping("ping"));
@@ -102,8 +103,29 @@ describe("a replica", () => {
     for (const voter of [b, c])
       teller.hear(voter, { type: "failoverAuthAck" }, { currentEpoch: 6 });
     expect(teller.core.queries.primaryId).toBe(a);
+    return teller;
+  }
+
+  test("in a site, takes over only when the primary that it still hears has stopped serving", () => {
+    const teller = electedBesidePrimary(5000);
     teller.hear(a, ping("ping"), { state: "fail" });
     teller.tick();
+    expect(teller.core.queries.primaryId).toBeNull();
+  });
+
+  test("keeps its majority while it waits for the lease, even if the primary's failure grows old", () => {
+    const teller = electedBesidePrimary(5000);
+    teller.core.context.state.find(a).failedMs -= 60_000;
+    teller.pong(a, { state: "fail" });
+    teller.tick();
+    expect(teller.core.queries.primaryId).toBeNull();
+  });
+
+  test("keeps its majority while it waits for the lease, even if the node timeout is short", () => {
+    const teller = electedBesidePrimary(1000);
+    teller.wait(600);
+    teller.hear(a, ping("ping"));
+    teller.wait(1900);
     expect(teller.core.queries.primaryId).toBeNull();
   });
 

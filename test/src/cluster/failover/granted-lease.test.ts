@@ -4,6 +4,7 @@ import {
   a,
   b,
   kinds,
+  logs,
   ping,
   replica,
   rival,
@@ -14,8 +15,7 @@ import {
 const VOTE = "send failoverAuthAck";
 
 /** A voter that has just renewed the lease of `a`, and is then asked to replace it. */
-function asked() {
-  const teller = new Teller(threePrimaries()).connect();
+function asked(teller = new Teller(threePrimaries()).connect()) {
   teller.handle({ kind: "site", voterIds: null, isUnfit: false });
   teller.hear(a, ping("ping"));
   teller.hear(b, { type: "fail", nodeId: a });
@@ -48,6 +48,63 @@ test("the vote stays with the first candidate and its epoch, even if the failure
   teller.hear(a, ping("ping"), { state: "fail" });
   const votes = teller.tick().filter(({ message }) => message?.body.type === "failoverAuthAck");
   expect(votes.map(({ message }) => message.currentEpoch)).toEqual([6]);
+});
+
+const epochsOfVotes = (effects) =>
+  effects
+    .filter(({ message }) => message?.body.type === "failoverAuthAck")
+    .map(({ message }) => message.currentEpoch);
+
+/** The primary pings just before the wait would have ended, so the vote is due after about 3.4 seconds. */
+function prolongWait(teller) {
+  teller.wait(leaseMs - 300);
+  teller.hear(a, ping("ping"));
+}
+
+test("a held vote takes our own link if the candidate's link has closed", () => {
+  const teller = asked();
+  teller.hangUp(replica);
+  teller.hear(a, ping("ping"), { state: "fail" });
+  const vote = teller.tick().find(({ message }) => message?.body.type === "failoverAuthAck");
+  expect(vote.linkId).toBe(teller.links.get(replica));
+});
+
+test("a held vote outlasts the longest wait, although the node timeout is short", () => {
+  const teller = asked();
+  prolongWait(teller);
+  expect(epochsOfVotes(teller.wait(leaseMs + 100))).toEqual([6]);
+});
+
+test("an early election of the voter's own does not shorten the life of a held vote", () => {
+  const teller = new Teller(threePrimaries(), { nodeTimeoutMs: 5000 }).connect();
+  teller.core.context.election.isEarly = true;
+  asked(teller);
+  prolongWait(teller);
+  expect(epochsOfVotes(teller.wait(leaseMs + 100))).toEqual([6]);
+});
+
+test("a vote for a rival replaces the held one", () => {
+  const teller = asked();
+  prolongWait(teller);
+  teller.wait(600);
+  teller.hear(rival, { type: "failoverAuthRequest" }, { currentEpoch: 7 });
+  teller.hear(a, ping("ping"), { state: "fail" });
+  expect(epochsOfVotes(teller.wait(500))).toEqual([7]);
+});
+
+test("the pause between votes for two replicas begins when the held vote is sent", () => {
+  const teller = asked();
+  prolongWait(teller);
+  teller.wait(leaseMs + 100);
+  const effects = teller.hear(rival, { type: "failoverAuthRequest" }, { currentEpoch: 7 });
+  expect(logs(effects)).toEqual([expect.stringContaining("can't vote about this master before")]);
+});
+
+test("a held vote is dropped if the primary has recovered while the voter stood still", () => {
+  const teller = asked();
+  teller.nowMs += 2100;
+  teller.pong(a);
+  expect(epochsOfVotes(teller.wait(leaseMs + 100))).toEqual([]);
 });
 
 test("learning of its site does not start a node's delay before its first writes", () => {
