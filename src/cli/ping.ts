@@ -5,6 +5,7 @@ import { messageOf } from "../base/attempt.ts";
 import { fromByteText } from "../base/bytes/bytes.ts";
 import { PORT_MAX } from "../base/net/ip.ts";
 import { type CommandTable, text, withDefault } from "../base/tools/option-rows.ts";
+import { withLoginAdvice } from "../remote/call-failure.ts";
 import { withOptionalPassword } from "../remote/login.ts";
 import { RespClient } from "../remote/resp-client.ts";
 import { isStatus } from "../resp/reply.ts";
@@ -47,7 +48,7 @@ export async function ping(argv: readonly string[]): Promise<number> {
     values.dir === undefined
       ? await RespClient.once({ ...server, ...withOptionalPassword(login) }, ask).catch(messageOf)
       : await (await import("../box/health.ts")).healthProblem(values.dir);
-  if (problem !== undefined) return reportError("ping", problem);
+  if (problem !== undefined) return reportError("ping", withLoginAdvice(problem));
   // To create `process.stdout` takes as long as all the rest.
   writeSync(1, "PONG\n");
   return 0;

@@ -20,6 +20,22 @@ const refusals = [
 
 export type KnownErrorReply = (typeof refusals)[number][0];
 
+export const PASSWORD_ORIGIN = "REDISCLI_AUTH or --password";
+
+/** Returns what to do if this message quotes a server's refusal of the login, or else undefined. */
+export function loginAdvice(message: string): string | undefined {
+  if (/(?:^|\s)NOAUTH /.test(message)) return `Give the password with ${PASSWORD_ORIGIN}.`;
+  if (/(?:^|\s)WRONGPASS /.test(message))
+    return `Give the right password with ${PASSWORD_ORIGIN}, and check --user.`;
+  return undefined;
+}
+
+/** Adds `loginAdvice` to the last message of a tool that has the usual options for a login. */
+export function withLoginAdvice(message: string): string {
+  const advice = loginAdvice(message);
+  return advice === undefined ? message : `${message.replace(/\.*$/, "")}. ${advice}`;
+}
+
 export class CallFailure extends Error {
   constructor(
     readonly code: FailureCode,

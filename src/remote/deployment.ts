@@ -23,7 +23,7 @@ import type { Fleet } from "../deployment/fleet.ts";
 import { type Place, THIS_MACHINE } from "../deployment/groups.ts";
 import { isProblem, type Problem } from "../deployment/problem.ts";
 import { isError, type Reply } from "../resp/reply.ts";
-import { CallFailure } from "./call-failure.ts";
+import { CallFailure, PASSWORD_ORIGIN } from "./call-failure.ts";
 import { type Access, authCommand, type Login } from "./login.ts";
 import { RespClient, type RespClientOptions } from "./resp-client.ts";
 
@@ -43,7 +43,7 @@ export interface DeploymentAccess extends Access {
 }
 
 const PASSWORD_OPTIONS = {
-  server: "REDISCLI_AUTH or --password",
+  server: PASSWORD_ORIGIN,
   sentinel: "--sentinel-password",
 } as const;
 

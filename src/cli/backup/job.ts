@@ -24,6 +24,7 @@ import {
   withDefault,
 } from "../../base/tools/option-rows.ts";
 import { countOf, targetProblem } from "../../keeper/backup-plan.ts";
+import { withLoginAdvice } from "../../remote/call-failure.ts";
 import type { Secrets } from "../../secret/secret.ts";
 import { readSecrets } from "../../secret/secret-file.ts";
 import { completeLogin } from "../client/client.ts";
@@ -212,7 +213,7 @@ export async function runJob<Rows extends CommonRows>(
     manager.progress?.clear();
     if (reason instanceof BackupFault) {
       error = reason.message;
-      reportError(command, `${error}.`);
+      reportError(command, withLoginAdvice(`${error}.`));
     } else if (reason instanceof Exit) {
       const last = manager.messages.findLast(({ level }) => level === "error");
       error = fromByteText(last?.text.trim() ?? "The command was interrupted");

@@ -6,6 +6,7 @@ import { messageOf } from "../../base/attempt.ts";
 import { type CommandTable, flag, text } from "../../base/tools/option-rows.ts";
 import { readBoxFile } from "../../box/folder.ts";
 import { leftNodes } from "../../box/nodes.ts";
+import { withLoginAdvice } from "../../remote/call-failure.ts";
 import type { Access } from "../../remote/login.ts";
 import { TlsOptions } from "../../remote/tls-options.ts";
 import { suggest } from "../../supervisor/texts.ts";
@@ -62,7 +63,7 @@ export async function verify(argv: readonly string[]): Promise<number> {
     say(text);
     return code;
   } catch (error) {
-    return reportError("verify", messageOf(error));
+    return reportError("verify", withLoginAdvice(messageOf(error)));
   }
 }
 

@@ -5,6 +5,7 @@
 
 import { messageOf } from "../../../base/attempt.ts";
 import type { Address } from "../../../base/net/address.ts";
+import { loginAdvice } from "../../../remote/call-failure.ts";
 import { ServerConnection } from "../../../remote/connection.ts";
 import { authCommand } from "../../../remote/login.ts";
 import { ManagedNode, whyNoCluster } from "../../../remote/managed-node.ts";
@@ -249,6 +250,13 @@ export class ClusterManager implements ClusterTool {
 
   printReplyError(node: ManagedNode, error: string): void {
     this.log("error", `Node ${node.address} replied with error:\n${error}\n`);
+    this.adviseOnLogin(error);
+  }
+
+  /** The advice goes to standard error, because scripts read the standard output as that of redis-cli. */
+  private adviseOnLogin(error: string): void {
+    const advice = loginAdvice(error);
+    if (advice !== undefined && this.options.isOwnCommand) this.output.printError(`${advice}\n`);
   }
 
   /** Connects to a node that must be in cluster mode, and reads its own line. Returns the lines of all nodes. */
@@ -259,6 +267,7 @@ export class ClusterManager implements ClusterTool {
     if (info.type === "error" || infoNumber(info.text, "cluster_enabled") !== 1) {
       const reason = info.type === "error" ? info.text : whyNoCluster(info.text);
       this.log("error", `[ERR] Node ${node.address} ${reason}\n`);
+      this.adviseOnLogin(reason);
       return undefined;
     }
     node.durable = readDurableFacts(info.text);
