@@ -8,6 +8,7 @@
  */
 
 import { assert } from "../base/assert.ts";
+import { silences } from "../health/box-phrases.ts";
 import { mayJoin } from "./admission.ts";
 import { durableJoinProblem } from "./durable.ts";
 import { boxesMax, boxesMin, membersMax } from "./limits.ts";
@@ -138,19 +139,11 @@ function searchFormerSite(
 function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
   const listed = answers.filter(({ contact }) => own.list.includes(contact));
   const found = reportsIn(own, listed);
-  const silent = listed.flatMap((answer) =>
-    "silence" in answer ? `${shortName(answer.contact, own.port)} ${answer.silence}` : [],
-  );
   const count = `${found.length} of ${own.list.length} boxes`;
   // All listed boxes must answer. A majority is not enough, because an unreachable box may still hold an existing site
   // and its data.
   if (found.length < own.list.length) {
-    // A list that is too short to found a site may name only boxes that the site has lost.
-    const advice =
-      own.list.length < boxesMin
-        ? ["if the site runs on other boxes, list a running box in --join"]
-        : [];
-    return { kind: "wait", text: [count, ...silent, ...advice].join("; ") };
+    return { kind: "wait", text: [count, ...absenceClauses(own, listed)].join("; ") };
   }
   const applicant = found.find(({ appliesTo }) => appliesTo !== undefined);
   if (applicant !== undefined) {
@@ -206,6 +199,20 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
     seats.push({ name, isWitness });
   }
   return { kind: "found", site: newSite(proposal, own, founders, seats), isNew: true };
+}
+
+/** Says which of the listed boxes do not answer, and what to do unless they only need to be started. */
+function absenceClauses(own: BoxReport, listed: readonly Answer[]): string[] {
+  const silent = listed.flatMap((answer) => ("silence" in answer ? answer : []));
+  const clauses = silent.map(
+    ({ contact, silence }) => `${shortName(contact, own.port)} ${silence}`,
+  );
+  if (silent.some(({ silence }) => silence === silences.otherSecret))
+    return [...clauses, "copy the site's secret file to each box, which needs no restart"];
+  // A list that is too short to found a site may name only boxes that the site has lost.
+  if (own.list.length < boxesMin)
+    return [...clauses, "if the site runs on other boxes, list a running box in --join"];
+  return clauses;
 }
 
 /** Returns the first record of a box that founds a site by itself (`small/lone-founding.ts`). */

@@ -160,3 +160,13 @@ test("a box that lists only a silent box asks for a running one", () => {
   const silent = { contact: "a:7000", silence: "refuses the connection" };
   expect(searchSite(own, [silent]).text).toEndWith("list a running box in --join");
 });
+
+test.each([[["a:7000"]], [["a:7000", "b:7000", "c:7000"]]])(
+  "a box with the list %j is told to copy the secret if a listed box has another",
+  (list) => {
+    const answer = { contact: "a:7000", silence: "has another secret" };
+    expect(searchSite(emptyReport("b", { list }), [answer]).text).toEndWith(
+      "a has another secret; copy the site's secret file to each box, which needs no restart",
+    );
+  },
+);
