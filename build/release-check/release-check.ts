@@ -142,8 +142,7 @@ async function conclude(named: readonly Part[], check: Check): Promise<boolean> 
   const checkout = await readCheckout(directory);
   check.say("");
   for (const part of named) check.say(resultLine(part, resultsOf(directory, part), checkout));
-  const states = parts.map((part) => stateOf(resultsOf(directory, part), checkout));
-  const reasons = objections(states, checkout);
+  const reasons = objections(directory, parts, checkout);
   const verdict =
     reasons.length === 0
       ? `is checked: all ${parts.length} parts passed on its code`

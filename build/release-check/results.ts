@@ -87,7 +87,12 @@ export function resultLine(part: Part, results: readonly PartResult[], checkout:
 }
 
 /** Returns the reasons why the release is not checked. */
-export function objections(states: readonly PartState[], { changes }: Checkout): string[] {
+export function objections(
+  directory: string,
+  parts: readonly Part[],
+  checkout: Checkout,
+): string[] {
+  const states = parts.map((part) => stateOf(resultsOf(directory, part), checkout));
   const counted = (state: PartState, text: string): string[] => {
     const { length } = states.filter((each) => each === state);
     return length === 0 ? [] : [`${length} of ${states.length} parts ${text}`];
@@ -96,6 +101,6 @@ export function objections(states: readonly PartState[], { changes }: Checkout):
     ...counted("failed", "failed"),
     ...counted("missing", "did not run"),
     ...counted("outdated", "passed only on the code of another commit"),
-    ...changes.slice(0, 1).map((path) => `${path} is not committed`),
+    ...checkout.changes.slice(0, 1).map((path) => `${path} is not committed`),
   ];
 }

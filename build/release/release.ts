@@ -13,11 +13,15 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join, relative } from "node:path";
+import { messageOf } from "../../src/base/attempt.ts";
 import { atollVersion } from "../../src/base/version.ts";
 import { type Commit, findCommit } from "../commit.ts";
 import { NO_CONTACT_WARNING, ownerContact } from "../contact.ts";
 import { buildExecutable } from "../executable.ts";
 import { sbomText } from "../notices/sbom.ts";
+import { readCheckout } from "../release-check/checkout.ts";
+import { releaseParts } from "../release-check/parts.ts";
+import { objections } from "../release-check/results.ts";
 import { hostTarget, type Target } from "../targets.ts";
 import { root, runProgram } from "../tools.ts";
 import { outputDirectory, type Say } from "../wasm.ts";
@@ -77,7 +81,18 @@ async function buildRelease(say: Say): Promise<string> {
     rmSync(work, { recursive: true, force: true });
   }
   if (facts.contact === undefined) say(NO_CONTACT_WARNING);
+  const warning = await uncheckedWarning();
+  if (warning !== undefined) say(warning);
   return output;
+}
+
+/** This only warns, because the check itself builds packages, and so do users who have just the sources. */
+async function uncheckedWarning(): Promise<string | undefined> {
+  const reasons = await readCheckout(root)
+    .then((checkout) => objections(root, releaseParts(), checkout))
+    .catch((error) => [`its results cannot be read (${messageOf(error)})`]);
+  if (reasons.length === 0) return undefined;
+  return `warning: this code has not passed npm run check-release: ${reasons.join("; ")}`;
 }
 
 async function buildArchive(
@@ -121,7 +136,7 @@ if (import.meta.main) {
     const output = await buildRelease(say);
     for (const name of readdirSync(output).sort()) say(relative(root, join(output, name)));
   } catch (error) {
-    process.stderr.write(`atoll: ${error instanceof Error ? error.message : String(error)}\n`);
+    process.stderr.write(`atoll: ${messageOf(error)}\n`);
     process.exit(1);
   }
 }

@@ -49,6 +49,13 @@ describeWith({ programs: ["dpkg-deb"] }, "npm run release", () => {
     expect(printed.includes(NO_CONTACT_WARNING)).toBe(contact === undefined);
   });
 
+  test("it warns unless the code has passed the check of a release", async () => {
+    const status = await runProgram(["npm", "run", "check-release", "--", "--status"], {
+      cwd: root,
+    });
+    expect(printed.includes("has not passed npm run check-release")).toBe(status.code !== 0);
+  });
+
   test("two archives, two packages and the bill of materials have their checksums", async () => {
     const lines = (await outputOf(["sha256sum", "--check", "SHA256SUMS"], { cwd: release })).split(
       "\n",
