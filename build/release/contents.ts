@@ -6,6 +6,12 @@ import { directiveNames } from "../../src/config/directives.ts";
 import { NOTICES_FILE } from "../identity.ts";
 import { root } from "../tools.ts";
 
+/** Returns the paths of the manual's pages and pictures. Their links must lead only to each other. */
+export function packagedDocuments(): string[] {
+  const manual = [...new Bun.Glob("docs/**/*.{md,png,svg}").scanSync(root)].sort();
+  return ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", ...manual];
+}
+
 /** Writes the files into `directory`, which will be installed as `prefix`. */
 export function writeContents(
   directory: string,
@@ -23,7 +29,8 @@ export function writeContents(
   const fill = (name: string): string => filledIn(name, blanks);
   // Debian keeps the functions of packages apart from those that zsh finds in /usr/local.
   const zsh = prefix === "/usr" ? "vendor-completions" : "site-functions";
-  const documents = [...new Bun.Glob("docs/**/*.{md,png,svg}").scanSync(root)].sort();
+  // A Debian package has the license in its file `copyright`.
+  const documents = [...packagedDocuments(), ...(prefix === "/usr" ? [] : ["LICENSE"])];
   writeFiles(directory, 0o755, { "bin/atoll": readFileSync(executable) });
   writeFiles(directory, 0o644, {
     "lib/systemd/system/atoll-server.service": fill("system/atoll-server.service"),
@@ -50,9 +57,7 @@ export function writeContents(
     [`share/zsh/${zsh}/_atoll`]: fill("completion/atoll.zsh"),
     "share/doc/atoll/NOTICES": readFileSync(join(root, NOTICES_FILE)),
     ...Object.fromEntries(
-      ["README.md", "CHANGELOG.md", ...(prefix === "/usr" ? [] : ["LICENSE"]), ...documents].map(
-        (name) => [`share/doc/atoll/${name}`, readFileSync(join(root, name))],
-      ),
+      documents.map((name) => [`share/doc/atoll/${name}`, readFileSync(join(root, name))]),
     ),
   });
 }

@@ -2,6 +2,7 @@
 import { expect, test } from "bun:test";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { packagedDocuments } from "../../build/release/contents.ts";
 import { anchorsOf, linksOf, readPages, root } from "./markdown.ts";
 
 const pages = readPages("*.md", "docs/**/*.md");
@@ -19,6 +20,18 @@ test("links lead to files and headings that exist", () => {
     linksOf(text)
       .filter((link) => !resolves(path, link))
       .map((link) => `${path}: ${link}`),
+  );
+  expect(broken).toEqual([]);
+});
+
+test("the links of the packaged manual lead to packaged files", () => {
+  const packaged = packagedDocuments();
+  const broken = readPages(...packaged.filter((path) => path.endsWith(".md"))).flatMap(
+    ({ path, text }) =>
+      linksOf(text)
+        .map((link) => link.split("#")[0])
+        .filter((file) => file !== "" && !packaged.includes(join(dirname(path), file)))
+        .map((file) => `${path}: ${file}`),
   );
   expect(broken).toEqual([]);
 });
