@@ -208,7 +208,7 @@ function absenceClauses(own: BoxReport, listed: readonly Answer[]): string[] {
     ({ contact, silence }) => `${shortName(contact, own.port)} ${silence}`,
   );
   if (silent.some(({ silence }) => silence === silences.otherSecret))
-    return [...clauses, "copy the site's secret file to each box, which needs no restart"];
+    return [...clauses, "give all boxes the same secret file, which needs no restart"];
   // A list that is too short to found a site may name only boxes that the site has lost.
   if (own.list.length < boxesMin)
     return [...clauses, "if the site runs on other boxes, list a running box in --join"];

@@ -166,7 +166,7 @@ test.each([[["a:7000"]], [["a:7000", "b:7000", "c:7000"]]])(
   (list) => {
     const answer = { contact: "a:7000", silence: "has another secret" };
     expect(searchSite(emptyReport("b", { list }), [answer]).text).toEndWith(
-      "a has another secret; copy the site's secret file to each box, which needs no restart",
+      "a has another secret; give all boxes the same secret file, which needs no restart",
     );
   },
 );
