@@ -76,8 +76,8 @@ export const failureAgreedNodeTimeouts = 3;
 export const votePauseNodeTimeouts = 2;
 
 /**
- * An election times out after two node timeouts, but not less than `electionTimeoutMinMs`. The next attempt starts
- * after twice that time.
+ * Votes count for two node timeouts, but not less than `electionTimeoutMinMs`. The next attempt starts after twice that
+ * time.
  */
 export const electionTimeoutMinMs = 2000;
 export const electionTimeoutNodeTimeouts = 2;
@@ -220,11 +220,6 @@ export const replicaWaitAfterLossMsMax = 30_000;
  */
 export const leaseMs = 1800;
 export const leasePingPeriodMs = 500;
-/**
- * How long an election may have to wait for the end of a lease (`failover/granted-lease.ts`). The primary can send one
- * more ping just before the wait would have ended, and then fall silent.
- */
-export const leaseWaitMsMax = 2 * leaseMs;
 /**
  * If a voter has heard nothing for this long from a primary that should send it lease pings, it pings that primary
  * itself.

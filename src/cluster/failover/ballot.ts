@@ -11,7 +11,7 @@ import { correctStaleClaim } from "../slots/claims.ts";
 import { hasSlot } from "../slots/slot-bitmap.ts";
 import type { ClusterNode, Link } from "../state.ts";
 import { maySucceedEarly } from "./death.ts";
-import { postponeElection, voteLifetimeMs } from "./election.ts";
+import { postponeElection, usualElectionTimeoutMs } from "./election.ts";
 import { revokeLease } from "./granted-lease.ts";
 import { isHandingOver } from "./hand-over.ts";
 
@@ -63,13 +63,14 @@ export function sendHeldVotes(context: ClusterContext): void {
   for (const primary of state.nodeList) {
     if (primary.heldVoteEpoch === 0) continue;
     const candidate = state.find(primary.votedFor);
-    const isExpired = nowMs - primary.votedMs > voteLifetimeMs(context);
+    const isExpired = nowMs - primary.votedMs > usualElectionTimeoutMs(context);
     if (candidate === null || !primary.isFailed || isExpired) {
       primary.heldVoteEpoch = 0;
       continue;
     }
     const link = candidate.inboundLink ?? candidate.link;
-    if (!revokeLease(context, primary) || link?.open !== true) continue;
+    // A candidate without a link may be dead, and must not keep its primary from serving.
+    if (link?.open !== true || !revokeLease(context, primary)) continue;
     const vote = context.message({ type: "failoverAuthAck" });
     context.send(link, { ...vote, currentEpoch: primary.heldVoteEpoch });
     primary.heldVoteEpoch = 0;

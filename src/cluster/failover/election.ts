@@ -16,7 +16,6 @@ import {
   electionTimeoutMinMs,
   electionTimeoutNodeTimeouts,
   leaseMs,
-  leaseWaitMsMax,
   manualFailoverMarginMs,
   singleCandidateDelayMs,
   splitVoteDelayMs,
@@ -58,14 +57,15 @@ export function advanceElection(context: ClusterContext): void {
     logCannotFailover(context, obstacle);
     return;
   }
+  const timeoutMs = electionTimeoutMs(context);
   const ageMs = nowMs - election.startMs;
-  if (ageMs > 2 * (isEarly ? earlyElectionTimeoutMs : electionTimeoutMs(context))) {
+  if (ageMs > timeoutMs * 2) {
     scheduleElection(context);
     return;
   }
   updateRank(context);
   if (nowMs < election.startMs) logCannotFailover(context, "waitingDelay");
-  else if (hasExpired(context)) logCannotFailover(context, "expired");
+  else if (ageMs > timeoutMs) logCannotFailover(context, "expired");
   else if (!election.requested) requestVotes(context);
   else if (hasMajority(context)) winElection(context);
   else if (ageMs >= splitVoteRetryMs(context)) retryElection(context);
@@ -116,19 +116,12 @@ export function postponeElection(context: ClusterContext): void {
   election.startMs = nowMs + pace.votePauseMs() + election.rank * pace.delayPerRankMs;
 }
 
-function electionTimeoutMs({ options }: ClusterContext): number {
+export function electionTimeoutMs(context: ClusterContext): number {
+  return context.election.isEarly ? earlyElectionTimeoutMs : usualElectionTimeoutMs(context);
+}
+
+export function usualElectionTimeoutMs({ options }: ClusterContext): number {
   return Math.max(options.nodeTimeoutMs * electionTimeoutNodeTimeouts, electionTimeoutMinMs);
-}
-
-/** Returns for how long after its request a candidate can win, unless its election is an early one. */
-export function voteLifetimeMs(context: ClusterContext): number {
-  return Math.max(electionTimeoutMs(context), context.site === null ? 0 : leaseWaitMsMax);
-}
-
-function hasExpired(context: ClusterContext): boolean {
-  const { election, nowMs } = context;
-  const lifetimeMs = election.isEarly ? earlyElectionTimeoutMs : voteLifetimeMs(context);
-  return nowMs - election.startMs > lifetimeMs;
 }
 
 function scheduleElection(context: ClusterContext): void {
@@ -217,6 +210,8 @@ function requestVotes(context: ClusterContext): void {
     // This replica is a voter too, so it uses its one vote of this epoch for itself.
     state.lastVoteEpoch = election.epoch;
     election.votes.add(myself.id);
+    // It replaces a vote that we still hold for another replica (`ballot.ts`).
+    if (myself.primary !== null) myself.primary.heldVoteEpoch = 0;
   }
   context.due.save = true;
   context.due.updateHealth = true;
@@ -224,8 +219,8 @@ function requestVotes(context: ClusterContext): void {
 
 /** Asks for a missing vote on a link that has just connected. The first request may have had no link to travel on. */
 export function repeatVoteRequest(context: ClusterContext, voter: ClusterNode, link: Link): void {
-  const { election, state } = context;
-  if (!election.requested || hasExpired(context)) return;
+  const { election, state, nowMs } = context;
+  if (!election.requested || nowMs - election.startMs > electionTimeoutMs(context)) return;
   // The current epoch has moved on since our election began. A repeated request would carry the new epoch in its
   // header, and take a vote away from another replica.
   if (election.epoch !== state.currentEpoch) return;

@@ -6,8 +6,11 @@
  *    decides at once but sends its vote later, and a candidate delays its victory.
  * 2. During that wait and for `leaseMs` after it, the node sends FAIL to the primary before it answers a ping. So the
  *    primary stops serving instead of renewing its lease. The time is short, because the candidate may never win.
- * 3. The wait does not spoil the election. The node keeps the FAIL flag meanwhile, and votes count for at least
- *    `leaseWaitMsMax`, however short the node timeout is.
+ * 3. For the same time, the node keeps the FAIL flag, without which it would drop its vote or its majority.
+ *
+ * The wait can last twice `leaseMs`, if the primary pings once more and then falls silent. With a node timeout below
+ * `leaseMs`, the attempt may expire first, and the next one succeeds. Votes must not count longer instead, because they
+ * would then outlast the pause in which their voters support no rival.
  *
  * The durable mode needs none of these rules, because a replaced primary cannot confirm a write there.
  */

@@ -5,7 +5,7 @@
  */
 import type { ClusterContext } from "../context.ts";
 import { outbidUnheardClaim } from "../slots/epochs.ts";
-import { voteLifetimeMs } from "./election.ts";
+import { electionTimeoutMs } from "./election.ts";
 import { mayBeOutdated } from "./health.ts";
 
 /**
@@ -28,7 +28,7 @@ function watchKnownCandidate(context: ClusterContext): void {
   const { candidate, myself } = context;
   if (candidate === null) return;
   const { node, requestedMs } = candidate;
-  const hasLost = node.dataReceivedMs - requestedMs > voteLifetimeMs(context);
+  const hasLost = node.dataReceivedMs - requestedMs > electionTimeoutMs(context);
   if (hasLost || node.primary !== myself || !myself.isPrimary) {
     context.candidate = null;
   } else if (node.isFailed && isUndisputed(context)) {

@@ -94,8 +94,8 @@ describe("a replica", () => {
   });
 
   /** Returns a replica of a site that has its majority, but has heard its primary within the length of a lease. */
-  function electedBesidePrimary(nodeTimeoutMs: number): Teller {
-    const teller = replicaOfA({ nodeTimeoutMs });
+  function electedBesidePrimary(): Teller {
+    const teller = replicaOfA({ nodeTimeoutMs: 5000 });
     teller.handle({ kind: "site", voterIds: null, isUnfit: false });
     teller.hear(b, { type: "fail", nodeId: a });
     teller.hear(a, ping("ping"));
@@ -107,26 +107,29 @@ describe("a replica", () => {
   }
 
   test("in a site, takes over only when the primary that it still hears has stopped serving", () => {
-    const teller = electedBesidePrimary(5000);
+    const teller = electedBesidePrimary();
     teller.hear(a, ping("ping"), { state: "fail" });
     teller.tick();
     expect(teller.core.queries.primaryId).toBeNull();
   });
 
   test("keeps its majority while it waits for the lease, even if the primary's failure grows old", () => {
-    const teller = electedBesidePrimary(5000);
+    const teller = electedBesidePrimary();
     teller.core.context.state.find(a).failedMs -= 60_000;
     teller.pong(a, { state: "fail" });
     teller.tick();
     expect(teller.core.queries.primaryId).toBeNull();
   });
 
-  test("keeps its majority while it waits for the lease, even if the node timeout is short", () => {
-    const teller = electedBesidePrimary(1000);
-    teller.wait(600);
+  test("drops the vote that it holds for a rival when it votes for itself", () => {
+    const teller = replicaOfA({ nodeTimeoutMs: 5000 });
+    teller.handle({ kind: "site", voterIds: [me, b, c], isUnfit: false });
     teller.hear(a, ping("ping"));
-    teller.wait(1900);
-    expect(teller.core.queries.primaryId).toBeNull();
+    teller.hear(b, { type: "fail", nodeId: a });
+    teller.hear(replica, { type: "failoverAuthRequest" }, { currentEpoch: 6 });
+    expect(logs(teller.wait(1200))).toContain("Starting a failover election for epoch 7.");
+    teller.hear(a, ping("ping"), { state: "fail" });
+    expect(kinds(teller.tick())).not.toContain("send failoverAuthAck");
   });
 
   test("does not spread the failure of a primary that has the only vote", () => {

@@ -55,6 +55,8 @@ const epochsOfVotes = (effects) =>
     .filter(({ message }) => message?.body.type === "failoverAuthAck")
     .map(({ message }) => message.currentEpoch);
 
+const withLongTimeout = () => new Teller(threePrimaries(), { nodeTimeoutMs: 5000 }).connect();
+
 /** The primary pings just before the wait would have ended, so the vote is due after about 3.4 seconds. */
 function prolongWait(teller) {
   teller.wait(leaseMs - 300);
@@ -69,40 +71,33 @@ test("a held vote takes our own link if the candidate's link has closed", () => 
   expect(vote.linkId).toBe(teller.links.get(replica));
 });
 
-test("a held vote outlasts the longest wait, although the node timeout is short", () => {
-  const teller = asked();
-  prolongWait(teller);
-  expect(epochsOfVotes(teller.wait(leaseMs + 100))).toEqual([6]);
-});
-
 test("an early election of the voter's own does not shorten the life of a held vote", () => {
-  const teller = new Teller(threePrimaries(), { nodeTimeoutMs: 5000 }).connect();
+  const teller = withLongTimeout();
   teller.core.context.election.isEarly = true;
   asked(teller);
   prolongWait(teller);
   expect(epochsOfVotes(teller.wait(leaseMs + 100))).toEqual([6]);
 });
 
-test("a vote for a rival replaces the held one", () => {
-  const teller = asked();
-  prolongWait(teller);
-  teller.wait(600);
-  teller.hear(rival, { type: "failoverAuthRequest" }, { currentEpoch: 7 });
-  teller.hear(a, ping("ping"), { state: "fail" });
-  expect(epochsOfVotes(teller.wait(500))).toEqual([7]);
+test("a candidate that has died does not keep its primary from serving", () => {
+  const teller = asked(withLongTimeout());
+  teller.hangUp(replica);
+  teller.handle({ kind: "linkClosed", linkId: teller.links.get(replica), reason: "closed" });
+  teller.wait(leaseMs + 100);
+  expect(kinds(teller.hear(a, ping("ping")))).not.toContain("send fail");
 });
 
 test("the pause between votes for two replicas begins when the held vote is sent", () => {
   const teller = asked();
-  prolongWait(teller);
-  teller.wait(leaseMs + 100);
+  expect(epochsOfVotes(teller.wait(leaseMs + 400))).toEqual([6]);
   const effects = teller.hear(rival, { type: "failoverAuthRequest" }, { currentEpoch: 7 });
   expect(logs(effects)).toEqual([expect.stringContaining("can't vote about this master before")]);
 });
 
 test("a held vote is dropped if the primary has recovered while the voter stood still", () => {
-  const teller = asked();
-  teller.nowMs += 2100;
+  const teller = asked(withLongTimeout());
+  teller.core.context.state.find(a).failedMs -= 60_000;
+  teller.nowMs += leaseMs + 100;
   teller.pong(a);
   expect(epochsOfVotes(teller.wait(leaseMs + 100))).toEqual([]);
 });
