@@ -107,8 +107,6 @@ function labelsIn(text: string): string[] {
 test("Atoll serves each metric that the files name, with the labels that they use", async () => {
   const told = await startBoxed();
   const backup = { state: "failing", ageSeconds: 5, note: "a has failed: full" };
-  await tell(told, "healthy", backup, [cause("one-box", {})]);
-  await told.client.must("UPLINK", "REPORT", "state", "offline");
   const served = new Map<string, string[]>([["up", []]]);
   const durable = await HttpNode.start(
     ..."--cluster-enabled yes --cluster-durable yes --appendonly yes".split(" "),
@@ -116,7 +114,10 @@ test("Atoll serves each metric that the files name, with the labels that they us
   const centre = await HttpNode.start("--http-sites-metrics", "yes");
   await centre.client.must("SET", "plant7:atoll-uplink:status", "no record");
   await until(async () => (await centre.metrics())["atoll_centre_sites_complete"] === 1);
-  for (const node of [...all, told, durable, centre]) {
+  // A node shows its box's verdict for only three seconds, so this one is told last and read first.
+  await told.client.must("UPLINK", "REPORT", "state", "offline");
+  await tell(told, "healthy", backup, [cause("one-box", {})]);
+  for (const node of [told, ...all, durable, centre]) {
     for (const series of Object.keys(await node.metrics()))
       served.set(series.replace(/\{.*/, ""), series.match(/(?<=[{,])\w+(?==")/g) ?? []);
   }
