@@ -8,7 +8,6 @@ import { equal } from "../base/bytes/bytes.ts";
 import {
   type BusMessage,
   frameCount,
-  isPing,
   isPublish,
   MessageFlag,
   MessageType,
@@ -52,7 +51,8 @@ export function onMessage(context: ClusterContext, linkId: LinkId, message: BusM
   context.stats.received[body.type] += frameCount(body);
   if (MessageType[body.type] === context.droppedType) return;
   const target = link.inbound ? null : link.node;
-  if (isPing(body) && target !== null && !target.inHandshake && target.id !== message.sender) {
+  // This applies to every type of message, because a new node at an old address may send an UPDATE before its pong.
+  if (target !== null && !target.inHandshake && target.id !== message.sender) {
     onUnexpectedNode(context, link, target);
     return;
   }

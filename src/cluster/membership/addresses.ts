@@ -41,8 +41,8 @@ export function setAddress(context: ClusterContext, node: ClusterNode, address: 
 }
 
 /**
- * Handles a PONG from a different node than the one we expected at this address. The expected node's address is unknown
- * from now on.
+ * Handles a message from a different node than the one we expected at this address. The expected node's address is
+ * unknown from now on.
  */
 export function onUnexpectedNode(context: ClusterContext, link: Link, node: ClusterNode): void {
   if (link.byName) {

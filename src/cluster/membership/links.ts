@@ -132,8 +132,8 @@ export function onSendBufferExceeded(context: ClusterContext, linkId: LinkId, by
 
 /**
  * Returns the sender of a message, or null if it is unknown. If the link belongs to a known node, that node is the
- * sender; its ID is checked on each PONG. Otherwise the node is found by the ID in the header, and an inbound link is
- * then bound to it.
+ * sender; on an outbound link, the caller has checked its ID. Otherwise the node is found by the ID in the header, and
+ * an inbound link is then bound to it.
  */
 export function senderOf(
   context: ClusterContext,

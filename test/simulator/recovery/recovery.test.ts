@@ -26,6 +26,10 @@ test("a shard recovers in every case of judgeFiles", () => {
   expect(counts.unreached).toEqual([]);
 });
 
+test("a node with an old disk finds the node that has replaced its primary at the same address", () => {
+  expect(runRecoverySeed(886).error).toBeUndefined();
+});
+
 test("a long run fails if it has missed a case", () => {
   const [missed, ...reached] = caseNames;
   const counts = new CaseCounts();

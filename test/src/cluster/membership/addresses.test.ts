@@ -55,3 +55,12 @@ describe("addresses of nodes", () => {
     expect(teller.core.queries.nodes(false)).not.toContain("60000");
   });
 });
+
+test("a message of another node at a peer's address is not taken for the peer's", () => {
+  const teller = new Teller(threePrimaries()).connect();
+  const update = { type: "update", nodeId: b, configEpoch: 3, slots: new Uint8Array(2048) };
+  teller.pong(a, { sender: c, configEpoch: 9, body: update });
+  const peer = teller.core.queries.config().nodes.find(({ id }) => id === a);
+  expect(peer.configEpoch).toBe(2);
+  expect(peer.flags & NodeFlag.noAddress).not.toBe(0);
+});
