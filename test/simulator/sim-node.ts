@@ -548,7 +548,9 @@ export class SimNode implements Host, Owner {
         const message = this.understood(effect.message);
         this.sockets.get(effect.linkId)?.send(world.isQuick ? message : encodeMessage(message));
         const { body, sender, currentEpoch } = effect.message;
-        if (currentEpoch !== this.announcedEpoch) {
+        // A held vote names the epoch in which it was given. `noteVote` checks that epoch.
+        const isHeldVote = body.type === "failoverAuthAck" && currentEpoch < this.announcedEpoch;
+        if (currentEpoch !== this.announcedEpoch && !isHeldVote) {
           world.invariants.noteEpoch(`${sender} ${this.life}`, currentEpoch);
           this.announcedEpoch = currentEpoch;
         }

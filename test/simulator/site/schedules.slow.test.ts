@@ -24,6 +24,10 @@ test("full sites on unequal boxes", () => {
     expect(runSiteSeed(seed, { story: "full" }).error, `seed ${seed}`).toBeUndefined();
 }, 1_800_000);
 
+test("a held vote is sent after its voter has announced a later epoch", () => {
+  expect(runSiteSeed(477, { story: "full" }).error).toBeUndefined();
+});
+
 type Sabotage = (keeper: Keeper) => void;
 
 /** Changes what the keeper hears, or what it does. */
