@@ -11,8 +11,8 @@ import { CaseCounts, seedsForAllCases } from "./case-counts.ts";
 import type { WrongRule } from "./node.ts";
 import { runCrashAfterRewrite, runPrimaryFaults, runRecoverySeed } from "./schedules.ts";
 
-/** A log is cut in the first seed. The others reach all cases. */
-const knownSeeds = [46, 1, 2, 3, 5, 6, 7, 11, 12, 14, 114];
+/** A log is cut in the first seed. The next ones reach all cases. In the last, an old disk names a replaced primary. */
+const knownSeeds = [46, 1, 2, 3, 5, 6, 7, 11, 12, 14, 114, 886];
 
 test("a shard recovers in every case of judgeFiles", () => {
   const counts = new CaseCounts();
@@ -24,10 +24,6 @@ test("a shard recovers in every case of judgeFiles", () => {
     counts.addSeed(cases);
   }
   expect(counts.unreached).toEqual([]);
-});
-
-test("a node with an old disk finds the node that has replaced its primary at the same address", () => {
-  expect(runRecoverySeed(886).error).toBeUndefined();
 });
 
 test("a long run fails if it has missed a case", () => {
