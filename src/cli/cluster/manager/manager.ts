@@ -253,7 +253,7 @@ export class ClusterManager implements ClusterTool {
     this.adviseOnLogin(error);
   }
 
-  /** The advice goes to standard error, because scripts read the standard output as that of redis-cli. */
+  /** The advice goes to standard error, because scripts expect the same standard output as from redis-cli. */
   private adviseOnLogin(error: string): void {
     const advice = loginAdvice(error);
     if (advice !== undefined && this.options.isOwnCommand) this.output.printError(`${advice}\n`);
