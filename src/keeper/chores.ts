@@ -25,11 +25,15 @@ export function isReached(line: NodeLine): boolean {
 
 /**
  * Returns CLUSTER MEET commands that introduce this box's nodes to new nodes, and to nodes whose address has changed.
+ *
+ * They meet only the nodes of boxes that have recorded this one. Any other box would take our nodes for those of no box
+ * if they fell silent, and `farewells` would shut them out for a minute. A box that hears of them through gossip finds
+ * this box in the record of the box that passed the gossip on.
  */
 export function meetings(survey: Survey, own: readonly OwnNode[]): KeeperEffect[] {
-  if (isUnheardOf(survey)) return [];
+  const welcoming = survey.nodes.filter(({ box }) => survey.isRecordedBy(box));
   return own.flatMap(({ port, view }) =>
-    survey.nodes.flatMap((other): KeeperEffect[] => {
+    welcoming.flatMap((other): KeeperEffect[] => {
       const { ip } = other.box;
       const line = view.find(({ id }) => id === other.id);
       const isThere = (each: NodeLine): boolean => each.host === ip && each.port === other.port;
@@ -39,15 +43,6 @@ export function meetings(survey: Survey, own: readonly OwnNode[]): KeeperEffect[
       return [{ kind: "command", port, words: ["CLUSTER", "MEET", ip, String(other.port)] }];
     }),
   );
-}
-
-/**
- * Returns true for a new box that the voting box of a small site has not recorded yet. If its nodes introduced
- * themselves and then fell silent, they would be forgotten as belonging to no box, and shut out for a minute.
- */
-function isUnheardOf(survey: Survey): boolean {
-  const unaware = survey.boxes.filter((box) => !survey.isRecordedBy(box));
-  return survey.isSmall && survey.isMajority(unaware);
 }
 
 /**

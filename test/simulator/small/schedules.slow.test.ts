@@ -9,7 +9,8 @@ test(
   "growth, a promotion, and the last box of one shard and of three",
   async () => {
     const many = Array.from({ length: 1000 }, (_, seed) => seed);
-    for (const seed of orSoak([1, 7, 11, 14], many))
+    // In the last one, two boxes join at once over broken links, and only one of them knows of the other.
+    for (const seed of orSoak([1, 7, 11, 14], [...many, 30_167]))
       expect((await runSmallSeed(seed)).error, `seed ${seed}`).toBeUndefined();
   },
   timeoutMs,

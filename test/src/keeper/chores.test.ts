@@ -49,6 +49,14 @@ describe("meetings", () => {
   ])("a node is not met that %s", (_, lines) => {
     expect(run(meetings, usual, "Y", lines)).toEqual([]);
   });
+
+  test("a node is not met before its box has recorded ours", () => {
+    const survey = surveyOf(usual, {});
+    const [own, other] = survey.boxes.map(({ report }) => report);
+    other.site = { ...other.site, members: other.site.members.filter(({ id }) => id !== own.id) };
+    const view = viewOf(reportsOf(usual, {}), "X").filter(({ id }) => id !== "Y");
+    expect(meetings(survey, [{ ...own.nodes[0], view }])).toEqual([]);
+  });
 });
 
 describe("farewells", () => {
