@@ -15,12 +15,13 @@ import type { AbsentNode, NodeReport, Observation, OwnNode } from "../keeper/rep
 import { isReshaping } from "../keeper/reshape/record.ts";
 import { usualNodeCount } from "../keeper/shape.ts";
 import type { BoxRecord, Site } from "../keeper/site.ts";
-import { startingVoterOf } from "../keeper/small/growth.ts";
+import { isSoleVoter, startingVoterOf } from "../keeper/small/growth.ts";
 import type { Login } from "../remote/login.ts";
 import { DAMAGES_FILES } from "../resp/file-check-info.ts";
 import {
   BOX_DATABASES_VARIABLE,
   BOX_HOSTS_VARIABLE,
+  BOX_SOLE_VOTER_VARIABLE,
   BOX_VARIABLE,
   BOX_VOTER_VARIABLE,
   type NodeShare,
@@ -526,6 +527,7 @@ export class BoxNodes {
       [BOX_DATABASES_VARIABLE]: `${usableDatabases(place, site) ?? ""}`,
       [BOX_HOSTS_VARIABLE]: hosts,
       [BOX_VOTER_VARIABLE]: (this.record && startingVoterOf(this.record)) ?? "",
+      [BOX_SOLE_VOTER_VARIABLE]: this.record && isSoleVoter(this.record) ? "1" : "",
     };
     const command = this.modules.serverCommand();
     const words = argumentsOf(this.directory, options, place.port);

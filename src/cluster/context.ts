@@ -156,9 +156,9 @@ export class ClusterContext {
   replicatedAddress: { readonly ip: string; readonly port: number } | null = null;
   /**
    * What the box that manages this node has told it; null if no box manages it. `isUnfit` means that the box
-   * has disk or clock trouble, so other replicas should be elected first. For `isAlone`, see the "site" event.
+   * has disk or clock trouble, so other replicas should be elected first. For the others, see the "site" event.
    */
-  site: { readonly isUnfit: boolean; readonly isAlone: boolean } | null = null;
+  site: Readonly<Record<"isUnfit" | "isSoleVoter" | "isAlone", boolean>> | null = null;
   /**
    * The nodes on silent boxes, when our box named them, and when the past failures of such primaries stop counting
    * against the limit (`failover/silence.ts`).
@@ -326,7 +326,12 @@ export class ClusterContext {
    * a single box would. A second box must then not keep this node from serving.
    */
   get isAloneWithIntactFiles(): boolean {
-    return this.site?.isAlone === true && !this.handOver.hasLostData && !this.state.wasSetBack;
+    return this.site?.isAlone === true && this.hasIntactFiles;
+  }
+
+  /** True unless our data files or nodes.conf were found to be damaged or outdated at the start. */
+  get hasIntactFiles(): boolean {
+    return !this.handOver.hasLostData && !this.state.wasSetBack;
   }
 
   /** True in a site while our primary asks to be replaced. */

@@ -215,7 +215,11 @@ export class ClusterCore {
         context.state.shardId = event.shardId;
         return;
       case "site":
-        context.site = { isUnfit: event.isUnfit, isAlone: event.isAlone === true };
+        context.site = {
+          isUnfit: event.isUnfit,
+          isSoleVoter: event.isSoleVoter === true,
+          isAlone: event.isAlone === true,
+        };
         setBoxVoters(context, event.voterIds, event.keepsVoters === true);
         // Recount the voters now. The lease and elections need the new count even during the startup delay, in which
         // `updateHealth` does not recount them.
@@ -253,7 +257,7 @@ export class ClusterCore {
         context.due.save = true;
         return;
       case "replicaAhead":
-        onReplicaAhead(context);
+        onReplicaAhead(context, event.leadBytes);
         return;
       case "publish":
         publish(context, event.body);

@@ -172,6 +172,8 @@ export type ClusterEvent =
       /** True if the voters stay in force, also across a restart, until the box names others. */
       readonly keepsVoters?: boolean | undefined;
       readonly isUnfit: boolean;
+      /** True if our box has the only vote. */
+      readonly isSoleVoter?: boolean | undefined;
       /** True if our box has the only vote, and no other box with data answers. */
       readonly isAlone?: boolean | undefined;
     }
@@ -206,7 +208,11 @@ export type ClusterEvent =
       readonly replica?: string | undefined;
     }
   /** This primary has lost its last writes in a restart, and a replica that still has them is asking to synchronize. */
-  | { readonly kind: "replicaAhead" }
+  | {
+      readonly kind: "replicaAhead";
+      /** How far the replica is ahead. Undefined if its history is not the one that our files end in. */
+      readonly leadBytes?: number | undefined;
+    }
   /** Clients have sent PUBLISH (for all nodes) or SPUBLISH (for the nodes of our shard). */
   | { readonly kind: "publish"; readonly body: PublishBody }
   /** Send a module message to one node, or to all (null). */

@@ -212,6 +212,11 @@ export const replicaWaitMsMax = 8000;
  * probably has the better copy then, and small machines start slowly.
  */
 export const replicaWaitAfterLossMsMax = 30_000;
+/**
+ * The most bytes of writes that a power failure is assumed to take from the first box of a small site: two seconds at
+ * the speed of a slow SD card. If a replica is further ahead, the disk has probably lost data that it had synced.
+ */
+export const crashLossBytesMax = 8 * 1024 * 1024;
 
 /**
  * In a site, a primary confirms writes for `leaseMs` after sending pings that a majority has answered. It pings the

@@ -73,7 +73,7 @@ import {
 } from "./shared-state.ts";
 import { SilentBoxes } from "./silent-boxes.ts";
 import { type BoxRecord, soleVoterOf } from "./site.ts";
-import { Growth } from "./small/growth.ts";
+import { Growth, isSoleVoter } from "./small/growth.ts";
 import { LoneFounding } from "./small/lone-founding.ts";
 import { Survey } from "./survey.ts";
 import { Backing } from "./turn.ts";
@@ -363,7 +363,7 @@ export class Keeper {
     return {
       health: this.healthAt(nowMs),
       voterIds: (record && this.growth.voterIds(record.site)) ?? (survey && voterIdsOf(survey)),
-      isSoleVoter: (record && soleVoterOf(record.site)?.id === record.id) || undefined,
+      isSoleVoter: (record && isSoleVoter(record)) || undefined,
       isAlone: survey?.servesAlone || undefined,
       keepsVoters: survey?.site.reshaping && true,
       isUnfit: (seen.diskTrouble ?? this.clock.trouble(nowMs)) !== undefined,

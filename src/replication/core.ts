@@ -343,6 +343,11 @@ export class ReplicationCore {
     return !this.isReplica && this.context.history.isBehind(replid, position, lastReplid);
   }
 
+  /** Returns how many bytes this node is behind that position, or undefined if `isBehind` does not apply. */
+  bytesBehind(replid: string, position: number, lastReplid: string): number | undefined {
+    return this.isBehind(replid, position, lastReplid) ? position - this.offset : undefined;
+  }
+
   /**
    * Returns true if the client's replication history is unknown to us but descends from `lastReplid`. That means that
    * `lastReplid`, which we recorded as the latest ID, has been superseded.

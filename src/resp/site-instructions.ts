@@ -29,6 +29,8 @@ export const BOX_SOCKET = "atoll-box.sock";
 export const BOX_DATABASES_VARIABLE = "ATOLL_BOX_DATABASES";
 /** In a small site: the ID of the only voter, which applies until the first instructions arrive. */
 export const BOX_VOTER_VARIABLE = "ATOLL_BOX_VOTER";
+/** "1" if the box has the only vote. A replica may ask to synchronize before the first instructions say so. */
+export const BOX_SOLE_VOTER_VARIABLE = "ATOLL_BOX_SOLE_VOTER";
 /** The hosts of `--join`, for the node's certificate. */
 export const BOX_HOSTS_VARIABLE = "ATOLL_BOX_HOSTS";
 

@@ -16,6 +16,7 @@ import { clusterOptions, durableObstacle, tlsProblem } from "../node/cluster/opt
 import { reportedFacts } from "../node/cluster/reported-facts.ts";
 import {
   BOX_DATABASES_VARIABLE,
+  BOX_SOLE_VOTER_VARIABLE,
   BOX_VARIABLE,
   BOX_VOTER_VARIABLE,
   SHARE_FILE,
@@ -93,6 +94,7 @@ export function openCluster(
     secretInfo,
     usableDatabases: Number(process.env[BOX_DATABASES_VARIABLE]) || undefined,
     startingVoterId: process.env[BOX_VOTER_VARIABLE] || undefined,
+    startsAsSoleVoter: process.env[BOX_SOLE_VOTER_VARIABLE] === "1",
     isStartedByBox: process.env[BOX_VARIABLE] === "1",
     askBox: async (request) => (await import("../io/net/box-socket.ts")).askForShare("..", request),
   });

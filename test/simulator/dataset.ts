@@ -81,7 +81,7 @@ export interface Owner {
   readonly historyBeforeStart: string;
   onHistoryShared(replid: string, replica?: string): void;
   /** A replica has writes that this primary lost by a crash. Returns true if that replica should take over. */
-  onReplicaAhead(): boolean;
+  onReplicaAhead(leadBytes?: number): boolean;
 }
 
 interface File {
@@ -536,7 +536,11 @@ export class Dataset implements Host {
   }
 
   protected refusesSync(clientId: number, asked: string, position: number): boolean {
-    return this.isBehind(clientId, asked, position) && this.owner.onReplicaAhead();
+    const { core, owner } = this;
+    if (!this.isBehind(clientId, asked, position)) return false;
+    return owner.onReplicaAhead(
+      core?.bytesBehind(asked.replace("?", ""), position, owner.historyBeforeStart),
+    );
   }
 
   protected isBehind(clientId: number, asked: string, position: number): boolean {

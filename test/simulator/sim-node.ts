@@ -428,8 +428,8 @@ export class SimNode implements Host, Owner {
     this.handle({ kind: "historyShared", replid, replica });
   }
 
-  onReplicaAhead(): boolean {
-    this.handle({ kind: "replicaAhead" });
+  onReplicaAhead(leadBytes?: number): boolean {
+    this.handle({ kind: "replicaAhead", leadBytes });
     return this.up && this.core.queries.isHandingOver;
   }
 

@@ -13,11 +13,15 @@
  * the offset at which the primary began to serve under the stored ID. If our file ends before that offset, it is
  * damaged, so any replica with a higher offset is ahead, whatever its history. A replica is also ahead if its history
  * is a successor of the stored ID, because our whole data folder is then an old copy.
+ *
+ * The first box of a small site hands over only if its files are damaged or old. After an ordinary crash it keeps its
+ * slots, as a single box would, because the site would stop if the second box took over and then failed.
  */
 
 import { NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
 import {
+  crashLossBytesMax,
   handOverNodeTimeouts,
   handOverRepeatMs,
   replicaWaitAfterLossMsMax,
@@ -26,10 +30,15 @@ import {
 import type { ClusterNode } from "../state.ts";
 import { isReachable } from "./voters.ts";
 
-/** Called when a replica asks to continue from a point that our data has not reached. */
-export function onReplicaAhead(context: ClusterContext): void {
+/**
+ * Called when a replica asks to continue from a point that our data has not reached. `leadBytes` is its lead, or
+ * undefined if its history is not the one that our files end in.
+ */
+export function onReplicaAhead(context: ClusterContext, leadBytes: number | undefined): void {
   const { handOver, nowMs } = context;
   if (!context.electorate.yieldsToReplicaAhead) return;
+  const isCrashLoss = leadBytes !== undefined && leadBytes <= crashLossBytesMax;
+  if (isCrashLoss && continuesAsSingleBox(context)) return;
   if (!handOver.isPossible || handOver.startMs !== 0 || !hasSuccessor(context)) return;
   context.log(
     "warning",
@@ -61,13 +70,18 @@ export function awaitsReplicas(context: ClusterContext): boolean {
   const { electorate, handOver, health, myself, state, nowMs } = context;
   if (!electorate.yieldsToReplicaAhead) return false;
   if (!handOver.isPossible || myself.isReplica || state.sharedHistory === "") return false;
-  if (isLeftAlone(context)) return false;
+  if (continuesAsSingleBox(context) || isLeftAlone(context)) return false;
   // If we know or suspect that we have lost data, wait even for replicas that are marked as failed. Their boxes may
   // just be slower to start.
   const excluded = NodeFlag.noFailover | (handOver.hasLostData ? 0 : NodeFlag.fail);
   const expected = myself.replicas.filter((replica) => !replica.is(excluded));
   const waitMs = handOver.hasLostData ? replicaWaitAfterLossMsMax : replicaWaitMsMax;
   return handOver.syncCount < expected.length && nowMs - health.firstCheckMs < waitMs;
+}
+
+/** Returns true on the first box of a small site if it has loaded an append-only file that shows no sign of damage. */
+function continuesAsSingleBox({ site, facts, hasIntactFiles }: ClusterContext): boolean {
+  return site?.isSoleVoter === true && facts.loadedOffset !== undefined && hasIntactFiles;
 }
 
 /**
@@ -109,9 +123,9 @@ export function isHandingOver(context: ClusterContext): boolean {
  * over only because another replica is ahead, and the first must not win in its place.
  */
 export function isAheadOf(context: ClusterContext, replica: ClusterNode, offset: number): boolean {
-  const { site, myself, handOver, state, facts } = context;
+  const { site, myself, facts } = context;
   if (site === null || replica.primary !== myself || myself.replicas.length < 2) return false;
-  return !handOver.hasLostData && !state.wasSetBack && offset < facts.offset;
+  return context.hasIntactFiles && offset < facts.offset;
 }
 
 /**

@@ -59,8 +59,13 @@ function votingNodeOf(site: Site): string | undefined {
  * Returns the only voter that a node of this box must count from its start. By the usual rules, the nodes of two
  * further boxes could elect a primary before their first instructions arrive.
  */
-export function startingVoterOf({ id, site }: BoxRecord): string | undefined {
-  return soleVoterOf(site)?.id === id ? undefined : votingNodeOf(site);
+export function startingVoterOf(record: BoxRecord): string | undefined {
+  return isSoleVoter(record) ? undefined : votingNodeOf(record.site);
+}
+
+/** Returns true if the box with this record has the only vote. */
+export function isSoleVoter({ id, site }: BoxRecord): boolean {
+  return soleVoterOf(site)?.id === id;
 }
 
 function isReady(survey: Survey): boolean {

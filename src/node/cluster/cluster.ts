@@ -51,6 +51,7 @@ export interface ClusterModules extends FileCheckModules {
   readonly isStartedByBox?: boolean;
   readonly usableDatabases?: number | undefined;
   readonly startingVoterId?: string | undefined;
+  readonly startsAsSoleVoter?: boolean;
   readonly askBox?: (request: ShareRequest) => Promise<ShareReply>;
   /** Ends the process with this exit code. */
   readonly exit: (code: number) => never;
@@ -140,6 +141,7 @@ export class ClusterRuntime implements BusEvents {
       isStartedByBox: this.isInSite,
       usableDatabases: modules.usableDatabases,
       startingVoterId: modules.startingVoterId,
+      startsAsSoleVoter: modules.startsAsSoleVoter === true,
       stepDown: (occasion, done) => stepDown(this, modules.connect, occasion, done),
     });
     this.tellEvents = eventSharing(node, this.core.queries, modules.connect);
@@ -557,8 +559,8 @@ export class ClusterRuntime implements BusEvents {
    * Called when a replica that has writes that we lost asks for synchronization. Returns true if it should take over
    * instead.
    */
-  onReplicaAhead(): boolean {
-    this.dispatch({ kind: "replicaAhead" });
+  onReplicaAhead(leadBytes: number | undefined): boolean {
+    this.dispatch({ kind: "replicaAhead", leadBytes });
     const { isHandingOver } = this.core.queries;
     if (isHandingOver) this.startFiles.onHandOver();
     return isHandingOver;

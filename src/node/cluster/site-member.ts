@@ -35,6 +35,8 @@ interface SiteModules {
   readonly isStartedByBox: boolean;
   /** See `BOX_VOTER_VARIABLE`. */
   readonly startingVoterId: string | undefined;
+  /** See `BOX_SOLE_VOTER_VARIABLE`. */
+  readonly startsAsSoleVoter: boolean;
   /**
    * If this node has more databases than the rest of the site: how many of them clients may use at first. See
    * `BOX_DATABASES_VARIABLE`.
@@ -106,10 +108,10 @@ export class SiteMember {
     if (!this.modules.isStartedByBox) return;
     this.setAwaitsTime(true);
     this.withholdDatabases();
-    const { startingVoterId } = this.modules;
+    const { startingVoterId, startsAsSoleVoter: isSoleVoter } = this.modules;
     // The site's rules for leases and elections protect writes, so they must not wait for the box, which may have died.
     const voterIds = startingVoterId === undefined ? null : [startingVoterId];
-    this.modules.dispatch({ kind: "site", voterIds, isUnfit: false });
+    this.modules.dispatch({ kind: "site", voterIds, isUnfit: false, isSoleVoter });
     const { configuration } = this.node;
     configuration.onChange(["cluster-secret-tls"], () =>
       configuration.get("cluster-secret-tls") === "yes" && this.instructions?.isEncrypted
@@ -120,19 +122,22 @@ export class SiteMember {
 
   tell(instructions: SiteInstructions): void {
     const { node, instructions: before } = this;
-    const { voterIds, keepsVoters, isUnfit, isAlone, bootMs } = instructions;
+    const { voterIds, keepsVoters, isUnfit, isSoleVoter, isAlone, bootMs } = instructions;
     this.instructions = instructions;
     this.toldMs = node.clock.steadyMs();
     this.confirmedMs = this.toldMs;
     this.notePorts(instructions);
     const hasOtherVoters =
-      String(before?.voterIds) !== String(voterIds) || before?.keepsVoters !== keepsVoters;
+      String(before?.voterIds) !== String(voterIds) ||
+      before?.keepsVoters !== keepsVoters ||
+      before?.isSoleVoter !== isSoleVoter;
     if (before?.isUnfit !== isUnfit || before.isAlone !== isAlone || hasOtherVoters) {
       this.modules.dispatch({
         kind: "site",
         voterIds: voterIds ?? null,
         keepsVoters,
         isUnfit,
+        isSoleVoter,
         isAlone,
       });
     }

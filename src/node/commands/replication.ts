@@ -90,7 +90,10 @@ function sync(
     request !== null &&
     mayBeAhead(cluster, replication, call.client.id, request)
   ) {
-    const isRefused = cluster.onReplicaAhead();
+    const replid = request.replid.replace("?", "");
+    const position = Number(request.offset) - 1;
+    const leadBytes = replication.core.bytesBehind(replid, position, cluster.historyBeforeStart);
+    const isRefused = cluster.onReplicaAhead(leadBytes);
     if (isRefused) return error("NOMASTERLINK This master has lost writes that you have");
   }
   // A new replica would get what is left of the data, and could be elected with it.

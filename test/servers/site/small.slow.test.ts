@@ -3,6 +3,7 @@ import { expect, test } from "bun:test";
 import { advised } from "../../support/health/remedies.ts";
 import { follow, untilAccepted, untilCause, untilOutput } from "../../support/site/advice.ts";
 import { SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
+import { halveLastFile } from "./faults.ts";
 import { untilStatus } from "./scenarios.ts";
 
 test(
@@ -26,6 +27,15 @@ test(
     await first.must("restart");
     await site.untilHealthy();
     expect(first.history).not.toContain("Asking replica");
+
+    // A power failure takes the last writes from the first box. It keeps its primary, and the second saves them.
+    await node.must("SET", "unsynced", "x".repeat(10_000));
+    await node.must("WAIT", 1, 0);
+    await first.kill();
+    halveLastFile(node);
+    first.start();
+    await untilStatus(second, /^Note [^\n]*has saved writes [^\n]*set-aside.*^healthy/ms);
+    expect(await node.must("EXISTS", "unsynced")).toBe(0);
 
     third.start();
     await untilStatus(second, /would survive the loss of any one box/);

@@ -6,7 +6,7 @@ import type { KeeperEffect, OperatorRequest, Step } from "../../../src/keeper/ef
 import type { AbsentNode, Answer, BoxSettings, Observation } from "../../../src/keeper/report.ts";
 import type { EditEnd } from "../../../src/keeper/shared-config.ts";
 import type { BoxRecord } from "../../../src/keeper/site.ts";
-import { startingVoterOf } from "../../../src/keeper/small/growth.ts";
+import { isSoleVoter, startingVoterOf } from "../../../src/keeper/small/growth.ts";
 import type { Machine } from "../network.ts";
 import { call } from "./calls.ts";
 import { Heartbeats } from "./heartbeats.ts";
@@ -210,7 +210,7 @@ export class SimBox implements Box {
         node.start();
         const voterId = startingVoterOf(this.record);
         if (voterId !== undefined) node.tell({ voterIds: [voterId], isUnfit: false });
-        else node.enterSite();
+        else node.enterSite(isSoleVoter(this.record));
       });
     }
   }

@@ -199,20 +199,21 @@ export class BoxNode extends SimNode {
       lastBytes: this.primaryId === undefined ? this.ceiling?.bytes : undefined,
       wasKept: this.ceiling?.isKept === true,
     });
-    const told = `${voterIds} ${instructions.keepsVoters} ${isUnfit} ${instructions.isAlone}`;
+    const told = `${voterIds} ${instructions.keepsVoters} ${isUnfit} ${instructions.isSoleVoter} ${instructions.isAlone}`;
     if (told === this.told) return;
     this.told = told;
     this.handle({
       kind: "site",
       voterIds: voterIds ?? null,
       keepsVoters: instructions.keepsVoters,
+      isSoleVoter: instructions.isSoleVoter,
       isAlone: instructions.isAlone,
       isUnfit,
     });
   }
 
-  enterSite(): void {
-    this.handle({ kind: "site", voterIds: null, isUnfit: false });
+  enterSite(isSoleVoter: boolean): void {
+    this.handle({ kind: "site", voterIds: null, isUnfit: false, isSoleVoter });
   }
 
   get hasInstructions(): boolean {

@@ -1,5 +1,6 @@
 /** Situations of a small site that the random schedules do not measure or reach. */
 import { expect, test } from "bun:test";
+import { crashLossBytesMax } from "../../../src/cluster/limits.ts";
 import { isReshaping } from "../../../src/keeper/reshape/record.ts";
 import { soleVoterOf } from "../../../src/keeper/site.ts";
 import { advised } from "../../support/health/remedies.ts";
@@ -85,6 +86,66 @@ test.each(Array.from({ length: orSoak(2, 200) }, (_, index) => index + 1))(
   timeoutMs,
 );
 
+test(
+  "the first box keeps its primary after a power failure, although the second has more writes",
+  () => {
+    const { ledger, world, site, first, join, until } = begin(1, {}, { losesUnsynced: true });
+    first.start();
+    until("it is founded", () => first.submit({ kind: "found" }) === undefined);
+    join();
+    until("the site is healthy", () => isHealthy(site.members));
+    const [own] = first.nodes;
+    const { configEpoch } = own.state.myself;
+    let lossCount = 0;
+    for (let count = 0; count < 5; count++) {
+      world.run(1300);
+      const written = ledger.lastWrites;
+      switchOff(first);
+      first.start();
+      const kept = keptWrites(world, ledger);
+      if (!written.every((write) => kept.has(write))) lossCount++;
+      until("the site is healthy again", () => isHealthy(site.members));
+    }
+    expect(lossCount).toBeGreaterThan(0);
+    expect(own.state.myself.configEpoch).toBe(configEpoch);
+    ledger.check(keptWrites(world, ledger));
+  },
+  timeoutMs,
+);
+
+/** Kills all boxes but the first, and lets the operator carry on with that one. */
+async function carryOnAlone({ ledger, world, site, first, until }) {
+  site.found();
+  world.run(1200);
+  for (const box of site.members.slice(1)) {
+    switchOff(box);
+    site.dead.set(box, box.name);
+    for (const { cluster, id } of box.nodes) cluster.invariants.dropClaims(id);
+  }
+  world.run(700);
+  const operator = new Operator(world, { running: [first] }, ledger);
+  await operator.recover({ confirms: true, isAlone: true, stepsMax: Infinity }, first);
+  until("the last box is healthy", () => isHealthy([first]));
+}
+
+test(
+  "a primary whose process dies stays on the first box, although another node there could vote",
+  async () => {
+    const story = begin(3, { shards: 3 });
+    const { world, site, first, join, until } = story;
+    await carryOnAlone(story);
+    join();
+    until("the site is healthy", () => isHealthy(site.members));
+    const primary = first.nodes.findLast(({ slotCount }) => slotCount > 0);
+    const { configEpoch } = primary.state.myself;
+    first.killNode(primary, 500);
+    world.run(1000);
+    until("the site is healthy again", () => isHealthy(site.members));
+    expect(primary.state.myself.configEpoch).toBe(configEpoch);
+  },
+  timeoutMs,
+);
+
 const handOverMoments = {
   "is asked to take over": (own) => own.core.queries.isHandingOver,
   "has won": (_, other) => other.slotCount > 0,
@@ -98,7 +159,7 @@ test.each(
     ["restarts", moment],
   ]),
 )(
-  "the first box %s, and needs no operator if the second dies when it %s",
+  "the first box with old files %s, and needs no operator if the second dies when it %s",
   (fate, moment) => {
     const { ledger, world, site, first, join, until } = begin(1, {}, { losesUnsynced: true });
     first.start();
@@ -107,6 +168,8 @@ test.each(
     until("the site is healthy", () => isHealthy(site.members));
     const second = site.members[1];
     const [own] = first.nodes;
+    const onReplicaAhead = own.onReplicaAhead.bind(own);
+    own.onReplicaAhead = () => onReplicaAhead(crashLossBytesMax + 1);
     // Power cuts are repeated until one takes writes that the second box has.
     for (let count = 0; !handOverMoments[moment](own, second.nodes[0]); count++) {
       if (count % 4321 === 4320 && own.serves(100)) {
@@ -144,18 +207,9 @@ test.each([
 ])(
   "the last box of %j gets failover on three boxes with %j",
   async (shape, wanted) => {
-    const { ledger, world, site, first, join, until } = begin(4, shape);
-    site.found();
-    world.run(1200);
-    for (const box of site.members.slice(1)) {
-      switchOff(box);
-      site.dead.set(box, box.name);
-      for (const { cluster, id } of box.nodes) cluster.invariants.dropClaims(id);
-    }
-    world.run(700);
-    const operator = new Operator(world, { running: [first] }, ledger);
-    await operator.recover({ confirms: true, isAlone: true, stepsMax: Infinity }, first);
-    until("the last box is healthy", () => isHealthy([first]));
+    const story = begin(4, shape);
+    const { ledger, world, site, first, join, until } = story;
+    await carryOnAlone(story);
     const reshape = () => first.submit({ kind: "reshape", ...wanted });
     expect(reshape()).toContain("three current boxes");
     join();

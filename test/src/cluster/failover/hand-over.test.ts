@@ -1,6 +1,7 @@
 /** Single steps of a primary that waits for its replicas after a restart. */
 import { expect, test } from "bun:test";
 import { NodeFlag } from "../../../../src/cluster/bus/message.ts";
+import { crashLossBytesMax } from "../../../../src/cluster/limits.ts";
 import { me, record, replica, rival, slotsOf, Teller } from "../../../support/cluster/core.ts";
 
 test("a replica that synchronizes twice does not end the wait for another", () => {
@@ -22,20 +23,55 @@ test("a replica that synchronizes twice does not end the wait for another", () =
   expect(["one:1", "one:1", "two:1"].map(stateAfter)).toEqual(["fail", "fail", "ok"]);
 });
 
-test.each([
-  ["does not wait for a silent replica", false, false, "ok"],
-  ["waits for a replica that answers without its box", true, false, "fail"],
-  ["waits if its own files are damaged", false, true, "fail"],
-])("the first of two boxes %s", (_, answers, hasLostData, state) => {
+function firstOfTwo({ hasLostData = false, hasLog = true, isAlone = false, isSoleVoter = true }) {
   const nodes = [
     record(me, { flags: NodeFlag.myself | NodeFlag.primary, slots: slotsOf([0, 16_383]) }),
     record(replica, { flags: NodeFlag.replica, primaryId: me }),
   ];
   const config = { nodes, currentEpoch: 5, lastVoteEpoch: 0, sharedHistory: "a".repeat(40) };
   const teller = new Teller(config, { nodeTimeoutMs: 5000 }).connect();
-  teller.handle({ kind: "site", voterIds: [me], isUnfit: false, isAlone: true });
+  teller.handle({ kind: "site", voterIds: [me], isUnfit: false, isSoleVoter, isAlone });
+  const facts = { offset: 70, lastContactMs: 0, linkUp: false, loading: false };
+  teller.handle({
+    kind: "replication",
+    facts: { ...facts, loadedOffset: hasLog ? 70 : undefined },
+  });
   teller.handle({ kind: "dataLoaded", slotsWithKeys: [], hasLostData });
+  return teller;
+}
+
+test.each([
+  ["does not wait for a replica that is still loading", true, {}, "ok"],
+  ["waits if its own files are damaged", false, { isAlone: true, hasLostData: true }, "fail"],
+  [
+    "without a log does not wait for a silent replica",
+    false,
+    { isAlone: true, hasLog: false },
+    "ok",
+  ],
+  [
+    "without a log waits for a replica that answers",
+    true,
+    { isAlone: true, hasLog: false },
+    "fail",
+  ],
+])("the first of two boxes %s", (_, answers, start, state) => {
+  const teller = firstOfTwo(start);
   if (answers) teller.pong(replica);
   teller.wait(2500);
   expect(teller.core.queries.state).toBe(state);
+});
+
+test.each([
+  ["keeps its slots after a crash", {}, crashLossBytesMax, false],
+  ["hands over if it lacks more than a crash takes", {}, crashLossBytesMax + 1, true],
+  ["hands over to a replica with a later history", {}, undefined, true],
+  ["hands over if its files are damaged", { hasLostData: true }, 1, true],
+  ["hands over if it has no append-only file", { hasLog: false }, 1, true],
+  ["hands over once the site has grown", { isSoleVoter: false }, 1, true],
+])("the first box %s", (_, start, leadBytes, isHandingOver) => {
+  const teller = firstOfTwo(start);
+  teller.pong(replica);
+  teller.handle({ kind: "replicaAhead", leadBytes });
+  expect(teller.core.queries.isHandingOver).toBe(isHandingOver);
 });
