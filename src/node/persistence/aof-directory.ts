@@ -329,10 +329,18 @@ export class AofDirectory {
    * was written, because the file may already have been truncated on disk.
    */
   noteSizes(baseBytes?: number): void {
-    const sizes = new Map(this.paths.map((path) => [path, this.modules.appendFiles.size(path)]));
+    const sizes = new Map(this.entries.map((entry) => [this.pathOf(entry), this.usedBytes(entry)]));
+    sizes.set(this.manifestPath, this.modules.appendFiles.size(this.manifestPath));
     const { base } = this.manifest;
     if (base !== undefined && baseBytes !== undefined) sizes.set(this.pathOf(base), baseBytes);
     this.seen = { manifest: this.manifest, sizes };
+  }
+
+  /** Returns the size of a file without its reserved space, which this node may remove at any time. */
+  private usedBytes(entry: AofFileEntry): number {
+    const size = this.modules.appendFiles.size(this.pathOf(entry));
+    const sum = this.sums.get(entry);
+    return sum?.reservedEnd ? Math.min(size, sum.length) : size;
   }
 
   /** Returns false if a file is missing, or has shrunk since its size was noted. */

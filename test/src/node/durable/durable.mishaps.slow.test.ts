@@ -13,12 +13,15 @@ import {
   truncateSync,
   writeFileSync,
 } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { diskAppendFiles } from "../../../../src/io/files/append-files.ts";
 import type { ClusterMember } from "../../../support/cluster/cluster.ts";
 import { durable, factsOf, folderOf, logOf, untilWhole } from "../../../support/cluster/durable.ts";
 import { PlainCluster } from "../../../support/plain/plain.ts";
 import { orSoak } from "../../../support/run/effort.ts";
 import { scaled } from "../../../support/run/machine-speed.ts";
+import { unless } from "../../../support/run/needs.ts";
 import { elapse } from "../../../support/run/time.ts";
 import { rewrite, untilRewritten } from "../../../support/servers/append-only.ts";
 import { atollCommand, spawnServer, until } from "../../../support/servers/server.ts";
@@ -244,6 +247,31 @@ test.each(orSoak(["folder"], Object.keys(setbacks)))(
     await primary.start();
     expect(await (await untilWhole(shard.cluster)).call("GET", "a")).toBe("new");
     expect(existsSync(`${folderOf(replica)}.void`)).toBe(false);
+  },
+);
+
+const hasReserve = diskAppendFiles.overwritesInPlace(tmpdir());
+unless(hasReserve ? undefined : "needs ext4 or XFS", test)(
+  "a node does not blame another program when it has removed its own reserved space",
+  async () => {
+    const args = [...durable, "--aof-preallocate", "yes"];
+    shard = await PlainCluster.start({ shards: 1, replicas: 2, args, nodeTimeoutMs: scaled(2000) });
+    const primary = await untilWhole(shard.cluster);
+    const replica = shard.cluster.members.find((each) => each !== primary);
+    for (const member of [primary, replica]) {
+      await until(async () => {
+        await primary.must("INCR", "count");
+        return Number((await member.fields("persistence")).get("aof_preallocated_bytes")) > 0;
+      });
+    }
+    const nextFileCheck = () => elapse(1500);
+    await nextFileCheck();
+    await primary.must("CONFIG", "SET", "rdb-key-save-delay", 30_000_000);
+    await primary.must("BGREWRITEAOF");
+    await replica.must("CONFIG", "SET", "aof-preallocate", "no");
+    await nextFileCheck();
+    expect([primary, replica].filter(({ log }) => log.includes("Another program")).length).toBe(0);
+    await primary.must("INCR", "count");
   },
 );
 
