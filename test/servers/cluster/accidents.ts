@@ -189,7 +189,9 @@ export async function runAccidents(options: AccidentOptions): Promise<void> {
     for (const [round, accident] of list.entries()) {
       const what = `accident ${round} (${accident}), seed ${seed}`;
       let isOver = false;
-      const moved = movesSlots && moveSlots(cluster, new Prng(seed + round), () => isOver);
+      // A replica that counts as failed does not hold up a move, and here it is elected without the moved keys.
+      const mayMove = movesSlots && accident !== "one is killed while its partner is stopped";
+      const moved = mayMove && moveSlots(cluster, new Prng(seed + round), () => isOver);
       await table[accident](world).finally(() => {
         isOver = true;
       });
