@@ -14,7 +14,7 @@ import { failReportNodeTimeouts, failUndoNodeTimeouts } from "../limits.ts";
 import type { ClusterNode } from "../state.ts";
 import { isLeaseRevoked } from "./granted-lease.ts";
 import { hasSuccessor } from "./hand-over.ts";
-import { distrustRole } from "./health.ts";
+import { distrustRole, isOnlyVoter } from "./health.ts";
 import { mayOnlyStartLate, onLeftBehind } from "./own-file.ts";
 import { lowerLag } from "./saved-lag.ts";
 import { countFailure, hasFallenSilent, isOverdue } from "./silence.ts";
@@ -112,7 +112,7 @@ export function onFail(
 function onOwnFailure(context: ClusterContext, senderId: string): void {
   const { myself, state } = context;
   if (myself.isReplica) onLeftBehind(context);
-  if (myself.isReplica || context.electorate.voterCount < 2 || !hasSuccessor(context)) return;
+  if (myself.isReplica || isOnlyVoter(context) || !hasSuccessor(context)) return;
   if (state.state === "ok") {
     context.log(
       "warning",

@@ -52,13 +52,21 @@ export function mayBeOutdated(context: ClusterContext): boolean {
 }
 
 /**
+ * Returns true if no election can succeed without this node. In a small site with several shards, the only voter may be
+ * another node.
+ */
+export function isOnlyVoter({ electorate, myself }: ClusterContext): boolean {
+  return electorate.voterCount < 2 && electorate.hasVote(myself);
+}
+
+/**
  * Handles an interruption of the whole process for longer than the node timeout. The other nodes may have replaced this
  * primary meanwhile. As after a time in the minority, it accepts no writes until they have had time to report that.
  * Redis first executes the commands that wait in its sockets, and loses those writes.
  */
 export function onStalled(context: ClusterContext): void {
   const { state, myself } = context;
-  if (!myself.isPrimary || myself.slotCount === 0 || context.electorate.voterCount < 2) return;
+  if (!myself.isPrimary || myself.slotCount === 0 || isOnlyVoter(context)) return;
   if (state.state === "ok") {
     context.log(
       "warning",

@@ -68,3 +68,25 @@ test("a primary that is reported as failed accepts no writes for a while, if it 
   for (const id of [a, b, replica]) teller.pong(id);
   expect(logs(teller.wait(3000))).toContain("Cluster state changed: ok");
 });
+
+test.each([
+  ["another node", a, "fail"],
+  ["this node", me, "ok"],
+])("after a stall or a FAIL, while %s has the only vote", (_, voterId, state) => {
+  const troubles = [
+    (teller) => teller.handle({ kind: "stalled" }),
+    (teller) => teller.hear(a, { type: "fail", nodeId: me }),
+  ];
+  for (const trouble of troubles) {
+    const teller = new Teller(threePrimaries(), { nodeTimeoutMs: 5000 }).connect();
+    teller.handle({ kind: "site", voterIds: [voterId], isUnfit: false });
+    teller.hear(replica, ping("ping"), { primaryId: me });
+    for (let tick = 0; tick < 22; tick++) {
+      for (const id of [a, b]) teller.pong(id);
+      teller.wait(100);
+    }
+    expect(teller.core.queries.state).toBe("ok");
+    trouble(teller);
+    expect(teller.core.queries.state).toBe(state);
+  }
+});
