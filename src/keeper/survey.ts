@@ -142,13 +142,8 @@ export class Survey {
     this.replicas = this.nodes.filter((node): node is Replica => node.primaryId !== undefined);
   }
 
-  /**
-   * The deaths that call for an election at once. The voting box of a small site restarts its own primaries instead, as
-   * a single box does, so that the site does not come to depend on another box.
-   */
   get deaths(): Death[] {
-    const voter = soleVoterOf(this.site);
-    return this.boxes.flatMap(({ member, report }) => (member === voter ? [] : deathsIn(report)));
+    return this.boxes.flatMap(({ report }) => deathsIn(report));
   }
 
   /**

@@ -337,6 +337,8 @@ export class ClusterRuntime implements BusEvents {
     // In durable mode, report the replication facts before every event, because any event may start a term, which needs
     // the current offset.
     if (this.durable !== undefined) return true;
+    // A replica may ask to synchronize before the first tick after the load.
+    if (kind === "replicaAhead") return true;
     return kind === "tick" || kind === "messages" || kind === "admin" || kind === "absences";
   }
 

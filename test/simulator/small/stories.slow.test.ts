@@ -113,39 +113,6 @@ test(
   timeoutMs,
 );
 
-/** Kills all boxes but the first, and lets the operator carry on with that one. */
-async function carryOnAlone({ ledger, world, site, first, until }) {
-  site.found();
-  world.run(1200);
-  for (const box of site.members.slice(1)) {
-    switchOff(box);
-    site.dead.set(box, box.name);
-    for (const { cluster, id } of box.nodes) cluster.invariants.dropClaims(id);
-  }
-  world.run(700);
-  const operator = new Operator(world, { running: [first] }, ledger);
-  await operator.recover({ confirms: true, isAlone: true, stepsMax: Infinity }, first);
-  until("the last box is healthy", () => isHealthy([first]));
-}
-
-test(
-  "a primary whose process dies stays on the first box, although another node there could vote",
-  async () => {
-    const story = begin(3, { shards: 3 });
-    const { world, site, first, join, until } = story;
-    await carryOnAlone(story);
-    join();
-    until("the site is healthy", () => isHealthy(site.members));
-    const primary = first.nodes.findLast(({ slotCount }) => slotCount > 0);
-    const { configEpoch } = primary.state.myself;
-    first.killNode(primary, 500);
-    world.run(1000);
-    until("the site is healthy again", () => isHealthy(site.members));
-    expect(primary.state.myself.configEpoch).toBe(configEpoch);
-  },
-  timeoutMs,
-);
-
 const handOverMoments = {
   "is asked to take over": (own) => own.core.queries.isHandingOver,
   "has won": (_, other) => other.slotCount > 0,
@@ -207,9 +174,18 @@ test.each([
 ])(
   "the last box of %j gets failover on three boxes with %j",
   async (shape, wanted) => {
-    const story = begin(4, shape);
-    const { ledger, world, site, first, join, until } = story;
-    await carryOnAlone(story);
+    const { ledger, world, site, first, join, until } = begin(4, shape);
+    site.found();
+    world.run(1200);
+    for (const box of site.members.slice(1)) {
+      switchOff(box);
+      site.dead.set(box, box.name);
+      for (const { cluster, id } of box.nodes) cluster.invariants.dropClaims(id);
+    }
+    world.run(700);
+    const operator = new Operator(world, { running: [first] }, ledger);
+    await operator.recover({ confirms: true, isAlone: true, stepsMax: Infinity }, first);
+    until("the last box is healthy", () => isHealthy([first]));
     const reshape = () => first.submit({ kind: "reshape", ...wanted });
     expect(reshape()).toContain("three current boxes");
     join();
