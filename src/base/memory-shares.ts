@@ -29,10 +29,12 @@ export function dataCeiling(machineBytes: number, count: number): number {
 
 /**
  * What a busy box needs beside its engines, as measured on bad days. Each node has its runtime. The box adds its own
- * process (22 MB), a tool such as a backup (40 MB), and the plain port and REST on one node. With two nodes on 512 MB
- * or more, `engineBudget` leaves that much anyway.
+ * process (22 MB), a tool such as a backup (40 MB), and the plain port and REST on one node. With one or two nodes on
+ * 512 MB or more, `engineBudget` leaves that much anyway.
  */
 const busyRuntimeBytes = 50 * 2 ** 20;
+/** The only node of a box gets all of its load. In the durable mode, its runtime takes 60 to 80 MB. */
+const soleRuntimeBytes = 72 * 2 ** 20;
 const boxAndToolBytes = 76 * 2 ** 20;
 /** The part of its budget that a full engine keeps resident (`assembly/base/pages.ts`). */
 const residentShare = 7 / 8;
@@ -42,7 +44,8 @@ const tinyBoxShare = 2 / 3;
 /** Like `engineBudget`, for the nodes of a box in a site. */
 export function boxEngineBudget(boxBytes: number, count: number): number {
   const usualBytes = engineBudget(boxBytes, count);
-  const safeBytes = ((boxBytes - boxAndToolBytes) / count - busyRuntimeBytes) / residentShare;
+  const runtimeBytes = count === 1 ? soleRuntimeBytes : busyRuntimeBytes;
+  const safeBytes = ((boxBytes - boxAndToolBytes) / count - runtimeBytes) / residentShare;
   const leastBytes = Math.max(engineBytesMin, usualBytes * tinyBoxShare);
   return Math.floor(Math.min(usualBytes, Math.max(safeBytes, leastBytes)));
 }

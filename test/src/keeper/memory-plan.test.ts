@@ -53,7 +53,7 @@ describe("the limit of a shard", () => {
     ["one small box", usual, { a: 1024, b: 1024 }, ["X 332 a,b", "Y 153 c", "Z 153 c"]],
     ["a box that is off", { ...oneShard, c: "x silent" }, { a: 1024, b: 1024 }, ["X 332 c"]],
     ["a node that loads", { ...oneShard, c: "loading" }, { a: 1024, b: 1024 }, ["X 332 c"]],
-    ["a box that awaits its copy", { ...oneShard, c: "-" }, { c: 256 }, ["X 118 c"]],
+    ["a box that awaits its copy", { ...oneShard, c: "-" }, { c: 256 }, ["X 102 c"]],
     ["a small spare box", { ...oneShard, d: "-" }, { d: 256 }, ["X 332 a,b,c"]],
     ["a small witness", { ...oneShard, c: "- witness" }, { c: 128 }, ["X 332 a,b"]],
   ])("with %s", (_, boxes, sizes, expected) => {
@@ -77,7 +77,7 @@ describe("a box that is too small", () => {
     expect(limits(survey)).toEqual(["X 332 a,b"]);
     expect(decide(survey).kind).toBe("wait");
     expect(reasonOf(survey)).toStartWith(
-      "c has too little memory for a shard of 200 MB; give it more memory, or delete keys until each shard is below 118 MB",
+      "c has too little memory for a shard of 200 MB; give it more memory, or delete keys until each shard is below 102 MB",
     );
   });
 

@@ -125,13 +125,13 @@ test("a silent box limits the shards that it has recorded", () => {
     const seen = survey({ a: "X", b: "x", c: "x silent" }, 10, { site: shrinking, member });
     return inMegabytes(planMemory(seen).shards.get("X").limitBytes);
   };
-  expect([limitWith([]), limitWith([0])]).toEqual([333, 119]);
+  expect([limitWith([]), limitWith([0])]).toEqual([333, 102]);
 });
 
 test("idle nodes that cannot stop lower the limit", () => {
   const site = { shape: { shards: 1 }, reshaping: change("done", { shards: 1 }) };
   const seen = survey({ ...single, c: "- - x" }, 10, { site });
-  expect(inMegabytes(planMemory(seen).shards.get("X").limitBytes)).toBe(310);
+  expect(inMegabytes(planMemory(seen).shards.get("X").limitBytes)).toBe(304);
 });
 
 test("only a cache keeps moving slots once it is full", () => {
