@@ -1,7 +1,7 @@
 /** Describes the risks in a site's memory plan, and what the operator can do about them. Used by `health.ts`. */
 
 import { listed } from "../base/text/format.ts";
-import { maxmemoryText, megabytes } from "../base/text/megabytes.ts";
+import { inWholeMegabytes, maxmemoryText, megabytes } from "../base/text/megabytes.ts";
 import { type Cause, cause, usualCause } from "../health/cause.ts";
 import { type Remedy, remedy } from "../health/remedy.ts";
 import type { BoxMemory } from "./box-memory.ts";
@@ -69,7 +69,7 @@ function maxmemoryRisk({ boxes }: MemoryPlan): Cause[] {
   const stretched = boxes.filter(({ isStretched, copies }) => isStretched && copies.length > 0);
   if (stretched.length === 0) return [];
   const names = listed(stretched.map(({ shown }) => shown).sort());
-  const fittingBytes = Math.min(...stretched.map(({ shareBytes }) => shareBytes));
+  const fittingBytes = inWholeMegabytes(Math.min(...stretched.map(({ shareBytes }) => shareBytes)));
   // A lower value would evict the data above it. Without any value, the site keeps that data.
   const isLossless = boxes.every(({ copies }) => copies.every(({ bytes }) => bytes < fittingBytes));
   const lower = isLossless

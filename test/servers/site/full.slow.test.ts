@@ -105,7 +105,7 @@ test(
     await large.must(...raise, "--yes");
     await untilStatus(site, /at risk: maxmemory does not fit/);
     expect(await fill(site)).toEqual(["OOM"]);
-    await deleteDownTo(site, 0.4 * SIZE * MIB);
+    await deleteDownTo(site, 0.35 * SIZE * MIB);
     const [line] = await untilStatus(site, /at risk: maxmemory does not fit .* lower it .*/);
     await follow(large, advised("lower-site-limit", line)[0]);
     await site.untilHealthy();

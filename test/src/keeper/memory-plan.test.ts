@@ -149,6 +149,7 @@ describe("a maxmemory that does not fit", () => {
       ", or lower it with atoll config set maxmemory 153mb",
     );
     expect(healthOf(sized(usual, { maxmemory: 153 })).level).toBe("healthy");
+    expect(reasonOf(sized(usual, { maxmemory: 300, used: 153.3 }))).not.toContain("lower it");
   });
 
   test("does not overbook a box that is off", () => {
