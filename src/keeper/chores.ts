@@ -26,9 +26,9 @@ export function isReached(line: NodeLine): boolean {
 /**
  * Returns CLUSTER MEET commands that introduce this box's nodes to new nodes, and to nodes whose address has changed.
  *
- * They meet only the nodes of boxes that have recorded this one. Any other box would take our nodes for those of no box
- * if they fell silent, and `farewells` would shut them out for a minute. A box that hears of them through gossip finds
- * this box in the record of the box that passed the gossip on.
+ * Our nodes meet another box's nodes only once that box lists ours as a member. Otherwise, if our nodes fell silent,
+ * that box would think that nobody runs them, and `farewells` would shut them out for a minute. Gossip about our nodes
+ * is safe, because it begins at a box that lists ours, and the other boxes merge its list before they forget a node.
  */
 export function meetings(survey: Survey, own: readonly OwnNode[]): KeeperEffect[] {
   const welcoming = survey.nodes.filter(({ box }) => survey.isRecordedBy(box));
