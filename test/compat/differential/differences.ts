@@ -350,6 +350,8 @@ export const differences: readonly Difference[] = [
     on: /^acl dryrun \w+ (?:move|copy) /,
     replies: [
       [/^\+OK|no permissions to (?:access|run) the '/, /no permissions to access database/],
+      // Another selector allows both databases, but not the key, so the refusal names the key.
+      [/^\+OK/, /no permissions to access the 'a' key/],
     ],
   },
   {

@@ -34,13 +34,16 @@ const EPISODE_STEPS = orSoak(1000, 2000);
 const unwanted =
   /^(?:quit|debug change-repl-id|client kill|config resetstat|config set hll-sparse-max-bytes)\b/i;
 
+const trimWithAcked = /\bx(?:add|trim) .* acked\b/is;
+
 /** Returns whether the primary would not pass on all that the command does. Its own replicas differ, too. */
 function isNotPassedOn(primary: Kind, args: readonly string[]): boolean {
   const line = args.join(" ").toLowerCase();
   // PFADD and PFMERGE may change a damaged sparse HyperLogLog before they fail.
   if (nameOf(args) === "set" && args[2]?.startsWith("HYLL\x01")) return true;
-  // The key is created, and then nothing is set.
-  if (primary === "valkey9" && /^bitfield .* overflow fail /s.test(line)) return true;
+  // The key is created or grows, and then nothing is set.
+  const isLater = primary === "redis8" || primary === "valkey9";
+  if (isLater && /^bitfield .* overflow fail /s.test(line)) return true;
   // The threshold that replaces `~` is read before the entries are deleted.
   if (primary === "redis8" && /^x(?:add|trim) (?=.* minid ~).* (?:delref|acked)\b/s.test(line))
     return true;
@@ -111,6 +114,7 @@ export class Followed {
   private readonly replicas: { server: TestServer; wire: Wire }[] = [];
   private readonly dialect: Dialect | undefined;
   private readonly tolerance: Tolerance;
+  private hasTrimmedAcked = false;
 
   private constructor(
     private readonly primary: TestServer,
@@ -195,6 +199,7 @@ export class Followed {
       const batch = steps
         .slice(at, segmentEnd(steps, at))
         .filter((each) => each.kind === "command");
+      this.hasTrimmedAcked ||= batch.some(({ args }) => trimWithAcked.test(args.join(" ")));
       const wire = this.wires[step.client] as Wire;
       wire.send(Buffer.concat(batch.map(({ args }) => encodeStep(args))));
       const replies = await wire.replies(batch.length);
@@ -260,11 +265,21 @@ export class Followed {
   }
 
   private difference(primary: Content, follower: Content): string | undefined {
+    // Atoll passes a trim with ACKED on as XDEL, and a real server cannot set the mark of that deletion back to 0-0.
+    const isKeptMark = (fact: string): boolean =>
+      this.kinds[0] === "atoll" &&
+      this.hasTrimmedAcked &&
+      fact.endsWith(" max-deleted-entry-id") &&
+      primary.get(fact) === '"0-0"' &&
+      follower.has(fact);
     // Each server counts the messages of producers for itself.
     const texts = contentDifference(
       [primary, follower],
       0,
-      (fact) => / iids-(?:added|duplicates)$/.test(fact) || this.tolerance.leavesOut(fact),
+      (fact) =>
+        / iids-(?:added|duplicates)$/.test(fact) ||
+        isKeptMark(fact) ||
+        this.tolerance.leavesOut(fact),
     );
     return (
       texts &&
