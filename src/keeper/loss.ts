@@ -5,6 +5,7 @@ import { remedy } from "../health/remedy.ts";
 import { rangesText } from "../resp/node-lines.ts";
 import { stallCauses } from "./durable.ts";
 import { countOf } from "./ranges.ts";
+import { soleVoterOf } from "./site.ts";
 import { repairOf, type Survey } from "./survey.ts";
 
 /** A remedy that gives up data is offered only once the problem is unlikely to resolve itself. */
@@ -33,7 +34,13 @@ export function lossCauses(survey: Survey): Cause[] {
     return [cause("no-copy", { slots }, ...(mayReturn ? [] : [remedy("recover-empty")]))];
   }
   const facts = { subject: best.shown, slots };
-  if (!survey.isElectionOverdue) return [usualCause("electing", facts)];
+  if (!survey.isElectionOverdue) {
+    // In a small site, only a replica on the first box is elected in place of a lost primary.
+    const mayBeElected = !survey.isSmall || best.box.member === soleVoterOf(survey.site);
+    return [
+      mayBeElected ? usualCause("electing", facts) : usualCause("primary-awaited", { slots }),
+    ];
+  }
   if (best.durable?.memberIds.length)
     return [usualCause("durable-headless", facts), ...stallCauses(survey, best)];
   // The old folder of a box that has been replaced may still exist.

@@ -14,6 +14,7 @@ import { isAheadOf } from "../failover/hand-over.ts";
 import { lacksData } from "../failover/held-data.ts";
 import { isCatchingUp, isTooFarBehind } from "../failover/lag.ts";
 import { isRecordedAsBehind } from "../failover/saved-lag.ts";
+import { mustWaitForPrimary } from "../failover/small-site.ts";
 import type { ClusterNode } from "../state.ts";
 import type { Electorate, Obstacle, Pace } from "./electorate.ts";
 import { paceByList, paceByRole } from "./pace.ts";
@@ -112,6 +113,7 @@ export function mayReplacePrimary(context: ClusterContext, manualReady: boolean)
   if (facts.loading) return false;
   if (!myself.isReplica || primary === null || primary.slotCount === 0) return false;
   if (manualReady) return true;
+  if (mustWaitForPrimary(context, primary)) return false;
   // The replication link of a dead primary ends when its last bytes are executed. Our offset is final only then.
   const isGone = primary.isFailed || (!facts.linkUp && maySucceedEarly(context, primary, facts));
   return isGone && !options.replicaNoFailover;

@@ -18,6 +18,7 @@ import { distrustRole, isOnlyVoter } from "./health.ts";
 import { mayOnlyStartLate, onLeftBehind } from "./own-file.ts";
 import { lowerLag } from "./saved-lag.ts";
 import { countFailure, hasFallenSilent, isOverdue } from "./silence.ts";
+import { isProtected, staysPrimary } from "./small-site.ts";
 
 /** Adds or renews a report. Returns true when this reporter had none. */
 export function addFailReport(
@@ -97,6 +98,7 @@ export function onFail(
   // A primary that reports itself as failed has no newer data to wait for, so forget the offsets that its replicas had
   // to reach (`lag.ts`).
   if (node === sender) {
+    sender.hasAskedForSuccessor = true;
     sender.offsetSamples.length = 0;
     lowerLag(context, sender);
   }
@@ -112,7 +114,8 @@ export function onFail(
 function onOwnFailure(context: ClusterContext, senderId: string): void {
   const { myself, state } = context;
   if (myself.isReplica) onLeftBehind(context);
-  if (myself.isReplica || isOnlyVoter(context) || !hasSuccessor(context)) return;
+  if (myself.isReplica || !hasSuccessor(context)) return;
+  if (isOnlyVoter(context) || staysPrimary(context)) return;
   if (state.state === "ok") {
     context.log(
       "warning",
@@ -157,6 +160,10 @@ function clearFailureIfAllowed(context: ClusterContext, node: ClusterNode): void
   }
   // We have stopped this primary for an election, which needs the FAIL flag until it has ended.
   if (isLeaseRevoked(context, node)) return;
+  if (isProtected(context, node)) {
+    clearFailure(context, node, "master of a small site is reachable again");
+    return;
+  }
   // A primary that still owns its slots after this time was not replaced: no other node will serve them.
   const quietMs = context.options.nodeTimeoutMs * failUndoNodeTimeouts;
   if (node.isPrimary && context.nowMs - node.failedMs > quietMs) {
@@ -168,6 +175,7 @@ function clearFailureIfAllowed(context: ClusterContext, node: ClusterNode): void
 export function clearFailure(context: ClusterContext, node: ClusterNode, reason: string): void {
   context.log("notice", `Clear FAIL state for node ${node.id}: ${reason}.`);
   node.flags &= ~NodeFlag.fail;
+  node.hasAskedForSuccessor = false;
   context.due.save = true;
   context.due.updateHealth = true;
 }

@@ -61,6 +61,11 @@ export const outageCauses = {
     text: "{slots} have no primary; {subject} will take over if it is a current copy",
     remedies: [],
   },
+  "primary-awaited": {
+    summary: "a primary on the first box of a small site does not answer",
+    text: "{slots} have no primary until its node is back, because a small site does not fail over",
+    remedies: [],
+  },
   "not-elected": {
     summary: "a primary is lost, and its replica was not elected",
     text: "{slots} have no primary, and {subject} was not elected",

@@ -37,6 +37,21 @@ export function checkServesAlone(first: SimBox, others: readonly SimBox[], ledge
   for (const box of others) box.start();
 }
 
+/** After any of its nodes has crashed, the first box must serve again, whenever the second box fails. */
+export function checkOutlivesCrash(first: SimBox, second: SimBox, ledger: Ledger): void {
+  const { world } = first;
+  const { prng } = world;
+  const downMs = prng.below(4000);
+  const crashMs = world.nowMs;
+  first.killNode(prng.pick(first.nodes), downMs);
+  const hasTakenOver = () => second.nodes.some(({ slotCount }) => slotCount > 0);
+  const failsMs = crashMs + prng.below(2 * downMs + 1);
+  while (world.nowMs < failsMs && !hasTakenOver()) world.run(50);
+  switchOff(second);
+  awaitWrites(world, ledger, `${first.name} serves after the crash of a node`);
+  second.start();
+}
+
 /**
  * While a primary needs no vote but its own box's, no node elsewhere may count a majority without that box. This finds
  * the state from which a partition would make two primaries, even if none happens just then.

@@ -12,7 +12,13 @@ import { demand } from "../site/rules.ts";
 import { isHealthy, running, settle, settlingMaxMs } from "../site/settling.ts";
 import { Site } from "../site/site.ts";
 import { nameOfBox, type SiteOptions, SiteWorld } from "../site/world.ts";
-import { awaitWrites, checkOverlap, checkServesAlone, keptWrites } from "./checks.ts";
+import {
+  awaitWrites,
+  checkOutlivesCrash,
+  checkOverlap,
+  checkServesAlone,
+  keptWrites,
+} from "./checks.ts";
 
 const oneBox = { hosts: 1, witnesses: 0, shape: {} };
 /** The seed chooses one of these. Those with one shard cost less. */
@@ -128,6 +134,8 @@ class Life {
     this.settleSmall();
     if (world.prng.chance(0.6)) return;
     checkServesAlone(first, [second], ledger);
+    this.settleSmall();
+    checkOutlivesCrash(first, second, ledger);
     this.settleSmall();
   }
 

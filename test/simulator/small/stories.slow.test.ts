@@ -9,7 +9,7 @@ import { scaled } from "../../support/run/machine-speed.ts";
 import { Ledger } from "../operator/ledger.ts";
 import { Operator } from "../operator/operator.ts";
 import { switchOff } from "../site/faults.ts";
-import { isHealthy, settlingMaxMs } from "../site/settling.ts";
+import { isHealthy, running, settlingMaxMs } from "../site/settling.ts";
 import { Site } from "../site/site.ts";
 import { nameOfBox, SiteWorld } from "../site/world.ts";
 import { awaitWrites, checkOverlap, keptWrites } from "./checks.ts";
@@ -27,7 +27,24 @@ function begin(hosts, shape, options = {}) {
     box.start();
   };
   const until = (what, isMet) => world.until(what, settlingMaxMs, isMet);
-  return { ledger, world, site, first, join, until };
+  const recover = (isAlone) =>
+    new Operator(world, { running: running(site.members) }, ledger).recover(
+      { confirms: true, isAlone, stepsMax: Infinity },
+      first,
+    );
+  const carryOnAlone = async () => {
+    site.found();
+    world.run(1200);
+    for (const box of site.members.slice(1)) {
+      switchOff(box);
+      site.dead.set(box, box.name);
+      for (const { cluster, id } of box.nodes) cluster.invariants.dropClaims(id);
+    }
+    world.run(700);
+    await recover(true);
+    until("the last box is healthy", () => isHealthy([first]));
+  };
+  return { ledger, world, site, first, join, until, recover, carryOnAlone };
 }
 
 test(
@@ -174,18 +191,8 @@ test.each([
 ])(
   "the last box of %j gets failover on three boxes with %j",
   async (shape, wanted) => {
-    const { ledger, world, site, first, join, until } = begin(4, shape);
-    site.found();
-    world.run(1200);
-    for (const box of site.members.slice(1)) {
-      switchOff(box);
-      site.dead.set(box, box.name);
-      for (const { cluster, id } of box.nodes) cluster.invariants.dropClaims(id);
-    }
-    world.run(700);
-    const operator = new Operator(world, { running: [first] }, ledger);
-    await operator.recover({ confirms: true, isAlone: true, stepsMax: Infinity }, first);
-    until("the last box is healthy", () => isHealthy([first]));
+    const { ledger, world, site, first, join, until, carryOnAlone } = begin(4, shape);
+    await carryOnAlone();
     const reshape = () => first.submit({ kind: "reshape", ...wanted });
     expect(reshape()).toContain("three current boxes");
     join();
@@ -206,6 +213,91 @@ test.each([
     world.run(300);
     switchOff(first);
     awaitWrites(world, ledger, "the site fails over");
+  },
+  timeoutMs,
+);
+
+/** Returns a site of three shards on two boxes, and a primary of the first box that is not the voting node. */
+async function threeShardsOnTwoBoxes(options = {}) {
+  const story = begin(3, { shards: 3 }, options);
+  const { world, site, first, join, until } = story;
+  await story.carryOnAlone();
+  join();
+  until("the second box has its copies", () => isHealthy(site.members));
+  world.run(1200);
+  const primary = first.nodes.findLast(({ slotCount }) => slotCount > 0);
+  expect(primary).not.toBe(first.nodes[0]);
+  return { ...story, primary, second: site.members[1] };
+}
+
+test.each([1000, 4000, 20_000])(
+  "a primary of the first box that is down for %d ms keeps its slots, and serves again at once",
+  async (downMs) => {
+    const { ledger, world, site, first, second, primary } = await threeShardsOnTwoBoxes();
+    const hasFailedOver = () => second.nodes.some(({ slotCount }) => slotCount > 0);
+    const isFlagged = ({ state }) => state.find(primary.id).isFailed;
+    first.killNode(primary, downMs);
+    world.until("the primary runs", downMs + 100, () => primary.up || hasFailedOver());
+    world.until("it serves", 2500, () => primary.state.state === "ok" || hasFailedOver());
+    expect(hasFailedOver()).toBe(false);
+    expect(site.members.flatMap(({ nodes }) => nodes).some(isFlagged)).toBe(false);
+    switchOff(second);
+    ledger.check(keptWrites(world, ledger));
+  },
+  timeoutMs,
+);
+
+test(
+  "a primary of the first box keeps serving when it hears that it was marked as failed",
+  async () => {
+    const { world, first, primary } = await threeShardsOnTwoBoxes();
+    const [voter] = first.nodes;
+    const { context } = voter.core;
+    const message = context.message({ type: "fail", nodeId: primary.id });
+    const link = primary.state.find(voter.id).inboundLink;
+    primary.handle({ kind: "messages", linkId: link.id, messages: [message] });
+    world.run(100);
+    expect(primary.state.state).toBe("ok");
+  },
+  timeoutMs,
+);
+
+test(
+  "any primary of the first box hands over if its files are old, and is then brought back",
+  async () => {
+    const { ledger, world, site, first, second, primary, until } = await threeShardsOnTwoBoxes({
+      losesUnsynced: true,
+    });
+    const onReplicaAhead = primary.onReplicaAhead.bind(primary);
+    primary.onReplicaAhead = () => onReplicaAhead(crashLossBytesMax + 1);
+    for (let count = 0; !second.nodes.some(({ slotCount }) => slotCount > 0); count++) {
+      if (count % 433 === 0 && primary.state.state === "ok") {
+        switchOff(first);
+        first.start();
+      }
+      if (count > 10_000) throw new Error(`no hand-over\n${world.describe()}`);
+      world.run(10);
+    }
+    until("the primary is back", () => primary.slotCount > 0 && isHealthy(site.members));
+    ledger.check(keptWrites(world, ledger));
+  },
+  timeoutMs,
+);
+
+test(
+  "atoll recover promotes the copy of any primary that cannot load its files",
+  async () => {
+    const { ledger, world, site, first, primary, until, recover } = await threeShardsOnTwoBoxes();
+    const written = ledger.lastWrites;
+    first.damage(primary);
+    const reason = () => first.keeper.healthAt(world.nowMs).reason;
+    until("the status promises no election", () => reason().includes("does not fail over"));
+    until("the status names the command", () => reason().includes("atoll recover"));
+    await recover(false);
+    until("the site is healthy again", () => isHealthy(site.members));
+    const kept = keptWrites(world, ledger);
+    expect(written.every((write) => kept.has(write))).toBe(true);
+    ledger.check(kept);
   },
   timeoutMs,
 );
