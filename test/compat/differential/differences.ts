@@ -350,9 +350,14 @@ export const differences: readonly Difference[] = [
     on: /^acl dryrun \w+ (?:move|copy) /,
     replies: [
       [/^\+OK|no permissions to (?:access|run) the '/, /no permissions to access database/],
-      // Another selector allows both databases, but not the key, so the refusal names the key.
-      [/^\+OK/, /no permissions to access the 'a' key/],
     ],
+  },
+  {
+    title: "MOVE and COPY also need the right to their source database",
+    from: valkey9,
+    // If another selector allows both databases but not the key, the refusal names the key.
+    on: /^acl dryrun ann (?:move a|copy a b db) 2$/,
+    replies: [[/^\+OK/, /no permissions to access the 'a' key/]],
   },
   {
     title: "CLIENT LIST and KILL check IDs as Redis 7.0 does",

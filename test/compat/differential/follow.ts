@@ -34,7 +34,7 @@ const EPISODE_STEPS = orSoak(1000, 2000);
 const unwanted =
   /^(?:quit|debug change-repl-id|client kill|config resetstat|config set hll-sparse-max-bytes)\b/i;
 
-const trimWithAcked = /\bx(?:add|trim) .* acked\b/is;
+const trimWithAcked = /\bx(?:add|trim) (\S+) (?:.* )?acked\b/is;
 
 /** Returns whether the primary would not pass on all that the command does. Its own replicas differ, too. */
 function isNotPassedOn(primary: Kind, args: readonly string[]): boolean {
@@ -114,7 +114,7 @@ export class Followed {
   private readonly replicas: { server: TestServer; wire: Wire }[] = [];
   private readonly dialect: Dialect | undefined;
   private readonly tolerance: Tolerance;
-  private hasTrimmedAcked = false;
+  private keysTrimmedAcked = new Set<string>();
 
   private constructor(
     private readonly primary: TestServer,
@@ -199,7 +199,10 @@ export class Followed {
       const batch = steps
         .slice(at, segmentEnd(steps, at))
         .filter((each) => each.kind === "command");
-      this.hasTrimmedAcked ||= batch.some(({ args }) => trimWithAcked.test(args.join(" ")));
+      for (const { args } of batch) {
+        const key = trimWithAcked.exec(args.join(" "))?.[1];
+        if (key !== undefined) this.keysTrimmedAcked.add(key);
+      }
       const wire = this.wires[step.client] as Wire;
       wire.send(Buffer.concat(batch.map(({ args }) => encodeStep(args))));
       const replies = await wire.replies(batch.length);
@@ -266,12 +269,13 @@ export class Followed {
 
   private difference(primary: Content, follower: Content): string | undefined {
     // Atoll passes a trim with ACKED on as XDEL, and a real server cannot set the mark of that deletion back to 0-0.
-    const isKeptMark = (fact: string): boolean =>
-      this.kinds[0] === "atoll" &&
-      this.hasTrimmedAcked &&
-      fact.endsWith(" max-deleted-entry-id") &&
-      primary.get(fact) === '"0-0"' &&
-      follower.has(fact);
+    const excusedKeys = new Set<string>();
+    const isKeptMark = (fact: string): boolean => {
+      const key = / "(.*)" max-deleted-entry-id$/.exec(fact)?.[1] ?? "";
+      if (this.kinds[0] !== "atoll" || !this.keysTrimmedAcked.has(key)) return false;
+      excusedKeys.add(key);
+      return primary.get(fact) === '"0-0"' && follower.has(fact);
+    };
     // Each server counts the messages of producers for itself.
     const texts = contentDifference(
       [primary, follower],
@@ -281,6 +285,7 @@ export class Followed {
         isKeptMark(fact) ||
         this.tolerance.leavesOut(fact),
     );
+    this.keysTrimmedAcked = excusedKeys;
     return (
       texts &&
       `\n${this.kinds[0]}: ${texts[0].slice(0, 2000)}\n${this.kinds[1]}: ${texts[1].slice(0, 2000)}`

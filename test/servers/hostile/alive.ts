@@ -6,11 +6,17 @@ const answerMs = 20_000;
 
 /** Fails when the server has ended or does not reply. The error contains `done` and the end of the log. */
 export async function expectAlive(server: TestServer, done: () => string): Promise<void> {
-  try {
+  const ping = async () => {
     const client = await server.connect();
-    await within(client.call("PING"), answerMs, "PING");
-    client.close();
-    return;
+    const hasAnswered = client.call("PING").then(
+      () => true,
+      () => false,
+    );
+    return await within(hasAnswered, answerMs, "PING").finally(() => client.close());
+  };
+  try {
+    // A random CLIENT KILL can close the first connection. A server that has ended refuses the second.
+    if (!(await ping()) && !(await ping())) throw new Error("connection closed");
   } catch (reason) {
     throw new Error(`${reason} after ${done()}\n${server.log.slice(-3000)}`);
   }
