@@ -18,7 +18,7 @@ import { distrustRole, isOnlyVoter } from "./health.ts";
 import { mayOnlyStartLate, onLeftBehind } from "./own-file.ts";
 import { lowerLag } from "./saved-lag.ts";
 import { countFailure, hasFallenSilent, isOverdue } from "./silence.ts";
-import { isProtected, staysPrimary } from "./small-site.ts";
+import { isHearsay, isProtected } from "./small-site.ts";
 
 /** Adds or renews a report. Returns true when this reporter had none. */
 export function addFailReport(
@@ -91,6 +91,7 @@ export function onFail(
     return;
   }
   const node = context.state.find(failedId);
+  if (node !== null && isHearsay(context, sender, node)) return;
   if (node === context.myself) onOwnFailure(context, senderId);
   // Our primary reports itself as failed because it has lost writes (`hand-over.ts`). Treat our data as current: if we
   // have restarted too, its age is unknown, but that must not block our election.
@@ -114,8 +115,7 @@ export function onFail(
 function onOwnFailure(context: ClusterContext, senderId: string): void {
   const { myself, state } = context;
   if (myself.isReplica) onLeftBehind(context);
-  if (myself.isReplica || !hasSuccessor(context)) return;
-  if (isOnlyVoter(context) || staysPrimary(context)) return;
+  if (myself.isReplica || isOnlyVoter(context) || !hasSuccessor(context)) return;
   if (state.state === "ok") {
     context.log(
       "warning",

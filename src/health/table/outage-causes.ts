@@ -62,8 +62,8 @@ export const outageCauses = {
     remedies: [],
   },
   "primary-awaited": {
-    summary: "a primary on the first box of a small site does not answer",
-    text: "{slots} have no primary until its node is back, because a small site does not fail over",
+    summary: "a primary of a small site does not answer, and no election is held",
+    text: "{slots} have no primary; a small site waits for it to return",
     remedies: [],
   },
   "not-elected": {

@@ -247,38 +247,51 @@ test.each([1000, 4000, 20_000])(
   timeoutMs,
 );
 
+/** Cuts the power of the first box until that primary has lost writes, and lets it take its files for old ones. */
+async function handOverOfAnyPrimary(isAtMoment) {
+  const story = await threeShardsOnTwoBoxes({ losesUnsynced: true });
+  const { world, first, second, primary } = story;
+  const replica = second.nodes.find(({ primaryId }) => primaryId === primary.id);
+  const onReplicaAhead = primary.onReplicaAhead.bind(primary);
+  primary.onReplicaAhead = () => onReplicaAhead(crashLossBytesMax + 1);
+  for (let count = 0; !isAtMoment(primary, replica); count++) {
+    if (count % 4321 === 4320 && primary.state.state === "ok") {
+      switchOff(first);
+      first.start();
+    }
+    if (count > 100_000) throw new Error(`no hand-over\n${world.describe()}`);
+    world.run(1);
+  }
+  return story;
+}
+
 test(
-  "a primary of the first box keeps serving when it hears that it was marked as failed",
+  "any primary of the first box hands over if its files are old, and is then brought back",
   async () => {
-    const { world, first, primary } = await threeShardsOnTwoBoxes();
-    const [voter] = first.nodes;
-    const { context } = voter.core;
-    const message = context.message({ type: "fail", nodeId: primary.id });
-    const link = primary.state.find(voter.id).inboundLink;
-    primary.handle({ kind: "messages", linkId: link.id, messages: [message] });
-    world.run(100);
-    expect(primary.state.state).toBe("ok");
+    const { ledger, world, site, primary, until } = await handOverOfAnyPrimary(
+      handOverMoments["has won"],
+    );
+    until("the primary is back", () => primary.slotCount > 0 && isHealthy(site.members));
+    ledger.check(keptWrites(world, ledger));
   },
   timeoutMs,
 );
 
 test(
-  "any primary of the first box hands over if its files are old, and is then brought back",
+  "a replica with an outdated request to take over does not stop the first box",
   async () => {
-    const { ledger, world, site, first, second, primary, until } = await threeShardsOnTwoBoxes({
-      losesUnsynced: true,
-    });
-    const onReplicaAhead = primary.onReplicaAhead.bind(primary);
-    primary.onReplicaAhead = () => onReplicaAhead(crashLossBytesMax + 1);
-    for (let count = 0; !second.nodes.some(({ slotCount }) => slotCount > 0); count++) {
-      if (count % 433 === 0 && primary.state.state === "ok") {
-        switchOff(first);
-        first.start();
-      }
-      if (count > 10_000) throw new Error(`no hand-over\n${world.describe()}`);
-      world.run(10);
+    const { ledger, world, site, first, second, until } = await handOverOfAnyPrimary(
+      (own, replica) => replica.state.find(own.id).hasAskedForSuccessor,
+    );
+    world.network.block(first, second);
+    world.run(3000);
+    awaitWrites(world, ledger, "the primary gives up its hand-over");
+    world.heal();
+    for (let count = 0; count < 100; count++) {
+      world.run(50);
+      for (const { atMs } of ledger.lastWrites) expect(world.nowMs - atMs).toBeLessThan(300);
     }
-    until("the primary is back", () => primary.slotCount > 0 && isHealthy(site.members));
+    until("the site is healthy again", () => isHealthy(site.members));
     ledger.check(keptWrites(world, ledger));
   },
   timeoutMs,
@@ -291,7 +304,7 @@ test(
     const written = ledger.lastWrites;
     first.damage(primary);
     const reason = () => first.keeper.healthAt(world.nowMs).reason;
-    until("the status promises no election", () => reason().includes("does not fail over"));
+    until("the status promises no election", () => reason().includes("waits for it to return"));
     until("the status names the command", () => reason().includes("atoll recover"));
     await recover(false);
     until("the site is healthy again", () => isHealthy(site.members));
