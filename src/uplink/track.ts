@@ -225,6 +225,7 @@ export class Track {
     const hasOrigin = keyState.checkpoints.length > 0 && keyState.history !== "replaced";
     const mayBeRenamed = hasOrigin || (this.isNew && this.source.place === "hash");
     const base = this.isNew && !mayBeRenamed ? 0 : Math.max(0, keyState.added - keyState.length);
+    if (base > 0 && !this.isNew) this.options.ledger.census.noteUnseenTrim();
     const outcome = yield* this.openBranch(
       1,
       openingNote(base, keyState.added),

@@ -11,7 +11,8 @@ export const uplinkGroups = {
   other: "see the uplink's log at the site",
   uncounted: "the uplink has not yet counted the backlog and the losses of all keys",
   "keys-changed":
-    "keys that the site has deleted may be incomplete here, because the uplink was not running or the centre lost data",
+    "keys that the site has deleted or trimmed may be incomplete here, \
+because the uplink was not running or the centre lost data",
   "lag-unknown": "the site has a backlog of unknown age",
   "outbox-unsafe":
     "the outbox deletes entries that may not be on the centre's disk; the centre needs WAITAOF, \

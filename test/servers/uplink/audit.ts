@@ -86,7 +86,8 @@ export class Audit {
   private problemWith(gaps: readonly Gap[]) {
     const { lost, status } = this.row;
     const gone = gaps.filter(
-      ({ isAtSite, item }) => !isAtSite && (status === "ok" || !item.isDeleted),
+      ({ isAtSite, item }) =>
+        !isAtSite && (status === "ok" || !(item.isDeleted || item.mayBeUnseen)),
     );
     if (gone.length > lost) return `an uncounted loss: ${this.describe(gone)}`;
     const unsent = gaps.filter(

@@ -148,6 +148,9 @@ export const faults: Readonly<Record<string, Fault>> = {
 
   "unwatched-deletion"(model) {
     const { runtime, application, destinations } = model;
+    // If the site's only key goes, and the centre then loses its status record, the loss leaves no trace.
+    const mayLoseRecord = destinations.some(({ centre }) => centre.storage === "snapshots");
+    if (application.keys.length === 1 && mayLoseRecord) return;
     const key = keyToDelete(model);
     if (key === undefined) return;
     for (const each of destinations) each.stopUplink(runtime.random.pick(["SIGTERM", "SIGKILL"]));

@@ -94,6 +94,20 @@ test("losses reach the centre once, although their key and their process are gon
   await untilRow({ status: "ok", lost: 77 });
 });
 
+test("a key that was created and trimmed between two uplinks gives a warning, but old history does not", async () => {
+  const addAndTrim = async (key) => {
+    await add(site, key, 5);
+    await site.call("XTRIM", key, "MAXLEN", 2);
+  };
+  await addAndTrim("r:old");
+  await runUplink();
+  await untilRow({ status: "ok" });
+  await uplink.kill();
+  await addAndTrim("r:new");
+  await runUplink();
+  await dismissChangedKeys();
+});
+
 test("a second site neither revives nor removes a dead one, until it is accepted", async () => {
   const real = await new End().start();
   await add(real, "r:real");
