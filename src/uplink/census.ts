@@ -6,9 +6,6 @@
  * which old values it expects. A new process expects the digest of the keys that already had checkpoints. Later it
  * expects the census that it wrote last. Any other value means that the keys changed while no uplink was watching, or
  * that the centre has fallen back to a time with other keys. The site then has a warning for a day.
- *
- * The same warning covers a key that was created and trimmed while no uplink was watching. Its missing items cannot be
- * counted as lost, because they may be older history of a key that `--keys` has only now included.
  */
 import { latin1 } from "../base/bytes/bytes.ts";
 import { crc32 } from "../base/hashes/crc32.ts";
@@ -26,7 +23,6 @@ export class Census {
   private inheritedSent = 0;
   private current = 0;
   private hasClosed = false;
-  private hasUnseenTrim = false;
   private written: string | undefined;
   private attempts: readonly string[] = [];
 
@@ -38,11 +34,6 @@ export class Census {
   inherit(account: string, wasSent: boolean): void {
     if (wasSent) this.inheritedSent = (this.inheritedSent + digestOf(account)) >>> 0;
     this.inherited = (this.inherited + digestOf(account)) >>> 0;
-  }
-
-  /** Records that a key without checkpoints had already lost items when this process began. */
-  noteUnseenTrim(): void {
-    this.hasUnseenTrim = true;
   }
 
   open(account: string): void {
@@ -59,11 +50,10 @@ export class Census {
    * deleted keys are not reported yet. The old census then stays, so that it warns if this process ends now.
    */
   propose(isSettled: boolean): string[] {
-    // After an unseen trim, the first report expects a census that no earlier process can have written.
-    const expected = this.written ?? textOf(this.inherited + Number(this.hasUnseenTrim));
+    const expected = this.written ?? textOf(this.inherited);
     const next = isSettled ? textOf(this.current) : expected;
     const accepted = new Set([next, expected, ...this.attempts]);
-    if (this.written === undefined && !this.hasUnseenTrim) accepted.add(textOf(this.inheritedSent));
+    if (this.written === undefined) accepted.add(textOf(this.inheritedSent));
     // A centre that has nothing can get everything, if the site still has every key that it has ever sent.
     if (this.inheritedSent === 0 && !this.hasClosed) accepted.add(blankCensus);
     this.attempts = [...new Set([next, ...this.attempts])].slice(0, attemptsMax);

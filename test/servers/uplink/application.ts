@@ -30,8 +30,6 @@ export interface Item {
   isWithdrawn: boolean;
   /** True if its key was deleted at the site. It may then be impossible to count the item. */
   isDeleted?: boolean;
-  /** True if its key is limited and was created again, so that it may be trimmed before an uplink has found it. */
-  readonly mayBeUnseen: boolean;
 }
 
 /** With `appendfsync everysec`, a power cut can undo the writes of about a second, plus the time of a sync. */
@@ -68,10 +66,10 @@ export class Application {
     const reply = key.isSeries
       ? this.site.call("TS.ADD", name, timeMs, value, ...bound)
       : this.site.call("XADD", name, ...bound, "*", "value", value, "padding", padding);
-    if (reply instanceof Error) return;
-    const items = this.items.get(key);
-    const mayBeUnseen = bound.length > 0 && items[0]?.isDeleted === true;
-    items.push({ value, timeMs, writtenMs: this.runtime.nowMs, isWithdrawn: false, mayBeUnseen });
+    if (!(reply instanceof Error))
+      this.items
+        .get(key)
+        .push({ value, timeMs, writtenMs: this.runtime.nowMs, isWithdrawn: false });
   }
 
   processJobs() {

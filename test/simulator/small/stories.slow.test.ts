@@ -277,15 +277,15 @@ test(
   timeoutMs,
 );
 
-test(
-  "a replica with an outdated request to take over does not stop the first box",
-  async () => {
+test.each([0, 2000])(
+  "a replica that returns %d ms after the end of a hand-over does not stop the first box",
+  async (lateMs) => {
     const { ledger, world, site, first, second, until } = await handOverOfAnyPrimary(
       (own, replica) => replica.state.find(own.id).hasAskedForSuccessor,
     );
     world.network.block(first, second);
-    world.run(3000);
     awaitWrites(world, ledger, "the primary gives up its hand-over");
+    world.run(lateMs);
     world.heal();
     for (let count = 0; count < 100; count++) {
       world.run(50);
