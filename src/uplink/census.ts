@@ -6,6 +6,9 @@
  * which old values it expects. A new process expects the digest of the keys that already had checkpoints. Later it
  * expects the census that it wrote last. Any other value means that the keys changed while no uplink was watching, or
  * that the centre has fallen back to a time with other keys. The site then has a warning for a day.
+ *
+ * The same warning covers a key that was created and trimmed while no uplink was watching. Its missing items cannot be
+ * counted as lost, because they may be older history of a key that `--keys` has only now included.
  */
 import { latin1 } from "../base/bytes/bytes.ts";
 import { crc32 } from "../base/hashes/crc32.ts";
@@ -17,10 +20,17 @@ export const voidCensus = "!";
 /** The number of unanswered writes that are remembered, because each may have reached the centre. */
 const attemptsMax = 4;
 
+interface History {
+  readonly wasSent: boolean;
+  /** True if the key had lost items before it got its first checkpoint. */
+  readonly wasTrimmed: boolean;
+}
+
 export class Census {
   private inherited = 0;
-  /** The part of `inherited` without the keys that were never sent, which may be newer than the last report. */
-  private inheritedSent = 0;
+  /** The part of `inherited` without the keys that are unsent and whole, which may be newer than the last report. */
+  private required = 0;
+  private hasSentEarlier = false;
   private current = 0;
   private hasClosed = false;
   private written: string | undefined;
@@ -30,9 +40,13 @@ export class Census {
     return this.written !== undefined && this.written !== textOf(this.current);
   }
 
-  /** Records that an earlier process has left checkpoints for this account (see `ledger.ts`). */
-  inherit(account: string, wasSent: boolean): void {
-    if (wasSent) this.inheritedSent = (this.inheritedSent + digestOf(account)) >>> 0;
+  /**
+   * Records an account (see `ledger.ts`) that the last report should have included. Either an earlier process has left
+   * checkpoints for it, or it was trimmed before any uplink found it.
+   */
+  inherit(account: string, { wasSent, wasTrimmed }: History): void {
+    this.hasSentEarlier ||= wasSent;
+    if (wasSent || wasTrimmed) this.required = (this.required + digestOf(account)) >>> 0;
     this.inherited = (this.inherited + digestOf(account)) >>> 0;
   }
 
@@ -53,9 +67,9 @@ export class Census {
     const expected = this.written ?? textOf(this.inherited);
     const next = isSettled ? textOf(this.current) : expected;
     const accepted = new Set([next, expected, ...this.attempts]);
-    if (this.written === undefined) accepted.add(textOf(this.inheritedSent));
+    if (this.written === undefined) accepted.add(textOf(this.required));
     // A centre that has nothing can get everything, if the site still has every key that it has ever sent.
-    if (this.inheritedSent === 0 && !this.hasClosed) accepted.add(blankCensus);
+    if (!this.hasSentEarlier && !this.hasClosed) accepted.add(blankCensus);
     this.attempts = [...new Set([next, ...this.attempts])].slice(0, attemptsMax);
     return [...accepted];
   }

@@ -194,7 +194,10 @@ export class Track {
     const { keyState } = reading;
     const hasCheckpoints = validCheckpoints(source, keyState).length > 0;
     if (hasCheckpoints && !this.wasRead)
-      this.options.ledger.census.inherit(accountNameOf(keyState), hasSent(keyState.checkpoints));
+      this.options.ledger.census.inherit(accountNameOf(keyState), {
+        wasSent: hasSent(keyState.checkpoints),
+        wasTrimmed: keyState.checkpoints[0]!.base > 0,
+      });
     this.wasRead = true;
     if (!hasCheckpoints) return yield* this.startOver(keyState);
     if (this.outbox) yield* this.outbox.update(keyState, copy);
@@ -225,7 +228,6 @@ export class Track {
     const hasOrigin = keyState.checkpoints.length > 0 && keyState.history !== "replaced";
     const mayBeRenamed = hasOrigin || (this.isNew && this.source.place === "hash");
     const base = this.isNew && !mayBeRenamed ? 0 : Math.max(0, keyState.added - keyState.length);
-    if (base > 0 && !this.isNew) this.options.ledger.census.noteUnseenTrim();
     const outcome = yield* this.openBranch(
       1,
       openingNote(base, keyState.added),
@@ -234,6 +236,8 @@ export class Track {
     const { refusal } = this.checkpoints;
     if (refusal !== undefined && keyState.checkpoints.length > 0)
       return { kind: "refused", cause: siteRefusal(this.source.key, refusal) };
+    if (base > 0 && !this.isNew && this.own)
+      this.options.ledger.census.inherit(this.own.branch, { wasSent: false, wasTrimmed: true });
     const origin = hasOrigin ? accountNameOf(keyState) : undefined;
     if (mayBeRenamed && this.own)
       this.options.ledger.noteArrival(this.source.key, keyState, origin);

@@ -353,9 +353,8 @@ export const differences: readonly Difference[] = [
     ],
   },
   {
-    title: "MOVE and COPY also need the right to their source database",
+    title: "MOVE and COPY also need their source, and another selector may lack only the key",
     from: valkey9,
-    // If another selector allows both databases but not the key, the refusal names the key.
     on: /^acl dryrun ann (?:move a|copy a b db) 2$/,
     replies: [[/^\+OK/, /no permissions to access the 'a' key/]],
   },

@@ -16,6 +16,8 @@ interface Gap {
   readonly item: Item;
   readonly sinceMs: number;
   readonly isAtSite: boolean;
+  /** True if the item may have been trimmed from a recreated key before an uplink had found that key. */
+  readonly mayBeUnseen: boolean;
 }
 
 export class Audit {
@@ -39,10 +41,14 @@ export class Audit {
     for (const [key, items] of this.application.items) {
       const atCentre = valuesAt(centre, prefix, key);
       if (hasLimits) for (const item of this.excessOf(key, items)) this.beyondLimit.add(item);
+      let mayBeUnseen = false;
       for (const item of items) {
+        if (item.isDeleted) mayBeUnseen = key.bound !== undefined;
+        else if (atCentre.has(item.value)) mayBeUnseen = false;
         if (item.isWithdrawn || atCentre.has(item.value) || this.beyondLimit.has(item)) continue;
         const sinceMs = this.gaps.get(item)?.sinceMs ?? this.runtime.nowMs;
-        gaps.set(item, { key, item, sinceMs, isAtSite: atSite.get(key).has(item.value) });
+        const isAtSite = atSite.get(key).has(item.value);
+        gaps.set(item, { key, item, sinceMs, isAtSite, mayBeUnseen });
       }
     }
     this.gaps = gaps;
@@ -86,8 +92,8 @@ export class Audit {
   private problemWith(gaps: readonly Gap[]) {
     const { lost, status } = this.row;
     const gone = gaps.filter(
-      ({ isAtSite, item }) =>
-        !isAtSite && (status === "ok" || !(item.isDeleted || item.mayBeUnseen)),
+      ({ isAtSite, item, mayBeUnseen }) =>
+        !isAtSite && (status === "ok" || !(item.isDeleted || mayBeUnseen)),
     );
     if (gone.length > lost) return `an uncounted loss: ${this.describe(gone)}`;
     const unsent = gaps.filter(

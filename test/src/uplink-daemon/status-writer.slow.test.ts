@@ -106,6 +106,17 @@ test("a key that was created and trimmed between two uplinks gives a warning, bu
   await addAndTrim("r:new");
   await runUplink();
   await dismissChangedKeys();
+
+  // The uplink that finds the next key ends before it has reached the centre.
+  await uplink.kill();
+  await addAndTrim("r:newer");
+  const line = lineTo(centre.port);
+  line.isDown = true;
+  const offline = startUplink(site, line.url, "--interval", "200ms");
+  await offline.untilReported({ waiting: 2 });
+  await offline.kill();
+  await runUplink();
+  await dismissChangedKeys();
 });
 
 test("a second site neither revives nor removes a dead one, until it is accepted", async () => {
