@@ -24,6 +24,12 @@ import { createSuccessor, destinationOf, finishReplacement, moveOver } from "./r
 /** Matches the names of temporary RDB files, which consist of a purpose, a process ID and a number. */
 const temporaryName = /^temp-[a-z]+-\d+\.\d+\.rdb$/;
 
+/** Redis accepts an empty `dbfilename`, which some users set so that no snapshot is loaded or saved. */
+function targetOf(destination: string): string {
+  if (destination === "") throw new Error("dbfilename is empty");
+  return destinationOf(destination);
+}
+
 /**
  * Snapshot files on disk. A temporary one is in the directory of the file that it will replace: `dir` may be on another
  * disk.
@@ -36,7 +42,7 @@ export class DiskSnapshotFiles implements SnapshotFiles {
 
   create(purpose: string, destination: string): SnapshotFile | string {
     try {
-      const target = destinationOf(destination);
+      const target = targetOf(destination);
       const path = this.temporaryPath(purpose, dirname(target));
       const descriptor = createSuccessor(path, target);
       // Shows `removeAbandoned` of other processes that the file is in use.
@@ -61,7 +67,7 @@ export class DiskSnapshotFiles implements SnapshotFiles {
   /** Returns why no file can be committed as `destination`; undefined if nothing is known against it. */
   obstacle(destination: string): string | undefined {
     return failureOf(() => {
-      const target = destinationOf(destination);
+      const target = targetOf(destination);
       const path = this.temporaryPath("check", dirname(target));
       closeSync(createSuccessor(path, target));
       removeFile(path);
@@ -79,7 +85,7 @@ export class DiskSnapshotFiles implements SnapshotFiles {
    * Returns their names.
    */
   removeAbandoned(destinations: readonly string[] = []): readonly string[] {
-    const beside = destinations.map((path) => dirname(destinationOf(path)));
+    const beside = destinations.filter(Boolean).map((path) => dirname(destinationOf(path)));
     const removed: string[] = [];
     for (const directory of new Set([absolutePath("."), ...beside])) {
       failureOf(() => {
@@ -112,6 +118,7 @@ export class DiskSnapshotFiles implements SnapshotFiles {
   }
 
   open(path: string): SnapshotSource | string | undefined {
+    if (path === "") return undefined;
     try {
       finishReplacement(path);
       // Without waiting, if it is a pipe.

@@ -121,3 +121,11 @@ test("a save does not hold copies of the values that change while it runs", asyn
   expect(await client.must("DBSIZE")).toBe(keys);
   expect(String(await client.must("GET", "key:7"))).toStartWith("value:7");
 });
+
+test("with an empty dbfilename, the server starts as Redis does, and a save names the cause", async () => {
+  const client = await start("--save", "", "--dbfilename", "");
+  expect(await client.must("SET", "key", "value")).toBe("OK");
+  expect(await client.call("SAVE")).toBeInstanceOf(Error);
+  await until(() => server.log.includes("dbfilename is empty"));
+  expect(readdirSync(server.directory)).toEqual([]);
+});
