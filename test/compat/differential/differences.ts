@@ -117,7 +117,11 @@ export const differences: readonly Difference[] = [
       [/\bhashtable\b/, /\blistpackex\b/],
       [/^-ERR Not a quicklist/, /^\+Quicklist/],
       [/^\+Listpack/, /^-ERR Not a listpack/],
+      // A small hash with expiring fields is a hash table in Valkey.
+      [/^-ERR Not a listpack/, /^\+Listpack/],
     ],
+    // Only the later servers keep a large element of a list without a listpack around it.
+    rewrite: (reply) => reply.replace(/ ql_uncompressed_size:\d+/, ""),
   },
   {
     title: "OBJECT REFCOUNT reports small integers as shared",

@@ -49,6 +49,8 @@ function isNotPassedOn(primary: Kind, args: readonly string[]): boolean {
     return true;
   // It counts as no change if it only deletes references to entries that are gone.
   if (primary === "redis8" && /^xdelex .* delref\b/s.test(line)) return true;
+  // Redis passes a repeated FORCE on, which Atoll reads as a command from its own files.
+  if (primary === "redis8" && /^xnack .* force (?:.* )?force\b/s.test(line)) return true;
   // Reading pending entries again counts as a delivery.
   const rest = args.slice(args.findIndex((arg) => /^streams$/i.test(arg)) + 1);
   return nameOf(args) === "xreadgroup" && rest.slice(rest.length / 2).some((id) => id !== ">");

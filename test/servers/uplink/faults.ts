@@ -45,6 +45,8 @@ function keyToDelete({ runtime, application, isCalm }: Target) {
 }
 
 function deleteKey(model: Target, key: KeyKind) {
+  // An item that has arrived since the last comparison must not look as if it had been missing all the time.
+  model.compare();
   model.runtime.note(`${key.name} is deleted`);
   model.site.must("DEL", key.name);
   model.hasDeletedKey = true;

@@ -158,7 +158,10 @@ export class Model {
       const problem = this.audits.map(({ finalProblem }) => finalProblem).find(Boolean);
       if (problem === undefined) break;
       // On unknown hardware, a site that has lost the keys which its record quotes must be accepted, as the manual says.
-      for (const { destination, row } of this.hasDeletedKey ? this.audits : []) {
+      // Two uplinks with one prefix can also displace each other's quoted checkpoints, and then look like clones.
+      const prefixes = new Set(this.destinations.map(({ prefix }) => prefix));
+      const mayBeStranger = this.hasDeletedKey || prefixes.size < this.destinations.length;
+      for (const { destination, row } of mayBeStranger ? this.audits : []) {
         if (row?.status === "silent")
           destination.centre.must("HDEL", statusKeyOf(destination.prefix), "owner", "rival");
       }
