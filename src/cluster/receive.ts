@@ -20,7 +20,13 @@ import { hasWonTerm } from "./durable/status.ts";
 import type { LinkId } from "./effects.ts";
 import { onVoteRequest } from "./failover/ballot.ts";
 import { onVote, repeatVoteRequest } from "./failover/election.ts";
-import { clearFailure, declareFailed, onFail, onNodeReachable } from "./failover/failure.ts";
+import {
+  clearFailure,
+  declareFailed,
+  onFail,
+  onNodeReachable,
+  onServing,
+} from "./failover/failure.ts";
 import { tellIfRevoked } from "./failover/granted-lease.ts";
 import { noteOffset } from "./failover/lag.ts";
 import { noteList, noteStance, reviseList } from "./failover/listing.ts";
@@ -126,6 +132,7 @@ function noteHeader(context: ClusterContext, sender: ClusterNode, message: BusMe
   }
   sender.replicationOffset = message.replicationOffset;
   sender.reportsOk = message.state === "ok";
+  if (sender.reportsOk) onServing(context, sender);
   sender.historyTag = message.historyTag;
   if (message.primaryId !== "") sender.offsetAsReplica = message.replicationOffset;
   if (isTimely) noteOffset(context, sender, message.replicationOffset, message.state === "ok");

@@ -94,7 +94,7 @@ export class ClusterNode {
   dataReceivedMs = 0;
   /** When we learned that the node has failed, or 0 if that was before this process started. */
   failedMs = 0;
-  /** True from a primary's report of its own failure (`hand-over.ts`) until its FAIL flag is cleared. */
+  /** True from a primary's report of its own failure (`hand-over.ts`) until it serves or its FAIL flag is cleared. */
   hasAskedForSuccessor = false;
   /**
    * When this primary began to announce a lower config epoch than the one we know for it (`old-file.ts`), or 0 if it

@@ -136,6 +136,16 @@ function setFailed(context: ClusterContext, node: ClusterNode): void {
   context.due.updateHealth = true;
 }
 
+/**
+ * Called for each message in which a node says that it serves. A primary has then given up its hand-over. In a small
+ * site, its FAIL flag must not wait for our next ping, because a late request for a vote would be granted until then.
+ */
+export function onServing(context: ClusterContext, node: ClusterNode): void {
+  if (!node.hasAskedForSuccessor) return;
+  node.hasAskedForSuccessor = false;
+  if (node.isFailed && isProtected(context, node)) clearFailureIfAllowed(context, node);
+}
+
 /** Handles a PONG: the node is no longer suspected, and FAIL is cleared if the rules allow it. */
 export function onNodeReachable(context: ClusterContext, node: ClusterNode): void {
   if (node.isSuspected) {

@@ -19,8 +19,7 @@ import type { ClusterNode } from "../state.ts";
 /** Returns true if the rules protect this primary. The voter's own shard does not need them. */
 export function isProtected({ site, electorate }: ClusterContext, primary: ClusterNode): boolean {
   if (site === null || electorate.voterCount !== 1) return false;
-  // A primary that serves again has given up its hand-over.
-  if (primary.slotCount === 0 || (primary.hasAskedForSuccessor && !primary.reportsOk)) return false;
+  if (primary.slotCount === 0 || primary.hasAskedForSuccessor) return false;
   return ![primary, ...primary.replicas].some((node) => electorate.hasVote(node));
 }
 

@@ -225,9 +225,9 @@ async function threeShardsOnTwoBoxes(options = {}) {
   join();
   until("the second box has its copies", () => isHealthy(site.members));
   world.run(1200);
-  const primary = first.nodes.findLast(({ slotCount }) => slotCount > 0);
-  expect(primary).not.toBe(first.nodes[0]);
-  return { ...story, primary, second: site.members[1] };
+  const voter = first.nodes.find(({ port }) => port === first.settings.port);
+  const primary = first.nodes.findLast((node) => node !== voter && node.slotCount > 0);
+  return { ...story, voter, primary, second: site.members[1] };
 }
 
 test.each([1000, 4000, 20_000])(
@@ -248,8 +248,8 @@ test.each([1000, 4000, 20_000])(
 );
 
 /** Cuts the power of the first box until that primary has lost writes, and lets it take its files for old ones. */
-async function handOverOfAnyPrimary(isAtMoment) {
-  const story = await threeShardsOnTwoBoxes({ losesUnsynced: true });
+async function handOverOfAnyPrimary(isAtMoment, seed = 1) {
+  const story = await threeShardsOnTwoBoxes({ losesUnsynced: true, seed });
   const { world, first, second, primary } = story;
   const replica = second.nodes.find(({ primaryId }) => primaryId === primary.id);
   const onReplicaAhead = primary.onReplicaAhead.bind(primary);
@@ -280,11 +280,19 @@ test(
 test.each([0, 2000])(
   "a replica that returns %d ms after the end of a hand-over does not stop the first box",
   async (lateMs) => {
-    const { ledger, world, site, first, second, until } = await handOverOfAnyPrimary(
-      (own, replica) => replica.state.find(own.id).hasAskedForSuccessor,
-    );
+    // With this seed, the primary serves again long before the voter's next ping.
+    const seed = 3;
+    const { ledger, world, site, first, second, voter, primary, until } =
+      await handOverOfAnyPrimary(
+        (own, replica) => replica.state.find(own.id).hasAskedForSuccessor,
+        seed,
+      );
     world.network.block(first, second);
-    awaitWrites(world, ledger, "the primary gives up its hand-over");
+    const atVoter = voter.state.find(primary.id);
+    world.until("the voter knows of it", 1000, () => atVoter.isFailed && !atVoter.reportsOk);
+    for (let ms = 0; ms < 30_000 && !atVoter.reportsOk; ms++) world.run(1);
+    expect(atVoter.isFailed).toBe(false);
+    awaitWrites(world, ledger, "the site serves");
     world.run(lateMs);
     world.heal();
     for (let count = 0; count < 100; count++) {
