@@ -174,7 +174,7 @@ class TemporaryFile implements SnapshotFile {
     try {
       yield this.descriptor;
       if (this.discarded) throw new Error("it was discarded");
-      yield* moveOver(this.path, destinationOf(path));
+      yield* moveOver(this.path, targetOf(path));
     } catch (reason) {
       removeFile(this.path);
       throw reason;
