@@ -36,6 +36,11 @@ const unwanted =
 
 const trimWithAcked = /\bx(?:add|trim) (\S+) (?:.* )?acked\b/is;
 
+/** A known difference: Redis passes a repeated FORCE on, which Atoll reads as a command from its own files. */
+function isReadDifferently(primary: Kind, args: readonly string[]): boolean {
+  return primary === "redis8" && /^xnack .* force (?:.* )?force\b/is.test(args.join(" "));
+}
+
 /** Returns whether the primary would not pass on all that the command does. Its own replicas differ, too. */
 function isNotPassedOn(primary: Kind, args: readonly string[]): boolean {
   const line = args.join(" ").toLowerCase();
@@ -49,8 +54,6 @@ function isNotPassedOn(primary: Kind, args: readonly string[]): boolean {
     return true;
   // It counts as no change if it only deletes references to entries that are gone.
   if (primary === "redis8" && /^xdelex .* delref\b/s.test(line)) return true;
-  // Redis passes a repeated FORCE on, which Atoll reads as a command from its own files.
-  if (primary === "redis8" && /^xnack .* force (?:.* )?force\b/s.test(line)) return true;
   // Reading pending entries again counts as a delivery.
   const rest = args.slice(args.findIndex((arg) => /^streams$/i.test(arg)) + 1);
   return nameOf(args) === "xreadgroup" && rest.slice(rest.length / 2).some((id) => id !== ">");
@@ -165,7 +168,9 @@ export class Followed {
       (step) =>
         !(
           "args" in step &&
-          (unwanted.test(step.args.join(" ")) || isNotPassedOn(this.kinds[0], step.args))
+          (unwanted.test(step.args.join(" ")) ||
+            isNotPassedOn(this.kinds[0], step.args) ||
+            isReadDifferently(this.kinds[0], step.args))
         ),
     );
     const steps = wanted.flatMap((step) =>

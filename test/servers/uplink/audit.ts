@@ -16,7 +16,7 @@ interface Gap {
   readonly item: Item;
   readonly sinceMs: number;
   readonly isAtSite: boolean;
-  /** True if the item may have been trimmed from a recreated key before an uplink had found that key. */
+  /** True if the item may have been trimmed from a recreated key before a restarted uplink had found that key. */
   readonly mayBeUnseen: boolean;
 }
 
@@ -36,14 +36,15 @@ export class Audit {
 
   /** Compares both ends. `atSite` has the values of each key, as last seen at the site. */
   compare(atSite: ReadonlyMap<KeyKind, Set<number>>) {
-    const { centre, prefix, hasLimits } = this.destination;
+    const { centre, prefix, hasLimits, uplinkStartedMs } = this.destination;
     const gaps = new Map<Item, Gap>();
     for (const [key, items] of this.application.items) {
       const atCentre = valuesAt(centre, prefix, key);
       if (hasLimits) for (const item of this.excessOf(key, items)) this.beyondLimit.add(item);
       let mayBeUnseen = false;
       for (const item of items) {
-        if (item.isDeleted) mayBeUnseen = key.bound !== undefined;
+        if (item.isDeleted)
+          mayBeUnseen = key.bound !== undefined && item.writtenMs <= uplinkStartedMs;
         else if (atCentre.has(item.value)) mayBeUnseen = false;
         if (item.isWithdrawn || atCentre.has(item.value) || this.beyondLimit.has(item)) continue;
         const sinceMs = this.gaps.get(item)?.sinceMs ?? this.runtime.nowMs;

@@ -29,6 +29,7 @@ export class Destination {
   /** Whether the uplink sets limits at the centre, from its next start on. */
   hasLimits: boolean;
   uplink: Process;
+  uplinkStartedMs = 0;
 
   constructor(
     private readonly runtime: Runtime,
@@ -68,6 +69,7 @@ export class Destination {
       words.push(`--centre-maxlen ${lengthLimit} --centre-retention ${retentionMs / 3_600_000}h`);
     const parsed = parseArguments(uplinkTable, words.join(" ").split(" "));
     if (parsed.kind === "error") throw new Error(errorText(parsed));
+    this.uplinkStartedMs = this.runtime.nowMs;
     this.uplink = new Process(this.runtime, `uplink ${this.number}`, this.site);
     this.runtime.note(`${this.uplink.name} starts: ${words.join(" ")}`);
     // A run must not depend on the real hardware.
