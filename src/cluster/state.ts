@@ -88,8 +88,10 @@ export class ClusterNode {
   /** When we sent the ping that is still unanswered, or 0 if none is pending. */
   pingSentMs = 0;
   pongReceivedMs = 0;
-  /** When we sent the latest ping that this node has answered. */
+  /** When we sent the latest ping that this node has answered, or 0 if that gives no lease (`lease.ts`). */
   answeredMs = 0;
+  /** True if the unanswered ping was sent before this primary began to serve. */
+  isPingOutdated = false;
   /** When any message last came from this node. */
   dataReceivedMs = 0;
   /** When we learned that the node has failed, or 0 if that was before this process started. */

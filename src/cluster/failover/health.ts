@@ -9,6 +9,7 @@ import type { ClusterContext } from "../context.ts";
 import { chooseElectorate } from "../electorate/choose.ts";
 import { rejoinDelayMaxMs, rejoinDelayMinMs, writableDelayMs } from "../limits.ts";
 import { awaitsReplicas, endReturn, isHandingOver } from "./hand-over.ts";
+import { restartLease } from "./lease.ts";
 import { mayBeOutvoted, reachableVoters } from "./voters.ts";
 
 export function updateHealth(context: ClusterContext): void {
@@ -33,7 +34,10 @@ export function updateHealth(context: ClusterContext): void {
     return;
   context.log("warning", `Cluster state changed: ${next}`);
   state.state = next;
-  if (next === "ok") endReturn(context);
+  if (next === "ok") {
+    endReturn(context);
+    restartLease(context);
+  }
   context.addLocalEffect({ kind: "stateChanged", state: next });
 }
 

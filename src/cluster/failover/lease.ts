@@ -4,7 +4,9 @@
  * Without a lease, writes wait, and they fail only when the cluster state changes to fail after the node timeout. So a
  * short interruption causes no error.
  *
- * An answer counts from the time when its ping was sent, because the pong may have waited in a socket.
+ * An answer counts from the time when its ping was sent, because the pong may have waited in a socket. It counts only
+ * if that ping said that we serve, because a voter does not wait for the lease of a primary that has said otherwise
+ * (`granted-lease.ts`).
  *
  * Ticks may be a second apart, which is too coarse to expire the lease on time. So the shell compares `leaseEndMs` with
  * its clock before it runs a client's commands.
@@ -37,6 +39,15 @@ export function keepLease(context: ClusterContext): void {
   if (isLacking === context.lacksLease) return;
   context.lacksLease = isLacking;
   context.addLocalEffect({ kind: "leaseChanged", isLacking });
+}
+
+/** Called when the cluster state becomes ok. The answers to all earlier pings give no lease. */
+export function restartLease(context: ClusterContext): void {
+  if (!needsLease(context)) return;
+  for (const node of context.state.nodeList) {
+    node.answeredMs = 0;
+    node.isPingOutdated = node.pingSentMs !== 0;
+  }
 }
 
 /** Sends a lease ping to each voter and replica whose previous ping was answered, and was sent at least `ageMs` ago. */

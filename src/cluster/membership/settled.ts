@@ -94,6 +94,7 @@ export function notePong(context: ClusterContext, node: ClusterNode): void {
   node.pongReceivedMs = nowMs;
   if (node.pingSentMs === 0) return;
   if (nowMs - node.pingSentMs > promptPongMsMax) context.unsettle();
-  node.answeredMs = node.pingSentMs;
+  node.answeredMs = node.isPingOutdated ? 0 : node.pingSentMs;
+  node.isPingOutdated = false;
   node.pingSentMs = 0;
 }

@@ -19,7 +19,7 @@ export const plentyBytes = 2 ** 34;
 /** The longest times for a check of the nodes, for a command, and until a node's process answers. */
 const pollMaxMs = 100;
 const commandMaxMs = 30;
-const nodeStartMaxMs = 200;
+export const nodeStartMaxMs = 200;
 
 export class SimBox implements Box {
   isOff = false;

@@ -8,6 +8,7 @@ import { orSoak } from "../../support/run/effort.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { Ledger } from "../operator/ledger.ts";
 import { Operator } from "../operator/operator.ts";
+import { nodeStartMaxMs } from "../site/box.ts";
 import { switchOff } from "../site/faults.ts";
 import { isHealthy, running, settlingMaxMs } from "../site/settling.ts";
 import { Site } from "../site/site.ts";
@@ -237,7 +238,7 @@ test.each([1000, 4000, 20_000])(
     const hasFailedOver = () => second.nodes.some(({ slotCount }) => slotCount > 0);
     const isFlagged = ({ state }) => state.find(primary.id).isFailed;
     first.killNode(primary, downMs);
-    world.until("the primary runs", downMs + 100, () => primary.up || hasFailedOver());
+    world.until("the primary runs", downMs + nodeStartMaxMs, () => primary.up || hasFailedOver());
     world.until("it serves", 2500, () => primary.state.state === "ok" || hasFailedOver());
     expect(hasFailedOver()).toBe(false);
     expect(site.members.flatMap(({ nodes }) => nodes).some(isFlagged)).toBe(false);
@@ -301,6 +302,24 @@ test.each([0, 2000])(
     }
     until("the site is healthy again", () => isHealthy(site.members));
     ledger.check(keptWrites(world, ledger));
+  },
+  timeoutMs,
+);
+
+test(
+  "a primary that gives up its hand-over confirms no write before the voter knows of that",
+  async () => {
+    // With this seed, the primary has a recent answer of the voter, and its next ping is not yet due.
+    const seed = 2;
+    const { world, first, second, voter, primary } = await handOverOfAnyPrimary(
+      (own, replica) => replica.state.find(own.id).hasAskedForSuccessor,
+      seed,
+    );
+    world.network.block(first, second);
+    const isConfirming = () => primary.state.state === "ok" && !primary.lacksLease;
+    for (let ms = 0; ms < 30_000 && !isConfirming(); ms++) world.run(1);
+    expect(isConfirming()).toBe(true);
+    expect(voter.state.find(primary.id).isFailed).toBe(false);
   },
   timeoutMs,
 );
