@@ -2,7 +2,7 @@
  * Decides when a peer has been silent for long enough to be suspected (`failure.ts`).
  *
  * 1. The node timeout runs from the first message that is missing. That is the pong for our ping or, in a site, a
- *    primary's next lease ping. So an interruption that is shorter than the node timeout causes no suspicion.
+ *    primary's next lease ping. So an interruption causes no suspicion if the link works again within that time.
  * 2. An election in the durable mode loses no write. There, `boxSilenceMs` is enough for a primary whose box is silent
  *    too (`src/keeper/silent-boxes.ts`). A majority of the voters must still agree.
  * 3. When such failures repeat, the cause is probably a poor network or an overloaded machine, and elections only

@@ -88,11 +88,15 @@ function repeatedCuts({ site, world, primary }: Trial): void {
   }
 }
 
+/**
+ * A silent link is replaced after half the node timeout, and TCP repeats the attempt to connect at growing intervals.
+ * The last attempt before the timeout comes 3.9 s after the first missing ping, so a longer cut may cause an election.
+ */
 function shortCut(trial: Trial): void {
   const { world, site, box } = trial;
   trial.withoutElection(() => {
     for (const other of site.boxes) if (other !== box) world.network.block(box, other);
-    world.run(world.prng.below(trial.isDurable ? 1300 : 4800));
+    world.run(world.prng.below(trial.isDurable ? 1300 : 3850));
     world.network.heal();
   });
   trial.recover();
