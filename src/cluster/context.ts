@@ -174,7 +174,7 @@ export class ClusterContext {
    */
   leaseEndMs = Number.POSITIVE_INFINITY;
   election = noElection();
-  /** The replica of ours that last asked for votes, until the result is known. */
+  /** The replica of ours that last asked for votes or for a manual failover, until the result is known. */
   candidate: { readonly node: ClusterNode; readonly requestedMs: number } | null = null;
   /**
    * The last time at which this replica's data was known to be current without a replication link; 0 means never. That

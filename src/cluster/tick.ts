@@ -207,9 +207,10 @@ function replaceSilentLink(context: ClusterContext, node: ClusterNode): void {
   // A lease needs pongs on our outbound link, so messages that still arrive on the peer's link to us do not count then.
   const silentMs =
     nowMs - (needsLease(context) ? pingSentMs : Math.max(pingSentMs, dataReceivedMs));
-  // A site is at risk until the pong arrives, so the other nodes of a site replace such a link too. They wait longer,
-  // because the ping may only be queued behind published messages, which would be lost with the link.
-  const isBlocked = context.site !== null && nowMs - pingSentMs > siteOwnPingTimeouts * timeoutMs;
+  // A site is at risk until the pong arrives, and only the pong ends a suspicion, so such links are replaced too. That
+  // waits longer, because the ping may only be queued behind published messages, which would be lost with the link.
+  const needsPong = context.site !== null || node.is(NodeFlag.pfail | NodeFlag.fail);
+  const isBlocked = needsPong && nowMs - pingSentMs > siteOwnPingTimeouts * timeoutMs;
   if (nowMs - link.createdMs > timeoutMs && (silentMs > timeoutMs / 2 || isBlocked))
     closeLink(context, link);
 }

@@ -1,5 +1,6 @@
 /** Simulates failovers that overlap, or whose messages arrive in an unlucky order. */
 import { expect } from "bun:test";
+import { NodeFlag } from "../../src/cluster/bus/message.ts";
 import { formCluster, must } from "./layout.ts";
 import { scenario } from "./scenario.ts";
 import type { SimNode } from "./sim-node.ts";
@@ -51,6 +52,33 @@ scenario("CLUSTER FAILOVER before the voters know the new replica", { runs: 3 },
   for (const { core } of others) core["context"].state.blacklist.clear();
   simulation.until("D takes over", 4000, () => isPrimary(added));
   simulation.healAndAgree();
+});
+
+scenario("a replica wins a manual failover unheard, and fails", { runs: 3 }, (simulation) => {
+  formCluster(simulation, oneEach);
+  const [primary, replica] = [simulation.node("A"), simulation.node("D")];
+  must(replica, { kind: "failover", mode: "normal" });
+  while (primary.core["context"].manual.replica === null) simulation.step();
+  simulation.network.blockOneWay(replica, primary);
+  while (!isPrimary(replica)) simulation.step();
+  replica.crash();
+  simulation.run(20_000);
+  simulation.healAndAgree();
+  expect([primary, replica].map(isPrimary)).toEqual([true, false]);
+});
+
+scenario("a suspicion ends although its ping was lost", { runs: 3 }, (simulation) => {
+  formCluster(simulation, oneEach);
+  const node = simulation.node("D");
+  const peer = node.core["context"].state.find(simulation.node("B").id);
+  while (peer.pingSentMs !== 0) simulation.step();
+  peer.pingSentMs = node.clockMs;
+  peer.flags |= NodeFlag.pfail;
+  simulation.until("the peer is trusted again", 10_000, () => {
+    // The peer's own messages keep arriving, so the link does not look silent.
+    peer.dataReceivedMs = node.clockMs;
+    return !peer.isSuspected;
+  });
 });
 
 scenario("all voters forget a failed primary before its election", { runs: 2 }, (simulation) => {

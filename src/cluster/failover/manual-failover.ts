@@ -64,6 +64,8 @@ export function onManualFailoverStart(
   resetManualFailover(context);
   manual.endMs = nowMs + manualFailoverTimeoutMs;
   manual.replica = sender;
+  // It may ask for votes until the end, and its request may reach the other voters but not us (`unheard-winner.ts`).
+  context.candidate = { node: sender, requestedMs: manual.endMs };
   context.addLocalEffect({ kind: "pauseWrites" });
   context.log("warning", `Manual failover requested by replica ${sender.id}.`);
   // The header of this PING contains the PAUSED flag and our offset.

@@ -23,7 +23,7 @@ function isUndisputed(context: ClusterContext): boolean {
   return context.state.state === "ok" && !mayBeOutdated(context);
 }
 
-/** Watches the replica whose request for votes has reached us. */
+/** Watches the replica whose request for votes, or for a manual failover, has reached us. */
 function watchKnownCandidate(context: ClusterContext): void {
   const { candidate, myself } = context;
   if (candidate === null) return;
@@ -33,7 +33,7 @@ function watchKnownCandidate(context: ClusterContext): void {
     context.candidate = null;
   } else if (node.isFailed && isUndisputed(context)) {
     context.candidate = null;
-    outbidUnheardClaim(context, "A replica that had asked for votes");
+    outbidUnheardClaim(context, "A replica that had asked to take over");
   }
 }
 
