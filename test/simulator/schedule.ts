@@ -4,7 +4,6 @@
  * and the cluster must converge. Then a minority fails, and all slots must still be served.
  */
 import { exportPauseMsMax } from "../../src/base/limits.ts";
-import { NodeFlag } from "../../src/cluster/bus/message.ts";
 import { watchedSlots } from "./dataset.ts";
 import { coverSlots, formCluster } from "./layout.ts";
 import { command, sourceOf } from "./operators.ts";
@@ -195,13 +194,14 @@ function migrateSlot(simulation: Simulation, slot: number): void {
   simulation.after(exportPauseMsMax, () => source.leaving.delete(slot));
 }
 
-/** Returns the replicas that could replace this primary, as it knows them. */
+/**
+ * Returns the replicas that could replace this primary, as it knows them. That includes failed ones: the operator
+ * follows the manual, and repairs a shard before moving slots to it.
+ */
 function replicasOf({ nodes }: Simulation, primary: SimNode): SimNode[] {
   const { nodes: records } = primary.core.queries.config();
-  const working = records.filter(
-    ({ primaryId, flags }) => primaryId === primary.id && (flags & NodeFlag.fail) === 0,
-  );
-  return nodes.filter(({ id }) => working.some((record) => record.id === id));
+  const replicas = records.filter(({ primaryId }) => primaryId === primary.id);
+  return nodes.filter(({ id }) => replicas.some((record) => record.id === id));
 }
 
 /**

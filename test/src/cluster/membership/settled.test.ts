@@ -8,7 +8,8 @@ const options = { runs: 10, directives: siteDirectives, isQuick: true };
 scenario("a settled node ticks once a second, and keeps its lease", options, (simulation) => {
   const [[a, f]] = formBoxes(simulation);
   settle(simulation);
-  for (const node of [a, f]) expect(countEvents(simulation, node, 20_000).tick).toBe(20);
+  // A tick that finds a ping unanswered is followed by an early one.
+  for (const node of [a, f]) expect(countEvents(simulation, node, 20_000).tick).toBeWithin(20, 23);
   for (let count = 0; count < 50; count++) {
     simulation.run(100);
     expect([a.serves(100), a.core.queries.siteFacts.currentIds.length]).toEqual([true, 1]);
