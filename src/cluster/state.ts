@@ -90,7 +90,7 @@ export class ClusterNode {
   pongReceivedMs = 0;
   /** When we sent the latest ping that this node has answered, or 0 if that gives no lease (`lease.ts`). */
   answeredMs = 0;
-  /** True if the unanswered ping was sent before this primary began to serve. */
+  /** True if the unanswered ping was sent before our cluster state became ok. */
   isPingOutdated = false;
   /** When any message last came from this node. */
   dataReceivedMs = 0;

@@ -4,9 +4,9 @@
  * Without a lease, writes wait, and they fail only when the cluster state changes to fail after the node timeout. So a
  * short interruption causes no error.
  *
- * An answer counts from the time when its ping was sent, because the pong may have waited in a socket. It counts only
- * if that ping said that we serve, because a voter does not wait for the lease of a primary that has said otherwise
- * (`granted-lease.ts`).
+ * An answer counts from the time when its ping was sent, because the pong may have waited in a socket. Pings from
+ * before we began to serve do not count, because a voter does not wait for the lease of a primary that has said that it
+ * refuses writes (`granted-lease.ts`). Pongs are not numbered, so this misses a second ping that was under way then.
  *
  * Ticks may be a second apart, which is too coarse to expire the lease on time. So the shell compares `leaseEndMs` with
  * its clock before it runs a client's commands.
@@ -43,7 +43,7 @@ export function keepLease(context: ClusterContext): void {
 
 /** Called when the cluster state becomes ok. The answers to all earlier pings give no lease. */
 export function restartLease(context: ClusterContext): void {
-  if (!needsLease(context)) return;
+  if (context.site === null) return;
   for (const node of context.state.nodeList) {
     node.answeredMs = 0;
     node.isPingOutdated = node.pingSentMs !== 0;

@@ -90,7 +90,8 @@ function repeatedCuts({ site, world, primary }: Trial): void {
 
 /**
  * A silent link is replaced after half the node timeout, and TCP repeats the attempt to connect at growing intervals.
- * The last attempt before the timeout comes 3.9 s after the first missing ping, so a longer cut may cause an election.
+ * In the simulator, the last one before the timeout comes 3.9 s after the first missing ping. A longer cut may cause an
+ * election.
  */
 function shortCut(trial: Trial): void {
   const { world, site, box } = trial;
