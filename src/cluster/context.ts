@@ -226,7 +226,7 @@ export class ClusterContext {
     countedAddresses: new Set<string>(),
   };
   /** When the cluster's health was first checked, and when we were last in a minority. */
-  readonly health = { firstCheckMs: 0, minorityMs: 0 };
+  readonly health = { firstCheckMs: 0, minorityMs: 0, wasPrimary: false };
   readonly due: DueWork = {
     save: false,
     durable: false,

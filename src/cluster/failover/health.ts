@@ -15,6 +15,8 @@ import { mayBeOutvoted, reachableVoters } from "./voters.ts";
 export function updateHealth(context: ClusterContext): void {
   context.due.updateHealth = false;
   const { state, myself, health, facts, nowMs } = context;
+  const { wasPrimary } = health;
+  health.wasPrimary = myself.isPrimary;
   // The delay after a start is counted from when the data is loaded.
   if (health.firstCheckMs === 0 || (myself.isPrimary && facts.loading)) health.firstCheckMs = nowMs;
   if (myself.isPrimary && state.state === "fail" && isStarting(context)) return;
@@ -34,10 +36,9 @@ export function updateHealth(context: ClusterContext): void {
     return;
   context.log("warning", `Cluster state changed: ${next}`);
   state.state = next;
-  if (next === "ok") {
-    endReturn(context);
-    restartLease(context);
-  }
+  if (next === "ok") endReturn(context);
+  // A replica that has just been elected keeps its lease, because its voters do not take it for failed.
+  if (next === "ok" && wasPrimary) restartLease(context);
   context.addLocalEffect({ kind: "stateChanged", state: next });
 }
 

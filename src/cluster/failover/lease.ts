@@ -5,8 +5,8 @@
  * short interruption causes no error.
  *
  * An answer counts from the time when its ping was sent, because the pong may have waited in a socket. Pings from
- * before we began to serve do not count, because a voter does not wait for the lease of a primary that has said that it
- * refuses writes (`granted-lease.ts`). Pongs are not numbered, so this misses a second ping that was under way then.
+ * a time in which we refused writes do not count, because a voter does not wait for the lease of a primary that has
+ * said so (`granted-lease.ts`). Pongs are not numbered, so this misses a second ping that was under way then.
  *
  * Ticks may be a second apart, which is too coarse to expire the lease on time. So the shell compares `leaseEndMs` with
  * its clock before it runs a client's commands.
@@ -41,7 +41,7 @@ export function keepLease(context: ClusterContext): void {
   context.addLocalEffect({ kind: "leaseChanged", isLacking });
 }
 
-/** Called when the cluster state becomes ok. The answers to all earlier pings give no lease. */
+/** Called when a primary stops refusing writes. The answers to all earlier pings give no lease. */
 export function restartLease(context: ClusterContext): void {
   if (context.site === null) return;
   for (const node of context.state.nodeList) {

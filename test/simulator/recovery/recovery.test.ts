@@ -1,6 +1,7 @@
 /** The schedules of `--recovery` reach every case of `judgeFiles`, and notice wrong rules. */
 
 import { expect, spyOn, test } from "bun:test";
+import * as lease from "../../../src/cluster/failover/lease.ts";
 import * as savedLag from "../../../src/cluster/failover/saved-lag.ts";
 import * as settled from "../../../src/cluster/membership/settled.ts";
 import * as unanswered from "../../../src/cluster/membership/unanswered.ts";
@@ -76,18 +77,19 @@ test("a power failure right after a rewrite leaves files that know their offset"
   }
 });
 
-/** Some seeds below reach their rare cases only with ten ticks a second, and without the checks of idle links and lag. */
+/** Some seeds below reach their rare cases only with ten ticks a second, and without the pings of these functions. */
 function keepUnsettled() {
   const mocks = new DisposableStack();
   mocks.use(spyOn(settled, "updateSettled").mockImplementation(() => undefined));
   mocks.use(spyOn(unanswered, "isLinkUntested").mockReturnValue(false));
   mocks.use(spyOn(savedLag, "reviewLag").mockReturnValue([]));
+  mocks.use(spyOn(lease, "restartLease").mockImplementation(() => undefined));
   return mocks;
 }
 
 test("a primary whose log is cut back to the state of a restore yields", () => {
   const faults = ["an RDB file is restored", "the incremental files are emptied"];
-  const { error, simulation } = runPrimaryFaults(15, faults);
+  const { error, simulation } = runPrimaryFaults(13, faults);
   expect(error).toBeUndefined();
   expect(simulation.transcript()).toMatch(
     /are emptied.*unchanged since a restore.*Waiting for a replica to take over/s,
