@@ -267,8 +267,10 @@ export class SimBox implements Box {
     this.perform(keeper.round(answers, this.clockMs));
     this.world.rules.noteRound(this);
     if (this.keeper === keeper) this.tell(keeper);
-    if (keeper.rest.isResting) this.heartbeats?.rest(() => this.poll(keeper));
-    else if (this.keeper === keeper) this.pause(keeper);
+    if (keeper.rest.isResting) {
+      this.heartbeats?.rest(() => this.poll(keeper));
+      if (this.hasNews) this.heartbeats?.wake("news during the round");
+    } else if (this.keeper === keeper) this.pause(keeper);
   }
 
   private pause(keeper: Keeper): void {
