@@ -329,6 +329,8 @@ test(
   async () => {
     const { ledger, world, site, first, primary, until, recover } = await threeShardsOnTwoBoxes();
     const written = ledger.lastWrites;
+    // Replication is asynchronous, so these writes may still be under way.
+    world.run(100);
     first.damage(primary);
     const reason = () => first.keeper.healthAt(world.nowMs).reason;
     until("the status promises no election", () => reason().includes("waits for it to return"));
