@@ -175,7 +175,11 @@ export class ClusterContext {
   leaseEndMs = Number.POSITIVE_INFINITY;
   election = noElection();
   /** The replica of ours that last asked for votes or for a manual failover, until the result is known. */
-  candidate: { readonly node: ClusterNode; readonly requestedMs: number } | null = null;
+  candidate: {
+    readonly node: ClusterNode;
+    readonly requestedMs: number;
+    readonly wantsVotes: boolean;
+  } | null = null;
   /**
    * The last time at which this replica's data was known to be current without a replication link; 0 means never. That
    * is when it was demoted while serving clients, or when its primary asked to be replaced.

@@ -23,7 +23,8 @@ export function onVoteRequest(
   link: Link,
 ): void {
   const { state, myself, election, nowMs } = context;
-  if (sender.primary === myself) context.candidate = { node: sender, requestedMs: nowMs };
+  if (sender.primary === myself)
+    context.candidate = { node: sender, requestedMs: nowMs, wantsVotes: true };
   const competes = election.requested && request.currentEpoch >= election.epoch;
   if (competes && sender.primary !== myself.primary) election.rivals.add(sender.id);
   if (!context.electorate.hasVote(myself)) return;

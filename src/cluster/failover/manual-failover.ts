@@ -42,7 +42,8 @@ function mayHaveWon({ manual, candidate, nowMs }: ClusterContext, replica: Clust
   if (nowMs === manual.overdueMs) return true;
   // Also wait for a silent replica. It may have won and then stalled, because it saves nodes.conf before it tells any
   // node.
-  const isSilent = candidate?.node === replica && replica.dataReceivedMs <= manual.overdueMs;
+  const wantsVotes = candidate?.node === replica && candidate.wantsVotes;
+  const isSilent = wantsVotes && replica.dataReceivedMs <= manual.overdueMs;
   return isSilent && nowMs - manual.overdueMs < manualFailoverSilenceMsMax;
 }
 
@@ -65,7 +66,7 @@ export function onManualFailoverStart(
   manual.endMs = nowMs + manualFailoverTimeoutMs;
   manual.replica = sender;
   // It may ask for votes until the end, and its request may reach the other voters but not us (`unheard-winner.ts`).
-  context.candidate = { node: sender, requestedMs: manual.endMs };
+  context.candidate = { node: sender, requestedMs: manual.endMs, wantsVotes: false };
   context.addLocalEffect({ kind: "pauseWrites" });
   context.log("warning", `Manual failover requested by replica ${sender.id}.`);
   // The header of this PING contains the PAUSED flag and our offset.
