@@ -8,8 +8,8 @@ import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import type { ClusterContext } from "../context.ts";
 import { chooseElectorate } from "../electorate/choose.ts";
 import { rejoinDelayMaxMs, rejoinDelayMinMs, writableDelayMs } from "../limits.ts";
+import { forgetAnswers } from "../membership/unanswered.ts";
 import { awaitsReplicas, endReturn, isHandingOver } from "./hand-over.ts";
-import { restartLease } from "./lease.ts";
 import { mayBeOutvoted, reachableVoters } from "./voters.ts";
 
 export function updateHealth(context: ClusterContext): void {
@@ -38,7 +38,7 @@ export function updateHealth(context: ClusterContext): void {
   state.state = next;
   if (next === "ok") endReturn(context);
   // A replica that has just been elected keeps its lease, because its voters do not take it for failed.
-  if (next === "ok" && wasPrimary) restartLease(context);
+  if (next === "ok" && wasPrimary) forgetAnswers(context);
   context.addLocalEffect({ kind: "stateChanged", state: next });
 }
 

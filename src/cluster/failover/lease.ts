@@ -41,15 +41,6 @@ export function keepLease(context: ClusterContext): void {
   context.addLocalEffect({ kind: "leaseChanged", isLacking });
 }
 
-/** Called when a primary stops refusing writes. The answers to all earlier pings give no lease. */
-export function restartLease(context: ClusterContext): void {
-  if (context.site === null) return;
-  for (const node of context.state.nodeList) {
-    node.answeredMs = 0;
-    node.isPingOutdated = node.pingSentMs !== 0;
-  }
-}
-
 /** Sends a lease ping to each voter and replica whose previous ping was answered, and was sent at least `ageMs` ago. */
 export function pingForLease(context: ClusterContext, ageMs: number): void {
   const { myself, nowMs } = context;

@@ -17,6 +17,15 @@ export function isLinkUntested(context: ClusterContext, node: ClusterNode): bool
   return isSettled && ageMs >= fullPingPeriodMs;
 }
 
+/** Called when a primary of a site stops refusing writes. Answers to its earlier pings give no lease (`lease.ts`). */
+export function forgetAnswers({ site, state }: ClusterContext): void {
+  if (site === null) return;
+  for (const node of state.nodeList) {
+    node.answeredMs = 0;
+    node.isPingOutdated = node.pingSentMs !== 0;
+  }
+}
+
 export function unansweredIds({ state, nowMs, options }: ClusterContext): string[] {
   const waitMs = Math.min(options.nodeTimeoutMs, sitePongMsMax);
   return state.nodeList

@@ -41,7 +41,10 @@ export const persistenceDirectives = {
   rdbchecksum: yesOrNo(true, { immutable: true }),
   /** Validates the structure of every value in RDB files and `RESTORE` payloads. */
   "sanitize-dump-payload": enumeration("no", ["no", "yes", "clients"]),
-  /** The name of the RDB file in `dir`; an empty name makes every save fail, and by default also the full synchronization of a replica. */
+  /**
+   * The name of the RDB file in `dir`; an empty name makes every save fail, and by default also the full
+   * synchronization of a replica.
+   */
   dbfilename: text("dump.rdb", {
     protected: true,
     schema: textWhere([isFileName, "dbfilename-path"], [isNotTooLong, "dbfilename-length"]),

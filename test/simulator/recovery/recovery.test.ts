@@ -1,7 +1,6 @@
 /** The schedules of `--recovery` reach every case of `judgeFiles`, and notice wrong rules. */
 
 import { expect, spyOn, test } from "bun:test";
-import * as lease from "../../../src/cluster/failover/lease.ts";
 import * as savedLag from "../../../src/cluster/failover/saved-lag.ts";
 import * as settled from "../../../src/cluster/membership/settled.ts";
 import * as unanswered from "../../../src/cluster/membership/unanswered.ts";
@@ -83,7 +82,7 @@ function keepUnsettled() {
   mocks.use(spyOn(settled, "updateSettled").mockImplementation(() => undefined));
   mocks.use(spyOn(unanswered, "isLinkUntested").mockReturnValue(false));
   mocks.use(spyOn(savedLag, "reviewLag").mockReturnValue([]));
-  mocks.use(spyOn(lease, "restartLease").mockImplementation(() => undefined));
+  mocks.use(spyOn(unanswered, "forgetAnswers").mockImplementation(() => undefined));
   return mocks;
 }
 
