@@ -48,7 +48,10 @@ function crash(simulation: Simulation, node: SimNode | undefined, slot: number):
   if (node === undefined) return;
   const others = simulation.nodes.filter((other) => other.up && other !== node);
   const hasDeafRival = others.some(
-    (other) => other.owns(slot) && !simulation.network.connected(other, node),
+    (other) =>
+      other.owns(slot) &&
+      !simulation.network.connected(other, node) &&
+      other.core["context"].candidate?.node.id !== node.id,
   );
   const isHeard = others.some(({ core }) => core.queries.ownerOf(slot) === node.id);
   if (node.owns(slot) && hasDeafRival && !isHeard) simulation.run(50);

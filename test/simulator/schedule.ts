@@ -4,6 +4,7 @@
  * and the cluster must converge. Then a minority fails, and all slots must still be served.
  */
 import { exportPauseMsMax } from "../../src/base/limits.ts";
+import { NodeFlag } from "../../src/cluster/bus/message.ts";
 import { watchedSlots } from "./dataset.ts";
 import { coverSlots, formCluster } from "./layout.ts";
 import { command, sourceOf } from "./operators.ts";
@@ -195,13 +196,15 @@ function migrateSlot(simulation: Simulation, slot: number): void {
 }
 
 /**
- * Returns the replicas that could replace this primary, as it knows them. That includes failed ones: the operator
- * follows the manual, and repairs a shard before moving slots to it.
+ * Returns the replicas that must have a slot's keys before this primary takes it. A failed one that still runs may not
+ * notice what it has missed, so the operator follows the manual and waits for it.
  */
 function replicasOf({ nodes }: Simulation, primary: SimNode): SimNode[] {
   const { nodes: records } = primary.core.queries.config();
   const replicas = records.filter(({ primaryId }) => primaryId === primary.id);
-  return nodes.filter(({ id }) => replicas.some((record) => record.id === id));
+  return nodes.filter(({ id, up }) =>
+    replicas.some((record) => record.id === id && (up || (record.flags & NodeFlag.fail) === 0)),
+  );
 }
 
 /**

@@ -219,6 +219,7 @@ const catchingSeeds: Readonly<Record<string, number[]>> = {
   "lets the primaries vote": [2],
   "acts during a step": [5],
   "leaves primaries where they are": [12],
+  "overlooks a silent node": [211],
   "overlooks the changes of a node": [16],
   "sleeps through calls": [2],
 };
