@@ -157,6 +157,7 @@ function moveEmptySlot(simulation: Simulation): void {
   simulation.run(prng.below(100));
   set(source, "NODE", target.id);
   // Otherwise an operator would have to close the slot after a failure.
+  while (target.isAsleep) simulation.run(100);
   set(target, "STABLE");
 }
 
