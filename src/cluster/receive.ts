@@ -262,6 +262,9 @@ function noteSlots(
   if (shardPrimary !== null && !equal(shardPrimary.slots, message.slots)) {
     if (sender.isPrimary) adoptClaim(context, sender, message.configEpoch, message.slots);
     correctStaleClaim(context, sender, message, link);
+  } else if (sender.isPrimary && context.state.hasUnclaimedSlots) {
+    // The sender may have taken a slot back, or its previous message was older than the one before.
+    context.state.noteClaimed(sender, message.slots);
   }
   if (message.configEpoch === context.myself.configEpoch) resolveEpochCollision(context, sender);
 }

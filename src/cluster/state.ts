@@ -4,6 +4,7 @@
  */
 
 import { assert } from "../base/assert.ts";
+import { equal } from "../base/bytes/bytes.ts";
 import type { Death } from "../base/redis/deaths.ts";
 import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
 import { NodeFlag, SLOT_BITMAP_BYTES, type Stance } from "./bus/message.ts";
@@ -442,6 +443,10 @@ export class ClusterState {
     this.owners[slot] = null;
     removeSlot(this.unclaimed, slot);
     this.noteChanged(slot);
+  }
+
+  get hasUnclaimedSlots(): boolean {
+    return !equal(this.unclaimed, noSlots);
   }
 
   /** Stores which of its slots the owner still claims. */

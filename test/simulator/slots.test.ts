@@ -1,4 +1,4 @@
-/** Simulates slots that change their owner by ADDSLOTS and DELSLOTS, which create no new epoch. */
+/** Simulates slots that change their owner without a new epoch, as by ADDSLOTS and DELSLOTS. */
 import { expect } from "bun:test";
 import { coverSlots, formCluster, must } from "./layout.ts";
 import { scenario } from "./scenario.ts";
@@ -26,6 +26,35 @@ scenario(
     simulation.healAndAgree();
   },
 );
+
+scenario("a winner leaves a slot that its primary has given away", { runs: 3 }, (simulation) => {
+  formCluster(simulation, oneEach);
+  const [source, target, replica] = [..."ACD"].map((name) => simulation.node(name));
+  must(target, { kind: "bumpEpoch" });
+  simulation.healAndAgree();
+  simulation.network.block(target, replica);
+  must(target, { kind: "takeSlots", slots: [1] });
+  simulation.run(300);
+  must(source, { kind: "bumpEpoch" });
+  simulation.run(300);
+  must(replica, { kind: "failover", mode: "takeover" });
+  simulation.run(300);
+  simulation.healAndAgree();
+  expect(replica.core.queries.isPrimary).toBe(true);
+  expect(replica.core.queries.endpointOfSlot(1, false)?.port).toBe(target.port);
+});
+
+scenario("a winner takes a slot that its primary claims again", { runs: 2 }, (simulation) => {
+  formCluster(simulation, oneEach);
+  const [primary, replica] = [..."AD"].map((name) => simulation.node(name));
+  for (const kind of ["delSlots", "addSlots"] as const) {
+    must(primary, { kind, slots: ["1"] });
+    simulation.run(3000);
+  }
+  primary.crash();
+  simulation.until("D takes over", 20_000, () => replica.core.queries.isPrimary);
+  expect(replica.core.queries.endpointOfSlot(1, false)?.port).toBe(replica.port);
+});
 
 scenario("random DELSLOTS and ADDSLOTS on all primaries", { runs: 6 }, (simulation) => {
   formCluster(simulation, oneEach);
