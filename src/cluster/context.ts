@@ -168,6 +168,8 @@ export class ClusterContext {
   epochAtStart: number | undefined;
   /** True while writes are paused because a majority of the voters has not answered our recent pings (`lease.ts`). */
   lacksLease = false;
+  /** Since when this node has needed a lease without interruption. Undefined while it needs none. */
+  leaseNeededMs: number | undefined;
   /**
    * When this primary's lease to accept writes expires unless it is renewed. Infinity if the node needs no lease, or
    * the lease has already expired.

@@ -15,6 +15,7 @@ import type { AdminReply, LinkId, SlotState } from "../effects.ts";
 import { failReportCount } from "../failover/failure.ts";
 import { isHandingOver } from "../failover/hand-over.ts";
 import { currentReplicas, missesWrites, offsetDue } from "../failover/lag.ts";
+import { hasLostMajority } from "../failover/lease.ts";
 import { canFailOver, isReachable as isHeard, reachableVoters } from "../failover/voters.ts";
 import { nodeLine } from "../file/node-line.ts";
 import type { ClusterConfig } from "../file/nodes-conf.ts";
@@ -153,6 +154,10 @@ export class ClusterQueries {
    */
   get peerStates(): string {
     return this.context.state.nodeList.map(({ flags, link }) => (link ? flags : ~flags)).join();
+  }
+
+  get hasLostMajority(): boolean {
+    return hasLostMajority(this.context);
   }
 
   get durableTrouble(): Cause | undefined {

@@ -28,7 +28,10 @@ export function needsLease({ site, myself, state }: ClusterContext): boolean {
  */
 export function keepLease(context: ClusterContext): void {
   let endMs = Number.POSITIVE_INFINITY;
-  if (needsLease(context)) {
+  context.leaseNeededMs = needsLease(context)
+    ? (context.leaseNeededMs ?? context.nowMs)
+    : undefined;
+  if (context.leaseNeededMs !== undefined) {
     endMs = majorityAnsweredMs(context) + leaseMs;
     // A settled node sends its lease pings from its ticks. It pings here only if the ticks are overdue, as during a
     // long script.
@@ -39,6 +42,11 @@ export function keepLease(context: ClusterContext): void {
   if (isLacking === context.lacksLease) return;
   context.lacksLease = isLacking;
   context.addLocalEffect({ kind: "leaseChanged", isLacking });
+}
+
+/** A primary that has just begun to serve lacks a lease only because its first pings are still under way. */
+export function hasLostMajority({ lacksLease, leaseNeededMs, nowMs }: ClusterContext): boolean {
+  return lacksLease && nowMs - (leaseNeededMs ?? nowMs) >= leaseMs;
 }
 
 /** Sends a lease ping to each voter and replica whose previous ping was answered, and was sent at least `ageMs` ago. */

@@ -372,7 +372,7 @@ export class SiteMember {
     if (gates.has(Gate.NoReplicas)) return "replicas";
     if (this.awaitsTime) return "time";
     if (pauses.has("client")) return "pause";
-    return pauses.has("lease") ? "majority" : undefined;
+    return this.core.queries.hasLostMajority ? "majority" : undefined;
   }
 }
 

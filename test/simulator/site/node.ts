@@ -252,7 +252,11 @@ export class BoxNode extends SimNode {
       site: {
         ...this.core.queries.siteFacts,
         configuredBytes: Number.isFinite(this.box.nodeLimitBytes) ? this.box.nodeLimitBytes : 0,
-        refusal: this.box.diskTrouble ? "disk" : this.lacksLease ? "majority" : undefined,
+        refusal: this.box.diskTrouble
+          ? "disk"
+          : this.core.queries.hasLostMajority
+            ? "majority"
+            : undefined,
       },
       durable: this.durableFacts,
       mayBeDurable: true,

@@ -19,12 +19,27 @@ scenario("a short interruption only delays writes", options, (simulation) => {
   simulation.network.isolate([a, f]);
   simulation.run(2200);
   expect(a.lacksLease).toBe(true);
+  expect(a.core.queries.hasLostMajority).toBe(true);
   simulation.network.heal();
   simulation.until("A confirms writes again", 3000, () => {
     expect(a.core.queries.state).toBe("ok");
     return a.serves(100);
   });
 });
+
+scenario(
+  "a winner that awaits its first lease has not lost the majority",
+  options,
+  (simulation) => {
+    const [[a], [, d]] = formBoxes(simulation);
+    simulation.network.delayMaxMs = 100;
+    a.crash();
+    simulation.until("its replica takes over", 12_000, () => {
+      expect(d.core.queries.hasLostMajority).toBe(false);
+      return d.serves(100);
+    });
+  },
+);
 
 scenario("the lease needs only one of the other boxes", options, (simulation) => {
   const [[a], second] = formBoxes(simulation);
