@@ -46,7 +46,7 @@ import { onForgotten } from "./membership/members.ts";
 import { setNodeAsPrimary, setNodeAsReplica } from "./membership/roles.ts";
 import { notePong } from "./membership/settled.ts";
 import { noteAgreement, watchLag } from "./membership/short-pings.ts";
-import { adoptClaim, correctStaleClaim, onUpdate } from "./slots/claims.ts";
+import { adoptClaim, correctStaleClaim, noteHigherEpoch, onUpdate } from "./slots/claims.ts";
 import { resolveEpochCollision } from "./slots/epochs.ts";
 import type { ClusterNode, Link } from "./state.ts";
 
@@ -126,10 +126,8 @@ function noteHeader(context: ClusterContext, sender: ClusterNode, message: BusMe
   state.currentEpoch = Math.max(state.currentEpoch, message.currentEpoch);
   // Record the config epoch only for primaries. A replica sends its primary's epoch, and if it is elected, it may claim
   // slots with a lower epoch of its own.
-  if (message.primaryId === "" && message.configEpoch > sender.configEpoch) {
-    sender.configEpoch = message.configEpoch;
-    context.due.save = true;
-  }
+  if (message.primaryId === "" && message.configEpoch > sender.configEpoch)
+    noteHigherEpoch(context, sender, message);
   sender.replicationOffset = message.replicationOffset;
   sender.reportsOk = message.state === "ok";
   if (sender.reportsOk) onServing(context, sender);

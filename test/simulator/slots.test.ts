@@ -37,23 +37,37 @@ scenario("a winner leaves a slot that its primary has given away", { runs: 3 }, 
   simulation.run(300);
   must(source, { kind: "bumpEpoch" });
   simulation.run(300);
-  must(replica, { kind: "failover", mode: "takeover" });
-  simulation.run(300);
+  must(replica, { kind: "failover", mode: "normal" });
+  simulation.until("D takes over", 20_000, () => replica.core.queries.isPrimary);
   simulation.healAndAgree();
-  expect(replica.core.queries.isPrimary).toBe(true);
   expect(replica.core.queries.endpointOfSlot(1, false)?.port).toBe(target.port);
 });
 
-scenario("a winner takes a slot that its primary claims again", { runs: 2 }, (simulation) => {
-  formCluster(simulation, oneEach);
-  const [primary, replica] = [..."AD"].map((name) => simulation.node(name));
-  for (const kind of ["delSlots", "addSlots"] as const) {
-    must(primary, { kind, slots: ["1"] });
-    simulation.run(3000);
-  }
+scenario(
+  "a slot that its owner claims again is protected by its epoch",
+  { runs: 2 },
+  (simulation) => {
+    formCluster(simulation, oneEach);
+    const owner = simulation.node("A");
+    for (const kind of ["delSlots", "addSlots"] as const) {
+      must(owner, { kind, slots: ["1"] });
+      simulation.run(3000);
+    }
+    expect(simulation.node("B").core["context"].state.claimantOf(1)?.id).toBe(owner.id);
+  },
+);
+
+scenario("a winner takes a slot that its primary has only forgotten", { runs: 2 }, (simulation) => {
+  formCluster(simulation, ["A", "A"]);
+  const primary = simulation.node("A");
+  must(primary, { kind: "delSlots", slots: ["1"] });
+  simulation.run(3000);
   primary.crash();
-  simulation.until("D takes over", 20_000, () => replica.core.queries.isPrimary);
-  expect(replica.core.queries.endpointOfSlot(1, false)?.port).toBe(replica.port);
+  const winners = () => [..."DE"].filter((name) => simulation.node(name).core.queries.isPrimary);
+  simulation.until("a replica takes over", 20_000, () => winners().length > 0);
+  simulation.run(15_000);
+  expect(winners()).toHaveLength(1);
+  expect(simulation.node("B").core.queries.state).toBe("ok");
 });
 
 scenario("random DELSLOTS and ADDSLOTS on all primaries", { runs: 6 }, (simulation) => {

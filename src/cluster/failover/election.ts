@@ -275,10 +275,7 @@ export function replacePrimary(context: ClusterContext, listed: readonly string[
   becomePrimary(context);
   state.wonEpoch = myself.configEpoch;
   context.replacedPrimary = old;
-  state.give(state.claimsOf(old), myself);
-  // The primary had given the remaining slots away, with their keys. Our new epoch would take them from an owner whose
-  // claim has not reached us yet.
-  state.unassignAll(old);
+  state.give(old.slots, myself);
   continueList(context, listed);
   context.due.save = true;
   context.due.updateHealth = true;

@@ -165,9 +165,25 @@ export function onUpdate(context: ClusterContext, body: UpdateBody): void {
     return;
   }
   if (node.isReplica) setNodeAsPrimary(context, node);
-  node.configEpoch = body.configEpoch;
-  context.due.save = true;
+  noteHigherEpoch(context, node, body);
   adoptClaim(context, node, body.configEpoch, body.slots);
+}
+
+/**
+ * Stores a primary's new config epoch. A replica requests votes for its primary's slots under that epoch, so it forgets
+ * the slots that the primary has given away. Voters would otherwise let it take them, without their keys, from an owner
+ * whose claim has not reached it. Only a higher epoch proves that a claim is newer than those that we know.
+ */
+export function noteHigherEpoch(
+  context: ClusterContext,
+  node: ClusterNode,
+  { configEpoch, slots }: Pick<UpdateBody, "configEpoch" | "slots">,
+): void {
+  node.configEpoch = configEpoch;
+  context.due.save = true;
+  if (node !== context.myself.primary) return;
+  context.state.give(withoutSlots(node.slots, slots), null);
+  context.due.updateHealth = true;
 }
 
 /**
