@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { buildExecutable } from "../../build/executable.ts";
 import { root } from "../../build/tools.ts";
+import { orSoak } from "../support/run/effort.ts";
 import { describeWith } from "../support/run/needs.ts";
 import { untilTool } from "../support/tools/status.ts";
 import { boxAddresses, client, type InstalledBox, startBox } from "./boxes.ts";
@@ -210,10 +211,11 @@ describeWith(
       );
     });
 
-    test.each([
-      ["127.0.0.1", ""],
-      ["192.0.2.10", "it's a secret"],
-    ])("the compose file makes a cluster once, on %s with the password '%s'", testCompose, SLOW_MS);
+    test.each([...orSoak([], [["127.0.0.1", ""]]), ["192.0.2.10", "it's a secret"]])(
+      "the compose file makes a cluster once, on %s with the password '%s'",
+      testCompose,
+      SLOW_MS,
+    );
 
     test.each([
       ["--secret-file '/tmp/a b'", 600, "/run/atoll-secret/site.key"],

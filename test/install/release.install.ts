@@ -148,12 +148,13 @@ describeWith({ programs: ["dpkg-deb"] }, "npm run release", () => {
     );
   });
 
-  // Without AVX, CI runs only a single server and the tools: `test/src/engine/simd.slow.test.ts`.
+  // CI emulates only a single server and the tools: for arm64 above, and without AVX in
+  // `test/src/engine/simd.slow.test.ts`.
   const emulatedClusters = [
     ["x64 without AVX", "x64", WITHOUT_AVX],
     ["arm64", "arm64", ARM64],
   ] as const;
-  for (const [what, name, emulator] of emulatedClusters.slice(orSoak(1, 0))) {
+  for (const [what, name, emulator] of orSoak([], emulatedClusters)) {
     describeWith(emulation(emulator), `the archive on ${what}`, () => {
       test(
         "a key survives its primary",

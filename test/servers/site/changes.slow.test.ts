@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { root } from "../../../build/tools.ts";
 import { countOf } from "../../../src/keeper/ranges.ts";
 import { RespClient } from "../../support/clients/resp-client.ts";
-import { orSoak } from "../../support/run/effort.ts";
+import { isSoak } from "../../support/run/effort.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { elapse, pace } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
@@ -171,19 +171,21 @@ test(
   SITE_TIMEOUT_MS,
 );
 
-test(
-  "a fourth box gets its share, and leaves again",
-  onSite(async (site) => {
-    await underLoad(site, 0, async (writes) => {
-      await writes.fill(orSoak(5000, 30_000));
-      await withReplicasWatched(site, async () => {
-        site.box(3).start();
-        expectShares(await site.untilHealthy(), 4);
-        await site.box(3).must("leave");
-        await until(() => !site.box(3).isRunning, 30_000);
-        expectShares(await site.untilHealthy(), 3);
+// In CI, a fourth box joins and leaves in `test/src/box/box.slow.test.ts`, and a full site grows in `full.slow.test.ts`.
+if (isSoak)
+  test(
+    "a fourth box gets its share, and leaves again",
+    onSite(async (site) => {
+      await underLoad(site, 0, async (writes) => {
+        await writes.fill(30_000);
+        await withReplicasWatched(site, async () => {
+          site.box(3).start();
+          expectShares(await site.untilHealthy(), 4);
+          await site.box(3).must("leave");
+          await until(() => !site.box(3).isRunning, 30_000);
+          expectShares(await site.untilHealthy(), 3);
+        });
       });
-    });
-  }),
-  SITE_TIMEOUT_MS,
-);
+    }),
+    SITE_TIMEOUT_MS,
+  );

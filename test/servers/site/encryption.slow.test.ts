@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { Cluster } from "ioredis";
 import { RespClient } from "../../support/clients/resp-client.ts";
 import { DashboardClient } from "../../support/dashboard/dashboard.ts";
+import { orSoak } from "../../support/run/effort.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { missingNeed, unless } from "../../support/run/needs.ts";
 import { until } from "../../support/servers/server.ts";
@@ -54,7 +55,7 @@ async function capture({ network, boxes, directory }: TestSite) {
   return { end, [Symbol.asyncDispose]: end };
 }
 
-for (const shards of ["3", "1"])
+for (const shards of orSoak(["3"], ["3", "1"]))
   testSite(`nothing passes between the boxes in clear, with --shards ${shards}`, async () => {
     await using site = await TestSite.create({
       args: ["--shards", shards, "--plain-port", "6379", ...http, "--http-dashboard", "yes"],

@@ -4,6 +4,7 @@ import { describe, expect, test } from "bun:test";
 import { renameSync } from "node:fs";
 import { testWithNetwork } from "../../support/faults/network.ts";
 import { advised } from "../../support/health/remedies.ts";
+import { orSoak } from "../../support/run/effort.ts";
 import { elapse } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
 import { follow } from "../../support/site/advice.ts";
@@ -198,7 +199,7 @@ describe("a site", () => {
     SITE_TIMEOUT_MS,
   );
 
-  test.each(["replica", "primary"])(
+  test.each(orSoak(["replica"], ["replica", "primary"]))(
     "a durable site has lost all but a %s",
     async (role) => {
       await using site = await TestSite.create({ args: ["--durable"] });

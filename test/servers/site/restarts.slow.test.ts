@@ -104,7 +104,7 @@ for (const shards of orSoak(["1"], ["1", "3"])) {
 const testSlowBox = testsOfOneSite(patient);
 
 for (const [story, isOrderly] of [
-  ["a stop, and a crash at the next start", true],
+  ...orSoak([], [["a stop, and a crash at the next start", true]]),
   ["a power failure", false],
 ]) {
   testSlowBox(

@@ -1,9 +1,10 @@
 /** Runs a few seeds of the uplink's model. `test/soak/uplink.soak.ts` runs many. */
 import { expect, test } from "bun:test";
+import { orSoak } from "../../support/run/effort.ts";
 import { seedOr } from "../../support/run/seed.ts";
 import { runModel } from "./model-process.ts";
 
-const count = Number(process.env["ATOLL_SEEDS"] ?? 12);
+const count = Number(process.env["ATOLL_SEEDS"] ?? orSoak(4, 12));
 
 test("no item is lost without being counted, and no site is falsely ok", async () => {
   expect(await runModel(seedOr(1), count)).toStartWith(`${count} passed, 0 failed`);

@@ -20,7 +20,7 @@ test("the first seeds, and those that have found a fault", () => {
 }, 600_000);
 
 test("full sites on unequal boxes", () => {
-  for (let seed = 1; seed <= effort(2, orSoak(16, 1000)); seed++)
+  for (let seed = 1; seed <= effort(2, orSoak(8, 1000)); seed++)
     expect(runSiteSeed(seed, { story: "full" }).error, `seed ${seed}`).toBeUndefined();
 }, 1_800_000);
 

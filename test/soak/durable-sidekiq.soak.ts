@@ -5,20 +5,19 @@
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { stopNodes, whenRepaired } from "../../soak/durable-days.ts";
-import { parseReply } from "../../support/clients/resp-client.ts";
-import { orSoak } from "../../support/run/effort.ts";
-import { missingProgram, unless } from "../../support/run/needs.ts";
-import { SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
-import type { BoxNode, TestBox } from "../../support/site/site-box.ts";
-import { Machine, missingWeather } from "../../support/site/weather.ts";
-import { PLAIN_PORT } from "../../support/workloads/ledger.ts";
-import { QueueRun } from "../applications/queues/scenario.ts";
-import { queueSystems } from "../applications/queues/systems.ts";
+import { QueueRun } from "../servers/applications/queues/scenario.ts";
+import { queueSystems } from "../servers/applications/queues/systems.ts";
+import { parseReply } from "../support/clients/resp-client.ts";
+import { missingProgram, unless } from "../support/run/needs.ts";
+import { SITE_TIMEOUT_MS, TestSite } from "../support/site/site.ts";
+import type { BoxNode, TestBox } from "../support/site/site-box.ts";
+import { Machine, missingWeather } from "../support/site/weather.ts";
+import { PLAIN_PORT } from "../support/workloads/ledger.ts";
+import { stopNodes, whenRepaired } from "./durable-days.ts";
 
-const JOBS = Number(process.env["ATOLL_JOBS"] ?? orSoak(3600, 10_000));
+const JOBS = Number(process.env["ATOLL_JOBS"] ?? 10_000);
 /** The worker needs the primary and the gateway, which is the box that it connects to. A bystander is neither. */
-const VICTIMS = orSoak(["primary", "bystander"], ["primary", "bystander", "primary", "gateway"]);
+const VICTIMS = ["primary", "bystander", "primary", "gateway"];
 /** Sidekiq's default. */
 const THREADS = 10;
 /** Is written when a run begins, since each numbers its jobs from 0. */
