@@ -2,6 +2,8 @@
 import { expect } from "bun:test";
 import { coverSlots, formCluster, must } from "./layout.ts";
 import { scenario } from "./scenario.ts";
+import type { SimNode } from "./sim-node.ts";
+import type { Simulation } from "./simulation.ts";
 
 const oneEach = ["A", "B", "C"];
 
@@ -27,20 +29,51 @@ scenario(
   },
 );
 
-scenario("a winner leaves a slot that its primary has given away", { runs: 3 }, (simulation) => {
-  formCluster(simulation, oneEach);
-  const [source, target, replica] = [..."ACD"].map((name) => simulation.node(name));
+/** C takes slot 1 from A without a new epoch and unheard by `deaf`. Then A raises its epoch. */
+function moveUnheard(simulation: Simulation, deaf: string, meanwhile = () => {}): void {
+  const target = simulation.node("C");
   must(target, { kind: "bumpEpoch" });
   simulation.healAndAgree();
-  simulation.network.block(target, replica);
+  for (const name of deaf) simulation.network.block(target, simulation.node(name));
   must(target, { kind: "takeSlots", slots: [1] });
-  simulation.run(300);
-  must(source, { kind: "bumpEpoch" });
-  simulation.run(300);
-  must(replica, { kind: "failover", mode: "normal" });
-  simulation.until("D takes over", 20_000, () => replica.core.queries.isPrimary);
+  simulation.run(100);
+  meanwhile();
+  must(simulation.node("A"), { kind: "bumpEpoch" });
+}
+
+function expectWinnerLeavesSlot(simulation: Simulation, winner: SimNode): void {
+  simulation.run(1500);
+  must(winner, { kind: "failover", mode: "normal" });
+  simulation.until("the replica takes over", 20_000, () => winner.core.queries.isPrimary);
   simulation.healAndAgree();
-  expect(replica.core.queries.endpointOfSlot(1, false)?.port).toBe(target.port);
+  expect(winner.core.queries.endpointOfSlot(1, false)?.port).toBe(simulation.node("C").port);
+}
+
+scenario("a winner leaves a slot that its primary has given away", { runs: 3 }, (simulation) => {
+  formCluster(simulation, oneEach);
+  moveUnheard(simulation, "D");
+  expectWinnerLeavesSlot(simulation, simulation.node("D"));
+});
+
+scenario("a winner leaves a slot that moved before it joined", { runs: 2 }, (simulation) => {
+  formCluster(simulation, [...oneEach, "B"]);
+  moveUnheard(simulation, "G");
+  simulation.run(300);
+  must(simulation.node("G"), { kind: "replicate", nodeId: simulation.node("A").id });
+  expectWinnerLeavesSlot(simulation, simulation.node("G"));
+});
+
+scenario("a winner leaves a slot of whose move a voter tells it", { runs: 2 }, (simulation) => {
+  formCluster(simulation, oneEach);
+  const [source, target, replica] = [..."ACD"].map((name) => simulation.node(name));
+  moveUnheard(simulation, "BDEF", () => simulation.network.block(source, replica));
+  const epochAt = (node: SimNode) => node.core["context"].state.find(source.id).configEpoch;
+  simulation.run(100);
+  must(replica, { kind: "failover", mode: "force" });
+  simulation.until("an UPDATE arrives", 3000, () => epochAt(replica) === epochAt(source));
+  simulation.network.heal();
+  simulation.network.block(target, replica);
+  expectWinnerLeavesSlot(simulation, replica);
 });
 
 scenario(

@@ -29,7 +29,7 @@ export function offersBatches(message: Uint8Array): boolean {
 
 /**
  * Returns true if a batch frame can stand for `next` after `sent` was sent in full. The slots are not compared, because
- * no receiver reads them from a published message.
+ * a receiver reads them from a published message only if its config epoch is new.
  */
 export function sharesHeader(sent: MessageHeader, next: MessageHeader): boolean {
   return (

@@ -7,6 +7,7 @@ import { noteNextPrimary, setHeldData } from "../failover/held-data.ts";
 import { resetManualFailover } from "../failover/manual-failover.ts";
 import { setFileFollows } from "../failover/own-file.ts";
 import { noteSuccessor } from "../failover/saved-lag.ts";
+import { withoutSlots } from "../slots/slot-bitmap.ts";
 import type { ClusterNode } from "../state.ts";
 import { broadcastPong } from "./gossip.ts";
 
@@ -60,6 +61,8 @@ export function setPrimary(context: ClusterContext, primary: ClusterNode): void 
     state.closeAllSlots();
   }
   state.attachReplica(primary, myself);
+  // The primary may have raised its epoch since it gave these slots away (see `noteHigherEpoch`).
+  state.give(withoutSlots(primary.slots, state.claimsOf(primary)), null);
   context.election = noElection();
   context.replacedPrimary = null;
   context.successor = null;

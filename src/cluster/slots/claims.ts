@@ -150,7 +150,7 @@ function sendUpdate(context: ClusterContext, link: Link | null, about: ClusterNo
     type: "update",
     nodeId: about.id,
     configEpoch: about.configEpoch,
-    slots: about.slots,
+    slots: context.state.claimsOf(about),
   };
   context.send(link, context.message(body));
 }
