@@ -46,11 +46,12 @@ function hasTakenOver(
 /**
  * Called when our primary has gained slots. If we had lost contact with it, we lack all keys of those slots, not just
  * the last writes, so we must not be elected. If the contact was lost only recently, we do have the keys, because keys
- * migrate before their slot changes owner.
+ * migrate before their slot changes owner. Until the first synchronization, any contact was with our former primary.
  */
 export function noteNewSlots(context: ClusterContext): void {
-  const { facts, options, nowMs } = context;
-  if (facts.linkUp || nowMs - facts.lastContactMs <= options.nodeTimeoutMs) return;
+  const { state, facts, options, nowMs } = context;
+  const hasContact = facts.linkUp || nowMs - facts.lastContactMs <= options.nodeTimeoutMs;
+  if (hasContact && state.heldData === "current") return;
   setHeldData(context, "foreign");
 }
 

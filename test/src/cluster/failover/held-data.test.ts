@@ -7,6 +7,7 @@ import {
   me,
   record,
   replica,
+  slotsOf,
   Teller,
   threePrimaries,
 } from "../../../support/cluster/core.ts";
@@ -32,6 +33,16 @@ test("the data is only older when another replica of the shard has taken over", 
   teller.pong(replica, claim);
   expect(teller.core.queries.primaryId).toBe(replica);
   expect(teller.core.queries.config().heldData).toBe("older");
+});
+
+test("the data is foreign when the winner has got more slots, despite a link to the old primary", () => {
+  const teller = replicaOfA();
+  const facts = { offset: 100, lastContactMs: teller.nowMs, linkUp: true, loading: false };
+  teller.handle({ kind: "replication", facts });
+  const claim = { flags: NodeFlag.primary, primaryId: "", configEpoch: 6, currentEpoch: 6 };
+  teller.pong(replica, { ...claim, slots: slotsOf([100, 250]) });
+  expect(teller.core.queries.primaryId).toBe(replica);
+  expect(teller.core.queries.config().heldData).toBe("foreign");
 });
 
 test.each([
