@@ -44,6 +44,12 @@ test("a file that is discarded during fsync is deleted", async () => {
   expect(readdirSync(directory)).toEqual([]);
 });
 
+test("a save names the cause if dbfilename has become empty meanwhile", async () => {
+  const failure = await new Promise((resolve) => create().commit("", resolve));
+  expect(failure).toContain("dbfilename is empty");
+  expect(readdirSync(directory)).toEqual([]);
+});
+
 test("a link in the place of the temporary file is not followed", async () => {
   writeFileSync("other", "text");
   symlinkSync("other", `temp-test-${process.pid}.1.rdb`);
