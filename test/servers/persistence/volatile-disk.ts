@@ -223,10 +223,11 @@ export class VolatileDisk {
     const fails = this.failingSyncs > 0;
     if (fails) this.failingSyncs--;
     if (file === undefined) {
-      const last = this.nameChanges.at(-1);
+      const earlier = new Set(this.nameChanges);
       return () => {
         if (fails) return systemError("EIO");
-        this.commitNames(path, last === undefined ? 0 : this.nameChanges.indexOf(last) + 1);
+        // The sync of another directory may have committed some of them meanwhile.
+        this.commitNames(path, this.nameChanges.filter((change) => earlier.has(change)).length);
         return null;
       };
     }
