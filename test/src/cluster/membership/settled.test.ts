@@ -1,4 +1,5 @@
-import { expect } from "bun:test";
+import { expect, spyOn } from "bun:test";
+import * as savedLag from "../../../../src/cluster/failover/saved-lag.ts";
 import { durableOptions, formDurable } from "../../../simulator/durable/schedules.ts";
 import { scenario } from "../../../simulator/scenario.ts";
 import { countEvents, formBoxes, settle, siteDirectives } from "../../../support/cluster/boxes.ts";
@@ -8,8 +9,10 @@ const options = { runs: 10, directives: siteDirectives, isQuick: true };
 scenario("a settled node ticks once a second, and keeps its lease", options, (simulation) => {
   const [[a, f]] = formBoxes(simulation);
   settle(simulation);
-  // A tick that finds a ping unanswered is followed by an early one.
-  for (const node of [a, f]) expect(countEvents(simulation, node, 20_000).tick).toBeWithin(20, 23);
+  // A voter's question about a replica's lag (`watchLag`) may be under way at a tick, which causes an early one.
+  using _noQuestions = spyOn(savedLag, "reviewLag").mockReturnValue([]);
+  simulation.run(1000);
+  for (const node of [a, f]) expect(countEvents(simulation, node, 20_000).tick).toBe(20);
   for (let count = 0; count < 50; count++) {
     simulation.run(100);
     expect([a.serves(100), a.core.queries.siteFacts.currentIds.length]).toEqual([true, 1]);
