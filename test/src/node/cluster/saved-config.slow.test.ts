@@ -27,7 +27,8 @@ const EARLY_KILLS = 4;
 const START_MS = 100;
 /** The time from the first changes until the process is killed. */
 const LIFE_MAX_MS = 60;
-const TIMEOUT_MS = 240_000;
+/** Each kill is followed by the start of a process. */
+const TIMEOUT_MS = scaled(KILLS * 20_000);
 
 describe("nodes.conf", () => {
   const running: TestServer[] = [];
