@@ -131,6 +131,8 @@ export class Track {
   private accountCheckpoints: readonly Checkpoint[] = [];
   private base = 0;
   private wasRead = false;
+  /** The count of deleted entries for which `suspectsOtherOutbox` has last made us ask the centre. */
+  private askedForCount = 0;
 
   /**
    * `isNew` means that the key was created while the uplink was running, so every item ever added to it is expected to
@@ -408,10 +410,28 @@ export class Track {
     return { kind: "again" };
   }
 
+  /**
+   * Returns true if entries after `start` are gone that another process may have sent, and its outbox then deleted. A
+   * batch would record them as lost for good, so the centre is asked first, once for each further deletion.
+   */
+  private suspectsOtherOutbox(keyState: KeyState, start: Watermark): boolean {
+    if (!keyState.hasOutbox) return false;
+    const others = keyState.checkpoints.filter(({ branch }) => branch !== this.own?.branch);
+    const readCount = Math.max(0, ...others.map(({ watermark }) => watermark.count));
+    const count = Math.min(readCount, keyState.added - keyState.length);
+    if (count <= start.count || count === this.askedForCount) return false;
+    this.askedForCount = count;
+    return true;
+  }
+
   private *makeBatch(keyState: KeyState, start: Watermark, own: Entry): Visit {
     const { source, copy } = this;
     const { epoch } = copy;
     const { page } = keyState;
+    if (this.suspectsOtherOutbox(keyState, start)) {
+      this.doubt();
+      return { kind: "again" };
+    }
     const [firstId = ""] = page.words;
     const excess = source.type === "stream" ? entryProblem(page) : undefined;
     if (excess !== undefined) {

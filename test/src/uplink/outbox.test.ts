@@ -182,6 +182,18 @@ function outboxTests(siteOptions) {
     expect((await second.settle()).lost).toBe(3);
   });
 
+  test("an uplink that has fallen behind a second one records no loss for the next process", async () => {
+    await add("behind", 1, 2);
+    const first = await outboxOf("behind", 0).settle();
+    await add("behind", 3, 5);
+    await outboxOf("behind", 0).settle();
+    await add("behind", 6, 6);
+    await first.visit();
+    expect((await outboxOf("behind", 0).poll()).lost).toBe(0);
+    await first.settle();
+    expect([first.lost, await valuesAt("behind")]).toEqual([0, counting(1, 6)]);
+  });
+
   test("names a missing right, and empties a full site", async () => {
     await add("full", 1, 3);
     await site("ACL", "SETUSER", "limited", "on", "nopass", "~*", "+@all", "-xtrim");

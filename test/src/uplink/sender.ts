@@ -16,6 +16,7 @@ import { startServer, type TestServer } from "../../support/servers/server.ts";
 import { type Call, entriesOf, PREFIX } from "../../support/tools/uplink.ts";
 
 let servers: TestServer[];
+const binaryClients = {};
 export let siteLink: RespClient;
 export let centreLink: RespClient;
 export let site: Call;
@@ -36,7 +37,10 @@ export function useServers(siteOptions = {}, centreOptions = {}) {
     const clients = await Promise.all(servers.map((server) => server.connect()));
     [siteLink, centreLink] = links as [RespClient, RespClient];
     [site, centre] = clients.map((client): Call => client.must.bind(client)) as [Call, Call];
-    closers.push(...[...links, ...clients].map((each) => () => each.close()));
+    binaryClients.site = await servers[0].connect({ binary: true });
+    binaryClients.centre = await servers[1].connect({ binary: true });
+    const all = [...links, ...clients, ...Object.values(binaryClients)];
+    closers.push(...all.map((each) => () => each.close()));
   });
   afterAll(async () => {
     for (const close of closers.splice(0)) close();
@@ -158,9 +162,8 @@ export class Sender {
 }
 
 /** Returns a function that puts these keys back as they are now. */
-async function copyOf(server: TestServer, ...keys: string[]) {
-  const client = await server.connect({ binary: true });
-  closers.push(() => client.close());
+async function copyOf(end: "site" | "centre", ...keys: string[]) {
+  const client = binaryClients[end]!;
   const dumps = await Promise.all(keys.map((key) => client.must("DUMP", key)));
   return async () => {
     for (const [at, key] of keys.entries()) {
@@ -169,9 +172,9 @@ async function copyOf(server: TestServer, ...keys: string[]) {
     }
   };
 }
-export const siteCopy = (key: string) => copyOf(servers[0]!, key);
+export const siteCopy = (key: string) => copyOf("site", key);
 export const centreCopy = ({ track }: Sender) =>
-  copyOf(servers[1]!, PREFIX + track.source.key, track.copy.stateKey);
+  copyOf("centre", PREFIX + track.source.key, track.copy.stateKey);
 
 export async function add(key: string, from: number, to: number, value = (n: number) => `${n}`) {
   await Promise.all(
