@@ -7,6 +7,9 @@ export type Event = (site: Site, box: SimBox) => void;
 
 const other = ({ world, members }: Site): SimBox => world.prng.pick(members);
 
+/** An emptied box that waits to be admitted has a record, but nothing of the site. */
+const isAdmitted = ({ record }: SimBox): boolean => record !== undefined && !record.isApplicant;
+
 export function switchOff(box: SimBox): void {
   box.isOff = true;
   box.stop();
@@ -61,7 +64,7 @@ export const losses: Readonly<Record<string, Event>> = {
   "empty disk": (site, box) => {
     // One box of the list keeps its files.
     const founders = site.members.filter((each) => each !== box && site.isListed(each));
-    if (box.record !== undefined && founders.every(({ record }) => record === undefined)) return;
+    if (box.record !== undefined && !founders.some(isAdmitted)) return;
     box.emptyDisk();
     site.noteLoss();
     if (site.world.prng.chance(0.7)) box.start();
@@ -79,7 +82,8 @@ export const deaths: Readonly<Record<string, Event>> = {
   "dies for good": (site, box) => {
     const name = box.keeper?.report().name;
     if (name === undefined || box.record === undefined || site.dead.size > 0) return;
-    if (!site.members.some((each) => each !== box && site.isListed(each) && each.record)) return;
+    if (!site.members.some((each) => each !== box && site.isListed(each) && isAdmitted(each)))
+      return;
     switchOff(box);
     site.dead.set(box, name);
     for (const { cluster, id } of box.nodes) cluster.invariants.dropClaims(id);
