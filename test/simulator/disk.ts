@@ -143,6 +143,10 @@ export class Disk implements AppendFiles, SnapshotFiles {
     return Number.POSITIVE_INFINITY;
   }
 
+  isFreeing(): boolean {
+    return false;
+  }
+
   overwritesInPlace(): boolean {
     return true;
   }

@@ -20,7 +20,7 @@ import type { AppendFiles } from "../../node/persistence/append-files.ts";
 import { codeOf, systemErrorText } from "../system-error.ts";
 import { DiskAppendFile } from "./append-file.ts";
 import { failureOf, freeRoom, inBackground, replaceFile, syncDirectory } from "./disk.ts";
-import { closeLater, removeFile, withFile, writeAll } from "./disk-steps.ts";
+import { closeLater, isClosing, removeFile, withFile, writeAll } from "./disk-steps.ts";
 import { absolutePath, pathBytes } from "./path.ts";
 import { createSuccessor, replaceContent } from "./replace-file.ts";
 
@@ -48,6 +48,8 @@ export const diskAppendFiles: AppendFiles = {
   size: (path) => attempt(() => statSync(pathBytes(path)).size) ?? -1,
 
   room: (directory) => freeRoom(pathBytes(directory)),
+
+  isFreeing: isClosing,
 
   overwritesInPlace: (directory) =>
     inPlaceTypes.has(attempt(() => statfsSync(pathBytes(directory)).type) ?? 0),

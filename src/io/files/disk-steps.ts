@@ -104,12 +104,20 @@ export function withFile<Result>(
   }
 }
 
+let closingCount = 0;
+
 /**
  * Closes a file in the background. If it no longer has a name, this frees its blocks, which takes milliseconds for a
  * few hundred megabytes.
  */
 export function closeLater(descriptor: number): void {
-  close(descriptor, () => undefined);
+  closingCount++;
+  close(descriptor, () => closingCount--);
+}
+
+/** Returns true while `closeLater` may still be freeing blocks. */
+export function isClosing(): boolean {
+  return closingCount > 0;
 }
 
 /** Deletes a file. Does nothing if there is none, or if it cannot be deleted. */

@@ -377,6 +377,10 @@ export class AofDirectory {
     return this.modules.appendFiles.room(this.path);
   }
 
+  get isFreeing(): boolean {
+    return this.modules.appendFiles.isFreeing();
+  }
+
   /**
    * Creates the `.lost` marker file, which tells the next process not to append to these files. The marker need not be
    * synced: after a reboot, the files are read from the disk instead of the page cache.

@@ -5,6 +5,7 @@ import {
   aofRewriteFailuresMax,
   aofRewriteRetryMs,
   aofRewriteRetryMsMax,
+  rewriteSpareBytes,
   saveRetryDelayMs,
 } from "../../base/limits.ts";
 import {
@@ -54,6 +55,8 @@ export interface RewrittenLog {
   /** True if a disk failure may have left a gap in the log. Writes are refused until a rewrite completes. */
   readonly isLost: boolean;
   readonly currentBytes: number;
+  /** The bytes that wait in memory for a busy disk. They are not part of `currentBytes` yet. */
+  readonly bufferBytes: number;
   readonly positions: PositionLog | undefined;
   readonly space: Pick<ReservedSpace, "state">;
   /** Switches the log to this file, which receives all writes from now on. */
@@ -124,10 +127,10 @@ export class AofRewriter {
     private readonly log: RewrittenLog,
   ) {
     this.room = new RoomGuard(node, {
-      fileBytes: () => log.currentBytes,
+      fileBytes: () => this.plannedBytes,
       facts: () => ({
-        freeBytes: modules.directory.room(),
-        fileBytes: log.currentBytes,
+        freeBytes: this.freeBytes,
+        fileBytes: this.plannedBytes,
         usedMemory: node.engine.usedMemory,
         // An outdated base file is useless for estimating the size of the current data.
         baseBytes: log.isOutdated ? 0 : this.base.bytes,
@@ -140,8 +143,19 @@ export class AofRewriter {
       check: () => this.cron(node.clock.steadyMs()),
       isRewriting: () => this.isRunning,
       isBlocked: () =>
-        modules.snapshots.running && !log.isOutdated && this.room.isDue && this.isDue(),
+        (modules.directory.isFreeing && this.freeBytes < rewriteSpareBytes) ||
+        (modules.snapshots.running && !log.isOutdated && this.room.isDue && this.isDue()),
     });
+  }
+
+  /** The size that the files will have when the buffer is written. */
+  private get plannedBytes(): number {
+    return this.log.currentBytes + this.log.bufferBytes;
+  }
+
+  /** The room that the disk will have then. */
+  private get freeBytes(): number {
+    return this.modules.directory.room() - this.log.bufferBytes;
   }
 
   get isRunning(): boolean {
@@ -165,7 +179,7 @@ export class AofRewriter {
 
   onWritten(): void {
     this.hasGrown = true;
-    this.room.onWritten(this.log.currentBytes);
+    this.room.onWritten(this.plannedBytes);
   }
 
   cron(nowMs: number): void {

@@ -15,6 +15,8 @@ export interface AppendFiles {
   size(path: string): number;
   /** Returns the free bytes on the disk of this directory. */
   room(directory: string): number;
+  /** Returns true while deleted files may still occupy space that is about to be freed. */
+  isFreeing(): boolean;
   /** Returns true if the file system of this directory is known to sync overwritten data without any metadata. */
   overwritesInPlace(directory: string): boolean;
   /**

@@ -152,6 +152,10 @@ export class AppendOnly implements StartedLog {
     return this.olderBytes + (this.writer?.fileBytes ?? 0);
   }
 
+  get bufferBytes(): number {
+    return this.writer?.bufferBytes ?? 0;
+  }
+
   private get hasFailed(): boolean {
     return this.isLost || this.writer?.hasFailed === true;
   }
@@ -170,7 +174,7 @@ export class AppendOnly implements StartedLog {
       lastWriteOk: !this.hasFailed,
       currentBytes: this.currentBytes,
       baseBytes: rewriter.rewrittenBytes,
-      bufferBytes: writer?.bufferBytes ?? 0,
+      bufferBytes: this.bufferBytes,
       pendingSyncs: writer?.hasPendingSync === true ? 1 : 0,
       delayedSyncs: this.delayedSyncs,
       preallocation: this.space.state,

@@ -4,8 +4,8 @@ import type { BareNode } from "../bare-node.ts";
 
 /**
  * Preserves the disk space that a rewrite needs (see `src/persistence/room.ts`) by checking the free space as the log
- * grows. If further writes would use up that space, they are paused until the rewrite finishes. This applies both to a
- * running rewrite and to one that is only waiting for another snapshot.
+ * grows. If further writes would use up that space, they are paused until the rewrite finishes. That includes its wait
+ * for another snapshot, and the time that the disk takes to free the files that the rewrite has replaced.
  */
 export class RoomGuard {
   private room: Room = { headroom: Number.POSITIVE_INFINITY, isDue: false, missingBytes: 0 };
@@ -22,7 +22,10 @@ export class RoomGuard {
       /** Begins a rewrite if one is due. */
       readonly check: () => void;
       readonly isRewriting: () => boolean;
-      /** Returns true if a rewrite is due but cannot start, because the engine is busy with another snapshot. */
+      /**
+       * Returns true if room is still to come: a rewrite is due but the engine is busy with another snapshot, or
+       * deleted files have not been freed yet.
+       */
       readonly isBlocked: () => boolean;
     },
   ) {}

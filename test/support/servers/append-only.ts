@@ -27,6 +27,7 @@ export async function withDirectory(body: (directory: string) => Promise<void>):
 export interface Run {
   readonly real?: boolean;
   readonly args?: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
   /** How the server ends. */
   readonly end?: NodeJS.Signals;
 }
@@ -35,9 +36,9 @@ export interface Run {
 export async function run<Result>(
   directory: string,
   body: (client: RespClient, server: TestServer) => Promise<Result>,
-  { real = false, args = [], end = "SIGTERM" }: Run = {},
+  { real = false, args = [], env, end = "SIGTERM" }: Run = {},
 ): Promise<Result> {
-  const server = await startServer({ directory, real, args: [...common, ...args] });
+  const server = await startServer({ directory, real, env, args: [...common, ...args] });
   try {
     const client = await server.connect();
     await until(async () => !((await client.call("DBSIZE")) instanceof Error));

@@ -2,8 +2,10 @@
 import { expect, test } from "bun:test";
 import { randomBytes } from "node:crypto";
 import { infoNumber, infoText } from "../../../../src/resp/info-fields.ts";
+import { otherKernel } from "../../../support/faults/other-kernel.ts";
 import { missingMount, mountDisk, unmount } from "../../../support/faults/small-disk.ts";
 import { orSoak } from "../../../support/run/effort.ts";
+import { missingProgram, unless } from "../../../support/run/needs.ts";
 import { rewrite, run, untilRewritten } from "../../../support/servers/append-only.ts";
 import { spawnServer, startServer, until } from "../../../support/servers/server.ts";
 
@@ -22,22 +24,30 @@ async function onDisk(bytes: number, body: (directory: string) => Promise<unknow
 
 const info = async (client) => String(await client.must("INFO", "persistence"));
 
+function overwriteOnSmallDisk(rounds: number, { args = [], env = {} }) {
+  const body = async (client) => {
+    const value = randomBytes(64 * 1024);
+    for (let round = 0; round < rounds; round++) {
+      const writes = Array.from({ length: 256 }, (_, key) => ["SET", key, value]);
+      expect(new Set((await client.pipeline(writes)).map(String))).toEqual(new Set(["OK"]));
+    }
+    await untilRewritten(client);
+    expect(infoText(await info(client), "aof_last_bgrewrite_status")).toBe("ok");
+    await until(async () => !(await info(client)).includes("aof_rewrite_missing_bytes"));
+  };
+  // A server with a full disk would refuse to stop.
+  const options = { args: [...uncompressed, ...args], env, end: "SIGKILL" };
+  return onDisk(42 * MB, (directory) => run(directory, body, options));
+}
+
 test.skipIf(missingMount !== undefined).each(["1mb", "64mb"])(
   "16 MB that are only overwritten never fill 42 MB, with auto-aof-rewrite-min-size %s",
-  (size) =>
-    onDisk(42 * MB, (directory) => {
-      const body = async (client) => {
-        const value = randomBytes(64 * 1024);
-        for (let round = 0; round < orSoak(4, 20); round++) {
-          const writes = Array.from({ length: 256 }, (_, key) => ["SET", key, value]);
-          expect(new Set(await client.pipeline(writes))).toEqual(new Set(["OK"]));
-        }
-        await untilRewritten(client);
-        expect(infoText(await info(client), "aof_last_bgrewrite_status")).toBe("ok");
-        await until(async () => !(await info(client)).includes("aof_rewrite_missing_bytes"));
-      };
-      return run(directory, body, { args: [...uncompressed, "--auto-aof-rewrite-min-size", size] });
-    }),
+  (size) => overwriteOnSmallDisk(orSoak(4, 20), { args: ["--auto-aof-rewrite-min-size", size] }),
+);
+
+unless(missingMount ?? missingProgram("cc"), test)(
+  "writes do not fill a disk that is slow to sync, and to free the files that a rewrite has replaced",
+  () => overwriteOnSmallDisk(orSoak(3, 10), { env: otherKernel("slow-disk") }),
 );
 
 test.skipIf(missingMount !== undefined)(
