@@ -131,7 +131,7 @@ export class Track {
   private accountCheckpoints: readonly Checkpoint[] = [];
   private base = 0;
   private wasRead = false;
-  /** The count of deleted entries for which `suspectsOtherOutbox` has last made us ask the centre. */
+  /** The number of deleted entries when we last asked the centre about them. */
   private askedForCount = 0;
 
   /**
@@ -389,6 +389,7 @@ export class Track {
     if (delivery !== undefined) this.options.onDeleted?.(delivery);
     this.accountCheckpoints = [];
     this.account = undefined;
+    this.askedForCount = 0;
     this.own = undefined;
     this.copy.otherWriter = undefined;
     this.checkpoints.forget();
@@ -412,14 +413,15 @@ export class Track {
 
   /**
    * Returns true if entries after `start` are gone that another process may have sent, and its outbox then deleted. A
-   * batch would record them as lost for good, so the centre is asked first, once for each further deletion.
+   * batch would record them as lost for good, so the centre is asked first. If it then still lacks them, the loss is
+   * real, and further questions would only delay the entries that are left.
    */
   private suspectsOtherOutbox(keyState: KeyState, start: Watermark): boolean {
     if (!keyState.hasOutbox) return false;
     const others = keyState.checkpoints.filter(({ branch }) => branch !== this.own?.branch);
     const readCount = Math.max(0, ...others.map(({ watermark }) => watermark.count));
     const count = Math.min(readCount, keyState.added - keyState.length);
-    if (count <= start.count || count === this.askedForCount) return false;
+    if (count <= start.count || start.count < this.askedForCount) return false;
     this.askedForCount = count;
     return true;
   }

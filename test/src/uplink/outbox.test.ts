@@ -194,6 +194,21 @@ function outboxTests(siteOptions) {
     expect([first.lost, await valuesAt("behind")]).toEqual([0, counting(1, 6)]);
   });
 
+  test("keeps sending a stream that is trimmed all the time, after the loss of another process's batches", async () => {
+    await add("capped", 1, 60);
+    const earlier = outboxOf("capped", 0);
+    await earlier.ask();
+    for (let left = 30; left > 0; left--) await earlier.visit();
+    const sender = outboxOf("capped", 0);
+    for (let length = 59; length > 50; length--) {
+      await site("XTRIM", "capped", "MAXLEN", length);
+      await sender.ask();
+      await sender.visit();
+      await sender.deliver();
+    }
+    expect(await valuesAt("capped")).not.toEqual([]);
+  });
+
   test("names a missing right, and empties a full site", async () => {
     await add("full", 1, 3);
     await site("ACL", "SETUSER", "limited", "on", "nopass", "~*", "+@all", "-xtrim");
