@@ -7,6 +7,8 @@ import { rewriteGainBytesMin, rewriteSpareBytes } from "../base/limits.ts";
 
 export interface RoomFacts {
   readonly freeBytes: number;
+  /** The bytes of the log that still wait in memory. `fileBytes` includes them. The default is 0. */
+  readonly bufferBytes?: number;
   /** The total size of all append-only files, and the memory that the data uses now. */
   readonly fileBytes: number;
   readonly usedMemory: number;
@@ -20,6 +22,8 @@ export interface RoomFacts {
 export interface Room {
   /** How many more bytes the log may grow by. If this is negative, a rewrite may no longer fit on the disk. */
   readonly headroom: number;
+  /** True if the new base file is likely to fit. Buffered bytes that do not fit are contained in it. */
+  readonly fits: boolean;
   /** True if low disk space calls for a rewrite now. */
   readonly isDue: boolean;
   /** How much additional disk space is needed for a rewrite now, or for the one after it. 0 if there is enough. */
@@ -27,7 +31,8 @@ export interface Room {
 }
 
 export function judgeRoom(facts: RoomFacts): Room {
-  const { freeBytes, fileBytes, usedMemory, baseBytes, baseMemory, copies = 1 } = facts;
+  const { fileBytes, usedMemory, baseBytes, baseMemory, copies = 1, bufferBytes = 0 } = facts;
+  const freeBytes = facts.freeBytes - bufferBytes;
   // Upper bound for the new base file. Data is rarely larger on disk than in memory, unless that was already true of
   // the last base file.
   const limit = usedMemory * Math.max(1, baseBytes / Math.max(1, baseMemory));
@@ -37,12 +42,14 @@ export function judgeRoom(facts: RoomFacts): Room {
   const most = Math.min(limit, Math.max(likely, fileBytes));
   const gain = fileBytes - likely;
   const headroom = freeBytes - most - rewriteSpareBytes;
+  const fits = facts.freeBytes > likely;
   // Skip a rewrite that would free too little space to justify the disk wear. Otherwise start it while some headroom
   // remains for the writes that arrive during it.
-  const isWorthIt = gain >= Math.max(rewriteGainBytesMin, likely / 16) && freeBytes > likely;
+  const isWorthIt = gain >= Math.max(rewriteGainBytesMin, likely / 16) && fits;
   const lasting = 2 * likely + rewriteSpareBytes - freeBytes - fileBytes;
   return {
     headroom,
+    fits,
     isDue: isWorthIt && headroom < Math.min(gain, Math.max(most / 8, rewriteSpareBytes)),
     missingBytes: Math.ceil(Math.max(0, copies * most - freeBytes, lasting)),
   };

@@ -14,7 +14,7 @@ import type { FileSum } from "../../persistence/file-sum.ts";
 import { reserveSign } from "../../persistence/reserve-format.ts";
 import { codeOf, systemErrorText } from "../system-error.ts";
 import { failureOf } from "./disk.ts";
-import { closeLater, writeAll } from "./disk-steps.ts";
+import { closeLater, expectClose, writeAll } from "./disk-steps.ts";
 
 /**
  * Linux reports a failed write to the disk once for each time that the file was opened, to whichever sync asks first.
@@ -27,6 +27,8 @@ export class DiskAppendFile implements AppendFile {
   sum: FileSum | undefined;
   private syncFailure: string | undefined;
   private closed = false;
+  /** Set if `close` had to wait for a sync. */
+  private onSyncsEnded: (() => void) | undefined;
   /** True while a part of a failed write is in the file. It would hide all commands that follow. */
   private isTorn = false;
   reservedBytes = 0;
@@ -156,13 +158,16 @@ export class DiskAppendFile implements AppendFile {
   }
 
   close(): void {
-    if (!this.closed && this.syncs.length === 0) this.closeDescriptors();
+    if (this.closed) return;
     this.closed = true;
+    if (this.syncs.length === 0) this.closeDescriptors();
+    else this.onSyncsEnded = expectClose();
   }
 
   private closeDescriptors(): void {
     closeLater(this.descriptor);
     closeLater(this.backgroundDescriptor);
     if (this.overwriter !== undefined) closeLater(this.overwriter.descriptor);
+    this.onSyncsEnded?.();
   }
 }

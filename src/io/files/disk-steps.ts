@@ -111,11 +111,16 @@ let closingCount = 0;
  * few hundred megabytes.
  */
 export function closeLater(descriptor: number): void {
-  closingCount++;
-  close(descriptor, () => closingCount--);
+  close(descriptor, expectClose());
 }
 
-/** Returns true while `closeLater` may still be freeing blocks. */
+/** Makes `isClosing` true until the returned function is called. */
+export function expectClose(): () => void {
+  closingCount++;
+  return () => closingCount--;
+}
+
+/** Returns true while a file is being closed, which may free its blocks. */
 export function isClosing(): boolean {
   return closingCount > 0;
 }

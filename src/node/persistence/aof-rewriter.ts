@@ -54,8 +54,10 @@ export interface RewrittenLog {
   readonly isOutdated: boolean;
   /** True if a disk failure may have left a gap in the log. Writes are refused until a rewrite completes. */
   readonly isLost: boolean;
+  /** True if the log is lost, or while the disk refuses its buffered bytes. */
+  readonly hasFailed: boolean;
   readonly currentBytes: number;
-  /** The bytes that wait in memory for a busy disk. They are not part of `currentBytes` yet. */
+  /** The bytes that wait in memory for a busy or full disk. They are not part of `currentBytes` yet. */
   readonly bufferBytes: number;
   readonly positions: PositionLog | undefined;
   readonly space: Pick<ReservedSpace, "state">;
@@ -129,7 +131,8 @@ export class AofRewriter {
     this.room = new RoomGuard(node, {
       fileBytes: () => this.plannedBytes,
       facts: () => ({
-        freeBytes: this.freeBytes,
+        freeBytes: modules.directory.room(),
+        bufferBytes: log.bufferBytes,
         fileBytes: this.plannedBytes,
         usedMemory: node.engine.usedMemory,
         // An outdated base file is useless for estimating the size of the current data.
@@ -143,7 +146,7 @@ export class AofRewriter {
       check: () => this.cron(node.clock.steadyMs()),
       isRewriting: () => this.isRunning,
       isBlocked: () =>
-        (modules.directory.isFreeing && this.freeBytes < rewriteSpareBytes) ||
+        this.awaitsRoom ||
         (modules.snapshots.running && !log.isOutdated && this.room.isDue && this.isDue()),
     });
   }
@@ -153,9 +156,10 @@ export class AofRewriter {
     return this.log.currentBytes + this.log.bufferBytes;
   }
 
-  /** The room that the disk will have then. */
-  private get freeBytes(): number {
-    return this.modules.directory.room() - this.log.bufferBytes;
+  /** True if the disk is almost full, but only until the space of deleted files has been freed. */
+  private get awaitsRoom(): boolean {
+    const { directory } = this.modules;
+    return directory.isFreeing && directory.room() - this.log.bufferBytes < rewriteSpareBytes;
   }
 
   get isRunning(): boolean {
@@ -247,9 +251,7 @@ export class AofRewriter {
     this.count++;
     if (log.isLost || (log.positions !== undefined && this.failures > 0))
       this.renewAtMs = node.clock.steadyMs() + saveRetryDelayMs;
-    const fault = directory.read();
-    const next =
-      fault?.lines.join("; ") ?? (log.isOn ? directory.createIncrement() : directory.make());
+    const next = this.obstacle() ?? (log.isOn ? directory.createIncrement() : directory.make());
     if (typeof next === "string") {
       this.noteFailure(next);
       return false;
@@ -284,6 +286,14 @@ export class AofRewriter {
       },
     );
     return true;
+  }
+
+  private obstacle(): string | undefined {
+    const { log, modules } = this;
+    // A rewrite drops the bytes that the disk refuses. If it then fails, a little more room no longer repairs the log.
+    if (log.hasFailed && !log.isLost && !this.room.fits)
+      return "No space left on device for the new base file";
+    return modules.directory.read()?.lines.join("; ");
   }
 
   private beginSnapshot(rewrite: Rewrite, next: AppendFile | undefined): void {

@@ -2,7 +2,7 @@
 
 import type { Commons } from "../commons.ts";
 import { bufferShareBytes } from "../stats/buffer-share.ts";
-import type { AofWriterHost } from "./aof-writer.ts";
+import type { AofWriterHost, Loss } from "./aof-writer.ts";
 import type { Snapshots } from "./snapshots.ts";
 
 /** Callbacks through which an `AofWriter` notifies its owner. */
@@ -14,6 +14,23 @@ export interface AofWriterEvents {
   onDelayed(): void;
   beforeSync(): void;
   onFree(): void;
+}
+
+function lossText(cause: Loss, reason: string): string {
+  switch (cause) {
+    case "sync":
+      return (
+        `Error syncing the AOF file: ${reason}. It may lack writes, so it will be rewritten. ` +
+        "Until then, writes are refused."
+      );
+    case "overflow":
+      return (
+        "The AOF file cannot be written, and the buffer of pending writes is full. " +
+        "Free some disk space: the file will then be rewritten."
+      );
+    case "rewrite":
+      return `The AOF file lacks the latest writes: ${reason}. Writes are refused until it has been rewritten.`;
+  }
 }
 
 /** Connects an `AofWriter` with the node's configuration, log and statistics. */
@@ -63,13 +80,7 @@ export function writerHost(
       events.onFault();
     },
     onLost: (cause, reason) => {
-      log.warning(
-        cause === "sync"
-          ? `Error syncing the AOF file: ${reason}. It may lack writes, so it will be rewritten. ` +
-              "Until then, writes are refused."
-          : "The AOF file cannot be written, and the buffer of pending writes is full. " +
-              "Free some disk space: the file will then be rewritten.",
-      );
+      log.warning(lossText(cause, reason));
       events.onLost();
     },
     onFree: events.onFree,

@@ -15,8 +15,11 @@ const sharesAfterFailure = 3;
  */
 export type SyncPolicy = "always" | "everysec" | "no" | "durable";
 
-/** Why the writer gave up on its file: an fsync failed, or the write buffer overflowed while the disk was full. */
-export type Loss = "sync" | "overflow";
+/**
+ * Why the writer gave up on its file: an fsync failed, or the disk was full when the write buffer overflowed or a
+ * rewrite began.
+ */
+export type Loss = "sync" | "overflow" | "rewrite";
 
 export interface AofWriterHost {
   readonly policy: SyncPolicy;
@@ -320,8 +323,10 @@ export class AofWriter {
    * the new one, so that a power failure cannot leave a gap between them.
    */
   switchTo(next: AppendFile): number {
-    // Buffered bytes that cannot be written to the old file go to the start of the new file instead.
-    if (this.heldBytes > 0 || this.previous !== undefined) this.writeHeld();
+    // Bytes that the old file refuses must not go to the new one. It will follow a base file that contains their
+    // changes, so a restart would apply them twice.
+    const isWhole = (this.heldBytes === 0 && this.previous === undefined) || this.writeHeld();
+    if (!isWhole) this.lose("rewrite", this.writeFailure ?? "");
     // Only the last file may end in reserved space.
     if (this.trimFile()) this.changes++;
     const { file, changes } = this;

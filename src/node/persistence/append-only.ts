@@ -156,7 +156,7 @@ export class AppendOnly implements StartedLog {
     return this.writer?.bufferBytes ?? 0;
   }
 
-  private get hasFailed(): boolean {
+  get hasFailed(): boolean {
     return this.isLost || this.writer?.hasFailed === true;
   }
 

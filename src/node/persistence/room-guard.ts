@@ -8,7 +8,12 @@ import type { BareNode } from "../bare-node.ts";
  * for another snapshot, and the time that the disk takes to free the files that the rewrite has replaced.
  */
 export class RoomGuard {
-  private room: Room = { headroom: Number.POSITIVE_INFINITY, isDue: false, missingBytes: 0 };
+  private room: Room = {
+    headroom: Number.POSITIVE_INFINITY,
+    fits: true,
+    isDue: false,
+    missingBytes: 0,
+  };
   private lastPoll = { atMs: Number.NEGATIVE_INFINITY, fileBytes: 0 };
   /** The total size of the append-only files at which free disk space is next checked. */
   private nextBytes = roomPollBytesMin;
@@ -36,6 +41,10 @@ export class RoomGuard {
    */
   get isDue(): boolean {
     return (this.modules.fileBytes() === this.lastPoll.fileBytes ? this.room : this.recent()).isDue;
+  }
+
+  get fits(): boolean {
+    return this.poll().fits;
   }
 
   get missingBytes(): number {

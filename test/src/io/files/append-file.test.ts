@@ -11,6 +11,7 @@ import { FileSum } from "../../../../src/persistence/file-sum.ts";
 import { ReserveFormat } from "../../../../src/persistence/reserve-format.ts";
 import { missingMount, mountDisk, unmount } from "../../../support/faults/small-disk.ts";
 import { unless } from "../../../support/run/needs.ts";
+import { until } from "../../../support/servers/server.ts";
 import { folders } from "../../../support/site/box-folder.ts";
 
 const SIZE = 8192;
@@ -104,3 +105,12 @@ unless(missingMount, test)(
     }
   },
 );
+
+test("a file that is closed during a sync counts as being freed until it is really closed", async () => {
+  await until(() => !diskAppendFiles.isFreeing());
+  const { file } = openLog();
+  file.sync(() => undefined);
+  file.close();
+  expect(diskAppendFiles.isFreeing()).toBe(true);
+  await until(() => !diskAppendFiles.isFreeing());
+});

@@ -1,12 +1,19 @@
 /** A server on a disk that has little more room than two copies of its data. */
 import { expect, test } from "bun:test";
 import { randomBytes } from "node:crypto";
+import { rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { infoNumber, infoText } from "../../../../src/resp/info-fields.ts";
 import { otherKernel } from "../../../support/faults/other-kernel.ts";
 import { missingMount, mountDisk, unmount } from "../../../support/faults/small-disk.ts";
 import { orSoak } from "../../../support/run/effort.ts";
 import { missingProgram, unless } from "../../../support/run/needs.ts";
-import { rewrite, run, untilRewritten } from "../../../support/servers/append-only.ts";
+import {
+  rewrite,
+  run,
+  untilAppended,
+  untilRewritten,
+} from "../../../support/servers/append-only.ts";
 import { spawnServer, startServer, until } from "../../../support/servers/server.ts";
 
 const MB = 1024 * 1024;
@@ -48,6 +55,43 @@ test.skipIf(missingMount !== undefined).each(["1mb", "64mb"])(
 unless(missingMount ?? missingProgram("cc"), test)(
   "writes do not fill a disk that is slow to sync, and to free the files that a rewrite has replaced",
   () => overwriteOnSmallDisk(orSoak(3, 10), { env: otherKernel("slow-disk") }),
+);
+
+test.skipIf(missingMount !== undefined)(
+  "a rewrite makes room for a transaction that is larger than the free space, and stores it once",
+  () =>
+    onDisk(40 * MB, async (directory) => {
+      const value = randomBytes(MB);
+      const overwrites = (length) => Array(length).fill(["SET", "key", value]);
+      const body = async (client, server) => {
+        await client.pipeline(overwrites(25));
+        await client.pipeline([["MULTI"], ...overwrites(20), ["INCR", "count"], ["EXEC"]]);
+        await server.untilLogged("No space left");
+        await until(async () => (await client.call("SET", "key", 1)) === "OK");
+      };
+      await run(directory, body, { args: uncompressed, end: "SIGKILL" });
+      expect(await run(directory, (client) => client.must("GET", "count"))).toBe("1");
+    }),
+);
+
+test.skipIf(missingMount !== undefined)(
+  "a rewrite that cannot fit leaves a refused write for the moment when there is room",
+  () =>
+    onDisk(20 * MB, async (directory) => {
+      const filler = join(directory, "filler");
+      const body = async (client, server) => {
+        await client.must("SET", "large", randomBytes(12 * MB));
+        await untilAppended(client);
+        writeFileSync(filler, Buffer.alloc(7 * MB));
+        await client.call("APPEND", "log", Buffer.alloc(2 * MB));
+        await server.untilLogged("No space left");
+        expect(String(await client.call("BGREWRITEAOF"))).toContain("check the server logs");
+        rmSync(filler);
+        await until(async () => (await client.call("SET", "key", 1)) === "OK");
+      };
+      await run(directory, body, { args: [...uncompressed, "--auto-aof-rewrite-percentage", "0"] });
+      expect(await run(directory, (client) => client.must("STRLEN", "log"))).toBe(2 * MB);
+    }),
 );
 
 test.skipIf(missingMount !== undefined)(
