@@ -7,8 +7,11 @@ import { rewriteGainBytesMin, rewriteSpareBytes } from "../base/limits.ts";
 
 export interface RoomFacts {
   readonly freeBytes: number;
-  /** The bytes of the log that still wait in memory. `fileBytes` includes them. The default is 0. */
-  readonly bufferBytes?: number;
+  /**
+   * The bytes of the log that wait in memory because the disk has refused them. The other figures count them as
+   * written, but a rewrite makes them unnecessary. The default is 0.
+   */
+  readonly refusedBytes?: number;
   /** The total size of all append-only files, and the memory that the data uses now. */
   readonly fileBytes: number;
   readonly usedMemory: number;
@@ -22,7 +25,7 @@ export interface RoomFacts {
 export interface Room {
   /** How many more bytes the log may grow by. If this is negative, a rewrite may no longer fit on the disk. */
   readonly headroom: number;
-  /** True if the new base file is likely to fit. Buffered bytes that do not fit are contained in it. */
+  /** True if the new base file is likely to fit. */
   readonly fits: boolean;
   /** True if low disk space calls for a rewrite now. */
   readonly isDue: boolean;
@@ -31,8 +34,7 @@ export interface Room {
 }
 
 export function judgeRoom(facts: RoomFacts): Room {
-  const { fileBytes, usedMemory, baseBytes, baseMemory, copies = 1, bufferBytes = 0 } = facts;
-  const freeBytes = facts.freeBytes - bufferBytes;
+  const { freeBytes, fileBytes, usedMemory, baseBytes, baseMemory, copies = 1 } = facts;
   // Upper bound for the new base file. Data is rarely larger on disk than in memory, unless that was already true of
   // the last base file.
   const limit = usedMemory * Math.max(1, baseBytes / Math.max(1, baseMemory));
@@ -42,7 +44,7 @@ export function judgeRoom(facts: RoomFacts): Room {
   const most = Math.min(limit, Math.max(likely, fileBytes));
   const gain = fileBytes - likely;
   const headroom = freeBytes - most - rewriteSpareBytes;
-  const fits = facts.freeBytes > likely;
+  const fits = freeBytes + (facts.refusedBytes ?? 0) > likely;
   // Skip a rewrite that would free too little space to justify the disk wear. Otherwise start it while some headroom
   // remains for the writes that arrive during it.
   const isWorthIt = gain >= Math.max(rewriteGainBytesMin, likely / 16) && fits;

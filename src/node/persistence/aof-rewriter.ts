@@ -131,8 +131,8 @@ export class AofRewriter {
     this.room = new RoomGuard(node, {
       fileBytes: () => this.plannedBytes,
       facts: () => ({
-        freeBytes: modules.directory.room(),
-        bufferBytes: log.bufferBytes,
+        freeBytes: this.plannedRoom,
+        refusedBytes: log.hasFailed ? log.bufferBytes : 0,
         fileBytes: this.plannedBytes,
         usedMemory: node.engine.usedMemory,
         // An outdated base file is useless for estimating the size of the current data.
@@ -146,7 +146,7 @@ export class AofRewriter {
       check: () => this.cron(node.clock.steadyMs()),
       isRewriting: () => this.isRunning,
       isBlocked: () =>
-        this.awaitsRoom ||
+        (modules.directory.isFreeing && this.plannedRoom < rewriteSpareBytes) ||
         (modules.snapshots.running && !log.isOutdated && this.room.isDue && this.isDue()),
     });
   }
@@ -156,10 +156,17 @@ export class AofRewriter {
     return this.log.currentBytes + this.log.bufferBytes;
   }
 
-  /** True if the disk is almost full, but only until the space of deleted files has been freed. */
-  private get awaitsRoom(): boolean {
-    const { directory } = this.modules;
-    return directory.isFreeing && directory.room() - this.log.bufferBytes < rewriteSpareBytes;
+  /** The room that the disk will have then. */
+  private get plannedRoom(): number {
+    return this.modules.directory.room() - this.log.bufferBytes;
+  }
+
+  /**
+   * True if the disk refuses the log's latest bytes, and has no room for a base file either. A rewrite would drop those
+   * bytes and then fail, after which a little more room would no longer repair the log.
+   */
+  private get mustKeepBuffer(): boolean {
+    return this.log.hasFailed && !this.log.isLost && !this.room.fits;
   }
 
   get isRunning(): boolean {
@@ -192,6 +199,7 @@ export class AofRewriter {
   }
 
   private beginIfDue(nowMs: number): void {
+    if (this.mustKeepBuffer) return;
     const retryAtMs = this.isAwaited() ? Math.min(this.renewAtMs, this.retryAtMs) : this.retryAtMs;
     const earliestMs = this.log.isLost ? this.renewAtMs : retryAtMs;
     if (this.scheduled || (nowMs >= earliestMs && this.isDue())) this.begin();
@@ -251,7 +259,10 @@ export class AofRewriter {
     this.count++;
     if (log.isLost || (log.positions !== undefined && this.failures > 0))
       this.renewAtMs = node.clock.steadyMs() + saveRetryDelayMs;
-    const next = this.obstacle() ?? (log.isOn ? directory.createIncrement() : directory.make());
+    const obstacle = this.mustKeepBuffer
+      ? "No space left on device for the new base file"
+      : directory.read()?.lines.join("; ");
+    const next = obstacle ?? (log.isOn ? directory.createIncrement() : directory.make());
     if (typeof next === "string") {
       this.noteFailure(next);
       return false;
@@ -286,14 +297,6 @@ export class AofRewriter {
       },
     );
     return true;
-  }
-
-  private obstacle(): string | undefined {
-    const { log, modules } = this;
-    // A rewrite drops the bytes that the disk refuses. If it then fails, a little more room no longer repairs the log.
-    if (log.hasFailed && !log.isLost && !this.room.fits)
-      return "No space left on device for the new base file";
-    return modules.directory.read()?.lines.join("; ");
   }
 
   private beginSnapshot(rewrite: Rewrite, next: AppendFile | undefined): void {

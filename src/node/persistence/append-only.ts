@@ -252,6 +252,7 @@ export class AppendOnly implements StartedLog {
     // A failed writer is cleaned up here and not when it fails, because that can happen in the middle of a command or a
     // rewrite step.
     if (this.writer?.isLost === true) this.abandonFiles();
+    if (this.isLost && !this.isOutdated) this.proveNewFiles();
     if (nowMs >= this.nextFileCheckMs) {
       this.nextFileCheckMs = nowMs + fileCheckPeriodMs;
       this.abandonChangedFiles();
@@ -410,6 +411,16 @@ export class AppendOnly implements StartedLog {
     this.syncedOffset = 0;
   }
 
+  /**
+   * After a disk failure, accepts writes again only once the new incremental file has synced successfully, regardless
+   * of `appendfsync`. That file may have room only when the old ones have been freed.
+   */
+  private proveNewFiles(): void {
+    if (this.writer?.syncNow() !== true) return;
+    this.onRenewed();
+    this.directory.unmark();
+  }
+
   /** Accepts writes again. Called once rewritten files are on disk in place of the ones that failed. */
   private onRenewed(): void {
     this.isLost = false;
@@ -442,6 +453,7 @@ export class AppendOnly implements StartedLog {
   }
 
   secureMarkers(): boolean {
+    if (this.writer?.isLost === true) return false;
     if (this.positions !== undefined) return this.positions.secure();
     return !this.markers.keepsStream || this.writer?.syncFileStart() !== false;
   }
@@ -455,10 +467,8 @@ export class AppendOnly implements StartedLog {
     this.resetMarkers();
     this.markers.write(this.writer);
     this.requestSync();
-    // After a disk failure, accept writes again only once the new incremental file has synced successfully, regardless
-    // of `appendfsync`.
-    if (this.isLost && this.writer?.syncNow() === true) this.onRenewed();
-    if (!this.isLost) this.directory.unmark();
+    if (this.isLost) this.proveNewFiles();
+    else this.directory.unmark();
     if (this.positions !== undefined) this.directory.noteSizes(bytes);
     // The base file is always synced, regardless of `appendfsync`, so everything up to its offset is on disk.
     if (this.isCurrent && this.baseOffset > this.syncedOffset) this.noteSynced(this.baseOffset);

@@ -43,6 +43,7 @@ export class RoomGuard {
     return (this.modules.fileBytes() === this.lastPoll.fileBytes ? this.room : this.recent()).isDue;
   }
 
+  /** Always asks the disk, so that `isDue` also notices freed space while the files cannot grow. */
   get fits(): boolean {
     return this.poll().fits;
   }

@@ -1,7 +1,7 @@
 /** A server on a disk that has little more room than two copies of its data. */
 import { expect, test } from "bun:test";
 import { randomBytes } from "node:crypto";
-import { rmSync, writeFileSync } from "node:fs";
+import { truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { infoNumber, infoText } from "../../../../src/resp/info-fields.ts";
 import { otherKernel } from "../../../support/faults/other-kernel.ts";
@@ -74,23 +74,58 @@ test.skipIf(missingMount !== undefined)(
     }),
 );
 
-test.skipIf(missingMount !== undefined)(
-  "a rewrite that cannot fit leaves a refused write for the moment when there is room",
+test.skipIf(missingMount !== undefined).each([
+  ["that write", 2, false],
+  ["a rewrite", 30, true],
+])("after a refused write, a full disk needs only the room for %s", (_, megabytes, rewrites) =>
+  onDisk(30 * MB, async (directory) => {
+    const filler = join(directory, "filler");
+    const overwrites = Array(megabytes).fill(["SET", "key", randomBytes(MB)]);
+    const body = async (client, server) => {
+      await client.must("SET", "large", randomBytes(6 * MB));
+      await untilAppended(client);
+      writeFileSync(filler, Buffer.alloc(23 * MB));
+      await client.pipeline([["MULTI"], ...overwrites, ["INCR", "count"], ["EXEC"]]);
+      await server.untilLogged("No space left");
+      expect(String(await client.call("BGREWRITEAOF"))).toContain("check the server logs");
+      truncateSync(filler, (rewrites ? 0 : 20) * MB);
+      await until(async () => (await client.call("SET", "key", 1)) === "OK");
+      expect(server.log.includes("rewriting started")).toBe(rewrites);
+    };
+    await run(directory, body, { args: uncompressed });
+    expect(await run(directory, (client) => client.must("GET", "count"))).toBe("1");
+  }),
+);
+
+unless(missingMount ?? missingProgram("cc"), test)(
+  "a replica's log works again if its new file has room only when the old ones are freed",
   () =>
-    onDisk(20 * MB, async (directory) => {
-      const filler = join(directory, "filler");
-      const body = async (client, server) => {
-        await client.must("SET", "large", randomBytes(12 * MB));
-        await untilAppended(client);
-        writeFileSync(filler, Buffer.alloc(7 * MB));
-        await client.call("APPEND", "log", Buffer.alloc(2 * MB));
-        await server.untilLogged("No space left");
-        expect(String(await client.call("BGREWRITEAOF"))).toContain("check the server logs");
-        rmSync(filler);
-        await until(async () => (await client.call("SET", "key", 1)) === "OK");
+    onDisk(40 * MB, async (directory) => {
+      const primary = await startServer({
+        args: ["--save", "", "--repl-diskless-sync-delay", "0"],
+      });
+      const overwrites = (length) => Array(length).fill(["SET", "key", Buffer.alloc(MB)]);
+      const body = async (client, replica) => {
+        const writer = await primary.connect();
+        const overflow = () => writer.pipeline([["MULTI"], ...overwrites(20), ["EXEC"]]);
+        await replica.untilLogged("rewrite terminated with success");
+        await client.must("CONFIG", "SET", "rdb-key-save-delay", 1_000_000);
+        await writer.pipeline(overwrites(25));
+        await overflow();
+        await replica.untilLogged(/lacks the latest writes.*rewriting started/s);
+        await overflow();
+        await replica.untilLogged("The AOF file has been rewritten");
+        expect(infoText(await info(client), "aof_last_write_status")).toBe("ok");
       };
-      await run(directory, body, { args: [...uncompressed, "--auto-aof-rewrite-percentage", "0"] });
-      expect(await run(directory, (client) => client.must("STRLEN", "log"))).toBe(2 * MB);
+      const args = [
+        "--replicaof",
+        "127.0.0.1",
+        String(primary.port),
+        "--replica-ignore-disk-write-errors",
+        "yes",
+      ];
+      const options = { args, env: otherKernel("slow-disk"), end: "SIGKILL" };
+      await run(directory, body, options).finally(() => primary.stop());
     }),
 );
 
