@@ -103,7 +103,7 @@ test("when all files have changed, LOSE-DATA accepts one for good, also if its r
   await until(() => primary.log.split("AOF rewrite failed").length > 4);
   rmdirSync(obstacle);
   expect(await (await untilWhole(shard.cluster)).call("GET", "reading")).toBe("9234 kWh");
-  await until(() => /AOF rewrite failed.*terminated with success/s.test(primary.log));
+  await until(() => /AOF rewrite failed.*rewrite terminated with success/s.test(primary.log));
   await Bun.$`${atollCommand()} check-aof ${logOf(primary)}`.quiet();
 });
 
@@ -133,7 +133,7 @@ test.each(damagePairs)(
     await Bun.$`sh -c ${damages[second]}`.cwd(folderOf(replica));
     await primary.must("SET", "{a}late", 2);
     const isRenewed = ({ log }: ClusterMember) =>
-      /Another program.*terminated with success/s.test(log);
+      /Another program.*rewrite terminated with success/s.test(log);
     await until(() => [primary, replica].every(isRenewed), 10_000);
     await Promise.all([primary.kill(), replica.kill()]);
     await Promise.all([replica.start(), behind.start()]);
@@ -299,7 +299,10 @@ test("a copy whose new files have failed again and again soon writes them when i
   rmSync(logOf(replica));
   await until(() => replica.log.split("AOF rewrite failed").length > 3, 10_000);
   await limit("unlimited");
-  await until(() => /AOF rewrite failed.*terminated with success/s.test(replica.log), 20_000);
+  await until(
+    () => /AOF rewrite failed.*rewrite terminated with success/s.test(replica.log),
+    20_000,
+  );
 });
 
 test("a member that writes wait for does not wait for a backup, nor for further replicas", async () => {
