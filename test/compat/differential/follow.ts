@@ -283,6 +283,11 @@ export class Followed {
       excusedKeys.add(key);
       return primary.get(fact) === '"0-0"' && follower.has(fact);
     };
+    // Atoll's clock can be up to a millisecond ahead, and a replica takes a delivery in its future as happening now.
+    const isClamped = (fact: string): boolean =>
+      this.kinds[0] === "atoll" &&
+      fact.endsWith(" delivered") &&
+      primary.get(fact) - follower.get(fact) === 1;
     // Each server counts the messages of producers for itself.
     const texts = contentDifference(
       [primary, follower],
@@ -290,6 +295,7 @@ export class Followed {
       (fact) =>
         / iids-(?:added|duplicates)$/.test(fact) ||
         isKeptMark(fact) ||
+        isClamped(fact) ||
         this.tolerance.leavesOut(fact),
     );
     this.keysTrimmedAcked = excusedKeys;
