@@ -39,8 +39,8 @@ interface Rewrite {
   readonly firstKept: AofFileEntry | undefined;
   readonly format: BaseFormat;
   readonly startedMs: number;
-  /** Memory used by the data when the rewrite started, in bytes. */
-  readonly memory: number;
+  /** The memory in use when the snapshot began. Writes continue while the manifest is saved before that. */
+  memory: number;
   file: SnapshotFile | undefined;
   /** True while no manifest, not even one that is being written, names `firstKept`. */
   isUnlisted: boolean;
@@ -247,9 +247,15 @@ export class AofRewriter {
    */
   start(insideExec = false): RewriteStart {
     if (this.current !== undefined) return "busy";
-    if (this.mayStart() && !insideExec) return this.begin() ? "started" : "failed";
-    this.scheduled = true;
-    return "scheduled";
+    if (!this.mayStart() || insideExec) {
+      this.scheduled = true;
+      return "scheduled";
+    }
+    if (!this.mustKeepBuffer) return this.begin() ? "started" : "failed";
+    // As with any rewrite that runs out of space, the client learns the result from INFO.
+    this.count++;
+    this.noteFailure("No space left on device for the new base file");
+    return "started";
   }
 
   private begin(): boolean {
@@ -259,10 +265,9 @@ export class AofRewriter {
     this.count++;
     if (log.isLost || (log.positions !== undefined && this.failures > 0))
       this.renewAtMs = node.clock.steadyMs() + saveRetryDelayMs;
-    const obstacle = this.mustKeepBuffer
-      ? "No space left on device for the new base file"
-      : directory.read()?.lines.join("; ");
-    const next = obstacle ?? (log.isOn ? directory.createIncrement() : directory.make());
+    const fault = directory.read();
+    const next =
+      fault?.lines.join("; ") ?? (log.isOn ? directory.createIncrement() : directory.make());
     if (typeof next === "string") {
       this.noteFailure(next);
       return false;
@@ -273,7 +278,7 @@ export class AofRewriter {
       format,
       firstKept: next?.entry,
       startedMs: node.clock.steadyMs(),
-      memory: node.engine.usedMemory,
+      memory: 0,
       file: undefined,
       isUnlisted: log.isOutdated,
     };
@@ -312,6 +317,7 @@ export class AofRewriter {
       return;
     }
     rewrite.file = file;
+    rewrite.memory = node.engine.usedMemory;
     file.sum = modules.directory.sumOf(rewrite.base);
     const start = baseStart(node, rewrite.format);
     const sink: SnapshotSink = {

@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import { truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { infoNumber, infoText } from "../../../../src/resp/info-fields.ts";
+import { FaultySystem } from "../../../support/faults/faults.ts";
 import { otherKernel } from "../../../support/faults/other-kernel.ts";
 import { missingMount, mountDisk, unmount } from "../../../support/faults/small-disk.ts";
 import { orSoak } from "../../../support/run/effort.ts";
@@ -87,7 +88,8 @@ test.skipIf(missingMount !== undefined).each([
       writeFileSync(filler, Buffer.alloc(23 * MB));
       await client.pipeline([["MULTI"], ...overwrites, ["INCR", "count"], ["EXEC"]]);
       await server.untilLogged("No space left");
-      expect(String(await client.call("BGREWRITEAOF"))).toContain("check the server logs");
+      await client.must("BGREWRITEAOF");
+      await server.untilLogged("rewrite failed: No space left");
       truncateSync(filler, (rewrites ? 0 : 20) * MB);
       await until(async () => (await client.call("SET", "key", 1)) === "OK");
       expect(server.log.includes("rewriting started")).toBe(rewrites);
@@ -126,6 +128,24 @@ unless(missingMount ?? missingProgram("cc"), test)(
       ];
       const options = { args, env: otherKernel("slow-disk"), end: "SIGKILL" };
       await run(directory, body, options).finally(() => primary.stop());
+    }),
+);
+
+unless(missingMount ?? missingProgram("cc"), test)(
+  "data that arrives before the snapshot of a rewrite does not inflate the estimate for the next one",
+  () =>
+    onDisk(48 * MB, async (directory) => {
+      await using system = new FaultySystem();
+      const body = async (client) => {
+        system.fail("stall", "EIO", "*manifest*");
+        await client.must("BGREWRITEAOF");
+        const value = randomBytes(64 * 1024);
+        await client.pipeline(Array.from({ length: 256 }, (_, key) => ["SET", key, value]));
+        system.repair("stall");
+        await untilRewritten(client);
+        await until(async () => !(await info(client)).includes("aof_rewrite_missing_bytes"));
+      };
+      await run(directory, body, { args: uncompressed, env: system.env });
     }),
 );
 
