@@ -382,7 +382,10 @@ describe("a shard that was switched while it ran", () => {
     // A primary that steps down may close a connection that has used data, so the test watches on new ones.
     for (const member of shard.cluster.runningMembers) member.dropConnection();
     for (let round = 0; round < FAILOVERS; round++) {
-      const primary = await untilWhole(shard.cluster);
+      const primary = await untilSettled();
+      // The heir serves only if it has all confirmed writes, and it may have been the primary until a moment ago.
+      await primary.must("SET", "round", round);
+      await primary.must("WAITAOF", 1, 2, 0);
       const readers = Array.from({ length: 4 }, async () => {
         const client = await primary.running.connect();
         while (
