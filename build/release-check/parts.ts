@@ -75,7 +75,7 @@ const benchmarks = {
   "light-sites": `light --only ^(site|three|plain|durable) --release ${PREVIOUS}`,
   cost: `cost --rounds 2 --release ${PREVIOUS}`,
   items: "items --keys 1000000",
-  pauses: "stops,migration",
+  pauses: "stops,migration --keys 500000",
   outage: "outage --rounds 5",
   founding: "site --only ^founding$ --rounds 50",
   site: "site --only fourth|return|idle",
