@@ -182,6 +182,10 @@ export class Disk implements AppendFiles, SnapshotFiles {
     for (const path of paths) this.files.get(path)?.syncNow();
   }
 
+  isEndOnDisk(): boolean {
+    return true;
+  }
+
   rename(from: string, to: string): undefined {
     this.files.set(to, this.openAppend(from, false));
     this.remove(from);

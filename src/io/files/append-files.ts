@@ -22,6 +22,7 @@ import { DiskAppendFile } from "./append-file.ts";
 import { failureOf, freeRoom, inBackground, replaceFile, syncDirectory } from "./disk.ts";
 import { closeLater, isClosing, removeFile, withFile, writeAll } from "./disk-steps.ts";
 import { absolutePath, pathBytes } from "./path.ts";
+import { isEndOnDisk } from "./read-back.ts";
 import { createSuccessor, replaceContent } from "./replace-file.ts";
 
 /**
@@ -78,6 +79,8 @@ export const diskAppendFiles: AppendFiles = {
       for (const path of paths) withFile(path, "r", fsyncSync);
       if (paths[0] !== undefined) syncParent(paths[0]);
     }),
+
+  isEndOnDisk: (path, length) => attempt(() => isEndOnDisk(path, length)) ?? false,
 
   rename: (from, to) =>
     failureOf(() => {

@@ -1,28 +1,24 @@
 /**
- * Reads a file from the disk in the thread pool, and compares it with what the node has written or loaded.
+ * Reads a file from the disk, and compares it with what the node has written or loaded.
  *
  * The file's pages are dropped from the cache before they are read. O_DIRECT is no alternative: some file systems
  * refuse or ignore it, and open(2) advises against it for a file that also gets ordinary writes, as the append-only
  * file does.
  */
-import { constants, promises } from "node:fs";
+import { constants, promises, readSync } from "node:fs";
 import type { Reading } from "../../persistence/file-check.ts";
 import { FileSum, type StoredFile } from "../../persistence/file-sum.ts";
 import { codeOf, isShortage, systemErrorText } from "../system-error.ts";
-import { systemFunctionsOnDemand } from "../system-library.ts";
+import { withFile } from "./disk-steps.ts";
+import { dropCachedPages } from "./page-cache.ts";
 import { pathBytes } from "./path.ts";
 
 const chunkBytes = 256 * 1024;
 /** Linux drops only pages that lie wholly in the range, so this is a multiple of its huge pages of 2 MB. */
 const dropBytes = 2 * 1024 * 1024;
-const POSIX_FADV_DONTNEED = 4;
 const O_NOATIME = 0o1000000;
 
-const library = systemFunctionsOnDemand({
-  posix_fadvise: { args: ["i32", "i64", "i64", "i32"], returns: "i32" },
-});
-
-/** Never rejects. Bytes that are appended meanwhile are left to the next check. */
+/** Reads in the thread pool, and never rejects. Bytes that are appended meanwhile are left to the next check. */
 export async function readBack({ path, sum }: StoredFile): Promise<Reading> {
   // Opening a pipe must not wait. A new access time would be a write, but only the file's owner may prevent it.
   const flags = constants.O_RDONLY | constants.O_NONBLOCK;
@@ -54,8 +50,7 @@ async function compare(file: promises.FileHandle, sum: FileSum): Promise<Reading
   let dropped = 0;
   while (found.length < length) {
     if (found.length === dropped) {
-      const status = library()?.posix_fadvise(file.fd, dropped, dropBytes, POSIX_FADV_DONTNEED);
-      isFromDisk &&= status === 0;
+      isFromDisk = dropCachedPages(file.fd, dropped, dropBytes) && isFromDisk;
       dropped += dropBytes;
     }
     const wanted = Math.min(buffer.length, Math.min(length, dropped) - found.length);
@@ -65,4 +60,29 @@ async function compare(file: promises.FileHandle, sum: FileSum): Promise<Reading
   }
   if (found.crc !== crc) return { kind: "damaged", reason: "does not match its checksum" };
   return { kind: "intact", isFromDisk };
+}
+
+/**
+ * Compares the last 2 to 4 MB before `length` in the cache with those on the disk. The file must have been synced.
+ * Blocks, and throws the system's errors.
+ */
+export function isEndOnDisk(path: string, length: number): boolean {
+  if (length <= 0) return true;
+  const end = Math.ceil(length / dropBytes) * dropBytes;
+  const start = Math.max(0, end - 2 * dropBytes);
+  const buffer = new Uint8Array(Math.min(chunkBytes, length));
+  return withFile(path, "r", (file) => {
+    const readSum = (): number => {
+      const sum = new FileSum();
+      while (start + sum.length < length) {
+        const at = start + sum.length;
+        const count = readSync(file, buffer, 0, Math.min(buffer.length, length - at), at);
+        if (count === 0) break;
+        sum.add(buffer.subarray(0, count), sum.length);
+      }
+      return sum.crc;
+    };
+    const cached = readSum();
+    return !dropCachedPages(file, start, end - start) || readSum() === cached;
+  });
 }

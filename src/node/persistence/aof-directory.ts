@@ -311,7 +311,13 @@ export class AofDirectory {
   settle(): string | undefined {
     const { appendFiles } = this.modules;
     if (appendFiles.exists(this.lostPath)) return "a write or sync failed before the restart";
-    return appendFiles.syncAll(this.paths);
+    const failure = appendFiles.syncAll(this.paths);
+    if (failure !== undefined) return failure;
+    // Linux reports a failed sync only once. A process that is killed during that sync cannot leave the marker file.
+    const incomplete = this.manifest.increments.find(
+      (entry) => !appendFiles.isEndOnDisk(this.pathOf(entry), this.usedBytes(entry)),
+    );
+    return incomplete && `the end of ${incomplete.name} cannot be read back from the disk`;
   }
 
   /** The paths of the files that a restart would read, including the manifest. */

@@ -30,6 +30,11 @@ export interface AppendFiles {
   replace(path: string, text: string, done: (failure: string | undefined) => void): void;
   /** Syncs these files, which share one directory, and their directory entries. Blocks. */
   syncAll(paths: readonly string[]): string | undefined;
+  /**
+   * Returns false if the last megabytes before `length` of a synced file are only in the page cache, or cannot be read
+   * from the disk. Blocks.
+   */
+  isEndOnDisk(path: string, length: number): boolean;
   /** Moves a file durably, also to another file system. */
   rename(from: string, to: string): string | undefined;
   /**

@@ -1,12 +1,16 @@
 /** Syncs that fail. Linux drops the pages that it could not write, so the next sync of that file proves nothing. */
 
-import { expect } from "bun:test";
-import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { expect, test as plainTest } from "bun:test";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { hashSlot } from "../../support/clients/hash-slot.ts";
 import { encodeCommand, type RespClient } from "../../support/clients/resp-client.ts";
+import { missingDisks, TestDisk } from "../../support/faults/disk.ts";
 import { FaultySystem, type Started } from "../../support/faults/faults.ts";
 import { testWithCompiler as test } from "../../support/faults/other-kernel.ts";
-import { until } from "../../support/servers/server.ts";
+import { unless } from "../../support/run/needs.ts";
+import { startServer, until } from "../../support/servers/server.ts";
 import { infoFields } from "../../support/servers/shared-server.ts";
 
 const refusal = "MISCONF Errors writing to the AOF file: Input/output error";
@@ -208,3 +212,38 @@ test.concurrent("nodes.conf is written to a new file after a failed sync in the 
   await until(() => statSync(path).ino !== ino && !existsSync(`${path}.synced`));
   expect(readFileSync(path, "latin1")).toContain("connected 1 3\n");
 });
+
+for (const preallocates of ["no", "yes"]) {
+  unless(missingDisks(), plainTest)(
+    `a start notices a failed sync that a killed process has not recorded, aof-preallocate ${preallocates}`,
+    async () => {
+      await using stack = new AsyncDisposableStack();
+      const home = mkdtempSync(join(tmpdir(), "atoll-disk-"));
+      stack.defer(() => rmSync(home, { recursive: true }));
+      const directory = join(home, "disk");
+      const disk = stack.adopt(new TestDisk(directory, 4096, 64), (each) => each.close());
+      const args = [...withLog("always"), "--aof-preallocate", preallocates];
+      /** Runs a server for these commands, and kills it. */
+      const live = async (...commands: string[][]) => {
+        const server = await startServer({ directory, args });
+        try {
+          await server.untilLogged("Ready to accept connections");
+          return { replies: await (await server.connect()).pipeline(commands), log: server.log };
+        } finally {
+          await server.signal("SIGKILL");
+        }
+      };
+
+      await live(["SET", "large", "x".repeat(5_000_000)]);
+      const intact = await live(["SET", "unsynced", "only cached"]);
+      expect(intact.log).not.toContain("so it is rewritten");
+      disk.eraseBehindCache("unsynced");
+      const damaged = await live(["SET", "later", "confirmed"]);
+      expect(damaged.replies).toEqual(["OK"]);
+      await disk.losePower();
+      const last = await live(["MGET", "unsynced", "later"], ["STRLEN", "large"]);
+      expect(last.replies).toEqual([["only cached", "confirmed"], 5_000_000]);
+      expect(damaged.log).toContain(`the end of ${firstIncrement} cannot be read back`);
+    },
+  );
+}

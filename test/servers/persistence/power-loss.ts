@@ -124,7 +124,8 @@ export class PowerLossRun {
     if (disk.isOff) return;
     loadDataset(server.node, server.services, (fault, history) => {
       if (disk.isOff) return;
-      if (fault !== undefined) throw new Error(`the server does not start: ${fault.join("\n")}`);
+      if (fault !== undefined)
+        throw new Error(`the server does not start: ${fault.lines.join("\n")}`);
       server.node.replication.begin(history);
       this.use(server, file);
     });

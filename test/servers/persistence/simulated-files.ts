@@ -8,6 +8,10 @@ const functions = fileFunctions({ ...fileSystem }, () => disk as VolatileDisk);
 mock.module("node:fs", () => functions);
 // The lock is a function of the system, which does not know these files.
 mock.module("../../../src/io/files/file-lock.ts", () => ({ lockFile: () => true }));
+mock.module("../../../src/io/files/page-cache.ts", () => ({
+  dropCachedPages: (descriptor: number, start: number, length: number) =>
+    disk?.dropCachedPages(descriptor, start, length),
+}));
 
 export function useDisk(next: VolatileDisk): void {
   disk = next;

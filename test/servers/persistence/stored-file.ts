@@ -72,6 +72,13 @@ export class StoredFile {
     this.errors++;
   }
 
+  /** Replaces a range of the cache with what the disk has, and with zeros where it has nothing. */
+  dropCachedPages(start: number, length: number): void {
+    if (this.changes.length > 0) throw new Error("the file was not synced");
+    const cached = this.current.bytes.subarray(start, start + length);
+    cached.fill(0).set(this.synced.bytes.subarray(start, start + cached.length));
+  }
+
   /** Leaves each block, and the length, as they were at any time since the last sync. */
   losePowerInAnyOrder(random: Prng): void {
     const { synced, current } = this;

@@ -135,6 +135,11 @@ export class VolatileDisk {
     }
   }
 
+  dropCachedPages(descriptor: number, start: number, length: number): boolean {
+    this.fileOf(descriptor).dropCachedPages(start, length);
+    return true;
+  }
+
   // Names.
 
   private changeNames(paths: readonly string[], apply: (names: Names) => void): void {

@@ -14,6 +14,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { basename, join } from "node:path";
+import { overwrite } from "../../../src/io/files/append-files.ts";
 import { freeRoom } from "../../../src/io/files/disk.ts";
 import { missingNeed, missingRoot } from "../run/needs.ts";
 import { until } from "../servers/server.ts";
@@ -132,6 +133,13 @@ export class TestDisk {
     this.isFilled = false;
     rmSync(this.filler, { force: true });
     must("sync", "--file-system", this.directory);
+  }
+
+  /** Replaces this synced text with zeros on the disk, but not in the cache. A failed sync leaves a file like that. */
+  eraseBehindCache(text: string): void {
+    const at = readFileSync(this.image).indexOf(text);
+    if (at < 0) throw new Error(`"${text}" is not on the disk of ${this.directory}`);
+    overwrite(this.image, at, [new Uint8Array(text.length)]);
   }
 
   /** The kernel finds an error, and refuses all writes until `losePower`. */
