@@ -80,7 +80,7 @@ export const diskAppendFiles: AppendFiles = {
       if (paths[0] !== undefined) syncParent(paths[0]);
     }),
 
-  isEndOnDisk: (path, length) => attempt(() => isEndOnDisk(path, length)) ?? false,
+  isEndOnDisk: (path) => attempt(() => isEndOnDisk(path)) ?? false,
 
   rename: (from, to) =>
     failureOf(() => {

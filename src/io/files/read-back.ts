@@ -5,7 +5,7 @@
  * refuse or ignore it, and open(2) advises against it for a file that also gets ordinary writes, as the append-only
  * file does.
  */
-import { constants, promises, readSync } from "node:fs";
+import { constants, fstatSync, promises, readSync } from "node:fs";
 import type { Reading } from "../../persistence/file-check.ts";
 import { FileSum, type StoredFile } from "../../persistence/file-sum.ts";
 import { codeOf, isShortage, systemErrorText } from "../system-error.ts";
@@ -63,20 +63,20 @@ async function compare(file: promises.FileHandle, sum: FileSum): Promise<Reading
 }
 
 /**
- * Compares the last 2 to 4 MB before `length` in the cache with those on the disk. The file must have been synced.
+ * Compares the last 2 to 4 MB of a file in the cache with those on the disk. The file must have been synced.
  * Blocks, and throws the system's errors.
  */
-export function isEndOnDisk(path: string, length: number): boolean {
-  if (length <= 0) return true;
-  const end = Math.ceil(length / dropBytes) * dropBytes;
-  const start = Math.max(0, end - 2 * dropBytes);
-  const buffer = new Uint8Array(Math.min(chunkBytes, length));
+export function isEndOnDisk(path: string): boolean {
   return withFile(path, "r", (file) => {
+    const { size } = fstatSync(file);
+    if (size === 0) return true;
+    const end = Math.ceil(size / dropBytes) * dropBytes;
+    const start = Math.max(0, end - 2 * dropBytes);
+    const buffer = new Uint8Array(Math.min(chunkBytes, size));
     const readSum = (): number => {
       const sum = new FileSum();
-      while (start + sum.length < length) {
-        const at = start + sum.length;
-        const count = readSync(file, buffer, 0, Math.min(buffer.length, length - at), at);
+      while (start + sum.length < size) {
+        const count = readSync(file, buffer, 0, buffer.length, start + sum.length);
         if (count === 0) break;
         sum.add(buffer.subarray(0, count), sum.length);
       }

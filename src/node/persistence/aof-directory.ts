@@ -315,7 +315,7 @@ export class AofDirectory {
     if (failure !== undefined) return failure;
     // Linux reports a failed sync only once. A process that is killed during that sync cannot leave the marker file.
     const incomplete = this.manifest.increments.find(
-      (entry) => !appendFiles.isEndOnDisk(this.pathOf(entry), this.usedBytes(entry)),
+      (entry) => !appendFiles.isEndOnDisk(this.pathOf(entry)),
     );
     return incomplete && `the end of ${incomplete.name} cannot be read back from the disk`;
   }
@@ -466,6 +466,12 @@ export class AofDirectory {
       log.notice(`Removing the ${kind} file ${entry.name} in the background`);
       appendFiles.remove(this.pathOf(entry));
     }
+  }
+
+  /** Deletes a new base file, unless the manifest names it or may be about to. */
+  removeUnlisted(base: AofFileEntry): void {
+    if (this.isSaving || this.manifest.base?.name === base.name) return;
+    this.modules.appendFiles.remove(this.pathOf(base));
   }
 }
 

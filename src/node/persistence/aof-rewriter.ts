@@ -252,9 +252,10 @@ export class AofRewriter {
       return "scheduled";
     }
     if (!this.mustKeepBuffer) return this.begin() ? "started" : "failed";
-    // As with any rewrite that runs out of space, the client learns the result from INFO.
+    // As with any rewrite that runs out of space, the client learns the result from INFO. Nothing was written, so the
+    // next automatic attempt need not wait.
     this.count++;
-    this.noteFailure("No space left on device for the new base file");
+    this.reportFailure("No space left on device for the new base file");
     return "started";
   }
 
@@ -339,12 +340,14 @@ export class AofRewriter {
    * could not be.
    */
   private adoptBase(rewrite: Rewrite, failure: string | undefined): void {
-    if (this.current !== rewrite) return;
-    if (failure !== undefined || !this.log.secureMarkers()) {
-      this.end(failure ?? "the new incremental file cannot be written");
+    const { base, firstKept } = rewrite;
+    const isCurrent = this.current === rewrite;
+    if (!isCurrent || failure !== undefined || !this.log.secureMarkers()) {
+      if (isCurrent) this.end(failure ?? "the new incremental file cannot be written");
+      // The unused file would take the room of the next attempt. A later rewrite may already be using its name.
+      if (failure === undefined && !this.isRunning) this.modules.directory.removeUnlisted(base);
       return;
     }
-    const { base, firstKept } = rewrite;
     const bytes = rewrite.file?.length ?? 0;
     rewrite.isUnlisted = false;
     const isNew = this.log.isOutdated && firstKept !== undefined;
@@ -432,11 +435,16 @@ export class AofRewriter {
     }
   }
 
-  private noteFailure(reason: string): void {
+  private reportFailure(reason: string): void {
     this.lastFailure = reason;
+    this.node.log.warning(`Background AOF rewrite failed: ${reason}`);
+  }
+
+  /** Reports a failed attempt, and delays the next one if several have failed in a row. */
+  private noteFailure(reason: string): void {
+    this.reportFailure(reason);
     this.failures++;
     const { log, clock } = this.node;
-    log.warning(`Background AOF rewrite failed: ${reason}`);
     const excess = this.failures - aofRewriteFailuresMax;
     if (excess < 0 || this.log.isLost) return;
     const delayMs = backOff(aofRewriteRetryMs, aofRewriteRetryMsMax, excess);

@@ -31,10 +31,10 @@ export interface AppendFiles {
   /** Syncs these files, which share one directory, and their directory entries. Blocks. */
   syncAll(paths: readonly string[]): string | undefined;
   /**
-   * Returns false if the last megabytes before `length` of a synced file are only in the page cache, or cannot be read
+   * Returns false if the last megabytes of a synced file are only in the page cache, or cannot be read
    * from the disk. Blocks.
    */
-  isEndOnDisk(path: string, length: number): boolean;
+  isEndOnDisk(path: string): boolean;
   /** Moves a file durably, also to another file system. */
   rename(from: string, to: string): string | undefined;
   /**

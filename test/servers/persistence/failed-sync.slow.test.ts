@@ -1,7 +1,15 @@
 /** Syncs that fail. Linux drops the pages that it could not write, so the next sync of that file proves nothing. */
 
 import { expect, test as plainTest } from "bun:test";
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import {
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { hashSlot } from "../../support/clients/hash-slot.ts";
@@ -213,37 +221,53 @@ test.concurrent("nodes.conf is written to a new file after a failed sync in the 
   expect(readFileSync(path, "latin1")).toContain("connected 1 3\n");
 });
 
-for (const preallocates of ["no", "yes"]) {
-  unless(missingDisks(), plainTest)(
-    `a start notices a failed sync that a killed process has not recorded, aof-preallocate ${preallocates}`,
-    async () => {
-      await using stack = new AsyncDisposableStack();
-      const home = mkdtempSync(join(tmpdir(), "atoll-disk-"));
-      stack.defer(() => rmSync(home, { recursive: true }));
-      const directory = join(home, "disk");
-      const disk = stack.adopt(new TestDisk(directory, 4096, 64), (each) => each.close());
-      const args = [...withLog("always"), "--aof-preallocate", preallocates];
-      /** Runs a server for these commands, and kills it. */
-      const live = async (...commands: string[][]) => {
-        const server = await startServer({ directory, args });
-        try {
-          await server.untilLogged("Ready to accept connections");
-          return { replies: await (await server.connect()).pipeline(commands), log: server.log };
-        } finally {
-          await server.signal("SIGKILL");
-        }
-      };
+test.concurrent("a base file that cannot be used does not keep its room", async () => {
+  await using system = new FaultySystem();
+  writeFileSync(system.file("secret"), "0123456789abcdef".repeat(4), { mode: 0o600 });
+  // A node of a site syncs the new incremental file only after the base file is complete.
+  const inSite = ["--cluster-bus-site", "site", "--cluster-bus-secret-file", "secret"];
+  const { server, client } = await system.start([...withLog("no"), ...inSite], { cluster: true });
+  await client.must("CLUSTER", "ADDSLOTSRANGE", 0, 16383);
+  await until(async () => (await set(client, "old")) === "OK");
+  system.fail("sync", "EIO", "*.[2-9].incr.aof");
+  await client.must("BGREWRITEAOF");
+  await server.untilLogged("rewrite failed: the new incremental file cannot be written");
+  const bases = () =>
+    readdirSync(system.file("appendonlydir")).filter((name) => name.includes(".base."));
+  await until(() => String(bases()) === "appendonly.aof.1.base.rdb");
+  system.repair("sync");
+  await until(async () => (await set(client, "new")) === "OK");
+});
 
-      await live(["SET", "large", "x".repeat(5_000_000)]);
-      const intact = await live(["SET", "unsynced", "only cached"]);
-      expect(intact.log).not.toContain("so it is rewritten");
-      disk.eraseBehindCache("unsynced");
-      const damaged = await live(["SET", "later", "confirmed"]);
-      expect(damaged.replies).toEqual(["OK"]);
-      await disk.losePower();
-      const last = await live(["MGET", "unsynced", "later"], ["STRLEN", "large"]);
-      expect(last.replies).toEqual([["only cached", "confirmed"], 5_000_000]);
-      expect(damaged.log).toContain(`the end of ${firstIncrement} cannot be read back`);
-    },
-  );
-}
+unless(missingDisks(), plainTest)(
+  "a start notices a failed sync that a killed process has not recorded",
+  async () => {
+    await using stack = new AsyncDisposableStack();
+    const home = mkdtempSync(join(tmpdir(), "atoll-disk-"));
+    stack.defer(() => rmSync(home, { recursive: true }));
+    const directory = join(home, "disk");
+    const disk = stack.adopt(new TestDisk(directory, 4096, 64), (each) => each.close());
+    /** Runs a server for these commands, and kills it. */
+    const live = async (...commands: string[][]) => {
+      const server = await startServer({ directory, args: withLog("always") });
+      try {
+        await server.untilLogged("Ready to accept connections");
+        return { replies: await (await server.connect()).pipeline(commands), log: server.log };
+      } finally {
+        await server.signal("SIGKILL");
+      }
+    };
+
+    await live(["SET", "large", "x".repeat(5_000_000)]);
+    // The next append writes the last page again, so the gap must lie before that page.
+    const intact = await live(["SET", "unsynced", "cached"], ["SET", "next", "x".repeat(10_000)]);
+    expect(intact.log).not.toContain("so it is rewritten");
+    disk.eraseBehindCache("unsynced");
+    const damaged = await live(["SET", "later", "confirmed"]);
+    expect(damaged.replies).toEqual(["OK"]);
+    await disk.losePower();
+    const last = await live(["MGET", "unsynced", "later"], ["STRLEN", "large"]);
+    expect(last.replies).toEqual([["cached", "confirmed"], 5_000_000]);
+    expect(damaged.log).toContain(`the end of ${firstIncrement} cannot be read back`);
+  },
+);

@@ -88,7 +88,8 @@ test.skipIf(missingMount !== undefined).each([
       writeFileSync(filler, Buffer.alloc(23 * MB));
       await client.pipeline([["MULTI"], ...overwrites, ["INCR", "count"], ["EXEC"]]);
       await server.untilLogged("No space left");
-      await client.must("BGREWRITEAOF");
+      // These must not delay the automatic rewrite.
+      for (let attempt = 0; attempt < 5; attempt++) await client.must("BGREWRITEAOF");
       await server.untilLogged("rewrite failed: No space left");
       truncateSync(filler, (rewrites ? 0 : 20) * MB);
       await until(async () => (await client.call("SET", "key", 1)) === "OK");
