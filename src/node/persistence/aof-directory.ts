@@ -1,5 +1,6 @@
 /** Manages the manifest and the files in the append-only directory, for `AppendOnly` and its helpers. */
 
+import { attempt } from "../../base/attempt.ts";
 import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import { withChecksum } from "../../base/hashes/checksums.ts";
 import type { Logger } from "../../base/log.ts";
@@ -228,12 +229,13 @@ export class AofDirectory {
    * kept and their names must not be reused.
    */
   private hasManifest(text: string): boolean {
+    return this.storedText() === text;
+  }
+
+  /** Returns the text of the manifest file, or undefined if it is missing or cannot be read. */
+  private storedText(): string | undefined {
     const source = this.modules.files.open(this.manifestPath);
-    try {
-      return typeof source === "object" && wholeText(source) === text;
-    } catch {
-      return false;
-    }
+    return typeof source === "object" ? attempt(() => wholeText(source)) : undefined;
   }
 
   /**
@@ -468,10 +470,18 @@ export class AofDirectory {
     }
   }
 
-  /** Deletes a new base file, unless the manifest names it or may be about to. */
+  /**
+   * Deletes the base file of a failed rewrite, which would take the room of the next attempt. The file stays unless the
+   * manifest on disk is known not to name it. No save that is still running may name it.
+   */
   removeUnlisted(base: AofFileEntry): void {
-    if (this.isSaving || this.manifest.base?.name === base.name) return;
-    this.modules.appendFiles.remove(this.pathOf(base));
+    const text = this.storedText();
+    const stored = text === undefined ? undefined : parseManifest(text);
+    if (stored === undefined || "reason" in stored) return;
+    // The history in memory includes the files of a manifest that a power failure could bring back.
+    const listed = [stored.base, this.manifest.base, ...this.manifest.history];
+    if (listed.every((entry) => entry?.name !== base.name))
+      this.modules.appendFiles.remove(this.pathOf(base));
   }
 }
 

@@ -341,17 +341,21 @@ export class AofRewriter {
    */
   private adoptBase(rewrite: Rewrite, failure: string | undefined): void {
     const { base, firstKept } = rewrite;
-    const isCurrent = this.current === rewrite;
-    if (!isCurrent || failure !== undefined || !this.log.secureMarkers()) {
-      if (isCurrent) this.end(failure ?? "the new incremental file cannot be written");
-      // The unused file would take the room of the next attempt. A later rewrite may already be using its name.
-      if (failure === undefined && !this.isRunning) this.modules.directory.removeUnlisted(base);
+    const { directory } = this.modules;
+    if (this.current !== rewrite) {
+      // A later rewrite may already be using the same name.
+      if (!this.isRunning && !directory.isSaving) directory.removeUnlisted(base);
+      return;
+    }
+    if (failure !== undefined || !this.log.secureMarkers()) {
+      directory.removeUnlisted(base);
+      this.end(failure ?? "the new incremental file cannot be written");
       return;
     }
     const bytes = rewrite.file?.length ?? 0;
     rewrite.isUnlisted = false;
     const isNew = this.log.isOutdated && firstKept !== undefined;
-    this.modules.directory.save(
+    directory.save(
       (manifest) =>
         withBase(isNew ? withIncrement(manifest, firstKept) : manifest, base, firstKept, bytes),
       (fault) => {
@@ -360,7 +364,7 @@ export class AofRewriter {
           this.log.onRewritten(bytes);
           this.noteSize(this.log.currentBytes);
           this.base = { bytes, memory: rewrite.memory };
-        }
+        } else directory.removeUnlisted(base);
         this.end(fault);
       },
     );
@@ -390,6 +394,7 @@ export class AofRewriter {
       return next;
     }
     next.file.close();
+    directory.removeUnlisted(base);
     this.noteFailure(failure);
     return undefined;
   }

@@ -33,6 +33,9 @@ const withLog = (policy: string): string[] => [
 ];
 const manifest = (system: FaultySystem): string =>
   readFileSync(system.file("appendonlydir/appendonly.aof.manifest"), "latin1");
+const hasOnlyFirstBase = (system: FaultySystem): boolean =>
+  String(readdirSync(system.file("appendonlydir")).filter((name) => name.includes(".base."))) ===
+  "appendonly.aof.1.base.rdb";
 const set = (client: RespClient, key: string): Promise<string> =>
   client.call("SET", key, 1).then(String, () => "disconnected");
 const field = async (client: RespClient, name: string): Promise<string | undefined> =>
@@ -232,11 +235,20 @@ test.concurrent("a base file that cannot be used does not keep its room", async 
   system.fail("sync", "EIO", "*.[2-9].incr.aof");
   await client.must("BGREWRITEAOF");
   await server.untilLogged("rewrite failed: the new incremental file cannot be written");
-  const bases = () =>
-    readdirSync(system.file("appendonlydir")).filter((name) => name.includes(".base."));
-  await until(() => String(bases()) === "appendonly.aof.1.base.rdb");
+  await until(() => hasOnlyFirstBase(system));
   system.repair("sync");
   await until(async () => (await set(client, "new")) === "OK");
+});
+
+test.concurrent("a base file whose manifest cannot be saved does not keep its room", async () => {
+  await using system = new FaultySystem();
+  const { server, client } = await system.start(withLog("no"));
+  await client.must("SET", "old", 1);
+  await client.must("CONFIG", "SET", "appendonly", "no");
+  system.fail("rename", "ENOSPC", "*.manifest");
+  await client.must("BGREWRITEAOF");
+  await server.untilLogged("rewrite failed: Can't write the AOF manifest file");
+  expect(hasOnlyFirstBase(system)).toBe(true);
 });
 
 unless(missingDisks(), plainTest)(
