@@ -101,13 +101,17 @@ export function* refill(file: ReadableFile, length: number): Generator<Uint8Arra
 
 /** Returns where the filler begins in the first sector of the range that ends in filler, or the file's length. */
 function firstGap(file: ReadableFile, format: ReserveFormat, from: number, to: number): number {
-  let rest: Uint8Array = new Uint8Array();
+  let chunk: Uint8Array = new Uint8Array();
+  let chunkStart = 0;
   for (let start = from - (from % sectorBytes); start < to; start += sectorBytes) {
-    if (rest.length < sectorBytes) rest = file.read(start, loadChunkBytes);
-    const sector = rest.subarray(0, sectorBytes);
-    rest = rest.subarray(sectorBytes);
-    const end = start + sector.length;
-    if (sector.at(-1) !== format.filler(end - 1, end)[0]) continue;
+    if (start + sectorBytes > chunkStart + chunk.length) {
+      chunk = file.read(start, loadChunkBytes);
+      chunkStart = start;
+    }
+    const end = Math.min(start + sectorBytes, chunkStart + chunk.length);
+    // An ordinary sector must leave no garbage. On a full node, the runtime would collect it too late.
+    if (chunk[end - 1 - chunkStart] !== format.fillerAt(end - 1)) continue;
+    const sector = chunk.subarray(start - chunkStart, end - chunkStart);
     const filler = format.filler(start, end);
     const written = sector.findLastIndex((byte, at) => byte !== filler[at]) + 1;
     if (sector.length - written < proofBytes) continue;

@@ -49,15 +49,23 @@ export class ReserveFormat {
   /** Returns the filler for this range of the file. It begins with `reserveSign` if the log ends at `start`. */
   filler(start: number, end: number, logEnd?: number): Uint8Array {
     const words = new Uint32Array(Math.ceil(end / 4) - Math.floor(start / 4));
-    const first = this.seed + Math.floor(start / 4);
-    for (let at = 0; at < words.length; at++) {
-      const mixed = Math.imul(first + at, 0x9e3779b1);
-      // Each byte lies between 0x80 and 0xbf, so it is neither a part of the protocol nor what erased flash holds.
-      words[at] = (Math.imul(mixed ^ (mixed >>> 15), 0x85ebca6b) & 0x3f3f3f3f) | 0x80808080;
-    }
+    const first = Math.floor(start / 4);
+    for (let at = 0; at < words.length; at++) words[at] = this.fillerWord(first + at);
     const bytes = new Uint8Array(words.buffer, start % 4, end - start);
     if (start === logEnd) bytes[0] = reserveSign;
     return bytes;
+  }
+
+  /** Returns one byte of filler without allocating memory, so that it can be called for each sector of a large file. */
+  fillerAt(position: number): number {
+    return (this.fillerWord(Math.floor(position / 4)) >>> (8 * (position % 4))) & 0xff;
+  }
+
+  /** Returns four bytes of filler as a little-endian number. */
+  private fillerWord(index: number): number {
+    const mixed = Math.imul(this.seed + index, 0x9e3779b1);
+    // Each byte lies between 0x80 and 0xbf, so it is neither a part of the protocol nor what erased flash holds.
+    return (Math.imul(mixed ^ (mixed >>> 15), 0x85ebca6b) & 0x3f3f3f3f) | 0x80808080;
   }
 
   syncMarker({ position, syncedBytes }: SyncMarker): Uint8Array {

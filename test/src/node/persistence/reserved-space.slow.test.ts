@@ -17,6 +17,7 @@ import {
   withDirectory,
 } from "../../../support/servers/append-only.ts";
 import { testWithLater } from "../../../support/servers/later-servers.ts";
+import { MIB, peakBytes } from "../../../support/servers/peak-memory.ts";
 import { startServer, type TestServer, until } from "../../../support/servers/server.ts";
 import { infoFields } from "../../../support/servers/shared-server.ts";
 import { atoll } from "../../../support/tools/file-checks.ts";
@@ -65,6 +66,23 @@ async function count(client: RespClient): Promise<void> {
 const missingDisk = diskAppendFiles.overwritesInPlace(tmpdir()) ? undefined : "needs ext4 or XFS";
 
 unless(missingDisk, describe)("on ext4 or XFS", () => {
+  test("a long file needs little more memory to load than a short one", () =>
+    withDirectory(async (directory) => {
+      const peaks: number[] = [];
+      const overwrite = async (client: RespClient, server: TestServer) => {
+        await server.untilLogged("Ready to accept");
+        peaks.push(peakBytes(server.pid));
+        if (peaks.length > 1) return;
+        await client.must("CONFIG", "SET", "auto-aof-rewrite-percentage", 0);
+        await serve(client);
+        await client.pipeline(Array(1000).fill(["SET", "key", "v".repeat(100_000)]));
+        expect(await info(client, "aof_preallocation")).toBe("on");
+      };
+      await runNode(directory, {}, overwrite);
+      await runNode(directory, {}, overwrite);
+      expect((peaks[1] - peaks[0]) / MIB).toBeLessThan(55);
+    }));
+
   test("the server and check-aof remove the space after a crash, and a torn end with it", () =>
     withDirectory(async (directory) => {
       const path = increment(directory);
