@@ -14,6 +14,7 @@ import { assert } from "../../base/assert.ts";
 import { loadChunkBytes } from "../../base/limits.ts";
 import type { SnapshotFile, SnapshotFiles, SnapshotSource } from "../../node/persistence/files.ts";
 import type { FileSum } from "../../persistence/file-sum.ts";
+import { TrafficGarbage } from "../process/garbage-collection.ts";
 import { codeOf, systemErrorText } from "../system-error.ts";
 import { failureOf, inBackground } from "./disk.ts";
 import { closeLater, type DiskSteps, removeFile, runNow, writeAll } from "./disk-steps.ts";
@@ -196,6 +197,12 @@ class TemporaryFile implements SnapshotFile {
   }
 }
 
+/**
+ * Parsing a file can leave as much garbage as the file is long, for which a full node has no room. It is collected at
+ * once, because some searches in a file never yield to the event loop.
+ */
+const readingGarbage = new TrafficGarbage((collect) => collect());
+
 class FileSource implements SnapshotSource {
   sum: FileSum | undefined;
   readonly length: number;
@@ -211,6 +218,7 @@ class FileSource implements SnapshotSource {
     const count = readSync(this.descriptor, this.buffer, 0, max, position);
     const bytes = this.buffer.subarray(0, count);
     this.sum?.add(bytes, position);
+    readingGarbage.add(count);
     return bytes;
   }
 

@@ -32,7 +32,7 @@ export class GarbageWatch {
 }
 
 /**
- * Collects the garbage left by REST requests and forwarded commands, which the runtime would collect too late (see
+ * Collects the garbage left by REST requests, forwarded commands and file reads, which the runtime would collect too late (see
  * `GarbageWatch`). It does not wait for the cron, because a hundred megabytes can accumulate between two cron runs.
  * Reusing memory this soon is also faster than taking new pages.
  */

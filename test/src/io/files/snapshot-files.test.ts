@@ -1,4 +1,4 @@
-/** Tests why a snapshot's file could not be completed: the reason is in the server's log. */
+/** Tests the files of snapshots: why one could not be completed, and the memory that reading one takes. */
 import { afterEach, beforeEach, expect, test } from "bun:test";
 import {
   mkdtempSync,
@@ -65,4 +65,17 @@ test("files of processes that were killed are deleted, but none that is being wr
   expect(new DiskSnapshotFiles().removeAbandoned()).toEqual(["temp-bgsave-1.7.rdb"]);
   expect(readdirSync(directory).sort()).toEqual(["temp-mine.rdb", written]);
   file.discard();
+});
+
+test("reading a long file collects garbage without waiting for the event loop", async () => {
+  writeFileSync("long", Buffer.alloc(9 * 1024 * 1024));
+  const source = new DiskSnapshotFiles().open("long");
+  Bun.gc(true);
+  const garbage = Array.from({ length: 100 }, () => new WeakRef({}));
+  // A new weak reference keeps its object until the current job ends.
+  await new Promise(setImmediate);
+  for (let at = 0; at < source.length; ) at += source.read(at, 65_536).length;
+  source.close();
+  // The runtime may find a few stale pointers on the stack.
+  expect(garbage.filter((each) => each.deref() !== undefined).length).toBeLessThan(10);
 });
