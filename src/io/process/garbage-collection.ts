@@ -32,9 +32,9 @@ export class GarbageWatch {
 }
 
 /**
- * Collects the garbage left by REST requests, forwarded commands and file reads, which the runtime would collect too late (see
- * `GarbageWatch`). It does not wait for the cron, because a hundred megabytes can accumulate between two cron runs.
- * Reusing memory this soon is also faster than taking new pages.
+ * Collects the garbage left by REST requests, forwarded commands and file reads, which the runtime would collect too
+ * late (see `GarbageWatch`). It does not wait for the cron, because a hundred megabytes can accumulate between two cron
+ * runs. Reusing memory this soon is also faster than taking new pages.
  */
 export class TrafficGarbage {
   /** Set on a node that has little memory left: how much garbage it can afford. */
