@@ -90,7 +90,7 @@ const LOADS: readonly Load[] = [
     : []),
   ...(EXPORTER ? [{ name: "Prometheus every 15 s", perSecond: 0, isWatched: true }] : []),
   ...atRates("site", "usual", AS_SITE, { 0: 1.5, 10: 1.7, 100: 1.3 }),
-  { name: "three shards, idle", perSecond: 0, site: "sharded", releaseGoal: 0.33 },
+  { name: "three shards, idle", perSecond: 0, site: "sharded", releaseGoal: 1 },
   ...atRates("plain port of a replica", "plain", AS_SITE, { 10: GOAL }),
   ...atRates(
     "durable",

@@ -165,7 +165,8 @@ async function slowSensor(rig: Rig): Promise<Row[]> {
   await fill(site, "samples", 1, 1);
   start();
   await untilAllHave(centre, "samples", 1, 1);
-  await elapse(2000);
+  // The first questions to the centre load their scripts, which happens only once.
+  await elapse(15_000);
   const before = await line.bytes();
   const readings = 12;
   for (let count = 1; count <= readings; count++) {
