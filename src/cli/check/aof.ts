@@ -108,7 +108,9 @@ async function checkPath(request: Request): Promise<CheckResult> {
   const { path } = request;
   const file = CheckedFile.open(path);
   if (typeof file === "string") return failed(`Cannot open file ${path}: ${file}`);
-  const isManifest = beginsAsManifest(latin1Text(file.head()));
+  // Only its name shows that a file without content was a manifest.
+  const isManifest =
+    beginsAsManifest(latin1Text(file.head())) || (file.length === 0 && path.endsWith(".manifest"));
   const hasRdb = beginsWithRdb(file.head());
   file.close();
   if (isManifest) return checkManifest(request);

@@ -43,6 +43,16 @@ describeWithRedis("the tools for files", () => {
     expect(readFileSync(join(root, "ours", last), "latin1")).toBe(set);
   });
 
+  test("check-aof refuses an empty manifest, as the server does", async () => {
+    const { code, text } = await atoll(
+      "redis-check-aof",
+      [manifest],
+      directoryWith({ [manifest]: "" }),
+    );
+    expect(code, text).toBe(1);
+    expect(text).toContain("Found an empty AOF manifest");
+  });
+
   test("check-aof cuts only the last file", async () => {
     const directory = directoryWith({ [first]: torn });
     const { code, text } = await compare(directory, "redis-check-aof", ["--fix", manifest], "y\n");
