@@ -363,7 +363,7 @@ export class ReplicaSide {
     this.hasClientWrites = false;
     this.filePoint = undefined;
     // The append-only file still holds the old data, so nothing of the new data counts as synced.
-    if (this.fsyncedOffset !== null) this.fsyncedOffset = 0;
+    if (this.fsyncedOffset !== null) this.fsyncedOffset = -1;
     this.fsyncAwaited = null;
     this.context.log("notice", "MASTER <-> REPLICA sync: Finished with success");
     this.missingData.onLoaded(leftOutKeys);
@@ -460,7 +460,8 @@ export class ReplicaSide {
   sendAck(): void {
     if (this.state !== "connected" || !this.offsetsKnown) return;
     const fsyncedOffset = this.context.termState === null ? this.fsyncedOffset : this.heldOffset;
-    const synced = fsyncedOffset === null ? [] : ["FACK", String(fsyncedOffset)];
+    const synced =
+      fsyncedOffset === null || fsyncedOffset < 0 ? [] : ["FACK", String(fsyncedOffset)];
     const { ticket } = this.lazy;
     const lazy = ticket === undefined ? [] : [LAZY_CAPABILITY, ticket];
     this.sendCommand(["REPLCONF", "ACK", String(this.context.history.offset), ...synced, ...lazy]);

@@ -73,6 +73,16 @@ describe("replication stream", () => {
     expect(acks({ kind: "ackRequested", linkId: 1 })).toEqual(["REPLCONF ACK 107"]);
   });
 
+  test("FACK is left out until the file has the data of a full synchronization", () => {
+    const replica = asking();
+    const acks = (event: ReplicationEvent): string[] => replica.do(event).map(commandOf);
+    acks({ kind: "fsynced", offset: 0 });
+    replica.data(`+FULLRESYNC ${replid} 0\r\n$3\r\nRDB`);
+    expect(acks({ kind: "rdbLoaded", linkId: 1 })).toContain("REPLCONF ACK 0");
+    expect(acks({ kind: "ackRequested", linkId: 1 })).toEqual(["REPLCONF ACK 0"]);
+    expect(acks({ kind: "fsynced", offset: 0 })).toEqual(["REPLCONF ACK 0 FACK 0"]);
+  });
+
   test("a later GETACK does not delay the report of a sync that an earlier one waits for", () => {
     const replica = connected();
     const acks = (offset: number) => replica.do({ kind: "fsynced", offset }).map(commandOf);
