@@ -174,6 +174,8 @@ export interface NodeFacts {
     /** Of the last snapshot or write to the append-only file. */
     readonly hasFailed: boolean;
     readonly hasFailedRewrite?: boolean;
+    /** That rewrite was to create the append-only file. */
+    readonly lacksFile?: boolean;
     readonly isAppendOnly: boolean;
   };
   /** For a cluster node of Atoll that is cut off: the time since its data was last known to be current. */

@@ -41,3 +41,8 @@ export function errorNumberText(errno: number): string {
   const text = library()?.strerror(errno) ?? systemErrors().get(-errno)?.[1];
   return String(text ?? `error ${errno}`);
 }
+
+/** Returns true for the error of a full disk or an exceeded quota. */
+export function isOutOfRoom(reason: unknown): boolean {
+  return ["ENOSPC", "EDQUOT"].includes(codeOf(reason));
+}

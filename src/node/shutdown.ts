@@ -188,13 +188,22 @@ export class Shutdown {
     return this.node.replication.replicaLags(offset).every(({ bytes }) => bytes === 0);
   }
 
+  /** Returns a reason if exiting now could lose writes. */
+  private saveFiles({ force, save }: ShutdownRequest): string | undefined {
+    const { appendOnly, persistence } = this.node;
+    const failure = appendOnly.syncAtShutdown(force);
+    if (failure === undefined) return persistence.saveAtShutdown(save);
+    // A refusal is often followed by SIGKILL, and then the RDB file is the only one that can have the data.
+    const { isMissing, rewriting } = appendOnly.facts;
+    if (isMissing && !rewriting) persistence.saveAtShutdown(save);
+    return failure;
+  }
+
   /** Returns false when saving failed and `force` was not set. */
   private finish(request: ShutdownRequest, offset: number): boolean {
     const { node } = this;
     this.logReplicas(offset);
-    const failure =
-      node.appendOnly.syncAtShutdown(request.force) ??
-      node.persistence.saveAtShutdown(request.save);
+    const failure = this.saveFiles(request);
     if (failure !== undefined) {
       if (request.force) node.log.warning(`Error trying to save the DB. Exit anyway: ${failure}`);
       else {

@@ -165,6 +165,12 @@ export function nextBase(
   return { name: `${appendFilename}.${sequence}.base.${format}`, sequence };
 }
 
+/** Returns true if `nextBase` or `nextIncrement` can give a file this name. */
+export function isNumberedFile(name: string, appendFilename: string): boolean {
+  const suffix = /^\.\d+\.(?:base\.rdb|base\.aof|incr\.aof)$/;
+  return name.startsWith(appendFilename) && suffix.test(name.slice(appendFilename.length));
+}
+
 export function withIncrement(manifest: AofManifest, entry: AofFileEntry): AofManifest {
   return { ...manifest, increments: [...manifest.increments, entry] };
 }

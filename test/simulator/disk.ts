@@ -182,6 +182,11 @@ export class Disk implements AppendFiles, SnapshotFiles {
     for (const path of paths) this.files.get(path)?.syncNow();
   }
 
+  list(directory: string): string[] {
+    const paths = [...this.files.keys()].filter((path) => path.startsWith(`${directory}/`));
+    return paths.map((path) => path.slice(directory.length + 1));
+  }
+
   isEndOnDisk(): boolean {
     return true;
   }

@@ -192,6 +192,7 @@ function saveOf(info: string, nowMs: number): NodeFacts["save"] {
     hasFailed:
       hasFailed("rdb_last_bgsave_status") || (isAppendOnly && hasFailed("aof_last_write_status")),
     ...(isAppendOnly && hasFailed("aof_last_bgrewrite_status") && { hasFailedRewrite: true }),
+    ...(number("aof_is_missing") === 1 && { lacksFile: true }),
     isAppendOnly,
   };
 }

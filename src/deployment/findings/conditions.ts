@@ -74,8 +74,15 @@ function lacksKeys(replica: FleetNode, primary: FleetNode | undefined): boolean 
 export function damages(fleet: Fleet): Finding[] {
   const damaged = fleet.nodes.filter(({ facts }) => facts?.damage);
   const emptied = fleet.nodes.filter((node) => lacksKeys(node, nodeAt(fleet, node.primary)));
-  const growing = fleet.nodes.filter(({ facts }) => facts?.save.hasFailedRewrite);
+  const failed = fleet.nodes.filter(({ facts }) => facts?.save.hasFailedRewrite);
+  const withoutFile = failed.filter(({ facts }) => facts?.save.lacksFile);
+  const growing = failed.filter((node) => !withoutFile.includes(node));
   return [
+    ...about(withoutFile, "warning", "failed-rewrite", ({ names, pick }) => [
+      `${names} could not create ${pick("its append-only file", "their append-only files")}, so a crash loses data.`,
+      remedy("check-folder"),
+      remedy("rewrite-file"),
+    ]),
     ...about(growing, "warning", "failed-rewrite", ({ names, pick }) => [
       `${names} could not rewrite ${pick("its append-only file", "their append-only files")}, which may fill the disk.`,
       remedy("check-folder"),

@@ -12,7 +12,7 @@ import { attempt } from "../../base/attempt.ts";
 import { type AppendFile, pageBytes } from "../../node/persistence/append-files.ts";
 import type { FileSum } from "../../persistence/file-sum.ts";
 import { reserveSign } from "../../persistence/reserve-format.ts";
-import { codeOf, systemErrorText } from "../system-error.ts";
+import { codeOf, isOutOfRoom, systemErrorText } from "../system-error.ts";
 import { failureOf } from "./disk.ts";
 import { closeLater, expectClose, writeAll } from "./disk-steps.ts";
 
@@ -122,7 +122,7 @@ export class DiskAppendFile implements AppendFile {
   }
 
   private noteFailure(reason: unknown): string {
-    this.lacksRoom = ["ENOSPC", "EDQUOT", "EFBIG"].includes(codeOf(reason));
+    this.lacksRoom = isOutOfRoom(reason) || codeOf(reason) === "EFBIG";
     return systemErrorText(reason);
   }
 

@@ -6,6 +6,7 @@ import {
   ftruncateSync,
   mkdirSync,
   openSync,
+  readdirSync,
   readSync,
   renameSync,
   rmdirSync,
@@ -17,7 +18,7 @@ import { attempt } from "../../base/attempt.ts";
 import { latin1 } from "../../base/bytes/bytes.ts";
 import { loadChunkBytes } from "../../base/limits.ts";
 import type { AppendFiles } from "../../node/persistence/append-files.ts";
-import { codeOf, systemErrorText } from "../system-error.ts";
+import { codeOf, isOutOfRoom, systemErrorText } from "../system-error.ts";
 import { DiskAppendFile } from "./append-file.ts";
 import { failureOf, freeRoom, inBackground, replaceFile, syncDirectory } from "./disk.ts";
 import { closeLater, isClosing, removeFile, withFile, writeAll } from "./disk-steps.ts";
@@ -45,6 +46,14 @@ export const diskAppendFiles: AppendFiles = {
   },
 
   exists: (path) => existsSync(pathBytes(path)),
+
+  list(directory) {
+    try {
+      return readdirSync(pathBytes(directory), "latin1");
+    } catch (reason) {
+      return systemErrorText(reason);
+    }
+  },
 
   size: (path) => attempt(() => statSync(pathBytes(path)).size) ?? -1,
 
@@ -97,12 +106,13 @@ export const diskAppendFiles: AppendFiles = {
 
   cut: (path, length, kept, refill) =>
     failureOf(() => {
-      if (refill === undefined) copyEnd(path, length, kept);
-      else {
-        // These writes were never synced, so a disk that is too full for their copy must not prevent the start.
-        attempt(() => copyEnd(path, length, kept));
-        overwrite(path, length, refill);
+      try {
+        copyEnd(path, length, kept);
+      } catch (reason) {
+        // A disk that is too full for the copy must not prevent the start. Nor must writes that were never synced.
+        if (!isOutOfRoom(reason) && refill === undefined) throw reason;
       }
+      if (refill !== undefined) overwrite(path, length, refill);
       cutFile(path, length);
     }),
 

@@ -7,7 +7,7 @@
 import { close, closeSync, fsync, fsyncSync, openSync, unlinkSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
 import { attempt } from "../../base/attempt.ts";
-import { codeOf } from "../system-error.ts";
+import { codeOf, isOutOfRoom } from "../system-error.ts";
 import { dropAllAside } from "./aside-folder.ts";
 import { pathBytes } from "./path.ts";
 
@@ -85,7 +85,7 @@ export function writeAll(descriptor: number, bytes: Uint8Array, position: number
       at += writeSync(descriptor, bytes, at, bytes.length - at, position + at);
     } catch (reason) {
       // No write may fail for the sake of data that was only set aside.
-      if (!["ENOSPC", "EDQUOT"].includes(codeOf(reason)) || !dropAllAside()) throw reason;
+      if (!isOutOfRoom(reason) || !dropAllAside()) throw reason;
     }
   }
 }

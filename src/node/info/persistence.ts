@@ -85,6 +85,7 @@ export function persistence(node: Node, nowMs: number): string {
   const missingBytes =
     file.enabled && load === undefined && node.appendOnly.rewriter.room.missingBytes;
   if (missingBytes) text += `aof_rewrite_missing_bytes:${missingBytes}\r\n`;
+  if (file.isMissing) text += "aof_is_missing:1\r\n";
   if (node.cluster?.startFiles.record.isInDoubt) text += "files_may_lack_writes:1\r\n";
   if (node.engine.typeOf(0, latin1(UNFINISHED_KEY)) !== undefined)
     text += "restore_is_unfinished:1\r\n";

@@ -15,6 +15,7 @@ import {
   type AofManifest,
   emptyManifest,
   formatManifest,
+  isNumberedFile,
   manifestComment,
   manifestName,
   nextIncrement,
@@ -42,6 +43,8 @@ export class AofDirectory {
   /** The manifest as it is on disk. */
   manifest: AofManifest = emptyManifest;
   private isRead = false;
+  /** True unless `read` has found a manifest that lists files, or `keepUnlisted` has renamed those in the directory. */
+  private mayHaveUnlisted = true;
   /** Queue of manifest saves. The first entry is in progress, and the others wait for it. */
   private readonly saves: (() => void)[] = [];
   /** The raw text of the manifest when it was last read from disk. */
@@ -93,7 +96,7 @@ export class AofDirectory {
     return this.configuration.get("aof-disable-auto-gc");
   }
 
-  /** Reads the manifest from disk. Later calls do nothing unless `again` is set. */
+  /** Reads the manifest from disk. Once that has succeeded, later calls do nothing unless `again` is set. */
   read(again = false): StartFault | undefined {
     if (this.isRead && !again) return undefined;
     const source = this.modules.files.open(this.manifestPath);
@@ -101,9 +104,9 @@ export class AofDirectory {
       const line = `Fatal error: can't open the AOF manifest file ${this.manifestPath} for reading: ${source}`;
       return { lines: [line] };
     }
-    this.isRead = true;
     if (source === undefined) {
       this.manifest = emptyManifest;
+      this.isRead = this.mayHaveUnlisted = true;
       return undefined;
     }
     const text = wholeText(source);
@@ -122,6 +125,8 @@ export class AofDirectory {
     for (const line of slipWarnings(this.manifestPath, text)) this.modules.log.warning(line);
     this.adopt(manifest, text);
     this.text = text;
+    this.isRead = true;
+    this.mayHaveUnlisted = this.isEmpty;
     return undefined;
   }
 
@@ -412,27 +417,32 @@ export class AofDirectory {
     if (failure !== undefined) log.warning(`Cannot remove ${this.voidPath}: ${failure}`);
   }
 
-  /** Creates the directory if there is none. Returns the reason if that fails. */
+  /** Prepares the directory for new files. Returns the reason if that fails. */
   make(): string | undefined {
     const failure = this.modules.appendFiles.makeDirectory(this.path);
-    return failure && `Can't open or create append-only dir ${this.path}: ${failure}`;
+    if (failure !== undefined)
+      return `Can't open or create append-only dir ${this.path}: ${failure}`;
+    return this.mayHaveUnlisted ? this.keepUnlisted() : undefined;
   }
 
   /**
-   * Renames the files that a new append-only file with this base would overwrite. If their manifest was lost, as in an
-   * incomplete copy of a backup, they may be the only copy of the data. Returns the reason if that fails.
+   * Renames the files that were found without a manifest, because new files would overwrite them sooner or later. If
+   * their manifest was lost, as in an incomplete copy of a backup, they may be the only copy of the data.
    */
-  keepUnlisted(base: AofFileEntry): string | undefined {
+  private keepUnlisted(): string | undefined {
     const { appendFiles, log } = this.modules;
-    for (const entry of [base, nextIncrement(emptyManifest, this.fileName)]) {
-      const path = this.pathOf(entry);
-      if (!appendFiles.exists(path)) continue;
-      const failure = appendFiles.rename(path, `${path}.unlisted`);
+    const names = appendFiles.list(this.path);
+    if (typeof names === "string") return `Can't read the append-only dir ${this.path}: ${names}`;
+    for (const name of names.filter((each) => isNumberedFile(each, this.fileName))) {
+      const path = this.pathOf({ name });
+      if (appendFiles.size(path) === 0) continue;
+      let kept = `${path}.unlisted`;
+      for (let number = 2; appendFiles.exists(kept); number++) kept = `${path}.unlisted-${number}`;
+      const failure = appendFiles.rename(path, kept);
       if (failure !== undefined) return `Can't rename ${path}: ${failure}`;
-      log.warning(
-        `${path} is not listed in a manifest and was not loaded. It is kept as ${path}.unlisted.`,
-      );
+      log.warning(`${path} is not listed in a manifest and was not loaded. It is kept as ${kept}.`);
     }
+    this.mayHaveUnlisted = false;
     return undefined;
   }
 
@@ -475,8 +485,9 @@ export class AofDirectory {
    * manifest on disk is known not to name it. No save that is still running may name it.
    */
   removeUnlisted(base: AofFileEntry): void {
-    const text = this.storedText();
-    const stored = text === undefined ? undefined : parseManifest(text);
+    const source = this.modules.files.open(this.manifestPath);
+    if (typeof source === "string") return;
+    const stored = source ? attempt(() => parseManifest(wholeText(source))) : emptyManifest;
     if (stored === undefined || "reason" in stored) return;
     // The history in memory includes the files of a manifest that a power failure could bring back.
     const listed = [stored.base, this.manifest.base, ...this.manifest.history];

@@ -42,6 +42,10 @@ function keptPath(file: LoadedFile, offset: number): string {
   return `${file.path}.cut-at-${offset}`;
 }
 
+function keptText(file: LoadedFile, offset: number): string {
+  return `and are kept in ${keptPath(file, offset)} if the disk had room`;
+}
+
 /**
  * Loads the append-only files at startup: first the base file, then the incremental files in order. After a power
  * failure, the last file may end in the middle of a command. That incomplete tail is truncated and saved in a separate
@@ -208,8 +212,7 @@ export class AofLoader {
       if (fault !== undefined) return fault;
       this.node.log.warning(
         `The last sync of the append only file ${file.name} did not complete, probably because of a power cut. ` +
-          `The incomplete writes after offset ${length} were removed, ` +
-          `and are kept in ${keptPath(file, length)} if the disk had room.`,
+          `The incomplete writes after offset ${length} were removed, ${keptText(file, length)}.`,
       );
       return undefined;
     }
@@ -254,7 +257,7 @@ export class AofLoader {
       this.fail(fault);
       return;
     }
-    log.warning(`The damaged write and all later ones were moved to ${keptPath(file, offset)}.`);
+    log.warning(`The damaged write and all later ones were removed, ${keptText(file, offset)}.`);
     this.loadShortened(file, offset);
   }
 
@@ -311,7 +314,8 @@ export class AofLoader {
     if (outcome.end === "refused") {
       const name = outcome.unknownCommand;
       const lines = [
-        "The data would be incomplete. Run BGREWRITEAOF with the version and configuration that wrote the file.",
+        "The data would be incomplete. Run BGREWRITEAOF with the version and configuration that wrote the file. " +
+          "If that version cannot load it either, the file is damaged: restore a backup.",
         name === undefined
           ? `This server cannot run a command of the append only file ${file.name}: ${log.userData(outcome.error)}`
           : `Unknown command '${name}' reading the append only file ${file.name}`,
@@ -372,11 +376,11 @@ export class AofLoader {
     }
     const fault = this.cut(file, offset);
     if (fault !== undefined) return fault;
-    const kept = keptPath(file, offset);
     const last = outcome.lastCommand === "NULL" ? "none" : `'${outcome.lastCommand}'`;
     log.warning(
       `The append only file ${file.name} ended with ${cutBytes} bytes of an incomplete command or transaction, as ` +
-        `after a power failure. They were moved to ${kept}. The last whole command (${last}) ends at offset ${offset}.`,
+        `after a power failure. They were removed, ${keptText(file, offset)}. ` +
+        `The last whole command (${last}) ends at offset ${offset}.`,
     );
     return undefined;
   }

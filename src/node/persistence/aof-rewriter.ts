@@ -375,7 +375,9 @@ export class AofRewriter {
    */
   rewriteNow(): { readonly entry: AofFileEntry; readonly file: AppendFile } | undefined {
     const { directory } = this.modules;
-    const next = directory.isSaving ? "the manifest is being written" : directory.createIncrement();
+    const next = directory.isSaving
+      ? "the manifest is being written"
+      : (directory.read()?.lines.join("; ") ?? directory.createIncrement());
     if (typeof next === "string") {
       this.noteFailure(next);
       return undefined;
@@ -391,6 +393,7 @@ export class AofRewriter {
           directory.saveNow(withBase(manifest, base, next.entry, bytes)));
     if (failure === undefined) {
       this.noteSize(bytes as number);
+      this.forgetFailures();
       return next;
     }
     next.file.close();
@@ -422,10 +425,14 @@ export class AofRewriter {
       this.log.onFailed();
       return;
     }
+    this.forgetFailures();
+    node.log.notice("Background AOF rewrite terminated with success");
+  }
+
+  private forgetFailures(): void {
     this.lastFailure = undefined;
     this.failures = 0;
     this.retryAtMs = 0;
-    node.log.notice("Background AOF rewrite terminated with success");
   }
 
   /**

@@ -116,7 +116,7 @@ export class AofStart {
     const { rewriter } = this.log;
     const format = baseFormat(node);
     const base = nextBase(emptyManifest, directory.fileName, format);
-    const fault = directory.make() ?? directory.keepUnlisted(base);
+    const fault = directory.make();
     if (fault !== undefined) return { lines: [fault] };
     const bytes = rewriter.writeBaseNow(base, format);
     if (typeof bytes === "string") return { lines: [bytes] };
@@ -130,7 +130,12 @@ export class AofStart {
     directory.manifest = { ...emptyManifest, base, baseBytes: bytes };
     directory.unmark();
     rewriter.noteSize(bytes);
-    return this.open(bytes);
+    const failure = this.open(bytes);
+    if (failure === undefined) return undefined;
+    // Otherwise each further start would keep another copy of this base file.
+    directory.manifest = emptyManifest;
+    directory.removeUnlisted(base);
+    return failure;
   }
 
   /**

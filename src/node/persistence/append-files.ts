@@ -11,6 +11,8 @@ export interface AppendFiles {
   /** Creates a directory if there is none. */
   makeDirectory(path: string): string | undefined;
   exists(path: string): boolean;
+  /** Returns the names in a directory. */
+  list(directory: string): readonly string[] | string;
   /** Returns the file's size in bytes, or -1 if it does not exist. */
   size(path: string): number;
   /** Returns the free bytes on the disk of this directory. */
@@ -38,8 +40,8 @@ export interface AppendFiles {
   /** Moves a file durably, also to another file system. */
   rename(from: string, to: string): string | undefined;
   /**
-   * Truncates a file to `length`, after saving the removed tail in the file `kept`, and durably overwriting that tail
-   * with the chunks of `refill`.
+   * Truncates a file to `length`, after durably overwriting its tail with the chunks of `refill`. The old tail is
+   * saved in the file `kept`, if the disk has room.
    */
   cut(
     path: string,

@@ -25,6 +25,9 @@ import { SyncTimer } from "./sync-timer.ts";
  */
 const fileCheckPeriodMs = 900;
 
+/** The synced offset while the files are outdated. It is below 0, because writes need not advance the offset then. */
+const nothingSynced = -1;
+
 /** Where to truncate the log: at a replication offset, or after the last position marker that durable mode wrote. */
 export type CutPoint = number | "lastPosition";
 
@@ -172,6 +175,7 @@ export class AppendOnly implements StartedLog {
       rewrites: rewriter.count,
       failures: rewriter.failures,
       lastWriteOk: !this.hasFailed,
+      isMissing: this.isMissing,
       currentBytes: this.currentBytes,
       baseBytes: rewriter.rewrittenBytes,
       bufferBytes: this.bufferBytes,
@@ -232,6 +236,11 @@ export class AppendOnly implements StartedLog {
   /** True while the files are being rewritten after the log was switched on, or after a full synchronization. */
   get isWritingFirstBase(): boolean {
     return this.isOutdated && !this.isLost && this.rewriter.isRunning;
+  }
+
+  /** True if that rewrite has failed, so that a restart would load older data or none. */
+  private get isMissing(): boolean {
+    return this.isOutdated && !this.isLost && this.rewriter.lastFailure !== undefined;
   }
 
   get slackMs(): number {
@@ -300,7 +309,7 @@ export class AppendOnly implements StartedLog {
 
   /**
    * Returns the replication offset up to which the file is on disk: `ReplicationStream.writtenOffset` at the time of
-   * the last write that was synced; 0 while the first file is being written. Undefined: append-only files are disabled.
+   * the last write that was synced; -1 until the first base file is complete. Undefined if `appendonly` is off.
    */
   fsyncedOffset(): number | undefined {
     return this.isOn ? this.syncedOffset : undefined;
@@ -408,7 +417,7 @@ export class AppendOnly implements StartedLog {
     this.closeWriter();
     this.markers.index.end();
     this.isOutdated = true;
-    this.syncedOffset = 0;
+    this.syncedOffset = nothingSynced;
   }
 
   /**
@@ -487,7 +496,7 @@ export class AppendOnly implements StartedLog {
   private switchOn(): string | undefined {
     if (this.writer !== undefined || this.start.loading !== undefined) return undefined;
     this.isOutdated = true;
-    this.syncedOffset = 0;
+    this.syncedOffset = nothingSynced;
     // A rewrite that began while the file was off has no incremental file for the writes since then.
     this.rewriter.stop();
     const insideExec = this.node.engine.frameWord(Frame.InsideExec) !== 0;
@@ -554,15 +563,18 @@ export class AppendOnly implements StartedLog {
     const { node } = this;
     // On a replica, a scheduled rewrite does not block the shutdown. The replica may wait a long time for its data, and
     // will fetch it again after restarting.
-    const isAwaited = this.rewriter.scheduled && !node.journal.stream.isReplica;
+    const { isReplica } = node.journal.stream;
+    const isAwaited = this.rewriter.scheduled && !isReplica;
     if (this.isOutdated && !this.isLost && (this.rewriter.isRunning || isAwaited) && !force) {
       return "Writing initial AOF, can't exit";
     }
     this.rewriter.stop();
     if (this.writer !== undefined) node.log.notice("Calling fsync() on the AOF file.");
     const isSynced = this.writer?.syncNow() !== false;
+    const isUnsaved = this.isOutdated && !force && !isReplica && !this.modules.loader.hasLostData;
     // Never rewrite the files during a load, because the data in memory is incomplete.
-    const mustRenew = (this.isLost || this.abandonChangedFiles()) && !node.gates.has(Gate.Loading);
+    const mustRenew =
+      (this.isLost || isUnsaved || this.abandonChangedFiles()) && !node.gates.has(Gate.Loading);
     if (mustRenew ? !this.renewNow() : !isSynced) return "Error writing the AOF file, can't exit";
     this.space.coverAll();
     // Record the final offset, or the pings since the last write would look like lost writes after a restart. A failure

@@ -32,6 +32,8 @@ export interface AppendOnlyFacts {
   /** Rewrites that have failed since the last successful one. */
   readonly failures: number;
   readonly lastWriteOk: boolean;
+  /** True if the first rewrite for the present data has failed, so that no append-only file has that data. */
+  readonly isMissing: boolean;
   readonly currentBytes: number;
   /** Total size of the append-only files at the end of the last rewrite, in bytes. */
   readonly baseBytes: number;

@@ -121,6 +121,42 @@ describe("a new append-only file", () => {
       expect(readFileSync(`${increment(directory)}.unlisted`, "utf8")).toContain("only-copy");
     }));
 
+  test.each([
+    ["at the start", {}],
+    ["by BGREWRITEAOF", off],
+  ])("that is created %s keeps files of any number, also after a second loss", (_, options) =>
+    withDirectory(async (directory) => {
+      const folder = join(directory, "appendonlydir");
+      const loseManifest = () => rmSync(join(folder, "appendonly.aof.manifest"));
+      const writeBase = async (client: RespClient, key: string) => {
+        await client.must("SET", key, 1);
+        await rewrite(client);
+      };
+      for (const key of ["first", "second"]) {
+        await run(directory, (client) => writeBase(client, key));
+        loseManifest();
+      }
+      await run(directory, (client) => rewrite(client).then(() => rewrite(client)), options);
+      const kept = join(folder, "appendonly.aof.2.base.rdb.unlisted");
+      expect(readFileSync(kept, "latin1")).toContain("first");
+      expect(readFileSync(`${kept}-2`, "latin1")).toContain("second");
+    }),
+  );
+
+  test("is not created over files whose manifest is damaged, however often that is tried", () =>
+    withDirectory(async (directory) => {
+      await run(directory, (client) => client.must("SET", "only-copy", 1));
+      writeFileSync(join(directory, "appendonlydir", "appendonly.aof.manifest"), "");
+      const switchOnTwice = async (client: RespClient) => {
+        for (let count = 0; count < 2; count++) {
+          const reply = await client.call("CONFIG", "SET", "appendonly", "yes");
+          expect(String(reply)).toContain("Unable to turn on AOF");
+        }
+      };
+      await run(directory, switchOnTwice, off);
+      expect(readFileSync(increment(directory), "utf8")).toContain("only-copy");
+    }));
+
   test("has function libraries as commands with aof-use-rdb-preamble no", () =>
     withDirectory(async (directory) => {
       await run(directory, async (client) => {

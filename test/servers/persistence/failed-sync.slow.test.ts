@@ -2,6 +2,7 @@
 
 import { expect, test as plainTest } from "bun:test";
 import {
+  appendFileSync,
   existsSync,
   mkdtempSync,
   readdirSync,
@@ -18,7 +19,7 @@ import { missingDisks, TestDisk } from "../../support/faults/disk.ts";
 import { FaultySystem, type Started } from "../../support/faults/faults.ts";
 import { testWithCompiler as test } from "../../support/faults/other-kernel.ts";
 import { unless } from "../../support/run/needs.ts";
-import { startServer, until } from "../../support/servers/server.ts";
+import { spawnServer, startServer, until } from "../../support/servers/server.ts";
 import { infoFields } from "../../support/servers/shared-server.ts";
 
 const refusal = "MISCONF Errors writing to the AOF file: Input/output error";
@@ -40,6 +41,16 @@ const set = (client: RespClient, key: string): Promise<string> =>
   client.call("SET", key, 1).then(String, () => "disconnected");
 const field = async (client: RespClient, name: string): Promise<string | undefined> =>
   infoFields(String(await client.must("INFO", "persistence"))).get(name);
+
+async function expectFailedStart({ directory, env }: FaultySystem, reason: string): Promise<void> {
+  const server = await spawnServer({ directory, env, args: withLog("everysec") });
+  try {
+    await server.untilLogged(reason);
+    expect(await server.process.exited).toBe(1);
+  } finally {
+    await server.stop();
+  }
+}
 
 /** Starts a server with the key `old`, whose file is lost and cannot be replaced while syncs fail. */
 async function startLost(system: FaultySystem): Promise<Started> {
@@ -238,6 +249,45 @@ test.concurrent("a base file that cannot be used does not keep its room", async 
   await until(() => hasOnlyFirstBase(system));
   system.repair("sync");
   await until(async () => (await set(client, "new")) === "OK");
+});
+
+test.concurrent("a file that could not be created confirms nothing, and the shutdown creates it", async () => {
+  await using system = new FaultySystem();
+  const { server, client } = await system.start(["--save", "3600 1"]);
+  system.fail("sync", "ENOSPC", "*rewriteaof*");
+  await client.must("CONFIG", "SET", "appendonly", "yes");
+  await server.untilLogged("will retry in");
+  await client.must("SET", "key", 1);
+  expect(await client.must("WAITAOF", 1, 0, 50)).toEqual([0, 0]);
+  expect(await field(client, "aof_is_missing")).toBe("1");
+  expect(String(await client.call("SHUTDOWN"))).toContain("Errors trying to SHUTDOWN");
+  expect(readFileSync(system.file("dump.rdb"), "latin1")).toContain("key");
+  system.repair("sync");
+  await server.signal("SIGTERM");
+  rmSync(system.file("dump.rdb"));
+  const next = await system.start(withLog("everysec"));
+  expect(await next.client.must("GET", "key")).toBe("1");
+});
+
+test.concurrent("a torn end is cut off although the disk has no room for its copy", async () => {
+  await using system = new FaultySystem();
+  const { server, client } = await system.start(withLog("everysec"));
+  await client.must("SET", "key", 1);
+  await server.signal("SIGKILL");
+  appendFileSync(system.file(`appendonlydir/${firstIncrement}`), "*3\r\n$3\r\nSET\r\n$1");
+  system.fail("sync", "EIO", "*.cut-at-*");
+  await expectFailedStart(system, "Error truncating the AOF file");
+  system.fail("sync", "ENOSPC", "*.cut-at-*");
+  const next = await system.start(withLog("everysec"));
+  expect(await next.client.must("GET", "key")).toBe("1");
+  expect(String(readdirSync(system.file("appendonlydir")))).not.toContain("cut-at");
+});
+
+test.concurrent("a first start that cannot save the manifest leaves no base file", async () => {
+  await using system = new FaultySystem();
+  system.fail("sync", "ENOSPC", "*.manifest*");
+  await expectFailedStart(system, "Can't write the AOF manifest file");
+  expect(String(readdirSync(system.file("appendonlydir")))).not.toContain(".base.");
 });
 
 test.concurrent("a base file whose manifest cannot be saved does not keep its room", async () => {

@@ -220,6 +220,11 @@ const cases: Record<string, [Fleet, string, string?]> = {
     "warning: CLIENT PAUSE holds back all writes on 7001 for up to 5 s.",
   ],
   "a failed rewrite": [changed(six, { 3: save({ hasFailedRewrite: true }) }), "failed-rewrite"],
+  "a failed first rewrite": [
+    changed(single, { 0: save({ hasFailedRewrite: true, lacksFile: true }) }),
+    "failed-rewrite",
+    "warning: 7000 could not create its append-only file, so a crash loses data.",
+  ],
   "a server refuses the user": [
     changed(watched, {
       1: { facts: null, problem: { code: "denied", text: "" }, reportedLink: "down" },
