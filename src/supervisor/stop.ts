@@ -93,7 +93,9 @@ export class NodeStop {
       // No client may write between the check and the shutdown.
       await client.call("CLIENT", "PAUSE", String(2 * ASK_TIMEOUT_MS), "WRITE");
       const info = await client.text("INFO", "persistence");
-      if (infoNumber(info, "rdb_changes_since_last_save") !== 0) {
+      // A start prefers an outdated append-only file even to a current RDB file.
+      const isLogMissing = infoNumber(info, "aof_is_missing") === 1;
+      if (isLogMissing || infoNumber(info, "rdb_changes_since_last_save") !== 0) {
         await client.call("CLIENT", "UNPAUSE");
         return false;
       }

@@ -235,7 +235,8 @@ export class AppendOnly implements StartedLog {
 
   /** True while the files are being rewritten after the log was switched on, or after a full synchronization. */
   get isWritingFirstBase(): boolean {
-    return this.isOutdated && !this.isLost && this.rewriter.isRunning;
+    // An aborted rewrite may still be saving the manifest, and no new files can be written until then.
+    return this.isOutdated && !this.isLost && (this.rewriter.isRunning || this.directory.isSaving);
   }
 
   /** True if that rewrite has failed, so that a restart would load older data or none. */
