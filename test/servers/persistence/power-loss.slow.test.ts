@@ -9,6 +9,10 @@ test("after a power loss, files are whole and have what was promised", async () 
   await losePower(testSeed, effort(2, orSoak(3, 6)));
 });
 
+test("cutting at the gap that a failed sync and a power loss have left loses no promised write", async () => {
+  await losePower(1642708555, 1);
+});
+
 test("nodes.conf and mounted files are whole after a power loss at any point, also on a full disk", async () => {
   await interruptSaves(testSeed, effort(30, orSoak(60, 120)));
 });

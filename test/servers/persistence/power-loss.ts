@@ -117,6 +117,8 @@ export class PowerLossRun {
         configuration.overwrite("appendonly", mode !== "rdb");
         if (mode !== "rdb") configuration.overwrite("appendfsync", mode);
         configuration.overwrite("auto-aof-rewrite-min-size", 100_000n);
+        // No server can prevent such a gap, so the manual advises cutting there. That must lose no promised write.
+        if (disk.hasGapInLog) configuration.overwrite("aof-load-corrupt-tail-max-size", 1n << 30n);
         configuration.overwrite("aof-use-rdb-preamble", random.chance(0.5));
       },
     });

@@ -79,6 +79,17 @@ export class VolatileDisk {
     return [...this.names].map(line).join("\n");
   }
 
+  /** True if a failed sync has left zeros in an incremental file, and a later one has written the bytes after them. */
+  get hasGapInLog(): boolean {
+    return [...this.names].some(
+      ([path, file]) =>
+        path.endsWith(".incr.aof") &&
+        file !== "directory" &&
+        file.errors > 0 &&
+        /\0[^\0]/.test(Buffer.from(file.current.bytes).toString("latin1")),
+    );
+  }
+
   /** Contents of all files, by path. */
   get contents(): Map<string, Buffer> {
     const contents = new Map<string, Buffer>();
