@@ -13,6 +13,7 @@ import { infoFields } from "../../support/servers/shared-server.ts";
 import { type Content, contentDifference, readContent } from "./content.ts";
 import { generateSteps } from "./generate.ts";
 import { type Dialect, followedBy, spokenBy } from "./later/dialects.ts";
+import { FUTURE_MS } from "./later/streams.ts";
 import { type Oracle, realOf } from "./oracles.ts";
 import { segmentEnd } from "./pair.ts";
 import { ask, offset } from "./replicas.ts";
@@ -39,6 +40,11 @@ const trimWithAcked = /\bx(?:add|trim) (\S+) (?:.* )?acked\b/is;
 /** A known difference: Redis passes a repeated FORCE on, which Atoll reads as a command from its own files. */
 function isReadDifferently(primary: Kind, args: readonly string[]): boolean {
   return primary === "redis8" && /^xnack .* force (?:.* )?force\b/is.test(args.join(" "));
+}
+
+/** Each server forgets the message of an old entry on its own timer, so two of them differ for up to a second. */
+function recordsOldMessage(args: readonly string[]): boolean {
+  return nameOf(args) === "xidmprecord" && args[4]?.startsWith(FUTURE_MS) === false;
 }
 
 /** Returns whether the primary would not pass on all that the command does. Its own replicas differ, too. */
@@ -169,6 +175,7 @@ export class Followed {
         !(
           "args" in step &&
           (unwanted.test(step.args.join(" ")) ||
+            recordsOldMessage(step.args) ||
             isNotPassedOn(this.kinds[0], step.args) ||
             isReadDifferently(this.kinds[0], step.args))
         ),

@@ -104,7 +104,7 @@ function xAddOnce(s: Source): string[] {
   return [v.word("xadd"), producerKey(s), ...options, prng.chance(0.95) ? "*" : newId(s), ...entry];
 }
 
-const FUTURE_MS = "99999999999999";
+export const FUTURE_MS = "99999999999999";
 
 /** Returns a command that must precede an XADD with `*`: after an entry of the future, IDs do not depend on the clock. */
 export function beforeAutomaticId(args: readonly string[]): string[] | undefined {
