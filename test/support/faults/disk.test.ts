@@ -3,7 +3,7 @@
  * anything.
  */
 import { expect, test } from "bun:test";
-import { appendFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { unless } from "../run/needs.ts";
@@ -38,5 +38,28 @@ unless(missingDisks(), test)(
       disk.close();
       rmSync(home, { recursive: true });
     }
+  },
+);
+
+unless(missingDisks(), test)(
+  "processes that start together share the removal of the disks that a killed test has left",
+  async () => {
+    const home = mkdtempSync(join(tmpdir(), "atoll-disk-"));
+    const run = async (code: string): Promise<string> => {
+      const script = `
+        import { TestDisk } from ${JSON.stringify(join(import.meta.dir, "disk.ts"))};
+        const create = (name) => new TestDisk(name, 1024, 4, ".");
+        ${code}`;
+      const child = Bun.spawn([process.execPath, "-e", script], { cwd: home, stderr: "pipe" });
+      await child.exited;
+      return child.stderr.text();
+    };
+    expect(await run('for (const name of "abcdef") create(name);')).toBe("");
+    expect(readdirSync(home)).toHaveLength(12);
+
+    const errors = await Promise.all(["x", "y"].map((name) => run(`create("${name}").close();`)));
+    expect(errors).toEqual(["", ""]);
+    expect(readdirSync(home)).toEqual([]);
+    rmdirSync(home);
   },
 );

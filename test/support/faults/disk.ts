@@ -7,6 +7,7 @@ import {
   openSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmdirSync,
   rmSync,
   statfsSync,
@@ -16,6 +17,7 @@ import {
 import { basename, join } from "node:path";
 import { overwrite } from "../../../src/io/files/append-files.ts";
 import { freeRoom } from "../../../src/io/files/disk.ts";
+import { codeOf } from "../../../src/io/system-error.ts";
 import { missingNeed, missingRoot } from "../run/needs.ts";
 import { until } from "../servers/server.ts";
 
@@ -45,6 +47,10 @@ export function missingDisks(): string | undefined {
 
 let disks = 0;
 
+function newImagePath(imageFolder: string): string {
+  return join(imageFolder, `atoll-disk-${process.pid}-${disks++}`);
+}
+
 export class TestDisk {
   private isFilled = false;
   private readonly image: string;
@@ -58,7 +64,7 @@ export class TestDisk {
     imageFolder = IMAGES,
   ) {
     removeLeftovers(imageFolder);
-    this.image = join(imageFolder, `atoll-disk-${process.pid}-${disks++}`);
+    this.image = newImagePath(imageFolder);
     this.filler = join(directory, ".filler");
     // Otherwise the kernel clears the inode tables in the background, which would count as the test's writes.
     const options = ["-q", "-m", "0", "-E", "lazy_itable_init=0"];
@@ -197,10 +203,19 @@ function remove(image: string): void {
   rmSync(image, { force: true });
 }
 
-/** Removes the disks of test processes that were killed. */
+/** Removes the disks of test processes that were killed. Other test processes may do the same at the same time. */
 function removeLeftovers(imageFolder: string): void {
   for (const name of readdirSync(imageFolder)) {
     const pid = /^atoll-disk-(\d+)-\d+$/.exec(name)?.[1];
-    if (pid !== undefined && !existsSync(`/proc/${pid}`)) remove(join(imageFolder, name));
+    if (pid === undefined || existsSync(`/proc/${pid}`)) continue;
+    // Only one process can rename the image, and the new name makes that process its owner.
+    const image = newImagePath(imageFolder);
+    try {
+      renameSync(join(imageFolder, name), image);
+    } catch (error) {
+      if (codeOf(error) === "ENOENT") continue;
+      throw error;
+    }
+    remove(image);
   }
 }
