@@ -5,7 +5,7 @@
 
 import type { Login } from "../remote/login.ts";
 import { RespClient } from "../remote/resp-client.ts";
-import { infoNumber } from "../resp/info-fields.ts";
+import { infoNumber, infoText } from "../resp/info-fields.ts";
 import { refusalIn } from "../resp/shutdown-refusal.ts";
 import type { NodeProcess } from "./node.ts";
 import { suspension } from "./processes.ts";
@@ -20,6 +20,27 @@ const PRINT_EVERY_MS = 10_000;
  */
 const SERVING_MS_MAX = 15_000;
 const ASK_TIMEOUT_MS = 2_000;
+
+/** Returns true if this reply to INFO shows a node that still works towards its end, although it serves clients. */
+function isEnding(info: string): boolean {
+  if (infoNumber(info, "shutdown_in_milliseconds") !== undefined) return true;
+  // A signal waits for the first rewrite of the append-only file, but not for its retries.
+  return (
+    infoNumber(info, "aof_rewrite_in_progress") === 1 &&
+    infoText(info, "aof_last_bgrewrite_status") === "ok"
+  );
+}
+
+/** Returns true if this reply to INFO shows that a restart would load all of the node's data. */
+function isStored(info: string): boolean {
+  const number = (field: string): number | undefined => infoNumber(info, field);
+  if (number("rdb_changes_since_last_save") !== 0) return false;
+  if (number("aof_enabled") !== 1) return true;
+  // A start prefers an incomplete append-only file even to a current RDB file, so a save proves nothing.
+  if (number("aof_is_missing") === 1) return false;
+  if (infoText(info, "aof_last_write_status") === "err") return number("rdb_saves") === 0;
+  return number("aof_rewrite_in_progress") === 0 && number("aof_rewrite_scheduled") === 0;
+}
 
 export class NodeStop {
   /** Nodes that could not save, and the reasons. */
@@ -64,9 +85,17 @@ export class NodeStop {
   private async end(node: NodeProcess): Promise<void> {
     const logLength = node.logLength;
     node.terminate();
-    const askedAt = Date.now();
+    let checkAtMs = Date.now() + SERVING_MS_MAX;
     while (node.exit === undefined) {
-      const refusal = await this.refusalOf(node, logLength, askedAt);
+      // A signal has no reply, and the node may let nobody log in. It may also be of another release, so the log must
+      // tell.
+      let refusal = refusalIn(node.logFrom(logLength));
+      // The log may be in another file, if the configuration says so or the node was started by hand.
+      if (refusal === undefined && Date.now() >= checkAtMs) {
+        const isBusy = await this.ask(node, async (client) => isEnding(await client.text("INFO")));
+        if (isBusy) checkAtMs = Date.now() + SERVING_MS_MAX;
+        else if ((await node.condition()) === "ready") refusal = "see its log";
+      }
       if (refusal !== undefined) {
         if (await this.endUnchanged(node)) continue;
         this.refused.set(node, refusal);
@@ -76,26 +105,21 @@ export class NodeStop {
     }
   }
 
-  /** Returns why the node is still running after SIGTERM, or undefined while it may still end. */
-  private async refusalOf(node: NodeProcess, logOffset: number, askedAt: number) {
-    // A signal has no reply, and the node may let nobody log in. It may also be of another release, so the log must
-    // tell.
-    const said = refusalIn(node.logFrom(logOffset));
-    if (said !== undefined || Date.now() < askedAt + SERVING_MS_MAX) return said;
-    // The log may be in another file, if the configuration says so or the node was started by hand.
-    return (await node.condition()) === "ready" ? "see its log" : undefined;
+  /** Returns the answer of `question`, or false if the node cannot be asked. */
+  private ask(
+    node: NodeProcess,
+    question: (client: RespClient) => Promise<boolean>,
+  ): Promise<boolean> {
+    const options = { ...node.place, ...this.login, timeoutMs: ASK_TIMEOUT_MS };
+    return RespClient.once(options, question).catch(() => false);
   }
 
-  /** Ends a node that cannot save but has no changes since its last save. Returns false when it has changes. */
-  private async endUnchanged(node: NodeProcess): Promise<boolean> {
-    const options = { ...node.place, ...this.login, timeoutMs: ASK_TIMEOUT_MS };
-    return RespClient.once(options, async (client) => {
+  /** Ends a node that cannot save, but whose files have all its data. Returns false if they may not. */
+  private endUnchanged(node: NodeProcess): Promise<boolean> {
+    return this.ask(node, async (client) => {
       // No client may write between the check and the shutdown.
       await client.call("CLIENT", "PAUSE", String(2 * ASK_TIMEOUT_MS), "WRITE");
-      const info = await client.text("INFO", "persistence");
-      // A start prefers an outdated append-only file even to a current RDB file.
-      const isLogMissing = infoNumber(info, "aof_is_missing") === 1;
-      if (isLogMissing || infoNumber(info, "rdb_changes_since_last_save") !== 0) {
+      if (!isStored(await client.text("INFO", "persistence"))) {
         await client.call("CLIENT", "UNPAUSE");
         return false;
       }
@@ -105,7 +129,7 @@ export class NodeStop {
       );
       await Promise.race([Bun.sleep(ASK_TIMEOUT_MS), node.exited]);
       return node.exit !== undefined;
-    }).catch(() => false);
+    });
   }
 
   private explainRefusals(): void {
@@ -114,8 +138,8 @@ export class NodeStop {
     }
     const pids = [...this.refused.keys()].map(({ pid }) => pid).join(" ");
     this.print(
-      "Free some disk space and run atoll down with the same --dir. Or discard all changes since the last save: " +
-        `kill -9 ${pids}\n`,
+      "Free some disk space and run atoll down with the same --dir. Or discard all changes since the last save " +
+        `(with appendonly, all that the append-only file lacks): kill -9 ${pids}\n`,
     );
   }
 }

@@ -233,15 +233,21 @@ export class AppendOnly implements StartedLog {
     this.markers.reset(this.directory.manifest, this.baseSequence, this.olderBytes);
   }
 
-  /** True while the files are being rewritten after the log was switched on, or after a full synchronization. */
-  get isWritingFirstBase(): boolean {
-    // An aborted rewrite may still be saving the manifest, and no new files can be written until then.
-    return this.isOutdated && !this.isLost && (this.rewriter.isRunning || this.directory.isSaving);
+  /** True after the log was switched on, or after a full synchronization, until the files have been rewritten. */
+  private get lacksFirstBase(): boolean {
+    return this.isOutdated && !this.isLost;
   }
 
   /** True if that rewrite has failed, so that a restart would load older data or none. */
   private get isMissing(): boolean {
-    return this.isOutdated && !this.isLost && this.rewriter.lastFailure !== undefined;
+    return this.lacksFirstBase && this.rewriter.lastFailure !== undefined;
+  }
+
+  /** True while a shutdown must wait for that rewrite. It never waits for retries, because these may have no end. */
+  get isWritingFirstBase(): boolean {
+    // An aborted rewrite may still be saving the manifest, and no new files can be written until then.
+    if (this.directory.isSaving) return this.lacksFirstBase;
+    return this.lacksFirstBase && this.rewriter.isRunning && !this.isMissing;
   }
 
   get slackMs(): number {
@@ -562,16 +568,13 @@ export class AppendOnly implements StartedLog {
   /** Syncs the file before the process exits. Returns a reason if exiting now could lose writes. */
   syncAtShutdown(force: boolean): string | undefined {
     const { node } = this;
-    // On a replica, a scheduled rewrite does not block the shutdown. The replica may wait a long time for its data, and
-    // will fetch it again after restarting.
-    const { isReplica } = node.journal.stream;
-    const isAwaited = this.rewriter.scheduled && !isReplica;
-    if (this.isOutdated && !this.isLost && (this.rewriter.isRunning || isAwaited) && !force) {
+    if (this.isWritingFirstBase && this.rewriter.isRunning && !force)
       return "Writing initial AOF, can't exit";
-    }
     this.rewriter.stop();
     if (this.writer !== undefined) node.log.notice("Calling fsync() on the AOF file.");
     const isSynced = this.writer?.syncNow() !== false;
+    // A replica fetches its data again after restarting, so it needs no new files.
+    const { isReplica } = node.journal.stream;
     const isUnsaved = this.isOutdated && !force && !isReplica && !this.modules.loader.hasLostData;
     // Never rewrite the files during a load, because the data in memory is incomplete.
     const mustRenew =
