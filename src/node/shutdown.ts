@@ -71,9 +71,17 @@ export class Shutdown {
     return this.signalled !== undefined;
   }
 
+  /**
+   * True while a signal waits for the first rewrite of the append-only file. SHUTDOWN is refused meanwhile, but the
+   * sender of a signal gets no error, and would wait for the exit in vain.
+   */
+  private get isSignalPostponed(): boolean {
+    return this.signalled?.force === false && this.node.appendOnly.isWritingFirstBase;
+  }
+
   /** Milliseconds until the process ends without its replicas; undefined when no shutdown is in progress. */
   leftMs(nowMs: number): number | undefined {
-    return this.waiting && this.waiting.untilMs - nowMs;
+    return this.waiting && Math.max(0, this.waiting.untilMs - nowMs);
   }
 
   /** Handles a signal. As in Redis, SHUTDOWN ABORT can still stop it while DEBUG PAUSE-CRON is on. */
@@ -114,6 +122,8 @@ export class Shutdown {
 
   private stop(request: ShutdownRequest, onAborted?: () => void): ShutdownStart {
     const { node } = this;
+    // The rewrite has begun while a replica took over. The cron begins the shutdown again.
+    if (request === this.signalled && this.isSignalPostponed) return { kind: "waiting" };
     if (!request.now && !this.hasLingered && this.lingering?.isUseful) {
       node.log.notice("Forwarding plain clients until they have learnt of the new primary.");
       this.hasLingered = true;
@@ -154,11 +164,9 @@ export class Shutdown {
    */
   cron(nowMs: number): void {
     const { waiting, signalled } = this;
+    if (this.isSignalPostponed) return;
     if (waiting === undefined) {
-      // SHUTDOWN is refused meanwhile. But the sender of a signal gets no error, and would wait for the exit in vain.
-      if (signalled === undefined || (!signalled.force && this.node.appendOnly.isWritingFirstBase))
-        return;
-      if (this.begin(signalled).kind === "failed") this.release();
+      if (signalled !== undefined && this.begin(signalled).kind === "failed") this.release();
       return;
     }
     if (nowMs < waiting.untilMs && !this.isInSync(waiting.offset)) return;

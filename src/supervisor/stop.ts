@@ -38,7 +38,9 @@ function isStored(info: string): boolean {
   if (number("aof_enabled") !== 1) return true;
   // A start prefers an incomplete append-only file even to a current RDB file, so a save proves nothing.
   if (number("aof_is_missing") === 1) return false;
-  if (infoText(info, "aof_last_write_status") === "err") return number("rdb_saves") === 0;
+  // Without a save, the changes count from the start. FLUSHALL saves, too, but `rdb_saves` does not show that.
+  const hasSaved = number("rdb_saves") !== 0 || infoText(info, "cmdstat_flushall") !== undefined;
+  if (infoText(info, "aof_last_write_status") === "err") return !hasSaved;
   return number("aof_rewrite_in_progress") === 0 && number("aof_rewrite_scheduled") === 0;
 }
 
@@ -119,7 +121,7 @@ export class NodeStop {
     return this.ask(node, async (client) => {
       // No client may write between the check and the shutdown.
       await client.call("CLIENT", "PAUSE", String(2 * ASK_TIMEOUT_MS), "WRITE");
-      if (!isStored(await client.text("INFO", "persistence"))) {
+      if (!isStored(await client.text("INFO", "persistence", "commandstats"))) {
         await client.call("CLIENT", "UNPAUSE");
         return false;
       }

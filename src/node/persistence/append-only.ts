@@ -571,6 +571,8 @@ export class AppendOnly implements StartedLog {
     if (this.isWritingFirstBase && this.rewriter.isRunning && !force)
       return "Writing initial AOF, can't exit";
     this.rewriter.stop();
+    // The incremental file of an unfinished first rewrite is of no use, so its errors must not prevent the exit.
+    if (this.isOutdated) this.closeWriter();
     if (this.writer !== undefined) node.log.notice("Calling fsync() on the AOF file.");
     const isSynced = this.writer?.syncNow() !== false;
     // A replica fetches its data again after restarting, so it needs no new files.

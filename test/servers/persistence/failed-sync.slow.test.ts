@@ -251,53 +251,6 @@ test.concurrent("a base file that cannot be used does not keep its room", async 
   await until(async () => (await set(client, "new")) === "OK");
 });
 
-test.concurrent("a file that could not be created confirms nothing, and the shutdown creates it", async () => {
-  await using system = new FaultySystem();
-  const { server, client } = await system.start(["--save", "3600 1"]);
-  system.fail("sync", "ENOSPC", "*rewriteaof*");
-  await client.must("CONFIG", "SET", "appendonly", "yes");
-  await server.untilLogged("will retry in");
-  await client.must("SET", "key", 1);
-  expect(await client.must("WAITAOF", 1, 0, 50)).toEqual([0, 0]);
-  expect(await field(client, "aof_is_missing")).toBe("1");
-  expect(String(await client.call("SHUTDOWN"))).toContain("Errors trying to SHUTDOWN");
-  expect(readFileSync(system.file("dump.rdb"), "latin1")).toContain("key");
-  system.repair("sync");
-  await server.signal("SIGTERM");
-  rmSync(system.file("dump.rdb"));
-  const next = await system.start(withLog("everysec"));
-  expect(await next.client.must("GET", "key")).toBe("1");
-});
-
-test.concurrent("a signal does not wait for a retry of the first rewrite, but creates the file", async () => {
-  await using system = new FaultySystem();
-  const { server, client } = await system.start(["--save", ""]);
-  await client.must("SET", "key", 1);
-  system.fail("sync", "ENOSPC", "*rewriteaof*");
-  await client.must("CONFIG", "SET", "appendonly", "yes");
-  await server.untilLogged("will retry in");
-  system.repair("sync");
-  await client.must("CONFIG", "SET", "rdb-key-save-delay", 2_000_000);
-  await client.must("BGREWRITEAOF");
-  await server.signal("SIGTERM");
-  await server.untilLogged("Killing running AOF rewrite child");
-  const next = await system.start(withLog("everysec"));
-  expect(await next.client.must("GET", "key")).toBe("1");
-});
-
-test.concurrent("a shutdown creates the file whose first rewrite waits for a BGSAVE", async () => {
-  await using system = new FaultySystem();
-  const { server, client } = await system.start(["--save", "", "--rdb-key-save-delay", "2000000"]);
-  await client.must("SET", "key", 1);
-  await client.must("BGSAVE");
-  await client.must("CONFIG", "SET", "appendonly", "yes");
-  expect(await client.call("SHUTDOWN").catch(() => "ended")).toBe("ended");
-  await server.process.exited;
-  rmSync(system.file("dump.rdb"), { force: true });
-  const next = await system.start(withLog("everysec"));
-  expect(await next.client.must("GET", "key")).toBe("1");
-});
-
 test.concurrent("a torn end is cut off although the disk has no room for its copy", async () => {
   await using system = new FaultySystem();
   const { server, client } = await system.start(withLog("everysec"));

@@ -64,6 +64,7 @@ test.each([
   [withLog, true],
   [`aof_last_write_status:err rdb_saves:0 ${withLog}`, true],
   [`aof_last_write_status:err rdb_saves:1 ${withLog}`, false],
+  [`aof_last_write_status:err rdb_saves:0 cmdstat_flushall:calls=1 ${withLog}`, false],
   [`aof_is_missing:1 ${withLog}`, false],
   [withLog.replace("progress:0", "progress:1"), false],
   [withLog.replace("scheduled:0", "scheduled:1"), false],

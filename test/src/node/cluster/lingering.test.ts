@@ -76,6 +76,18 @@ test("a role that comes back is handed over again, without a second wait", () =>
   expect([hasExitedAfter(1), hasExitedAfter(1), state.owner]).toEqual([false, true, "other"]);
 });
 
+test("a signal waits for a first rewrite that has begun during the hand-over", () => {
+  const { rig, shutdown, hasExitedAfter } = primary();
+  const setWriting = (value: boolean) =>
+    Object.defineProperty(rig.node.appendOnly, "isWritingFirstBase", { value, configurable: true });
+  shutdown.onSignal({ save: "nosave", now: false, force: false, failover: true });
+  setWriting(true);
+  expect(hasExitedAfter(0)).toBe(false);
+  setWriting(false);
+  shutdown.cron(0);
+  expect(hasExitedAfter(0)).toBe(true);
+});
+
 test("SHUTDOWN ABORT ends the wait", () => {
   const { rig, shutdown, stop, hasExitedAfter } = primary();
   rig.open();
