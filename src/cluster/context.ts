@@ -219,7 +219,7 @@ export class ClusterContext {
    * - `nextReportMs`: when we next report ourselves as failed to the other nodes.
    * - `hasOldFile`: our nodes.conf was outdated (`old-file.ts`), so any replica may have writes that we lost.
    * - `hasLostData`: our data files have shrunk, or an earlier start flagged them as possibly incomplete.
-   * - `syncCount` and `countedAddresses`: the number and addresses of the replicas that we have let synchronize since
+   * - `syncCount` and `countedAddresses`: the number and addresses of the replicas that have asked to synchronize since
    *   the restart.
    */
   readonly handOver = {

@@ -259,6 +259,9 @@ export class ClusterCore {
       case "replicaAhead":
         onReplicaAhead(context, event.leadBytes);
         return;
+      case "replicaRefused":
+        countReplica(context, event.replica);
+        return;
       case "publish":
         publish(context, event.body);
         return;

@@ -213,6 +213,8 @@ export type ClusterEvent =
       /** How far the replica is ahead. Undefined if its history is not the one that our files end in. */
       readonly leadBytes?: number | undefined;
     }
+  /** This primary hands over, and has refused to synchronize the replica with this address. */
+  | { readonly kind: "replicaRefused"; readonly replica: string }
   /** Clients have sent PUBLISH (for all nodes) or SPUBLISH (for the nodes of our shard). */
   | { readonly kind: "publish"; readonly body: PublishBody }
   /** Send a module message to one node, or to all (null). */

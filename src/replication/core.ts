@@ -396,6 +396,11 @@ export class ReplicationCore {
     return link === undefined || link.traits.listeningPort === 0 ? null : linkName(link);
   }
 
+  /** Returns what `replicaAddress` would return if this client began to synchronize now. */
+  announcedAddress(clientId: number, peerIp: string): string | null {
+    return this.primarySide.announcedAddress(clientId, peerIp);
+  }
+
   get goodReplicaCount(): number {
     return this.primarySide.goodReplicaCount;
   }

@@ -1,6 +1,7 @@
 /** The primary's side of replication. Used by `ReplicationCore`. */
 
 import { unreachable } from "../base/assert.ts";
+import { addressText } from "../base/net/address.ts";
 import type { StreamPoint } from "../base/redis/lineage.ts";
 import { descentText } from "../base/redis/lineage.ts";
 import { encodeCommand } from "../resp/command.ts";
@@ -354,6 +355,11 @@ export class PrimarySide implements SnapshotReplicas {
    */
   ancestorsOf(clientId: number): readonly StreamPoint[] {
     return this.traits.get(clientId)?.claim?.ancestors ?? [];
+  }
+
+  announcedAddress(clientId: number, peerIp: string): string | null {
+    const { announcedIp, listeningPort } = this.traits.get(clientId) ?? newTraits();
+    return listeningPort === 0 ? null : addressText(announcedIp || peerIp, listeningPort);
   }
 
   // --- details ---

@@ -82,6 +82,7 @@ export interface Owner {
   onHistoryShared(replid: string, replica?: string): void;
   /** A replica has writes that this primary lost by a crash. Returns true if that replica should take over. */
   onReplicaAhead(leadBytes?: number): boolean;
+  onReplicaRefused(replica: string): void;
 }
 
 interface File {
@@ -516,6 +517,8 @@ export class Dataset implements Host {
       const [replid = "", offset = ""] = args;
       if (this.refusesSync(clientId, replid, Number(offset) - 1)) {
         socket.send(latin1("-NOMASTERLINK This master has lost writes that you have\r\n"));
+        const address = this.core?.announcedAddress(clientId, "127.0.0.1");
+        if (address && this.owner.up) this.owner.onReplicaRefused(address);
         return;
       }
       const { core } = this;

@@ -428,6 +428,10 @@ export class SimNode implements Host, Owner {
     this.handle({ kind: "historyShared", replid, replica });
   }
 
+  onReplicaRefused(replica: string): void {
+    this.handle({ kind: "replicaRefused", replica });
+  }
+
   onReplicaAhead(leadBytes?: number): boolean {
     this.handle({ kind: "replicaAhead", leadBytes });
     return this.up && this.core.queries.isHandingOver;

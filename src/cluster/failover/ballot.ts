@@ -13,7 +13,7 @@ import type { ClusterNode, Link } from "../state.ts";
 import { maySucceedEarly } from "./death.ts";
 import { postponeElection, usualElectionTimeoutMs } from "./election.ts";
 import { revokeLease } from "./granted-lease.ts";
-import { isHandingOver } from "./hand-over.ts";
+import { asksForSuccessor } from "./hand-over.ts";
 
 /** Handles a replica's request for our vote. Votes if all rules allow it, else logs the first rule that does not. */
 export function onVoteRequest(
@@ -117,7 +117,7 @@ function refusalForPrimary(
     return isBlacklisted(context, request.primaryId) ? null : "I don't know its master";
   }
   const forced = isForced(request);
-  const hasFailed = primary.isFailed || (primary === myself && isHandingOver(context));
+  const hasFailed = primary.isFailed || (primary === myself && asksForSuccessor(context));
   const progress = { historyTag: request.historyTag, offset: request.replicationOffset };
   if (!hasFailed && !forced && !maySucceedEarly(context, primary, progress))
     return "its master is up";

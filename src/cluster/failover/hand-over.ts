@@ -14,6 +14,9 @@
  * damaged, so any replica with a higher offset is ahead, whatever its history. A replica is also ahead if its history
  * is a successor of the stored ID, because our whole data folder is then an old copy.
  *
+ * Damaged files cannot show whether the first replica that asks is a current one. So a primary of a site with such files
+ * waits for its other replicas, too, before it reports itself as failed.
+ *
  * The first box of a small site hands over only if its files are damaged or old. After an ordinary crash it keeps its
  * slots, as a single box would, because the site would stop if the second box took over and then failed.
  */
@@ -118,6 +121,17 @@ export function isHandingOver(context: ClusterContext): boolean {
   return nowMs - handOver.startMs < options.nodeTimeoutMs * timeouts;
 }
 
+/** Returns true while the replica that has begun the hand-over may be far behind another one that has not asked yet. */
+function awaitsOtherReplicas(context: ClusterContext): boolean {
+  const { site, myself, hasIntactFiles } = context;
+  return site !== null && !hasIntactFiles && myself.replicas.length > 1 && awaitsReplicas(context);
+}
+
+/** Returns true while this primary hands over, and lets its replicas be elected. */
+export function asksForSuccessor(context: ClusterContext): boolean {
+  return isHandingOver(context) && !awaitsOtherReplicas(context);
+}
+
 /**
  * Returns true if this primary of a site has intact files that reach further than a replica with this offset. It hands
  * over only because another replica is ahead, and the first must not win in its place.
@@ -135,7 +149,9 @@ export function isAheadOf(context: ClusterContext, replica: ClusterNode, offset:
 export function advanceHandOver(context: ClusterContext): void {
   const { myself, handOver, nowMs } = context;
   if (myself.isReplica) handOver.startMs = 0;
-  if (!isHandingOver(context) || nowMs < handOver.nextReportMs) return;
+  // The time for the election counts from the end of that wait.
+  if (handOver.startMs !== 0 && awaitsOtherReplicas(context)) handOver.startMs = nowMs;
+  if (!asksForSuccessor(context) || nowMs < handOver.nextReportMs) return;
   handOver.nextReportMs = nowMs + handOverRepeatMs;
   context.broadcast(context.message({ type: "fail", nodeId: myself.id }));
 }

@@ -568,6 +568,10 @@ export class ClusterRuntime implements BusEvents {
     return isHandingOver;
   }
 
+  onReplicaRefused(replica: string): void {
+    this.dispatch({ kind: "replicaRefused", replica });
+  }
+
   /**
    * Runs the cluster's periodic work. It sends the core at most ten ticks a second, even if the node's cron runs more
    * often (`hz`).

@@ -85,6 +85,13 @@ function sync(
     );
   }
   const { cluster } = call.node;
+  const { link, id } = call.client;
+  const peerIp = splitAddress(link.remoteAddress).host;
+  const refuse = (owner: string): HostReply => {
+    const address = replication.core.announcedAddress(id, peerIp);
+    if (address !== null) cluster?.onReplicaRefused(address);
+    return error(`NOMASTERLINK This master has lost writes that ${owner}`);
+  };
   if (
     cluster !== undefined &&
     request !== null &&
@@ -93,15 +100,10 @@ function sync(
     const replid = request.replid.replace("?", "");
     const position = Number(request.offset) - 1;
     const leadBytes = replication.core.bytesBehind(replid, position, cluster.historyBeforeStart);
-    const isRefused = cluster.onReplicaAhead(leadBytes);
-    if (isRefused) return error("NOMASTERLINK This master has lost writes that you have");
+    if (cluster.onReplicaAhead(leadBytes)) return refuse("you have");
   }
   // A new replica would get what is left of the data, and could be elected with it.
-  if (request !== null && cluster?.core.queries.isHandingOver) {
-    return error("NOMASTERLINK This master has lost writes that another replica has");
-  }
-  const { link, id } = call.client;
-  const peerIp = splitAddress(link.remoteAddress).host;
+  if (request !== null && cluster?.core.queries.isHandingOver) return refuse("another replica has");
   const pendingOutput = link.pendingBytes > 0;
   const event = { kind: "sync", clientId: id, peerIp, pendingOutput, request } as const;
   const reply = replication.downstream.onCall(call, event);

@@ -1,7 +1,7 @@
 /** Single steps of a primary that waits for its replicas after a restart. */
 import { expect, test } from "bun:test";
 import { NodeFlag } from "../../../../src/cluster/bus/message.ts";
-import { crashLossBytesMax } from "../../../../src/cluster/limits.ts";
+import { crashLossBytesMax, replicaWaitAfterLossMsMax } from "../../../../src/cluster/limits.ts";
 import { me, record, replica, rival, slotsOf, Teller } from "../../../support/cluster/core.ts";
 
 test("a replica that synchronizes twice does not end the wait for another", () => {
@@ -21,6 +21,49 @@ test("a replica that synchronizes twice does not end the wait for another", () =
     return teller.core.queries.state;
   };
   expect(["one:1", "one:1", "two:1"].map(stateAfter)).toEqual(["fail", "fail", "ok"]);
+});
+
+/** Returns a primary of a site that one of its two replicas has found to lack writes. */
+function overtaken(hasLostData: boolean) {
+  const nodes = [
+    record(me, { flags: NodeFlag.myself | NodeFlag.primary, slots: slotsOf([0, 16_383]) }),
+    ...[replica, rival].map((id) => record(id, { flags: NodeFlag.replica, primaryId: me })),
+  ];
+  const config = { nodes, currentEpoch: 5, lastVoteEpoch: 0, sharedHistory: "a".repeat(40) };
+  const teller = new Teller(config, { nodeTimeoutMs: 1000 }).connect();
+  teller.handle({ kind: "site", voterIds: [me, replica, rival], isUnfit: false });
+  teller.handle({ kind: "dataLoaded", slotsWithKeys: [], hasLostData });
+  teller.wait(100);
+  teller.handle({ kind: "replicaAhead" });
+  teller.handle({ kind: "replicaRefused", replica: "one:1" });
+  const asksWithin = (ms: number): boolean => {
+    let hasAsked = false;
+    for (let passedMs = 0; passedMs < ms; passedMs += 100) {
+      teller.pong(replica);
+      hasAsked ||= JSON.stringify(teller.wait(100)).includes(`"type":"fail","nodeId":"${me}"`);
+    }
+    return hasAsked;
+  };
+  return { teller, asksWithin };
+}
+
+test("a primary with intact files asks for a successor at once", () => {
+  expect(overtaken(false).asksWithin(500)).toBe(true);
+});
+
+test("a primary with damaged files asks for a successor once all replicas have tried to synchronize", () => {
+  const { teller, asksWithin } = overtaken(true);
+  teller.handle({ kind: "replicaRefused", replica: "one:1" });
+  expect(asksWithin(3000)).toBe(false);
+  teller.handle({ kind: "replicaRefused", replica: "two:1" });
+  expect(asksWithin(500)).toBe(true);
+});
+
+test("its wait for the other replica ends, and takes no time from the election", () => {
+  const { teller, asksWithin } = overtaken(true);
+  expect(asksWithin(replicaWaitAfterLossMsMax - 1000)).toBe(false);
+  expect(asksWithin(2000)).toBe(true);
+  expect(teller.core.queries.isHandingOver).toBe(true);
 });
 
 function firstOfTwo({ hasLostData = false, hasLog = true, isAlone = false, isSoleVoter = true }) {
