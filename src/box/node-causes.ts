@@ -25,6 +25,7 @@ export function nodeCauses(info: string, comparison: ComparisonStatus | undefine
   return [
     comparisonCause(comparison),
     isCrowded && usualCause("clients-full", { subject, name: "maxclients" }),
+    number("aof_is_missing") === 1 && usualCause("file-missing", { subject }),
     lacksRoom && usualCause("no-rewrite-room", { subject }),
     mayLackWrites && usualCause("files-incomplete", { subject }),
     lacksSecret && usualCause("secret-unreadable", { subject }),

@@ -61,6 +61,13 @@ which a rewrite of its append-only file needs",
     isAdviceApart: true,
     group: "box-disk",
   },
+  "file-missing": {
+    summary: "a node could not create its append-only file",
+    text: "{subject} could not create its append-only file, so its data is only in memory",
+    remedies: ["free-disk", "mend-disk"],
+    isAdviceApart: true,
+    group: "box-disk",
+  },
   "files-incomplete": {
     summary: "a primary waits for a node with more complete data",
     text: "{subject} has started with files that may lack writes, and is waiting for a node with more complete data",

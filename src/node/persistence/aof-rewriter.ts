@@ -113,6 +113,8 @@ export class AofRewriter {
    * waiting for such a rewrite, so unlike `retryAtMs` this delay does not back off.
    */
   private renewAtMs = 0;
+  /** The free disk space when the last rewrite of outdated files began. */
+  private triedRoom = 0;
   private current: Rewrite | undefined;
   readonly room: RoomGuard;
 
@@ -202,7 +204,15 @@ export class AofRewriter {
     if (this.mustKeepBuffer) return;
     const retryAtMs = this.isAwaited() ? Math.min(this.renewAtMs, this.retryAtMs) : this.retryAtMs;
     const earliestMs = this.log.isLost ? this.renewAtMs : retryAtMs;
-    if (this.scheduled || (nowMs >= earliestMs && this.isDue())) this.begin();
+    if (this.scheduled || this.hasGainedRoom() || (nowMs >= earliestMs && this.isDue()))
+      this.begin();
+  }
+
+  /** Returns true if the data is only in memory, and someone has freed space since the last attempt to store it. */
+  private hasGainedRoom(): boolean {
+    const { log, modules } = this;
+    if (!log.isOutdated || log.isLost || this.failures === 0) return false;
+    return modules.directory.room() > this.triedRoom + rewriteSpareBytes;
   }
 
   private isAwaited(): boolean {
@@ -264,6 +274,7 @@ export class AofRewriter {
     const { directory, blockSnapshots } = this.modules;
     this.scheduled = false;
     this.count++;
+    if (log.isOutdated) this.triedRoom = directory.room();
     if (log.isLost || (log.positions !== undefined && this.failures > 0))
       this.renewAtMs = node.clock.steadyMs() + saveRetryDelayMs;
     const fault = directory.read();

@@ -1,9 +1,14 @@
-/** Shutdowns of a server whose append-only file has been switched on, but is not complete yet. */
+/** Tests a server whose append-only file has been switched on, but is not complete yet. */
 
-import { expect } from "bun:test";
-import { readFileSync, rmSync } from "node:fs";
+import { expect, test as plainTest } from "bun:test";
+import { randomBytes } from "node:crypto";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { FaultySystem, type Started } from "../../support/faults/faults.ts";
 import { testWithCompiler as test } from "../../support/faults/other-kernel.ts";
+import { missingMount, mountDisk, unmount } from "../../support/faults/small-disk.ts";
+import { unless } from "../../support/run/needs.ts";
+import { startServer } from "../../support/servers/server.ts";
 
 const withoutSaves = ["--save", "", "--repl-diskless-sync-delay", "0"];
 
@@ -105,4 +110,22 @@ test.concurrent("a signal also waits for a rewrite that begins while a replica l
   await node.server.untilLogged("ready to exit");
   await node.server.process.exited;
   await expectKeyInLog(system);
+});
+
+unless(missingMount, plainTest)("freeing space ends the pause between the retries", async () => {
+  const directory = mountDisk(8 << 20);
+  const filler = join(directory, "filler");
+  const server = await startServer({ directory, args: withoutSaves });
+  try {
+    const client = await server.connect();
+    writeFileSync(filler, new Uint8Array(7.5 * 2 ** 20));
+    await client.must("SET", "key", randomBytes(1 << 20));
+    await client.must("CONFIG", "SET", "appendonly", "yes");
+    await server.untilLogged("will retry in 1 minutes");
+    rmSync(filler);
+    await server.untilLogged("rewrite terminated with success");
+  } finally {
+    await server.signal("SIGKILL");
+    unmount(directory);
+  }
 });
