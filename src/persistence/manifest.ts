@@ -165,10 +165,23 @@ export function nextBase(
   return { name: `${appendFilename}.${sequence}.base.${format}`, sequence };
 }
 
-/** Returns true if `nextBase` or `nextIncrement` can give a file this name. */
-export function isNumberedFile(name: string, appendFilename: string): boolean {
-  const suffix = /^\.\d+\.(?:base\.rdb|base\.aof|incr\.aof)$/;
-  return name.startsWith(appendFilename) && suffix.test(name.slice(appendFilename.length));
+/** Picks the names that `nextBase` and `nextIncrement` can give to files, and returns their entries, oldest first. */
+export function numberedFiles(
+  names: readonly string[],
+  appendFilename: string,
+): Record<"bases" | "increments", AofFileEntry[]> {
+  const entries = (suffix: RegExp): AofFileEntry[] =>
+    names
+      .filter((name) => name.startsWith(appendFilename))
+      .flatMap((name) => {
+        const number = suffix.exec(name.slice(appendFilename.length))?.[1];
+        return number === undefined ? [] : [{ name, sequence: Number(number) }];
+      })
+      .sort((left, right) => left.sequence - right.sequence);
+  return {
+    bases: entries(/^\.(\d+)\.base\.(?:rdb|aof)$/),
+    increments: entries(/^\.(\d+)\.incr\.aof$/),
+  };
 }
 
 export function withIncrement(manifest: AofManifest, entry: AofFileEntry): AofManifest {

@@ -3,7 +3,7 @@
  * them to remove an incomplete tail or everything after a timestamp. Its messages and exit codes match redis-check-aof.
  */
 
-import { readSync, utimesSync } from "node:fs";
+import { utimesSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { latin1Text, toByteText } from "../../base/bytes/bytes.ts";
 import { type CommandTable, flag, text } from "../../base/tools/option-rows.ts";
@@ -25,7 +25,8 @@ import {
 import { lastPosition, positionLine, voidMarker } from "../../persistence/position-markers.ts";
 import { judgeFiles } from "../../persistence/recovery.ts";
 import { StreamIndex } from "../../persistence/stream-index.ts";
-import { answerOptions, printLine } from "./options.ts";
+import { isManifestPath, restoreManifest } from "./lost-manifest.ts";
+import { answerOptions, confirm, printLine } from "./options.ts";
 import { checkRdbFile } from "./rdb.ts";
 
 interface Request {
@@ -60,7 +61,9 @@ export const checkAofTable = {
   about: `Checks an append-only file, or all files that a manifest lists. Stop the server before a repair.
 The exit code is 0 if they are valid or were made valid, otherwise 1.`,
   options: {
-    fix: flag("truncate the last file where the damage begins; asks for confirmation"),
+    fix: flag(
+      "truncate the last file where the damage begins, or replace a lost manifest; asks for confirmation",
+    ),
     "truncate-to-timestamp": text(
       "SECONDS",
       "remove everything that was written after this Unix time; " +
@@ -107,13 +110,17 @@ function parseRequest(words: readonly string[]): Request | undefined {
 async function checkPath(request: Request): Promise<CheckResult> {
   const { path } = request;
   const file = CheckedFile.open(path);
-  if (typeof file === "string") return failed(`Cannot open file ${path}: ${file}`);
-  // Only its name shows that a file without content was a manifest.
-  const isManifest =
-    beginsAsManifest(latin1Text(file.head())) || (file.length === 0 && path.endsWith(".manifest"));
+  if (typeof file === "string") {
+    const isLost = isManifestPath(path) && !diskAppendFiles.exists(path);
+    if (isLost && restoreManifest(path, request.fix)) return checkManifest(request);
+    return failed(`Cannot open file ${path}: ${file}`);
+  }
+  const listsFiles = beginsAsManifest(latin1Text(file.head()));
   const hasRdb = beginsWithRdb(file.head());
   file.close();
-  if (isManifest) return checkManifest(request);
+  // Only its name shows that a file which has lost its content was a manifest.
+  if (!listsFiles && isManifestPath(path)) restoreManifest(path, request.fix);
+  if (listsFiles || isManifestPath(path)) return checkManifest(request);
   printLine("Start checking Old-Style AOF");
   const result = await checkPart(
     { name: path, path, title: "AOF", isLast: true, siblings: [] },
@@ -146,6 +153,7 @@ async function checkManifest(request: Request): Promise<CheckResult> {
   if ("ok" in manifest) return manifest;
   const { base, increments } = manifest;
   const files = base === undefined ? increments : [base, ...increments];
+  if (files.length === 0) return failed("The AOF manifest lists no files");
   for (const [index, file] of files.entries()) {
     if (file === increments[0]) printLine("Start to check INCR files.");
     const result = await checkPart(
@@ -326,11 +334,4 @@ function hasPosition(path: string): boolean {
   const position = lastPosition(file);
   file.close();
   return position !== undefined;
-}
-
-/** Waits for an answer on standard input. */
-function confirm(): boolean {
-  process.stdout.write("Continue? [y/N]: ");
-  const answer = new Uint8Array(1);
-  return readSync(0, answer) === 1 && /y/i.test(latin1Text(answer));
 }

@@ -1,5 +1,6 @@
 /** The options and the output that `atoll check-rdb` and `atoll check-aof` share. */
-import { existsSync } from "node:fs";
+import { existsSync, readSync } from "node:fs";
+import { latin1Text } from "../../base/bytes/bytes.ts";
 import { didYouMean } from "../../base/text/spelling.ts";
 import type { CommandTable } from "../../base/tools/option-rows.ts";
 import { redisVersion } from "../../base/version.ts";
@@ -34,4 +35,11 @@ export function answerOptions(
 
 export function printLine(text: string): void {
   writeBytes(1, `${text}\n`);
+}
+
+/** Waits for an answer on standard input. */
+export function confirm(): boolean {
+  process.stdout.write("Continue? [y/N]: ");
+  const answer = new Uint8Array(1);
+  return readSync(0, answer) === 1 && /y/i.test(latin1Text(answer));
 }

@@ -15,10 +15,10 @@ import {
   type AofManifest,
   emptyManifest,
   formatManifest,
-  isNumberedFile,
   manifestComment,
   manifestName,
   nextIncrement,
+  numberedFiles,
   parseManifest,
 } from "../../persistence/manifest.ts";
 import type { AppendFile, AppendFiles } from "./append-files.ts";
@@ -128,6 +128,24 @@ export class AofDirectory {
     this.isRead = true;
     this.mayHaveUnlisted = this.isEmpty;
     return undefined;
+  }
+
+  /**
+   * In a site, returns a fault if the directory has writes that no manifest lists. Nobody reads the warnings of such a
+   * node, so it must not start empty: its files may be the last copy of a shard.
+   */
+  findLostManifest(): StartFault | undefined {
+    if (this.configuration.get("cluster-bus-site") === "") return undefined;
+    const { appendFiles } = this.modules;
+    const names = appendFiles.list(this.path);
+    if (typeof names === "string") return undefined;
+    // A first start that was interrupted leaves only a base file and an empty incremental file.
+    const written = numberedFiles(names, this.fileName).increments.find(
+      (entry) => appendFiles.size(this.pathOf(entry)) > 0,
+    );
+    if (written === undefined) return undefined;
+    const line = `The AOF manifest file ${this.manifestPath} is missing or lists no files, but ${written.name} has data.`;
+    return { lines: [line], damaged: "aof" };
   }
 
   private adopt(manifest: AofManifest, text: string): void {
@@ -433,7 +451,8 @@ export class AofDirectory {
     const { appendFiles, log } = this.modules;
     const names = appendFiles.list(this.path);
     if (typeof names === "string") return `Can't read the append-only dir ${this.path}: ${names}`;
-    for (const name of names.filter((each) => isNumberedFile(each, this.fileName))) {
+    const { bases, increments } = numberedFiles(names, this.fileName);
+    for (const { name } of [...bases, ...increments]) {
       const path = this.pathOf({ name });
       if (appendFiles.size(path) === 0) continue;
       let kept = `${path}.unlisted`;

@@ -80,7 +80,11 @@ export class AofStart {
       done(fault);
       return true;
     }
-    if (directory.isEmpty) return false;
+    if (directory.isEmpty) {
+      const loss = directory.findLostManifest();
+      if (loss !== undefined) done(loss);
+      return loss !== undefined;
+    }
     node.gates.set(Gate.Loading, true);
     const startedMs = node.clock.monotonicMs();
     const finish = (outcome: AofLoadOutcome): void => {

@@ -20,10 +20,10 @@ import { StreamMarkers } from "./stream-markers.ts";
 import { SyncTimer } from "./sync-timer.ts";
 
 /**
- * In durable mode, the minimum interval between checks that the files still exist. The check runs in the first cron
- * round after the interval has passed.
+ * The minimum interval between checks that the files still exist, in durable mode and on other nodes of a site. The
+ * check runs in the first cron round after the interval has passed.
  */
-const fileCheckPeriodMs = 900;
+const fileCheckPeriodMs = { durable: 900, site: 5000 };
 
 /** The synced offset while the files are outdated. It is below 0, because writes need not advance the offset then. */
 const nothingSynced = -1;
@@ -270,19 +270,21 @@ export class AppendOnly implements StartedLog {
     if (this.writer?.isLost === true) this.abandonFiles();
     if (this.isLost && !this.isOutdated) this.proveNewFiles();
     if (nowMs >= this.nextFileCheckMs) {
-      this.nextFileCheckMs = nowMs + fileCheckPeriodMs;
+      this.nextFileCheckMs = nowMs + fileCheckPeriodMs[this.positions ? "durable" : "site"];
       this.abandonChangedFiles();
     }
     this.followOffset();
     if (this.start.loading === undefined) this.rewriter.cron(nowMs);
   }
 
-  /**
-   * In durable mode, checks whether another program has removed, replaced or truncated the files. If so, abandons them
-   * and returns true.
-   */
+  /** Elsewhere, operators may replace or delete the files of a running server on purpose, as they do with Redis. */
+  private get watchesFiles(): boolean {
+    return this.positions !== undefined || this.node.configuration.get("cluster-bus-site") !== "";
+  }
+
+  /** Checks whether another program has removed, replaced or truncated the files. If so, abandons them and returns true. */
   private abandonChangedFiles(): boolean {
-    if (this.positions === undefined || !this.isCurrent) return false;
+    if (!this.watchesFiles || !this.isCurrent) return false;
     if (this.writer?.isInPlace() && this.directory.hasAllFiles()) return false;
     this.directory.markVoid();
     this.node.log.warning(
@@ -485,7 +487,7 @@ export class AppendOnly implements StartedLog {
     this.requestSync();
     if (this.isLost) this.proveNewFiles();
     else this.directory.unmark();
-    if (this.positions !== undefined) this.directory.noteSizes(bytes);
+    if (this.watchesFiles) this.directory.noteSizes(bytes);
     // The base file is always synced, regardless of `appendfsync`, so everything up to its offset is on disk.
     if (this.isCurrent && this.baseOffset > this.syncedOffset) this.noteSynced(this.baseOffset);
     if (this.isSyncWanted) this.syncSoon();
@@ -628,6 +630,6 @@ export class AppendOnly implements StartedLog {
     this.positions?.secure();
     this.noteSynced(node.journal.stream.writtenOffset);
     this.directory.deleteHistory();
-    if (this.positions !== undefined) this.directory.noteSizes();
+    if (this.watchesFiles) this.directory.noteSizes();
   }
 }

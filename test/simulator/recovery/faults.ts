@@ -125,6 +125,12 @@ export const damages: readonly FileFault[] = [
       target.node.data.failingWrite = target.prng.pick(checkedWrites(target)).id;
     },
   },
+  {
+    name: "the whole log is lost",
+    apply: ({ node: { data } }) => {
+      for (const { path } of data.files.read("aof")) data.files.disk.remove(path);
+    },
+  },
   { name: "the manifest is lost", apply: ({ node }) => node.data.files.disk.remove(manifestPath) },
   {
     name: "the log falls back to an old state",

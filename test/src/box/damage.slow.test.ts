@@ -89,6 +89,29 @@ test("the named command repairs an append-only file, and the next start clears t
   expect(damageOf(place)).toBeUndefined();
 });
 
+test("a node without its manifest does not start empty, and the named command restores it", async () => {
+  const place = await nodeWith(3);
+  rmSync(join(place.directory, MANIFEST));
+  const command = commandOf(await failedStart(place));
+  expect(String(Bun.spawnSync(command).stdout)).toContain("Use the --fix option");
+  const repair = command.toSpliced(-1, 0, "--fix");
+  expect(Bun.spawnSync(repair, { stdin: Buffer.from("y\n") }).exitCode).toBe(0);
+  expect(await ask(place, "DBSIZE")).toEqual([3]);
+});
+
+test("a node whose folder of append-only files is deleted writes it again", async () => {
+  const place = await nodeWith(3);
+  const folder = join(place.directory, "appendonlydir");
+  const node = start(place);
+  await node.ready(30_000);
+  rmSync(folder, { recursive: true });
+  await until(() => node.logFrom(0).includes("rewrite terminated with success"), 30_000);
+  // This time the stop comes before the next check.
+  rmSync(folder, { recursive: true });
+  await end(node);
+  expect(await ask(place, "DBSIZE")).toEqual([3]);
+});
+
 test("the named command serves the data beside a damaged nodes.conf", async () => {
   const place = await nodeWith(3);
   zero(place, "nodes.conf", 10, 20);

@@ -1,0 +1,47 @@
+/** The part of `atoll check-aof` that replaces a lost manifest by one that lists the files in its folder. */
+
+import { basename, dirname } from "node:path";
+import { diskAppendFiles } from "../../io/files/append-files.ts";
+import {
+  type AofManifest,
+  emptyManifest,
+  formatManifest,
+  manifestName,
+  numberedFiles,
+} from "../../persistence/manifest.ts";
+import { confirm, printLine } from "./options.ts";
+
+const suffix = manifestName("");
+
+export function isManifestPath(path: string): boolean {
+  return path.endsWith(suffix);
+}
+
+/**
+ * Prints the manifest that the files beside `path` need. With `fix`, it offers to write it, and returns true if it has
+ * done so.
+ */
+export function restoreManifest(path: string, fix: boolean): boolean {
+  const names = diskAppendFiles.list(dirname(path));
+  if (typeof names === "string") return false;
+  const { bases, increments } = numberedFiles(names, basename(path, suffix));
+  const [base] = bases;
+  if (base === undefined) return false;
+  const manifest: AofManifest = { ...emptyManifest, base, increments };
+  const first = increments[0]?.sequence ?? 0;
+  if (bases.length > 1 || increments.some(({ sequence }, at) => sequence !== first + at)) {
+    printLine(
+      `The manifest is lost, and these files do not form one log: ${[...bases, ...increments].map(({ name }) => name).join(", ")}.\n` +
+        "Move all files away but the newest base file and the incremental files that were written with it or later. " +
+        "Then run this command again.",
+    );
+    return false;
+  }
+  const text = formatManifest(manifest);
+  printLine(`The manifest is lost. The files in its folder need this one:\n${text.trimEnd()}`);
+  if (!fix) printLine("Use the --fix option to write it.");
+  if (!fix || !confirm()) return false;
+  const failure = diskAppendFiles.replaceNow(path, text);
+  if (failure !== undefined) printLine(`Cannot write ${path}: ${failure}`);
+  return failure === undefined;
+}
