@@ -219,8 +219,9 @@ export class ClusterContext {
    * - `nextReportMs`: when we next report ourselves as failed to the other nodes.
    * - `hasOldFile`: our nodes.conf was outdated (`old-file.ts`), so any replica may have writes that we lost.
    * - `hasLostData`: our data files have shrunk, or an earlier start flagged them as possibly incomplete.
-   * - `syncCount` and `countedAddresses`: the number and addresses of the replicas that have asked to synchronize since
+   * - `syncCount` and `countedAddresses`: the number and addresses of the replicas that we have let synchronize since
    *   the restart.
+   * - `refusedAddresses`: the other replicas that have asked to synchronize, and were refused.
    */
   readonly handOver = {
     isPossible: false,
@@ -230,6 +231,7 @@ export class ClusterContext {
     hasLostData: false,
     syncCount: 0,
     countedAddresses: new Set<string>(),
+    refusedAddresses: new Set<string>(),
   };
   /** When the cluster's health was first checked, and when we were last in a minority. */
   readonly health = { firstCheckMs: 0, minorityMs: 0, wasPrimary: false };

@@ -17,7 +17,7 @@ import { chooseElectorate, setBoxVoters } from "./electorate/choose.ts";
 import { type ClusterEvent, isPublication } from "./events.ts";
 import { noteDeaths } from "./failover/death.ts";
 import { advanceElection } from "./failover/election.ts";
-import { countReplica, onReplicaAhead } from "./failover/hand-over.ts";
+import { countReplica, noteRefusedReplica, onReplicaAhead } from "./failover/hand-over.ts";
 import { onStalled, updateHealth } from "./failover/health.ts";
 import { noteLoadedSlots, noteSynchronized } from "./failover/held-data.ts";
 import { noteOffset } from "./failover/lag.ts";
@@ -260,7 +260,7 @@ export class ClusterCore {
         onReplicaAhead(context, event.leadBytes);
         return;
       case "replicaRefused":
-        countReplica(context, event.replica);
+        noteRefusedReplica(context, event.replica);
         return;
       case "publish":
         publish(context, event.body);

@@ -107,7 +107,8 @@ export function loadDataset(
   };
   const isRestoredRdb = node.cluster?.startFiles.inspect().kind === "restoredRdb";
   const outdatesLog = isOn && isRestoredRdb && dataFiles.describe("aof") !== undefined;
-  if (isOn && !outdatesLog && appendOnly.start.load((fault) => finish(fault, null, true))) return;
+  const onLogLoaded = (fault: StartFault | undefined): void => finish(fault, null, true);
+  if (isOn && !outdatesLog && appendOnly.start.load(onLogLoaded, isRestoredRdb)) return;
   persistence.load((fault, history) => {
     const { hasFile } = persistence;
     if (fault !== undefined && outdatesLog)

@@ -68,8 +68,18 @@ export function countReplica(
   handOver.syncCount++;
 }
 
-/** Returns true after a restart, while a replica that may have more data than we has not asked to synchronize yet. */
-export function awaitsReplicas(context: ClusterContext): boolean {
+/** Notes a replica that has asked to synchronize during the hand-over. */
+export function noteRefusedReplica({ handOver, myself }: ClusterContext, address: string): void {
+  const { refusedAddresses, countedAddresses } = handOver;
+  if (refusedAddresses.size < myself.replicas.length && !countedAddresses.has(address))
+    refusedAddresses.add(address);
+}
+
+/**
+ * Returns true after a restart, while a replica that may have more data than we has not synchronized yet.
+ * `refusedCount` replicas are not waited for.
+ */
+export function awaitsReplicas(context: ClusterContext, refusedCount = 0): boolean {
   const { electorate, handOver, health, myself, state, nowMs } = context;
   if (!electorate.yieldsToReplicaAhead) return false;
   if (!handOver.isPossible || myself.isReplica || state.sharedHistory === "") return false;
@@ -79,7 +89,9 @@ export function awaitsReplicas(context: ClusterContext): boolean {
   const excluded = NodeFlag.noFailover | (handOver.hasLostData ? 0 : NodeFlag.fail);
   const expected = myself.replicas.filter((replica) => !replica.is(excluded));
   const waitMs = handOver.hasLostData ? replicaWaitAfterLossMsMax : replicaWaitMsMax;
-  return handOver.syncCount < expected.length && nowMs - health.firstCheckMs < waitMs;
+  return (
+    handOver.syncCount + refusedCount < expected.length && nowMs - health.firstCheckMs < waitMs
+  );
 }
 
 /** Returns true on the first box of a small site if it has loaded an append-only file that shows no sign of damage. */
@@ -123,8 +135,9 @@ export function isHandingOver(context: ClusterContext): boolean {
 
 /** Returns true while the replica that has begun the hand-over may be far behind another one that has not asked yet. */
 function awaitsOtherReplicas(context: ClusterContext): boolean {
-  const { site, myself, hasIntactFiles } = context;
-  return site !== null && !hasIntactFiles && myself.replicas.length > 1 && awaitsReplicas(context);
+  const { site, myself, hasIntactFiles, handOver } = context;
+  if (site === null || hasIntactFiles || myself.replicas.length < 2) return false;
+  return awaitsReplicas(context, handOver.refusedAddresses.size);
 }
 
 /** Returns true while this primary hands over, and lets its replicas be elected. */

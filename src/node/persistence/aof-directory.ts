@@ -139,11 +139,10 @@ export class AofDirectory {
     const { appendFiles } = this.modules;
     const names = appendFiles.list(this.path);
     if (typeof names === "string") return undefined;
-    // A first start that was interrupted leaves only a base file and an empty incremental file.
-    const written = numberedFiles(names, this.fileName).increments.find(
-      (entry) => appendFiles.size(this.pathOf(entry)) > 0,
-    );
-    if (written === undefined) return undefined;
+    const { bases, increments } = numberedFiles(names, this.fileName);
+    const written = increments.find((entry) => appendFiles.size(this.pathOf(entry)) > 0);
+    // An interrupted first start has written no commands, and an interrupted first rewrite no base file.
+    if (written === undefined || bases.length === 0) return undefined;
     const line = `The AOF manifest file ${this.manifestPath} is missing or lists no files, but ${written.name} has data.`;
     return { lines: [line], damaged: "aof" };
   }

@@ -71,9 +71,9 @@ export class AofStart {
 
   /**
    * Loads the append-only file. Returns false if there is none; the caller then loads the RDB file and calls `create`.
-   * `done` receives a fault if the process must exit.
+   * `done` receives a fault if the process must exit. Beside a restored RDB file, a lost manifest is no fault.
    */
-  load(done: (fault: Fault) => void): boolean {
+  load(done: (fault: Fault) => void, hasRestoredRdb = false): boolean {
     const { directory, node, log } = this;
     const fault = directory.read(true) ?? directory.upgrade();
     if (fault !== undefined) {
@@ -81,7 +81,7 @@ export class AofStart {
       return true;
     }
     if (directory.isEmpty) {
-      const loss = directory.findLostManifest();
+      const loss = hasRestoredRdb ? undefined : directory.findLostManifest();
       if (loss !== undefined) done(loss);
       return loss !== undefined;
     }

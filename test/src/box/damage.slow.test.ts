@@ -1,6 +1,7 @@
 /** A real node of a site with damaged files. */
 import { afterEach, expect, test } from "bun:test";
 import {
+  appendFileSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -97,6 +98,21 @@ test("a node without its manifest does not start empty, and the named command re
   const repair = command.toSpliced(-1, 0, "--fix");
   expect(Bun.spawnSync(repair, { stdin: Buffer.from("y\n") }).exitCode).toBe(0);
   expect(await ask(place, "DBSIZE")).toEqual([3]);
+});
+
+test("the files of an interrupted first rewrite are no damage", async () => {
+  const place = await nodeWith(3, newFolder(), "save 60 1");
+  mkdirSync(join(place.directory, "appendonlydir"));
+  writeFileSync(join(place.directory, INCREMENT), "*1\r\n$4\r\nPING\r\n");
+  appendFileSync(join(place.directory, "redis.conf"), "appendonly yes\n");
+  expect(await ask(place, "DBSIZE")).toEqual([3]);
+});
+
+test("a restored RDB file wins over files without a manifest", async () => {
+  const [backup, place] = await Promise.all([nodeWith(2, newFolder(), "save 60 1"), nodeWith(3)]);
+  rmSync(join(place.directory, MANIFEST));
+  renameSync(join(backup.directory, "dump.rdb"), join(place.directory, "dump.rdb"));
+  expect(await ask(place, "DBSIZE")).toEqual([2]);
 });
 
 test("a node whose folder of append-only files is deleted writes it again", async () => {

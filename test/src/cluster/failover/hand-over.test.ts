@@ -39,8 +39,9 @@ function overtaken(hasLostData: boolean) {
   const asksWithin = (ms: number): boolean => {
     let hasAsked = false;
     for (let passedMs = 0; passedMs < ms; passedMs += 100) {
-      teller.pong(replica);
-      hasAsked ||= JSON.stringify(teller.wait(100)).includes(`"type":"fail","nodeId":"${me}"`);
+      for (const id of [replica, rival]) teller.pong(id);
+      const effects = JSON.stringify(teller.wait(100));
+      hasAsked ||= effects.includes(`"type":"fail","nodeId":"${me}"`);
     }
     return hasAsked;
   };
@@ -64,6 +65,15 @@ test("its wait for the other replica ends, and takes no time from the election",
   expect(asksWithin(replicaWaitAfterLossMsMax - 1000)).toBe(false);
   expect(asksWithin(2000)).toBe(true);
   expect(teller.core.queries.isHandingOver).toBe(true);
+});
+
+test("refused replicas do not shorten the wait before a damaged primary serves", () => {
+  const { teller, asksWithin } = overtaken(true);
+  teller.handle({ kind: "replicaRefused", replica: "two:1" });
+  asksWithin(replicaWaitAfterLossMsMax - 1000);
+  expect(teller.core.queries.state).toBe("fail");
+  asksWithin(2000);
+  expect(teller.core.queries.state).toBe("ok");
 });
 
 function firstOfTwo({ hasLostData = false, hasLog = true, isAlone = false, isSoleVoter = true }) {
