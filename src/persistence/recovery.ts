@@ -129,6 +129,8 @@ const shortenedText = (part: string): string =>
 const isWrittenAgain = (print: DataPrint | undefined, stop: Stop | undefined): boolean =>
   print !== undefined && stop !== undefined && print.modifiedMs > stop.timeMs;
 
+export const replacedRdbCase = "RDB file replaced";
+
 const cases: readonly Case[] = [
   {
     // A node saves a term in nodes.conf before it stores any data of that term. If the append-only file fails its
@@ -156,7 +158,7 @@ const cases: readonly Case[] = [
   {
     // A changed RDB file indicates a restore only if the append-only file is unchanged. A fault that truncated the
     // append-only file may have truncated the RDB file too.
-    name: "RDB file replaced",
+    name: replacedRdbCase,
     kind: "restoredRdb",
     applies: ({ stop, rdb, isOtherLog }) =>
       stop !== undefined && !isOtherLog && rdb !== undefined && rdb.digest !== stop.rdb,

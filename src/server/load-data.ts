@@ -2,7 +2,7 @@ import { systemErrorText } from "../io/system-error.ts";
 import type { Node } from "../node/node.ts";
 import type { SavedHistory } from "../node/persistence/header.ts";
 import type { StartFault } from "../persistence/fault.ts";
-import { isRestore } from "../persistence/recovery.ts";
+import { isRestore, replacedRdbCase } from "../persistence/recovery.ts";
 import { reportFault } from "./damage.ts";
 import type { DataServices } from "./data-services.ts";
 
@@ -105,10 +105,13 @@ export function loadDataset(
     if (fault === undefined) node.cluster?.onFilesLoaded();
     done(fault, history, hasFile);
   };
-  const isRestoredRdb = node.cluster?.startFiles.inspect().kind === "restoredRdb";
+  const worth = node.cluster?.startFiles.inspect();
+  const isRestoredRdb = worth?.kind === "restoredRdb";
+  // A later modification time alone may also come from a copy of the folder that has left out the manifest.
+  const hasOtherRdb = worth?.caseName === replacedRdbCase;
   const outdatesLog = isOn && isRestoredRdb && dataFiles.describe("aof") !== undefined;
   const onLogLoaded = (fault: StartFault | undefined): void => finish(fault, null, true);
-  if (isOn && !outdatesLog && appendOnly.start.load(onLogLoaded, isRestoredRdb)) return;
+  if (isOn && !outdatesLog && appendOnly.start.load(onLogLoaded, hasOtherRdb)) return;
   persistence.load((fault, history) => {
     const { hasFile } = persistence;
     if (fault !== undefined && outdatesLog)

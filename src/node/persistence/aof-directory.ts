@@ -141,7 +141,7 @@ export class AofDirectory {
     if (typeof names === "string") return undefined;
     const { bases, increments } = numberedFiles(names, this.fileName);
     const written = increments.find((entry) => appendFiles.size(this.pathOf(entry)) > 0);
-    // An interrupted first start has written no commands, and an interrupted first rewrite no base file.
+    // A first start may be interrupted before any command is written, and a first rewrite before its base file is.
     if (written === undefined || bases.length === 0) return undefined;
     const line = `The AOF manifest file ${this.manifestPath} is missing or lists no files, but ${written.name} has data.`;
     return { lines: [line], damaged: "aof" };

@@ -8,6 +8,7 @@ import {
   renameSync,
   rmSync,
   symlinkSync,
+  utimesSync,
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
@@ -92,6 +93,9 @@ test("the named command repairs an append-only file, and the next start clears t
 
 test("a node without its manifest does not start empty, and the named command restores it", async () => {
   const place = await nodeWith(3);
+  await ask(place, "SAVE");
+  // A copy of the folder gives the RDB file a new time, which must not make it a restore.
+  utimesSync(join(place.directory, "dump.rdb"), new Date(), new Date(Date.now() + 5000));
   rmSync(join(place.directory, MANIFEST));
   const command = commandOf(await failedStart(place));
   expect(String(Bun.spawnSync(command).stdout)).toContain("Use the --fix option");
