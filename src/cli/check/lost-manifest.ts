@@ -30,8 +30,9 @@ export function restoreManifest(path: string, fix: boolean): boolean {
   const manifest: AofManifest = { ...emptyManifest, base, increments };
   const first = increments[0]?.sequence ?? 0;
   if (bases.length > 1 || increments.some(({ sequence }, at) => sequence !== first + at)) {
+    const found = [...bases, ...increments].map(({ name }) => name).join(", ");
     printLine(
-      `The manifest is lost, and these files do not form one log: ${[...bases, ...increments].map(({ name }) => name).join(", ")}.\n` +
+      `The manifest is lost, and these files do not form one log: ${found}.\n` +
         "Move all files away but the newest base file and the incremental files that were written with it or later. " +
         "Then run this command again.",
     );

@@ -14,8 +14,8 @@
  * damaged, so any replica with a higher offset is ahead, whatever its history. A replica is also ahead if its history
  * is a successor of the stored ID, because our whole data folder is then an old copy.
  *
- * Damaged files cannot show whether the first replica that asks is a current one. So a primary of a site with such files
- * waits for its other replicas, too, before it reports itself as failed.
+ * Damaged files cannot show whether the first replica that asks is a current one. So a primary of a site with such
+ * files waits for its other replicas, too, before it reports itself as failed.
  *
  * The first box of a small site hands over only if its files are damaged or old. After an ordinary crash it keeps its
  * slots, as a single box would, because the site would stop if the second box took over and then failed.

@@ -143,8 +143,8 @@ export class AofDirectory {
     const written = increments.find((entry) => appendFiles.size(this.pathOf(entry)) > 0);
     // A first start may be interrupted before any command is written, and a first rewrite before its base file is.
     if (written === undefined || bases.length === 0) return undefined;
-    const line = `The AOF manifest file ${this.manifestPath} is missing or lists no files, but ${written.name} has data.`;
-    return { lines: [line], damaged: "aof" };
+    const loss = `The AOF manifest file ${this.manifestPath} is missing or lists no files`;
+    return { lines: [`${loss}, but ${written.name} has data.`], damaged: "aof" };
   }
 
   private adopt(manifest: AofManifest, text: string): void {

@@ -282,7 +282,7 @@ export class AppendOnly implements StartedLog {
     return this.positions !== undefined || this.node.configuration.get("cluster-bus-site") !== "";
   }
 
-  /** Checks whether another program has removed, replaced or truncated the files. If so, abandons them and returns true. */
+  /** If another program has removed, replaced or truncated the files, abandons them and returns true. */
   private abandonChangedFiles(): boolean {
     if (!this.watchesFiles || !this.isCurrent) return false;
     if (this.writer?.isInPlace() && this.directory.hasAllFiles()) return false;

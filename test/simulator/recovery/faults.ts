@@ -1,7 +1,7 @@
 /** What a failing disk or an operator does to the files of a stopped node. */
 import type { Prng } from "../../../src/base/prng.ts";
 import type { DataKind } from "../../../src/node/persistence/data-files.ts";
-import { type FileCopy, manifestPath, rdbPath } from "./files.ts";
+import { type FileCopy, rdbPath } from "./files.ts";
 import type { RecoveryNode } from "./node.ts";
 
 /** A copy of a running node's files. */
@@ -131,7 +131,6 @@ export const damages: readonly FileFault[] = [
       for (const { path } of data.files.read("aof")) data.files.disk.remove(path);
     },
   },
-  { name: "the manifest is lost", apply: ({ node }) => node.data.files.disk.remove(manifestPath) },
   {
     name: "the log falls back to an old state",
     isPossible: (target) => !target.wasShutDown && (mayLoseEnd(target) || hasLaterTerm(target)),

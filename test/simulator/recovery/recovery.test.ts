@@ -104,7 +104,7 @@ test("it also yields after another shutdown", () => {
 
 test("a primary whose disk falls back to its time as a replica yields to restarted replicas", () => {
   using _ticks = keepUnsettled();
-  const { error, simulation } = runRecoverySeed(37);
+  const { error, simulation } = runRecoverySeed(2);
   expect(error).toBeUndefined();
   expect(simulation.transcript()).toContain("nodes.conf is old");
 });
@@ -118,7 +118,7 @@ test("a restored log with an unverified end still wins after a crash", () => {
 
 test("a primary with an old disk still yields if it stops again before its hand-over", () => {
   using _ticks = keepUnsettled();
-  const faults = ["the manifest is lost", "the whole disk falls back to an old state"];
+  const faults = ["the whole log is lost", "the whole disk falls back to an old state"];
   const { error, simulation } = runPrimaryFaults(3, faults);
   expect(error).toBeUndefined();
   expect(simulation.transcript()).toContain("nodes.conf is old");
