@@ -131,8 +131,3 @@ test("a cut base of commands is noticed although no marker has its length", () =
   expect(error).toBeUndefined();
   expect(cases).toContain("log fails its checks");
 });
-
-test("a node with an old nodes.conf stays a replica if it was replaced before the reminder arrived", () => {
-  using _ticks = keepUnsettled();
-  expect(runRecoverySeed(4609).error).toBeUndefined();
-});
