@@ -185,7 +185,9 @@ describe("appendonly is switched on", () => {
         async (client) => {
           await delaySaves(client, 50_000);
           await send(client, ["DEBUG", "POPULATE", 2000], [command], switchOn, ["INCR", "a"]);
-          expect(String(await client.call("SHUTDOWN"))).toContain("Errors trying to SHUTDOWN");
+          // During BGSAVE, a shutdown writes the file itself (`first-rewrite.slow.test.ts`).
+          if (command === "BGREWRITEAOF")
+            expect(String(await client.call("SHUTDOWN"))).toContain("Errors trying to SHUTDOWN");
           await delaySaves(client, 0);
           await untilRewritten(client);
           await client.must("INCR", "a");
