@@ -294,20 +294,30 @@ export class SlotMigrations {
     name: string,
     ranges: readonly SlotRange[],
   ): string | undefined {
-    const { core, slotDeletions } = this.cluster;
+    const { core, slotDeletions, node } = this.cluster;
     const { queries } = core;
     if (!queries.isPrimary) return "ERR This node is a replica";
     const slots = slotsOf(ranges);
+    // A replica that restarts and takes over no longer knows that the keys of an interrupted import are copies. In a
+    // site, nobody would delete them and they would block the migration for ever, so they are set aside.
+    const strays = slots.filter(
+      (slot) => !this.copies.has(slot) && slotDeletions.countKeys(slot) > 0,
+    );
     for (const slot of slots) {
       if (queries.ownerOf(slot) !== sourceId)
         return `ERR Slot ${slot} is not served by ${sourceId}`;
-      if (!this.copies.has(slot) && slotDeletions.countKeys(slot) > 0) {
-        return `ERR Slot ${slot} already has keys on the target node`;
-      }
     }
+    if (strays.length > 0 && !node.persistence.setsAside)
+      return `ERR Slot ${strays[0]} already has keys on the target node`;
     const requested = this.jobs.find((job) => job.name === name && job.operation === "IMPORT");
     if (requested !== undefined && requested.state !== "connecting") {
       return `ERR The migration has ended: ${requested.message}`;
+    }
+    if (strays.length > 0) {
+      node.persistence.keepPresentFiles(
+        "A migration replaces keys that this node had in slots of another node",
+      );
+      this.cluster.admin({ kind: "dropSlots", slots: strays });
     }
     this.endImportsOf(slots);
     const facts = { name, operation: "IMPORT", ranges, sourceId, targetId: queries.myId } as const;
