@@ -83,14 +83,13 @@ export class DiskDataFiles implements DataFiles {
     });
   }
 
-  keep(why: string, isLogGrowing = false): void {
+  keep(why: string, isLogGrowing = false): boolean {
     const { configuration, log, aside } = this;
     if (aside !== undefined) {
       const pathsOf = (kind: DataKind): readonly string[] =>
         attempt(() => this.pathsOf(kind)) ?? [];
       const logs = configuration.get("appendonly") ? pathsOf("aof") : [];
-      aside.keepFiles(why, [...logs, ...pathsOf("rdb")], logs.at(-1), isLogGrowing);
-      return;
+      return aside.keepFiles(why, [...logs, ...pathsOf("rdb")], logs.at(-1), isLogGrowing);
     }
     for (const kind of configuration.get("appendonly")
       ? (["aof", "rdb"] as const)
@@ -110,6 +109,7 @@ export class DiskDataFiles implements DataFiles {
         failure === undefined ? `is kept as ${kept}` : `cannot be kept as ${kept}: ${failure}`;
       log.warning(`${why}. ${name} will be replaced, and ${outcome}.`);
     }
+    return false;
   }
 
   retireAppendOnly(): string | undefined {

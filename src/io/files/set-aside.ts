@@ -83,16 +83,19 @@ export class SetAside {
     }
   }
 
-  /** Keeps these files as hard links. `log` is the last append-only file, and `isGrowing` says that it stays in use. */
-  keepFiles(why: string, paths: readonly string[], log?: string, isGrowing = false): void {
+  /**
+   * Keeps these files as hard links, and returns true if that has succeeded. `log` is the last append-only file, and
+   * `isGrowing` says that it stays in use.
+   */
+  keepFiles(why: string, paths: readonly string[], log?: string, isGrowing = false): boolean {
     const growing = isGrowing ? log : undefined;
     const length = log === undefined ? 0 : logLengthOf(log);
     const hasThem = (entry: AsideEntry): boolean =>
       entry.isComplete &&
       (endOf(entry)?.length ?? 0) === length &&
       paths.every((each) => isSameFile(each, join(toByteText(entry.path), each)));
-    if (paths.length === 0) return;
-    if (growing === undefined && this.entriesOf("data").some(hasThem)) return;
+    if (paths.length === 0) return false;
+    if (growing === undefined && this.entriesOf("data").some(hasThem)) return true;
     const bytes = paths.reduce((sum, path) => sum + sizeOf(path), 0);
     const reason = log === undefined ? why : `${why}. The data ends at byte ${length} of ${log}`;
     const copiedBytes = isGrowing ? length : 0;
@@ -105,9 +108,10 @@ export class SetAside {
       }
       for (const folder of folders) syncDirectory(folder);
     });
-    if (entry === undefined || growing === undefined) return;
+    if (entry === undefined || growing === undefined) return entry !== undefined;
     const link = join(entry, growing);
     inBackground(detach(link, length), (failure) => this.warnIfUncut(link, length, failure));
+    return true;
   }
 
   /** Keeps these commands, which are at most `bytes` long in all. */

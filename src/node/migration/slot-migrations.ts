@@ -307,16 +307,15 @@ export class SlotMigrations {
       if (queries.ownerOf(slot) !== sourceId)
         return `ERR Slot ${slot} is not served by ${sourceId}`;
     }
-    if (strays.length > 0 && !node.persistence.setsAside)
-      return `ERR Slot ${strays[0]} already has keys on the target node`;
     const requested = this.jobs.find((job) => job.name === name && job.operation === "IMPORT");
     if (requested !== undefined && requested.state !== "connecting") {
       return `ERR The migration has ended: ${requested.message}`;
     }
     if (strays.length > 0) {
-      node.persistence.keepPresentFiles(
-        "A migration replaces keys that this node had in slots of another node",
-      );
+      const { persistence } = node;
+      const why = "A migration replaces keys that this node had in slots of another node";
+      if (!persistence.setsAside || !persistence.keepPresentFiles(why))
+        return `ERR Slot ${strays[0]} already has keys on the target node`;
       this.cluster.admin({ kind: "dropSlots", slots: strays });
     }
     this.endImportsOf(slots);

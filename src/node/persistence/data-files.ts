@@ -20,9 +20,9 @@ export interface DataFiles {
   /**
    * Preserves the data files in the box's folder or, outside a site, as `<name>.replaced`. Logs their location together
    * with `why`. Does nothing if these files have already been preserved. `isLogGrowing` means that the node will append
-   * further commands, which the copy must not get.
+   * further commands, which the copy must not get. Returns true only if the files are now in the box's folder.
    */
-  keep(why: string, isLogGrowing?: boolean): void;
+  keep(why: string, isLogGrowing?: boolean): boolean;
   /** Moves the append-only file to `<name>.before-restore`. Returns the reason if that fails. */
   retireAppendOnly(): string | undefined;
 }

@@ -351,11 +351,15 @@ export class Persistence {
     return this.modules.dataFiles.setsAside === true;
   }
 
-  /** Keeps the data files as they are now, although the node goes on writing to them. */
-  keepPresentFiles(why: string): void {
+  /**
+   * Keeps the data files as they are now, although the node goes on writing to them. Returns true if all data has been
+   * set aside.
+   */
+  keepPresentFiles(why: string): boolean {
+    const { appendOnly, dataFiles } = this.modules;
     this.node.journal.take();
-    this.modules.appendOnly.writer?.syncNow();
-    this.modules.dataFiles.keep(why, true);
+    const isComplete = appendOnly.writer?.syncNow() === true && appendOnly.isCurrent;
+    return dataFiles.keep(why, true) && isComplete;
   }
 
   /** Keeps a copy of the data files, which are about to be replaced. `why` is a sentence for the log. */

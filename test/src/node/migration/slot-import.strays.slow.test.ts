@@ -10,16 +10,18 @@ import { here } from "../../../support/servers/member.ts";
 import { until } from "../../../support/servers/server.ts";
 
 test.each([
-  ["in a site, they are set aside", true],
-  ["elsewhere, the migration is refused", false],
-])("%s", async (_, isInSite) => {
+  ["in a site, they are set aside", true, "yes"],
+  ["if no file has them, the migration is refused", true, "no"],
+  ["outside a site, it is always refused", false, "yes"],
+])("%s", async (_, isInSite, appendonly) => {
+  const isKept = isInSite && appendonly === "yes";
   await using stack = new AsyncDisposableStack();
   const home = mkdtempSync(join(tmpdir(), "atoll-strays-"));
   stack.defer(() => rmSync(home, { recursive: true }));
   const place = isInSite ? { ...here, wrapper: ["env", `${ASIDE_VARIABLE}=${home}`] } : here;
   const cluster = await TestCluster.start({
     kinds: ["atoll", "atoll"],
-    args: ["--appendonly", "yes"],
+    args: ["--appendonly", appendonly],
     places: [here, place],
   });
   stack.defer(() => cluster.stop());
@@ -35,8 +37,8 @@ test.each([
   await source.must("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", target.id);
   const job = async () => String(await source.must("CLUSTER", "GETSLOTMIGRATIONS"));
   await until(async () => /state,(success|failed)/.test(await job()), 30_000);
-  expect(await job()).toContain(isInSite ? "success" : "already has keys on the target node");
+  expect(await job()).toContain(isKept ? "success" : "already has keys on the target node");
   const keys = await target.must("CLUSTER", "GETKEYSINSLOT", slot, 10);
-  expect(keys).toEqual([isInSite ? "{n}real" : "{n}stray"]);
-  expect(readdirSync(home).length > 0).toBe(isInSite);
+  expect(keys).toEqual([isKept ? "{n}real" : "{n}stray"]);
+  expect(readdirSync(home).length > 0).toBe(isKept);
 });
