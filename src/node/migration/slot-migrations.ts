@@ -312,9 +312,8 @@ export class SlotMigrations {
       return `ERR The migration has ended: ${requested.message}`;
     }
     if (strays.length > 0) {
-      const { persistence } = node;
       const why = "A migration replaces keys that this node had in slots of another node";
-      if (!persistence.setsAside || !persistence.keepPresentFiles(why))
+      if (!node.persistence.setAllDataAside(why))
         return `ERR Slot ${strays[0]} already has keys on the target node`;
       this.cluster.admin({ kind: "dropSlots", slots: strays });
     }

@@ -376,10 +376,16 @@ export class AofDirectory {
   /** Returns false if a file is missing, or has shrunk since its size was noted. */
   hasAllFiles(): boolean {
     if (this.isSaving) return true;
-    const { manifest, sizes: before } = this.seen;
-    if (manifest !== this.manifest) before.delete(this.manifestPath);
+    const { seen } = this;
+    const before = seen.sizes;
+    if (seen.manifest !== this.manifest) before.delete(this.manifestPath);
     this.noteSizes();
-    return [...this.seen.sizes].every(([path, size]) => size >= Math.max(0, before.get(path) ?? 0));
+    const hasAll = [...this.seen.sizes].every(
+      ([path, size]) => size >= Math.max(0, before.get(path) ?? 0),
+    );
+    // The next caller must get the same answer.
+    if (!hasAll) this.seen = seen;
+    return hasAll;
   }
 
   /**

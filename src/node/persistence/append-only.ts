@@ -282,10 +282,14 @@ export class AppendOnly implements StartedLog {
     return this.positions !== undefined || this.node.configuration.get("cluster-bus-site") !== "";
   }
 
+  /** Returns false if another program has removed, replaced or truncated one of the files. */
+  areFilesInPlace(): boolean {
+    return this.writer?.isInPlace() === true && this.directory.hasAllFiles();
+  }
+
   /** If another program has removed, replaced or truncated the files, abandons them and returns true. */
   private abandonChangedFiles(): boolean {
-    if (!this.watchesFiles || !this.isCurrent) return false;
-    if (this.writer?.isInPlace() && this.directory.hasAllFiles()) return false;
+    if (!this.watchesFiles || !this.isCurrent || this.areFilesInPlace()) return false;
     this.directory.markVoid();
     this.node.log.warning(
       "Another program has removed or replaced an append-only file. Rewriting it.",

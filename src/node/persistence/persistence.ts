@@ -351,15 +351,24 @@ export class Persistence {
     return this.modules.dataFiles.setsAside === true;
   }
 
-  /**
-   * Keeps the data files as they are now, although the node goes on writing to them. Returns true if all data has been
-   * set aside.
-   */
-  keepPresentFiles(why: string): boolean {
-    const { appendOnly, dataFiles } = this.modules;
+  /** Keeps the data files as they are now, although the node goes on writing to them. */
+  keepPresentFiles(why: string): void {
+    this.syncFiles();
+    this.modules.dataFiles.keep(why, true);
+  }
+
+  /** Sets all data aside and returns true, or else makes no entry. An incomplete one would displace earlier entries. */
+  setAllDataAside(why: string): boolean {
+    return this.setsAside && this.syncFiles() && this.modules.dataFiles.keep(why, true);
+  }
+
+  /** Returns true if the append-only files now have all data. */
+  private syncFiles(): boolean {
+    const { appendOnly } = this.modules;
     this.node.journal.take();
-    const isComplete = appendOnly.writer?.syncNow() === true && appendOnly.isCurrent;
-    return dataFiles.keep(why, true) && isComplete;
+    return (
+      appendOnly.writer?.syncNow() === true && appendOnly.isCurrent && appendOnly.areFilesInPlace()
+    );
   }
 
   /** Keeps a copy of the data files, which are about to be replaced. `why` is a sentence for the log. */

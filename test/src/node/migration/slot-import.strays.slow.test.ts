@@ -10,18 +10,19 @@ import { here } from "../../../support/servers/member.ts";
 import { until } from "../../../support/servers/server.ts";
 
 test.each([
-  ["in a site, they are set aside", true, "yes"],
-  ["if no file has them, the migration is refused", true, "no"],
-  ["outside a site, it is always refused", false, "yes"],
-])("%s", async (_, isInSite, appendonly) => {
-  const isKept = isInSite && appendonly === "yes";
+  ["in a site, they are set aside", true, "whole"],
+  ["if no file has them, the migration is refused", true, "off"],
+  ["it is also refused if the append-only file has just been deleted", true, "deleted"],
+  ["outside a site, it is always refused", false, "whole"],
+])("%s", async (_, isInSite, log) => {
+  const isKept = isInSite && log === "whole";
   await using stack = new AsyncDisposableStack();
   const home = mkdtempSync(join(tmpdir(), "atoll-strays-"));
   stack.defer(() => rmSync(home, { recursive: true }));
   const place = isInSite ? { ...here, wrapper: ["env", `${ASIDE_VARIABLE}=${home}`] } : here;
   const cluster = await TestCluster.start({
     kinds: ["atoll", "atoll"],
-    args: ["--appendonly", appendonly],
+    args: ["--appendonly", log === "off" ? "no" : "yes"],
     places: [here, place],
   });
   stack.defer(() => cluster.stop());
@@ -29,10 +30,15 @@ test.each([
   const [source, target] = [cluster.member(0), cluster.member(1)];
   const slot = hashSlot("n");
   await source.must("SET", "{n}real", 1);
+  await target.must("SAVE");
   await target.must("CLUSTER", "SETSLOT", slot, "IMPORTING", source.id);
   await target.must("ASKING");
   await target.must("SET", "{n}stray", 1);
   await target.must("CLUSTER", "SETSLOT", slot, "STABLE");
+  if (log === "deleted") {
+    const [, directory] = await target.must("CONFIG", "GET", "dir");
+    rmSync(join(directory, "appendonlydir"), { recursive: true });
+  }
 
   await source.must("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", target.id);
   const job = async () => String(await source.must("CLUSTER", "GETSLOTMIGRATIONS"));

@@ -24,7 +24,7 @@ test.each([
   const directory = watch(sizes);
   if (isNew) directory.manifest = withIncrement(directory.manifest, { name: "next", sequence: 1 });
   sizes[name] = 20;
-  expect(directory.hasAllFiles()).toBe(expected);
+  expect([directory.hasAllFiles(), directory.hasAllFiles()]).toEqual([expected, expected]);
 });
 
 test.each([
