@@ -97,6 +97,8 @@ export class ClusterRuntime implements BusEvents {
   private readonly duringScript: DuringScript;
   private handling = false;
   private handledKind: ClusterEvent["kind"] = "start";
+  /** The slots that other nodes have taken before their keys were loaded. Undefined after the first load. */
+  private lostWhileLoading: Set<number> | undefined = new Set();
   private adminReply: AdminReply | undefined;
   private lastTickMs = 0;
   private owesTick = false;
@@ -265,6 +267,7 @@ export class ClusterRuntime implements BusEvents {
   /** Called after the data set was loaded from disk: reports which slots contain keys. */
   onDataLoaded(): void {
     const slotsWithKeys: number[] = [];
+    const lost = this.takeLostSlots();
     const { engine } = this.node;
     const { copies, leftovers, primaryMoves } = this.migrations;
     if (this.core.queries.isPrimary) {
@@ -275,7 +278,8 @@ export class ClusterRuntime implements BusEvents {
     // Skip the scan of all slots if there are no keys. It would take a tenth of an empty node's startup time.
     const hasKeys = !engine.isEmpty;
     for (let slot = 0; hasKeys && slot < SLOT_COUNT; slot++) {
-      if (engine.slots.countKeys(slot) > 0 && !copies.has(slot)) slotsWithKeys.push(slot);
+      if (engine.slots.countKeys(slot) > 0 && !copies.has(slot) && !lost.has(slot))
+        slotsWithKeys.push(slot);
     }
     const hasLostData = isLoss(this.startFiles.worth.kind);
     this.dispatch({ kind: "dataLoaded", slotsWithKeys, hasLostData });
@@ -285,6 +289,17 @@ export class ClusterRuntime implements BusEvents {
     if (this.isInSite && point !== undefined)
       this.node.replication.vouchForFile({ ...point, offset: point.offset || Number(hasKeys) });
     if (this.core.queries.hasOpenSlots || this.saved.copiedSlots.length > 0) leftovers.deleteSoon();
+    if (lost.size === 0) return;
+    this.keepLostKeys([...lost]);
+    this.slotDeletions.add([...lost]);
+  }
+
+  /** Returns the slots whose keys must be deleted after the load. A replica leaves that to its primary. */
+  private takeLostSlots(): ReadonlySet<number> {
+    const { queries } = this.core;
+    const slots = queries.isPrimary ? [...(this.lostWhileLoading ?? [])] : [];
+    this.lostWhileLoading = undefined;
+    return new Set(slots.filter((slot) => queries.ownerOf(slot) !== queries.myId));
   }
 
   // Events.
@@ -491,6 +506,10 @@ export class ClusterRuntime implements BusEvents {
         node.pauses.end("failover");
         return;
       case "deleteSlotKeys":
+        if (this.lostWhileLoading !== undefined) {
+          for (const slot of effect.slots) this.lostWhileLoading.add(slot);
+          return;
+        }
         // Redirect blocked clients before deleting the keys, so that readers of a stream learn that it has moved, not
         // that it was deleted.
         this.router.redirectBlocked(new Set(effect.slots));
