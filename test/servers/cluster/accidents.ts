@@ -133,10 +133,8 @@ async function moveSlots(cluster: TestCluster, random: Prng, isOver: () => boole
   while (!isOver()) {
     await randomMoment(random, 200);
     const nodes = (await cluster.runningMembers[0]?.clusterNodes().catch(() => [])) ?? [];
-    const count = ({ slots }: NodeLine): number =>
-      slots.reduce((sum, { first, last }) => sum + last - first + 1, 0);
     const primaries = nodes.filter(({ slots }) => slots.length > 0);
-    primaries.sort((left, right) => count(left) - count(right));
+    primaries.sort((left, right) => slotCount(left) - slotCount(right));
     const to = primaries[0];
     const from = primaries.at(-1);
     const source = cluster.runningMembers.find(({ id }) => id === from?.id);
@@ -197,6 +195,7 @@ export async function runAccidents(options: AccidentOptions): Promise<void> {
       });
       await moved;
       await cluster.untilOk(RECOVERS_WITHIN_MS);
+      if (mayMove) await mergeSplitShards(cluster);
       await untilAllReplicated(cluster);
       await untilAllWrite(clients, what);
       await writes.expectKept(what);
@@ -205,6 +204,27 @@ export async function runAccidents(options: AccidentOptions): Promise<void> {
     await Promise.all([writes?.stop(), ...clients.map((client) => client.stop())]);
     await cluster.stop();
   }
+}
+
+/**
+ * A primary that dies just as it gets slots may be replaced by a replica that has not heard of them. It then returns as
+ * a further primary with only those slots. A site merges such a shard by itself; here the test does, as an operator.
+ */
+async function mergeSplitShards(cluster: TestCluster): Promise<void> {
+  await until(async () => {
+    const owners = (await cluster.member(0).clusterNodes()).filter(({ slots }) => slots.length > 0);
+    if (owners.length <= SHARDS) return true;
+    const [smallest, next] = owners.sort((left, right) => slotCount(left) - slotCount(right));
+    const source = cluster.members.find(({ id }) => id === smallest!.id)!;
+    const ranges = smallest!.slots.flatMap(({ first, last }) => [first, last]);
+    await source.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", ...ranges, "NODE", next!.id);
+    await until(() => hasMoved(source), RECOVERS_WITHIN_MS);
+    return false;
+  }, RECOVERS_WITHIN_MS);
+}
+
+function slotCount({ slots }: NodeLine): number {
+  return slots.reduce((sum, { first, last }) => sum + last - first + 1, 0);
 }
 
 /** Waits until each primary has a replica again. If its own is gone, another one migrates. */
