@@ -197,6 +197,7 @@ export async function runAccidents(options: AccidentOptions): Promise<void> {
       await cluster.untilOk(RECOVERS_WITHIN_MS);
       if (mayMove) await mergeSplitShards(cluster);
       await untilAllReplicated(cluster);
+      await untilFilesAreCurrent(cluster);
       await untilAllWrite(clients, what);
       await writes.expectKept(what);
     }
@@ -234,6 +235,21 @@ function untilAllReplicated(cluster: TestCluster): Promise<void> {
     async (node) => {
       const fields = await node.fields("replication");
       return fields.get("role") === "slave" || fields.get("connected_slaves") !== "0";
+    },
+    RECOVERS_WITHIN_MS,
+  );
+}
+
+/**
+ * A replica may take over before it has rewritten its append-only file after a full synchronization. If its whole shard
+ * dies in that time, it starts with its older data, as Redis does.
+ */
+function untilFilesAreCurrent(cluster: TestCluster): Promise<void> {
+  return cluster.untilAll(
+    "the end of a rewrite",
+    async (node) => {
+      const info = String(await node.must("INFO", "replication", "persistence"));
+      return info.includes("role:slave") || !/aof_rewrite_(?:in_progress|scheduled):1/.test(info);
     },
     RECOVERS_WITHIN_MS,
   );
