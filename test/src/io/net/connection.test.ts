@@ -38,15 +38,15 @@ function tests(shared: Shared): void {
   });
 
   test("a long pipeline whose replies are read late", async () => {
-    const { client } = shared;
+    const client = await shared.server.connect();
     await client.call("SET", "wide", "w".repeat(10_000));
-    const replies = client.pipeline(Array.from({ length: 2000 }, () => ["GET", "wide"]));
+    // The buffers of a recent kernel can grow to 36 MiB.
+    const replies = client.pipeline(Array.from({ length: 4000 }, () => ["GET", "wide"]));
     client.pause();
-    const other = await shared.server.connect();
-    await until(async () => /omem=[1-9]/.test(String(await other.must("CLIENT", "LIST"))));
-    other.close();
+    await until(async () => /omem=[1-9]/.test(String(await shared.call("CLIENT", "LIST"))));
     client.resume();
     expect(new Set(await replies)).toEqual(new Set(["w".repeat(10_000)]));
+    client.close();
   });
 
   test("QUIT after a large reply", async () => {
