@@ -438,6 +438,11 @@ export const differences: readonly Difference[] = [
     ],
   },
   {
+    title: "COMMAND GETKEYS refuses a PFMERGE without a source, as in Redis 7.0",
+    from: later,
+    unsent: /^command getkeys(?:andflags)? pfmerge \S*$/,
+  },
+  {
     title: "COMMAND GETKEYS needs a command with an argument",
     from: later,
     unsent: /^command getkeys(?:andflags)? \S*$/,
