@@ -107,6 +107,9 @@ const filters: ReadonlyMap<string, Filter> = new Map([
   ["skipme", skipMe],
 ]);
 
+/** These filters take a list of values. */
+const ID_FILTERS: ReadonlySet<string> = new Set(["id", "not-id"]);
+
 const failure = (text: string): ReplyValue => error(latin1(`ERR ${text}`));
 
 /**
@@ -121,7 +124,7 @@ export function filterClients(call: BareCall, command: "list" | "kill"): Client[
   for (let at = 2; at < call.count; ) {
     const name = call.word(at++);
     if (at === call.count) return syntaxError;
-    if (name === "id" || name === "not-id") {
+    if (ID_FILTERS.has(name)) {
       const given = parseIds(call, at, command === "list" && name === "id");
       if (typeof given === "string") return failure(given);
       const named = new Set(given);
@@ -150,6 +153,6 @@ function parseIds(call: BareCall, first: number, isListed: boolean): number[] | 
   }
   const end = first + ids.length;
   const isComplete =
-    end === call.count || filters.has(call.word(end)) || call.word(end) === "not-id";
+    end === call.count || filters.has(call.word(end)) || ID_FILTERS.has(call.word(end));
   return ids.length > 0 && isComplete ? ids : "Invalid client ID";
 }

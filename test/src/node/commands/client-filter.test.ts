@@ -65,6 +65,7 @@ test.each([
   ["ID 4 0 1 1", "411"],
   ["ID 1 2 3 NOT-ID 1 TYPE normal", "2"],
   ["TYPE pubsub TYPE normal", "124"],
+  ["ID 1 2 ID 3", "3"],
   ["NOT-ID 1 NOT-ID 2 NOT-TYPE pubsub NOT-TYPE replica", "4"],
 ])("CLIENT LIST %s", (filters, ids) => expect(shared.listed(filters)).toBe(ids));
 
