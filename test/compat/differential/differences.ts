@@ -115,6 +115,8 @@ export const differences: readonly Difference[] = [
       [/\blistpack\b/, /\b(?:quicklist|hashtable|intset)\b/],
       [/\b(?:embstr|raw)\b/, /\bint\b/],
       [/\bhashtable\b/, /\blistpackex\b/],
+      // They choose a new sorted set's encoding by the number of arguments, which may repeat members.
+      [/\bskiplist\b/, /\blistpack\b/],
       [/^-ERR Not a quicklist/, /^\+Quicklist/],
       [/^\+Listpack/, /^-ERR Not a listpack/],
       // A small hash with expiring fields is a hash table in Valkey.
@@ -225,6 +227,12 @@ export const differences: readonly Difference[] = [
     replies: [[/ERR (?:value is not an integer|invalid expire time)/, /^(?:\$-1|_)\r|WRONGTYPE/m]],
   },
   {
+    title: "BITCOUNT checks the end before the unit, as Redis does",
+    from: valkey9,
+    on: /^bitcount (?:\S* ){3}(?!bit$|byte$)/,
+    replies: [[/^-ERR syntax error/, /^-ERR value is not an integer/]],
+  },
+  {
     title: "SORT reads an empty element as 0, and skips blanks before a number",
     from: later,
     on: /^sort(?:_ro)? /,
@@ -249,6 +257,8 @@ export const differences: readonly Difference[] = [
         String.raw`^(?:${shared}) .* fields .* (?:f?nx|f?xx|gt|lt|[ep]x(?:at)?|keepttl|persist)\b`,
         String.raw`^(?:hp?ttl|hp?expiretime|hpersist|hgetdel) \S* (?!fields )`,
         `^command getkeysandflags (?:${shared}) `,
+        // Valkey takes this key for the keyword.
+        "^hsetex fields ",
       ].join("|"),
     ),
   },
