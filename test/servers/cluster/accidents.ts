@@ -196,6 +196,8 @@ export async function runAccidents(options: AccidentOptions): Promise<void> {
       await moved;
       await cluster.untilOk(RECOVERS_WITHIN_MS);
       if (mayMove) await mergeSplitShards(cluster);
+      if (mayMove && accident === "one returns with an old nodes.conf")
+        await returnStrayReplica(cluster);
       await untilAllReplicated(cluster);
       await untilFilesAreCurrent(cluster);
       await untilAllWrite(clients, what);
@@ -222,6 +224,20 @@ async function mergeSplitShards(cluster: TestCluster): Promise<void> {
     await until(() => hasMoved(source), RECOVERS_WITHIN_MS);
     return false;
   }, RECOVERS_WITHIN_MS);
+}
+
+/**
+ * If all the slots in a node's old file have moved, it may follow their new owner, as in Redis 7.0 and Valkey 9.1. Its
+ * own primary then has no replica, and the test assigns one, as an operator would.
+ */
+async function returnStrayReplica(cluster: TestCluster): Promise<void> {
+  const nodes = await cluster.member(0).clusterNodes();
+  const replicasOf = ({ id }: NodeLine): NodeLine[] =>
+    nodes.filter(({ primaryId }) => primaryId === id);
+  const alone = nodes.find((node) => node.slots.length > 0 && replicasOf(node).length === 0);
+  const spareId = nodes.map(replicasOf).find((replicas) => replicas.length > 1)?.[0]?.id;
+  const spare = cluster.members.find(({ id }) => id === spareId);
+  if (alone !== undefined) await spare?.must("CLUSTER", "REPLICATE", alone.id);
 }
 
 function slotCount({ slots }: NodeLine): number {
