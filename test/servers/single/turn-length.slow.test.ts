@@ -12,7 +12,9 @@ import { startServer, type TestServer, until } from "../../support/servers/serve
 import { infoFields } from "../../support/servers/shared-server.ts";
 import { expectSlices, meterFields, turnsWith } from "../../support/servers/turns.ts";
 
-const elementCount = orSoak(400_000, 1_000_000);
+const elementCount = orSoak(600_000, 1_000_000);
+/** The elements of sorted sets and lists are freed several times faster, so it takes more of them to fill the slices. */
+const quickElementCount = 1_500_000;
 const perCommand = 5000;
 /** For each type, the command that adds elements and the arguments for one element. */
 const fillers: Readonly<
@@ -100,7 +102,8 @@ describe("large values are freed in slices", () => {
   async function fill(kind: string, key: string): Promise<void> {
     const [command, element] = fillers[kind] as (typeof fillers)[string];
     const words = element(0).split("$").length - 1;
-    for (let first = 0; first < elementCount; first += perCommand) {
+    const count = kind === "zset" || kind === "list" ? quickElementCount : elementCount;
+    for (let first = 0; first < count; first += perCommand) {
       const elements = Array.from({ length: perCommand }, (_, at) => element(first + at));
       const header = `*${2 + words * perCommand}\r\n${bulk(command)}${bulk(key)}`;
       client.send(header + elements.join(""));

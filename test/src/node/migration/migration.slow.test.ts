@@ -50,7 +50,7 @@ const migrateSlots: Move = async (source, target) => {
 
 for (const [kind, command, count, elementCount] of [
   ["set", "SADD", "SCARD", orSoak(300_000, 1_000_000)],
-  ["list", "RPUSH", "LLEN", 1_000_000],
+  ["list", "RPUSH", "LLEN", 2_000_000],
 ] as const) {
   test(`a ${kind} of ${elementCount} elements`, async () => {
     await cluster.callCluster("DEL", "big");
