@@ -3,10 +3,10 @@
  * stopped and continued, restarted together, with an old nodes.conf or at each other's addresses. After each one, the
  * nodes must agree, all clients must write again, and every write that a replica had confirmed must still exist.
  */
-import { copyFileSync } from "node:fs";
+import { copyFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Prng } from "../../../src/base/prng.ts";
-import type { NodeLine } from "../../../src/resp/node-lines.ts";
+import { type NodeLine, parseClusterNodes, type SlotRange } from "../../../src/resp/node-lines.ts";
 import { type ClusterMember, NODE_TIMEOUT_MS, TestCluster } from "../../support/cluster/cluster.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { randomMoment } from "../../support/run/time.ts";
@@ -50,6 +50,7 @@ const table = {
   },
   "one returns with an old nodes.conf": (world) => {
     const [node] = world.some(1);
+    world.withOldFile = node;
     return world.restart([node!], () => copyFileSync(oldFile(node!), ownFile(node!)));
   },
   "two swap their addresses": (world) => {
@@ -89,6 +90,9 @@ const ownFile = (node: ClusterMember): string => join(node.directory, "nodes.con
 const oldFile = (node: ClusterMember): string => join(node.directory, "old-nodes.conf");
 
 class World {
+  /** The node that has last returned with an old nodes.conf. */
+  withOldFile: ClusterMember | undefined;
+
   constructor(
     readonly cluster: TestCluster,
     private readonly random: Prng,
@@ -197,7 +201,7 @@ export async function runAccidents(options: AccidentOptions): Promise<void> {
       await cluster.untilOk(RECOVERS_WITHIN_MS);
       if (mayMove) await mergeSplitShards(cluster);
       if (mayMove && accident === "one returns with an old nodes.conf")
-        await returnStrayReplica(cluster);
+        await returnStrayReplica(cluster, world.withOldFile!);
       await untilAllReplicated(cluster);
       await untilFilesAreCurrent(cluster);
       await untilAllWrite(clients, what);
@@ -227,17 +231,26 @@ async function mergeSplitShards(cluster: TestCluster): Promise<void> {
 }
 
 /**
- * If all the slots in a node's old file have moved, it may follow their new owner, as in Redis 7.0 and Valkey 9.1. Its
- * own primary then has no replica, and the test assigns one, as an operator would.
+ * If the slots in a node's old file have moved, it may follow their new owner, as in Redis 7.0 and Valkey 9.1. Its own
+ * primary then has no replica, and the test assigns the node to it again, as an operator would. A node that follows a
+ * primary without any of those slots is left there, so that the run fails.
  */
-async function returnStrayReplica(cluster: TestCluster): Promise<void> {
+async function returnStrayReplica(cluster: TestCluster, stray: ClusterMember): Promise<void> {
   const nodes = await cluster.member(0).clusterNodes();
-  const replicasOf = ({ id }: NodeLine): NodeLine[] =>
-    nodes.filter(({ primaryId }) => primaryId === id);
-  const alone = nodes.find((node) => node.slots.length > 0 && replicasOf(node).length === 0);
-  const spareId = nodes.map(replicasOf).find((replicas) => replicas.length > 1)?.[0]?.id;
-  const spare = cluster.members.find(({ id }) => id === spareId);
-  if (alone !== undefined) await spare?.must("CLUSTER", "REPLICATE", alone.id);
+  const alone = nodes.find(
+    ({ id, slots }) => slots.length > 0 && !nodes.some(({ primaryId }) => primaryId === id),
+  );
+  if (alone === undefined || alone.id === stray.id) return;
+  const oldSlots = shardSlots(parseClusterNodes(readFileSync(oldFile(stray), "utf8")), stray.id);
+  const followsOldSlots = shardSlots(nodes, stray.id).some((range) =>
+    oldSlots.some((old) => old.first <= range.last && range.first <= old.last),
+  );
+  if (followsOldSlots) await stray.must("CLUSTER", "REPLICATE", alone.id);
+}
+
+function shardSlots(nodes: readonly NodeLine[], memberId: string): readonly SlotRange[] {
+  const primaryId = nodes.find(({ id }) => id === memberId)!.primaryId ?? memberId;
+  return nodes.find(({ id }) => id === primaryId)!.slots;
 }
 
 function slotCount({ slots }: NodeLine): number {
