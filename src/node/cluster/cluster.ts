@@ -12,7 +12,7 @@ import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import { tickMs } from "../../cluster/limits.ts";
 import { isRoutineEffect } from "../../cluster/membership/settled.ts";
 import { SETUP_FORMAT, SETUP_MODULE_ID } from "../../cluster/setup/messages.ts";
-import { isLoss } from "../../persistence/recovery.ts";
+import { isLoss, isRestore } from "../../persistence/recovery.ts";
 import type { Connect } from "../../resp/link.ts";
 import type { ShareReply, ShareRequest } from "../../resp/site-instructions.ts";
 import type { DataNode } from "../data-node.ts";
@@ -278,8 +278,9 @@ export class ClusterRuntime implements BusEvents {
     // Skip the scan of all slots if there are no keys. It would take a tenth of an empty node's startup time.
     const hasKeys = !engine.isEmpty;
     for (let slot = 0; hasKeys && slot < SLOT_COUNT; slot++) {
-      if (engine.slots.countKeys(slot) > 0 && !copies.has(slot) && !lost.has(slot))
-        slotsWithKeys.push(slot);
+      if (engine.slots.countKeys(slot) === 0 || copies.has(slot) || lost.has(slot)) continue;
+      if (this.isOutdated(slot)) lost.add(slot);
+      else slotsWithKeys.push(slot);
     }
     const hasLostData = isLoss(this.startFiles.worth.kind);
     this.dispatch({ kind: "dataLoaded", slotsWithKeys, hasLostData });
@@ -295,11 +296,23 @@ export class ClusterRuntime implements BusEvents {
   }
 
   /** Returns the slots whose keys must be deleted after the load. A replica leaves that to its primary. */
-  private takeLostSlots(): ReadonlySet<number> {
+  private takeLostSlots(): Set<number> {
     const { queries } = this.core;
     const slots = queries.isPrimary ? [...(this.lostWhileLoading ?? [])] : [];
     this.lostWhileLoading = undefined;
     return new Set(slots.filter((slot) => queries.ownerOf(slot) !== queries.myId));
+  }
+
+  /**
+   * Returns true when the keys that were loaded for this slot are left over from a time when we served it. That holds
+   * for a site's primary whose slots have all gone to others, unless an operator has put the files there. Marked as
+   * importing, the slot would stop the site's repairs, and `cluster fix` would copy the old keys over the current ones.
+   */
+  private isOutdated(slot: number): boolean {
+    const { queries } = this.core;
+    if (!this.isInSite || !queries.isPrimary || queries.ownSlotCount > 0) return false;
+    const { owner, importingFrom } = queries.slot(slot);
+    return owner === "other" && importingFrom === null && !isRestore(this.startFiles.worth.kind);
   }
 
   // Events.

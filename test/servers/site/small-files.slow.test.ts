@@ -2,7 +2,7 @@
  * Tests that every truncation and every flipped bit in the small files of a real site is either detected or harmless.
  */
 import { expect, test } from "bun:test";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../../src/base/attempt.ts";
 import { fromByteText, latin1 } from "../../../src/base/bytes/bytes.ts";
@@ -84,6 +84,35 @@ test(
     primary.box.start();
     const [{ node }] = ownersOf(await site.untilHealthy());
     expect(await node.must("GET", "key")).toBe("confirmed");
+  },
+  SITE_TIMEOUT_MS,
+);
+
+test(
+  "a former primary that has no slots when its load ends sets its keys aside, and becomes a replica",
+  async () => {
+    await using site = await TestSite.create({ args: ["--shards", "1"] });
+    await site.found();
+    const [{ node: former }] = ownersOf(await site.untilHealthy());
+    const formerId = await former.must("CLUSTER", "MYID");
+    await former.must("SET", "key", "old");
+    await former.untilStored();
+    await former.box.losePower();
+    const [{ node: heir }] = ownersOf(await site.untilServed());
+    await heir.must("SET", "key", "new");
+
+    // It learns this during its load if a flipped bit has changed its slots, so that it does not follow its heir.
+    const heirLine = /^.*myself.*$/m.exec(String(await heir.must("CLUSTER", "NODES")))[0];
+    const path = join(folderOf(former), "nodes.conf");
+    const text = readFileSync(path, "latin1")
+      .replace(new RegExp(`^(${formerId} .*) 0-16383`, "m"), "$1")
+      .replace(new RegExp(`^${heirLine.slice(0, 40)} .*`, "m"), heirLine.replace("myself,", ""));
+    writeFileSync(path, text, "latin1");
+    former.box.start();
+
+    const [{ node }] = ownersOf(await site.untilHealthy());
+    expect(await node.must("GET", "key")).toBe("new");
+    expect(existsSync(join(former.box.directory, `set-aside/${former.port}-data-1`))).toBe(true);
   },
   SITE_TIMEOUT_MS,
 );
