@@ -91,8 +91,9 @@ function sumNeighbours(series: Series, rule: Rule, from: i64, to: i64, change: C
       sumAgain(series, rule, bucket, change);
   }
   const after = numberAfter(series, to);
-  if (after == 0) return;
-  const bucket = rule.bucketOf(Sample.at(after).time);
+  if (after == 0 && (series.count == 0 || series.newest <= to)) return;
+  // If only NaN follows, the open bucket remembers where the line to the next number begins.
+  const bucket = rule.bucketOf(after == 0 ? series.newest : Sample.at(after).time);
   if (bucket != rule.bucketOf(to)) sumAgain(series, rule, bucket, change);
 }
 

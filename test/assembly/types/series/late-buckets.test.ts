@@ -71,3 +71,17 @@ test("late samples between new ones sum up their bucket only twice", async () =>
     expect(countSums() - before).toBe(2);
   }
 });
+
+testEngines("twa follows a change of the last number when only NaN comes after it", (session) => {
+  const bucketsAfter = (...commands) => {
+    run(session, "FLUSHALL", "TS.CREATE k", "TS.CREATE d", "TS.CREATERULE k d AGGREGATION twa 10");
+    run(session, "TS.ADD k 1 0", ...commands, "TS.ADD k 28 50", "TS.ADD k 35 0");
+    return session.call("TS.RANGE", "d", "-", "+");
+  };
+  const inOrder = bucketsAfter("TS.ADD k 12 100", "TS.ADD k 22 nan");
+  expect(inOrder).toHaveLength(3);
+  expect(bucketsAfter("TS.ADD k 22 nan", "TS.ADD k 12 100")).toEqual(inOrder);
+  expect(
+    bucketsAfter("TS.ADD k 12 100", "TS.ADD k 15 7", "TS.ADD k 22 nan", "TS.DEL k 15 15"),
+  ).toEqual(inOrder);
+});
