@@ -41,6 +41,8 @@ const volatile: Unconfirmed = {
   kind: "unable",
   cause: cause("outbox-centre-volatile", {}, remedy("persist-centre")),
 };
+/** The centre has `appendfsync no`. This is a separate object, so that `Confirmer` can tell it from `volatile`. */
+export const neverSyncs: Unconfirmed = { ...volatile };
 
 /** A wait must end well before the connection's timeout, because the centre is silent meanwhile. */
 export function waitMsFor(timeoutMs: number): number {
@@ -67,14 +69,19 @@ export async function waitForDisk(
 ): Promise<Unconfirmed | undefined> {
   const synced = await ask(["WAITAOF", "1", "0", `${waitMs}`]);
   if (synced?.type !== "array") return refusalOf(synced);
-  if (synced.items[0]?.text !== "1") {
-    const policy = await ask(["CONFIG", "GET", "appendfsync"]);
-    return policy?.items[1]?.text === "no" ? volatile : failed("its disk was not synced in time");
-  }
+  if (synced.items[0]?.text !== "1")
+    return (await checkSyncPolicy(ask)) ?? failed("its disk was not synced in time");
   if (replicas === 0) return undefined;
   const copied = await ask(["WAIT", `${replicas}`, `${waitMs}`]);
   if (copied?.type !== "integer") return refusalOf(copied);
   return Number(copied.text) >= replicas ? undefined : failed("a replica did not answer in time");
+}
+
+/** Resolves with undefined if the node reports another setting than `appendfsync no`, or refuses to tell it. */
+export async function checkSyncPolicy(ask: Ask): Promise<Unconfirmed | undefined> {
+  const policy = await ask(["CONFIG", "GET", "appendfsync"]);
+  if (policy === undefined) return refusalOf(policy);
+  return policy.items[1]?.text === "no" ? neverSyncs : undefined;
 }
 
 function refusalOf(reply: Reply | undefined): Unconfirmed {

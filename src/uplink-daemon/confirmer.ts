@@ -13,6 +13,8 @@ import {
   type Ask,
   abilityOf,
   abilityScript,
+  checkSyncPolicy,
+  neverSyncs,
   waitForDisk,
   waitMsFor,
 } from "./centre-disk.ts";
@@ -122,6 +124,10 @@ export class Confirmer {
       state.examinedOn = connection;
       state.examinedMs = performance.now();
       ability = await abilityOf(await line.run(peer, abilityScript, [key, stateKey]), ask);
+      // Even with `appendfsync no`, a wait succeeds on a connection without writes, or during a rewrite. So only the
+      // setting itself can end this warning.
+      if (ability.kind === "able" && state.setup === neverSyncs)
+        ability = (await checkSyncPolicy(ask)) ?? ability;
     }
     if (ability.kind === "able") {
       await this.repeatWrites(connection, keys, state.failures > 0);

@@ -1,11 +1,6 @@
 import { expect, test } from "bun:test";
 import { abilityOf, waitForDisk } from "../../../src/uplink-daemon/centre-disk.ts";
-
-const replyOf = (value) => {
-  if (Array.isArray(value)) return { type: "array", text: "", items: value.map(replyOf) };
-  if (typeof value === "number") return { type: "integer", text: `${value}`, items: [] };
-  return value && { type: /^[A-Z]+ /.test(value) ? "error" : "string", text: value, items: [] };
-};
+import { replyOf } from "./scripted-reply.ts";
 
 test.each([
   [{}, undefined],
