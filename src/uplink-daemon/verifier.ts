@@ -40,6 +40,8 @@ interface NodeState {
   needsWrite: boolean;
   policy: string;
   policyDueMs: number;
+  /** How many queries for the policy in a row have no reply, including one that is in flight. */
+  policyMisses: number;
 }
 
 export class Verifier {
@@ -125,11 +127,16 @@ export class Verifier {
   }
 
   private async askPolicy(state: NodeState, connection: Connection): Promise<void> {
-    // Set the next due time before sending. A proxy may close the connection when it gets a script without keys, so the
-    // request must not be repeated on the next connection.
-    state.policyDueMs = performance.now() + beatsPerPolicy * this.heartbeatMs;
+    const periodMs = beatsPerPolicy * this.heartbeatMs;
+    // Assume that the reply will be lost. A proxy may close the connection when it gets a script without keys, so the
+    // query is repeated with growing pauses, and not on each new connection.
+    state.policyDueMs =
+      performance.now() + backOff(this.heartbeatMs, periodMs, ++state.policyMisses);
     const reply = await this.modules.line.send(connection, ["EVAL", policyScript, "0"]);
-    if (reply !== undefined) state.policy = reply.type === "string" ? reply.text : "";
+    if (reply === undefined) return;
+    state.policy = reply.type === "string" ? reply.text : "";
+    state.policyMisses = 0;
+    state.policyDueMs = performance.now() + periodMs;
   }
 
   private pump(): void {
@@ -204,7 +211,14 @@ export class Verifier {
   private stateOf(peer: Peer): NodeState {
     let state = this.nodes.get(peer);
     if (state === undefined) {
-      state = { connection: undefined, beatMs: 0, needsWrite: true, policy: "", policyDueMs: 0 };
+      state = {
+        connection: undefined,
+        beatMs: 0,
+        needsWrite: true,
+        policy: "",
+        policyDueMs: 0,
+        policyMisses: 0,
+      };
       this.nodes.set(peer, state);
     }
     return state;

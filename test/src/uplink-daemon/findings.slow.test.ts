@@ -2,6 +2,7 @@
 import { afterEach, expect, test } from "bun:test";
 import { copyFileSync } from "node:fs";
 import { join } from "node:path";
+import { policyScript } from "../../../src/uplink/centre.ts";
 import { stateKeyOf } from "../../../src/uplink/names.ts";
 import { useExecutable } from "../../support/cluster/cluster.ts";
 import { testWithLater } from "../../support/servers/later-servers.ts";
@@ -92,6 +93,17 @@ test("a centre that evicts is reported beforehand, when it takes an idle key, an
   await untilLength(centre, "r:1", 1, uplink);
   await centre.call("FLUSHALL");
   await untilSays(uplink, /^failing: r:1: at the centre: the key keeps vanishing/);
+});
+
+test("a centre that evicts is reported although the line has failed during the first query", async () => {
+  const { site, centre } = await startPair();
+  await centre.call("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
+  await site.call("XADD", "r:1", "*", "v", 1);
+  const line = lineTo(centre.port);
+  line.cutOnceAt = policyScript;
+  const uplink = startUplink(site, line.url);
+  await untilSays(uplink, /^current: the centre has maxmemory-policy allkeys-lru/);
+  expect(line.cutOnceAt).toBeUndefined();
 });
 
 test("it warns of entries that get other IDs, and logs labels that it changes", async () => {

@@ -77,6 +77,8 @@ export class FaultyLine {
   connectionsMax = Infinity;
   /** Each connection ends when the centre has got this many bytes, and has replied to them. */
   bytesPerConnection = Infinity;
+  /** The first connection that carries this text ends before the centre gets it. */
+  cutOnceAt: string | undefined;
   private readonly pairs = new Set<Pair>();
   private readonly server = createServer({ noDelay: true }, (near) => this.accept(near));
 
@@ -102,6 +104,10 @@ export class FaultyLine {
     let allowance = this.bytesPerConnection;
     near.on("data", (bytes: Buffer) => {
       this.bytesUp += bytes.length;
+      if (this.cutOnceAt !== undefined && bytes.includes(this.cutOnceAt)) {
+        this.cutOnceAt = undefined;
+        return this.end(pair);
+      }
       if (pair.held) pair.held.push(Buffer.from(bytes));
       else if (bytes.length < allowance) far.write(bytes);
       else if (allowance > 0) far.end(bytes.subarray(0, allowance));
