@@ -7,6 +7,7 @@ import { addressText } from "../base/net/address.ts";
 import { type Cause, cause } from "../health/cause.ts";
 import { remedy } from "../health/remedy.ts";
 import { sharedBy } from "../health/uplink-text.ts";
+import { evictsAnyKey } from "../uplink/centre.ts";
 import { type Forwarder, keysMax } from "./forwarder.ts";
 import {
   dataWarnings,
@@ -76,7 +77,7 @@ export function findingsOf(forwarder: Forwarder, options: UplinkOptions, nowMs: 
 
 /** Returns a warning if one of these values of `maxmemory-policy` lets the centre evict any key. */
 export function policyWarnings(policies: readonly string[]): Cause[] {
-  const policy = policies.find((each) => each.startsWith("allkeys"));
+  const policy = policies.find(evictsAnyKey);
   if (policy === undefined) return [];
   return [cause("centre-evicts", { policy }, remedy("stop-centre-evictions"))];
 }

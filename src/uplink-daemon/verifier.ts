@@ -5,7 +5,7 @@
  */
 import { backOff } from "../base/backoff.ts";
 import { dayMs } from "../base/text/duration.ts";
-import { policyScript, scripts } from "../uplink/centre.ts";
+import { evictsAnyKey, policyScript, scripts } from "../uplink/centre.ts";
 import type { Verdict } from "../uplink/copy.ts";
 import type { Connection } from "./connection.ts";
 import { keysInTurn, keysToAsk } from "./heartbeat.ts";
@@ -40,7 +40,7 @@ interface NodeState {
   needsWrite: boolean;
   policy: string;
   policyDueMs: number;
-  /** How many queries for the policy in a row have no reply, including one that is in flight. */
+  /** How many queries for the policy in a row have not found a safe one, including a query that is in flight. */
   policyMisses: number;
 }
 
@@ -128,13 +128,14 @@ export class Verifier {
 
   private async askPolicy(state: NodeState, connection: Connection): Promise<void> {
     const periodMs = beatsPerPolicy * this.heartbeatMs;
-    // Assume that the reply will be lost. A proxy may close the connection when it gets a script without keys, so the
-    // query is repeated with growing pauses, and not on each new connection.
+    // The query is repeated early if its reply is lost, or causes a warning that the operator may act on. The pauses
+    // grow, because a proxy may close the connection on every script without keys, and the policy may be intended.
     state.policyDueMs =
       performance.now() + backOff(this.heartbeatMs, periodMs, ++state.policyMisses);
     const reply = await this.modules.line.send(connection, ["EVAL", policyScript, "0"]);
     if (reply === undefined) return;
     state.policy = reply.type === "string" ? reply.text : "";
+    if (evictsAnyKey(state.policy)) return;
     state.policyMisses = 0;
     state.policyDueMs = performance.now() + periodMs;
   }

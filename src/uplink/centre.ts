@@ -86,6 +86,11 @@ local function policy() return info('memory', 'maxmemory_policy:(%S+)') end`;
 export const policyScript = `${helpers}
 return policy()`;
 
+/** Returns true if this value of `maxmemory-policy` lets the centre evict keys that have no expiry time. */
+export function evictsAnyKey(policy: string): boolean {
+  return policy.startsWith("allkeys");
+}
+
 /**
  * The common start of the stream and series scripts. It rewrites `head` with its current value, so that a full centre
  * or a missing permission causes an error before any item is written. If the centre is full, the stored parts of a

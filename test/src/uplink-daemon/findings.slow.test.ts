@@ -4,6 +4,7 @@ import { copyFileSync } from "node:fs";
 import { join } from "node:path";
 import { policyScript } from "../../../src/uplink/centre.ts";
 import { stateKeyOf } from "../../../src/uplink/names.ts";
+import { statusKeyOf } from "../../../src/uplink/status.ts";
 import { useExecutable } from "../../support/cluster/cluster.ts";
 import { testWithLater } from "../../support/servers/later-servers.ts";
 import { until } from "../../support/servers/server.ts";
@@ -95,7 +96,7 @@ test("a centre that evicts is reported beforehand, when it takes an idle key, an
   await untilSays(uplink, /^failing: r:1: at the centre: the key keeps vanishing/);
 });
 
-test("a centre that evicts is reported although the line has failed during the first query", async () => {
+test("a centre that evicts is reported despite a failed query, and only until its policy changes", async () => {
   const { site, centre } = await startPair();
   await centre.call("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
   await site.call("XADD", "r:1", "*", "v", 1);
@@ -104,6 +105,8 @@ test("a centre that evicts is reported although the line has failed during the f
   const uplink = startUplink(site, line.url);
   await untilSays(uplink, /^current: the centre has maxmemory-policy allkeys-lru/);
   expect(line.cutOnceAt).toBeUndefined();
+  await centre.call("CONFIG", "SET", "maxmemory-policy", "noeviction");
+  await untilSays(uplink, /^current: $/);
 });
 
 test("it warns of entries that get other IDs, and logs labels that it changes", async () => {
@@ -153,6 +156,8 @@ test("a relay forwards the keys of a site whose prefix ends with its own", async
 test("two sites with one prefix are noticed when they never run at the same time", async () => {
   const { site, centre } = await startPair();
   const twin = await new End().start();
+  // The status record would reveal the twin too, but only if the first uplink had lived long enough to claim it.
+  await centre.call("HSET", statusKeyOf(PREFIX), "owner", "any");
   for (const [end, report] of [
     [site, /^current: $/],
     [twin, /^current: $/],
