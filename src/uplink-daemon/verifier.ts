@@ -12,7 +12,7 @@ import { keysInTurn, keysToAsk } from "./heartbeat.ts";
 import { type Key, longestWaitingFirst } from "./key.ts";
 import type { Line } from "./line.ts";
 import type { Peer } from "./peer.ts";
-import type { Servers } from "./servers.ts";
+import { isTemporary, type Servers } from "./servers.ts";
 
 /** The typical size of a query to the centre. The queries in flight may together be as large as one batch. */
 export const questionBytes = 256;
@@ -40,8 +40,8 @@ interface NodeState {
   needsWrite: boolean;
   policy: string;
   policyDueMs: number;
-  /** How many queries for the policy in a row have not found a safe one, including a query that is in flight. */
-  policyMisses: number;
+  /** How often the pause between queries for the policy has doubled since it last changed, or was found to be safe. */
+  policyDoublings: number;
 }
 
 export class Verifier {
@@ -128,16 +128,21 @@ export class Verifier {
 
   private async askPolicy(state: NodeState, connection: Connection): Promise<void> {
     const periodMs = beatsPerPolicy * this.heartbeatMs;
-    // The query is repeated early if its reply is lost, or causes a warning that the operator may act on. The pauses
+    // The query is repeated early if it gets no answer, or causes a warning that the operator may act on. The pauses
     // grow, because a proxy may close the connection on every script without keys, and the policy may be intended.
-    state.policyDueMs =
-      performance.now() + backOff(this.heartbeatMs, periodMs, ++state.policyMisses);
+    const askAgainEarly = (): void => {
+      const pauseMs = backOff(this.heartbeatMs, periodMs, ++state.policyDoublings);
+      state.policyDueMs = performance.now() + pauseMs;
+    };
+    askAgainEarly();
     const reply = await this.modules.line.send(connection, ["EVAL", policyScript, "0"]);
-    if (reply === undefined) return;
-    state.policy = reply.type === "string" ? reply.text : "";
-    if (evictsAnyKey(state.policy)) return;
-    state.policyMisses = 0;
-    state.policyDueMs = performance.now() + periodMs;
+    if (reply === undefined || isTemporary(reply)) return;
+    const policy = reply.type === "string" ? reply.text : "";
+    if (evictsAnyKey(policy) && policy === state.policy) return;
+    state.policy = policy;
+    state.policyDoublings = 0;
+    if (evictsAnyKey(policy)) askAgainEarly();
+    else state.policyDueMs = performance.now() + periodMs;
   }
 
   private pump(): void {
@@ -218,7 +223,7 @@ export class Verifier {
         needsWrite: true,
         policy: "",
         policyDueMs: 0,
-        policyMisses: 0,
+        policyDoublings: 0,
       };
       this.nodes.set(peer, state);
     }
