@@ -1,17 +1,23 @@
 /**
  * Keeps the losses that the centre has not heard of in a hash at the site, so that the next process reports them. It
- * could not count those of a deleted key again. The hash has a field for each centre, and exists only while there are
- * such losses.
+ * could not count those of a deleted key again.
+ *
+ * If keys have disappeared and none of the others was ever sent, the site looks new, and a centre that has lost
+ * everything would seem to lack nothing. The hash then also holds `closedWord`.
+ *
+ * The hash has a field for each centre. Applications can see it, so it exists only while one of these reasons holds.
  */
 import { fieldsOf } from "../resp/reply.ts";
-import { type Ledger, lossesIn, lossesText } from "../uplink/ledger.ts";
+import { lossesIn, lossesText } from "../uplink/ledger.ts";
 import { checksumOf, lossesKeyOf } from "../uplink/names.ts";
+import { hasSent } from "../uplink/watermarks.ts";
+import type { Forwarder } from "./forwarder.ts";
 import type { UplinkOptions } from "./options.ts";
-import type { Servers } from "./servers.ts";
 
 const storedMax = 1000;
 /** No other ID begins with this letter, because they are hexadecimal. */
 const adoptedWatermark = "x";
+const closedWord = "keys-deleted";
 
 /** Asking first avoids a refusal, which the server would record as a security event. */
 const rightsScript = `#!lua flags=no-writes
@@ -31,8 +37,7 @@ export class LossStore {
   private readonly field: string;
 
   constructor(
-    private readonly site: Servers,
-    private readonly ledger: Ledger,
+    private readonly forwarder: Pick<Forwarder, "site" | "ledger" | "keys">,
     private readonly options: UplinkOptions,
   ) {
     this.key = lossesKeyOf(options.prefix);
@@ -44,13 +49,20 @@ export class LossStore {
   }
 
   get hasUnsaved(): boolean {
-    return this.state === "denied" && this.ledger.toKeep(1).length > 0;
+    const { ledger } = this.forwarder;
+    return this.state === "denied" && (ledger.toKeep(1).length > 0 || this.wronglyLooksNew);
+  }
+
+  private get wronglyLooksNew(): boolean {
+    const { ledger, keys } = this.forwarder;
+    if (!ledger.census.hasClosed) return false;
+    return !keys.values().some(({ track }) => hasSent(track.checkpoints.stored));
   }
 
   /** Loads the losses of earlier processes at first, and saves changes afterwards. Must be called regularly. */
   async sync(nowMs: number): Promise<void> {
     const mayRetry = this.hasUnsaved && nowMs >= this.askedMs + this.options.site.timeoutMs;
-    if ((this.state === "denied" && !mayRetry) || !this.site.isReached) return;
+    if ((this.state === "denied" && !mayRetry) || !this.forwarder.site.isReached) return;
     this.askedMs = nowMs;
     this.running ??= (this.state === "read" ? this.save(nowMs) : this.load()).finally(() => {
       this.running = undefined;
@@ -59,7 +71,8 @@ export class LossStore {
   }
 
   private async load(): Promise<void> {
-    const { site, key } = this;
+    const { key } = this;
+    const { site, ledger } = this.forwarder;
     const { reply: rights } = await site.callFor(key, ["EVAL", rightsScript, "0", key]);
     if (rights?.text === "0") this.state = "denied";
     if (rights?.text !== "1") return;
@@ -70,20 +83,22 @@ export class LossStore {
     // Another field may be for a former address of our centre. It stays, because it may also be for a second centre.
     // Its totals get IDs of their own, so that they cannot hide a smaller loss of the same key at our centre.
     for (const [field, { text }] of fields) {
+      ledger.census.hasClosed ||= text.includes(closedWord);
       for (const [id, total] of lossesIn(text)) {
         const keepsId = field === this.field || id.startsWith(adoptedWatermark);
-        this.ledger.adopt([keepsId ? id : adoptedWatermark + id, total]);
+        ledger.adopt([keepsId ? id : adoptedWatermark + id, total]);
       }
     }
     this.state = "read";
   }
 
   private async save(nowMs: number): Promise<void> {
-    const { site, key, saved } = this;
-    const losses = this.ledger.toKeep(storedMax);
-    const text = lossesText(losses);
+    const { key, saved, wronglyLooksNew } = this;
+    const { site, ledger } = this.forwarder;
+    const losses = ledger.toKeep(storedMax);
+    const text = `${lossesText(losses)} ${wronglyLooksNew ? closedWord : ""}`.trim();
     // To spare the disk, totals that merely grow are saved only once in each timeout.
-    const outline = `${losses.length} ${this.ledger.waiting}`;
+    const outline = `${losses.length} ${ledger.waiting} ${wronglyLooksNew}`;
     const isDue = outline !== saved.outline || nowMs >= saved.atMs + this.options.centre.timeoutMs;
     if (text === saved.text || !isDue) return;
     const { reply } = await site.callFor(key, ["EVAL", saveScript, "1", key, this.field, text]);

@@ -78,7 +78,7 @@ export class StatusWriter {
     this.schedule = new StatusSchedule(intervalMs, centre.timeoutMs);
     this.ownership = new Ownership(this.name, centre.timeoutMs, options.place);
     this.clocks = new ClockWatch(site.timeoutMs);
-    this.store = new LossStore(forwarder.site, forwarder.ledger, options);
+    this.store = new LossStore(forwarder, options);
     this.slot = keyHashSlot(statusKeyOf(prefix));
     this.health =
       healthAccess &&
@@ -256,13 +256,14 @@ export class StatusWriter {
     const write: StatusWrite = { phase: "usual", claims, report, writer: this.name };
     if (claims.kind !== "owner") return write;
     const isSettled = ledger.waiting === 0 && !this.mayHaveMoreLosses;
+    const knowsCensus = moment.evidence.isCounted && this.store.isLoaded;
     return {
       ...write,
       dataAgeMs: this.dataMs && Math.round(performance.now() - this.dataMs),
       lagMs: moment.evidence.knowsLag ? 1000 * moment.status.lag_seconds : undefined,
       lost: ledger.lost,
       losses: ledger.toReport(lossesMax),
-      census: moment.evidence.isCounted ? ledger.census.propose(isSettled) : undefined,
+      census: knowsCensus ? ledger.census.propose(isSettled) : undefined,
     };
   }
 

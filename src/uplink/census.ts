@@ -32,7 +32,8 @@ export class Census {
   private required = 0;
   private hasSentEarlier = false;
   private current = 0;
-  private hasClosed = false;
+  /** True once a key has disappeared. `loss-store.ts` passes this on to the next process. */
+  hasClosed = false;
   private written: string | undefined;
   private attempts: readonly string[] = [];
 

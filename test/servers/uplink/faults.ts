@@ -14,6 +14,7 @@ interface Target {
   readonly destinations: readonly Destination[];
   readonly audits: readonly Audit[];
   readonly hasOutbox: boolean;
+  readonly mayStoreLosses: boolean;
   /** True if no other fault is waiting for its repair. */
   readonly isCalm: boolean;
   compare(): void;
@@ -42,6 +43,12 @@ function keyToDelete({ runtime, application, isCalm }: Target) {
   application.write(key);
   runtime.run(2 * periodMs);
   return key;
+}
+
+/** Whether the site has only one key, and a centre can lose its status record. Only the uplink then knows of the key. */
+function mayLoseEveryTrace({ application, destinations }: Target) {
+  const mayLoseRecord = destinations.some(({ centre }) => centre.storage === "snapshots");
+  return application.keys.length === 1 && mayLoseRecord;
 }
 
 function deleteKey(model: Target, key: KeyKind) {
@@ -150,9 +157,7 @@ export const faults: Readonly<Record<string, Fault>> = {
 
   "unwatched-deletion"(model) {
     const { runtime, application, destinations } = model;
-    // If the site's only key goes, and the centre then loses its status record, the loss leaves no trace.
-    const mayLoseRecord = destinations.some(({ centre }) => centre.storage === "snapshots");
-    if (application.keys.length === 1 && mayLoseRecord) return;
+    if (mayLoseEveryTrace(model)) return;
     const key = keyToDelete(model);
     if (key === undefined) return;
     for (const each of destinations) each.stopUplink(runtime.random.pick(["SIGTERM", "SIGKILL"]));
@@ -165,6 +170,7 @@ export const faults: Readonly<Record<string, Fault>> = {
   /** The centre loses power before it has synced the last items of a key that the site no longer has. */
   "centre-after-key"(model, { centre }) {
     const { runtime, application } = model;
+    if (mayLoseEveryTrace(model) && !model.mayStoreLosses) return;
     const key = keyToDelete(model);
     if (key === undefined) return;
     centre.syncDelayMs = periodMs;
@@ -175,8 +181,11 @@ export const faults: Readonly<Record<string, Fault>> = {
     deleteKey(model, key);
     centre.stop("power cut");
     // The uplink may notice the deletion of an idle stream before or after the centre returns.
-    runtime.run(runtime.random.pick([0, 13 * intervalMs]));
+    const noticeMs = 13 * intervalMs;
+    const downMs = runtime.random.pick([0, noticeMs]);
+    runtime.run(downMs);
     centre.start();
+    if (mayLoseEveryTrace(model) && downMs === 0) runtime.run(noticeMs);
   },
 
   /** A new stream is unprotected until the uplink has found it, so the application waits for two intervals. */

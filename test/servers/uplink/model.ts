@@ -27,6 +27,7 @@ export class Model {
   readonly destinations: Destination[];
   readonly audits: Audit[];
   readonly hasOutbox: boolean;
+  readonly mayStoreLosses: boolean;
   faultCount = 0;
   hasDeletedKey = false;
   private readonly faultNames: readonly string[];
@@ -40,8 +41,10 @@ export class Model {
     const keys = keyKinds.filter(({ name }) => plan.keys.includes(name));
     this.runtime = runtime;
     this.faultNames = plan.faults;
+    this.mayStoreLosses = seed % 2 === 0;
+    const hashRights = this.mayStoreLosses ? " ~atoll-uplink:* +hgetall +hset +hdel" : "";
     this.site = new Host(runtime, "site", 7000, random.pick(["always", "everysec"]), [
-      `uplink on nopass ~r:* ${releasedRights.site}`,
+      `uplink on nopass ~r:* ${releasedRights.site}${hashRights}`,
     ]);
     this.application = new Application(runtime, this.site, keys);
     this.hasOutbox = keys.includes(jobs) && plan.hasOutbox;

@@ -181,6 +181,23 @@ test("keys that come and go while the uplink runs cause no warning, also after a
   await untilRow({ status: "ok", lost: 0 });
 });
 
+test("a site whose sent keys are all gone does not pass for a new one at a centre that has lost everything", async () => {
+  const isStored = () => site.call("EXISTS", lossesKeyOf(PREFIX));
+  await add(site, "r:monday");
+  await runUplink();
+  await untilRow({ status: "ok" });
+  await uplink.untilReported({ state: "current", keys: 1, waiting: 0 });
+  expect(await isStored()).toBe(0);
+  await site.call("DEL", "r:monday");
+  await until(isStored);
+  await uplink.kill();
+  await centre.call("DEL", record, `${PREFIX}r:monday`);
+  await add(site, "r:tuesday");
+  await runUplink();
+  await dismissChangedKeys();
+  await until(async () => !(await isStored()));
+});
+
 test("a new site is ok after start-now, and after a first start without a centre", async () => {
   await add(site, "r:skipped");
   await runJob(["atoll uplink start-now"]);
