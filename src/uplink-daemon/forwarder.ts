@@ -21,7 +21,7 @@ import { Confirmer, isUnconfirmed } from "./confirmer.ts";
 import { DeletedKeys } from "./deleted-keys.ts";
 import { Discovery } from "./discovery.ts";
 import { openEnds } from "./ends.ts";
-import { type Key, longestWaitingFirst } from "./key.ts";
+import { isCaughtUp, type Key, longestWaitingFirst } from "./key.ts";
 import { keepsVanishing, lacksRoom, outranked } from "./key-causes.ts";
 import { LargeReads } from "./large-reads.ts";
 import { Line } from "./line.ts";
@@ -280,8 +280,7 @@ export class Forwarder {
     if (track.waiting > 0) key.behindMs ??= performance.now();
     else if (!track.hasBacklog) key.behindMs = undefined;
     key.isCounted ||= couldSend && outcome.kind !== "again" && outcome.kind !== "refused";
-    key.knowsLag ||=
-      outcome.kind === "rest" && track.copy.isVerified && !track.hasBacklog && track.waiting === 0;
+    key.knowsLag ||= outcome.kind === "rest" && isCaughtUp(key);
     if (isDue && outcome.kind !== "again") this.urgent.delete(key);
     this.afterVisit(key, outcome, couldSend);
     // A key that is blocked by an entry sends nothing. It can therefore only learn that another process skipped the

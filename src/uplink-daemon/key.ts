@@ -97,6 +97,15 @@ export interface Key {
 }
 
 /**
+ * Whether the centre is known to have all of the key. A check that is still due may find a loss of any age, because
+ * the centre is not queried while a key cannot be read at the site.
+ */
+export function isCaughtUp({ track, check, isAsking }: Key): boolean {
+  const isChecked = track.copy.isVerified && check === undefined && !isAsking;
+  return isChecked && !track.hasBacklog && track.waiting === 0;
+}
+
+/**
  * Sorts keys by the time of their last write, oldest first, so that keys which got no turn on the previous connection
  * are served first.
  */
