@@ -12,7 +12,7 @@ import { keysInTurn, keysToAsk } from "./heartbeat.ts";
 import { type Key, longestWaitingFirst } from "./key.ts";
 import type { Line } from "./line.ts";
 import type { Peer } from "./peer.ts";
-import { isTemporary, type Servers } from "./servers.ts";
+import type { Servers } from "./servers.ts";
 
 /** The typical size of a query to the centre. The queries in flight may together be as large as one batch. */
 export const questionBytes = 256;
@@ -40,7 +40,7 @@ interface NodeState {
   needsWrite: boolean;
   policy: string;
   policyDueMs: number;
-  /** How often the pause between queries for the policy has doubled since it last changed, or was found to be safe. */
+  /** How often the pause between queries has doubled since the policy last changed, or was found to be safe. */
   policyDoublings: number;
 }
 
@@ -128,15 +128,15 @@ export class Verifier {
 
   private async askPolicy(state: NodeState, connection: Connection): Promise<void> {
     const periodMs = beatsPerPolicy * this.heartbeatMs;
-    // The query is repeated early if it gets no answer, or causes a warning that the operator may act on. The pauses
-    // grow, because a proxy may close the connection on every script without keys, and the policy may be intended.
+    // The query is repeated early if it fails, or causes a warning that the operator may act on. The pauses grow,
+    // because a proxy may close the connection on every script without keys, and the policy may be intended.
     const askAgainEarly = (): void => {
       const pauseMs = backOff(this.heartbeatMs, periodMs, ++state.policyDoublings);
       state.policyDueMs = performance.now() + pauseMs;
     };
     askAgainEarly();
     const reply = await this.modules.line.send(connection, ["EVAL", policyScript, "0"]);
-    if (reply === undefined || isTemporary(reply)) return;
+    if (reply === undefined || reply.type === "error") return;
     const policy = reply.type === "string" ? reply.text : "";
     if (evictsAnyKey(policy) && policy === state.policy) return;
     state.policy = policy;

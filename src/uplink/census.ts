@@ -27,13 +27,13 @@ interface History {
 }
 
 export class Census {
+  /** True if a key is known to have been deleted or renamed. `loss-store.ts` passes this on to the next process. */
+  hasDeletedKeys = false;
   private inherited = 0;
   /** The part of `inherited` without the keys that are unsent and whole, which may be newer than the last report. */
   private required = 0;
   private hasSentEarlier = false;
   private current = 0;
-  /** True once a key has disappeared. `loss-store.ts` passes this on to the next process. */
-  hasClosed = false;
   private written: string | undefined;
   private attempts: readonly string[] = [];
 
@@ -57,7 +57,7 @@ export class Census {
 
   close(account: string): void {
     this.current = (this.current - digestOf(account)) >>> 0;
-    this.hasClosed = true;
+    this.hasDeletedKeys = true;
   }
 
   /**
@@ -70,7 +70,7 @@ export class Census {
     const accepted = new Set([next, expected, ...this.attempts]);
     if (this.written === undefined) accepted.add(textOf(this.required));
     // A centre that has nothing can get everything, if the site still has every key that it has ever sent.
-    if (!this.hasSentEarlier && !this.hasClosed) accepted.add(blankCensus);
+    if (!this.hasSentEarlier && !this.hasDeletedKeys) accepted.add(blankCensus);
     this.attempts = [...new Set([next, ...this.attempts])].slice(0, attemptsMax);
     return [...accepted];
   }

@@ -227,6 +227,7 @@ export class Track {
   /** Starts sending the key from its beginning, because it has no valid checkpoint. */
   private *startOver(keyState: KeyState): Visit {
     this.forgetKey();
+    this.options.ledger.census.hasDeletedKeys ||= hasSent(keyState.checkpoints);
     const hasOrigin = keyState.checkpoints.length > 0 && keyState.history !== "replaced";
     const mayBeRenamed = hasOrigin || (this.isNew && this.source.place === "hash");
     const base = this.isNew && !mayBeRenamed ? 0 : Math.max(0, keyState.added - keyState.length);

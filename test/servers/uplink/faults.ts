@@ -45,7 +45,7 @@ function keyToDelete({ runtime, application, isCalm }: Target) {
   return key;
 }
 
-/** Whether the site has only one key, and a centre can lose its status record. Only the uplink then knows of the key. */
+/** Whether the site has only one key, and a centre can lose its status record. */
 function mayLoseEveryTrace({ application, destinations }: Target) {
   const mayLoseRecord = destinations.some(({ centre }) => centre.storage === "snapshots");
   return application.keys.length === 1 && mayLoseRecord;

@@ -11,6 +11,13 @@ test("no item is lost without being counted, and no site is falsely ok", async (
 }, 300_000);
 
 test.each([
+  ["the only key is deleted, and the centre loses the record", 1710056664],
+  ["the centre loses writes while the site is down", 1710056085],
+])("a site is not falsely ok if %s", async (_, seed) => {
+  expect(await runModel(seed, 1)).toStartWith("1 passed, 0 failed");
+});
+
+test.each([
   ["early-deletion", 2, "deleted from the outbox too early"],
   ["hidden-lag", 4, "ok despite an old backlog"],
   ["uncounted-loss", 5, "ok despite an uncounted loss"],

@@ -25,6 +25,7 @@ usePair();
 
 const record = statusKeyOf(PREFIX);
 const field = (name) => centre.call("HGET", record, name);
+const isStored = () => site.call("EXISTS", lossesKeyOf(PREFIX));
 const untilRow = (wanted) => untilSite(centre.port, wanted);
 const add = (end, key, count = 1) =>
   end.call(
@@ -68,7 +69,6 @@ test("a backlog keeps its age across a restart, and one of unknown age is not ok
 
 test("losses reach the centre once, although their key and their process are gone", async () => {
   const line = lineTo(centre.port);
-  const isStored = () => site.call("EXISTS", lossesKeyOf(PREFIX));
   line.isDown = true;
   await add(site, "r:gone", 7);
   const keys = Array.from({ length: 70 }, (_, at) => `r:${at}`);
@@ -175,6 +175,7 @@ test("keys that come and go while the uplink runs cause no warning, also after a
   await uplink.untilReported({ state: "current", keys: 2, waiting: 0 });
   await site.call("DEL", "r:brief");
   await until(async () => (await field("census")) === census);
+  expect(await isStored()).toBe(0);
   const writer = await field("writer");
   await runUplink();
   await until(async () => (await field("writer")) !== writer);
@@ -182,7 +183,6 @@ test("keys that come and go while the uplink runs cause no warning, also after a
 });
 
 test("a site whose sent keys are all gone does not pass for a new one at a centre that has lost everything", async () => {
-  const isStored = () => site.call("EXISTS", lossesKeyOf(PREFIX));
   await add(site, "r:monday");
   await runUplink();
   await untilRow({ status: "ok" });
@@ -190,12 +190,28 @@ test("a site whose sent keys are all gone does not pass for a new one at a centr
   expect(await isStored()).toBe(0);
   await site.call("DEL", "r:monday");
   await until(isStored);
+  await runUplink();
+  await uplink.untilReported({ state: "current", keys: 0 });
+  await site.call("DEL", lossesKeyOf(PREFIX));
+  await until(isStored);
   await uplink.kill();
   await centre.call("DEL", record, `${PREFIX}r:monday`);
   await add(site, "r:tuesday");
   await runUplink();
   await dismissChangedKeys();
   await until(async () => !(await isStored()));
+
+  await uplink.kill();
+  await site.call("RENAME", "r:tuesday", "r:wednesday");
+  await centre.call("DEL", record, `${PREFIX}r:tuesday`);
+  await runUplink();
+  await dismissChangedKeys();
+  await site.call("DEL", "r:wednesday");
+  await until(isStored);
+  await uplink.kill();
+  await centre.call("HSET", record, "retired", 1);
+  await remove();
+  expect(await isStored()).toBe(0);
 });
 
 test("a new site is ok after start-now, and after a first start without a centre", async () => {
@@ -262,7 +278,7 @@ test("a site warns about losses that it may not store, and stores them once it m
   );
   await site.call("ACL", "SETUSER", "default", "resetkeys", "~r:*", "~other");
   await grant(site, advised("grant-losses", running.log));
-  await until(() => site.call("EXISTS", lossesKeyOf(PREFIX)));
+  await until(isStored);
   await site.call("ACL", "SETUSER", "default", "allkeys");
 });
 

@@ -26,15 +26,17 @@ async function answer(replies) {
   return { policies: verifier.policies, pauses: beats.slice(1).map((at, n) => at - beats[n]) };
 }
 
-test("a safe policy, or a refusal to tell it, is checked only rarely", async () => {
-  const { pauses } = await answer(["noeviction", "ERR unknown command", "noeviction"]);
-  expect(pauses).toEqual([30, 30]);
+test("a safe policy ends the warning, and is then checked only rarely", async () => {
+  expect(await answer(["allkeys-lru", "noeviction", "noeviction"])).toEqual({
+    policies: ["noeviction"],
+    pauses: [2, 30],
+  });
 });
 
 test.each([
   undefined,
   "LOADING Redis is loading the dataset in memory",
-  "BUSY Redis is busy running a script",
+  "ERR the proxy has no upstream",
 ])("the reply %p neither ends a warning nor delays the next query", async (reply) => {
   expect(await answer([reply, "allkeys-lru", reply])).toEqual({
     policies: ["allkeys-lru"],
