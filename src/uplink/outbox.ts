@@ -72,7 +72,9 @@ export class Outbox {
     const position = own?.position ?? nowhere;
     const target = targetOf(keyState, position, accepted, startOf(copy.safe, keyState.checkpoints));
     this.awaitsDisk =
-      target?.watermark.through !== accepted?.watermark.through && accepted !== undefined;
+      this.isEnabled &&
+      accepted !== undefined &&
+      target?.watermark.through !== accepted.watermark.through;
     this.watchOthers(keyState, accepted);
     const isIdle =
       keyState.length === 0 &&

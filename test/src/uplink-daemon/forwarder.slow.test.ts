@@ -5,6 +5,7 @@ import { createServer } from "node:net";
 import { Prng } from "../../../src/base/prng.ts";
 import { keyHashSlot } from "../../../src/base/redis/hash-slot.ts";
 import { ReplyReader } from "../../../src/resp/reader.ts";
+import { stateKeyOf } from "../../../src/uplink/names.ts";
 import { useExecutable } from "../../support/cluster/cluster.ts";
 import { orSoak } from "../../support/run/effort.ts";
 import { freePort } from "../../support/run/ports.ts";
@@ -258,6 +259,21 @@ test("each retry at a full centre is one small request", async () => {
   const before = line.bytesUp;
   await until(async () => (await figureOf(centre, "errorstat_OOM")) >= refusals + 4);
   expect(line.bytesUp - before).toBeLessThan(5000);
+});
+
+test("an idle stream recovers from a refused query, without a stream of empty writes", async () => {
+  const { site, centre } = await startPair();
+  await site.call("XADD", "r:1", "*", "v", 1);
+  const uplink = startUplink(site, centre.url, "--interval", "200ms");
+  await uplink.untilReported({ state: "current", sent: 1 });
+  const writes = async () =>
+    Number(/\/(\d+)/.exec(await centre.call("HGET", stateKeyOf(PREFIX, "r:1"), "head"))[1]);
+  const before = await writes();
+  await centre.call("ACL", "SETUSER", "default", "resetkeys");
+  await until(() => uplink.status.state === "failing");
+  await centre.call("ACL", "SETUSER", "default", "allkeys");
+  await until(() => uplink.status.state === "current");
+  expect(await writes()).toBeLessThanOrEqual(before + 2);
 });
 
 test("a centre that is restored twice gets all idle keys again each time", async () => {
