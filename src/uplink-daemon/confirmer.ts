@@ -76,9 +76,10 @@ export class Confirmer {
     return [...found.values()];
   }
 
-  /** Whether the key has an outbox, and it is not known yet whether its node can confirm writes. */
+  /** Whether the key has an outbox, and its node has neither shown its setup nor failed often enough for a warning. */
   isUnexamined({ track, peer }: Key): boolean {
-    return track.outbox?.isEnabled === true && (peer && this.nodes.get(peer)?.setup) === undefined;
+    const { setup, failures = 0 } = (peer && this.nodes.get(peer)) ?? {};
+    return track.outbox?.isEnabled === true && setup === undefined && failures < failuresMin;
   }
 
   /** Called in each round, and for each new connection because that may not last a round. */

@@ -34,3 +34,15 @@ test("a centre with appendfsync no keeps its warning after a successful wait, un
   replies.CONFIG = ["appendfsync", "everysec"];
   expect(await warningsAfterExamination()).toEqual([]);
 });
+
+test("a centre that never confirms counts as examined once it has its warning", async () => {
+  const line = { run: async () => replyOf("ERR out of order") };
+  const key = { peer: { connection: {} }, track: { outbox: { isEnabled: true }, copy: {} } };
+  const confirmer = new Confirmer(1e-6, 60_000, { keys: new Map([["r:a", key]]), line });
+  while (confirmer.warnings.length === 0) {
+    expect(confirmer.isUnexamined(key)).toBe(true);
+    confirmer.run();
+    await Bun.sleep(1);
+  }
+  expect(confirmer.isUnexamined(key)).toBe(false);
+});
