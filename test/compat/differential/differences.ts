@@ -57,6 +57,10 @@ for _, group in ipairs(redis.call('XINFO', 'GROUPS', key)) do
   end
 end`;
 
+/** With two keys, PFCOUNT checks the whole value and changes nothing. */
+const touchDamagedSketch = `local reply = redis.pcall('PFCOUNT', KEYS[1], KEYS[1])
+if type(reply) == 'table' and reply.err:find('INVALIDOBJ') then redis.call('APPEND', KEYS[1], '') end`;
+
 export const differences: readonly Difference[] = [
   {
     title: "HELLO reports version 7.4",
@@ -259,6 +263,8 @@ export const differences: readonly Difference[] = [
         `^command getkeysandflags (?:${shared}) `,
         // Valkey takes this key for the keyword.
         "^hsetex fields ",
+        // Valkey doubles the count, which overflows.
+        String.raw`^hsetex .* fields -\d{19} `,
       ].join("|"),
     ),
   },
@@ -283,6 +289,12 @@ export const differences: readonly Difference[] = [
     title: "A large argument is read also after a blocking command of the same pipeline",
     from: valkey9,
     last: /^(?:b[lrz]m?(?:pop|ove)|wait|xread.* block )/,
+  },
+  {
+    title: "A PFADD that changes a damaged HyperLogLog before it fails counts as a write",
+    from: ["redis7", ...later],
+    before: ([name = "", key]) =>
+      /^pfadd$/i.test(name) && key !== undefined ? [["EVAL", touchDamagedSketch, "1", key]] : [],
   },
   {
     title: "A trim with DELREF also ends references to entries that were deleted before",
