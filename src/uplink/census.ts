@@ -27,7 +27,7 @@ interface History {
 }
 
 export class Census {
-  /** True if a key is known to have been deleted or renamed. `loss-store.ts` passes this on to the next process. */
+  /** True if there is a sign that a key was deleted or renamed. `loss-store.ts` tells the next process. */
   hasDeletedKeys = false;
   private inherited = 0;
   /** The part of `inherited` without the keys that are unsent and whole, which may be newer than the last report. */

@@ -115,6 +115,8 @@ export interface StatusReply {
   /** `loss_sum` before and after the request. */
   readonly formerSum: number;
   readonly sum: number;
+  /** True if the record has `gap_at`. */
+  readonly hasGap: boolean;
   /** The record's claims if nothing was written, and otherwise undefined. */
   readonly claims: Claims | undefined;
   /** The field `receipt`, under the same condition. */
@@ -122,12 +124,15 @@ export interface StatusReply {
 }
 
 export function parseStatusReply({ items }: Reply): StatusReply {
-  const [time, lag, formerSum, sum, owner, rival = "", receipt] = items.map(({ text }) => text);
+  const [time, lag, formerSum, sum, gap, owner, rival = "", receipt] = items.map(
+    ({ text }) => text,
+  );
   return {
     timeMs: Number(time),
     lagMs: Number(lag) >= 0 ? Number(lag) : undefined,
     formerSum: Number(formerSum),
     sum: Number(sum),
+    hasGap: gap === "1",
     claims: owner === undefined ? undefined : { owner, rival },
     receipt,
   };
@@ -170,7 +175,9 @@ if not now then
 end
 local owner, rival, formerSum = text('owner'), text('rival'), get('loss_sum') or 0
 if text('retired') ~= '' then owner, rival = '', '' end
-local function reply(...) return {now, now - (get('caught_at') or now + 1), formerSum, get('loss_sum') or 0, ...} end
+local function reply(...)
+  return {now, now - (get('caught_at') or now + 1), formerSum, get('loss_sum') or 0, get('gap_at') and 1 or 0, ...}
+end
 local mayWrite = phase ~= 'read' and redis.sha1hex(owner .. ',' .. rival):sub(1, ${digestLength}) == expected
 if phase == 'last' then
   if not mayWrite then newOwner, newRival = '', rival end

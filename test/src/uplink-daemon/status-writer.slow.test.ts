@@ -190,10 +190,11 @@ test("a site whose sent keys are all gone does not pass for a new one at a centr
   expect(await isStored()).toBe(0);
   await site.call("DEL", "r:monday");
   await until(isStored);
-  await runUplink();
-  await uplink.untilReported({ state: "current", keys: 0 });
   await site.call("DEL", lossesKeyOf(PREFIX));
   await until(isStored);
+  const writer = await field("writer");
+  await runUplink();
+  await until(async () => (await field("writer")) !== writer || (await field("rival")) !== null);
   await uplink.kill();
   await centre.call("DEL", record, `${PREFIX}r:monday`);
   await add(site, "r:tuesday");
@@ -206,7 +207,16 @@ test("a site whose sent keys are all gone does not pass for a new one at a centr
   await centre.call("DEL", record, `${PREFIX}r:tuesday`);
   await runUplink();
   await dismissChangedKeys();
-  await site.call("DEL", "r:wednesday");
+});
+
+test("a deletion that only the record reveals is noted at the site, until the uplink is removed", async () => {
+  await centre.call("HSET", record, "owner", "any");
+  await add(site, "r:monday");
+  await runUplink();
+  await untilRow({ status: "ok" });
+  await uplink.kill();
+  await site.call("DEL", "r:monday");
+  await runUplink();
   await until(isStored);
   await uplink.kill();
   await centre.call("HSET", record, "retired", 1);
