@@ -122,9 +122,9 @@ export class Forwarder {
       centre,
       line: this.line,
       onVerdict: (key, verdict, isNews) => {
-        this.onVerdict(key, verdict, questionBytes);
+        this.onVerdict(key, verdict);
         if (isNews && key.track.waiting > 0) this.urgent.add(key);
-        if (isNews) this.wake(key);
+        if (isNews || (verdict.kind === "taken" && !key.knowsLag)) this.wake(key);
       },
       hasUrgentKeys: () => this.urgent.size > 0,
       touch: (key) => void this.touch(key),
@@ -306,7 +306,7 @@ export class Forwarder {
         // While an outbox still needs a write, only that write can show that the centre accepts the key again.
         if (key.failure?.end === "centre" && !key.written && isUnconfirmed(key))
           void this.touch(key);
-        else this.retries.succeed(key);
+        else this.retries.succeed(key, key.written !== undefined);
         break;
       case "send":
         if (key.failure?.end === "site") this.retries.succeed(key);
@@ -384,11 +384,8 @@ export class Forwarder {
     }
     this.centre.note(peer, reply);
     const verdict = track.onReply(batch, reply);
-    if (verdict.kind !== "taken") {
-      this.onVerdict(key, verdict, 2 * questionBytes + bytesOf(batch.words));
-      return this.wake(key);
-    }
-    this.onVerdict(key, verdict, 0);
+    this.onVerdict(key, verdict, batch);
+    if (verdict.kind !== "taken") return this.wake(key);
     this.sent += batch.items;
     if (track.outbox?.isEnabled) key.written = { connection, receipt: track.copy.receipt() };
     key.knowsLag ||= batch.isLast;
@@ -396,13 +393,15 @@ export class Forwarder {
     // Sending a part of a large entry does not count as a write, because it does not change the `head` field at the
     // centre.
     if (batch.kind !== "part") key.writtenMs = performance.now();
-    if (batch.account !== undefined && key.failure?.end === "centre") this.retries.succeed(key);
+    if (batch.account !== undefined && key.failure?.end === "centre")
+      this.retries.succeed(key, true);
     if (!isAlone) return;
     if (batch.kind !== "control") key.trial = undefined;
     this.wake(key);
   }
 
-  private onVerdict(key: Key, verdict: Verdict, wastedBytes: number): void {
+  /** `batch` is undefined if the verdict answers a query. */
+  private onVerdict(key: Key, verdict: Verdict, batch?: Batch): void {
     if (verdict.kind === "taken") key.answeredOn = key.peer?.connection;
     if (verdict.kind === "taken" && verdict.labels?.length)
       this.onNotice(key, `${labelsNotice}: ${verdict.labels.join(" ")}`);
@@ -416,7 +415,13 @@ export class Forwarder {
     // The first word of an error is its code.
     const [errorCode] = String(verdict.cause.values.error ?? "").split(" ");
     const retryGroup = `${key.peer && addressText(key.peer.address)} ${verdict.cause.code} ${errorCode}`;
-    this.retries.fail(key, { end: "centre", cause: verdict.cause, retryGroup }, wastedBytes);
+    const wastedBytes = batch ? 2 * questionBytes + bytesOf(batch.words) : questionBytes;
+    const isOfWrite = batch !== undefined;
+    this.retries.fail(
+      key,
+      { end: "centre", cause: verdict.cause, retryGroup, isOfWrite },
+      wastedBytes,
+    );
     key.trial ??= "due";
     key.track.slowDown();
   }

@@ -16,6 +16,8 @@ export interface Failure {
    * to this key.
    */
   readonly retryGroup: string | undefined;
+  /** True if the centre has refused a write, as opposed to a query. */
+  readonly isOfWrite?: boolean;
   /** The number of consecutive failures. A single failure is normal after a slot has moved. */
   readonly count: number;
   readonly pauseMs: number;

@@ -67,9 +67,18 @@ export class LossStore {
     return this.state === "denied" && this.forwarder.ledger.toKeep(1).length > 0;
   }
 
+  private get isNoteNeeded(): boolean {
+    const { ledger, keys } = this.forwarder;
+    return (
+      ledger.census.hasDeletedKeys &&
+      !keys.values().some(({ track }) => hasSent(track.checkpoints.stored))
+    );
+  }
+
   /** Loads the losses of earlier processes at first, and saves changes afterwards. Must be called regularly. */
   async sync(nowMs: number): Promise<void> {
-    const mayRetry = this.hasUnsaved && nowMs >= this.askedMs + this.options.site.timeoutMs;
+    const mayRetry =
+      nowMs >= this.askedMs + this.options.site.timeoutMs && (this.hasUnsaved || this.isNoteNeeded);
     if ((this.state === "denied" && !mayRetry) || !this.forwarder.site.isReached) return;
     this.askedMs = nowMs;
     this.running ??= (this.state === "read" ? this.save(nowMs) : this.load()).finally(() => {
@@ -101,7 +110,7 @@ export class LossStore {
   }
 
   private async save(nowMs: number): Promise<void> {
-    const { ledger, keys } = this.forwarder;
+    const { ledger } = this.forwarder;
     const losses = ledger.toKeep(storedMax);
     await this.saveField(
       this.losses,
@@ -109,9 +118,7 @@ export class LossStore {
       `${losses.length} ${ledger.waiting}`,
       nowMs,
     );
-    const isNoteNeeded =
-      ledger.census.hasDeletedKeys &&
-      !keys.values().some(({ track }) => hasSent(track.checkpoints.stored));
+    const { isNoteNeeded } = this;
     // A key that has not been read yet may turn out to have been sent.
     if (isNoteNeeded && !evidenceOf(this.forwarder).isComplete) return;
     const note = isNoteNeeded ? "yes" : "";

@@ -22,6 +22,8 @@ const ownRetries = 2;
 /** Each time the centre loses a key again, the pause before resending the whole key grows by this factor. */
 const resendFactor = 8;
 
+type Reason = Pick<Failure, "end" | "cause" | "retryGroup" | "isOfWrite">;
+
 export class Retries {
   /** For each cause of failure, the time when the next key with that cause may retry. */
   private readonly turns = new Map<string, number>();
@@ -33,7 +35,7 @@ export class Retries {
 
   constructor(private readonly roundMs: number) {}
 
-  fail(key: Key, why: Pick<Failure, "end" | "cause" | "retryGroup">, wastedBytes: number): void {
+  fail(key: Key, why: Reason, wastedBytes: number): void {
     const count = (key.failure?.count ?? 0) + 1;
     const pauseMsMax = Math.max(pauseRoundsMax * this.roundMs, wastedBytes * pauseMsPerByte);
     const pauseMs = backOff(this.roundMs, pauseMsMax, count - 1);
@@ -69,8 +71,10 @@ export class Retries {
     return key.erasures;
   }
 
-  succeed(key: Key): void {
-    if (key.failure?.retryGroup !== undefined) this.mended.add(key.failure.retryGroup);
+  /** A key that recovers without a write cannot show the others that the centre accepts writes again. */
+  succeed(key: Key, hasWritten = false): void {
+    const { retryGroup, isOfWrite } = key.failure ?? {};
+    if (retryGroup !== undefined && (hasWritten || !isOfWrite)) this.mended.add(retryGroup);
     key.failure = undefined;
   }
 
@@ -96,12 +100,7 @@ export class Retries {
     return true;
   }
 
-  private pause(
-    key: Key,
-    why: Pick<Failure, "end" | "cause" | "retryGroup">,
-    count: number,
-    pauseMs: number,
-  ): void {
+  private pause(key: Key, why: Reason, count: number, pauseMs: number): void {
     // Subtract half a round. Otherwise the pause would expire just after the round in which the key should be retried.
     const untilMs = performance.now() + pauseMs - this.roundMs / 2;
     key.failure = { ...why, count, pauseMs, untilMs, isPaused: true };

@@ -42,3 +42,14 @@ test("one key that gets in releases the others with its cause", () => {
   retries.succeed(keys[0]);
   expect(retries.release(keys, 0)).toEqual([keys[1]]);
 });
+
+test.each([false, true])(
+  "after refused writes, a key releases the others only with a write (%p)",
+  (hasWritten) => {
+    const retries = new Retries(5000);
+    const [first, other] = [{}, {}];
+    for (const key of [first, other]) retries.fail(key, { ...full, isOfWrite: true }, 0);
+    retries.succeed(first, hasWritten);
+    expect(retries.release([other], 0)).toHaveLength(hasWritten ? 1 : 0);
+  },
+);

@@ -216,7 +216,10 @@ test("a deletion that only the record reveals is noted at the site, until the up
   await untilRow({ status: "ok" });
   await uplink.kill();
   await site.call("DEL", "r:monday");
+  await site.call("ACL", "SETUSER", "default", "-hset");
   await runUplink();
+  await until(() => field("gap_at"));
+  await site.call("ACL", "SETUSER", "default", "+hset");
   await until(isStored);
   await uplink.kill();
   await centre.call("HSET", record, "retired", 1);
