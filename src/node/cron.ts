@@ -161,6 +161,13 @@ export class Cron {
     if (nowMs - this.lastPurgeMs >= purgePeriodMs) this.purge(nowMs);
   }
 
+  /** Returns all free memory to the operating system at once. */
+  purgeAll(): void {
+    const { engine, system } = this.node;
+    if (system.releaseMemory !== undefined)
+      engine.purge(Number.POSITIVE_INFINITY, system.releaseMemory);
+  }
+
   /**
    * Returns free memory (runs of at least a megabyte) to the operating system: for up to `purgeSliceMs` per call until
    * none is left, then again after `purgePeriodMs`.

@@ -531,6 +531,8 @@ export class ClusterRuntime implements BusEvents {
         return;
       case "flushData":
         node.engine.flush(-1, false);
+        // The keeper lets the box's other nodes grow as soon as it sees this one empty.
+        node.cron.purgeAll();
         // The data no longer matches the replication history: no replica may continue from it.
         node.replication.changeReplicationId();
         node.appendOnly.onEmptied();

@@ -118,8 +118,6 @@ function allocatorText(facts: MemoryFacts): string {
 }
 
 function purge(call: HostCall): ReplyValue {
-  const { engine, system } = call.node;
-  const { releaseMemory } = system;
-  if (releaseMemory !== undefined) engine.purge(Number.POSITIVE_INFINITY, releaseMemory);
+  call.node.cron.purgeAll();
   return ok;
 }

@@ -1,9 +1,10 @@
-/** Returning memory to a kernel whose pages are larger than 4 KiB. */
+/** Returning memory to the kernel, also if its pages are larger than 4 KiB. */
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
+import { TestCluster } from "../../../support/cluster/cluster.ts";
 import { Session, startEngines } from "../../../support/engine/harness.ts";
 import { otherKernel, testWithCompiler } from "../../../support/faults/other-kernel.ts";
-import { startServer } from "../../../support/servers/server.ts";
+import { startServer, until } from "../../../support/servers/server.ts";
 
 /** Without the pages of the executable, which come and go. */
 function residentMegabytes(pid: number): number {
@@ -43,6 +44,23 @@ testWithCompiler.each([16, 64])(
     }
   },
 );
+
+test("a replica that leaves its shard has returned its memory when it replies", async () => {
+  const cluster = await TestCluster.start({ kinds: ["atoll", "atoll"] });
+  try {
+    const replica = cluster.member(1);
+    await cluster.form(1);
+    const fill = "for n = 1, 2000 do redis.call('SETRANGE', KEYS[1] .. n, 30000, 'x') end";
+    await cluster.member(0).must("EVAL", fill, 1, "{key}");
+    await until(async () => (await replica.call("DBSIZE")) === 2000);
+    const full = residentMegabytes(replica.pid);
+    await replica.must("CLUSTER", "REPLICATE", "NO", "ONE");
+    // The values had 57 MiB.
+    expect(full - residentMegabytes(replica.pid)).toBeGreaterThan(45);
+  } finally {
+    await cluster.stop();
+  }
+});
 
 test("the pieces of a long free run cover all of it, and overlap by a page of the system", async () => {
   for (const instance of await startEngines()) {
