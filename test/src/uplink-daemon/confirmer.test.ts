@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { Confirmer } from "../../../src/uplink-daemon/confirmer.ts";
+import { pace } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
 import { replyOf } from "./scripted-reply.ts";
 
@@ -42,7 +43,7 @@ test("a centre that never confirms counts as examined once it has its warning", 
   while (confirmer.warnings.length === 0) {
     expect(confirmer.isUnexamined(key)).toBe(true);
     confirmer.run();
-    await Bun.sleep(1);
+    await pace(1);
   }
   expect(confirmer.isUnexamined(key)).toBe(false);
 });

@@ -1,6 +1,7 @@
 /** When the uplink asks a centre for its eviction policy. */
 import { afterEach, expect, mock, spyOn, test } from "bun:test";
 import { Verifier } from "../../../src/uplink-daemon/verifier.ts";
+import { pace } from "../../support/run/time.ts";
 import { replyOf } from "./scripted-reply.ts";
 
 const heartbeatMs = 1000;
@@ -21,7 +22,7 @@ async function answer(replies) {
   const verifier = new Verifier(heartbeatMs, { keys: new Map(), centre, line: { send } });
   for (; beats.length < replies.length; beat++) {
     verifier.beat();
-    await Bun.sleep(0);
+    await pace(1);
   }
   return { policies: verifier.policies, pauses: beats.slice(1).map((at, n) => at - beats[n]) };
 }
