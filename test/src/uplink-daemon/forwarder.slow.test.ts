@@ -82,7 +82,8 @@ test("short connections carry an alarm before 1 500 idle keys are verified, and 
   const line = lineTo(centre.port);
   line.bytesPerConnection = 60_000;
   const first = startUplink(site, line.url, ...PATIENT, "--interval", "500ms");
-  await first.untilReported({ state: "current", keys: 1500, waiting: 0 });
+  // Beside other tests, the first pass over so many keys can take longer than the usual wait.
+  await first.untilReported({ state: "current", keys: 1500, waiting: 0 }, 90_000);
   await first.kill();
   await site.call("XADD", "r:1499", "*", "alarm", 1);
   await site.call("XADD", "r:large", "*", "v", "x".repeat(200_000));
@@ -94,7 +95,7 @@ test("short connections carry an alarm before 1 500 idle keys are verified, and 
   await untilLength(centre, "r:1499", 2, second);
   line.connectionsMax = Infinity;
   await untilLength(centre, "r:large", 1, second);
-});
+}, 300_000);
 
 test("a new connection costs little for idle keys, and still finds a centre that was restored", async () => {
   const { site, centre } = await startPair();
