@@ -93,7 +93,7 @@ export function writeAll(descriptor: number, bytes: Uint8Array, position: number
 /** Opens a file for the time of `use`. */
 export function withFile<Result>(
   path: string,
-  flags: string,
+  flags: string | number,
   use: (descriptor: number) => Result,
 ): Result {
   const descriptor = openSync(pathBytes(path), flags);

@@ -1,15 +1,20 @@
 /** Measures an append-only file for code that compares or keeps such files. */
-import { statSync } from "node:fs";
+import { constants, statSync } from "node:fs";
 import { attempt } from "../../base/attempt.ts";
 import { findLogEnd } from "../../persistence/log-end.ts";
-import { CheckedFile } from "./checked-file.ts";
+import { withFile } from "./disk-steps.ts";
 import { pathBytes } from "./path.ts";
+import { FileSource } from "./snapshot-files.ts";
 
-/** Returns the size of the file without any reserved space, or 0 if the file is missing. */
+/**
+ * Returns the size of the file without any reserved space, or 0 if the file is missing. This may read the whole file,
+ * so it uses a `FileSource`, which keeps the garbage small enough for a full node.
+ */
 export function logLengthOf(path: string): number {
-  const file = CheckedFile.open(path);
-  if (typeof file === "string") return attempt(() => statSync(pathBytes(path)).size) ?? 0;
-  const end = attempt(() => findLogEnd(file));
-  file.close();
-  return end?.length ?? file.length;
+  // Open without waiting, in case it is a pipe.
+  const flags = constants.O_RDONLY | constants.O_NONBLOCK;
+  const end = attempt(() =>
+    withFile(path, flags, (descriptor) => findLogEnd(new FileSource(descriptor))),
+  );
+  return end?.length ?? attempt(() => statSync(pathBytes(path)).size) ?? 0;
 }

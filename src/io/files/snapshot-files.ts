@@ -203,7 +203,7 @@ class TemporaryFile implements SnapshotFile {
  */
 const readingGarbage = new TrafficGarbage((collect) => collect());
 
-class FileSource implements SnapshotSource {
+export class FileSource implements SnapshotSource {
   sum: FileSum | undefined;
   readonly length: number;
   private buffer = new Uint8Array(loadChunkBytes);
