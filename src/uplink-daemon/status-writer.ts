@@ -289,7 +289,7 @@ export class StatusWriter {
     this.repliedMs = askedMs;
     this.lossSum = status.sum;
     if (status.claims !== undefined) return status;
-    ledger.census.hasDeletedKeys ||= status.hasGap && write.phase !== "rival";
+    ledger.census.hasDeletedKeys ||= status.hasGap && this.role?.kind === "owner";
     ledger.noteReported(write.losses ?? []);
     if (write.census !== undefined) ledger.census.noteWritten(write.census);
     return status;
