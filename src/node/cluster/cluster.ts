@@ -531,11 +531,13 @@ export class ClusterRuntime implements BusEvents {
         return;
       case "flushData":
         node.engine.flush(-1, false);
-        // The keeper lets the box's other nodes grow as soon as it sees this one empty.
-        node.cron.purgeAll();
         // The data no longer matches the replication history: no replica may continue from it.
         node.replication.changeReplicationId();
         node.appendOnly.onEmptied();
+        // The keeper lets the box's other nodes grow as soon as it sees this one empty. A rewrite that was running has
+        // kept the data until now.
+        node.engine.lazyFree(2 ** 31 - 1);
+        node.cron.purgeAll();
         return;
       case "deliverPublish":
         this.router.deliver(effect.body);

@@ -45,14 +45,20 @@ testWithCompiler.each([16, 64])(
   },
 );
 
-test("a replica that leaves its shard has returned its memory when it replies", async () => {
-  const cluster = await TestCluster.start({ kinds: ["atoll", "atoll"] });
+test("a replica that leaves its shard, even in a rewrite, has returned its memory when it replies", async () => {
+  const args = ["--appendonly", "yes", "--auto-aof-rewrite-percentage", "0"];
+  const cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], args });
   try {
     const replica = cluster.member(1);
     await cluster.form(1);
-    const fill = "for n = 1, 2000 do redis.call('SETRANGE', KEYS[1] .. n, 30000, 'x') end";
-    await cluster.member(0).must("EVAL", fill, 1, "{key}");
+    for (let at = 0; at < 2000; at++) await cluster.member(0).must("SETRANGE", at, 30_000, "x");
     await until(async () => (await replica.call("DBSIZE")) === 2000);
+    const isRewriting = async () =>
+      (await replica.must("INFO", "persistence")).includes("aof_rewrite_in_progress:1");
+    await until(async () => !(await isRewriting()));
+    await replica.must("CONFIG", "SET", "rdb-key-save-delay", 100_000);
+    await replica.must("BGREWRITEAOF");
+    await until(async () => /current_save_keys_processed:[1-9]/.test(await replica.must("INFO")));
     const full = residentMegabytes(replica.pid);
     await replica.must("CLUSTER", "REPLICATE", "NO", "ONE");
     // The values had 57 MiB.
