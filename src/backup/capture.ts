@@ -12,6 +12,7 @@ import { isRunningJob } from "../resp/node-lines.ts";
 import { recordsIn } from "../resp/reply.ts";
 import { UNFINISHED_KEY } from "../resp/site-instructions.ts";
 import { hex, randomBytes, type Secret } from "../secret/secret.ts";
+import { isLossesKey } from "../uplink/names.ts";
 import { packConfiguration, type SavedConfiguration } from "./configuration.ts";
 import { type Manifest, Packer, type StoredFile } from "./format.ts";
 import { noteGarbage } from "./garbage.ts";
@@ -144,14 +145,18 @@ export async function capture(
     }));
     const countBytes = bytesStep(tool, "Checking", parts);
     for (const [file, part] of parts.entries()) {
-      const { keys, unknownKeys } = reader.check(part, countBytes);
+      // The backup of an emptied site must count as empty, or it could take the place of the last one with data.
+      let lossesKeys = 0;
+      const { keys, unknownKeys } = reader.check(part, countBytes, ({ stored }) => {
+        if (isLossesKey(stored.key)) lossesKeys++;
+      });
       if (unknownKeys > 0)
         tool.say(
           "warning",
           `${shards[file]!.node.address} has ${unknownKeys} keys of types that Atoll does not support. ` +
             "Such a backup can be unpacked, but not restored.",
         );
-      files[file] = { ...files[file]!, keys: keys + unknownKeys };
+      files[file] = { ...files[file]!, keys: keys + unknownKeys - lossesKeys };
     }
     const slotCount = shards.reduce((sum, { node }) => sum + node.slots.size, 0);
     const manifest = packer.signed({

@@ -6,6 +6,7 @@
 import type { Address } from "../base/net/address.ts";
 import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
 import { infoKeyCount, infoNumber, infoText } from "../resp/info-fields.ts";
+import { hasData } from "./emptiness.ts";
 import type { BackupPart } from "./plain-files.ts";
 import { BackupReader } from "./reader.ts";
 import { checkShard } from "./restore-check.ts";
@@ -107,7 +108,9 @@ async function planAndRestore(
   const keys = sum(targets.map(({ info }) => infoKeyCount(info)));
   if (
     !isConfirmed &&
-    (preparation || keys > 0 || targets.some(({ hasLibraries }) => hasLibraries))
+    (preparation ||
+      targets.some(({ hasLibraries }) => hasLibraries) ||
+      (await hasData(tool, targets)))
   ) {
     const place = `the ${shards[0]?.isCluster ? "cluster" : "server"} at ${address.host}:${address.port}`;
     const question = pattern
@@ -153,7 +156,7 @@ async function guardMissingSlots(
   shards: readonly Shard[],
   missing: number,
 ): Promise<void> {
-  if (shards.every(({ info }) => infoKeyCount(info) === 0) || (await hasMark(tool, shards))) return;
+  if (!(await hasData(tool, shards)) || (await hasMark(tool, shards))) return;
   throw new BackupFault(
     `The backup lacks ${missing} slots, whose present keys would be deleted. ` +
       "Add --keys '*' to restore its keys and keep all others, or delete all keys first",

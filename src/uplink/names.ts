@@ -35,9 +35,16 @@ export function receiptKeyOf(prefix: string, slot: number): string | undefined {
   return keyHashSlot(name) === slot ? name : undefined;
 }
 
+const lossesStart = `${namePart}losses:`;
+
 /** Returns the name of the hash at the site that holds the losses which a centre has not heard of. */
 export function lossesKeyOf(prefix: string): string {
-  return `${namePart}losses:${checksumOf(prefix)}`;
+  return lossesStart + checksumOf(prefix);
+}
+
+/** Returns true for the losses hash of any uplink. It is the only key that an uplink writes to an empty site. */
+export function isLossesKey(name: string): boolean {
+  return name.startsWith(lossesStart);
 }
 
 /** Returns a name in the same slot, under which an operator can keep a key. Each `occasion` gives another name. */

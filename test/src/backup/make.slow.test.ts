@@ -4,6 +4,7 @@ import { expect, test } from "bun:test";
 import { cpSync, mkdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { UNFINISHED_KEY } from "../../../src/resp/site-instructions.ts";
+import { lossesKeyOf } from "../../../src/uplink/names.ts";
 import { missingMount } from "../../support/faults/small-disk.ts";
 import { unless } from "../../support/run/needs.ts";
 import { freePort } from "../../support/run/ports.ts";
@@ -19,6 +20,30 @@ test("a user who may read no key saves no half-restored server", async () => {
   await ask(`SET ${UNFINISHED_KEY} 1`);
   expect(await rig.run(line)).toMatch(/^1 .*A restore is in progress or has failed/s);
   expect(await rig.numbers("target")).toEqual([1]);
+});
+
+test("a site that has only an uplink's losses hash is empty for backups and restores", async () => {
+  await using rig = new BackupRig();
+  const { address, ask } = await rig.server();
+  const backup = `backup ${address} target --keep 1`;
+  await ask("SET door open");
+  await rig.must(backup);
+  await ask("FLUSHALL");
+  await ask("SELECT 3");
+  await ask(`HSET ${lossesKeyOf("plant7:")} keys-deleted yes`);
+  expect(await rig.must(backup)).toMatch(/: 0 keys.*shrunk by more than half/s);
+  expect(await rig.numbers("target")).toEqual([1, 2]);
+  expect(await rig.run(`restore ${address} target --yes`)).toMatch(/^1 .*but backup 1 does/);
+
+  const restore = `restore ${address} target --number 1`;
+  await ask("ACL SETUSER blind on >word ~* +@all -keys");
+  expect(await rig.run(`${restore} --user blind -a word`)).toMatch(/^1 .*not confirmed/s);
+  await ask("SET window shut");
+  expect(await rig.run(restore)).toMatch(/^1 .*not confirmed/s);
+  await ask("DEL window");
+  await rig.must(restore);
+  await ask("SELECT 0");
+  expect(await ask("GET door")).toBe("open");
 });
 
 test("the name of another machine's folder is refused", async () => {

@@ -2,6 +2,7 @@
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { UNFINISHED_KEY } from "../../../src/resp/site-instructions.ts";
+import { lossesKeyOf } from "../../../src/uplink/names.ts";
 import { TestCluster } from "../../support/cluster/cluster.ts";
 import { durable, untilWhole } from "../../support/cluster/durable.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
@@ -43,6 +44,7 @@ async function saveTwoOfThree(kind) {
 
   const { ask, address } = await rig.server();
   const restore = `restore ${address} target --name shop-salvaged --yes`;
+  await ask(`HSET ${lossesKeyOf("plant7:")} keys-deleted yes`);
   expect(await rig.must(restore)).toMatch(warning);
   await ask("MSET a newer b newer");
   expect(await rig.run(restore)).toMatch(/^1 .*Add --keys '\*'.*Nothing was changed/s);
