@@ -1,8 +1,9 @@
 /** A file that a tool reads in pieces. Paths and names have one character per byte. */
-import { closeSync, constants, fstatSync, openSync, readSync } from "node:fs";
+import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { errorCodeText, systemErrorText } from "../system-error.ts";
 import { cutFile } from "./append-files.ts";
 import { failureOf } from "./disk.ts";
+import { READ_WITHOUT_WAITING } from "./disk-steps.ts";
 import { pathBytes } from "./path.ts";
 
 const chunkBytes = 1024 * 1024;
@@ -22,8 +23,7 @@ export class CheckedFile {
   /** Returns the reason if the file cannot be opened. */
   static open(path: string, name = path): CheckedFile | string {
     try {
-      // Without waiting, if it is a pipe.
-      const descriptor = openSync(pathBytes(path), constants.O_RDONLY | constants.O_NONBLOCK);
+      const descriptor = openSync(pathBytes(path), READ_WITHOUT_WAITING);
       const status = fstatSync(descriptor);
       if (status.isFile()) return new CheckedFile(name, path, descriptor, status.size);
       closeSync(descriptor);

@@ -4,7 +4,16 @@
  * functions here throw system errors.
  */
 
-import { close, closeSync, fsync, fsyncSync, openSync, unlinkSync, writeSync } from "node:fs";
+import {
+  close,
+  closeSync,
+  constants,
+  fsync,
+  fsyncSync,
+  openSync,
+  unlinkSync,
+  writeSync,
+} from "node:fs";
 import { dirname } from "node:path";
 import { attempt } from "../../base/attempt.ts";
 import { codeOf, isOutOfRoom } from "../system-error.ts";
@@ -89,6 +98,9 @@ export function writeAll(descriptor: number, bytes: Uint8Array, position: number
     }
   }
 }
+
+/** The flags for reading a path that may turn out to be a pipe, whose opening would otherwise wait for a writer. */
+export const READ_WITHOUT_WAITING = constants.O_RDONLY | constants.O_NONBLOCK;
 
 /** Opens a file for the time of `use`. */
 export function withFile<Result>(

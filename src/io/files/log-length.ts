@@ -1,8 +1,8 @@
 /** Measures an append-only file for code that compares or keeps such files. */
-import { constants, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { attempt } from "../../base/attempt.ts";
 import { findLogEnd } from "../../persistence/log-end.ts";
-import { withFile } from "./disk-steps.ts";
+import { READ_WITHOUT_WAITING, withFile } from "./disk-steps.ts";
 import { pathBytes } from "./path.ts";
 import { FileSource } from "./snapshot-files.ts";
 
@@ -11,10 +11,8 @@ import { FileSource } from "./snapshot-files.ts";
  * so it uses a `FileSource`, which keeps the garbage small enough for a full node.
  */
 export function logLengthOf(path: string): number {
-  // Open without waiting, in case it is a pipe.
-  const flags = constants.O_RDONLY | constants.O_NONBLOCK;
   const end = attempt(() =>
-    withFile(path, flags, (descriptor) => findLogEnd(new FileSource(descriptor))),
+    withFile(path, READ_WITHOUT_WAITING, (descriptor) => findLogEnd(new FileSource(descriptor))),
   );
   return end?.length ?? attempt(() => statSync(pathBytes(path)).size) ?? 0;
 }

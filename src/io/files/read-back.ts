@@ -5,11 +5,11 @@
  * refuse or ignore it, and open(2) advises against it for a file that also gets ordinary writes, as the append-only
  * file does.
  */
-import { constants, fstatSync, promises, readSync } from "node:fs";
+import { fstatSync, promises, readSync } from "node:fs";
 import type { Reading } from "../../persistence/file-check.ts";
 import { FileSum, type StoredFile } from "../../persistence/file-sum.ts";
 import { codeOf, isShortage, systemErrorText } from "../system-error.ts";
-import { withFile } from "./disk-steps.ts";
+import { READ_WITHOUT_WAITING, withFile } from "./disk-steps.ts";
 import { dropCachedPages } from "./page-cache.ts";
 import { pathBytes } from "./path.ts";
 
@@ -20,12 +20,11 @@ const O_NOATIME = 0o1000000;
 
 /** Reads in the thread pool, and never rejects. Bytes that are appended meanwhile are left to the next check. */
 export async function readBack({ path, sum }: StoredFile): Promise<Reading> {
-  // Opening a pipe must not wait. A new access time would be a write, but only the file's owner may prevent it.
-  const flags = constants.O_RDONLY | constants.O_NONBLOCK;
   try {
+    // A new access time would be a write, but only the file's owner may prevent it.
     await using file = await promises
-      .open(pathBytes(path), flags | O_NOATIME)
-      .catch(() => promises.open(pathBytes(path), flags));
+      .open(pathBytes(path), READ_WITHOUT_WAITING | O_NOATIME)
+      .catch(() => promises.open(pathBytes(path), READ_WITHOUT_WAITING));
     return await compare(file, sum);
   } catch (error) {
     const reason =

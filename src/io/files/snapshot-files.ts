@@ -17,7 +17,14 @@ import type { FileSum } from "../../persistence/file-sum.ts";
 import { TrafficGarbage } from "../process/garbage-collection.ts";
 import { codeOf, systemErrorText } from "../system-error.ts";
 import { failureOf, inBackground } from "./disk.ts";
-import { closeLater, type DiskSteps, removeFile, runNow, writeAll } from "./disk-steps.ts";
+import {
+  closeLater,
+  type DiskSteps,
+  READ_WITHOUT_WAITING,
+  removeFile,
+  runNow,
+  writeAll,
+} from "./disk-steps.ts";
 import { lockFile } from "./file-lock.ts";
 import { absolutePath, pathBytes } from "./path.ts";
 import { createSuccessor, destinationOf, finishReplacement, moveOver } from "./replace-file.ts";
@@ -122,8 +129,7 @@ export class DiskSnapshotFiles implements SnapshotFiles {
     if (path === "") return undefined;
     try {
       finishReplacement(path);
-      // Without waiting, if it is a pipe.
-      const descriptor = openSync(pathBytes(path), constants.O_RDONLY | constants.O_NONBLOCK);
+      const descriptor = openSync(pathBytes(path), READ_WITHOUT_WAITING);
       if (fstatSync(descriptor).isFile()) return new FileSource(descriptor);
       closeSync(descriptor);
       return "Not a regular file";
