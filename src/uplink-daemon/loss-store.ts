@@ -1,6 +1,6 @@
 /**
- * Keeps the losses that the centre has not heard of in a hash at the site, so that the next process reports them. It
- * could not count those of a deleted key again. The hash has a field for each centre.
+ * Stores the losses that the centre has not heard of in a hash at the site, so that the uplink still reports them after
+ * a restart. Once a key is deleted, its losses cannot be counted again. The hash has a field for each centre.
  *
  * If keys were deleted and no remaining key has been sent, the site looks new, and a centre that has lost everything
  * would seem to lack nothing. One more field then tells the next process about the deletions.
@@ -77,14 +77,18 @@ export class LossStore {
 
   /** Loads the losses of earlier processes at first, and saves changes afterwards. Must be called regularly. */
   async sync(nowMs: number): Promise<void> {
-    const mayRetry =
-      nowMs >= this.askedMs + this.options.site.timeoutMs && (this.hasUnsaved || this.isNoteNeeded);
-    if ((this.state === "denied" && !mayRetry) || !this.forwarder.site.isReached) return;
+    if ((this.state === "denied" && !this.mayRetry(nowMs)) || !this.forwarder.site.isReached)
+      return;
     this.askedMs = nowMs;
     this.running ??= (this.state === "read" ? this.save(nowMs) : this.load()).finally(() => {
       this.running = undefined;
     });
     await this.running;
+  }
+
+  private mayRetry(nowMs: number): boolean {
+    const isDue = nowMs >= this.askedMs + this.options.site.timeoutMs;
+    return isDue && (this.hasUnsaved || this.isNoteNeeded);
   }
 
   private async load(): Promise<void> {
