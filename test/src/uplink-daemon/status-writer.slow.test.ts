@@ -258,6 +258,16 @@ test("an uplink that cannot read its site notices that the claims were deleted",
   await untilRow({ status: "failing" });
 });
 
+test("a new site does not take the gap in another site's record for its own", async () => {
+  await centre.call("HSET", record, "owner", "one a/1.a/1", "gap_at", Date.now());
+  await site.call("ACL", "SETUSER", "default", "-scan");
+  await runUplink();
+  await untilRow({ status: "failing" });
+  await site.call("ACL", "SETUSER", "default", "+scan");
+  await until(() => field("rival"));
+  expect(await isStored()).toBe(0);
+});
+
 test("a site without keys can withdraw its claim", async () => {
   await centre.call("HSET", record, "owner", "one a/1.a/1", "rival", "two");
   await remove();
