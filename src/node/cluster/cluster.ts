@@ -535,8 +535,8 @@ export class ClusterRuntime implements BusEvents {
         node.replication.changeReplicationId();
         node.appendOnly.onEmptied();
         // The keeper lets the box's other nodes grow as soon as it sees this one empty. A rewrite that was running has
-        // kept the data until now.
-        node.engine.lazyFree(2 ** 31 - 1);
+        // kept the data until now. Freeing a database only queues its large values, so one call is not enough.
+        while (node.engine.lazyFree(2 ** 31 - 1) > 0);
         node.cron.purgeAll();
         return;
       case "deliverPublish":

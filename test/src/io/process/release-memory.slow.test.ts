@@ -51,7 +51,9 @@ test("a replica that leaves its shard, even in a rewrite, has returned its memor
   try {
     const replica = cluster.member(1);
     await cluster.form(1);
-    for (let at = 0; at < 2000; at++) await cluster.member(0).must("SETRANGE", at, 30_000, "x");
+    // Lists take longer to free than strings, because the engine frees the key first and the elements later.
+    const elements = Array(100).fill("x".repeat(300));
+    for (let at = 0; at < 2000; at++) await cluster.member(0).must("RPUSH", at, ...elements);
     await until(async () => (await replica.call("DBSIZE")) === 2000);
     const isRewriting = async () =>
       (await replica.must("INFO", "persistence")).includes("aof_rewrite_in_progress:1");
