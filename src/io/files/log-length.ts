@@ -8,7 +8,7 @@ import { FileSource } from "./snapshot-files.ts";
 
 /**
  * Returns the size of the file without any reserved space, or 0 if the file is missing. This may read the whole file,
- * so it uses a `FileSource`, which keeps the garbage small enough for a full node.
+ * so it uses a `FileSource`, which reuses one buffer, because a full node has little memory to spare.
  */
 export function logLengthOf(path: string): number {
   const end = attempt(() =>

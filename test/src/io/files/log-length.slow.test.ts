@@ -21,13 +21,16 @@ test("measuring a long log without sync markers takes little memory", async () =
   const directory = mkdtempSync(join(tmpdir(), "atoll-log-length-"));
   try {
     const path = join(directory, "log.aof");
-    const { header } = new ReserveFormat("1234abcd");
+    const format = new ReserveFormat("1234abcd");
+    const { header } = format;
     const commands = `*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$4000\r\n${"x".repeat(4000)}\r\n`.repeat(250);
     appendFileSync(path, header);
     for (let count = 0; count < 100; count++) appendFileSync(path, commands);
+    const end = header.length + 100 * commands.length;
+    appendFileSync(path, format.filler(end, end + 8192, end));
     const { output } = await runProgram([process.execPath, "-e", program, path]);
     const [length, peakMegabytes] = JSON.parse(output);
-    expect(length).toBe(header.length + 100 * commands.length);
+    expect(length).toBe(end);
     expect(peakMegabytes).toBeLessThan(50);
   } finally {
     rmSync(directory, { recursive: true });
