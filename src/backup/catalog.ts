@@ -124,8 +124,9 @@ export function nextNumber(entries: readonly Entry[]): number {
   return entries.filter(isFinished).reduce((most, { number }) => Math.max(most, number), 0) + 1;
 }
 
-/** A shard with fewer keys halves by chance. */
+/** A shard with fewer keys halves by chance. Its bytes still count if those keys are large, as streams often are. */
 const shardKeysMin = 10;
+const shardBytesMin = 4096;
 const halvingsMax = 10;
 /** Giving up a shard, and then moving slots back to a new one, can change the layout of the slots several times. */
 const earlierLayoutsMax = 3;
@@ -141,10 +142,16 @@ export function dwarfs({ manifest: one }: Backup, { manifest: other }: Backup): 
   const lostKeys = totalOf(one, "keys") - totalOf(other, "keys");
   if (shards.some(({ slots, keys }) => !twins.has(String(slots)) && 2 * lostKeys > keys))
     return true;
+  const comparable = {
+    keys: shards,
+    bytes: one.files.filter(({ keys, bytes }) => keys >= shardKeysMin || bytes >= shardBytesMin),
+  };
   return (["keys", "bytes"] as const).some(
     (field) =>
       totalOf(one, field) > 2 * totalOf(other, field) ||
-      shards.some((file) => file[field] > 2 * (twins.get(String(file.slots)) ?? file)[field]),
+      comparable[field].some(
+        (file) => file[field] > 2 * (twins.get(String(file.slots)) ?? file)[field],
+      ),
   );
 }
 

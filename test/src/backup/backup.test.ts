@@ -45,18 +45,35 @@ test.each([
   expect(entries.map(({ manifest }) => manifest!.files[0].keys)).toEqual(left);
 });
 
-test("a backup from before the FLUSHALL of one shard stays", () => {
-  const entries = [100, 0].map((first, at) => {
+/** Returns two backups of three equal shards, of which the first has changed in between. */
+function beforeAndAfter(shard, change): Entry[] {
+  return [{}, change].map((first, at) => {
     const entry = entryOf(at + 1, 0);
     const [file] = entry.manifest!.files;
-    entry.manifest!.files = [first, 100, 100].map((keys, slot) => ({
+    entry.manifest!.files = [first, {}, {}].map((own, slot) => ({
       ...file,
-      keys,
+      ...shard,
+      ...own,
       slots: [[slot, slot]],
     }));
     return entry;
   });
+}
+
+test.each([
+  ["many keys", { keys: 100 }],
+  ["two large streams", { keys: 2, bytes: 500_000 }],
+])("a backup from before the FLUSHALL of one shard with %s stays", (_, shard) => {
+  const entries = beforeAndAfter(shard, { keys: 0, bytes: 100 });
   expect(rotate(entries, 1)).toEqual({ surplus: [], spared: [entries[0]], resharded: [] });
+});
+
+test.each([
+  ["is tiny", { keys: 3, bytes: 300 }, { keys: 1, bytes: 120 }],
+  ["keeps its one large key", { keys: 3, bytes: 500_000 }, { keys: 1 }],
+])("the loss of two keys spares no backup if the shard %s", (_, shard, change) => {
+  const entries = beforeAndAfter(shard, change);
+  expect(rotate(entries, 1).surplus).toEqual([entries[0]]);
 });
 
 test.each([
