@@ -61,6 +61,10 @@ end`;
 const touchDamagedSketch = `local reply = redis.pcall('PFCOUNT', KEYS[1], KEYS[1])
 if type(reply) == 'table' and reply.err:find('INVALIDOBJ') then redis.call('APPEND', KEYS[1], '') end`;
 
+const touchMissingKey = `if redis.call('SETNX', KEYS[1], '') == 1 then redis.call('DEL', KEYS[1]) end`;
+
+const setsExpiredFields = /^hsetex .* (?:[ep]x 0|exat \d{1,9}|pxat \d{1,12})(?: |$)/is;
+
 export const differences: readonly Difference[] = [
   {
     title: "HELLO reports version 7.4",
@@ -134,6 +138,12 @@ export const differences: readonly Difference[] = [
     from: later,
     on: /^(?:object refcount|debug object) /,
     rewrite: (reply) => reply.replace(/:2147483647\b/, ":1"),
+  },
+  {
+    title: "OBJECT REFCOUNT does not count the replies that wait to be sent",
+    from: valkey9,
+    on: /^(?:object refcount|debug object) /,
+    rewrite: (reply) => reply.replace(/(^|refcount):[2-9]\b/, "$1:1"),
   },
   {
     title: "ZSCAN of a small sorted set gives scores with 17 digits",
@@ -262,7 +272,7 @@ export const differences: readonly Difference[] = [
         String.raw`^(?:hp?ttl|hp?expiretime|hpersist|hgetdel) \S* (?!fields )`,
         `^command getkeysandflags (?:${shared}) `,
         // Valkey takes this key for the keyword.
-        "^hsetex fields ",
+        "^h[gs]etex fields ",
         // Valkey doubles the count, which overflows.
         String.raw`^hsetex .* fields -\d{19} `,
       ].join("|"),
@@ -308,6 +318,11 @@ export const differences: readonly Difference[] = [
     title: "XREADGROUP CLAIM also applies to a stream after one whose history is read",
     from: redis8,
     unsent: /^xreadgroup .*claim .*streams \S* \S* [^>]* >$/,
+  },
+  {
+    title: "XREADGROUP CLAIM takes released entries with any idle time, as XCLAIM does",
+    from: redis8,
+    unsent: /^xreadgroup .*claim \d{13}/,
   },
   {
     title: "SET refuses a malformed digest with one error, also beside GET",
@@ -360,6 +375,17 @@ export const differences: readonly Difference[] = [
     from: valkey9,
     on: /^hsetex .* [nx]x /s,
     replies: [[/^:0\r/, /^-ERR (?:value is not an integer|invalid expire time)/]],
+  },
+  {
+    title: "HSETEX with a time in the past counts as a write for WATCH, even if the key is missing",
+    from: valkey9,
+    before: (args) =>
+      setsExpiredFields.test(args.join(" ")) ? [["EVAL", touchMissingKey, "1", args[1]!]] : [],
+  },
+  {
+    title: "HGETEX counts no hits and misses, as in Redis 8.8",
+    from: valkey9,
+    fact: /^keyspace_(?:hits|misses):/,
   },
   {
     title: "ACL LIST and GETUSER name databases only for a user that is restricted to some",
