@@ -12,7 +12,7 @@ import { isRunningJob } from "../resp/node-lines.ts";
 import { recordsIn } from "../resp/reply.ts";
 import { UNFINISHED_KEY } from "../resp/site-instructions.ts";
 import { hex, randomBytes, type Secret } from "../secret/secret.ts";
-import { isLossesKey } from "../uplink/names.ts";
+import { isSiteBookkeeping } from "../uplink/names.ts";
 import { packConfiguration, type SavedConfiguration } from "./configuration.ts";
 import { type Manifest, Packer, type StoredFile } from "./format.ts";
 import { noteGarbage } from "./garbage.ts";
@@ -146,9 +146,9 @@ export async function capture(
     const countBytes = bytesStep(tool, "Checking", parts);
     for (const [file, part] of parts.entries()) {
       // The backup of an emptied site must count as empty, or it could take the place of the last one with data.
-      let lossesKeys = 0;
+      let hasData = false;
       const { keys, unknownKeys } = reader.check(part, countBytes, ({ stored }) => {
-        if (isLossesKey(stored.key)) lossesKeys++;
+        hasData ||= !isSiteBookkeeping(stored.key);
       });
       if (unknownKeys > 0)
         tool.say(
@@ -156,7 +156,7 @@ export async function capture(
           `${shards[file]!.node.address} has ${unknownKeys} keys of types that Atoll does not support. ` +
             "Such a backup can be unpacked, but not restored.",
         );
-      files[file] = { ...files[file]!, keys: keys + unknownKeys - lossesKeys };
+      files[file] = { ...files[file]!, keys: hasData || unknownKeys > 0 ? keys + unknownKeys : 0 };
     }
     const slotCount = shards.reduce((sum, { node }) => sum + node.slots.size, 0);
     const manifest = packer.signed({

@@ -1,23 +1,23 @@
 /**
- * Decides whether the target of a restore is empty. A running uplink writes its losses hash again after a FLUSHALL, so
- * an operator could never empty a site if that hash counted as data.
+ * Decides whether running servers are empty, for a restore or a salvage. An uplink's hashes do not count as data,
+ * because a running uplink writes one of them again as soon as a server has been flushed or has lost its keys.
  */
 import { infoDatabases, infoKeyCount } from "../resp/info-fields.ts";
-import { isLossesKey } from "../uplink/names.ts";
+import { isSiteBookkeeping } from "../uplink/names.ts";
 import { ask, type Shard } from "./shards.ts";
 import type { BackupTool } from "./tool.ts";
 
-/** Each uplink has at most one losses hash. A shard with more keys than this has data, and is not asked for names. */
+/** A shard with more keys is assumed to have data, so that the reply to KEYS stays small. */
 const listedKeysMax = 100;
 
-/** Returns true if any shard has a key other than a losses hash, or has keys that this user may not list. */
+/** Returns true if any shard has keys other than an uplink's hashes, or keys that this user may not list. */
 export async function hasData(tool: BackupTool, shards: readonly Shard[]): Promise<boolean> {
   if (shards.some(({ info }) => infoKeyCount(info) > listedKeysMax)) return true;
   for (const { node, info } of shards) {
     for (const { database } of infoDatabases(info)) {
       if (node.databaseCount > 1) await ask(node, "SELECT", String(database));
       const reply = await tool.tryCall(node, "KEYS", "*");
-      if (reply?.type !== "array" || !reply.items.every(({ text }) => isLossesKey(text)))
+      if (reply?.type !== "array" || !reply.items.every(({ text }) => isSiteBookkeeping(text)))
         return true;
     }
   }

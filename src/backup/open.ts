@@ -71,7 +71,7 @@ export async function withBackup(
       "info",
       "The backup's users and settings are left out. Add --with-configuration to include them.",
     );
-  const spool = new Spool(workFolder, `from ${store.address}`);
+  const spool = new Spool(workFolder, `from ${store.folder ?? store.address}`);
   await download(store, spool, backup, tool.begin);
   await use(
     manifest.files.map(({ slots, bytes, pieces }, file) => ({

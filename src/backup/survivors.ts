@@ -4,6 +4,7 @@ import { parseLineageInfo } from "../base/redis/lineage.ts";
 import { type ManagedNode, numbersOf, slotsText } from "../remote/managed-node.ts";
 import { infoKeyCount, infoNumber, infoText } from "../resp/info-fields.ts";
 import { parseClusterNodes } from "../resp/node-lines.ts";
+import { hasData } from "./emptiness.ts";
 import { slotsIn } from "./plain-files.ts";
 import { ask, openFirst, type Shard, shardOf } from "./shards.ts";
 import { BackupFault } from "./store.ts";
@@ -45,8 +46,9 @@ export async function findSurvivors(tool: BackupTool, address: Address): Promise
   let missing = slotsIn();
   for (const { node, info, slots } of copies) {
     const keys = infoKeyCount(info);
+    const shard = await shardOf(tool, node, info, isCluster);
     // An empty node may have lost its data or never received it, so it does not prove that its slots are empty.
-    if (keys === 0) continue;
+    if (!(await hasData(tool, [shard]))) continue;
     node.slots = slots.intersection(missing);
     missing = missing.difference(slots);
     if (node.slots.size === 0) {
@@ -60,7 +62,7 @@ export async function findSurvivors(tool: BackupTool, address: Address): Promise
       `Slots ${slotsText(node.slots)} come from ${node.address}, which has ${keys} keys`,
     );
     for (const flaw of flawsOf(node, info)) tool.say("warning", `${node.address} ${flaw}.`);
-    shards.push(await shardOf(tool, node, info, isCluster));
+    shards.push(shard);
   }
   if (shards.length === 0) throw new BackupFault("No node that answers has keys to save");
   return shards;

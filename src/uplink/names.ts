@@ -35,16 +35,14 @@ export function receiptKeyOf(prefix: string, slot: number): string | undefined {
   return keyHashSlot(name) === slot ? name : undefined;
 }
 
-const lossesStart = `${namePart}losses:`;
-
 /** Returns the name of the hash at the site that holds the losses which a centre has not heard of. */
 export function lossesKeyOf(prefix: string): string {
-  return lossesStart + checksumOf(prefix);
+  return `${namePart}losses:${checksumOf(prefix)}`;
 }
 
-/** Returns true for the losses hash of any uplink. It is the only key that an uplink writes to an empty site. */
-export function isLossesKey(name: string): boolean {
-  return name.startsWith(lossesStart);
+/** Returns true for the hashes that any uplink keeps at a site. They can outlast all keys of the applications. */
+export function isSiteBookkeeping(name: string): boolean {
+  return name.startsWith(namePart);
 }
 
 /** Returns a name in the same slot, under which an operator can keep a key. Each `occasion` gives another name. */

@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import { cpSync, mkdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { UNFINISHED_KEY } from "../../../src/resp/site-instructions.ts";
-import { lossesKeyOf } from "../../../src/uplink/names.ts";
+import { checkpointsKeyOf, lossesKeyOf } from "../../../src/uplink/names.ts";
 import { missingMount } from "../../support/faults/small-disk.ts";
 import { unless } from "../../support/run/needs.ts";
 import { freePort } from "../../support/run/ports.ts";
@@ -22,7 +22,7 @@ test("a user who may read no key saves no half-restored server", async () => {
   expect(await rig.numbers("target")).toEqual([1]);
 });
 
-test("a site that has only an uplink's losses hash is empty for backups and restores", async () => {
+test("a site that has only an uplink's hashes is empty for backups and restores", async () => {
   await using rig = new BackupRig();
   const { address, ask } = await rig.server();
   const backup = `backup ${address} target --keep 1`;
@@ -31,9 +31,11 @@ test("a site that has only an uplink's losses hash is empty for backups and rest
   await ask("FLUSHALL");
   await ask("SELECT 3");
   await ask(`HSET ${lossesKeyOf("plant7:")} keys-deleted yes`);
+  await ask(`HSET ${checkpointsKeyOf("plant7:", "door")} a 1`);
   expect(await rig.must(backup)).toMatch(/: 0 keys.*shrunk by more than half/s);
   expect(await rig.numbers("target")).toEqual([1, 2]);
   expect(await rig.run(`restore ${address} target --yes`)).toMatch(/^1 .*but backup 1 does/);
+  expect(await rig.run(`backup ${address} target --salvage`)).toMatch(/^1 .*No node .* has keys/s);
 
   const restore = `restore ${address} target --number 1`;
   await ask("ACL SETUSER blind on >word ~* +@all -keys");
@@ -44,6 +46,18 @@ test("a site that has only an uplink's losses hash is empty for backups and rest
   await rig.must(restore);
   await ask("SELECT 0");
   expect(await ask("GET door")).toBe("open");
+});
+
+test("a restore from one folder does not block that from another with the same relative name", async () => {
+  await using rig = new BackupRig();
+  await using other = new BackupRig();
+  const { address, ask } = await rig.server();
+  await ask("SET door open");
+  const restore = `restore ${address} target --work-dir ${rig.path("work")}`;
+  for (const each of [rig, other]) await each.must(`backup ${address} target`);
+  // A restore that fails keeps its download, in the folder that it had locked.
+  for (const each of [rig, other]) expect(await each.run(restore)).toContain("not confirmed");
+  expect(rig.files("work/*/1.000000")).toHaveLength(2);
 });
 
 test("the name of another machine's folder is refused", async () => {
