@@ -27,6 +27,8 @@ export interface Difference {
   readonly before?: (args: readonly string[]) => string[][];
   /** Facts of `readContent`, and counters of INFO, that are not compared. */
   readonly fact?: RegExp;
+  /** Commands after which the hits and misses of their episode are not compared. */
+  readonly otherHits?: RegExp;
 }
 
 const later = ["redis8", "valkey9"] as const;
@@ -143,7 +145,10 @@ export const differences: readonly Difference[] = [
     title: "OBJECT REFCOUNT does not count the replies that wait to be sent",
     from: valkey9,
     on: /^(?:object refcount|debug object) /,
-    rewrite: (reply) => reply.replace(/(^|refcount):[2-9]\b/, "$1:1"),
+    replies: [
+      [/^:[2-9]\r/, /^:1\r/],
+      [/ refcount:[2-9] encoding:raw /, / refcount:1 encoding:raw /],
+    ],
   },
   {
     title: "ZSCAN of a small sorted set gives scores with 17 digits",
@@ -385,7 +390,7 @@ export const differences: readonly Difference[] = [
   {
     title: "HGETEX counts no hits and misses, as in Redis 8.8",
     from: valkey9,
-    fact: /^keyspace_(?:hits|misses):/,
+    otherHits: /^hgetex /,
   },
   {
     title: "ACL LIST and GETUSER name databases only for a user that is restricted to some",

@@ -35,9 +35,12 @@ export class Tolerance {
       else if (/^(?:discard$|reset$|exec|quit)/.test(line)) inMulti.delete(step.client);
       return true;
     });
+    let hasOtherHits = false;
     return sent.flatMap((step): Step[] => {
+      if (step.kind === "counters" && hasOtherHits) return [{ ...step, hits: false }];
       if (step.kind !== "command") return [step];
       const line = lineOf(step.args);
+      hasOtherHits ||= this.anyEntry(({ otherHits }) => otherHits?.test(line));
       const isLast = this.anyEntry(({ last }) => last?.test(line));
       const before = this.entries.flatMap((entry) => entry.before?.(calledBy(step.args)) ?? []);
       const pause: Step[] = isLast ? [{ kind: "sleep", ms: 0 }] : [];
