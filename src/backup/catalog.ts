@@ -124,7 +124,10 @@ export function nextNumber(entries: readonly Entry[]): number {
   return entries.filter(isFinished).reduce((most, { number }) => Math.max(most, number), 0) + 1;
 }
 
-/** A shard with fewer keys halves by chance. Its bytes still count if those keys are large, as streams often are. */
+/**
+ * A shard with fewer keys can lose half of them in normal use, so only its size is compared, and only if that is at
+ * least `shardBytesMin`.
+ */
 const shardKeysMin = 10;
 const shardBytesMin = 4096;
 const halvingsMax = 10;

@@ -40,9 +40,14 @@ export function lossesKeyOf(prefix: string): string {
   return `${namePart}losses:${checksumOf(prefix)}`;
 }
 
-/** Returns true for the hashes that any uplink keeps at a site. They can outlast all keys of the applications. */
+const siteHashPattern = new RegExp(`^${namePart}(?:losses|\\{.+):[0-9a-f]{1,8}$`, "s");
+
+/**
+ * Returns true for a name from `lossesKeyOf` or `checkpointsKeyOf`, with any prefix. These hashes can outlast all keys
+ * of the applications.
+ */
 export function isSiteBookkeeping(name: string): boolean {
-  return name.startsWith(namePart);
+  return siteHashPattern.test(name);
 }
 
 /** Returns a name in the same slot, under which an operator can keep a key. Each `occasion` gives another name. */

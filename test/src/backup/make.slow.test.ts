@@ -40,15 +40,18 @@ test("a site that has only an uplink's hashes is empty for backups and restores"
   const restore = `restore ${address} target --number 1`;
   await ask("ACL SETUSER blind on >word ~* +@all -keys");
   expect(await rig.run(`${restore} --user blind -a word`)).toMatch(/^1 .*not confirmed/s);
-  await ask("SET window shut");
+  await ask("ACL SETUSER saver on >word +info +sync +replconf +config|get +exists +cluster");
+  await rig.must(`backup ${address} salvaged --salvage --user saver -a word`);
+  // A prefix may begin like the names of an uplink's hashes.
+  await ask("SET atoll-uplink:plant7:window shut");
   expect(await rig.run(restore)).toMatch(/^1 .*not confirmed/s);
-  await ask("DEL window");
+  await ask("DEL atoll-uplink:plant7:window");
   await rig.must(restore);
   await ask("SELECT 0");
   expect(await ask("GET door")).toBe("open");
 });
 
-test("a restore from one folder does not block that from another with the same relative name", async () => {
+test("restores from two folders with the same relative name do not block each other", async () => {
   await using rig = new BackupRig();
   await using other = new BackupRig();
   const { address, ask } = await rig.server();
