@@ -40,14 +40,16 @@ export function lossesKeyOf(prefix: string): string {
   return `${namePart}losses:${checksumOf(prefix)}`;
 }
 
-const siteHashPattern = new RegExp(`^${namePart}(?:losses|\\{.+):[0-9a-f]{1,8}$`, "s");
-
 /**
  * Returns true for a name from `lossesKeyOf` or `checkpointsKeyOf`, with any prefix. These hashes can outlast all keys
  * of the applications.
  */
 export function isSiteBookkeeping(name: string): boolean {
-  return siteHashPattern.test(name);
+  if (!name.startsWith(namePart)) return false;
+  const withoutChecksum = (text: string): string => text.slice(0, text.lastIndexOf(":"));
+  const stem = withoutChecksum(name);
+  const stream = stem.slice(stem.indexOf("}") + 1);
+  return [lossesKeyOf(""), checkpointsKeyOf("", stream)].map(withoutChecksum).includes(stem);
 }
 
 /** Returns a name in the same slot, under which an operator can keep a key. Each `occasion` gives another name. */

@@ -145,10 +145,8 @@ export const differences: readonly Difference[] = [
     title: "OBJECT REFCOUNT does not count the replies that wait to be sent",
     from: valkey9,
     on: /^(?:object refcount|debug object) /,
-    replies: [
-      [/^:[2-9]\r/, /^:1\r/],
-      [/ refcount:[2-9] encoding:raw /, / refcount:1 encoding:raw /],
-    ],
+    replies: [[/^:[2-9]\r/, /^:1\r/]],
+    rewrite: (reply) => reply.replace(/ refcount:[2-9](?= encoding:raw )/, " refcount:1"),
   },
   {
     title: "ZSCAN of a small sorted set gives scores with 17 digits",

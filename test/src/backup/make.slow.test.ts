@@ -43,9 +43,9 @@ test("a site that has only an uplink's hashes is empty for backups and restores"
   await ask("ACL SETUSER saver on >word +info +sync +replconf +config|get +exists +cluster");
   await rig.must(`backup ${address} salvaged --salvage --user saver -a word`);
   // A prefix may begin like the names of an uplink's hashes.
-  await ask("SET atoll-uplink:plant7:window shut");
+  await ask("SET atoll-uplink:{plant7}:window:1 shut");
   expect(await rig.run(restore)).toMatch(/^1 .*not confirmed/s);
-  await ask("DEL atoll-uplink:plant7:window");
+  await ask("DEL atoll-uplink:{plant7}:window:1");
   await rig.must(restore);
   await ask("SELECT 0");
   expect(await ask("GET door")).toBe("open");
