@@ -408,10 +408,17 @@ export const differences: readonly Difference[] = [
     ],
   },
   {
-    title: "MOVE and COPY also need their source, and another selector may lack only the key",
+    title:
+      "MOVE and COPY also need their source, and another selector may lack the key or the command",
     from: valkey9,
     on: /^acl dryrun ann (?:move a|copy a b db) 2$/,
-    replies: [[/^\+OK/, /no permissions to access the 'a' key/]],
+    replies: [
+      [/^\+OK/, /no permissions to access the 'a' key/],
+      [
+        /^\+OK|no permissions to access the '[ab]' key/,
+        /no permissions to run the '(?:move|copy)'/,
+      ],
+    ],
   },
   {
     title: "CLIENT LIST and KILL check IDs as Redis 7.0 does",
