@@ -13,6 +13,9 @@ function elements({ values: v, prng }: Source): string[] {
   return Array.from({ length: count }, (_, at) => String(first + at));
 }
 
+/** A long run of zeros must have its second byte, because Redis reads it even after the end of the string. */
+const withWholeRuns = (runs: string): string => (/[\x40-\x7f]$/.test(runs) ? `${runs}\x00` : runs);
+
 /** Returns values that are HyperLogLogs, or nearly so. */
 function crafted({ prng }: Source): string {
   const bytes = (length: number): string => Buffer.from(prng.bytes(length)).toString("latin1");
@@ -21,14 +24,16 @@ function crafted({ prng }: Source): string {
     case 0:
       return `${header(1, stale)}\x7f\xff`;
     case 1:
-      // A long run of zeros must have its second byte, because Redis reads it even after the end of the string.
-      return `${header(1, stale) + bytes(prng.below(40))}\x00`;
+      return header(1, stale) + withWholeRuns(bytes(prng.below(40)));
     case 2:
       return header(0, stale) + bytes(12288);
     case 3:
       return header(0, stale) + "\x00".repeat(12288);
-    case 4:
-      return header(prng.below(4), stale) + bytes(prng.pick([0, 1, 12287, 12289]));
+    case 4: {
+      const layout = prng.below(4);
+      const body = bytes(prng.pick([0, 1, 12287, 12289]));
+      return header(layout, stale) + (layout === 1 ? withWholeRuns(body) : body);
+    }
     case 5:
       return `HYLL${bytes(prng.below(14))}`;
     case 6:
