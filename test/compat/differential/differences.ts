@@ -48,6 +48,9 @@ function withoutFields(names: string): (reply: string) => string {
 /** The commands that both later servers have, and Redis 7.0 has not. */
 const shared = "hp?expire(?:at|time)?|hp?ttl|hpersist|h[gs]etex|hgetdel|msetex";
 
+/** What precedes the number of keys, in the commands that have one. */
+const beforeKeyCount = String.raw`z(?:union|inter|diff)(?:store \S*)?|[sz]intercard|[lz]mpop|(?:b[lz]mpop|eval\w*|fcall\w*) \S*`;
+
 const unusedFields =
   "idmp-duration|idmp-maxsize|pids-tracked|iids-(?:tracked|added|duplicates)|nacked-count";
 
@@ -499,6 +502,13 @@ export const differences: readonly Difference[] = [
     title: "COMMAND GETKEYS refuses a PFMERGE without a source, as in Redis 7.0",
     from: later,
     unsent: /^command getkeys(?:andflags)? pfmerge \S*$/,
+  },
+  {
+    title: "COMMAND GETKEYS finds no keys if their number is malformed or huge",
+    from: ["redis7", ...later],
+    unsent: new RegExp(
+      String.raw`^command getkeys(?:andflags)? (?:${beforeKeyCount}) (?!-?(?:0|[1-9]\d{0,8})(?: |$))\S*\d`,
+    ),
   },
   {
     title: "COMMAND GETKEYS needs a command with an argument",
