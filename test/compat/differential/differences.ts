@@ -107,6 +107,12 @@ export const differences: readonly Difference[] = [
     rewrite: withoutFields(String.raw`(?:${unusedFields})(?=\r\n:(?:0|100)\r)`),
   },
   {
+    title: "A node of a stream is freed when a trim with DELREF empties it",
+    from: redis8,
+    on: /^xinfo stream /,
+    rewrite: withoutFields("radix-tree-(?:keys|nodes)"),
+  },
+  {
     title: "HELP has the words of Redis 7.0",
     from: later,
     on: /^\w+ help$/,
