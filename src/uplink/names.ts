@@ -45,8 +45,9 @@ export function lossesKeyOf(prefix: string): string {
  * of the applications.
  */
 export function isSiteBookkeeping(name: string): boolean {
-  if (!name.startsWith(namePart)) return false;
-  const withoutChecksum = (text: string): string => text.slice(0, text.lastIndexOf(":"));
+  const checksum = /:(?:0|[1-9a-f][0-9a-f]{0,7})$/;
+  if (!name.startsWith(namePart) || !checksum.test(name)) return false;
+  const withoutChecksum = (text: string): string => text.replace(checksum, "");
   const stem = withoutChecksum(name);
   const stream = stem.slice(stem.indexOf("}") + 1);
   return [lossesKeyOf(""), checkpointsKeyOf("", stream)].map(withoutChecksum).includes(stem);

@@ -2,7 +2,13 @@ import { expect, test } from "bun:test";
 import { keyHashSlot } from "../../../src/base/redis/hash-slot.ts";
 import { prefixProblem } from "../../../src/config/site-prefixes.ts";
 import { goneMax, Ledger, searchesToWait } from "../../../src/uplink/ledger.ts";
-import { checkpointsKeyOf, stateKeyOf, streamOfCheckpointsKey } from "../../../src/uplink/names.ts";
+import {
+  checkpointsKeyOf,
+  isSiteBookkeeping,
+  lossesKeyOf,
+  stateKeyOf,
+  streamOfCheckpointsKey,
+} from "../../../src/uplink/names.ts";
 import { centreProblem, parseCentre, parseRate, parseTime } from "../../../src/uplink/settings.ts";
 import {
   parseCheckpoint,
@@ -34,8 +40,14 @@ test("the hash of a key has the prefix and the key's slot, and no two keys share
     const atSite = keys.map((key) => checkpointsKeyOf(prefix, key));
     expect(atSite.map(keyHashSlot)).toEqual(keys.map(keyHashSlot));
     expect(atSite.map((name) => streamOfCheckpointsKey(prefix, name))).toEqual(keys);
+    expect([...atSite, lossesKeyOf(prefix)].filter((name) => !isSiteBookkeeping(name))).toEqual([]);
   }
   expect(stateKeyOf("plant7:", "r:1")).toBe("plant7:atoll-uplink:{plant7:r:1}");
+});
+
+test("a key that only begins like an uplink's hash is an application's key", () => {
+  const ends = ["losses:today", "losses:", "losses:01", "{a}a:window", "{a}b:1", "a:1"];
+  expect(ends.filter((end) => isSiteBookkeeping(`atoll-uplink:${end}`))).toEqual([]);
 });
 
 test("the start is the lower of a branch's two positions, with the late samples of other branches", () => {
