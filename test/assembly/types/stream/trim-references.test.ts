@@ -1,6 +1,6 @@
 /** KEEPREF, DELREF and ACKED in XADD and XTRIM. */
 import { expect } from "bun:test";
-import { effects, numbersIn, run, testStream } from "../../../support/engine/streams.ts";
+import { effects, fieldsOf, numbersIn, run, testStream } from "../../../support/engine/streams.ts";
 import { expectReplies, syntaxError } from "../../../support/engine/transcript.ts";
 
 testStream("KEEPREF and DELREF are journaled as commands of Redis 7.0", (session) => {
@@ -11,6 +11,21 @@ testStream("KEEPREF and DELREF are journaled as commands of Redis 7.0", (session
     "XTRIM s MAXLEN 8,MULTI,XADD s 10-0 f v,XACK s g 2-0,XACK s g 3-0,XTRIM s MAXLEN 7,EXEC",
   );
 });
+
+for (const command of [
+  "XTRIM s DELREF MINID 4",
+  "XTRIM s ACKED MINID 4",
+  "XDELEX s DELREF IDS 3 1 2 3",
+  "XACKDEL s g IDS 3 4 5 6",
+]) {
+  testStream(`${command} frees the node that it empties`, (session) => {
+    const countNodes = () => fieldsOf(run(session, "XINFO STREAM s"))["radix-tree-keys"];
+    run(session, "XACK s g 1 2 3");
+    expect(countNodes()).toBe(3);
+    run(session, command);
+    expect(countNodes()).toBe(2);
+  });
+}
 
 testStream("ACKED keeps pending and unread entries, and a replica ends up the same", (session) => {
   run(session, "XACK s g 1 3 4 6", "COPY s before");
