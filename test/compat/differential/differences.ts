@@ -107,6 +107,7 @@ export const differences: readonly Difference[] = [
     rewrite: withoutFields(String.raw`(?:${unusedFields})(?=\r\n:(?:0|100)\r)`),
   },
   {
+    // Any earlier trim can have left such a node, so these fields are never compared with Redis 8.8.
     title: "A node of a stream is freed when a trim with DELREF empties it",
     from: redis8,
     on: /^xinfo stream /,
@@ -418,14 +419,13 @@ export const differences: readonly Difference[] = [
   },
   {
     title:
-      "MOVE and COPY also need their source, and another selector may lack the key or the command",
+      "MOVE and COPY also need their source, so the refusal may name what another selector lacks",
     from: valkey9,
     on: /^acl dryrun ann (?:move a|copy a b db) 2$/,
     replies: [
-      [/^\+OK/, /no permissions to access the 'a' key/],
       [
         /^\+OK|no permissions to access the '[ab]' key/,
-        /no permissions to run the '(?:move|copy)'/,
+        /no permissions to (?:access the '[ab]' key|run the '(?:move|copy)')/,
       ],
     ],
   },
