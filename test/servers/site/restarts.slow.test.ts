@@ -82,18 +82,26 @@ for (const shards of orSoak(["1"], ["1", "3"])) {
       setNodeTimeout(scaled(1000));
       expect(await askAll("GET")).toEqual(new Set(["old"]));
 
+      const emptyBase = "truncate -s 0 appendonlydir/*.base.rdb";
       const damages = [
         "rm -r appendonlydir",
         "truncate -s 20 dump.rdb && cd appendonlydir && truncate -s $(head -2 *.manifest | wc -c) *.manifest",
-        "truncate -s 0 appendonlydir/*.base.rdb",
+        emptyBase,
       ];
+      // A node with an empty base file cannot start, and so cannot vote. With three shards, the first node of each box
+      // votes, and timing decides which of them are primaries by now. A test below covers the loss of most voters.
+      const isNeededVoter = (node: BoxNode) =>
+        shards === "3" && node.box !== site.box(0) && node.port === node.box.setup.port;
       // A test below empties the base file, too.
       for (const damage of damages.slice(0, orSoak(2, 3))) {
         // This leaves the old value in dump.rdb and in the base, and only the rest in the last file.
         for (const node of site.members) await node.must("SAVE");
         const [before] = await askAll("GET");
         await askAll("APPEND", "+");
-        await whileStopped((node, isPrimary) => isPrimary && runInFolder(node, damage));
+        await whileStopped((node, isPrimary) => {
+          const isSpared = damage === emptyBase && isNeededVoter(node);
+          if (isPrimary && !isSpared) runInFolder(node, damage);
+        });
         expect([damage, await askAll("GET")]).toEqual([damage, new Set([`${before}+`])]);
       }
     },
