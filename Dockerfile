@@ -1,5 +1,5 @@
 # Stage 1: npm brings the compiler and the runtime; the result is one file.
-FROM node:24-trixie-slim AS build
+FROM node:26-trixie-slim AS build
 RUN apt-get update && apt-get install -y --no-install-recommends git
 WORKDIR /atoll
 COPY package.json package-lock.json .npmrc ./

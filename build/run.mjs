@@ -13,7 +13,7 @@ import { isPackageWanted, removeLinkToClone } from "./npm-package.mjs";
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const modules = join(root, "node_modules");
-const nodeMajorMin = 20;
+const nodeMajorMin = 26;
 const progressEveryMs = 5_000;
 /** The real program has about 100 MB. Until it is moved there, a placeholder of a few hundred bytes is in its place. */
 const bunBytesMin = 1_000_000;
