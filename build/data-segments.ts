@@ -20,7 +20,7 @@ interface Segment {
 
 export function withJoinedSegments(module: Buffer): Buffer {
   const sections: { id: number; bytes: Buffer }[] = [];
-  for (let at = headerBytes; at < module.length; ) {
+  for (let at = headerBytes; at < module.length;) {
     const section = sizedAt(module, at + 1);
     sections.push({ id: module.readUInt8(at), bytes: section.bytes });
     at = section.end;
@@ -39,7 +39,7 @@ export function withJoinedSegments(module: Buffer): Buffer {
 
 function segmentsIn(section: Buffer): Segment[] {
   const segments: Segment[] = [];
-  for (let at = unsignedAt(section, 0).end; at < section.length; ) {
+  for (let at = unsignedAt(section, 0).end; at < section.length;) {
     const addressAt = at + segmentStart.length;
     if (!section.subarray(at, addressAt).equals(segmentStart))
       throw new Error("a data segment has no fixed address");

@@ -17,7 +17,7 @@ interface Patch {
 }
 
 /** Imported functions come first in the indexes of `call`. */
-const importCount = 27;
+const importCount = 26;
 
 const call = (number: number): Code => [0x10, ...unsigned(importCount + number)];
 const localGet = (index: number): Code => [0x20, index];
@@ -45,7 +45,7 @@ const optionalNumber = 83;
 const checkInteger = 84;
 const optionalInteger = 85;
 const lexError = 264;
-const sprintf = 470;
+const sprintf = 466;
 /** Offsets in `Proto`. */
 const numParams = 73;
 const maxStackSize = 75;
@@ -89,7 +89,7 @@ const patches: readonly Patch[] = [
   // `[[` in a long string or comment is text in Redis. This removes the error "nesting of [[...]] is deprecated".
   {
     target: ["read_long_string", 272],
-    old: [...localGet(0), ...i32Const(5014), ...i32Const(0x5b), ...call(lexError)],
+    old: [...localGet(0), ...i32Const(5386), ...i32Const(0x5b), ...call(lexError)],
     new: [],
   },
   // The GNU C library prints a null pointer as "(nil)", and libraries for Redis put `tostring(cjson.null)` into the
@@ -116,7 +116,7 @@ const patches: readonly Patch[] = [
 ];
 
 /** The patches, and the bridge's knowledge of Lua's structures, hold for this build only. */
-const luaSha256 = "cba969b97e8a319eba8996b5df488aed5cdd22a56f2de53b42598e474014e610";
+const luaSha256 = "8293dd63b447c3f55ea5a5d0497ae84eb1eb9182fe7b2250ae02a1442c8d2c7b";
 const codeSection = 10;
 
 /** Returns the module with all patches. Throws if it is not the expected one, or a patch does not fit. */
@@ -148,7 +148,7 @@ function patched(code: Buffer, patch: Patch): Buffer {
 
 function functionsIn(section: Buffer): Buffer[] {
   const functions: Buffer[] = [];
-  for (let at = unsignedAt(section, 0).end; at < section.length; ) {
+  for (let at = unsignedAt(section, 0).end; at < section.length;) {
     const { bytes, end } = sizedAt(section, at);
     functions.push(bytes);
     at = end;

@@ -49,7 +49,7 @@ const bridgeFlags = [
 /** Functions of Lua, by their numbers as in `lua-patches.ts`, and those of the bridge that take their place. */
 const replaced = { 205: "runProtected", 320: "readNumber" };
 /** Functions that the bridge needs, and the package does not export. */
-const exposed = { 471: "sprintf" };
+const exposed = { 467: "sprintf" };
 
 /** Writes the module, and returns the files that it is made from. */
 export async function linkLua(output: string, quality: Quality): Promise<string[]> {

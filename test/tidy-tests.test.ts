@@ -1,6 +1,6 @@
 /**
- * Checks four rules for tests: they wait for conditions and not for times, assert no times, do not return early, and do
- * not run several sites at once.
+ * Checks five rules for tests: they wait for conditions and not for times, assert no times, do not return early, await
+ * their properties, and do not run several sites at once.
  */
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
@@ -14,6 +14,7 @@ const UPPER_BOUND = /\.(?:toBeLessThan|toBeLessThanOrEqual)\(/;
 const BARE_RETURN = /\breturn(?: undefined)?;/;
 /** The start of a block that is no function, or of a callback that is an argument on its own line. */
 const INNER_BLOCK = /^(?:(?:if|else|for|while|do|try|switch|case|default)\b|(?:async )?\(.*=> \{$)/;
+const UNAWAITED = /(?<!await )\b(?:forAll|fc\.assert)\(/g;
 const REGISTRATION = /^(?:test|describe|unless)\w*[.(]/;
 
 /** The files that may sleep directly. */
@@ -117,6 +118,13 @@ test.each([
   ['test("a", () => {\n  run();\n});\nfunction run() {\n  if (isDone) return;\n}', 0],
 ])("the check of early returns, on %j", (code, count) => {
   expect(earlyReturns(code)).toHaveLength(count);
+});
+
+test("every property is awaited, or its test would end before it has failed", () => {
+  const found = sources
+    .filter(({ path }) => path !== "support/run/property.test.ts")
+    .flatMap(({ path, code }) => (code.match(UNAWAITED) ?? []).map((call) => `${path}: ${call}`));
+  expect(found).toEqual([]);
 });
 
 test("tests of sites are not concurrent, because their processes would starve the other tests", () => {

@@ -14,7 +14,7 @@ export function isLongMove(length: usize): bool {
 
 /** Copies piece by piece, and returns each piece of the source to the system, so that its content is lost. */
 export function moveLong(target: usize, source: usize, length: usize): void {
-  for (let done: usize = 0; done < length; ) {
+  for (let done: usize = 0; done < length;) {
     const from = source + done;
     const piece = min(PIECE_BYTES - (from % PIECE_BYTES), length - done);
     memory.copy(target + done, from, piece);

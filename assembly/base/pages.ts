@@ -482,7 +482,7 @@ export function takePurgeable(pages: u32, most: u32): usize {
     spareDirty = takeDirty(spareDirty, sparePages << 4, pages, most);
     return ((<usize>wasmPagesMax) << 16) + ((<usize>spareDirty) << PAGE_SHIFT);
   }
-  for (let bin = BIN_COUNT; bin > binOf(pages); ) {
+  for (let bin = BIN_COUNT; bin > binOf(pages);) {
     bin--;
     let page = load<u32>(binHeads + ((<usize>bin) << 2));
     for (let examined = 0; page != 0 && examined < 1024; examined++) {

@@ -43,7 +43,7 @@ export function chooseSlabs(): void {
     // The list is rebuilt from its end, so that `alloc` fills the fullest slabs first.
     let first: u32 = 0;
     for (let rank: u32 = 0; rank < RANKS; rank++) {
-      for (let page = load<u32>(rankHeads + (rank << 2)); page != 0; ) {
+      for (let page = load<u32>(rankHeads + (rank << 2)); page != 0;) {
         const slab = PageMeta.of(page);
         const next = slab.next;
         slab.isEmptying = slab.live != 0 && vacancies >= <u32>slab.capacity;
@@ -66,7 +66,7 @@ export function chooseSlabs(): void {
 function rankSlabs(first: u32): u32 {
   memory.fill(rankHeads, 0, RANKS * 4);
   let vacancies: u32 = 0;
-  for (let page = first; page != 0; ) {
+  for (let page = first; page != 0;) {
     const slab = PageMeta.of(page);
     const next = slab.next;
     const headPtr = rankHeads + (((<u32>slab.live * RANKS) / <u32>slab.capacity) << 2);

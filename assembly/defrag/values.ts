@@ -61,7 +61,7 @@ export function defragValue(e: usize): bool {
 }
 
 function defragFilter(ptr: usize): void {
-  for (let link = ptr + offsetof<Filter>("first"); load<usize>(link) != 0; ) {
+  for (let link = ptr + offsetof<Filter>("first"); load<usize>(link) != 0;) {
     const layer = relocateAt(link);
     Filter.at(ptr).last = changetype<Layer>(layer);
     link = layer + offsetof<Layer>("next");
@@ -90,7 +90,7 @@ function defragSeriesHead(series: Series): void {
   series.source = relocate(series.source);
   series.marks = relocate(series.marks);
   series.chunks = relocate(series.chunks);
-  for (let link = series.ptr + offsetof<Series>("rules"); load<usize>(link) != 0; ) {
+  for (let link = series.ptr + offsetof<Series>("rules"); load<usize>(link) != 0;) {
     const rule = relocateAt(link);
     relocateAt(rule + offsetof<Rule>("target"));
     link = rule + offsetof<Rule>("next");

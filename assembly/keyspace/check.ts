@@ -111,7 +111,7 @@ function checkMarks(buckets: usize, bucketCount: u32, count: u32, passed: usize)
       if (KeyHash.tag(hash) != tag) return false;
       if (Entry.expires(e)) expiring |= 1 << at;
       // The entry counts as overflow in every bucket that was probed before the one that holds it.
-      for (let home = KeyHash.home(hash, bucketCount); home != index; ) {
+      for (let home = KeyHash.home(hash, bucketCount); home != index;) {
         const cell = passed + ((<usize>home) << 2);
         store<u32>(cell, load<u32>(cell) + 1);
         detours++;

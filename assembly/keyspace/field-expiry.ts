@@ -190,7 +190,7 @@ function expireInDatabase(database: Database): bool {
   }
   cycleSlot = 0;
   database.fieldExpiry = 0;
-  for (slot = nextOccupied(database, 0); slot < SLOT_COUNT; ) {
+  for (slot = nextOccupied(database, 0); slot < SLOT_COUNT;) {
     const tick = database.factsOf(slot).fieldExpiry;
     if (tick != 0 && (database.fieldExpiry == 0 || tick < database.fieldExpiry)) {
       database.fieldExpiry = tick;

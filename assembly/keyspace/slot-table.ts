@@ -72,7 +72,7 @@ function strideOf(bucketCount: u32): u32 {
 /** Returns whether `nextBucket` leads through all buckets: their number and the stride have no common divisor. */
 function reachesAll(bucketCount: u32): bool {
   let divisor = bucketCount;
-  for (let rest = strideOf(bucketCount); rest != 0; ) {
+  for (let rest = strideOf(bucketCount); rest != 0;) {
     const next = divisor % rest;
     divisor = rest;
     rest = next;
@@ -216,7 +216,7 @@ function clearFresh(move: TableMove): void {
 
 /** Decrements the overflow counts of the buckets from an entry's home up to its actual bucket. */
 function uncountOverflow(buckets: usize, bucketCount: u32, home: u32, actual: u32): void {
-  for (let index = home; index != actual; ) {
+  for (let index = home; index != actual;) {
     const passed = buckets + <usize>index * BUCKET;
     const overflow = <u32>load<u8>(passed, 14);
     if (overflow < OVERFLOW_MAX) store<u8>(passed, <u8>(overflow - 1), 14);

@@ -8,8 +8,8 @@ export type LuaState = usize;
 
 export declare function realloc(pointer: usize, size: usize): usize;
 export declare function free(pointer: usize): void;
-export declare function stackSave(): usize;
-export declare function stackRestore(pointer: usize): void;
+export declare function emscripten_stack_get_current(): usize;
+export declare function _emscripten_stack_restore(pointer: usize): void;
 export declare function sprintf(out: usize, form: usize, values: usize): void;
 
 export declare function lua_checkstack(state: LuaState, extra: i32): i32;

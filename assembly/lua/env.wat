@@ -1,7 +1,7 @@
 ;; What Lua's module and the bridge need, and AssemblyScript cannot express: a second memory, and exceptions.
 (module
   ;; Lua's memory is the first one, because the runtime checks accesses to that one at no cost.
-  (import "host" "memory" (memory $lua 256 32768))
+  (import "host" "memory" (memory $lua 321 32768))
   (import "engine" "memory" (memory $engine 1 65536))
   (import "api" "__indirect_function_table" (table $functions 1 funcref))
   (tag $jump)
@@ -10,8 +10,6 @@
   (export "memory" (memory $lua))
   (func (export "_emscripten_throw_longjmp")
     (throw $jump))
-  (func (export "emscripten_memcpy_js") (param $to i32) (param $from i32) (param $length i32)
-    (memory.copy $lua $lua (local.get $to) (local.get $from) (local.get $length)))
 
   ;; Imports of the bridge: see env.ts.
   (func (export "tryCall") (param $fn i32) (param $state i32) (param $data i32)

@@ -4,13 +4,13 @@
  */
 import { LuaWord } from "../lua-abi";
 import {
+  _emscripten_stack_restore,
+  emscripten_stack_get_current,
   LuaState,
   lua_error,
   lua_gethook,
   lua_gethookmask,
   lua_sethook,
-  stackRestore,
-  stackSave,
 } from "./api";
 import { tryCall } from "./env";
 import { Shared } from "./values";
@@ -41,7 +41,7 @@ export function runProtected(state: LuaState, fn: usize, data: usize): i32 {
   const outer = running;
   const outerDepth = protectedDepth;
   const outerJump = load<usize>(state, JUMP_OFFSET);
-  const stack = stackSave();
+  const stack = emscripten_stack_get_current();
   const outputLength = Shared.get(LuaWord.OutputLength);
   running = state;
   protectedDepth = fn == PLAIN_CALL ? <i32>load<u16>(state, DEPTH_OFFSET) + 1 : -1;
@@ -52,7 +52,7 @@ export function runProtected(state: LuaState, fn: usize, data: usize): i32 {
   const status = load<i32>(jump, STATUS_OFFSET);
   if (status != 0) {
     store<i32>(jump, 0, STATUS_OFFSET);
-    stackRestore(stack);
+    _emscripten_stack_restore(stack);
     Shared.set(LuaWord.OutputLength, outputLength);
   }
   store<usize>(state, outerJump, JUMP_OFFSET);

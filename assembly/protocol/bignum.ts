@@ -82,7 +82,7 @@ export function shiftLeft(ptr: usize, bits: i32): void {
   const limbs = <usize>bits >> 5;
   const rest = <u64>bits & 31;
   Limbs.put(ptr, count + limbs, 0);
-  for (let i = count; i-- > 0; ) {
+  for (let i = count; i-- > 0;) {
     const wide = Limbs.at(ptr, i) << rest;
     Limbs.put(ptr, i + limbs + 1, Limbs.at(ptr, i + limbs + 1) | (wide >> 32));
     Limbs.put(ptr, i + limbs, wide);
@@ -120,7 +120,7 @@ export function anyBitBelow(ptr: usize, end: i32): bool {
 export function divideSmall(ptr: usize, divisor: u32): u32 {
   const count = Limbs.count(ptr);
   let rest: u64 = 0;
-  for (let i = count; i-- > 0; ) {
+  for (let i = count; i-- > 0;) {
     rest = (rest << 32) | Limbs.at(ptr, i);
     const quotient = rest / <u64>divisor;
     rest -= quotient * <u64>divisor;
@@ -164,7 +164,7 @@ export function divide(numerator: usize, divisor: usize): void {
     Limbs.put(numerator, length, 0);
     const first = Limbs.at(divisor, size - 1);
     const second = Limbs.at(divisor, size - 2);
-    for (let j = length - size + 1; j-- > 0; ) {
+    for (let j = length - size + 1; j-- > 0;) {
       const top = (Limbs.at(numerator, j + size) << 32) | Limbs.at(numerator, j + size - 1);
       let guess = top / first;
       let rest = top - guess * first;

@@ -34,7 +34,7 @@ export function markSeen(ptr: usize, length: u32): bool {
 export function lpRepeats(lp: usize, skip: u32): bool {
   clearSeen(lpCount(lp));
   const first = lpFirst(lp);
-  for (let p = first; p != 0; ) {
+  for (let p = first; p != 0;) {
     lpRead(p);
     const isNew = markSeen(LpElement.ptr, LpElement.length);
     if (!isNew && lpFind(lp, first, LpElement.ptr, LpElement.length, skip) != p) return true;

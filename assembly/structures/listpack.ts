@@ -105,7 +105,7 @@ export function lpFind(lp: usize, from: usize, ptr: usize, length: u32, skip: u3
   const value = isInteger ? parsedInt64() : 0;
   if (from == 0) return 0;
   const end = lp + lpBytes(lp) - 1;
-  for (let p = from; p < end; ) {
+  for (let p = from; p < end;) {
     if (LpScan.equals(p, ptr, length, isInteger, value)) return p;
     p += LpScan.entrySize(p);
     for (let i: u32 = 0; i < skip && p < end; i++) p += LpScan.entrySize(p);

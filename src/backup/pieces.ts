@@ -24,7 +24,7 @@ export class PieceWriter {
   ) {}
 
   push(bytes: Uint8Array): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const part = bytes.subarray(at, at + pieceBytes - this.length);
       this.buffer.set(part, this.length);
       this.length += part.length;

@@ -24,13 +24,7 @@ import type { ClusterNode, ClusterState, Link } from "./state.ts";
 
 /** Why an election does not proceed. The log reports a reason once, and again every five minutes. */
 export type CannotFailover =
-  | "none"
-  | "noData"
-  | "lag"
-  | "dataAge"
-  | "waitingDelay"
-  | "expired"
-  | "waitingVotes";
+  "none" | "noData" | "lag" | "dataAge" | "waitingDelay" | "expired" | "waitingVotes";
 
 /** A replica's attempt to replace its primary. Each change of role or primary resets it. */
 export interface Election {

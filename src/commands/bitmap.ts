@@ -96,7 +96,7 @@ export const bitmapCommands = family({ group: "bitmap", categories: "bitmap", ho
 function bitFieldKeyFlags(argv: readonly Uint8Array[]): readonly string[] {
   const reads = ["RO", "access"];
   const writes = ["RW", "access", "update"];
-  for (let at = 2; at < argv.length; ) {
+  for (let at = 2; at < argv.length;) {
     const left = argv.length - at - 1;
     const word = latin1Text(argv[at] ?? new Uint8Array()).toLowerCase();
     if (word === "get" && left >= 2) at += 3;

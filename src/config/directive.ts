@@ -25,8 +25,7 @@ export interface ConfigEnvironment {
 }
 
 export type Outcome<Value, Fault> =
-  | { readonly ok: true; readonly value: Value }
-  | { readonly ok: false; readonly error: Fault };
+  { readonly ok: true; readonly value: Value } | { readonly ok: false; readonly error: Fault };
 
 export function success<Value>(value: Value): { readonly ok: true; readonly value: Value } {
   return { ok: true, value };
@@ -71,14 +70,7 @@ export interface DirectiveFlags {
 }
 
 export type Unit =
-  | "bytes"
-  | "milliseconds"
-  | "microseconds"
-  | "seconds"
-  | "minutes"
-  | "percent"
-  | "port"
-  | "count";
+  "bytes" | "milliseconds" | "microseconds" | "seconds" | "minutes" | "percent" | "port" | "count";
 
 /**
  * One directive of redis.conf. `Stored` is the exact value, which CONFIG GET and CONFIG REWRITE show. Its numbers are

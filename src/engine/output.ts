@@ -16,7 +16,7 @@ export class OutputRegion {
     const output = this.view().slice();
     const view = new DataView(output.buffer);
     const strings: Uint8Array[] = [];
-    for (let at = 0; at < output.length; ) {
+    for (let at = 0; at < output.length;) {
       const length = view.getUint32(at, true);
       strings.push(output.subarray(at + 4, at + 4 + length));
       at += 4 + length;

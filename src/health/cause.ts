@@ -30,8 +30,7 @@ export function cause<Code extends CauseCode>(
 }
 
 type TemplatesOf<Code extends CauseCode> =
-  | Rows[Code]["text"]
-  | (typeof remedyTemplates)[Rows[Code]["remedies"][number]];
+  Rows[Code]["text"] | (typeof remedyTemplates)[Rows[Code]["remedies"][number]];
 
 /** Creates a cause with all the remedies of its row, which take their values from `facts`. */
 export function usualCause<Code extends CauseCode>(

@@ -98,7 +98,8 @@ export interface Pages {
 }
 
 export function createRoutes(node: BareNode, pages: Pages): Hono<HttpEnv> {
-  const app = new Hono<HttpEnv>();
+  // A path may end in a slash.
+  const app = new Hono<HttpEnv>({ strict: false });
   // Probes of Kubernetes and of load balancers have no credentials.
   app.get("/healthz", (context) => context.text("ok\n"));
   app.get("/readyz", (context) => {

@@ -26,7 +26,7 @@ const scratchBytes = 256;
 const ballastBytes = 128 * 1024;
 const pageBytes = 65_536;
 /** The limits that Lua was compiled with. */
-const pages = { initial: 256, maximum: 32_768 };
+const pages = { initial: 321, maximum: 32_768 };
 
 export class LuaVm {
   readonly api: LuaApi;

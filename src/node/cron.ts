@@ -204,7 +204,7 @@ export class Cron {
     this.lastClientsMs = nowMs;
     let left = Math.min(Math.max(clientsCronMin, Math.ceil(clients.size * share)), clients.size);
     const queue = this.clientQueue;
-    for (let isRefilled = false; left > 0; ) {
+    for (let isRefilled = false; left > 0;) {
       if (queue.length === 0 && !isRefilled) {
         // The array is reused: a new one per round would be most of what an idle server allocates.
         for (const each of clients) queue.push(each);

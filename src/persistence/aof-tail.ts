@@ -30,7 +30,7 @@ export function isTorn(file: ReadableFile, start: number): boolean {
   // Position markers are written only after complete commands, so a marker in the tail indicates corruption.
   if (lastPosition(file, scanner.wholeEnd) !== undefined) return false;
   const isInTransaction = scanner.multiStart !== undefined;
-  for (let at = findCommand(file, scanner.wholeEnd + 1, end); at < end; ) {
+  for (let at = findCommand(file, scanner.wholeEnd + 1, end); at < end;) {
     const rest = new AofScanner(at);
     if (isInTransaction) rest.multiStart = at;
     const faultOffset = scanUntil(file, rest, { start: at, end });
@@ -47,7 +47,7 @@ export function scanUntil(
   scanner: AofScanner,
   { start, end }: { readonly start: number; readonly end: number },
 ): number | undefined {
-  for (let at = start; at < end && scanner.payloadBytesLeft < end - at; ) {
+  for (let at = start; at < end && scanner.payloadBytesLeft < end - at;) {
     const chunk = file.read(at, Math.min(chunkBytes, end - at));
     if (chunk.length === 0 || !scanner.push(chunk)) break;
     at += chunk.length;
@@ -57,7 +57,7 @@ export function scanUntil(
 
 /** Returns the offset of the first line from `start` on that begins like a command; `end` if there is none. */
 function findCommand(file: ReadableFile, start: number, end: number): number {
-  for (let from = start - 2; from + 2 < end; ) {
+  for (let from = start - 2; from + 2 < end;) {
     const chunk = file.read(from, Math.min(chunkBytes, end - from));
     for (let at = chunk.indexOf(star, 2); at >= 0; at = chunk.indexOf(star, at + 1)) {
       if (chunk[at - 2] === carriageReturn && chunk[at - 1] === lineFeed) return from + at;
@@ -70,7 +70,7 @@ function findCommand(file: ReadableFile, start: number, end: number): number {
 }
 
 function endWithoutZeros(file: ReadableFile, start: number): number {
-  for (let end = file.length; end > start; ) {
+  for (let end = file.length; end > start;) {
     const from = Math.max(start, end - chunkBytes);
     const last = file.read(from, end - from).findLastIndex((byte) => byte !== 0);
     if (last >= 0) return from + last + 1;

@@ -116,7 +116,7 @@ export function* itemsOf(file: ReadableFile, start: number): Generator<Item, voi
   const annotations: Annotation[] = [];
   scanner.onAnnotation = (annotation) => annotations.push(annotation);
   let isAfterCheck = false;
-  for (let at = start; scanner.fault === undefined; ) {
+  for (let at = start; scanner.fault === undefined;) {
     const chunk = file.read(at, loadChunkBytes);
     if (chunk.length === 0) return;
     scanner.push(chunk);

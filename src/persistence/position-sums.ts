@@ -41,7 +41,7 @@ export class RunningSum {
 
 /** Returns true if a part of the file differs from its checksum. Reads the whole file. */
 export function hasChangedBytes(file: ReadableFile): boolean {
-  for (let end = file.length; ; ) {
+  for (let end = file.length; ;) {
     const marker = lastMarker(file, positionPattern, 0, end);
     if (marker === undefined) return false;
     const at = Number(marker.at(-1));
@@ -56,7 +56,7 @@ export function hasChangedBytes(file: ReadableFile): boolean {
 
 function crcOf(file: ReadableFile, start: number, end: number): number {
   let crc = 0;
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const chunk = file.read(at, Math.min(loadChunkBytes, end - at));
     if (chunk.length === 0) break;
     crc = crc32(chunk, crc);

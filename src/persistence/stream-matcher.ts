@@ -95,7 +95,7 @@ export class StreamMatcher {
     };
     // Try comparing the whole rest of the journal at once, which avoids parsing most commands. If that fails, go
     // command by command, and try again only after skipping a difference.
-    for (let mayBeEqual = true; ; ) {
+    for (let mayBeEqual = true; ;) {
       if (mayBeEqual && own < journal.length && takes(journal.length - own)) selected = undefined;
       mayBeEqual = true;
       const idle = idleBytes(stream, at);

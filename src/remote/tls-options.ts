@@ -46,7 +46,7 @@ export class TlsOptions {
   static extract(words: readonly string[]): { tls: TlsOptions; rest: string[] } {
     const tls = new TlsOptions();
     const rest: string[] = [];
-    for (let at = 0; at < words.length; ) {
+    for (let at = 0; at < words.length;) {
       const taken = tls.take(words, at, "utf8");
       if (taken === 0) rest.push(words[at] as string);
       at += Math.max(1, taken);

@@ -90,7 +90,7 @@ export class Backlog {
   /** Appends a copy of `bytes`. */
   feed(bytes: Uint8Array): void {
     const { length } = bytes;
-    for (let from = 0; from < length; ) {
+    for (let from = 0; from < length;) {
       const tail = this.tailWithSpace();
       const count = Math.min(length - from, tail.size - tail.used);
       tail.bytes.set(count === length ? bytes : bytes.subarray(from, from + count), tail.used);

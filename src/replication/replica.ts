@@ -16,12 +16,7 @@ import { MissingData } from "./missing-data.ts";
 
 /** Redis's REPL_STATE_*. The states within the handshake are in `Handshake`. */
 export type ReplicaState =
-  | "none"
-  | "connect"
-  | "connecting"
-  | "handshake"
-  | "transfer"
-  | "connected";
+  "none" | "connect" | "connecting" | "handshake" | "transfer" | "connected";
 
 /**
  * This replica's own replicas. They are all disconnected when our replication ID or the contents of our stream change.

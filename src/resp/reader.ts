@@ -69,7 +69,7 @@ export class ReplyReader {
 
   /** Returns the replies that end in these bytes, up to a `fault`. The caller may reuse the bytes. */
   read(bytes: Uint8Array): Reply[] {
-    for (let at = 0; at < bytes.length && this.fault === undefined; ) {
+    for (let at = 0; at < bytes.length && this.fault === undefined;) {
       if (this.form === undefined) this.begin(String.fromCharCode(bytes[at++] as number));
       else at = this.readPart(this.form, bytes, at);
     }

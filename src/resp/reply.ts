@@ -3,15 +3,7 @@
  */
 
 export type ScalarType =
-  | "status"
-  | "error"
-  | "integer"
-  | "string"
-  | "verbatim"
-  | "double"
-  | "number"
-  | "bool"
-  | "nil";
+  "status" | "error" | "integer" | "string" | "verbatim" | "double" | "number" | "bool" | "nil";
 export type ListType = "array" | "set" | "map" | "push";
 
 export interface Reply {

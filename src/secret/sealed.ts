@@ -138,7 +138,7 @@ export class SealedLink {
     const isRecord = this.step === "records" && held.length === 0 && length === recordBytes(chunk);
     if (isRecord && length <= this.options.recordBytesMax)
       return this.end(received, this.onRecord(chunk, received));
-    for (let at = 0; at < length && this.step !== "ended"; ) {
+    for (let at = 0; at < length && this.step !== "ended";) {
       let rest = chunk.subarray(at);
       // Most chunks are whole records, which need no copy.
       if (held.length === 0 && rest.length >= this.neededBytes(rest)) {

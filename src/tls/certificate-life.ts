@@ -4,12 +4,7 @@
  */
 
 export type CertificateState =
-  | "ok"
-  | "expiring"
-  | "expired"
-  | "early"
-  | "not-for-servers"
-  | "unreadable";
+  "ok" | "expiring" | "expired" | "early" | "not-for-servers" | "unreadable";
 
 export interface CertificateLife {
   /** Of the first certificate. */

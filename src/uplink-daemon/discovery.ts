@@ -160,7 +160,7 @@ export async function scanPrimaries(
   const scanOne = async (peer: Peer): Promise<string | undefined> => {
     await peer.open();
     const { connection } = peer;
-    for (let cursor = "0"; ; ) {
+    for (let cursor = "0"; ;) {
       const reply = await connection?.call(["SCAN", cursor, ...options]);
       if (reply === undefined) return peer.problem;
       if (reply.text.startsWith("ERR unknown type")) return undefined;

@@ -37,7 +37,7 @@ export async function performSteps<Result>(
   connection: Connection,
   steps: SiteSteps<Result>,
 ): Promise<Result | undefined> {
-  for (let step = steps.next(); ; ) {
+  for (let step = steps.next(); ;) {
     if (step.done) return step.value;
     const isAlone = step.value.length === 1;
     const commands = isAlone ? step.value : [["MULTI"], ...step.value, ["EXEC"]];

@@ -43,8 +43,7 @@ export interface Jump {
 type JumpRefusal = { readonly kind: "refused"; readonly cause?: Cause };
 export type JumpPlan = { readonly kind: "jump"; readonly jump: Jump } | { readonly kind: "none" };
 export type JumpCheckpoint =
-  | { readonly kind: "stamped"; readonly branch: string; readonly cursor: string }
-  | JumpRefusal;
+  { readonly kind: "stamped"; readonly branch: string; readonly cursor: string } | JumpRefusal;
 
 export function readKey(source: Source, wanted?: Wanted): SiteSteps<Reading> {
   return source.read(wanted, (stored) => stored);

@@ -61,7 +61,7 @@ for (const instance of await startEngines()) {
   function commandsOfSnapshot(): Buffer {
     engine.snapshot.begin(new Uint8Array(0), NOW, SnapshotForm.Commands);
     const parts: Buffer[] = [];
-    for (let more = true; more; ) {
+    for (let more = true; more;) {
       more = engine.snapshot.next(1000);
       parts.push(takeSnapshotBytes(engine));
     }

@@ -99,7 +99,7 @@ class Side {
     const wire = this.wires[client] as Wire;
     const filled = lines.map((line) => line.map((it) => (it === "<id>" ? this.subscriberId : it)));
     wire.send(Buffer.concat(filled.map((line) => encodeStep(line))));
-    for (let at = 0; at < lines.length; ) {
+    for (let at = 0; at < lines.length;) {
       const [reply] = await wire.replies(1);
       if (reply === undefined) throw new Error(`no reply to ${lines[at]}`);
       const text = reply.toString("latin1");
@@ -133,7 +133,7 @@ testWithRedis(
       await Promise.all([ours.open(servers[0]), theirs.open(servers[1])]);
       const prng = new Prng(seed);
       const source = { prng, values: new Values(prng, false) };
-      for (let done = 0; done < count; ) {
+      for (let done = 0; done < count;) {
         const client = prng.below(subscriber);
         const lines = pipeline(source);
         const [got, wanted] = await Promise.all([

@@ -35,7 +35,7 @@ function poppedJobs({ box, port }: BoxNode): Set<number> {
   const bytes = Buffer.concat(files.sort().map((path) => readFileSync(path)));
   const queue = [] as number[];
   const popped = new Set<number>();
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     if (bytes[at] === 0x23) {
       at = bytes.indexOf("\n", at) + 1 || bytes.length;
       continue;

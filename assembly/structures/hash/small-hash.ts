@@ -185,7 +185,7 @@ export function widen(old: usize, field: usize): usize {
   store<u16>(lp, <u16>min<u32>(fields * 3, 0xffff), 4);
   let target = lp + LP_HEADER;
   widenedField = 0;
-  for (let p = lpFirst(old); p != 0; ) {
+  for (let p = lpFirst(old); p != 0;) {
     const end = Packed.end(p, 2);
     if (p == field) widenedField = target;
     copyBytes(target, p, <u32>(end - p));

@@ -82,7 +82,7 @@ function putOn(shelf: usize, index: u32, offset: u32, outline: usize): void {
 /** Returns the index of the first container at or after this offset. */
 function placeOn(shelf: usize, offset: u32): u32 {
   let low: u32 = 0;
-  for (let high = countOn(shelf); low < high; ) {
+  for (let high = countOn(shelf); low < high;) {
     const middle = (low + high) >> 1;
     if (offsetOn(shelf, middle) < offset) low = middle + 1;
     else high = middle;

@@ -174,7 +174,7 @@ function planInside(value: usize): i64 {
       doneFrom = edit.start;
       doneUpTo = edit.end;
     } else {
-      for (; Json.end(child) <= place && Work.spend(1); ) child = Json.end(child);
+      for (; Json.end(child) <= place && Work.spend(1);) child = Json.end(child);
       grown += planInside(child);
     }
   }

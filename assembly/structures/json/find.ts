@@ -107,7 +107,7 @@ function followRange(selector: PathNode, rest: usize, array: usize, depth: u32):
 /** Follows the children that pass a test; 0: all. */
 function followEach(test: usize, rest: usize, container: usize, depth: u32): void {
   const end = Json.end(container);
-  for (let at = Json.body(container); at < end && Work.spend(1); ) {
+  for (let at = Json.body(container); at < end && Work.spend(1);) {
     const value = valueAt(container, at);
     if (test == 0 || passes(PathNode.at(test), value)) follow(rest, container, at, depth);
     at = Json.end(value);

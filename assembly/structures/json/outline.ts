@@ -83,7 +83,7 @@ export class Outline {
     const body = Json.body(container);
     const count = Json.count(container);
     let at = body + this.offsetAt(this.markCount - 1);
-    for (let child = this.childAt(this.markCount - 1); count - child >= GROUP_CHILDREN; ) {
+    for (let child = this.childAt(this.markCount - 1); count - child >= GROUP_CHILDREN;) {
       if (this.cellCount == 0) at = Json.skip(at, GROUP_CHILDREN);
       else for (let i: u32 = 0; i < GROUP_CHILDREN; i++) at = this.addName(at);
       Work.spend(GROUP_CHILDREN);
@@ -132,7 +132,7 @@ export class Outline {
 
   /** Returns the first mark from `low` on whose offset, or with `field` 4 whose child, is above `value`. */
   markAfter(low: u32, value: u32, field: usize = 0): u32 {
-    for (let high = this.markCount; low < high; ) {
+    for (let high = this.markCount; low < high;) {
       const middle = (low + high) >> 1;
       if (load<u32>(this.mark(middle) + field) > value) high = middle;
       else low = middle + 1;

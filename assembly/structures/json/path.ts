@@ -140,7 +140,7 @@ function isBeforeSegment(): bool {
 function parseSegments(): usize {
   if (!isBeforeSegment()) return 0;
   const first = parseSegment();
-  for (let last = first; isBeforeSegment(); ) last = append(last, parseSegment());
+  for (let last = first; isBeforeSegment();) last = append(last, parseSegment());
   return first;
 }
 
@@ -148,7 +148,7 @@ function parseSegment(): usize {
   const op = Input.take(Char.Dot) && Input.take(Char.Dot) ? Op.Descendants : Op.Children;
   if (!Input.take(Char.OpenBracket)) return newNode(op, parseBareSelector());
   const first = parseSelector();
-  for (let last = first; !Fault.any && Input.takeMark(Char.Comma); )
+  for (let last = first; !Fault.any && Input.takeMark(Char.Comma);)
     last = append(last, parseSelector());
   expect(Input.take(Char.CloseBracket));
   return newNode(op, first);

@@ -166,7 +166,7 @@ function skipGroupName(): void {
 /** Returns whether a group follows. */
 function parseFlags(): bool {
   let isOn = true;
-  for (expect(next() != Char.CloseParenthesis); isGoing(); ) {
+  for (expect(next() != Char.CloseParenthesis); isGoing();) {
     const letter = takeCharacter();
     const place = placeIn(FLAG_LETTERS, letter);
     if (letter == Char.Colon || letter == Char.CloseParenthesis) return letter == Char.Colon;

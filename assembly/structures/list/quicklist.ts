@@ -228,7 +228,7 @@ export function appendWhole(ptr: usize, source: usize, length: u32, count: u32, 
 export function freeNodes(ptr: usize, budget: u32): u32 {
   const list = Quicklist.at(ptr);
   let freed: u32 = 0;
-  for (let at = list.head; at != 0; ) {
+  for (let at = list.head; at != 0;) {
     if (freed == budget) return freed;
     const next = QuickNode.at(at).next;
     removeNode(list, at);

@@ -101,7 +101,7 @@ function forEachOutdatedSpan(
   visit: (series: Series, from: i64, to: i64) => void,
 ): void {
   const kept = keptFrom(series);
-  for (let from: i64 = 0; from < kept; ) {
+  for (let from: i64 = 0; from < kept;) {
     let heldFrom = kept;
     let heldEnd = kept;
     for (let index: u32 = 0; index < series.holdCount; index++) {
@@ -201,7 +201,7 @@ export function beginMany(series: Series): usize {
  */
 export function endMany(series: Series, end: usize): void {
   if (end == decoded) return;
-  for (let at = decoded; at < end; ) {
+  for (let at = decoded; at < end;) {
     const count = <u32>(end - at) / SAMPLE;
     const chunk = encodeChunk(at, count, count >= FULL);
     series.insertChunk(series.chunkCount, chunk);

@@ -190,7 +190,7 @@ function insertAt(
 
 /** Makes the scores wider, and leaves a gap at `index`. */
 function widen(pack: usize, count: u32, width: u32, index: u32): void {
-  for (let i = count; i > 0; ) {
+  for (let i = count; i > 0;) {
     i--;
     storeScore(pack, width, i >= index ? i + 1 : i, Pack.score(pack, i));
   }

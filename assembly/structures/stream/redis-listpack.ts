@@ -66,7 +66,7 @@ export function writeListpack(lp: usize, node: StreamNode, keyMs: u64, keySeq: u
   let count = <i64>node.masterFields + 4;
   StoredEntry.ms = keyMs;
   StoredEntry.seq = keySeq;
-  for (let start = node.first; start != node.end; ) {
+  for (let start = node.first; start != node.end;) {
     StoredEntry.read(node, start, StoredEntry.ms, StoredEntry.seq, false);
     const flags = StoredEntry.flags;
     at = putInteger(at, flags);

@@ -117,7 +117,7 @@ export function streamCopy(encoding: u32, ptr: usize): usize {
   const source = Stream.at(ptr);
   const target = newStream();
   memory.copy(changetype<usize>(target), ptr, offsetof<Stream>("nodesRoot"));
-  for (let more = treeFirst(source.nodes); more; ) {
+  for (let more = treeFirst(source.nodes); more;) {
     const leaf = TreeCursor.leaf;
     const index = TreeCursor.index;
     treeInsert(target.nodes, TreeCursor.high, TreeCursor.low, copyNode(TreeCursor.value));
@@ -195,7 +195,7 @@ function checkGroup(group: Group): bool {
     const consumer = Consumer.at(consumers.item(i));
     if (!checkTree(consumer.pending)) return false;
     owned += treeCount(consumer.pending);
-    for (let more = treeFirst(consumer.pending); more; ) {
+    for (let more = treeFirst(consumer.pending); more;) {
       const leaf = TreeCursor.leaf;
       const index = TreeCursor.index;
       const nack = TreeCursor.value;

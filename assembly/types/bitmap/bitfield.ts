@@ -101,7 +101,7 @@ export function bitField(onlyReads: bool): void {
   let writes = false;
   let last: i64 = 0;
   Operation.overflow = Overflow.Wrap;
-  for (let i: u32 = 2; i < argc; ) {
+  for (let i: u32 = 2; i < argc;) {
     i = Operation.read(i);
     if (i == 0) return;
     if (Operation.action == Action.Overflow) continue;
@@ -134,7 +134,7 @@ export function bitField(onlyReads: bool): void {
 function carryOut(): u32 {
   let changes: u32 = 0;
   Operation.overflow = Overflow.Wrap;
-  for (let i: u32 = 2; i < argc; ) {
+  for (let i: u32 = 2; i < argc;) {
     i = Operation.read(i);
     if (Operation.action == Action.Overflow) continue;
     const before = readInteger();
@@ -172,7 +172,7 @@ function readInteger(): i64 {
 
 function readBits(base: usize, length: u32, offset: i64, width: u32): u64 {
   let value: u64 = 0;
-  for (let at = offset, left = width; left > 0; ) {
+  for (let at = offset, left = width; left > 0;) {
     const available = 8 - (<u32>at & 7);
     const taken = min(left, available);
     const inside = at >> 3 < <i64>length;
@@ -186,7 +186,7 @@ function readBits(base: usize, length: u32, offset: i64, width: u32): u64 {
 
 function writeBits(base: usize, offset: i64, width: u32, value: u64): void {
   // From the last byte to the first, because the lowest bits are in the last byte.
-  for (let end = offset + <i64>width, left = width; left > 0; ) {
+  for (let end = offset + <i64>width, left = width; left > 0;) {
     const filled = (<u32>(end - 1) & 7) + 1;
     const taken = min(left, filled);
     const shift = 8 - filled;

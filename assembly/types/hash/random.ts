@@ -143,7 +143,7 @@ function replyDrawn(count: u32): void {
   }
   memory.fill(drawn.spaceFor((<usize>cells) << 2), 0, (<usize>cells) << 2);
   replyHead(count);
-  for (let picked: u32 = 0; picked < count; ) {
+  for (let picked: u32 = 0; picked < count;) {
     const place = CurrentHash.random();
     let cell = (<u32>(place >> 3) * 0x9e3779b1) & (cells - 1);
     let known = load<usize>(placeAt(cell));

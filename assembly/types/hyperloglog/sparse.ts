@@ -179,7 +179,7 @@ function join(ptr: usize, length: u32): u32 {
 export function mergeSparse(registers: usize, ptr: usize, length: u32): bool {
   const end = ptr + length;
   let index: i32 = 0;
-  for (let at = ptr + HEADER_BYTES; at < end; ) {
+  for (let at = ptr + HEADER_BYTES; at < end;) {
     // Most of a value is pairs of a short run of zeros and a single register.
     const pair = end - at >= 2 ? <u32>load<u16>(at) : 0;
     if ((pair & 0x83c0) == 0x8000) {

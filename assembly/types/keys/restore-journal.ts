@@ -77,7 +77,7 @@ export function journalRestore(database: i32, relative: bool, expireAt: i64): vo
 }
 
 function appendCommands(database: i32, start: usize, end: usize): void {
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const next = commandEnd(at);
     journalAppend(database, at, <u32>(next - at));
     at = next;

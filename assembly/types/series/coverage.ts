@@ -81,7 +81,7 @@ export function beginPart(job: Job): bool {
   // As ASKING does, this word admits the slots that are being imported.
   const isTarget = length > at + 4 && equalsWord(Arg.ptr(1) + at, 4, "ask ");
   if (isTarget) at += 4;
-  for (let least: u32 = 0; at < length; ) {
+  for (let least: u32 = 0; at < length;) {
     const first = readSlot();
     const last = skips(DASH) ? readSlot() : first;
     if (first < least || last < first || last >= SLOT_COUNT || (at < length && !skips(BLANK)))

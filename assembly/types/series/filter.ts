@@ -111,7 +111,7 @@ export function matchesFilters(labels: Name, first: u32, end: u32): bool {
 
 function isAmongValues(value: Name): bool {
   if (!isList) return value.is(values, <u32>(valuesEnd - values));
-  for (let each = values; each < valuesEnd; ) {
+  for (let each = values; each < valuesEnd;) {
     const length = valueLength(each);
     if (value.is(each, length)) return true;
     each += length + 1;

@@ -156,7 +156,7 @@ export function renameSeries(e: usize, key: usize, length: u32): void {
 }
 
 export function dropEndedRules(series: Series): void {
-  for (let at = series.rules; at != 0; ) {
+  for (let at = series.rules; at != 0;) {
     const rule = Rule.at(at);
     at = rule.next;
     if (targetOf(currentDatabase(), series, rule, true) == 0) series.removeRule(rule);

@@ -250,7 +250,7 @@ function parseAggregation(): bool {
   if (at + 2 > argc) return refuse("Couldn't parse AGGREGATION");
   const end = Arg.ptr(at) + Arg.length(at);
   Query.width = 0;
-  for (let name = Arg.ptr(at++); name <= end; ) {
+  for (let name = Arg.ptr(at++); name <= end;) {
     let comma = name;
     while (comma < end && load<u8>(comma) != 44) comma++;
     const aggregator = parseAggregator(name, <u32>(comma - name));

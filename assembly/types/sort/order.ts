@@ -59,7 +59,7 @@ export function sortRows(): bool {
   let to = Arena.take(bytes);
   if (to == 0) return false;
   for (let width = RUN; width < count; width <<= 1) {
-    for (let first: u32 = 0; first < count; ) {
+    for (let first: u32 = 0; first < count;) {
       const middle = width < count - first ? first + width : count;
       const end = width < count - middle ? middle + width : count;
       merge(from, to, (<usize>first) << 2, (<usize>middle) << 2, (<usize>end) << 2);

@@ -94,7 +94,7 @@ function replyDistinct(wanted: i64, scores: bool): void {
   const base = marks.spaceFor(bytes);
   memory.fill(base, 0, bytes);
   replyMembers(chosen, scores);
-  for (let left = leavesOut ? count - chosen : chosen; left > 0; ) {
+  for (let left = leavesOut ? count - chosen : chosen; left > 0;) {
     const rank = randomBelow(count);
     const at = base + (rank >> 3);
     const bit = (<u32>1) << (rank & 7);

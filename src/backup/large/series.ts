@@ -102,7 +102,7 @@ function endOfHead(input: RdbInput): number {
   // Rules differ in length, but each has one string. The next string belongs to the first chunk, so count back from
   // there.
   const starts: number[] = [];
-  for (let strings = Number(readUnsigned(input)) + 1; strings > 0; ) {
+  for (let strings = Number(readUnsigned(input)) + 1; strings > 0;) {
     if (starts.push(input.position) > numbers + 2) starts.shift();
     const kind = skipItem(input);
     if (kind === ModuleItem.End) throw new Indivisible();

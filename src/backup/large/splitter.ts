@@ -71,7 +71,7 @@ export function* runsOf(
   weightMax: number,
   skipOne: () => void,
 ): Generator<Run> {
-  for (let left = total; left > 0; ) {
+  for (let left = total; left > 0;) {
     const { position: start, weight: before } = input;
     let count = 0;
     for (; count < left && input.weight - before < weightMax; count++) skipOne();

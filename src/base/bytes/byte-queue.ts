@@ -17,7 +17,7 @@ export class ByteQueue {
 
   add(bytes: Uint8Array): void {
     const { blocks } = this;
-    for (let from = 0; from < bytes.length; ) {
+    for (let from = 0; from < bytes.length;) {
       const used = (this.start + this.length) % blockBytes;
       if (used === 0) blocks.push(this.spares.pop() ?? new Uint8Array(blockBytes));
       const part = bytes.subarray(from, from + blockBytes - used);

@@ -58,7 +58,7 @@ export class SendQueue {
   /** Appends a copy of bytes whose memory will be used again. */
   addCopy(memory: Uint8Array, offset: number, length: number): void {
     const end = offset + length;
-    for (let at = offset; at < end; ) {
+    for (let at = offset; at < end;) {
       let block = this.blocks.at(-1);
       if (block === undefined || block.end === block.bytes.length) {
         const bytes = new Uint8Array(Math.min(Math.max(end - at, blockBytesMin), blockBytesMax));

@@ -65,7 +65,7 @@ function distributeRest(shares: readonly Share<unknown>[]): void {
 export function transfersOf<Node>(shares: readonly Share<Node>[]): Transfer<Node>[] {
   const open = shares.map((share) => ({ ...share }));
   const transfers: Transfer<Node>[] = [];
-  for (let to = 0, from = open.length - 1; to < from; ) {
+  for (let to = 0, from = open.length - 1; to < from;) {
     const target = open[to]!;
     const source = open[from]!;
     const count = Math.min(Math.abs(target.surplus), Math.abs(source.surplus));

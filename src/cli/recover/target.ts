@@ -35,8 +35,7 @@ export interface BoxTarget extends Connections {
 }
 
 export type Target =
-  | BoxTarget
-  | (Connections & { readonly kind: "address"; readonly address: string });
+  BoxTarget | (Connections & { readonly kind: "address"; readonly address: string });
 
 const TIMEOUT_MS = 2_000;
 

@@ -37,9 +37,7 @@ export interface BadArguments {
 }
 
 export type ParsedArguments<Rows extends OptionRows> =
-  | Arguments<Rows>
-  | BadArguments
-  | { readonly kind: "help" };
+  Arguments<Rows> | BadArguments | { readonly kind: "help" };
 
 /** Returns the parsed arguments. If they ask for help or are wrong, prints that and returns the exit code instead. */
 export function readArguments<Rows extends OptionRows>(

@@ -54,7 +54,7 @@ export function compact(message: Uint8Array): Uint8Array {
   const { length } = message;
   const frame = new Uint8Array(PREFIX_BYTES + length + Math.ceil(length / COUNT_MAX) + 1);
   let end = PREFIX_BYTES;
-  for (let at = 0; at < length; ) {
+  for (let at = 0; at < length;) {
     const start = at;
     const limit = Math.min(start + COUNT_MAX, length);
     if (startsRun(message, start)) {
@@ -77,7 +77,7 @@ export function compact(message: Uint8Array): Uint8Array {
 /** Returns the message in a compact frame, or undefined if the frame is malformed. */
 export function expand(frame: Uint8Array): Uint8Array | undefined {
   let end = 0;
-  for (let at = PREFIX_BYTES; at < frame.length; ) {
+  for (let at = PREFIX_BYTES; at < frame.length;) {
     const head = frame[at++] as number;
     const count = head & COUNT_MAX;
     const isRun = (head & RUN_BIT) !== 0;

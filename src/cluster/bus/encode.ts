@@ -153,7 +153,7 @@ function writeBody(wire: Writer, body: MessageBody): void {
  * Writes a batch of published messages. Each item becomes a bus message of its own, with a copy of the first header.
  */
 function writeRun(wire: Writer, items: Uint8Array): void {
-  for (let from = 0, to = 0; from < items.length; ) {
+  for (let from = 0, to = 0; from < items.length;) {
     const length = itemBytes(items, from);
     if (to > 0) wire.bytes.copyWithin(to, 0, HEADER_BYTES);
     wire.uint32(to, Header.totalLength, HEADER_BYTES + length);

@@ -423,7 +423,7 @@ export class ClusterQueries {
   slots(plainClient: boolean, origin: Origin = "ipv4"): SlotsRange[] {
     const { owners, myself } = this.context.state;
     const ranges: SlotsRange[] = [];
-    for (let start = 0; start < SLOT_COUNT; ) {
+    for (let start = 0; start < SLOT_COUNT;) {
       const owner = owners[start] ?? null;
       const end = rangeEnd(owners, start);
       if (owner !== null) {

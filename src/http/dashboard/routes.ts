@@ -16,7 +16,8 @@ import { Visit } from "./visit.ts";
 import { CallRefusal } from "./visitor.ts";
 
 export function createDashboard(modules: DashboardModules): Hono<HttpEnv> {
-  const app = new Hono<HttpEnv>();
+  // A path may end in a slash.
+  const app = new Hono<HttpEnv>({ strict: false });
   for (const [path, file] of Object.entries(pageFiles()))
     app.get(path, ({ req }) => file.respond(req.raw.headers).asResponse());
   const api = new Api(modules);

@@ -128,7 +128,7 @@ export class RequestLink extends RestLink {
 
   private read(memory: Uint8Array, start: number, end: number): void {
     const { ends, replies } = this;
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       const next = ends.find(memory, at, end);
       this.begun += latin1Part(memory, at, next < 0 ? end : next);
       if (next < 0) break;

@@ -48,7 +48,9 @@ export function createRest(node: Node): Hono<HttpEnv> {
  */
 function getPath({ url }: Request): string {
   const { path } = targetOf(url);
-  if (/^(?:|(?:pipeline|multi-exec)\/?)$/i.test(path)) return `/${path.toLowerCase()}`;
+  if (path === "") return "/";
+  if (/^pipeline\/?$/i.test(path)) return "/pipeline";
+  if (/^multi-exec\/?$/i.test(path)) return "/multi-exec";
   return /^(?:p?subscribe|monitor)(?:\/|$)/i.test(path) ? "/stream" : "/command";
 }
 

@@ -51,7 +51,7 @@ export class LazyInput {
     const { events } = system;
     const { fd } = socket;
     const endMs = performance.now() + milliseconds;
-    for (let leftMs = milliseconds; ; ) {
+    for (let leftMs = milliseconds; ;) {
       const count = system.wait(epoll, leftMs);
       if (count !== 1 || events[0] !== onlyInput) return count;
       const descriptor = events[descriptorWord] as number;

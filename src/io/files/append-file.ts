@@ -64,7 +64,7 @@ export class DiskAppendFile implements AppendFile {
         page: new Uint8Array(pageBytes),
       };
       // Linux may cache a large write as one unit, and then handles that whole unit for each small change.
-      for (let at = 0; at < filler.length; ) {
+      for (let at = 0; at < filler.length;) {
         const count = (filler.length - at) % pageBytes || pageBytes;
         const written = writeSync(this.descriptor, filler, at, count);
         this.setReserved(this.reservedBytes + written);

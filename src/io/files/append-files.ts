@@ -164,7 +164,7 @@ function copyEnd(path: string, start: number, copyPath: string): void {
   try {
     withFile(path, "r", (file) => {
       const buffer = new Uint8Array(loadChunkBytes);
-      for (let at = start; ; ) {
+      for (let at = start; ;) {
         const count = readSync(file, buffer, 0, buffer.length, at);
         if (count === 0) break;
         writeAll(copy, buffer.subarray(0, count), at - start);

@@ -35,7 +35,7 @@ export class CheckedFile {
 
   /** Returns the content from `start` on in pieces. Each is valid until the next one is read. */
   *chunks(start = 0): Generator<Uint8Array, void> {
-    for (let at = start; at < this.length; ) {
+    for (let at = start; at < this.length;) {
       const count = readSync(
         this.descriptor,
         this.buffer,

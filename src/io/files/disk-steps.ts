@@ -38,7 +38,7 @@ const cannotSync: ReadonlySet<string> = new Set([
 
 /** `onSyncFailed` is called if the steps end because of a sync, not because of another error. */
 export function runNow(steps: DiskSteps, onSyncFailed?: () => void): void {
-  for (let step = steps.next(); step.done !== true; ) {
+  for (let step = steps.next(); step.done !== true;) {
     let failure: unknown;
     try {
       fsyncSync(step.value);
@@ -89,7 +89,7 @@ export function* syncNames(path: string): DiskSteps {
 }
 
 export function writeAll(descriptor: number, bytes: Uint8Array, position: number): void {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     try {
       at += writeSync(descriptor, bytes, at, bytes.length - at, position + at);
     } catch (reason) {

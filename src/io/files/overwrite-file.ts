@@ -123,7 +123,7 @@ function isMarked(file: number): boolean {
 
 function readAt(file: number, position: number, length: number): Uint8Array {
   const bytes = new Uint8Array(length);
-  for (let at = 0; at < length; ) {
+  for (let at = 0; at < length;) {
     const count = readSync(file, bytes, at, length - at, position + at);
     if (count === 0) throw new Error("the file has become shorter");
     at += count;

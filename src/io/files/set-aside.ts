@@ -205,7 +205,7 @@ function* detach(link: string, length: number): DiskSteps {
   const buffer = new Uint8Array(copyStepBytes);
   closeSync(openSync(pathBytes(temporary), "w"));
   try {
-    for (let at = 0; at < length; ) {
+    for (let at = 0; at < length;) {
       const wanted = Math.min(buffer.length, length - at);
       const count = withFile(link, "r", (file) => readSync(file, buffer, 0, wanted, at));
       if (count === 0) throw new Error("the file has become shorter");

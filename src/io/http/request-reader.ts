@@ -45,7 +45,7 @@ export class RequestReader {
   constructor(private readonly scheme: string) {}
 
   receive(bytes: Uint8Array): void {
-    for (let rest = bytes; !this.hasFailed; ) {
+    for (let rest = bytes; !this.hasFailed;) {
       const used = this.parser.execute(rest);
       if (typeof used !== "number") this.fail(refusalOf(used.code, used.reason));
       else if (used === rest.length) return;

@@ -121,7 +121,7 @@ export function filterClients(call: BareCall, command: "list" | "kill"): Client[
   const tests = new Map<string | number, Test>();
   if (command === "kill") tests.set("skipme", (client) => isOther(client, call));
   let ids: number[] | undefined;
-  for (let at = 2; at < call.count; ) {
+  for (let at = 2; at < call.count;) {
     const name = call.word(at++);
     if (at === call.count) return syntaxError;
     if (ID_FILTERS.has(name)) {

@@ -60,7 +60,7 @@ function parseMoves(call: HostCall): SlotMove[] | string {
   // Valkey compares these words as C strings, and its client sends them with their zero byte.
   const keyword = (at: number): string => untilZero(call.word(at));
   const moves: SlotMove[] = [];
-  for (let at = 2; at < call.count; ) {
+  for (let at = 2; at < call.count;) {
     if (keyword(at) !== "slotsrange") return "ERR syntax error";
     const words: string[] = [];
     for (at++; at < call.count && keyword(at) !== "node"; at++) words.push(call.text(at));

@@ -28,7 +28,7 @@ export function listenerCountsReply(
     const end = start + engine.arguments.lengthOf(index);
     at = putNumber(reply, at, 0x24, end - start);
     if (end - start > shortNameMax) reply.set(memory.subarray(start, end), at);
-    else for (let from = start, to = at; from < end; ) reply[to++] = memory[from++] as number;
+    else for (let from = start, to = at; from < end;) reply[to++] = memory[from++] as number;
     at = putLineEnd(reply, at + end - start);
     const count = topics.size === 0 ? 0 : topics.listenerCount(latin1Part(memory, start, end));
     at = putNumber(reply, at, 0x3a, count);

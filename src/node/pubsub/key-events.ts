@@ -27,7 +27,7 @@ export interface KeyEventSink {
 function argumentsIn(record: Uint8Array): Uint8Array[] {
   const words = new DataView(record.buffer, record.byteOffset, record.length);
   const argv: Uint8Array[] = [];
-  for (let at = 0; at < record.length; ) {
+  for (let at = 0; at < record.length;) {
     const end = at + 4 + words.getUint32(at, true);
     argv.push(record.slice(at + 4, end));
     at = end;
@@ -39,7 +39,7 @@ function loggedCommandIn(record: Uint8Array): LoggedCommand {
   const words = new DataView(record.buffer, record.byteOffset, record.length);
   const argv: Uint8Array[] = [];
   const lengths: number[] = [];
-  for (let at = 4; at < record.length; ) {
+  for (let at = 4; at < record.length;) {
     const length = words.getUint32(at, true);
     const end = at + 4 + Math.min(length, Logged.ArgumentBytes);
     argv.push(record.subarray(at + 4, end));
@@ -54,7 +54,7 @@ export function takeKeyEvents(engine: Engine, sink: KeyEventSink): void {
   const events = engine.eventsView();
   const start = events.byteOffset;
   const words = new DataView(events.buffer, start, events.length);
-  for (let at = 0; at < events.length; ) {
+  for (let at = 0; at < events.length;) {
     const kind = words.getUint32(at, true);
     const database = words.getUint32(at + 4, true);
     const keyEnd = at + 12 + words.getUint32(at + 8, true);

@@ -28,7 +28,7 @@ export class TopCounts {
     const counter = this.byName.get(name) ?? this.assign(name);
     // It changes places with the first counter of the same count, so that the order stays.
     let low = 0;
-    for (let high = counter.index; low < high; ) {
+    for (let high = counter.index; low < high;) {
       const middle = (low + high) >> 1;
       if ((counters[middle] as Counter).count > counter.count) low = middle + 1;
       else high = middle;

@@ -64,7 +64,7 @@ export class DiscoverySession {
 
   receive(chunk: Uint8Array): void {
     const { reader } = this;
-    for (let at = 0; at < chunk.length && !this.isClosed; ) {
+    for (let at = 0; at < chunk.length && !this.isClosed;) {
       const part = chunk.subarray(at, at + commandBytesMax - reader.length);
       at += part.length;
       reader.push(part);

@@ -274,7 +274,7 @@ function withoutNotifications(bytes: Uint8Array): Uint8Array {
   const ends = new ReplyEnds();
   const kept: Uint8Array[] = [];
   let at = 0;
-  for (let end = ends.find(bytes, 0, bytes.length); end > 0 && !ends.isInvalid; ) {
+  for (let end = ends.find(bytes, 0, bytes.length); end > 0 && !ends.isInvalid;) {
     const frame = bytes.subarray(at, end);
     const { items } = decode(frame);
     const isMessage = /^p?message$/.test(items[0]?.text ?? "");

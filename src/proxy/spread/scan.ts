@@ -87,7 +87,7 @@ async function pageFrom(
   let keys: string[] = [];
   let askedKeys = count;
   let command = texts;
-  for (let steps = 0; steps < scanStepsMax; ) {
+  for (let steps = 0; steps < scanStepsMax;) {
     const step: Step = await walk(asker, cursor, command);
     if (step instanceof Uint8Array) return step;
     if (typeof step === "string") {

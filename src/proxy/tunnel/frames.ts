@@ -101,7 +101,7 @@ export class FrameWriter extends FrameBuffer {
   removeData(id: number): void {
     const { bytes, end } = this;
     this.end = 0;
-    for (let at = 0; at < end; ) {
+    for (let at = 0; at < end;) {
       const next = at + frameBytes(bytes, at);
       if (bytes[at] === FrameType.End && wordAt(bytes, at + 4) === id) bytes[at] = FrameType.Gone;
       if (bytes[at] !== FrameType.Data || wordAt(bytes, at + 4) !== id) {

@@ -92,7 +92,7 @@ function keysByHash(listing: string): Map<string, ListedKey> {
   const bytes = latin1(listing);
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const keys = new Map<string, ListedKey>();
-  for (let at = 0; at + RECORD_HEAD_BYTES <= listing.length; ) {
+  for (let at = 0; at + RECORD_HEAD_BYTES <= listing.length;) {
     const length = view.getUint32(at + 12, true);
     const start = at + RECORD_HEAD_BYTES;
     const end = start + Math.min(length, DIGEST_KEY_BYTES_MAX);

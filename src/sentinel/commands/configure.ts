@@ -43,7 +43,7 @@ export function setOptions(context: Context, group: Group, words: readonly strin
   const { settings } = group;
   const draft = { ...settings, renames: new Map(settings.renames) };
   const changes: string[] = [];
-  for (let at = 0; at < words.length; ) {
+  for (let at = 0; at < words.length;) {
     const option = words[at++]!;
     const name = usualName(option);
     const count = name === "rename-command" ? 2 : 1;

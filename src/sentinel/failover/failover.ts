@@ -23,7 +23,7 @@ const steps: Readonly<Record<Step, (context: Context, group: Group, failover: Fa
 
 /** Takes as many steps as are possible now. */
 export function advanceFailover(context: Context, group: Group): void {
-  for (let done: Step | undefined; group.failover !== undefined && group.failover.step !== done; ) {
+  for (let done: Step | undefined; group.failover !== undefined && group.failover.step !== done;) {
     done = group.failover.step;
     steps[done](context, group, group.failover);
   }

@@ -11,7 +11,7 @@ for (const build of await loadBuilds()) {
   function digest(bytes: Uint8Array, pieces: () => number): string {
     entry(build, "sha1Init")(state);
     put(build, data, bytes);
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const length = Math.min(pieces(), bytes.length - at);
       entry(build, "sha1Update")(state, data + at, length);
       at += length;

@@ -195,7 +195,7 @@ function journalOf(instance: Instance, commands: readonly string[][], waitMs = 0
 function parse(bytes: Buffer): string[][] {
   const text = bytes.toString("latin1");
   const commands: string[][] = [];
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const line = (): string => {
       const end = text.indexOf("\r\n", at);
       const found = text.slice(at + 1, end);

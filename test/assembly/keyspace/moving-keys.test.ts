@@ -48,7 +48,7 @@ function begin({ engine }: Instance, client: Session): MovingKey {
 
 function payload({ engine }: Instance, { nowMs }: Session, moving: MovingKey): Buffer {
   const parts: Buffer[] = [];
-  for (let status = MoveStatus.More; status === MoveStatus.More; ) {
+  for (let status = MoveStatus.More; status === MoveStatus.More;) {
     status = engine.transfer.next(moving, 1000, nowMs);
     parts.push(Buffer.from(engine.transfer.view()));
   }

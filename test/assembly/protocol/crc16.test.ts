@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { entry, growPastTwoGib, loadBuilds, put } from "../../support/engine/unit-module.ts";
 import { between, bytesOf, forAll, noise, weighted } from "../../support/run/property.ts";
 
@@ -51,14 +51,14 @@ for (const build of await loadBuilds()) {
       expect(slot("{name")).toBe(modelSlot(Buffer.from("{name")));
     });
 
-    test("matches a bitwise implementation at every length and alignment", () => {
+    test("matches a bitwise implementation at every length and alignment", async () => {
       const withBraces = weighted([4, fc.nat(255)], [1, between(0x7a, 0x7d)]);
       const keys = weighted(
         [16, noise(39)],
         [32, bytesOf(39, withBraces)],
         [1, bytesOf(699, withBraces)],
       );
-      forAll(10_000, fc.tuple(keys, fc.nat(15)), ([bytes, offset]) => {
+      await forAll(10_000, fc.tuple(keys, fc.nat(15)), ([bytes, offset]) => {
         const at = build.scratch + offset;
         put(build, at - 1, "{");
         put(build, at + bytes.length, "}");

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { entry, loadBuilds, put, takeText } from "../../support/engine/unit-module.ts";
 import { between, forAll } from "../../support/run/property.ts";
 
@@ -184,19 +184,19 @@ for (const build of await loadBuilds()) {
       for (const text of refused) expect([text, parse(text)]).toEqual([text, undefined]);
     });
 
-    test("rounds as JavaScript does", () => {
+    test("rounds as JavaScript does", async () => {
       const check = (text: string): void => {
         const wanted = Number(text);
         expect(parse(text), text).toBe(
           Number.isFinite(wanted) && wanted !== 0 ? wanted : undefined,
         );
       };
-      forAll(10_000, fc.tuple(positiveDoubles, between(1, 40)), ([value, precision]) => {
+      await forAll(10_000, fc.tuple(positiveDoubles, between(1, 40)), ([value, precision]) => {
         [String(value), value.toExponential(16), value.toPrecision(precision)].forEach(check);
       });
       const digits = fc.tuple(between(1, 0xffff_ffff), word, word).map((parts) => parts.join(""));
-      forAll(10_000, fc.tuple(digits, between(-320, 279)), (parts) => check(parts.join("e")));
-      forAll(1250, fc.tuple(positiveDoubles, fc.nat(899)), ([value, zeros]) => {
+      await forAll(10_000, fc.tuple(digits, between(-320, 279)), (parts) => check(parts.join("e")));
+      await forAll(1250, fc.tuple(positiveDoubles, fc.nat(899)), ([value, zeros]) => {
         const half = halfwayText(value);
         const withPoint = half.includes(".") ? half : `${half}.`;
         const below = half.replace(/[1-9](?=[^1-9]*$)/, (digit) => `${Number(digit) - 1}9`);
@@ -235,8 +235,8 @@ for (const build of await loadBuilds()) {
       for (const [value, text] of cases) expect([value, write(value)]).toEqual([value, text]);
     });
 
-    test("writes the shortest digits that parse to the same value", () => {
-      forAll(20_000, fc.tuple(doubles, fc.boolean()), ([size, isNegative]) => {
+    test("writes the shortest digits that parse to the same value", async () => {
+      await forAll(20_000, fc.tuple(doubles, fc.boolean()), ([size, isNegative]) => {
         const value = isNegative ? -size : size;
         const text = write(value);
         expect(text).toBe(model(value));
@@ -260,12 +260,12 @@ for (const build of await loadBuilds()) {
       }
     });
 
-    test("formats like printf's %.17g", () => {
+    test("formats like printf's %.17g", async () => {
       expect(write(0.1, "writeDouble17")).toBe("0.10000000000000001");
       expect(write(1e20, "writeDouble17")).toBe("1e+20");
       expect(write(1e-5, "writeDouble17")).toBe("1.0000000000000001e-05");
       expect(write(3, "writeDouble17")).toBe("3");
-      forAll(5_000, positiveDoubles, (value) => {
+      await forAll(5_000, positiveDoubles, (value) => {
         expect(write(value, "writeDouble17")).toBe(model17(value));
       });
     });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { entry, loadBuilds, put } from "../../support/engine/unit-module.ts";
 import { forAll, textOf } from "../../support/run/property.ts";
 
@@ -121,10 +121,10 @@ for (const build of await loadBuilds()) {
       expect(match("*a".repeat(40_000), "a".repeat(40_000))).toBe(true);
     });
 
-    test("matches a simple recursive implementation", () => {
+    test("matches a simple recursive implementation", async () => {
       const alphabet = "abABc-*?[]^\\\xe9Z";
       const texts = fc.oneof(textOf(6, alphabet), textOf(6, "abA"));
-      forAll(20_000, fc.tuple(textOf(8, alphabet), texts, fc.boolean()), (input) => {
+      await forAll(20_000, fc.tuple(textOf(8, alphabet), texts, fc.boolean()), (input) => {
         expect(match(...input)).toBe(model(...input));
       });
     });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { entry, loadBuilds, put, takeText } from "../../support/engine/unit-module.ts";
 import { between, forAll } from "../../support/run/property.ts";
 
@@ -194,7 +194,7 @@ for (const build of await loadBuilds()) {
       expect(add("1", `${"0".repeat(5119)}2`)).toBe("invalid");
     });
 
-    test("sums equal exact arithmetic with one rounding", () => {
+    test("sums equal exact arithmetic with one rounding", async () => {
       const digits = (most: number) =>
         fc
           .tuple(fc.nat(), between(1, most))
@@ -202,7 +202,7 @@ for (const build of await loadBuilds()) {
       const numbers = fc
         .tuple(fc.constantFrom("", "-"), digits(30), fc.nat(9), digits(40))
         .map(([sign, whole, zeros, places]) => `${sign}${whole}.${"0".repeat(zeros)}${places}`);
-      forAll(10_000, fc.tuple(numbers, fc.option(numbers, { freq: 10 })), ([a, other]) => {
+      await forAll(10_000, fc.tuple(numbers, fc.option(numbers, { freq: 10 })), ([a, other]) => {
         const b = other ?? a.replace(/^-?/, (sign) => (sign ? "" : "-"));
         expect(add(a, b)).toBe(model(a, b));
       });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { entry, loadBuilds, put, takeText, wideEntry } from "../../support/engine/unit-module.ts";
 import { forAll, int64 } from "../../support/run/property.ts";
 
@@ -65,9 +65,9 @@ for (const build of await loadBuilds()) {
       for (const text of refused) expect([text, parse(text)]).toEqual([text, undefined]);
     });
 
-    test("reads and writes what BigInt reads and writes", () => {
+    test("reads and writes what BigInt reads and writes", async () => {
       const character = fc.constantFrom(..."0123456789-+ ./:\0");
-      forAll(
+      await forAll(
         10_000,
         fc.tuple(int64, fc.nat(), fc.nat(1), character),
         ([value, at, gone, added]) => {
@@ -79,7 +79,7 @@ for (const build of await loadBuilds()) {
       );
     });
 
-    test("parses eight digits at a time", () => {
+    test("parses eight digits at a time", async () => {
       const text = wideEntry(build, "textOfEight");
       const check = (value: number): void => {
         const bytes = Buffer.alloc(8);
@@ -87,7 +87,7 @@ for (const build of await loadBuilds()) {
         expect(bytes.toString("latin1")).toBe(String(value).padStart(8, "0"));
       };
       [0, 9, 99, 100, 9_999, 10_000, 99_990_000, 99_999_999].forEach(check);
-      forAll(10_000, fc.nat(99_999_999), check);
+      await forAll(10_000, fc.nat(99_999_999), check);
     });
 
     test("parses every length and every limit", () => {

@@ -198,7 +198,7 @@ test("large arguments in random chunks have the same result", async () => {
     for (const [name, bytes] of Object.entries(large)) {
       const whole = outcome(instance, bytes, []);
       for (const pieceMax of [50, 1_000, 20_000, 65_536, 200_000]) {
-        forAll(5, cutsOf(bytes.length, pieceMax), (cuts) => {
+        await forAll(5, cutsOf(bytes.length, pieceMax), (cuts) => {
           expect(Bun.deepEquals(outcome(instance, bytes, cuts), whole), name).toBe(true);
         });
       }

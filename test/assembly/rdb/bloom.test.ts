@@ -64,7 +64,7 @@ for (const form of [SnapshotForm.Rdb, SnapshotForm.Commands]) {
       session.call(...line.split(" "));
     engine.snapshot.begin(form === SnapshotForm.Rdb ? header : new Uint8Array(0), NOW, form);
     const parts = [];
-    for (let more = true; more; ) {
+    for (let more = true; more;) {
       if (parts.length === 3) expect(session.call("EXEC")).toEqual(["OK", 1]);
       more = engine.snapshot.next(1000);
       parts.push(takeSnapshotBytes(engine));

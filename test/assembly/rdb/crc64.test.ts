@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { loadBuilds, put, wideEntry } from "../../support/engine/unit-module.ts";
 import { forAll, noise } from "../../support/run/property.ts";
 
@@ -25,9 +25,9 @@ for (const build of await loadBuilds()) {
       expect(crc64(0n, at, 0)).toBe(0n);
     });
 
-    test("matches a bitwise implementation, in one call and in two", () => {
+    test("matches a bitwise implementation, in one call and in two", async () => {
       const starts = fc.oneof(fc.constant(0n), fc.bigInt(0n, 2n ** 64n - 1n));
-      forAll(1000, fc.tuple(starts, noise(79), fc.nat()), ([start, bytes, place]) => {
+      await forAll(1000, fc.tuple(starts, noise(79), fc.nat()), ([start, bytes, place]) => {
         put(build, at, bytes);
         const cut = place % (bytes.length + 1);
         const wanted = model(start, bytes);

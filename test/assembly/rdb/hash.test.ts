@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Setting } from "../../../assembly/settings.ts";
 import { type Instance, Session, sound, startEngines } from "../../support/engine/harness.ts";
 import { damagedPayloads, signed } from "../../support/engine/payload.ts";
@@ -121,7 +121,7 @@ for (const instance of await startEngines()) {
       session.call("FLUSHALL");
     });
 
-    test("damaged payloads are refused or give a valid hash", () => {
+    test("damaged payloads are refused or give a valid hash", async () => {
       const session = open(instance);
       const fields = Array.from({ length: 30 }, (_, at) => [`f${at}`, String(at * 7)]).flat();
       const bodies = [table, listpack, zipmap, ziplist, expiringTable, expiringListpack];
@@ -137,7 +137,7 @@ for (const instance of await startEngines()) {
         session.call("DEL", "source");
       }
       let taken = 0;
-      forAll(
+      await forAll(
         rounds,
         fc.tuple(damagedPayloads(whole), fc.constantFrom(512, 4)),
         ([payload, entries]) => {

@@ -13,16 +13,16 @@ for (const instance of await startEngines()) {
   const session = new Session(instance);
 
   describe(`payloads of lists (${instance.name})`, () => {
-    test("damaged payloads are refused or give a valid list", () => {
+    test("damaged payloads are refused or give a valid list", async () => {
       session.call("flushall");
       limit(instance, 3, 50);
       const sources = [...oldPayloads];
-      for (const elements of sampleOf(stepsOf(listElements, 8), 6)) {
+      for (const elements of await sampleOf(stepsOf(listElements, 8), 6)) {
         session.call("rpush", "d", ...elements);
         sources.push(Buffer.from(session.call("dump", "d") as string, "latin1"));
       }
       let taken = 0;
-      forAll(
+      await forAll(
         rounds,
         damagedPayloads(sources.map((source) => source.subarray(0, -10))),
         (payload) => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Prng } from "../../../src/base/prng.ts";
 import { entry, loadBuilds, put, take } from "../../support/engine/unit-module.ts";
 import { effort } from "../../support/run/effort.ts";
@@ -19,7 +19,7 @@ const dumped: [string, string][] = [
 /** Decompresses item by item, directly from the format. Returns undefined if the data is not valid. */
 function model(input: Uint8Array, outLength: number): number[] | undefined {
   const output: number[] = [];
-  for (let at = 0; at < input.length; ) {
+  for (let at = 0; at < input.length;) {
     const control = input[at++]!;
     if (control < 32) {
       if (at + control + 1 > input.length) return undefined;
@@ -84,10 +84,10 @@ for (const build of await loadBuilds()) {
       expect(compress(Buffer.from("aaaaaaaaaaaaaaaaaaaaaaaa"), 3)).toBeUndefined();
     });
 
-    test("compressed data expands to the original for every buffer size", () => {
+    test("compressed data expands to the original for every buffer size", async () => {
       let compressed = 0;
       const rooms = fc.option(fc.nat(), { freq: 2 });
-      forAll(2500, fc.tuple(compressible, rooms), ([bytes, room]) => {
+      await forAll(2500, fc.tuple(compressible, rooms), ([bytes, room]) => {
         const found = compress(bytes, room === null ? bytes.length - 4 : room % (bytes.length + 8));
         if (found === undefined) return;
         compressed++;
@@ -97,9 +97,9 @@ for (const build of await loadBuilds()) {
       expect(compressed).toBeGreaterThan(effort(250, 1000));
     });
 
-    test("damaged data is refused or expands as the format defines", () => {
+    test("damaged data is refused or expands as the format defines", async () => {
       const inputs = fc.tuple(bytesOf(39, fc.oneof(fc.nat(35), fc.nat(255))), fc.nat(399));
-      forAll(10_000, inputs, ([bytes, outLength]) => {
+      await forAll(10_000, inputs, ([bytes, outLength]) => {
         const wanted = model(bytes, outLength);
         expect(decompress(bytes, outLength)?.join()).toBe(
           wanted?.length ? wanted.join() : undefined,

@@ -90,7 +90,7 @@ for (const instance of await startEngines()) {
       expect(sound(instance)).toBe(true);
     });
 
-    test("damaged payloads do no harm", () => {
+    test("damaged payloads do no harm", async () => {
       const session = open(instance);
       // The first payload that an engine refuses allocates a few bytes that stay.
       session.call("RESTORE", "s", "0", signed(table.slice(0, 2)));
@@ -98,7 +98,7 @@ for (const instance of await startEngines()) {
       const before = instance.engine.usedMemory;
       const bodies = [intset, table, listpack].map((body) => Buffer.from(body, "latin1"));
       let used = 0;
-      forAll(rounds, damagedPayloads(bodies), (payload) => {
+      await forAll(rounds, damagedPayloads(bodies), (payload) => {
         session.call("RESTORE", "s", "0", payload, "REPLACE");
         if (session.call("EXISTS", "s") !== 1) return;
         session.call("SADD", "s", "1", "x");

@@ -28,7 +28,7 @@ for (const instance of await startEngines()) {
     expect(sound(instance)).toBe(true);
   });
 
-  test(`damaged payloads do no harm (${instance.name})`, () => {
+  test(`damaged payloads do no harm (${instance.name})`, async () => {
     limits(instance, 128);
     call("FLUSHALL");
     const payloads = [
@@ -44,7 +44,7 @@ for (const instance of await startEngines()) {
     });
     const bodies = payloads.flat().map((payload) => payload.subarray(0, -10));
     let taken = 0;
-    forAll(rounds, damagedPayloads(bodies, [3, 5, 12, 17]), (payload) => {
+    await forAll(rounds, damagedPayloads(bodies, [3, 5, 12, 17]), (payload) => {
       if (call("RESTORE", "k", 0, payload, "REPLACE") !== "OK") return;
       taken++;
       if (call("TYPE", "k") !== "zset") return;

@@ -26,7 +26,7 @@ function rewrite(session: Session, family: Family): void {
   const { engine } = session;
   engine.snapshot.begin(new Uint8Array(0), NOW, SnapshotForm.Commands, undefined, family);
   const parts: Buffer[] = [];
-  for (let more = true; more; ) {
+  for (let more = true; more;) {
     more = engine.snapshot.next(1);
     parts.push(takeSnapshotBytes(engine));
   }
@@ -99,10 +99,10 @@ for (const nameless of [[], ["XCLAIM s g  0 3"]]) {
   }
 }
 
-testStream("damaged payloads do no harm", (session) => {
+testStream("damaged payloads do no harm", async (session) => {
   run(session, ...laterState);
   let taken = 0;
-  forAll(1500, damagedPayloads([dump(session).subarray(0, -10)], [26, 27]), (damaged) => {
+  await forAll(1500, damagedPayloads([dump(session).subarray(0, -10)], [26, 27]), (damaged) => {
     if (session.call("RESTORE", "s", "0", damaged, "REPLACE") !== "OK") return;
     run(
       session,

@@ -1,6 +1,6 @@
 /** DUMP and RESTORE of streams, also with damaged payloads. */
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Setting } from "../../../assembly/settings.ts";
 import { sound, startEngines } from "../../support/engine/harness.ts";
 import { damagedPayloads, signed } from "../../support/engine/payload.ts";
@@ -67,7 +67,7 @@ for (const instance of await startEngines()) {
       expect(session.call("XRANGE", "t", "-", "+")).toEqual([["3-0", ["f", "v"]]]);
     });
 
-    test("damaged payloads do no harm", () => {
+    test("damaged payloads do no harm", async () => {
       const session = open(instance, 4);
       for (let i = 1; i <= 9; i++) session.call("XADD", "s", `${i}-0`, "f", `${i}`, "g", "x");
       session.call("XDEL", "s", "3-0");
@@ -77,7 +77,7 @@ for (const instance of await startEngines()) {
       instance.engine.setSetting(Setting.RdbCompression, 0);
       const payload = Buffer.from(session.call("DUMP", "s") as string, "latin1").subarray(0, -10);
       let taken = 0;
-      forAll(
+      await forAll(
         rounds,
         fc.tuple(damagedPayloads([payload], [15, 19, 21]), fc.nat(7)),
         ([damaged, kept]) => {

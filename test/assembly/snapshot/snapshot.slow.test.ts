@@ -115,7 +115,7 @@ for (const instance of await startEngines()) {
       const before = engine.debug.digest();
       engine.snapshot.begin(header, NOW);
       const parts = [takeSnapshotBytes(engine)];
-      for (let more = true; more; ) {
+      for (let more = true; more;) {
         more = engine.snapshot.next(1000);
         parts.push(takeSnapshotBytes(engine));
         session.call("APPEND", `{one}${random() % 300}`, "more");

@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Build, entry, loadBuilds, put, take } from "../../support/engine/unit-module.ts";
 import { orSoak } from "../../support/run/effort.ts";
 import { forAll, int64, listOf, repeated, stepsOf, weighted } from "../../support/run/property.ts";
@@ -137,7 +137,7 @@ class Pack {
       there.push(p);
     }
     const back: number[] = [];
-    for (let p = this.lp + this.bytes.length - 1; p > (there[0] as number); ) {
+    for (let p = this.lp + this.bytes.length - 1; p > (there[0] as number);) {
       p = this.#call("entryBefore", p);
       back.push(p);
     }
@@ -233,7 +233,7 @@ const changes = fc.record({
 
 test("after random changes the bytes equal the encoded elements of a model", async () => {
   const packs = (await loadBuilds()).map((build) => new Pack(build));
-  forAll(orSoak(1, 2), stepsOf(changes, 5000), (steps) => {
+  await forAll(orSoak(1, 2), stepsOf(changes, 5000), (steps) => {
     for (const pack of packs) {
       if (pack.count > 0) pack.delete(0, pack.count);
       const model: string[] = [];
@@ -297,19 +297,23 @@ test("invalid listpacks are refused", async () => {
     const [forth, back] = pack.walk();
     expect(forth).toHaveLength(3);
     expect(back).toEqual(forth);
-    forAll(20_000, listOf(fc.tuple(fc.nat(sound.length - 1), fc.nat(255)), 3, 1), (damage) => {
-      const mutated = Buffer.from(sound);
-      for (const [at, byte] of damage) mutated[at] = byte;
-      mutated.writeUInt32LE(mutated.length, 0);
-      mutated[mutated.length - 1] = 255;
-      // The listpack need not be refused. But if it is accepted, it must be possible to walk through it in both
-      // directions.
-      if (!pack.valid(mutated)) return;
-      put(build, build.scratch + 1000, mutated);
-      pack.lp = build.scratch + 1000;
-      const [there, back] = pack.walk();
-      expect(back).toEqual(there);
-    });
+    await forAll(
+      20_000,
+      listOf(fc.tuple(fc.nat(sound.length - 1), fc.nat(255)), 3, 1),
+      (damage) => {
+        const mutated = Buffer.from(sound);
+        for (const [at, byte] of damage) mutated[at] = byte;
+        mutated.writeUInt32LE(mutated.length, 0);
+        mutated[mutated.length - 1] = 255;
+        // The listpack need not be refused. But if it is accepted, it must be possible to walk through it in both
+        // directions.
+        if (!pack.valid(mutated)) return;
+        put(build, build.scratch + 1000, mutated);
+        pack.lp = build.scratch + 1000;
+        const [there, back] = pack.walk();
+        expect(back).toEqual(there);
+      },
+    );
   }
 });
 

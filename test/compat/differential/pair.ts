@@ -164,7 +164,7 @@ export class Pair {
 
   /** Runs the steps. Returns the first mismatch, or undefined. */
   async run(steps: readonly Step[]): Promise<Mismatch | undefined> {
-    for (let at = 0; at < steps.length; ) {
+    for (let at = 0; at < steps.length;) {
       const step = steps[at] as Step;
       if (step.kind === "command" || step.kind === "inline") {
         const end = segmentEnd(steps, at);

@@ -26,7 +26,7 @@ export async function shrink(
   };
   let best = await attempt(steps.slice(0, mismatch.at + 1));
   if (best === undefined) return undefined;
-  for (let parts = 2; best.steps.length > 1; ) {
+  for (let parts = 2; best.steps.length > 1;) {
     const smaller: Shrunk | undefined = await withoutOnePart(best.steps, parts, attempt);
     if (smaller !== undefined) {
       best = smaller;

@@ -28,7 +28,7 @@ export async function expectBloomCalls(client): Promise<void> {
     expect(await client.bf[name](...args), name).toEqual(result);
 
   const binary = client.withTypeMapping({ [RESP_TYPES.BLOB_STRING]: Buffer }).bf;
-  for (let part = await binary.scanDump(key, 0); part.iterator !== 0; ) {
+  for (let part = await binary.scanDump(key, 0); part.iterator !== 0;) {
     expect(await client.bf.loadChunk(copy, part.iterator, part.chunk)).toBe("OK");
     part = await binary.scanDump(key, part.iterator);
   }

@@ -95,7 +95,7 @@ export class PowerLossRun {
     this.earlierWrites = this.writes.length;
     time.clear();
     time.after(0, () => this.start());
-    for (const endMs = time.nowMs + lifeMs; !disk.isOff && time.nowMs < endMs; ) {
+    for (const endMs = time.nowMs + lifeMs; !disk.isOff && time.nowMs < endMs;) {
       try {
         time.advance();
       } catch (reason) {

@@ -76,7 +76,7 @@ async function write(
   const families = [stringCommands, typeCommands, typeCommands, genericCommands];
   const recent = new Recent();
   let digests = await digestsOf(wires);
-  for (let sent = 0; sent < options.commands; ) {
+  for (let sent = 0; sent < options.commands;) {
     const until = Math.min(sent + options.every, options.commands);
     while (sent < until) {
       const count = Math.min(PIPELINE, until - sent);

@@ -52,7 +52,7 @@ async function start() {
   const bytesMax = residentBytes(peer) + ceiling / 0.8 + 16 * MIB;
   const expectWithinShare = () => expect(residentBytes(peer)).toBeLessThan(bytesMax);
   const write = async (share: number, least: number, most = least) => {
-    for (let bytes = 0; bytes < ceiling * share; ) {
+    for (let bytes = 0; bytes < ceiling * share;) {
       const sizes = Array.from(
         { length: 50 },
         (_, at) => least + ((at * 7919) % (most - least + 1)),

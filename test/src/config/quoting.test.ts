@@ -20,8 +20,8 @@ test("unbalanced quotes and text directly after a closing quote are errors", () 
   }
 });
 
-test("quoted text is split back into the same text", () => {
-  forAll(500, textOf(19), (text) => {
+test("quoted text is split back into the same text", async () => {
+  await forAll(500, textOf(19), (text) => {
     expect(splitArguments(`x ${quote(text)} y`)).toEqual(["x", text, "y"]);
   });
 });

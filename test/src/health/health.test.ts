@@ -1,7 +1,7 @@
 /** Follows causes from the keeper to their readers, also from and to processes of other releases. */
 
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { reportSchema } from "../../../src/box/peers/schema.ts";
 import { silences } from "../../../src/health/box-phrases.ts";
 import { causeText, groupOf, usualCause } from "../../../src/health/cause.ts";
@@ -92,7 +92,7 @@ test.each(troubles)("%s reaches the centre as %s", (code, group, boxes, details)
   expect(causes.map(groupOf)).not.toContain("backup");
 });
 
-test("no name of a box changes a cause, whether it is sent or read from an earlier release's sentence", () => {
+test("no name of a box changes a cause, whether it is sent or read from an earlier release's sentence", async () => {
   const word = fc.oneof(
     fc.constantFrom(
       ..."backup disk clock maxmemory node the this without no {subject} $& %3A küche".split(" "),
@@ -100,13 +100,17 @@ test("no name of a box changes a cause, whether it is sent or read from an earli
     fc.stringMatching(/^[a-z\d.]{2,12}$/),
   );
   const names = fc.array(word, { minLength: 1, maxLength: 3 }).map((words) => words.join("-"));
-  forAll(800, fc.tuple(names, fc.constantFrom(...troubles)), ([name, [, , boxes, details]]) => {
-    const expected = codesOf(verdictWith("c", boxes, details).causes);
-    const { causes, reason } = verdictWith(name, boxes, details);
-    expect(codesOf(causes)).toEqual(expected);
-    expect(causeText(causes[0])).toContain(name);
-    expect(codesOf(causesIn(reason))).toEqual(expected);
-  });
+  await forAll(
+    800,
+    fc.tuple(names, fc.constantFrom(...troubles)),
+    ([name, [, , boxes, details]]) => {
+      const expected = codesOf(verdictWith("c", boxes, details).causes);
+      const { causes, reason } = verdictWith(name, boxes, details);
+      expect(codesOf(causes)).toEqual(expected);
+      expect(causeText(causes[0])).toContain(name);
+      expect(codesOf(causesIn(reason))).toEqual(expected);
+    },
+  );
 });
 
 test.each([

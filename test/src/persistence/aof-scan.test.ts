@@ -1,6 +1,6 @@
 /** Tests the scanner of append-only files with files that end anywhere and arrive in any pieces. */
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { latin1 } from "../../../src/base/bytes/bytes.ts";
 import { AofScanner } from "../../../src/persistence/aof-scan.ts";
 import { cutsOf, forAll, textOf } from "../../support/run/property.ts";
@@ -142,12 +142,12 @@ test("the pieces in which a file arrives do not matter", () => {
   }
 });
 
-test("nor do the pieces of a damaged file", () => {
+test("nor do the pieces of a damaged file", async () => {
   const byte = fc.oneof(textOf(1, "*$#\r\n019"), textOf(1));
   const damaged = fc
     .tuple(fc.nat(whole.length - 1), byte)
     .map(([at, text]) => whole.slice(0, at) + text + whole.slice(at + 1));
-  forAll(1000, fc.tuple(damaged, cutsOf(whole.length - 1, 40)), ([text, ends]) => {
+  await forAll(1000, fc.tuple(damaged, cutsOf(whole.length - 1, 40)), ([text, ends]) => {
     expect(facts(scan(text, ends))).toEqual(facts(scan(text)));
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type AofManifest,
   emptyManifest,
@@ -34,14 +34,14 @@ describe("the manifest of an append-only file", () => {
     expect(formatManifest(manifest)).toBe('file "a b.aof" seq 1 type i\n');
   });
 
-  test("is read as it was written, whatever bytes the names have", () => {
+  test("is read as it was written, whatever bytes the names have", async () => {
     const names = textOf(40, undefined, 1).filter((name) => !/^\.\.?$|\//.test(name));
     const entry = fc.record({ name: names, sequence: between(1, Number.MAX_SAFE_INTEGER) });
     const increments = fc
       .uniqueArray(entry, { selector: ({ sequence }) => sequence, minLength: 1 })
       .map((entries) => entries.toSorted((a, b) => a.sequence - b.sequence));
     const base = fc.option(entry, { nil: undefined });
-    forAll(300, fc.record({ base, increments, history: listOf(entry, 5) }), (manifest) => {
+    await forAll(300, fc.record({ base, increments, history: listOf(entry, 5) }), (manifest) => {
       expect(parseManifest(formatManifest(manifest))).toEqual(manifest);
     });
   });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { concat, latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { DiskSnapshotFiles } from "../../../src/io/files/snapshot-files.ts";
 import { StreamFiles } from "../../../src/node/replication/stream-files.ts";
@@ -8,7 +8,7 @@ import { between, forAll, noise, stepsOf, weighted } from "../../support/run/pro
 
 function readAll(backlog: Backlog, from: number): Uint8Array {
   const parts: Uint8Array[] = [];
-  for (let at = from; ; ) {
+  for (let at = from; ;) {
     const part = backlog.view(at);
     if (part === null) return concat(parts);
     // What comes from a file is valid until the next call.
@@ -77,7 +77,7 @@ describe("backlog", () => {
     expect(backlog.histlen).toBeGreaterThanOrEqual(128 * kib);
   });
 
-  test("matches a model in 10 000 random operations", () => {
+  test("matches a model in 10 000 random operations", async () => {
     const operations = weighted(
       [78, fc.record({ feed: noise(899) })],
       [2, fc.record({ feed: noise(59_999) })],
@@ -87,7 +87,7 @@ describe("backlog", () => {
     );
     // The model keeps everything that was ever fed.
     const model = new Uint8Array(64 * 1024 * kib);
-    forAll(2, stepsOf(operations, 5000), (steps) => {
+    await forAll(2, stepsOf(operations, 5000), (steps) => {
       let reader = noReader();
       const logs: string[] = [];
       const log = { notice: () => undefined, warning: (text: string) => logs.push(text) };

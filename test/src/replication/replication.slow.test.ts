@@ -90,7 +90,7 @@ class Shell {
   pump(): void {
     for (const [clientId, link] of this.clients) {
       if (!link.streaming || link.stuck) continue;
-      for (let view = this.core.pending(clientId); view !== null; ) {
+      for (let view = this.core.pending(clientId); view !== null;) {
         const taken = Math.min(view.length, 1 + this.world.random.below(4000));
         link.toReplica.push(view.slice(0, taken));
         this.core.sent(clientId, taken);

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { concat, latin1, latin1Text, utf8 } from "../../../src/base/bytes/bytes.ts";
 import { encodeAround, encodeCommand } from "../../../src/resp/command.ts";
 import { encodeCommand as encodeIndependently } from "../../support/clients/resp-client.ts";
@@ -13,20 +13,20 @@ test("a string counts one byte for each character, and Unicode is given as bytes
   );
 });
 
-test("any bytes are encoded alike, as arrays and as strings", () => {
+test("any bytes are encoded alike, as arrays and as strings", async () => {
   const property = fc.property(words, (args) => {
     const expected = latin1(encodeIndependently(args).toString("latin1"));
     expect(encodeCommand(args)).toEqual(expected);
     expect(encodeCommand(args.map(latin1Text))).toEqual(expected);
   });
-  fc.assert(property, { seed: testSeed });
+  await fc.assert(property, { seed: testSeed });
 });
 
-test("the parts of a large argument become one argument, without a copy", () => {
+test("the parts of a large argument become one argument, without a copy", async () => {
   const property = fc.property(words, words, words, (before, parts, after) => {
     const pieces = encodeAround(before, parts, after);
     expect(concat(pieces)).toEqual(encodeCommand([...before, concat(parts), ...after]));
     for (const part of parts) expect(pieces.includes(part)).toBe(true);
   });
-  fc.assert(property, { seed: testSeed });
+  await fc.assert(property, { seed: testSeed });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, spyOn, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { type Done, Link, type LinkOptions, type SocketEvents } from "../../../src/resp/link.ts";
 import { testSeed } from "../../support/run/seed.ts";
@@ -70,7 +70,7 @@ test("requests that are made together leave in one write, and later ones at once
   expect(seen).toEqual(["A 1", "B 2", "C 3"]);
 });
 
-test("each request gets its reply or the loss, once and in order, wherever the input breaks off", () => {
+test("each request gets its reply or the loss, once and in order, wherever the input breaks off", async () => {
   const pushes = fc.array(fc.boolean(), { minLength: 1, maxLength: 9 });
   const property = fc.property(pushes, fc.nat(), fc.nat(), (hasPush, first, second) => {
     const { ask, receive, events, seen, socket } = setUp();
@@ -89,7 +89,7 @@ test("each request gets its reply or the loss, once and in order, wherever the i
     expect(seen).toEqual([...outcomes, "loss dropped: reset"]);
     expect(socket.closings).toBe(1);
   });
-  fc.assert(property, { seed: testSeed });
+  await fc.assert(property, { seed: testSeed });
 });
 
 describe("the end", () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { replyDepthMax } from "../../../src/base/limits.ts";
 import { type ReplyLimits, ReplyReader } from "../../../src/resp/reader.ts";
@@ -79,30 +79,30 @@ function read(wire: string, lengths = [wire.length], limits: ReplyLimits = {}) {
   return { replies, fault: reader.fault };
 }
 
-test("every type is read, however the input is cut", () => {
+test("every type is read, however the input is cut", async () => {
   const property = fc.property(samples, cuts, (all, lengths) => {
     for (const cut of [undefined, [1], lengths]) {
       expect(read(wireOf(all), cut)).toEqual({ replies: repliesOf(all), fault: undefined });
     }
   });
-  fc.assert(property, { seed: testSeed, numRuns: 300 });
+  await fc.assert(property, { seed: testSeed, numRuns: 300 });
 });
 
-test("there is no reply before its last byte", () => {
+test("there is no reply before its last byte", async () => {
   const property = fc.property(sample, ([wire]) => {
     expect(read(wire.slice(0, -1))).toEqual({ replies: [], fault: undefined });
   });
-  fc.assert(property, { seed: testSeed });
+  await fc.assert(property, { seed: testSeed });
 });
 
-test("damaged input has one outcome, however it is cut", () => {
+test("damaged input has one outcome, however it is cut", async () => {
   const property = fc.property(samples, fc.nat(), bytes, cuts, (all, place, noise, lengths) => {
     const wire = wireOf(all);
     const at = place % wire.length;
     const damaged = wire.slice(0, at) + noise + wire.slice(at + 1);
     expect(read(damaged, lengths)).toEqual(read(damaged));
   });
-  fc.assert(property, { seed: testSeed, numRuns: 300 });
+  await fc.assert(property, { seed: testSeed, numRuns: 300 });
 });
 
 test.each([
@@ -125,7 +125,7 @@ test.each([
 });
 
 describe("limits", () => {
-  test("the size counts for each reply, with its elements and attributes", () => {
+  test("the size counts for each reply, with its elements and attributes", async () => {
     const property = fc.property(samples, cuts, (all, lengths) => {
       const sizes = all.map(([wire]) => wire.length);
       const bytesMax = Math.max(...sizes);
@@ -135,7 +135,7 @@ describe("limits", () => {
         fault: { code: "tooLong", text: `A reply is longer than ${bytesMax - 1} bytes` },
       });
     });
-    fc.assert(property, { seed: testSeed });
+    await fc.assert(property, { seed: testSeed });
   });
 
   test.each(["$101\r\n", `$${"9".repeat(30)}\r\n`, "+".repeat(101), "|0\r\n".repeat(26)])(

@@ -21,7 +21,7 @@ function shake(first = {}, second = {}, change = (bytes, _index) => bytes) {
   const ends = [end("connecting", first), end("listening", second)];
   const faults = [undefined, undefined];
   const sent = [];
-  for (let bytes = ends[0].hello; bytes !== undefined; ) {
+  for (let bytes = ends[0].hello; bytes !== undefined;) {
     const to = sent.push(bytes) % 2;
     const received = ends[to].receive(change(bytes, sent.length - 1));
     faults[to] ??= received.fault;

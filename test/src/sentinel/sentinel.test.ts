@@ -1,6 +1,6 @@
 /** Tests the whole Sentinel core against servers and sentinels that send arbitrary replies. */
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { instancesOf, resetGroup, serversOf } from "../../../src/sentinel/groups.ts";
 import { between, forAll, stepsOf, textOf, weighted } from "../../support/run/property.ts";
 import { type Rig, settled } from "../../support/sentinel/core.ts";
@@ -76,8 +76,8 @@ function take(rig: Rig, step: Step): void {
   } else if (rig.group.failover === undefined) rig.failOver(step[1]);
 }
 
-test("nothing throws or leaks, epochs only rise, and each has one vote", () => {
-  forAll(100, stepsOf(steps, 80), (all) => {
+test("nothing throws or leaks, epochs only rise, and each has one vote", async () => {
+  await forAll(100, stepsOf(steps, 80), (all) => {
     const { rig } = settled({ downAfterMs: 500, failoverTimeoutMs: 2000 });
     rig.state.settings.resolveHostnames = true;
     rig.hosts.set("127.0.0.1", rig.primary);

@@ -109,7 +109,7 @@ export class Sender {
   async visit(between?: () => Promise<unknown>) {
     if (this.trustsCentre) this.track.copy.onSafe(this.track.copy.receipt());
     const visit = this.track.visit(true, 2 ** 25);
-    for (let step = visit.next(); ; ) {
+    for (let step = visit.next(); ;) {
       if (step.done) {
         if ("batch" in step.value) this.flying.push(step.value.batch);
         if (step.value.kind === "refused") this.cause = step.value.cause;

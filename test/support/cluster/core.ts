@@ -108,7 +108,7 @@ export class Teller {
   /** Lets this much time pass, with a tick every 100 ms. */
   wait(durationMs: number): ClusterEffect[] {
     const effects: ClusterEffect[] = [];
-    for (const endMs = this.nowMs + durationMs; this.nowMs < endMs; ) {
+    for (const endMs = this.nowMs + durationMs; this.nowMs < endMs;) {
       this.nowMs += 100;
       effects.push(...this.tick());
     }

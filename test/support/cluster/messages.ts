@@ -1,6 +1,6 @@
 /** Bus messages for tests: a plain one, and random ones of every type. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { PublishBody } from "../../../src/cluster/bus/message.ts";
 import {
   type BusMessage,

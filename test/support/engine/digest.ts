@@ -11,7 +11,7 @@ export function digestOf(
   const collector = new DigestCollector();
   engine.snapshot.begin(digestHeader(timeMs, listed), timeMs, SnapshotForm.Digest, slots);
   first?.();
-  for (let more = true; more; ) {
+  for (let more = true; more;) {
     more = engine.snapshot.next(budget);
     collector.add(takeSnapshotBytes(engine));
     if (more) between?.();

@@ -148,7 +148,7 @@ export class Session {
   feed(bytes: Uint8Array, cuts: readonly number[] = []): this {
     let at = 0;
     for (const cut of [...cuts, bytes.length]) {
-      for (; at < cut && !this.closed; ) {
+      for (; at < cut && !this.closed;) {
         const end = Math.min(cut, at + 524288);
         // A view of a new buffer costs more than most commands.
         const chunk = at === 0 && end === bytes.length ? bytes : bytes.subarray(at, end);

@@ -1,6 +1,6 @@
 /** Settings and random commands that the tests of lists share. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Setting } from "../../../assembly/settings.ts";
 import { between, commandOf, listOf, repeated, weighted } from "../run/property.ts";
 import type { Instance } from "./harness.ts";

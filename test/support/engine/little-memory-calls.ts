@@ -41,7 +41,7 @@ export const hostCalls: readonly HostCall[] = [
   ({ engine, prng, nowMs }) => {
     engine.setSetting(Setting.MaxMemoryPolicy, prng.pick(policies));
     engine.setSetting(Setting.MaxMemory, Math.max(1, engine.usedMemory - prng.below(300_000)));
-    for (let slices = prng.below(4); slices > 0 && engine.evictMore(nowMs); ) slices--;
+    for (let slices = prng.below(4); slices > 0 && engine.evictMore(nowMs);) slices--;
     engine.setSetting(Setting.MaxMemory, 0);
   },
   ({ engine, prng, nowMs }) => {
@@ -315,7 +315,7 @@ function loadImage({ engine, twin, prng, image, nowMs }: PressedEngine): void {
   twin.flush(-1, false);
   engine.rdbReader.begin(nowMs);
   let status = LoadStatus.More;
-  for (let at = 0; at < file.length && status === LoadStatus.More; ) {
+  for (let at = 0; at < file.length && status === LoadStatus.More;) {
     const size = 1 + prng.below(1 << 20);
     status = engine.rdbReader.push(file.subarray(at, at + size));
     at += size;

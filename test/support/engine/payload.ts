@@ -1,6 +1,6 @@
 /** Payloads for RESTORE: the version and checksum that DUMP adds to a value, and random damage. */
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { between, listOf, weighted } from "../run/property.ts";
 
 /** Returns a payload with `body` as its type and value (bytes, or a text with one character per byte). */

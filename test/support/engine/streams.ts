@@ -19,7 +19,7 @@ export function open(instance: Instance, entriesMax = 100): Session {
 export function effects(session: Session): string[] {
   const words = session.journalText().split("\r\n");
   const made: string[] = [];
-  for (let at = 0; at < words.length - 1; ) {
+  for (let at = 0; at < words.length - 1;) {
     const count = Number(words[at]!.slice(1));
     made.push(Array.from({ length: count }, (_, i) => words[at + 2 + 2 * i]).join(" "));
     at += 1 + 2 * count;
@@ -36,14 +36,14 @@ export function run(session: Session, ...commands: string[]): Reply | undefined 
  * Runs `body` in each build with a stream `s`: entries 1-0 to 9-0 in nodes of three, and a group `g` whose consumer
  * `a` has read the first six. The journal is on and empty.
  */
-export function testStream(name: string, body: (session: Session) => void): void {
+export function testStream(name: string, body: (session: Session) => void | Promise<void>): void {
   test(name, async () => {
     for (const instance of await startEngines()) {
       const session = open(instance, 3);
       for (let i = 1; i <= 9; i++) run(session, `XADD s ${i} f ${i}`);
       run(session, "XGROUP CREATE s g 0", "XREADGROUP GROUP g a COUNT 6 STREAMS s >");
       session.journalText();
-      body(session);
+      await body(session);
       expect(sound(instance)).toBe(true);
     }
   });

@@ -31,11 +31,11 @@ export function expectReplies(session: Session, exchanges: readonly Exchange[]):
 }
 
 /** Runs `body` with a client of a new engine of each build, and then checks the engine's invariants. */
-export function testEngines(name: string, body: (session: Session) => void): void {
+export function testEngines(name: string, body: (session: Session) => void | Promise<void>): void {
   test(name, async () => {
     for (const instance of await startEngines()) {
       for (const [setting, value] of encodingLimits) instance.engine.setSetting(setting, value);
-      body(new Session(instance));
+      await body(new Session(instance));
       expect(sound(instance)).toBe(true);
     }
   });

@@ -2,7 +2,8 @@
  * Properties with fast-check: `forAll` runs one with the seed of the tests. The generators here use the whole range
  * that they are given, while those of fast-check rarely make more than ten elements.
  */
-import fc, { type Arbitrary } from "fast-check";
+import type { Arbitrary } from "fast-check";
+import * as fc from "fast-check";
 import { Prng } from "../../../src/base/prng.ts";
 import { effort, orSoak } from "./effort.ts";
 import { testSeed } from "./seed.ts";
@@ -17,7 +18,11 @@ const FULL_RUNS_MAX = 4000;
  * `FULL_RUNS_MAX` or that quarter, whichever is more. If `check` throws, the error has the seed and the smallest input that
  * was found. `check` must not change its input, and must not depend on earlier calls.
  */
-export function forAll<T>(runs: number, inputs: Arbitrary<T>, check: (input: T) => void): void {
+export async function forAll<T>(
+  runs: number,
+  inputs: Arbitrary<T>,
+  check: (input: T) => void,
+): Promise<void> {
   // After a trap the engine may be damaged, and smaller inputs may fail for that reason. So the first error is kept.
   let first: { readonly error: unknown; readonly atMs: number } | undefined;
   const property = fc.property(inputs, (input) => {
@@ -33,10 +38,15 @@ export function forAll<T>(runs: number, inputs: Arbitrary<T>, check: (input: T) 
   });
   const usualRuns = Math.ceil(runs / 4);
   const fullRuns = Math.max(usualRuns, Math.min(runs, FULL_RUNS_MAX));
-  const result = fc.check(property, {
+  const { promise: details, resolve } = Promise.withResolvers<fc.RunDetails<[T]>>();
+  await fc.assert(property, {
     seed: testSeed,
     numRuns: effort(usualRuns, orSoak(fullRuns, 2 * runs)),
+    // The default plugin would throw its own report.
+    noDefaultPlugins: true,
+    plugins: [() => ({ onAllRunsComplete: resolve })],
   });
+  const result = await details;
   if (!result.failed) return;
   const variable = result.numRuns > fullRuns ? "ATOLL_SOAK" : "ATOLL_FULL";
   const repeat = `${result.numRuns > usualRuns ? `${variable}=1 ` : ""}ATOLL_SEED=${testSeed}`;
@@ -130,6 +140,6 @@ export function commandOf(...words: readonly Word[]): Arbitrary<string[]> {
 }
 
 /** Seeded inputs for a test that is no property, such as a conversation with a server. */
-export function sampleOf<T>(inputs: Arbitrary<T>, count: number): T[] {
-  return fc.sample(inputs, { seed: testSeed, numRuns: count, unbiased: true });
+export function sampleOf<T>(inputs: Arbitrary<T>, count: number): Promise<T[]> {
+  return fc.sample(inputs, { seed: testSeed, numRuns: count, plugins: [fc.unbiased()] });
 }

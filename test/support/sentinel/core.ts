@@ -157,7 +157,7 @@ export class Rig {
   /** Runs until a further event of this channel is published. Returns how long that took on the fake clock. */
   until(channel: string): number {
     const startMs = this.nowMs;
-    for (let seen = this.effects.length; this.nowMs < startMs + 400_000; ) {
+    for (let seen = this.effects.length; this.nowMs < startMs + 400_000;) {
       this.step(Infinity);
       const fresh = this.effects.slice(seen);
       if (fresh.some((each) => each.type === "publish" && each.channel === channel))

@@ -60,7 +60,7 @@ export class LibraryWriter implements Writer {
   }
 
   private async run(): Promise<void> {
-    for (let number = 0; !this.stopping; ) {
+    for (let number = 0; !this.stopping;) {
       const key = `${this.name}:${number}`;
       const value = String(number);
       try {

@@ -38,7 +38,7 @@ export async function showLatencySpectrum(conversation: Conversation): Promise<n
   const counts = buckets.map(() => 0);
   let total = 0;
   let startedAt = performance.now();
-  for (let lines = 0; ; ) {
+  for (let lines = 0; ;) {
     const sentAt = performance.now();
     await callPersistently(conversation, "PING");
     const latencyUs = (performance.now() - sentAt) * 1000;

@@ -15,7 +15,7 @@ export async function callPersistently(
   ...args: string[]
 ): Promise<Reply> {
   const { output } = conversation;
-  for (let tries = 0; ; ) {
+  for (let tries = 0; ;) {
     const reply = await conversation.connection?.call(...args).catch(() => undefined);
     if (reply !== undefined) {
       if (tries > 0) output.printVerbatim(CLEAR_LINE);

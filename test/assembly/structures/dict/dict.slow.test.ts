@@ -1,5 +1,5 @@
 import { beforeAll, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   type Build,
   entry,
@@ -140,13 +140,13 @@ function keyOf(number: number): string {
   return number % 5 === 0 ? `${number}` : `member:${"x".repeat(number % 40)}${number}`;
 }
 
-test("random changes match a Map while the table grows and shrinks", () => {
+test("random changes match a Map while the table grows and shrinks", async () => {
   for (const [range, count] of [
     [20, 3_000],
     [600, 20_000],
     orSoak([6_000, 24_000], [30_000, 120_000]),
   ] as const) {
-    forAll(1, stepsOf(fc.tuple(fc.nat(9), fc.nat(range - 1), fc.nat()), count), (steps) => {
+    await forAll(1, stepsOf(fc.tuple(fc.nat(9), fc.nat(range - 1), fc.nat()), count), (steps) => {
       for (const build of builds) {
         const before = entry(build, "usedMemory")();
         const table = new Table(build);
@@ -225,7 +225,7 @@ test("a scan returns every record that exists throughout, despite other changes 
   }
 });
 
-test("a scan of an unchanged table returns each record once; invalid cursors do no harm", () => {
+test("a scan of an unchanged table returns each record once; invalid cursors do no harm", async () => {
   for (const build of builds) {
     const table = new Table(build);
     for (let index = 0; index < 10_000; index++) table.set(`m${index}`, index);
@@ -239,7 +239,7 @@ test("a scan of an unchanged table returns each record once; invalid cursors do 
     } while (cursor !== 0n);
     expect(seen.length).toBe(10_000);
     expect(new Set(seen).size).toBe(10_000);
-    forAll(1_000, int64, (wild) => expect(table.scan(wild).keys.length).toBeLessThan(100));
+    await forAll(1_000, int64, (wild) => expect(table.scan(wild).keys.length).toBeLessThan(100));
     table.free();
   }
 });
@@ -340,7 +340,7 @@ test("the cost of growing is spread evenly over inserts", () => {
   const stretches: { readonly at: number; readonly perInsert: number }[] = [];
   const first = 8_000;
   const last = 130_000;
-  for (let count = 0, next = first; count < last; ) {
+  for (let count = 0, next = first; count < last;) {
     const from = count;
     const before = entry(build, "dictPlaced")() >>> 0;
     // If all segments were split at the same size, nearly all records would move within a range like this.

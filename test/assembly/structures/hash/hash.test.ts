@@ -1,7 +1,7 @@
 /** Hashes compared with a Map while their encoding changes. */
 /** The hash commands of Redis 7.0, and hashes compared with a JS Map while their encoding changes. */
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { sound, startEngines } from "../../../support/engine/harness.ts";
 import { open, pairsOf } from "../../../support/engine/hashes.ts";
 import {
@@ -38,7 +38,7 @@ for (const instance of await startEngines()) {
       expect(sound(instance)).toBe(true);
     });
 
-    test("random commands against a model, through all encodings and sizes", () => {
+    test("random commands against a model, through all encodings and sizes", async () => {
       const values = weighted(
         [1, repeated("v", 4999)],
         [5, between(-50_000, 49_999).map(String)],
@@ -60,7 +60,7 @@ for (const instance of await startEngines()) {
           [50, commandOf("COPY")],
           [1, commandOf("DEL")],
         );
-        forAll(1, stepsOf(commands, 4000), (steps) => {
+        await forAll(1, stepsOf(commands, 4000), (steps) => {
           const session = open(instance, entries, longest);
           const model = new Map<string, string>();
           for (const [step, [name, field = "", value = ""]] of steps.entries()) {

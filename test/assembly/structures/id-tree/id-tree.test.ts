@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { entry, loadBuilds, wideEntry } from "../../../support/engine/unit-module.ts";
 import { between, forAll, stepsOf } from "../../../support/run/property.ts";
 
@@ -31,10 +31,10 @@ for (const build of await loadBuilds()) {
     ["many", 20_000, 60],
     ["shrinking", 3000, 45],
   ] as const) {
-    test(`${name} identifiers in any order (${build.name})`, () => {
+    test(`${name} identifiers in any order (${build.name})`, async () => {
       const keys = fc.nat(range - 1).map(BigInt);
       const changes = stepsOf(fc.tuple(keys, fc.nat(99), between(1, 1_000_000)), 20_000);
-      forAll(1, fc.tuple(changes, stepsOf(keys, 500)), ([steps, searched]) => {
+      await forAll(1, fc.tuple(changes, stepsOf(keys, 500)), ([steps, searched]) => {
         const tree = entry(build, "alloc")(8);
         entry(build, "treeInit")(tree);
         const model = new Map<bigint, number>();

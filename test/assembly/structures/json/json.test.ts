@@ -1,6 +1,6 @@
 /** From text to the stored form, and back. */
 import { expect } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { testEngines } from "../../../support/engine/transcript.ts";
 import { forAll, int64, listOf } from "../../../support/run/property.ts";
 import { testLines } from "../../types/json/transcript.ts";
@@ -29,15 +29,15 @@ testLines(
   EXISTS k => :0`,
 );
 
-testEngines("every integer and every double comes back", (session) => {
+testEngines("every integer and every double comes back", async (session) => {
   const back = (texts) =>
     [session.call("JSON.SET", "k", "$", `[${texts}]`), session.call("JSON.GET", "k")][1];
   const decimal = fc
     .tuple(int64, fc.nat(60))
     .map(([digits, power]) => Number(`${digits}e${power - 30}`));
   const double = fc.double({ noNaN: true, noDefaultInfinity: true }).map((each) => each + 0);
-  forAll(100, listOf(int64, 100), (list) => expect(back(list)).toBe(`[${list}]`));
-  forAll(100, listOf(fc.oneof(decimal, double), 100), (list) =>
+  await forAll(100, listOf(int64, 100), (list) => expect(back(list)).toBe(`[${list}]`));
+  await forAll(100, listOf(fc.oneof(decimal, double), 100), (list) =>
     expect(JSON.parse(back(list.map((each) => each.toExponential())))).toEqual(list),
   );
 });

@@ -101,10 +101,10 @@ for (const instance of await startEngines()) {
   const session = new Session(instance);
 
   describe(`lists (${name})`, () => {
-    test("random commands match an array", () => {
+    test("random commands match an array", async () => {
       for (const [fill, threshold] of limits) {
         limit(instance, fill, threshold);
-        forAll(1, stepsOf(listCommands, 1500), (commands) => {
+        await forAll(1, stepsOf(listCommands, 1500), (commands) => {
           session.call("flushall");
           const model = new Model();
           for (const [step, command] of commands.entries()) {

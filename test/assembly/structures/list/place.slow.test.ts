@@ -13,7 +13,7 @@ testWithRedis("list nodes are split and merged as in redis-server", async () => 
     const client = await server.connect({ binary: true });
     const instance = await startVerifyEngine();
     const session = new Session(instance!);
-    const commands = sampleOf(listCommands.map(asSent), 400 * limits.length);
+    const commands = await sampleOf(listCommands.map(asSent), 400 * limits.length);
     for (const [fill, threshold] of limits) {
       limit(instance!, fill, threshold);
       await client.call("config", "set", "list-max-listpack-size", String(fill));

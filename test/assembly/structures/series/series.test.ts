@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Prng } from "../../../../src/base/prng.ts";
 import { Session, sound, startEngines } from "../../../support/engine/harness.ts";
 import { signed } from "../../../support/engine/payload.ts";
@@ -8,7 +8,7 @@ import { bitsOf, seriesValue } from "../../types/series/format.ts";
 
 const instances = await startEngines();
 
-test("any times and any bits return from our chunks, in the bytes that Redis's format prescribes", () => {
+test("any times and any bits return from our chunks, in the bytes that Redis's format prescribes", async () => {
   const bits = weighted(
     [1, fc.bigInt(0n, 2n ** 64n - 1n)],
     [
@@ -35,7 +35,7 @@ test("any times and any bits return from our chunks, in the bytes that Redis's f
     [2, fc.bigInt(1n, 70_000n)],
     [1, fc.bigInt(1n, 2n ** 54n)],
   );
-  forAll(
+  await forAll(
     40,
     fc.tuple(listOf(fc.tuple(step, bits), 400), fc.boolean(), fc.boolean()),
     ([steps, isPlain, isLate]) => {

@@ -1,6 +1,6 @@
 /** Random commands on a sorted set, compared with a Map of scores. */
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Reply, Session, sound, startEngines } from "../../../support/engine/harness.ts";
 import { limits } from "../../../support/engine/sorted-sets.ts";
 import { between, commandOf, forAll, stepsOf, weighted } from "../../../support/run/property.ts";
@@ -10,13 +10,13 @@ for (const instance of await startEngines()) {
   const call = (...argv: (string | number | Uint8Array)[]): Reply | undefined =>
     session.call(...argv);
 
-  test(`random commands match a model (${instance.name})`, () => {
+  test(`random commands match a model (${instance.name})`, async () => {
     for (const [runs, entries, members] of [
       [1, 8, 40],
       [2, 0, 4000],
     ] as const) {
       limits(instance, entries);
-      forAll(runs, stepsOf(sortedSetCommands(members), 6000), (commands) => {
+      await forAll(runs, stepsOf(sortedSetCommands(members), 6000), (commands) => {
         call("FLUSHALL");
         const model = new Map<string, number>();
         for (const command of commands)

@@ -1,6 +1,6 @@
 /** Random commands on a stream, compared with a sorted list. */
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Reply, sound, startEngines } from "../../../support/engine/harness.ts";
 import { open } from "../../../support/engine/streams.ts";
 import {
@@ -14,7 +14,7 @@ import {
 
 for (const instance of await startEngines()) {
   describe(`streams (${instance.name})`, () => {
-    test("random commands match a sorted list", () => {
+    test("random commands match a sorted list", async () => {
       const pair = fc.tuple(
         fc.nat(5).map((number) => `f${number}`),
         fc.oneof(fc.nat(0xffff_ffff).map(String), repeated("v", 99)),
@@ -27,7 +27,7 @@ for (const instance of await startEngines()) {
         [14, fc.record({ from: fc.nat(), span: fc.nat(29) })],
       );
       for (const entriesMax of [3, 100, 0]) {
-        forAll(1, stepsOf(operations, 1500), (steps) => {
+        await forAll(1, stepsOf(operations, 1500), (steps) => {
           const session = open(instance, entriesMax);
           let model: [number, string[]][] = [];
           let last = 0;

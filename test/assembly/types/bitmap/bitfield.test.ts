@@ -1,6 +1,6 @@
 /** BITFIELD, by examples and against a model. */
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { NUMBER, OFFSET, SYNTAX } from "../../../support/engine/bitmaps.ts";
 import { Session, sound, startEngines } from "../../../support/engine/harness.ts";
 import { effects, open, run } from "../../../support/engine/streams.ts";
@@ -35,7 +35,7 @@ for (const instance of await startEngines()) {
       expect(call("STRLEN", "f")).toBe(1);
     });
 
-    test("BITFIELD against a model", () => {
+    test("BITFIELD against a model", async () => {
       const operations = fc.record({
         signed: fc.boolean(),
         size: between(1, 64),
@@ -44,7 +44,7 @@ for (const instance of await startEngines()) {
         mode: fc.constantFrom("WRAP", "SAT", "FAIL"),
         adds: fc.boolean(),
       });
-      forAll(30, stepsOf(operations, 50), (steps) => {
+      await forAll(30, stepsOf(operations, 50), (steps) => {
         call("DEL", "f");
         const bits: number[] = [];
         for (const { signed, size, offset, amount, mode, adds } of steps) {

@@ -30,13 +30,13 @@ for (const instance of await startEngines()) {
       expect(call("TTL", "r")).toBe(-1);
     });
 
-    test("BITOP of long strings against a model", () => {
+    test("BITOP of long strings against a model", async () => {
       const operations = {
         AND: (a: number, b: number) => a & b,
         OR: (a: number, b: number) => a | b,
         XOR: (a: number, b: number) => a ^ b,
       };
-      forAll(60, listOf(noise(2999), 4, 1), (values) => {
+      await forAll(60, listOf(noise(2999), 4, 1), (values) => {
         for (const [at, value] of values.entries()) session.call("SET", `v${at}`, value);
         const longest = Math.max(...values.map((value) => value.length));
         for (const [word, apply] of Object.entries(operations)) {

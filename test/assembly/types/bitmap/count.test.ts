@@ -1,6 +1,6 @@
 /** BITCOUNT and BITPOS. */
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { NUMBER, SYNTAX } from "../../../support/engine/bitmaps.ts";
 import { Session, startEngines } from "../../../support/engine/harness.ts";
 import { forAll, repeated, textOf, weighted } from "../../../support/run/property.ts";
@@ -32,7 +32,7 @@ for (const instance of await startEngines()) {
       expect(call("BITPOS", "empty", 0)).toBe(-1);
     });
 
-    test("ranges and operations against a model", () => {
+    test("ranges and operations against a model", async () => {
       const bitsOf = (text: string): number[] =>
         [...Buffer.from(text, "latin1")].flatMap((byte) =>
           Array.from({ length: 8 }, (_, at) => (byte >> (7 - at)) & 1),
@@ -45,7 +45,7 @@ for (const instance of await startEngines()) {
         fc.nat(),
         fc.nat(),
       );
-      forAll(600, inputs, ([text, inBits, ...ends]) => {
+      await forAll(600, inputs, ([text, inBits, ...ends]) => {
         call("SET", "m", text);
         const bits = bitsOf(text);
         const total = inBits ? bits.length : text.length;

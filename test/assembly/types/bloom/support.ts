@@ -22,7 +22,7 @@ export const items = (count: number, prefix = "item"): string[] =>
 
 export function chunksOf(session: Session, key: string): [cursor: number, data: Buffer][] {
   const chunks = [];
-  for (let [cursor, data] = session.call("BF.SCANDUMP", key, 0); cursor !== 0; ) {
+  for (let [cursor, data] = session.call("BF.SCANDUMP", key, 0); cursor !== 0;) {
     chunks.push([cursor, bytes(data)]);
     [cursor, data] = session.call("BF.SCANDUMP", key, cursor);
   }

@@ -32,7 +32,7 @@ for (const [name, member] of [
       instance.engine.setSetting(Setting.SetMaxIntsetEntries, 512);
       const session = new Session(instance);
       let count = 0;
-      for (let full = false; !full; ) {
+      for (let full = false; !full;) {
         const members = Array.from({ length: 200 }, (_, at) => member(count + at));
         session.feed(encode(["SADD", "s", ...members]));
         const reply = session.replies()[0];

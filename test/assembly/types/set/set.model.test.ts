@@ -1,7 +1,7 @@
 /** Random commands on sets, compared with Sets of JavaScript. */
 
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { LoadStatus } from "../../../../assembly/abi.ts";
 import { Setting } from "../../../../assembly/settings.ts";
 import { type Instance, sound, startEngines } from "../../../support/engine/harness.ts";
@@ -19,13 +19,13 @@ import {
 
 for (const instance of await startEngines()) {
   describe(`sets (${instance.name})`, () => {
-    test("random commands against a model, saved, loaded and replayed", () => {
+    test("random commands against a model, saved, loaded and replayed", async () => {
       for (const [intsetMax, range] of [
         [512, 40],
         [4, 40],
         [64, 4_000],
       ] as const) {
-        forAll(1, stepsOf(setCommands(range), orSoak(2_000, 6_000)), (steps) =>
+        await forAll(1, stepsOf(setCommands(range), orSoak(2_000, 6_000)), (steps) =>
           runModel(instance, intsetMax, steps),
         );
       }

@@ -8,12 +8,12 @@ test("bytes leave in their order, however they are divided", () => {
   const anyLength = () => lengths[random() % lengths.length];
   const stream = Buffer.alloc(20_000_000, Uint8Array.from({ length: 1009 }, random));
   const queue = new ByteQueue();
-  for (let added = 0, taken = 0; taken < stream.length; ) {
+  for (let added = 0, taken = 0; taken < stream.length;) {
     const piece = Buffer.from(stream.subarray(added, added + anyLength()));
     queue.add(piece);
     added += piece.length;
     piece.fill(0);
-    for (const end = Math.min(added, taken + anyLength()); taken < end; ) {
+    for (const end = Math.min(added, taken + anyLength()); taken < end;) {
       const part = queue.take(end - taken);
       expect(stream.subarray(taken, Math.min(end, taken + part.length)).equals(part)).toBe(true);
       taken += part.length;

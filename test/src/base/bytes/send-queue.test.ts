@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type ByteWriter, SendQueue } from "../../../../src/base/bytes/send-queue.ts";
 import { testSeed } from "../../../support/run/seed.ts";
 
@@ -30,7 +30,7 @@ const kinds = fc.constantFrom("send", "sendUnconnected", "addCopy", "makeRoom", 
 const steps = fc.array(fc.tuple(kinds, lengths), { maxLength: 40, size: "max" });
 const stream = Uint8Array.from({ length: 40 * 40_000 }, (_, at) => at % 251);
 
-test("whatever the socket accepts, it gets each byte once and in order", () => {
+test("whatever the socket accepts, it gets each byte once and in order", async () => {
   const property = fc.property(steps, fc.constantFrom(0, -1), (script, whenFull) => {
     const queue = new SendQueue();
     const socket = new ShortSocket(0, whenFull);
@@ -58,7 +58,7 @@ test("whatever the socket accepts, it gets each byte once and in order", () => {
     queue.flush(socket);
     expect(Buffer.concat(socket.parts).equals(stream.subarray(0, given))).toBe(true);
   });
-  fc.assert(property, { seed: testSeed, numRuns: 200 });
+  await fc.assert(property, { seed: testSeed, numRuns: 200 });
 });
 
 test("a full socket is not asked again before `flush`, which asks it once", () => {

@@ -23,9 +23,9 @@ test("each byte of invalid UTF-8 is replaced", () => {
   }
 });
 
-test("any bytes become valid UTF-8", () => {
+test("any bytes become valid UTF-8", async () => {
   const strict = new TextDecoder("utf-8", { fatal: true });
-  forAll(2000, bytesOf(24, between(0x78, 0xff)), (bytes) => {
+  await forAll(2000, bytesOf(24, between(0x78, 0xff)), (bytes) => {
     expect(strict.decode(latin1(printable(latin1Text(bytes))))).not.toMatch(unprintable);
   });
 });

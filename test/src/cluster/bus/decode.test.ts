@@ -1,7 +1,7 @@
 /** Decodes recorded, patched and damaged messages of the bus. */
 
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Prng } from "../../../../src/base/prng.ts";
 import { decodeMessage } from "../../../../src/cluster/bus/decode.ts";
 import { encodeMessage } from "../../../../src/cluster/bus/encode.ts";
@@ -132,8 +132,8 @@ describe("what is refused", () => {
   });
 });
 
-test("decoded messages share no memory with the bytes", () => {
-  forAll(
+test("decoded messages share no memory with the bytes", async () => {
+  await forAll(
     200,
     messages.map((message) => encodeMessage(message)),
     (bytes) => {
@@ -176,9 +176,9 @@ function damaged(
   return bytes;
 }
 
-test("mutated messages never throw, and those that decode encode to the same bytes", () => {
+test("mutated messages never throw, and those that decode encode to the same bytes", async () => {
   let accepted = 0;
-  forAll(
+  await forAll(
     2000,
     fc.tuple(
       messages.map((message) => encodeMessage(message)),

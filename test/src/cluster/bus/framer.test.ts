@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { concat } from "../../../../src/base/bytes/bytes.ts";
 import { encodeMessage } from "../../../../src/cluster/bus/encode.ts";
 import { BusFramer, busMessageBytesMax } from "../../../../src/cluster/bus/framer.ts";
@@ -38,8 +38,8 @@ function prefix(length: number): Uint8Array {
   return bytes;
 }
 
-describe("a stream that arrives in pieces", () => {
-  const three = sampleOf(messages, 3).map((message) => encodeMessage(message));
+describe("a stream that arrives in pieces", async () => {
+  const three = (await sampleOf(messages, 3)).map((message) => encodeMessage(message));
   const stream = concat(three);
   const whole = three.map(digest);
 
@@ -55,13 +55,13 @@ describe("a stream that arrives in pieces", () => {
     expect(outcome(new BusFramer(), parts)).toEqual(whole);
   });
 
-  test("random pieces, messages of all sizes", () => {
+  test("random pieces, messages of all sizes", async () => {
     const frames = weighted(
       [9, messages.map((message) => encodeMessage(message))],
       [1, fc.nat(100_000).map(publish)],
     );
     const pieces = fc.oneof(...[4, 40, 3000, 70_000].map((most) => between(1, most)));
-    forAll(60, fc.tuple(stepsOf(frames, 12), stepsOf(pieces, 100)), ([sent, lengths]) => {
+    await forAll(60, fc.tuple(stepsOf(frames, 12), stepsOf(pieces, 100)), ([sent, lengths]) => {
       let rest = concat(sent);
       const parts = lengths.map((length) => {
         const part = rest.subarray(0, length);
@@ -122,11 +122,11 @@ describe("memory", () => {
     expect(framer.bufferBytes).toBe(0);
   });
 
-  test("garbage never uses more memory than its own length", () => {
+  test("garbage never uses more memory than its own length", async () => {
     const announced = fc
       .tuple(fc.nat(9999), noise(4999))
       .map(([length, rest]) => concat([prefix(length), rest]));
-    forAll(200, stepsOf(weighted([4, noise(4999)], [1, announced]), 20), (chunks) => {
+    await forAll(200, stepsOf(weighted([4, noise(4999)], [1, announced]), 20), (chunks) => {
       const framer = new BusFramer();
       let arrived = 0;
       for (const chunk of chunks) {

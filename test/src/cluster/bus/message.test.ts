@@ -5,9 +5,9 @@ import { decoded } from "../../../support/cluster/decoded.ts";
 import { messages, TYPES } from "../../../support/cluster/messages.ts";
 import { forAll } from "../../../support/run/property.ts";
 
-test("messages of every type are equal after encoding and decoding", () => {
+test("messages of every type are equal after encoding and decoding", async () => {
   const seen = new Set<string>();
-  forAll(2000, messages, (message) => {
+  await forAll(2000, messages, (message) => {
     seen.add(message.body.type);
     expect(decoded(encodeMessage(message))).toEqual(message);
   });

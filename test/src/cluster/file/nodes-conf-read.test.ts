@@ -1,6 +1,6 @@
 /** Reads valid and damaged texts of nodes.conf. */
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { latin1 } from "../../../../src/base/bytes/bytes.ts";
 import { NodeFlag } from "../../../../src/cluster/bus/message.ts";
 import type { ClusterConfig } from "../../../../src/cluster/file/nodes-conf.ts";
@@ -191,7 +191,7 @@ describe("reading", () => {
     expect(config(file.replace(":7000@", ":-0@")).nodes[0]?.port).toBe(0);
   });
 
-  test("mutated files never throw, and those that load are written back unchanged", () => {
+  test("mutated files never throw, and those that load are written back unchanged", async () => {
     const alphabet = "0123456789abcdef :@,-[]<>\n\t\r\0\"'\\myselfvarsMASTER\u00ff";
     const copied = fc
       .tuple(fc.nat(file.length), fc.nat(59))
@@ -207,7 +207,7 @@ describe("reading", () => {
         return mutant.slice(0, at) + added + mutant.slice(at + gone);
       }, file),
     );
-    forAll(20_000, mutants, (mutant) => {
+    await forAll(20_000, mutants, (mutant) => {
       const parsed = parseClusterConfig(latin1(mutant));
       if ("reason" in parsed) return;
       if (parsed.config.nodes.some(({ flags }) => flags & NodeFlag.handshake)) return;

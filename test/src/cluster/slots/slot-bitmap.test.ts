@@ -1,6 +1,6 @@
 /** Compares bitmaps of slots with a Set. */
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   addSlot,
   countSlots,
@@ -12,9 +12,9 @@ import {
 } from "../../../../src/cluster/slots/slot-bitmap.ts";
 import { between, forAll, stepsOf } from "../../../support/run/property.ts";
 
-test("slot bitmaps match a Set", () => {
+test("slot bitmaps match a Set", async () => {
   const lengths = fc.oneof(fc.constant(1), between(1, 20), between(1, 2000));
-  forAll(20, stepsOf(fc.tuple(fc.nat(16_383), lengths, fc.nat(4)), 200), (ranges) => {
+  await forAll(20, stepsOf(fc.tuple(fc.nat(16_383), lengths, fc.nat(4)), 200), (ranges) => {
     const slots = emptySlots();
     const model = new Set<number>();
     for (const [first, length, action] of ranges) {

@@ -29,6 +29,15 @@ test("GET and HEAD may have a body", async () => {
   expect(await node.client.call("LRANGE", "l", 0, -1)).toEqual(["a", "b", long, "c"]);
 });
 
+test("the paths of batches and of the dashboard may end in a slash", async () => {
+  const node = await start("--http-dashboard", "yes");
+  const body = '[["INCR","n"]]';
+  const rest = `Host: localhost\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
+  for (const path of ["/pipeline/", "/MULTI-EXEC/"]) await exchange(node, `POST ${path}`, rest);
+  expect(await node.client.call("GET", "n")).toBe("2");
+  expect(await node.get("/dashboard/icon.svg/")).toStartWith("200");
+});
+
 test("monitoring paths may end in a slash, and an allowed page can read the port's own refusal", async () => {
   const node = await start(
     "--http-rest-token",

@@ -507,7 +507,7 @@ test("many actions do not delay timers", async () => {
   for (let count = left; count > 0; count--) {
     loop.soon(() => {
       // Stands for a millisecond of work.
-      for (const endMs = performance.now() + 1; performance.now() < endMs; );
+      for (const endMs = performance.now() + 1; performance.now() < endMs;);
       if (--left === 0) done.resolve();
     });
   }

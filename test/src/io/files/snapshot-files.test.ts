@@ -74,7 +74,7 @@ test("reading a long file collects garbage without waiting for the event loop", 
   const garbage = Array.from({ length: 100 }, () => new WeakRef({}));
   // A new weak reference keeps its object until the current job ends.
   await new Promise(setImmediate);
-  for (let at = 0; at < source.length; ) at += source.read(at, 65_536).length;
+  for (let at = 0; at < source.length;) at += source.read(at, 65_536).length;
   source.close();
   // The runtime may find a few stale pointers on the stack.
   expect(garbage.filter((each) => each.deref() !== undefined).length).toBeLessThan(10);

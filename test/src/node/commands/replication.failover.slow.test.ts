@@ -29,7 +29,7 @@ async function pair(primaryKind: Kind, replicaKind: Kind): Promise<[Peer, Peer]>
 /** Increments a counter until the server refuses. Returns the last confirmed value. */
 async function count(peer: Peer): Promise<number> {
   const client = await peer.server.connect();
-  for (let confirmed = 0; ; ) {
+  for (let confirmed = 0; ;) {
     const reply = await client.call("INCR", "counter");
     if (typeof reply !== "number") {
       client.close();

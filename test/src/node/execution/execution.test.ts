@@ -66,7 +66,7 @@ test("the rest of a large argument is read directly into its place", () => {
   );
   other.say("*2\r\n$4\r\nECHO\r\n$6\r\nothers");
   const lengths = [];
-  for (let rest = latin1(`${value}\r\n`); rest.length > 0; ) {
+  for (let rest = latin1(`${value}\r\n`); rest.length > 0;) {
     const { bytes, offset, lengthMax } = node.execution.directInput(writer.client);
     bytes.set(rest.subarray(0, lengthMax), offset);
     node.execution.receiveDirect(writer.client, lengthMax);

@@ -20,7 +20,7 @@ function run(input: string): string {
 function expectAsEngine(input: string, pieceLength: () => number): void {
   const reader = new RequestReader();
   let forwarded = "";
-  for (let at = 0; at < input.length && !reader.isMalformed; ) {
+  for (let at = 0; at < input.length && !reader.isMalformed;) {
     const from = at;
     at += pieceLength();
     reader.push(latin1(input.slice(from, at)));

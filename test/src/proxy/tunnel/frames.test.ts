@@ -35,7 +35,7 @@ test("frames are the same wherever the input is cut", () => {
   });
   const reader = new FrameReader();
   const found = [];
-  for (let input = written(writer); input.length > 0; ) {
+  for (let input = written(writer); input.length > 0;) {
     const length = 1 + random.below(random.pick([2, 20, 70_000]));
     reader.push(input.subarray(0, length));
     input = input.subarray(length);

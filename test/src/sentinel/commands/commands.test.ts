@@ -1,6 +1,6 @@
 /** Replies are those of redis-sentinel 7.0.15, of Redis 8.8 for CONFIG, and of Valkey 9.1 for its additions. */
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { infoLines, roleReply } from "../../../../src/sentinel/commands/report.ts";
 import { Server } from "../../../../src/sentinel/state.ts";
 import { forAll, listOf } from "../../../support/run/property.ts";
@@ -340,7 +340,7 @@ describe("FAILOVER", () => {
   });
 });
 
-test("any words get one answer, and leave a file that loads", () => {
+test("any words get one answer, and leave a file that loads", async () => {
   const start = fc.constantFrom(
     "",
     "set m",
@@ -369,7 +369,7 @@ test("any words get one answer, and leave a file that loads", () => {
     "announce-ip",
     "failover-timeout",
   );
-  forAll(300, listOf(fc.tuple(start, listOf(word, 3)), 20), (commands) => {
+  await forAll(300, listOf(fc.tuple(start, listOf(word, 3)), 20), (commands) => {
     const { sentinel } = watching();
     for (const [first, rest] of commands)
       sentinel.run([...first.split(" ").filter(Boolean), ...rest]);

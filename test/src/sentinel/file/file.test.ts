@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { splitArguments } from "../../../../src/config/quoting.ts";
 import { SentinelCore } from "../../../../src/sentinel/core.ts";
 import { keyOfLine, sentinelLines } from "../../../../src/sentinel/file/write.ts";
@@ -38,8 +38,8 @@ const everything = [
   "current-epoch 5",
 ];
 
-test("lines come in any order, have no effects, and are written again", () => {
-  forAll(50, fc.shuffledSubarray(everything, { minLength: everything.length }), (lines) => {
+test("lines come in any order, have no effects, and are written again", async () => {
+  await forAll(50, fc.shuffledSubarray(everything, { minLength: everything.length }), (lines) => {
     const sentinel = new Commanded(...lines);
     expect(sentinel.lines()).toEqual(everything);
     expect(sentinel.context.takeEffects()).toEqual([]);
@@ -200,7 +200,7 @@ test.each([
   expect(other).not.toBe(key!);
 });
 
-test("a state comes back from its lines, whatever bytes its texts have", () => {
+test("a state comes back from its lines, whatever bytes its texts have", async () => {
   const count = between(1, 2 ** 31 - 1);
   const address = fc.record({
     host: fc.constantFrom("127.0.0.1", "::1", "db-1.test"),
@@ -224,7 +224,7 @@ test("a state comes back from its lines, whatever bytes its texts have", () => {
     }),
   });
   const groups = fc.uniqueArray(group, { selector: ({ name }) => name, maxLength: 3 });
-  forAll(200, fc.tuple(groups, textOf(20)), ([wanted, password]) => {
+  await forAll(200, fc.tuple(groups, textOf(20)), ([wanted, password]) => {
     const sentinel = new Commanded("resolve-hostnames yes");
     const { context, state } = sentinel;
     state.settings.password = password;

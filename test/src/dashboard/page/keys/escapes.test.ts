@@ -22,11 +22,11 @@ function expectToSurvive(bytes: string): void {
   expect(addressOf(new URLSearchParams(query)).key).toBe(bytes);
 }
 
-test("any bytes come back from a form and from the address", () => {
+test("any bytes come back from a form and from the address", async () => {
   for (const bytes of ["", " a ", "\xef\xbb\xbfa", "a\r\nb\r", "\\x41", "\xed\xa0\x80", "%41+&#?"])
     expectToSurvive(bytes);
-  forAll(100, noise(40), (bytes) => expectToSurvive(Buffer.from(bytes).toString("latin1")));
-  forAll(100, textOf(20, "\\xn4a\r\n\t \xc3\xa9"), expectToSurvive);
+  await forAll(100, noise(40), (bytes) => expectToSurvive(Buffer.from(bytes).toString("latin1")));
+  await forAll(100, textOf(20, "\\xn4a\r\n\t \xc3\xa9"), expectToSurvive);
 });
 
 test("ordinary text is edited as it is, and a stray backslash among escapes is refused", () => {

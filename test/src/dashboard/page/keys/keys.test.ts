@@ -86,7 +86,7 @@ function onServer(real: ServerOptions["real"]): void {
   const of = (type: string) => kinds.get(type).elements;
   async function pagesOf(type: string, find = "", count = 50): Promise<Item[][]> {
     const pages = [];
-    for (let position = { cursor: "" }; position !== undefined; ) {
+    for (let position = { cursor: "" }; position !== undefined;) {
       const page = await of(type).page({ store, key: "k", position, find, count });
       pages.push(page.items);
       position = page.next;
