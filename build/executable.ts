@@ -94,6 +94,8 @@ async function bundle(flags: readonly string[], output: string): Promise<string[
 
 const SHARED_FLAGS = [
   "--compile",
+  // Leave out Bun's own command line, which has about 70 MB and would run any script under BUN_BE_BUN.
+  "--trim",
   // Bytecode fits every processor, for one version of the runtime. With splitting, a server does not load the tools.
   "--bytecode",
   "--format=esm",

@@ -9,7 +9,7 @@ import { outputDirectory } from "./wasm.ts";
 export type Target = "linux-x64" | "linux-arm64" | "linux-x64-musl" | "linux-arm64-musl";
 
 /** The runtime's version. The hashes below are for this version: change them together. */
-export const RUNTIME_VERSION = "1.4.5";
+export const RUNTIME_VERSION = "1.5.0";
 
 interface Runtime {
   /** The package's name without its scope. */
@@ -22,22 +22,22 @@ export const RUNTIMES: Record<Target, Runtime> = {
   "linux-x64": {
     name: "bun-linux-x64",
     integrity:
-      "sha512-IWX9BELoGHAUtMonkeSaNaZwXzRk+oDw6Mk+HBFXd3KHYIBNBsIGRupMZPcgNoDbJpLu6gAJjIoIVPZtt1aJ1g==",
+      "sha512-D42dKQKqEJGGJ7ECSHkF8BV2M/nTP6ZJPr1p1ph3LHo79R4WPicLRDewd9O7yLRnExExNmr033YebWE8INHAPg==",
   },
   "linux-arm64": {
     name: "bun-linux-aarch64",
     integrity:
-      "sha512-4BXmsSKnjOrlGWqZV4x/oWa7AVoR+B6lCXddMzOAXBIm3t50eslg9wb66gmtW1AamEQ1l1CDvmmruysEhqOWMg==",
+      "sha512-2wuCl4uzDRyEcce91YcO/znzgCJPHNQ4tWp8tA24hreFW0jVlOwochNZ4ikPQ7rLFuh13ZpnWj766m3JcrVYhQ==",
   },
   "linux-x64-musl": {
     name: "bun-linux-x64-musl",
     integrity:
-      "sha512-10QoW/YfTgnURaGEaHpJCiXjLI2e5iTtfVDaA5JKcyUzaa1cq6cVUY9/Uq5XkYzvtRjHLRe9Oj/lTDIQcxy8HQ==",
+      "sha512-GMoAjsyAqgmE/8oOvyzs836TnfCbdzm3lH1ydY8W3SfttCw8WyfgrN/NSGep9umWH9wNYsjxHNv/IBXpDgTarA==",
   },
   "linux-arm64-musl": {
     name: "bun-linux-aarch64-musl",
     integrity:
-      "sha512-XCNc+WvvMAdNNb+OWTogpy+N9wm62fkVeEVLb6how0RZhW5LPi6c7BlkeVCuWps7XjEl2saFpHFa20/1E+PAHg==",
+      "sha512-uHMFw7IYa4SdOzGx2VOspHzhfnokhjDzijTBIXmLDLMlhruztINa8fPrglLXcO+NW72EczF1u/Uh6mFKs+tizQ==",
   },
 };
 

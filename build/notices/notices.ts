@@ -82,7 +82,8 @@ function polyfills(): Part[] {
   return embedded.map(([, name = "", source = "", license = ""]) => [
     name,
     source,
-    [license],
+    // The page writes "Apache 2.0" for the identifier "Apache-2.0".
+    [license.replace(" ", "-")],
     `Copyright the authors of ${name}`,
   ]);
 }

@@ -117,7 +117,9 @@ describe("the variables of the runtime", () => {
     });
   });
 
-  test("BUN_BE_BUN runs Bun instead, as docs/reference/security.md says", async () => {
-    expect(await outputOf([atoll, "--version"], { env: { BUN_BE_BUN: "1" } })).toBe(Bun.version);
+  test("BUN_BE_BUN runs no script", async () => {
+    const run = await runProgram([atoll, "-e", "console.log(42)"], { env: { BUN_BE_BUN: "1" } });
+    expect(run).toMatchObject({ code: 70, output: "" });
+    expect(run.errors).toContain("BUN_BE_BUN");
   });
 });
