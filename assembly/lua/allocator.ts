@@ -10,6 +10,8 @@ const CLASS_COUNT: usize = 16;
 const SMALL_MAX: usize = 8 * (CLASS_COUNT - 1) + 4;
 /** More than one garbage collection frees between short scripts. */
 const WAITING_MAX: u32 = 8192;
+/** Lua's memory cannot grow beyond this. For a size near 4 GiB, `realloc` overflows and returns too small a block. */
+const BLOCK_MAX: usize = 0x7fff_ffff;
 
 /** The first block of each class. A block begins with the address of the next. */
 const lists: usize = memory.data(<i32>CLASS_COUNT * 4, 4);
@@ -55,6 +57,7 @@ export function release(block: usize, size: usize): void {
 }
 
 function resize(block: usize, size: usize): usize {
+  if (size > BLOCK_MAX) return 0;
   const wanted = size > SMALL_MAX ? size : rounded(size);
   const resized = realloc(block, wanted);
   if (resized != 0 || waiting == 0) return resized;
