@@ -14,7 +14,7 @@ const UPPER_BOUND = /\.(?:toBeLessThan|toBeLessThanOrEqual)\(/;
 const BARE_RETURN = /\breturn(?: undefined)?;/;
 /** The start of a block that is no function, or of a callback that is an argument on its own line. */
 const INNER_BLOCK = /^(?:(?:if|else|for|while|do|try|switch|case|default)\b|(?:async )?\(.*=> \{$)/;
-const UNAWAITED = /(?<!await )\b(?:forAll|fc\.assert)\(/g;
+const UNAWAITED = /(?<!await )\b(?:forAll|sampleOf|fc\.assert)\(/g;
 const REGISTRATION = /^(?:test|describe|unless)\w*[.(]/;
 
 /** The files that may sleep directly. */

@@ -46,7 +46,8 @@ function preface(contact: string | undefined): string {
   return `The texts of the licenses follow this list. Where a text has a blank for the copyright notice,
 the notice in the list applies.
 
-The runtime is Bun's own build, unchanged, of its commit ${Bun.revision}.
+The runtime is Bun's own build of its commit ${Bun.revision},
+from which Bun's option --trim has removed the command line.
 It is statically linked with two libraries under the LGPL:
 
   WebKit at commit ${process.versions["webkit"]}

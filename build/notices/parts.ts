@@ -102,7 +102,7 @@ const PORTS: readonly PartGroup[] = [
     jest-community/eslint-plugin-jest jestjs/jest jonschlinkert/is-extglob JoshuaKGoldberg/ts-api-utils
     jsx-eslint/eslint-plugin-jsx-a11y jsx-eslint/eslint-plugin-react jsx-eslint/jsx-ast-utils kaelzhang/node-ignore
     keithamus/sort-package-json litejs/natural-compare-lite mathiasbynens/emoji-regex micromark/micromark
-    micromatch/is-glob nothings/stb oxc-project/oxc oxc-project/tsgolint postcss/postcss
+    micromatch/is-glob oxc-project/oxc oxc-project/tsgolint postcss/postcss
     postcss/postcss-selector-parser prettier/eslint-plugin-prettier prettier/prettier prettier/prettier-linter-helpers
     sindresorhus/eslint-plugin-unicorn sindresorhus/get-east-asian-width sindresorhus/globals
     sveltejs/prettier-plugin-svelte sveltejs/svelte tailwindlabs/prettier-plugin-tailwindcss
@@ -114,12 +114,11 @@ const PORTS: readonly PartGroup[] = [
   [BSD_3, "estools/esquery v8/v8"],
 ];
 
-/** The same for packages of npm, and for type declarations. */
+/** The same for packages of npm. */
 // biome-ignore format: a table
 const PACKAGES: readonly PartGroup[] = [
-  [MIT, `@types/node angular-estree-parser angular-html-parser narrow-emojis postcss-less postcss-scss
-    postcss-values-parser undici-types yaml-unist-parser`],
-  [APACHE, "expect-type"],
+  [MIT, `angular-estree-parser angular-html-parser narrow-emojis postcss-less postcss-scss
+    postcss-values-parser yaml-unist-parser`],
   [["ISC"], "yaml"],
 ];
 
