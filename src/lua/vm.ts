@@ -45,12 +45,14 @@ export class LuaVm {
 
   /**
    * `memoryMax`: the bytes that Lua may use. Beyond it, scripts get the error "not enough memory".
-   * `check` is called regularly while Lua runs. `imports` are those of the bridge, but for memory.
+   * `check` is called regularly while Lua runs, and `noteCall` before each function of the host.
+   * `imports` are those of the bridge, but for memory.
    */
   constructor(
     module: WebAssembly.Module,
     memoryMax: () => number,
     check: (state: LuaState) => void,
+    private readonly noteCall: () => void,
     imports: Bun.WebAssembly.Imports,
   ) {
     const instance = new WebAssembly.Instance(module, {
@@ -135,8 +137,18 @@ export class LuaVm {
   addFunctions(functions: readonly LuaFunction[]): number[] {
     const table = this.api.__indirect_function_table;
     const first = table.grow(functions.length);
-    for (const [at, fn] of trampolines(functions, 1, true).entries()) table.set(first + at, fn);
+    // The module's own functions leave no garbage, and Lua calls them without leaving WebAssembly.
+    const exported = new Set<unknown>(Object.values(this.api));
+    const noted = functions.map((fn) => (exported.has(fn) ? fn : this.withNote(fn)));
+    for (const [at, fn] of trampolines(noted, 1, true).entries()) table.set(first + at, fn);
     return functions.map((_, at) => first + at);
+  }
+
+  private withNote(fn: LuaFunction): LuaFunction {
+    return (state) => {
+      this.noteCall();
+      return fn(state);
+    };
   }
 
   pushFunction(state: LuaState, number: number): void {

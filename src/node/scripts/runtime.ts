@@ -52,7 +52,8 @@ export class ScriptRuntime {
     private readonly interruptLoad?: () => string | undefined,
   ) {
     const allowed = () => Math.min(luaBytesMax, Math.max(luaBytesMin, host.unusedBytes));
-    this.vm = new LuaVm(host.luaModule(), allowed, (state) => this.check(state), {
+    const check = (state: LuaState): void => this.check(state);
+    this.vm = new LuaVm(host.luaModule(), allowed, check, () => host.noteCall(), {
       engine: host.engine.scripts.imports,
       host: this.bridgeHost(),
     });

@@ -87,6 +87,10 @@ export class Scripts implements ScriptHost {
     return this.module;
   }
 
+  noteCall(): void {
+    noteGarbage(this.node.system, 0);
+  }
+
   releaseMemory(memory: Uint8Array): void {
     this.node.system.releaseMemory?.(memory, 0, memory.length);
   }
