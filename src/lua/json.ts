@@ -4,7 +4,7 @@
  */
 import { InvalidNumbers, JsonOption } from "../../assembly/lua-abi.ts";
 import { globalsIndex, type LuaFunction, type LuaState, LuaType } from "./api.ts";
-import { type LuaLibrary, setConstants } from "./library.ts";
+import type { LuaLibrary } from "./library.ts";
 import type { LuaVm } from "./vm.ts";
 
 const integerMax = 2 ** 31 - 1;
@@ -31,19 +31,24 @@ export function pushJson(vm: LuaVm, main: LuaState): void {
   const coding = { encode: api.jsonEncode, decode: api.jsonDecode };
   const functions = { ...coding, ...optionFunctions(vm), new: pushTable };
   const numbers = vm.addFunctions(Object.values(functions));
+  const names = Object.keys(functions);
+  const words = Object.values(defaultOptions);
   pushTable(main);
 
+  /** A script can call this in a loop, so it leaves no garbage in the host. */
   function pushTable(state: LuaState): number {
-    const words = Object.values(defaultOptions);
     const address = api.lua_newuserdata(state, 4 * words.length);
     vm.words.set(words, address >>> 2);
     api.lua_createtable(state, 0, numbers.length);
-    for (const [at, name] of Object.keys(functions).entries()) {
+    for (let at = 0; at < names.length; at++) {
       api.lua_pushvalue(state, -2);
       api.lua_pushcclosure(state, numbers[at] as number, 1);
-      vm.setField(state, name);
+      vm.setField(state, names[at] as string);
     }
-    setConstants(vm, state, { _NAME: "cjson", _VERSION: "2.1.0" });
+    vm.pushText(state, "cjson");
+    vm.setField(state, "_NAME");
+    vm.pushText(state, "2.1.0");
+    vm.setField(state, "_VERSION");
     api.lua_pushlightuserdata(state, 0);
     vm.setField(state, "null");
     api.lua_remove(state, -2);

@@ -45,14 +45,14 @@ export class LuaVm {
 
   /**
    * `memoryMax`: the bytes that Lua may use. Beyond it, scripts get the error "not enough memory".
-   * `check` is called regularly while Lua runs, and `noteCall` before each function of the host.
+   * `check` is called regularly while Lua runs, and `noteCopy` before a string is copied out of Lua's memory.
    * `imports` are those of the bridge, but for memory.
    */
   constructor(
     module: WebAssembly.Module,
     memoryMax: () => number,
     check: (state: LuaState) => void,
-    private readonly noteCall: () => void,
+    private readonly noteCopy: (bytes: number) => void,
     imports: Bun.WebAssembly.Imports,
   ) {
     const instance = new WebAssembly.Instance(module, {
@@ -137,18 +137,8 @@ export class LuaVm {
   addFunctions(functions: readonly LuaFunction[]): number[] {
     const table = this.api.__indirect_function_table;
     const first = table.grow(functions.length);
-    // The module's own functions leave no garbage, and Lua calls them without leaving WebAssembly.
-    const exported = new Set<unknown>(Object.values(this.api));
-    const noted = functions.map((fn) => (exported.has(fn) ? fn : this.withNote(fn)));
-    for (const [at, fn] of trampolines(noted, 1, true).entries()) table.set(first + at, fn);
+    for (const [at, fn] of trampolines(functions, 1, true).entries()) table.set(first + at, fn);
     return functions.map((_, at) => first + at);
-  }
-
-  private withNote(fn: LuaFunction): LuaFunction {
-    return (state) => {
-      this.noteCall();
-      return fn(state);
-    };
   }
 
   pushFunction(state: LuaState, number: number): void {
@@ -216,13 +206,17 @@ export class LuaVm {
 
   textAt(state: LuaState, index: number): string {
     const at = this.stringAt(state, index);
-    return at === 0 ? "" : latin1Part(this.bytes, at, at + this.length);
+    if (at === 0) return "";
+    this.noteCopy(this.length);
+    return latin1Part(this.bytes, at, at + this.length);
   }
 
   /** Returns a copy of the string. */
   bytesAt(state: LuaState, index: number): Uint8Array {
     const at = this.stringAt(state, index);
-    return at === 0 ? new Uint8Array() : this.bytes.slice(at, at + this.length);
+    if (at === 0) return new Uint8Array();
+    this.noteCopy(this.length);
+    return this.bytes.slice(at, at + this.length);
   }
 
   /** Sets a field of the table below the top of the stack to the value on top, and removes the value. */

@@ -53,7 +53,7 @@ export class ScriptRuntime {
   ) {
     const allowed = () => Math.min(luaBytesMax, Math.max(luaBytesMin, host.unusedBytes));
     const check = (state: LuaState): void => this.check(state);
-    this.vm = new LuaVm(host.luaModule(), allowed, check, () => host.noteCall(), {
+    this.vm = new LuaVm(host.luaModule(), allowed, check, (bytes) => host.noteGarbage(bytes), {
       engine: host.engine.scripts.imports,
       host: this.bridgeHost(),
     });

@@ -98,8 +98,8 @@ export interface ScriptHost {
   luaModule(): WebAssembly.Module;
   /** Returns the pages of an instance of Lua to the system, without waiting for the garbage collector. */
   releaseMemory(memory: Uint8Array): void;
-  /** Counts the garbage of a host function. A script can call millions of them in one turn, while no cron collects it. */
-  noteCall(): void;
+  /** Counts a step that handles `bytes`. A script can take millions in one turn, while no cron collects their garbage. */
+  noteGarbage(bytes: number): void;
   /** The processor time that the server has used. */
   processorSeconds(): number;
   /** Runs the current command, which belongs to the host. */

@@ -87,8 +87,8 @@ export class Scripts implements ScriptHost {
     return this.module;
   }
 
-  noteCall(): void {
-    noteGarbage(this.node.system, 0);
+  noteGarbage(bytes: number): void {
+    noteGarbage(this.node.system, bytes);
   }
 
   releaseMemory(memory: Uint8Array): void {
