@@ -98,7 +98,7 @@ export interface ScriptHost {
   luaModule(): WebAssembly.Module;
   /** Returns the pages of an instance of Lua to the system, without waiting for the garbage collector. */
   releaseMemory(memory: Uint8Array): void;
-  /** Counts a step that handles `bytes`. A script can take millions in one turn, while no cron collects their garbage. */
+  /** Counts the garbage of a step that handles `bytes`. No cron collects it while a script runs. */
   noteGarbage(bytes: number): void;
   /** The processor time that the server has used. */
   processorSeconds(): number;
