@@ -4,10 +4,11 @@
  */
 import { InvalidNumbers, JsonOption } from "../../assembly/lua-abi.ts";
 import { globalsIndex, type LuaFunction, type LuaState, LuaType } from "./api.ts";
-import type { LuaLibrary } from "./library.ts";
+import { type LuaLibrary, setConstants } from "./library.ts";
 import type { LuaVm } from "./vm.ts";
 
 const integerMax = 2 ** 31 - 1;
+const constants = { _NAME: "cjson", _VERSION: "2.1.0" };
 
 const defaultOptions: Readonly<Record<JsonOption, number>> = {
   [JsonOption.SparseConvert]: 0,
@@ -35,7 +36,7 @@ export function pushJson(vm: LuaVm, main: LuaState): void {
   const words = Object.values(defaultOptions);
   pushTable(main);
 
-  /** A script can call this in a loop, so it leaves no garbage in the host. */
+  /** A script can call this in a loop, so it must leave no garbage in the host. */
   function pushTable(state: LuaState): number {
     const address = api.lua_newuserdata(state, 4 * words.length);
     vm.words.set(words, address >>> 2);
@@ -45,10 +46,7 @@ export function pushJson(vm: LuaVm, main: LuaState): void {
       api.lua_pushcclosure(state, numbers[at] as number, 1);
       vm.setField(state, names[at] as string);
     }
-    vm.pushText(state, "cjson");
-    vm.setField(state, "_NAME");
-    vm.pushText(state, "2.1.0");
-    vm.setField(state, "_VERSION");
+    setConstants(vm, state, constants);
     api.lua_pushlightuserdata(state, 0);
     vm.setField(state, "null");
     api.lua_remove(state, -2);

@@ -26,7 +26,9 @@ export function setConstants(
   state: LuaState,
   constants: LuaLibrary["constants"] = {},
 ): void {
-  for (const [name, value] of Object.entries(constants)) {
+  // Unlike `Object.entries`, this leaves no garbage.
+  for (const name in constants) {
+    const value = constants[name] as string | number;
     if (typeof value === "number") vm.api.lua_pushnumber(state, value);
     else vm.pushText(state, value);
     vm.setField(state, name);

@@ -46,7 +46,7 @@ export class LuaVm {
   /**
    * `memoryMax`: the bytes that Lua may use. Beyond it, scripts get the error "not enough memory".
    * `check` is called regularly while Lua runs, and `noteCopy` before a string is copied out of Lua's memory.
-   * `imports` are those of the bridge, but for memory.
+   * `imports` are what the bridge imports, except for Lua's memory, which is created here.
    */
   constructor(
     module: WebAssembly.Module,
