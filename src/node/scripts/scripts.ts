@@ -32,6 +32,8 @@ const servePeriodMs = 1;
  * cache.
  */
 const garbagePerScript = 4096;
+/** Any function of the host may leave small objects, so a long script also counts this garbage for each millisecond. */
+const garbagePerMs = 160 * 1024;
 
 /** What a script needs from the execution of commands, which has started it. */
 interface ScriptCallbacks {
@@ -323,8 +325,11 @@ export class Scripts implements ScriptHost {
     const { node } = this;
     const nowMs = node.clock.monotonicMs();
     const elapsedMs = nowMs - run.startedMs;
-    if (Math.min(elapsedMs, nowMs - run.servedMs) < servePeriodMs) return undefined;
+    const periodMs = Math.min(elapsedMs, nowMs - run.servedMs);
+    if (periodMs < servePeriodMs) return undefined;
     run.servedMs = nowMs;
+    node.system.garbage?.add(garbagePerMs * periodMs);
+    node.system.garbage?.collectIfDue();
     const limitMs = node.configuration.get("busy-reply-threshold");
     if (limitMs === 0 || elapsedMs < limitMs) return undefined;
     const way = run.isFunction ? "FUNCTION KILL" : "SCRIPT KILL";
