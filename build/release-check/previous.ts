@@ -14,7 +14,7 @@ export interface PreviousRelease {
   readonly path?: string | undefined;
 }
 
-export const PREVIOUS_RELEASE: PreviousRelease = { version: "0.4.0", commit: "576804e8" };
+export const PREVIOUS_RELEASE: PreviousRelease = { version: "0.5.0", commit: "af838990" };
 
 /** Returns the path of the executable, and notes its version in the log. Throws an error if it is another release. */
 export async function previousExecutable(

@@ -16,7 +16,7 @@ export function isVersion(text: string): boolean {
 }
 
 /** Atoll's own version. A test checks that package.json has the same. */
-export const atollVersion = "0.5.0";
+export const atollVersion = "0.6.0";
 
 /** Returns the release that `atoll --version` has printed. All releases end that line in the same way. */
 export function releaseIn(line: string): string | undefined {
