@@ -18,6 +18,15 @@ export function isVersion(text: string): boolean {
 /** Atoll's own version. A test checks that package.json has the same. */
 export const atollVersion = "0.6.0";
 
+/** The release before this one. It is the only earlier release that runs beside this one, for a rolling upgrade. */
+export const previousRelease = "0.5.0";
+
+/** Returns true if `release` is `wanted` or a later one. It may have a suffix, as in "0.6.0, commit 1a2b3c4d". */
+export function isAtLeast(release: string, wanted: string): boolean {
+  const [number = ""] = release.split(",");
+  return isVersion(number) && versionNumber(number) >= versionNumber(wanted);
+}
+
 /** Returns the release that `atoll --version` has printed. All releases end that line in the same way. */
 export function releaseIn(line: string): string | undefined {
   return /\(Atoll (\d+\.\d+\.\d+)\)/.exec(line)?.[1];
