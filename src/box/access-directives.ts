@@ -40,18 +40,14 @@ export function accessArguments(options: BoxOptions, port: number): string[] {
  * Returns the access directives that a node must have to match the box's current options. A node that was started by an
  * earlier box process may keep running only if it matches.
  */
-export function accessDirectives(
-  options: BoxOptions,
-  port: number,
-  isEncrypted: boolean,
-): AccessDirectives {
+export function accessDirectives(options: BoxOptions, port: number): AccessDirectives {
   const { plainPort, requiresTls } = options;
   return {
     ...startOnlyDirectives(options, port),
     // The next two directives are checked only if the box has the corresponding option. Otherwise the node may keep a
     // value that the operator has set with CONFIG SET.
     ...(plainPort !== undefined && { "cluster-plain-port": `${plainPort + port - options.port}` }),
-    ...(requiresTls && isEncrypted && { "cluster-require-tls": "yes" }),
+    ...(requiresTls && { "cluster-require-tls": "yes" }),
   };
 }
 
@@ -61,9 +57,7 @@ export function accessDirectives(
  */
 export function outdatedDirectives(wanted: AccessDirectives, reply: Reply): string[] {
   const values = fieldsOf(reply);
-  return (Object.keys(wanted) as DirectiveName[]).filter((name) => {
-    // A node of an earlier release may not know the directive. Treat it as having the default value.
-    const actual = values.get(name)?.text ?? defaultText(name);
-    return actual !== toByteText(wanted[name] ?? defaultText(name));
-  });
+  return (Object.keys(wanted) as DirectiveName[]).filter(
+    (name) => values.get(name)?.text !== toByteText(wanted[name] ?? defaultText(name)),
+  );
 }

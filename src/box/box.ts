@@ -40,7 +40,6 @@ import { RecordStore, rejoinText } from "./folder.ts";
 import { LogTrimmer } from "./logs.ts";
 import { memoryLines } from "./memory.ts";
 import { BoxNodes } from "./nodes.ts";
-import { wordsOf } from "./option-table.ts";
 import type { BoxOptions } from "./options.ts";
 import { adviceOf, BoxOutput, protectionLines } from "./output.ts";
 import { BOX_LOG } from "./paths.ts";
@@ -266,7 +265,6 @@ export class Box {
       port: options.port,
       ...(options.bind !== undefined && { bind: options.bind }),
       secrets: () => secrets.secrets,
-      needsTls: () => this.keeper.record?.site.isEncrypted ?? options.requiresTls ?? false,
       beforeAnswer: (report) => {
         if (this.keeper.isWokenBy(report, performance.now())) this.news.resolve();
         const poll = this.keeper.rest.isResting ? undefined : this.freshPoll;
@@ -281,6 +279,7 @@ export class Box {
         if (this.keeper.isNews(report)) this.news.resolve();
         return this.keeper.onCall(report, ip, performance.now(), ownIp);
       },
+      onRefusedCall: (ip) => this.keeper.onRefusedCall(ip, performance.now()),
       onNews: () => this.news.resolve(),
       log: (text) => this.output.log(text),
     });
@@ -494,11 +493,7 @@ export class Box {
       directoryProblem(options.directory) ??
       settingsProblem(directory, options, site) ??
       (await this.nodes.databasesProblem()) ??
-      (await this.executable.problem(
-        site,
-        wordsOf(options),
-        Object.keys(this.nodes.readOwn().values),
-      ))
+      (await this.executable.problem())
     );
   }
 
@@ -543,8 +538,7 @@ export class Box {
     if (this.freshRound !== undefined) await atMost(this.freshRound, FRESH_ROUND_MS_MAX);
     const outcome = operatorRequest && (await this.grant(operatorRequest));
     const share = request && (await this.desk.answer(request));
-    const overview =
-      request?.kind === "show" ? (this.desk.overview(this.start.options) ?? null) : undefined;
+    const overview = request?.kind === "show" ? this.desk.overview(this.start.options) : undefined;
     return { ...outcome, share, overview, state: this.state() };
   }
 

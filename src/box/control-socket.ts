@@ -9,6 +9,7 @@ import { createServer } from "node:net";
 import * as z from "zod/mini";
 import { attempt } from "../base/attempt.ts";
 import { boxControlLinksMax } from "../base/limits.ts";
+import { atollVersion, isAtLeast, previousRelease } from "../base/version.ts";
 import type { Health } from "../health/site.ts";
 import { withUmask } from "../io/files/umask.ts";
 import {
@@ -34,29 +35,27 @@ export interface BoxState {
   readonly phase: "starting" | "running" | "restarting" | "stopping";
   readonly port: number;
   readonly outlook: Outlook;
-  /** A box of release 0.1.0 does not send this field. */
-  readonly health?: Health | undefined;
+  readonly health: Health;
   readonly boxes: readonly BoxLine[];
   /** True if all boxes that were called in the last round have answered. */
-  readonly isAnswered?: boolean | undefined;
+  readonly isAnswered: boolean;
   /** True if some box has neither answered nor refused the connection in the last round. */
   readonly hasLateAnswer?: boolean | undefined;
   /**
    * How much longer a failover may still be in progress. If `atoll leave --box` is refused during this time, a retry
    * may succeed.
    */
-  readonly settlesInMs?: number | undefined;
-  /** Whether the site is durable. Undefined for a release without durable mode. */
-  readonly isDurable?: boolean | undefined;
-  /** The size that the site should have. Undefined before the box has joined, and for a release that cannot reshape. */
+  readonly settlesInMs: number;
+  readonly isDurable: boolean;
+  /** The size that the site should have. Undefined before the box has joined. */
   readonly size?: SiteSize | undefined;
   /** Set from a granted "reshape" request until the site has its new shape. */
   readonly reshaping?: ReshapeProgress | undefined;
   readonly wantsRestart: boolean;
   /** Why the last restart did not take place. */
   readonly restartProblem?: string | undefined;
-  /** True if the box waits for `atoll found`. Undefined for a release without that command. */
-  readonly mayFound?: boolean | undefined;
+  /** True if the box waits for `atoll found`. */
+  readonly mayFound: boolean;
   readonly nodePids: readonly number[];
   /** Lines of text that tell the operator how to connect, and which firewall ports to open. */
   readonly advice: readonly string[];
@@ -65,7 +64,7 @@ export interface BoxState {
    * Lines for `atoll status` about encryption, the comparison of copies, backups, the uplink and hidden time series
    * samples.
    */
-  readonly protection?: readonly string[] | undefined;
+  readonly protection: readonly string[];
 }
 
 export interface ControlReply {
@@ -74,11 +73,8 @@ export interface ControlReply {
   /** The plan of a "reshape" request that was not refused. */
   readonly reshape?: ReshapePreview | undefined;
   readonly share?: ShareReply | undefined;
-  /**
-   * The site's settings, included in the reply to a "show" request since release 0.4.0. Null while the box does not
-   * know its site yet.
-   */
-  readonly overview?: SiteOverview | null | undefined;
+  /** The site's settings, in the reply to a "show" request. Missing while the box does not know its site yet. */
+  readonly overview?: SiteOverview | undefined;
 }
 
 /** A failed request to the box. `isDown` is true if no process is listening on the socket. */
@@ -190,27 +186,36 @@ async function serveAt(path: string, answer: Answerer): Promise<() => void> {
   };
 }
 
-export function askBox(
+/** Asks the box for its state, or sends it a request. A box whose release is too old gets no request. */
+export async function askBox(
   directory: string,
   operatorRequest?: OperatorRequest,
-  isProbe?: true,
 ): Promise<ControlReply | NoReply> {
-  return call(
-    directory,
-    { wish: operatorRequest, isProbe },
-    operatorRequest === undefined ? STATE_WITHIN_MS : REQUEST_WITHIN_MS,
-  );
+  if (operatorRequest === undefined) return await call(directory, {}, STATE_WITHIN_MS);
+  const probed = await probeBox(directory);
+  if ("problem" in probed) return probed;
+  return await call(directory, { wish: operatorRequest }, REQUEST_WITHIN_MS);
+}
+
+/** Asks the box for its state without ending its rest. */
+export function probeBox(directory: string): Promise<ControlReply | NoReply> {
+  return call(directory, { isProbe: true }, STATE_WITHIN_MS);
 }
 
 export async function askForOverview(directory: string): Promise<SiteOverview | NoReply> {
   const reply = await call(directory, { share: { kind: "show" } }, REQUEST_WITHIN_MS);
   if ("problem" in reply) return reply;
-  if (reply.overview) return reply.overview;
-  const problem =
-    reply.overview === null
-      ? "this box is still starting, or has not joined a site yet"
-      : `this box still runs release ${reply.state.version}, which cannot do that; run atoll restart`;
-  return { problem, isDown: false };
+  const problem = "this box is still starting, or has not joined a site yet";
+  return reply.overview ?? { problem, isDown: false };
+}
+
+/** Returns why this executable cannot work with a box of that release, or undefined if it can. */
+export function releaseProblem(box: string, release: string): string | undefined {
+  if (isAtLeast(release, previousRelease)) return undefined;
+  return (
+    `${box} runs Atoll ${release}, which does not work beside ${atollVersion}. ` +
+    `Upgrade all boxes to ${previousRelease} first, or stop them all with atoll down and start them with this release`
+  );
 }
 
 async function call(
@@ -219,7 +224,9 @@ async function call(
   withinMs: number,
 ): Promise<ControlReply | NoReply> {
   try {
-    return (await callBox(directory, request, withinMs)) as ControlReply;
+    const reply = (await callBox(directory, request, withinMs)) as ControlReply;
+    const problem = releaseProblem(`the box in ${directory}`, reply.state.version);
+    return problem === undefined ? reply : { problem, isDown: false };
   } catch (error) {
     if (codeOf(error) === "EACCES")
       return { problem: `the box in ${deniedText(directory)}`, isDown: false };

@@ -8,8 +8,8 @@ import type { OwnSettings } from "./settings.ts";
 type Values = OwnSettings["values"];
 
 /**
- * A `databases` value above this is treated as a mistake and ignored. Earlier releases ignored that directive
- * altogether, so it must not prevent a node from starting after an upgrade.
+ * A `databases` value above this is treated as a mistake and ignored. A stored `site.conf` may have such a value
+ * from a release that ignored the directive, and its nodes must still start.
  */
 const DATABASES_MAX = 16_384;
 

@@ -4,9 +4,8 @@
  */
 
 import { messageOf } from "../base/attempt.ts";
-import { atollVersion, releaseIn, versionNumber } from "../base/version.ts";
+import { atollVersion, isAtLeast, previousRelease, releaseIn } from "../base/version.ts";
 import { calledPath, execAgain, ownCommand, RUNNING_PROGRAM } from "../io/process/own-program.ts";
-import { type Site, soleVoterOf } from "../keeper/site.ts";
 import { isSameFile } from "../supervisor/processes.ts";
 
 const CHECK_WITHIN_MS = 20_000;
@@ -32,43 +31,20 @@ export class Executable {
     return ownCommand(words, this.path);
   }
 
-  /**
-   * Test-runs the executable that is now at `path`. Returns why it could not run this box with the options in `words`
-   * and the local settings in `directives`, or undefined if it can.
-   */
-  async problem(
-    site: Site | undefined,
-    words: readonly string[] = [],
-    directives: readonly string[] = [],
-  ): Promise<string | undefined> {
+  /** Test-runs the executable that is now at `path`. Returns why it cannot take this one's place, or undefined. */
+  async problem(): Promise<string | undefined> {
     try {
-      const release = releaseIn(await this.outputOf("--version"));
-      if (release !== undefined && versionNumber(release) >= versionNumber(atollVersion))
-        return undefined;
-      // Newer releases keep all features, so only a downgrade needs checking. The older release's help text shows which
-      // features it supports.
-      const help = await this.outputOf("up", "--help");
-      if (site?.isEncrypted && !help.includes("--require-tls"))
-        return `${this.path} is a release without TLS, and this site is encrypted`;
-      if (site?.isDurable && !help.includes("--durable"))
-        return `${this.path} is a release without the durable mode, which this site uses`;
-      if (!help.includes("--join")) return `${this.path} is a version without atoll up --join`;
-      const isBefore050 = versionNumber(release ?? "0.0.0") < versionNumber("0.5.0");
-      if (site && soleVoterOf(site) && isBefore050)
-        return `${this.path} is a release that cannot run a site of fewer than three boxes`;
-      if (site?.reshaping && isBefore050)
-        return `${this.path} is a release that cannot run a site which has been reshaped`;
-      if (isBefore050 && directives.includes("aof-preallocate"))
-        return `${this.path} is a release without aof-preallocate; remove that from the settings of this box`;
-      const unknown = words.find((word) => word.startsWith("--") && !help.includes(word));
-      return unknown && `${this.path} is a release without ${unknown}, which this box uses`;
+      const release = releaseIn(await this.versionLine());
+      if (release === undefined) return `${this.path} is not Atoll`;
+      if (isAtLeast(release, previousRelease)) return undefined;
+      return `${this.path} is Atoll ${release}, and a box of ${atollVersion} can go back only to ${previousRelease}`;
     } catch (error) {
       return `${this.path} does not run (${messageOf(error)})`;
     }
   }
 
-  private async outputOf(...words: string[]): Promise<string> {
-    const child = Bun.spawn(this.command(words), {
+  private async versionLine(): Promise<string> {
+    const child = Bun.spawn(this.command(["--version"]), {
       stdio: ["ignore", "pipe", "ignore"],
       // Pass the current environment explicitly. By default the child would get the environment that this process
       // started with, including the variables set by `quiet-runtime.ts`.

@@ -34,8 +34,8 @@ import { sharedSchema, siteSchema } from "./peers/schema.ts";
 import { roleChangeAdvice } from "./role-change.ts";
 
 /**
- * The newest format number of `atoll-box.json`. Small and reshaped sites write it, durable sites 3, other encrypted
- * sites 2, and the rest 1. Raise it only for a change that earlier releases must refuse to read.
+ * The format number of `atoll-box.json`. Releases before 0.5.0 refuse it, so a box cannot go back that far. Raise it
+ * only for a change that the previous release must refuse to read.
  */
 const FORMAT = 4;
 
@@ -111,16 +111,11 @@ export function keepDamaged(directory: string): string {
   return `${path} is damaged${kept}. The box joins its site again, and keeps the data of its nodes.`;
 }
 
-function formatOf({ site }: BoxRecord): number {
-  if (soleVoterOf(site) || site.reshaping !== undefined) return FORMAT;
-  return site.isDurable ? 3 : site.isEncrypted ? 2 : 1;
-}
-
 /** The file is on disk when this returns. Throws the file system's errors. */
 export function writeBoxFile(directory: string, options: BoxOptions, record: BoxRecord): void {
   const { port, isWitness, bind, serverArguments } = options;
   const file = {
-    format: formatOf(record),
+    format: FORMAT,
     record,
     port,
     isWitness,
@@ -217,11 +212,6 @@ export function matchFolder(
     return traces ? mismatch(directory, options, traces) : foreignData(directory, "a damaged");
   }
   if (typeof file === "string") return file;
-  if (options.requiresTls && !file.record.site.isEncrypted)
-    return (
-      "--require-tls would shut out boxes of earlier releases. " +
-      "Add it when atoll status says that the site is encrypted"
-    );
   if (options.wantsDurable && !file.record.site.isDurable) return notDurableText(file.record.site);
   return mismatch(directory, options, file, file.record) ?? file.record;
 }

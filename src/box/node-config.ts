@@ -38,12 +38,6 @@ const GIVEN_MARK = "# Set for the whole box:";
  */
 const KEEPS_REPLICA = "replica-ignore-disk-write-errors yes";
 
-/**
- * Release 0.4.0 does not know this directive, but it drops the lines of all directives that `GIVEN_MARK` lists. So the
- * list always includes it, in case CONFIG REWRITE stores it, and a box can go back to that release.
- */
-const PREALLOCATE = "aof-preallocate";
-
 /** The last directive that the box writes. A file without it is truncated. */
 const LAST_DIRECTIVE = "cluster-secret-users";
 const DAMAGED_COPY = "redis.conf.damaged";
@@ -106,7 +100,6 @@ export function writeNodeConfig(
     ...new Set([
       ...givenDirectives(join(place.directory, ".."), options),
       ...shared.map(directiveOf),
-      PREALLOCATE,
       ...earlier,
     ]),
   ];
@@ -115,8 +108,6 @@ export function writeNodeConfig(
   const own = ownSettings(join(place.directory, ".."), options)?.values ?? {};
   const before = databasesBefore(intact, site);
   const databases = databaseCount(own, before);
-  // Put the `cluster-databases` lines in the preserved part of the file, so that they survive when an earlier release
-  // rewrites it.
   if (isRunning) kept.push(...intact.filter(isDatabasesLine));
   else if (databases > 1 || site.databases !== undefined) {
     if (databases > before && own["cluster-databases"] === undefined)
@@ -142,8 +133,8 @@ export function writeNodeConfig(
     ...(site.isDurable ? ["cluster-durable yes"] : []),
     ...(isWitness ? ["cluster-witness yes"] : []),
     `cluster-bus-secret-file ${quote(toByteText(resolve(secretFile)))}`,
-    ...(site.isEncrypted ? ["cluster-secret-tls yes"] : []),
-    ...(site.isEncrypted && options.requiresTls ? ["cluster-require-tls yes"] : []),
+    "cluster-secret-tls yes",
+    ...(options.requiresTls ? ["cluster-require-tls yes"] : []),
     `cluster-bus-site ${site.id}`,
     `${LAST_DIRECTIVE} yes`,
   ];
@@ -196,7 +187,7 @@ export function usableDatabases(place: NodePlace, site: Site): number | undefine
 function siteDefaults({ sharesUsers, preallocates }: Site): string[] {
   return [
     ...(sharesUsers ? ["cluster-shared-users yes"] : []),
-    ...(preallocates ? [`${PREALLOCATE} yes`] : []),
+    ...(preallocates ? ["aof-preallocate yes"] : []),
   ];
 }
 

@@ -59,6 +59,8 @@ export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply
   const durable = readDurableFacts(info);
   const comparison = own?.isPrimary ? readComparison(info) : undefined;
   const causes = nodeCauses(info, comparison);
+  const site = readSiteFacts(info);
+  if (site === undefined) throw new Error("was not started by a box");
   return {
     port,
     view,
@@ -80,8 +82,9 @@ export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply
     warning: causes[0] && clauseAfterName(causes[0]),
     comparison: comparison && comparisonReport(comparison),
     hiddenSamples: hiddenSamplesText(info),
-    site: readSiteFacts(info),
+    site,
     durable,
+    mayBeDurable: true,
     lacksLog: infoNumber(info, "aof_enabled") === 0 || undefined,
   };
 }
@@ -94,8 +97,7 @@ export class NodeLink {
   /** True if the node reported in the last poll that its files have been damaged repeatedly. */
   isDiskBad = false;
   /**
-   * The shared memory page through which the node and the box exchange heartbeats. Undefined if the node has none, as
-   * in earlier releases, or if the box cannot open it.
+   * The shared memory page through which the node and the box exchange heartbeats. Undefined if the system refuses it.
    */
   page: HeartbeatPage | undefined;
   /** The node's counter of state changes (`cluster_site_changes`) at the last poll. */
@@ -105,8 +107,6 @@ export class NodeLink {
    * changes, the cached digests are recomputed.
    */
   private sharedState = "";
-  /** Whether the node's release supports durable mode. The box asks once per connection. */
-  private mayBeDurable: boolean | undefined;
   /** The process that has answered last. Unlike `page`, this outlasts the connection. */
   private lastRun: { pid: number | undefined; nodeId: string; page: HeartbeatPage } | undefined;
   private wasSyncing = false;
@@ -147,12 +147,10 @@ export class NodeLink {
       const nodeId = ownLineOf(node.view)?.id;
       if (nodeId !== undefined && this.page !== undefined)
         this.lastRun = { pid, nodeId, page: this.page };
-      const sharedState = `${node.site?.configVersion} ${infoText(info, "cluster_site_key_events")}`;
+      const sharedState = `${node.site.configVersion} ${infoText(info, "cluster_site_key_events")}`;
       if (sharedState !== this.sharedState) this.digested = undefined;
       this.sharedState = sharedState;
-      this.mayBeDurable ??=
-        (await client.call("CONFIG", "GET", "cluster-durable")).items.length > 0;
-      return { ...node, mayBeDurable: this.mayBeDurable, digests: await this.digests(client) };
+      return { ...node, digests: await this.digests(client) };
     } catch (error) {
       this.digested = undefined;
       this.failure = CallFailure.from(error);
@@ -205,7 +203,6 @@ export class NodeLink {
   }
 
   private connect(): Promise<RespClient> {
-    this.mayBeDurable = undefined;
     this.page = undefined;
     return RespClient.connect({ ...this.place, ...this.login(), timeoutMs: TIMEOUT_MS });
   }

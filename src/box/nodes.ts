@@ -8,6 +8,8 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { attempt } from "../base/attempt.ts";
 import { splitAddress } from "../base/net/address.ts";
+import { atollVersion } from "../base/version.ts";
+import { clauseAfterName, usualCause } from "../health/cause.ts";
 import { ASIDE_VARIABLE } from "../io/files/aside-folder.ts";
 import type { Outlook } from "../keeper/effects.ts";
 import { type MemoryPlan, shardIdOf } from "../keeper/memory-plan.ts";
@@ -18,6 +20,7 @@ import type { BoxRecord, Site } from "../keeper/site.ts";
 import { isSoleVoter, startingVoterOf } from "../keeper/small/growth.ts";
 import type { Login } from "../remote/login.ts";
 import { DAMAGES_FILES } from "../resp/file-check-info.ts";
+import { infoText } from "../resp/info-fields.ts";
 import {
   BOX_DATABASES_VARIABLE,
   BOX_HOSTS_VARIABLE,
@@ -80,7 +83,6 @@ const STOPPED_WITHIN_MS = 60_000;
  * port.
  */
 const REMOVED = "removed-node";
-const OUTDATED = "uses its previous ports or access settings until it has restarted";
 
 interface Ports {
   readonly port: number;
@@ -143,6 +145,15 @@ function silenceOf({ failure }: NodeLink, { pid, logPath }: NodeProcess): string
   return suspension(pid) ?? `runs, but ${failure?.message}; see ${logPath}`;
 }
 
+function asOutdated(node: OwnNode): OwnNode {
+  const outdated = usualCause("node-outdated", { subject: "" });
+  return {
+    ...node,
+    causes: [outdated, ...(node.causes ?? [])],
+    warning: clauseAfterName(outdated),
+  };
+}
+
 export class BoxNodes {
   /** The most recent process of each node, by port. It may have exited. */
   readonly processes = new Map<number, NodeProcess>();
@@ -150,8 +161,8 @@ export class BoxNodes {
   readonly aside: AsideWatch;
   private readonly kept = new Map<number, KeptNode>();
   /**
-   * Node processes adopted from an earlier box process, which may have started them with different options. An entry is
-   * removed once the node is found to match the current options.
+   * Node processes adopted from an earlier box process, which may have had another release or other options. An entry
+   * is removed once the node is found to match this process.
    */
   private readonly adopted = new WeakMap<NodeProcess, "unchecked" | "outdated">();
   private record: BoxRecord | undefined;
@@ -200,8 +211,7 @@ export class BoxNodes {
     const isChanged =
       record.shared?.version !== this.record?.shared?.version ||
       record.site.isDurable !== this.record?.site.isDurable ||
-      record.site.preallocates !== this.record?.site.preallocates ||
-      record.site.isEncrypted !== this.record?.site.isEncrypted;
+      record.site.preallocates !== this.record?.site.preallocates;
     this.record = record;
     if (isChanged) this.renewShare();
     const isGone = record.site.members.some(
@@ -299,7 +309,7 @@ export class BoxNodes {
       else {
         node.isNew = node.isReported = false;
         const isOutdated = process !== undefined && (await this.endIfOutdated(node.link, process));
-        nodes.push(isOutdated ? { ...seen, warning: OUTDATED } : seen);
+        nodes.push(isOutdated ? asOutdated(seen) : seen);
       }
     });
     await Promise.all(polls);
@@ -342,24 +352,29 @@ export class BoxNodes {
   }
 
   /**
-   * Stops an adopted node whose ports or access settings differ from the box's options, so that it is restarted with
+   * Stops an adopted node whose release, ports or access settings differ from the box's, so that it is restarted with
    * the right ones. That also disconnects clients whose login the operator has removed. Returns true if the node is
-   * outdated.
+   * outdated, or may be.
    */
   private async endIfOutdated(link: NodeLink, process: NodeProcess): Promise<boolean> {
     if (this.adopted.get(process) !== "unchecked") return this.adopted.has(process);
-    const wanted = accessDirectives(this.options, link.place.port, this.site.isEncrypted === true);
-    const reply = await link.call("CONFIG", "GET", ...Object.keys(wanted)).catch(() => undefined);
+    const wanted = accessDirectives(this.options, link.place.port);
+    const replies = await Promise.all([
+      link.call("INFO", "server"),
+      link.call("CONFIG", "GET", ...Object.keys(wanted)),
+    ]).catch(() => undefined);
     // The node did not reply, so the check is repeated in the next round.
-    if (reply === undefined) return false;
-    const names = outdatedDirectives(wanted, reply);
+    if (replies === undefined) return true;
+    const [info, settings] = replies;
+    const hasOwnRelease = infoText(info.text, "atoll_version") === atollVersion;
+    const names = hasOwnRelease ? outdatedDirectives(wanted, settings) : ["release"];
     if (names.length === 0) {
       this.adopted.delete(process);
       return false;
     }
     this.adopted.set(process, "outdated");
     this.modules.print(
-      `Restarting node ${process.name}, because the options of this box have changed its ${names.join(", ")}.`,
+      `Restarting node ${process.name}, because this box has changed its ${names.join(", ")}.`,
     );
     process.terminate();
     return true;
@@ -368,7 +383,7 @@ export class BoxNodes {
   /** A node that has just stopped answering may have been blocked or ended by the disk, and cannot report that. */
   private pollDisk(nodes: readonly OwnNode[], hasNewSilence: boolean): string | undefined {
     const kept = [...this.kept.values()];
-    const failing = nodes.find(({ site }) => site?.refusal === "disk");
+    const failing = nodes.find(({ site }) => site.refusal === "disk");
     const isSuspect =
       hasNewSilence || failing !== undefined || kept.some(({ link }) => link.isSyncSlow);
     const trouble = this.disk.trouble(performance.now(), isSuspect);
@@ -463,13 +478,7 @@ export class BoxNodes {
       link.close();
     }
     this.stopping = new NodeStop(this.running, this.modules.print, this.record && this.login);
-    const isStopped = await this.stopping.run();
-    if (!isStopped || this.record?.site.isEncrypted) return isStopped;
-    // Regenerate the nodes' configuration files. CONFIG REWRITE may have stored `cluster-secret-tls` in them, which
-    // would prevent an earlier release from starting after a downgrade.
-    for (const { place } of this.processes.values())
-      attempt(() => writeNodeConfig(place, this.options, this.site));
-    return isStopped;
+    return await this.stopping.run();
   }
 
   printWaiting(): void {
@@ -531,9 +540,6 @@ export class BoxNodes {
     };
     const command = this.modules.serverCommand();
     const words = argumentsOf(this.directory, options, place.port);
-    // Pass this directive as an argument, because an earlier release would refuse to start if it found it in
-    // redis.conf.
-    if (!site.isEncrypted) words.push("--cluster-secret-tls", "accept");
     // During a change of shape, one node may have most of the box's data.
     const shares = isReshaping(site) ? 1 : this.usualCount;
     return NodeProcess.start(place, command, words, shares, variables);

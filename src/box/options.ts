@@ -23,10 +23,15 @@ export interface PlainSocket {
   readonly user: string | undefined;
 }
 
-export interface BoxOptions extends BoxSettings {
+/** The keeper's settings that the box works out at its start. */
+type DerivedSetting = "databases" | "hasOwnPassword" | "ownSettings" | "nodeCountMax" | "release";
+
+export interface BoxOptions extends Omit<BoxSettings, DerivedSetting> {
   readonly secretFile: string;
   /** The address to listen on. Undefined means all addresses of the machine. */
   readonly bind: string | undefined;
+  /** True with `--require-tls`. */
+  readonly requiresTls?: boolean | undefined;
   readonly plainPort: number | undefined;
   readonly plainSocket?: PlainSocket | undefined;
   /**

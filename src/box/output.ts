@@ -108,10 +108,7 @@ export function protectionLines(
   const clients = requiresTls
     ? "clients on other machines must use TLS to connect to this box"
     : "clients may connect with or without TLS";
-  const state = record.site.isEncrypted
-    ? `on between the boxes; ${clients}`
-    : "off, until all boxes and nodes answer with a release that has TLS";
-  return [`Encryption       ${state}`];
+  return [`Encryption       on between the boxes; ${clients}`];
 }
 
 /**

@@ -44,16 +44,12 @@ export class Teller {
     const last = this.told.get(link);
     if (text === last?.text && nowMs < last.atMs + TELL_EVERY_MS) return;
     this.told.set(link, { text, atMs: nowMs });
-    // After a crash and an upgrade, a box may adopt running nodes of release 0.1.0. Their CLUSTER KEEPER accepts
-    // neither instructions nor the state "idle".
-    const isOld = seen !== undefined && seen.site === undefined;
-    const state = isOld && outlook.state === "idle" ? "waiting" : outlook.state;
-    const lacksShare = share !== undefined && seen?.site?.configVersion !== share.version;
+    const lacksShare = share !== undefined && seen?.site.configVersion !== share.version;
     const own = {
       ...instructions,
       share: lacksShare ? JSON.stringify(share) : undefined,
     };
-    const words = isOld ? [] : wordsOfInstructions(own);
-    link.call("CLUSTER", "KEEPER", state, outlook.text, ...words).catch(() => undefined);
+    const words = wordsOfInstructions(own);
+    link.call("CLUSTER", "KEEPER", outlook.state, outlook.text, ...words).catch(() => undefined);
   }
 }

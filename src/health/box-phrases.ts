@@ -1,15 +1,16 @@
 /**
  * The fixed phrases by which boxes report a silent box and a bad disk, and the cause that each stands for. They serve
- * as the values of an enumeration, which boxes and tools of all releases exchange, and are printed after the box's
- * name.
+ * as the values of an enumeration, which boxes and tools exchange, and are printed after the box's name.
  */
+import { atollVersion, previousRelease } from "../base/version.ts";
 import { type Cause, usualCause } from "./cause.ts";
 
 /** The reasons why a box gives no answer, from the most to the least informative. */
 export const silences = {
   otherSecret: "has another secret",
+  olderRelease: `runs a release before ${previousRelease}, which does not work beside ${atollVersion}`,
+  newerRelease: `runs a later release, which does not work beside ${atollVersion}`,
   unreadable: "sends a report that this version of Atoll cannot read",
-  noTls: "has a release without TLS, and this site is encrypted",
   altered: "sent a message that was altered on its way",
   stranger: "is not an Atoll box",
   refused: "refuses the connection",
@@ -22,13 +23,17 @@ export type Silence = (typeof silences)[keyof typeof silences];
 
 /** The reasons why the box that answers at a member's address does not count as that member. */
 export const mismatches = {
-  notDurable: "runs a release without the durable mode, and cannot join",
   emptied: "has come back with an empty disk",
   otherBox: "is now the address of a different box",
   otherSite: "belongs to another site",
 } as const;
 
 export type Absence = Silence | (typeof mismatches)[keyof typeof mismatches];
+
+/** Returns true if the box is running, but its release and ours do not work together. */
+export function hasOtherRelease(silence: string | undefined): boolean {
+  return silence === silences.olderRelease || silence === silences.newerRelease;
+}
 
 export function absenceCause(subject: string, silence: Absence): Cause {
   switch (silence) {
@@ -37,8 +42,8 @@ export function absenceCause(subject: string, silence: Absence): Cause {
     case mismatches.emptied:
       return usualCause("box-emptied", { subject });
     case silences.unreadable:
-    case silences.noTls:
-    case mismatches.notDurable:
+    case silences.olderRelease:
+    case silences.newerRelease:
       return usualCause("box-release", { subject, silence });
     case silences.stranger:
     case mismatches.otherBox:

@@ -23,7 +23,7 @@ export interface Health {
   readonly causes: readonly Cause[];
   /** Facts that the operator should know, but that do not affect the verdict. */
   readonly notes?: readonly Cause[] | undefined;
-  /** The causes as one line without a full stop, for people and for earlier releases. */
+  /** The causes as one line without a full stop, for people. */
   readonly reason: string;
 }
 
@@ -67,12 +67,12 @@ export function advisesRecovery(causes: readonly Cause[]): boolean {
   return causes.some(({ remedies }) => remedies.some(isRecovery));
 }
 
-/** Returns true if the right secret alone would end the outage. The keeper then gives `box-minority` no remedy. */
+/** Returns true if the right secret or release would end the outage. The keeper then gives `box-minority` no remedy. */
 export function isShutOut(causes: readonly Cause[]): boolean {
   const needsNoBox = causes.some(
     ({ code, remedies }) => code === "box-minority" && remedies.length === 0,
   );
-  return needsNoBox && causes.some(({ code }) => code === "wrong-secret");
+  return needsNoBox && causes.some(({ code }) => code === "wrong-secret" || code === "box-release");
 }
 
 export function withoutRecovery(cause: Cause): Cause {

@@ -3,8 +3,9 @@
  * may run a later release, so unknown causes and remedies are left out. The sender's sentence travels beside them.
  */
 import { attempt } from "../base/attempt.ts";
-import type { Cause } from "./cause.ts";
+import { type Cause, cause } from "./cause.ts";
 import type { Remedy } from "./remedy.ts";
+import type { Health } from "./site.ts";
 import { causeRows, remedyTemplates } from "./table.ts";
 import type { Values } from "./template.ts";
 
@@ -23,10 +24,24 @@ export function encodeCauses(causes: readonly Cause[]): string {
   return word.length <= encodedBytesMax ? word : encodeCauses(kept.slice(0, -1));
 }
 
-/** Returns undefined if the word is missing, as from a release before 0.5.0, or malformed. */
+/** Returns undefined if the word is missing or malformed. */
 export function decodeCauses(word: string | undefined): Cause[] | undefined {
   if (word === undefined || word.length > encodedBytesMax) return undefined;
   return checkedCauses(attempt(() => JSON.parse(decodeURIComponent(word))));
+}
+
+/** Returns the causes that are known here. If there are none, one cause quotes the sender's sentence instead. */
+export function causesOrQuote(causes: readonly Cause[] | undefined, sentence: string): Cause[] {
+  if (causes !== undefined && causes.length > 0) return [...causes];
+  return sentence === "" ? [] : [cause("unknown-cause", { quote: sentence })];
+}
+
+/** Returns a verdict that another process has sent, with the causes and notes that are known here. */
+export function withCauses(
+  health: Omit<Health, "causes"> & { readonly causes?: readonly Cause[] | undefined },
+): Health {
+  const causes = causesOrQuote(checkedCauses(health.causes), health.reason);
+  return { ...health, causes, notes: checkedCauses(health.notes) };
 }
 
 export function checkedCauses(value: unknown): Cause[] | undefined {

@@ -6,7 +6,6 @@
  * nodes and shows that record to nobody, so it has no vote, and leaves no trace if it is switched off again.
  */
 import { admittedMax, earliestTimeMs, recoveryRankStep } from "./limits.ts";
-import { knowsAdmission } from "./report.ts";
 import type { Site } from "./site.ts";
 import type { Survey } from "./survey.ts";
 
@@ -16,10 +15,8 @@ export function isAdmitted({ recovery }: Site, id: string): boolean {
 
 /** Returns true if the box with this ID may join now. */
 export function mayJoin(survey: Survey, id: string): boolean {
-  const { site, boxes } = survey;
-  if (!site.wasWhole || survey.isMajority() || isAdmitted(site, id)) return true;
-  // Boxes of earlier releases cannot admit anybody, and their recovery needs the new boxes as members.
-  return boxes.length > 0 && !boxes.some(({ report }) => knowsAdmission(report));
+  const { site } = survey;
+  return !site.wasWhole || survey.isMajority() || isAdmitted(site, id);
 }
 
 /** Returns true if the boxes that answer would be a majority once the applicants have joined. */

@@ -85,7 +85,7 @@ export class Arrangement {
     if (next === undefined) return undefined;
     const { box, port, shown } = next.heir;
     const text = `let ${shown} take over from ${next.primary.shown}`;
-    const isUrgent = next.primary.site?.refusal === "disk";
+    const isUrgent = next.primary.site.refusal === "disk";
     return { ...task(box, { kind: "failover", port }, text), ...(isUrgent && { isUrgent }) };
   }
 

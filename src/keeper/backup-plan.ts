@@ -29,10 +29,7 @@ const usualInterval = "1d";
 
 export const BACKS_UP_CONFIGURATION = "backup-configuration";
 
-/**
- * Parses `backup-interval`. It accepts only the formats that earlier releases understand, because their boxes read the
- * same shared setting.
- */
+/** Parses `backup-interval`. Boxes of release 0.5.0 read the same shared setting, and accept only these forms. */
 export function durationMs(text: string): number | undefined {
   return /^[1-9]\d{0,6}[smhd]?$/.test(text) ? parseDuration(text, "s") : undefined;
 }

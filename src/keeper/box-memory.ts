@@ -15,11 +15,9 @@ import {
   memoryFactorAfterKills,
   memoryReserveBytes,
 } from "./limits.ts";
-import type { BoxReport, NodeReport } from "./report.ts";
+import type { BoxReport } from "./report.ts";
 import type { Member } from "./site.ts";
 import type { BoxNode } from "./survey.ts";
-
-const fullPart = 0.99;
 
 /** A node that holds a shard's data, or is about to receive it. */
 export interface Copy {
@@ -59,7 +57,7 @@ export class BoxMemory {
   readonly member: Member;
   readonly shown: string;
   readonly copies: readonly Copy[];
-  /** Infinite for a box of a release before 0.5.0, which does not report its size. */
+  /** Infinite until the box has reported its size. */
   readonly totalBytes: number;
   /** The size that each of the usual copies may reach without `maxmemory`. */
   readonly shareBytes: number;
@@ -71,11 +69,7 @@ export class BoxMemory {
     this.copies = facts.copies;
     const sizeBytes = (report ? report.memory?.totalBytes : member.memoryBytes) ?? Infinity;
     this.totalBytes = sizeBytes - idleBytes;
-    const ownLimits = report?.memory ? [] : (report?.nodes ?? []).map(ownLimitOf);
-    this.shareBytes =
-      ownLimits.length > 0
-        ? Math.max(...ownLimits)
-        : Math.floor(boxEngineBudget(this.totalBytes, usualCount) * dataShare);
+    this.shareBytes = Math.floor(boxEngineBudget(this.totalBytes, usualCount) * dataShare);
   }
 
   /** True if `maxmemory` asks for more than the box's memory safely allows. */
@@ -109,7 +103,6 @@ export class BoxMemory {
   get yielding(): Copy | undefined {
     const { copies } = this;
     const { report } = this.facts;
-    // A box of an earlier release limits its primaries instead.
     if (report?.memory === undefined) return undefined;
     const isTight =
       sumOf(copies) > this.capacity(copies.length) * extraCopyEndPart ||
@@ -192,10 +185,7 @@ export class BoxMemory {
   /** Returns false if a node of the box has a `maxmemory` below this size, and so could not take over such a shard. */
   isConfiguredFor(bytes: number): boolean {
     const { nodes = [] } = this.facts.report ?? {};
-    // Nodes of earlier releases report only the limit in effect.
-    return nodes.every(
-      ({ site, limitBytes }) => ((site?.configuredBytes ?? limitBytes) || Infinity) >= bytes,
-    );
+    return nodes.every(({ site }) => (site.configuredBytes || Infinity) >= bytes);
   }
 
   private get regular(): Copy[] {
@@ -230,14 +220,6 @@ export class BoxMemory {
   private roomEach(copies: Sizes): number {
     return (this.capacity(copies.length) - sumOf(copies)) / copies.length;
   }
-}
-
-/**
- * Returns the limit that a box of an earlier release has given its node. That of a full replica rises with its data, so
- * the plan stays below it. Otherwise each write that passes the limit would raise it.
- */
-function ownLimitOf({ usedBytes, limitBytes }: NodeReport): number {
-  return usedBytes >= limitBytes * fullPart ? limitBytes * fullPart : limitBytes;
 }
 
 function sumOf(copies: Sizes): number {

@@ -54,9 +54,8 @@ export class SiteClock {
     }
     const isAnySet = [...walls, ...kept].some(isSet);
     const usable = (offsets: number[]): number[] => (isAnySet ? offsets.filter(isSet) : offsets);
-    // Boxes of release 0.1.0 report neither a release nor a clock, so they do not vote on the time. Newer boxes count
-    // as voters even if their reading is missing.
-    const unread = others.filter(({ report }) => report.release && !report.clock);
+    // A box counts as a voter even if its reading is missing.
+    const unread = others.filter(({ report }) => !report.clock);
     // The voting box of a small site follows its own clock while the others are off, as a single box does.
     const absentCount = survey.isSmall && survey.isMajority() ? 0 : survey.awaited.length;
     const voters = walls.length + unread.length + absentCount;

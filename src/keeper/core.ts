@@ -32,13 +32,12 @@ import { Judge } from "./judge.ts";
 import {
   busyPauseMs,
   idlePauseMs,
-  nodesPerBoxMax,
   staleMs,
   turnMsMin,
   turnTimeouts,
   urgentPauseMs,
 } from "./limits.ts";
-import { canEncrypt, Membership, removalProblem } from "./membership.ts";
+import { Membership, removalProblem } from "./membership.ts";
 import { type MemoryPlan, planMemory } from "./memory-plan.ts";
 import { type Opinions, opinionsOf } from "./opinions.ts";
 import { Outranking } from "./outranking.ts";
@@ -52,14 +51,13 @@ import {
   type BoxSettings,
   calmed,
   deathsIn,
-  joinsUnasked,
   type NodeReport,
   type Observation,
   reportOf,
 } from "./report.ts";
 import { ownHeldSlots } from "./reshape/pooled-memory.ts";
 import type { ReshapePreview } from "./reshape/preview.ts";
-import { isReshaping, isTooOldFor, knowsReshaping } from "./reshape/record.ts";
+import { isReshaping } from "./reshape/record.ts";
 import { requestReshape, shapeStatus } from "./reshape/request.ts";
 import { advanceReshaping } from "./reshape/stages.ts";
 import { type QuietRound, Rest } from "./rest.ts";
@@ -72,7 +70,7 @@ import {
   type SharedReport,
 } from "./shared-state.ts";
 import { SilentBoxes } from "./silent-boxes.ts";
-import { type BoxRecord, soleVoterOf } from "./site.ts";
+import type { BoxRecord } from "./site.ts";
 import { Growth, isSoleVoter } from "./small/growth.ts";
 import { LoneFounding } from "./small/lone-founding.ts";
 import { Survey } from "./survey.ts";
@@ -137,7 +135,7 @@ export class Keeper {
     this.judge = new Judge(settings.nodeTimeoutMs);
     this.steps = new OwnSteps(runId, settings.nodeTimeoutMs);
     this.watch = new Watch(settings.nodeTimeoutMs);
-    const founding = new Founding(settings.nodeTimeoutMs, settings.former, settings.requiresTls);
+    const founding = new Founding(settings.nodeTimeoutMs, settings.former);
     const membership = record && new Membership(record);
     this.stage = membership ?? founding;
     this.name = membership?.own.name;
@@ -174,12 +172,12 @@ export class Keeper {
    */
   get usersOfMembers(): (readonly string[] | undefined)[] {
     const { boxes = [], awaited = [] } = this.survey ?? {};
-    return [...boxes.map(({ report }) => report.shared?.ownUsers), ...awaited.map(() => undefined)];
+    return [...boxes.map(({ report }) => report.shared.ownUsers), ...awaited.map(() => undefined)];
   }
 
   /**
    * Updates the record from the other boxes' answers before this box starts its nodes. The nodes then begin with the
-   * latest shared configuration, and with encryption and durable mode if the site has enabled them. A box that has been
+   * latest shared configuration, and in durable mode if the site has enabled that. A box that has been
    * removed starts no nodes.
    */
   catchUp(answers: readonly Answer[]): KeeperEffect[] {
@@ -192,12 +190,7 @@ export class Keeper {
 
   /** Begins a change of the shared configuration. A later "edited" effect reports the outcome. */
   edit(change: ConfigChange, nowMs: number): { id: string } | { refusal: string } {
-    if (this.record?.isApplicant) return { refusal: NOT_JOINED };
-    if (!this.record?.site.isEncrypted)
-      return {
-        refusal:
-          "some boxes run a release that does not support the shared configuration; upgrade them first",
-      };
+    if (this.record === undefined || this.record.isApplicant) return { refusal: NOT_JOINED };
     this.rest.end();
     const id = this.editor.add(change, nowMs);
     return id === undefined
@@ -255,7 +248,7 @@ export class Keeper {
       freeBytes: seen.freeBytes,
       memory: seen.memory,
       diskFreeBytes: seen.diskFreeBytes,
-      nodeCountMax: this.settings.nodeCountMax ?? nodesPerBoxMax,
+      nodeCountMax: this.settings.nodeCountMax,
       ...this.opinions.reported,
       silentIds: this.survey?.silent.map(({ member }) => member.id),
       doubtedIds: this.watch.doubtedIds,
@@ -286,33 +279,19 @@ export class Keeper {
     const knownMs = Math.max(this.roundMs, this.rest.nodesConfirmedMs);
     const isStale = this.survey !== undefined && nowMs - knownMs > staleMs;
     const { version, text, editIds } = this.shared;
-    const isBehind = caller.shared && compareVersions(version, caller.shared.version) > 0;
+    const isBehind = compareVersions(version, caller.shared.version) > 0;
     const shared = { ...this.sharedReport, ...(isBehind && { content: { text, editIds } }) };
     return {
       ...this.report(),
-      ...(this.hidesSiteFrom(caller) && { site: undefined }),
       shared,
       clock: this.clock.reading(nowMs),
       ...(isStale && { isStale }),
     };
   }
 
-  /** An empty box of an earlier release joins any site that it sees, so it sees ours only if it may join. */
-  private hidesSiteFrom(caller: BoxReport): boolean {
-    const { record, survey } = this;
-    // This also applies to a member that has gone back to such a release. Without a majority, it takes no step.
-    if (record !== undefined && isTooOldFor(record.site, caller)) return true;
-    if (record === undefined || caller.site !== undefined) return false;
-    if (soleVoterOf(record.site) && !knowsReshaping(caller)) return true;
-    if (record.site.isDurable && caller.wantsDurable === undefined) return true;
-    return (
-      this.isListedBy(caller) && !(survey ? mayJoin(survey, caller.id) : !record.site.wasWhole)
-    );
-  }
-
-  /** Returns true for an empty box of an earlier release that lists this box, and so cannot found a site without it. */
-  private isListedBy(caller: BoxReport): boolean {
-    return joinsUnasked(caller) && caller.list.includes(this.name ?? "");
+  /** Handles a call from a box whose release is too old. It may belong to the site that this box has lost. */
+  onRefusedCall(ip: string, nowMs: number): void {
+    this.lone.noteSite(ip, nowMs);
   }
 
   /**
@@ -344,7 +323,7 @@ export class Keeper {
     const known = this.survey?.boxes.find(({ report }) => report.runId === runId)?.report;
     if (known === undefined || runId === this.runId) return false;
     if (deathsIn(caller).length > deathsIn(known).length) return true;
-    return known.level !== level || (shared !== undefined && isNewerConfig(shared, this.shared));
+    return known.level !== level || isNewerConfig(shared, this.shared);
   }
 
   /**
@@ -369,10 +348,10 @@ export class Keeper {
       isUnfit: (seen.diskTrouble ?? this.clock.trouble(nowMs)) !== undefined,
       ip: calledIp,
       backup: this.backups.status,
-      isEncrypted: this.record?.site.isEncrypted,
       isDurable: survey?.site.isDurable && mayTellMode(survey),
       deaths: survey?.deaths.length ? survey.deaths : undefined,
       silentNodeIds: this.silentBoxes.nodeIdsAt(nowMs),
+      refusedNodeIds: survey?.refusedNodeIds.length ? survey.refusedNodeIds : undefined,
       ...survey?.sentinelInstructions(),
     };
   }
@@ -382,7 +361,7 @@ export class Keeper {
     if (caller.runId === runId) return;
     this.silentBoxes.hear(caller.runId, nowMs);
     if (record === undefined) this.lone.onCall(caller, ip, nowMs);
-    const isApplicant = record && (caller.appliesTo === record.site.id || this.isListedBy(caller));
+    const isApplicant = record && caller.appliesTo === record.site.id;
     if (isApplicant && !this.survey?.isMajority()) this.book.onCall(caller, ip, nowMs);
     if (caller.site === undefined) return;
     const isMember = caller.site.id === record?.site.id;
@@ -427,7 +406,7 @@ export class Keeper {
       this.backing.runId !== undefined ||
       // Keep running rounds while a node reports a reason to refuse writes. A replica may still be waiting for the
       // site's time, which it gets with the next CLUSTER KEEPER command.
-      this.nodes.some(({ site }) => site?.refusal !== undefined);
+      this.nodes.some(({ site }) => site.refusal !== undefined);
     if (isWaiting || offsetMs === undefined) return undefined;
     const backupMs = this.backups.dueMs(offsetMs, this.settings.isWitness);
     const dueMs = Math.min(backupMs, this.uplink.dueMs);
@@ -659,8 +638,6 @@ export class Keeper {
 
   private share(membership: Membership, survey: Survey, nowMs: number): KeeperEffect[] {
     const { editor } = this;
-    if (!membership.site.isEncrypted && canEncrypt(survey))
-      membership.merge({ ...membership.site, isEncrypted: true });
     const databases = commonDatabases(survey);
     if (databases > (membership.site.databases ?? 1))
       membership.merge({ ...membership.site, databases });

@@ -10,8 +10,6 @@ import type { Survey } from "./survey.ts";
  */
 export function commonDatabases({ isComplete, boxes }: Survey): number {
   const hosts = boxes.filter(({ member }) => !member.isWitness);
-  const counts = hosts.flatMap(({ report }) =>
-    report.nodes.map(({ site }) => site?.databases ?? 1),
-  );
+  const counts = hosts.flatMap(({ report }) => report.nodes.map(({ site }) => site.databases ?? 1));
   return isComplete && counts.length > 0 ? Math.min(...counts) : 1;
 }

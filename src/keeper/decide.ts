@@ -14,7 +14,6 @@ import { staying } from "./membership.ts";
 import { nextMove } from "./moves.ts";
 import { shardOf } from "./placement.ts";
 import { isEmptyBox, type Plan, planOf } from "./plan.ts";
-import { knowsAdmission } from "./report.ts";
 import { beginCompaction, finishCompaction } from "./reshape/compaction.ts";
 import { nextPartialMove } from "./reshape/moves.ts";
 import { isReshaping } from "./reshape/record.ts";
@@ -376,16 +375,11 @@ function takeBackReplacement(survey: Survey): Task | undefined {
  * that up. Owning all slots does not prove that: a primary that lacks the majority of the votes may be outdated.
  */
 function isDispensable(survey: Survey, successor: Box): boolean {
-  const { site, owners, boxes } = survey;
+  const { site, owners } = survey;
   if (survey.isUnused) return true;
   if (!survey.isServed || stalledOwner(survey)?.durable?.memberIds.length) return false;
-  // The recovery of earlier releases relies on the removal.
-  const isMixed = boxes.some(({ report }) => !knowsAdmission(report));
   return (
-    owners.every(({ isOk }) => isOk) ||
-    isAdmitted(site, successor.member.id) ||
-    !site.wasWhole ||
-    isMixed
+    owners.every(({ isOk }) => isOk) || isAdmitted(site, successor.member.id) || !site.wasWhole
   );
 }
 

@@ -5,7 +5,7 @@
 
 import { majorityOf } from "../base/redis/votes.ts";
 import { type Cause, cause, usualCause } from "../health/cause.ts";
-import { causesIn } from "../health/earlier-site.ts";
+import { causesOrQuote } from "../health/wire.ts";
 import { durableReplicasMax, durableReplicasMin } from "./limits.ts";
 import type { BoxReport } from "./report.ts";
 import { targetShape } from "./reshape/record.ts";
@@ -62,7 +62,7 @@ export function durableJoinProblem(own: BoxReport, site: Site): string | undefin
  * be known to be ready.
  */
 export function switchProblem(survey: Survey): string | undefined {
-  const { site, boxes, silent, nodes, owners } = survey;
+  const { site, boxes, silent, owners } = survey;
   const hasWitness = [...boxes, ...silent].some(({ member }) => member.isWitness);
   const misfit = durableShapeProblem(site.shape, hasWitness);
   const isLarge = boxes.length + silent.length > RESHAPED_BOXES_MAX;
@@ -75,11 +75,6 @@ export function switchProblem(survey: Survey): string | undefined {
     return ["all boxes and nodes must answer", ...survey.absences()].join("; ");
   if (survey.isSmall) return "the site needs three current boxes first";
   if (isLarge && site.reshaping !== undefined) return FEWER_BOXES;
-  const old =
-    boxes.find(({ report }) => report.wantsDurable === undefined) ??
-    nodes.find(({ mayBeDurable }) => !mayBeDurable);
-  if (old !== undefined)
-    return `${old.shown} runs a release without the durable mode; upgrade it first`;
   const bare = boxes.find(({ report }) => [report, ...report.nodes].some((it) => it.lacksLog));
   if (bare !== undefined) return `${bare.shown} has appendonly no, but ${NEEDS_LOG}`;
   const ailing = boxes.find(({ report }) => report.diskTrouble !== undefined);
@@ -146,7 +141,7 @@ export function isNeeded({ owners, nodes }: Survey, box: Box): boolean {
  * which copy is the most complete.
  */
 export function stallCauses(survey: Survey, { durable, shown }: BoxNode): Cause[] {
-  const own = durable?.causes?.length ? durable.causes : causesIn(durable?.trouble ?? "");
+  const own = causesOrQuote(durable?.causes, durable?.trouble ?? "");
   const [broken] = survey.damaged;
   return [
     ...(own.length > 0 ? own : [usualCause("durable-waiting", { subject: shown })]),

@@ -93,7 +93,7 @@ export type OperatorRequest =
     }
   /**
    * Removes an unreachable box from the site. With `losesData`, it also gives up the data in slots of which no
-   * reachable node has a copy. `others` are removed in the same change; releases before 0.5.0 ignore them.
+   * reachable node has a copy. `others` are removed in the same change.
    */
   | {
       readonly kind: "dismiss";
@@ -112,7 +112,7 @@ export interface BoxLine {
   readonly isLeaving: boolean;
   /** True for the box that votes alone in a small site. */
   readonly isSoleVoter?: boolean | undefined;
-  /** True for an empty box that waits to join. Undefined for a silent box, or one of a release before 0.5.0. */
+  /** True for an empty box that waits to join. */
   readonly isApplicant?: boolean | undefined;
   readonly release?: string | undefined;
   /** Problems with the box's disk and clock. */

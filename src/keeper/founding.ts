@@ -8,7 +8,8 @@
  */
 
 import { assert } from "../base/assert.ts";
-import { silences } from "../health/box-phrases.ts";
+import { hasOtherRelease, silences } from "../health/box-phrases.ts";
+import { plainRemedyText, remedy } from "../health/remedy.ts";
 import { mayJoin } from "./admission.ts";
 import { durableJoinProblem } from "./durable.ts";
 import { boxesMax, boxesMin, membersMax } from "./limits.ts";
@@ -44,7 +45,6 @@ export class Founding {
   constructor(
     private readonly nodeTimeoutMs: number,
     private readonly former?: FormerBox,
-    private readonly requiresTls = false,
   ) {}
 
   /**
@@ -62,10 +62,6 @@ export class Founding {
     this.proposal = search.kind === "wait" ? search.proposal : undefined;
     if (search.kind === "wait") {
       this.text = search.text;
-      return undefined;
-    }
-    if (this.requiresTls && !search.site.isEncrypted) {
-      this.text = "the site is not encrypted yet, which --require-tls needs; upgrade all its boxes";
       return undefined;
     }
     const { name, list } = own;
@@ -111,9 +107,7 @@ export function searchSite(own: BoxReport, answers: readonly Answer[]): Search {
     return { kind: "wait", text: `${first.shown} is creating the site` };
   const text = durableJoinProblem(own, site) ?? joinProblem(own, site);
   if (text !== undefined) return { kind: "wait", text };
-  // A founder of an earlier release may have created the site a moment before this one, without the newer default.
-  const isFounder = own.proposal === site.id;
-  return { kind: "found", site: isFounder ? { ...site, preallocates: true } : site, isNew: false };
+  return { kind: "found", site, isNew: false };
 }
 
 /**
@@ -162,7 +156,7 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
 
   const founders = [...new Map(found.map((box) => [box.id, box])).values()];
   founders.sort((left, right) => (left.id < right.id ? -1 : 1));
-  const dissenter = founders.find(({ wantsDurable }) => !wantsDurable !== !own.wantsDurable);
+  const dissenter = founders.find(({ wantsDurable }) => wantsDurable !== own.wantsDurable);
   if (dissenter !== undefined) {
     const [one, other] = own.wantsDurable
       ? ["this box", dissenter.shown]
@@ -209,6 +203,8 @@ function absenceClauses(own: BoxReport, listed: readonly Answer[]): string[] {
   );
   if (silent.some(({ silence }) => silence === silences.otherSecret))
     return [...clauses, "give all boxes the same secret file, which needs no restart"];
+  if (silent.some(({ silence }) => hasOtherRelease(silence)))
+    return [...clauses, plainRemedyText(remedy("upgrade-box"))];
   // A list that is too short to found a site may name only boxes that the site has lost.
   if (own.list.length < boxesMin)
     return [...clauses, "if the site runs on other boxes, list a running box in --join"];
@@ -226,31 +222,20 @@ export function loneRecord(own: BoxReport): BoxRecord {
 
 function newSite(id: string, own: BoxReport, founders: readonly BoxReport[], seats: Seat[]): Site {
   const empty = { members: [], wasWhole: false, abandoned: [] };
-  const abilities = founders.every(({ shared }) => shared) && {
+  // A new site gets the highest number of databases that any founder asks for.
+  const databases = Math.max(...founders.map((founder) => founder.databases));
+  return {
+    id,
     isEncrypted: true,
     sharesUsers: true,
     backsUpConfiguration: true,
-  };
-  return {
-    id,
-    ...abilities,
     preallocates: true,
     ...(own.wantsDurable && { isDurable: true }),
     shape: own.shape,
-    ...databasesOf(founders),
+    ...(databases > 1 && { databases }),
     seats,
     ...empty,
   };
-}
-
-/**
- * Chooses a new site's number of databases: the highest that any founder asks for. It stays at one if a founder runs an
- * earlier release, which would give its nodes one database regardless.
- */
-function databasesOf(founders: readonly BoxReport[]): Pick<Site, "databases"> {
-  const wishes = founders.flatMap(({ databases }) => databases ?? []);
-  const databases = Math.max(...wishes);
-  return wishes.length === founders.length && databases > 1 ? { databases } : {};
 }
 
 function reportsIn(own: BoxReport, answers: readonly Answer[]): Shown[] {

@@ -6,7 +6,7 @@
 
 import { splitAddress } from "../base/net/address.ts";
 import { majorityOf, votesByRole } from "../base/redis/votes.ts";
-import { diskCause, silences } from "../health/box-phrases.ts";
+import { diskCause, hasOtherRelease, silences } from "../health/box-phrases.ts";
 import { type Cause, cause, usualCause } from "../health/cause.ts";
 import { remedy } from "../health/remedy.ts";
 import { type Health, healthFrom } from "../health/site.ts";
@@ -90,8 +90,10 @@ function outageOf(survey: Survey): Cause[] {
   if (survey.boxes.length === 0) return [usualCause("site-unreached", {})];
   const stopped = owners.find(({ isOk }) => !isOk);
   if (!survey.isMajority() && (isLost || stopped !== undefined)) {
-    // Boxes with another secret are running. If they would restore the majority, nothing needs a start or a recovery.
-    const running = survey.awaited.filter(({ silence }) => silence === silences.otherSecret);
+    // Boxes with another secret or release are running. If they would restore the majority, no recovery is needed.
+    const running = survey.awaited.filter(
+      ({ silence }) => silence === silences.otherSecret || hasOtherRelease(silence),
+    );
     const isShutOut = survey.isMajority([...survey.boxes, ...running]);
     const voter = soleVoterOf(survey.site);
     if (voter !== undefined && !isShutOut)

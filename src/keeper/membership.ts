@@ -84,14 +84,14 @@ export class Membership {
     assert(!isNewerConfig(this.shared, shared), "no text and no promise is taken back");
     if (shared === this.shared) return;
     this.record = { ...this.record, shared };
-    // Also remember `backup-configuration no` in the site record. A box of release 0.3.0 drops that line when it
-    // applies a file, which must not put password hashes back into the backups.
+    // Also remember `backup-configuration no` in the site record. Applying a file without that line must not put
+    // password hashes back into the backups.
     if (shared.text.split("\n").includes(`${BACKS_UP_CONFIGURATION} no`))
       this.merge({ ...this.site, backsUpConfiguration: false });
   }
 
   learnConfig(answers: readonly Answer[]): void {
-    const reports = this.trusted(answers).flatMap(({ shared }) => shared ?? []);
+    const reports = this.trusted(answers).map(({ shared }) => shared);
     this.setShared(reports.reduce(learned, this.shared));
   }
 
@@ -167,15 +167,6 @@ export function renamed(site: Site, member: Member, name: string, isLate = false
 
 export function nextGeneration({ members }: Site): number {
   return Math.max(0, ...members.map(({ generation }) => generation)) + 1;
-}
-
-/** Returns true if all boxes and nodes answer and support TLS, so that the site can switch to encryption. */
-export function canEncrypt({ isComplete, boxes, nodes }: Survey): boolean {
-  return (
-    isComplete &&
-    boxes.every(({ report }) => report.shared) &&
-    nodes.every(({ site }) => site?.hasTls)
-  );
 }
 
 /**

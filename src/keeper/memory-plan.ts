@@ -64,7 +64,7 @@ export function shardIdOf({ id, primaryId }: NodeReport): string {
  * too small. But `maxmemory` may have been lowered to far below the data.
  */
 export function heldBytes({ usedBytes, limitBytes, site }: NodeReport): number {
-  return limitBytes === site?.configuredBytes ? usedBytes : Math.min(usedBytes, limitBytes);
+  return limitBytes === site.configuredBytes ? usedBytes : Math.min(usedBytes, limitBytes);
 }
 
 function limitsOf(
@@ -117,7 +117,7 @@ function boxesOf(survey: Survey): BoxMemory[] {
   const isPooled = isReshaping(survey.site);
   const regularCount = isPooled ? Infinity : Math.max(plannedCount, earlierCount(survey));
   const configuredOf = ({ report }: Box): number =>
-    Math.max(0, ...report.nodes.map(({ site }) => site?.configuredBytes ?? 0));
+    Math.max(0, ...report.nodes.map(({ site }) => site.configuredBytes ?? 0));
   const hosts = survey.boxes.filter(({ member }) => !member.isWitness);
   const running = hosts.filter(({ report }) => report.nodes.length > 0);
   // A box whose nodes do not answer probably has the `maxmemory` that all others have.

@@ -41,7 +41,7 @@ export function nextMove(
   // A new box must not cost a cache its keys. But in a cache that is full anyway, new writes soon fill the target too,
   // and the slots would never even out.
   const isEvicting = source.usedBytes * fitTolerance >= source.limitBytes && !isOverbooked;
-  const mayEvict = dissolved > 0 || isEvicting || target.site?.limitingBoxes === undefined;
+  const mayEvict = dissolved > 0 || isEvicting || target.site.limitingBoxes === undefined;
   // The target primary and all its replicas receive the data, so each of them needs enough memory.
   for (const node of transfer.target.copies.values()) {
     const { shown, report } = node.box;

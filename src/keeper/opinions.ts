@@ -15,7 +15,7 @@ export function opinionsOf(nodes: readonly OwnNode[]): Opinions {
   const idsOf = (some: typeof lines): string[] => [...new Set(some.map(({ id }) => id))];
   const owners = lines.filter(({ slots }) => slots.length > 0);
   const failing = lines.filter(isFailing);
-  const unansweredIds = nodes.flatMap(({ site }) => site?.unansweredIds ?? []);
+  const unansweredIds = nodes.flatMap(({ site }) => site.unansweredIds ?? []);
   const reported = {
     ownerIds: idsOf(owners),
     reachedIds: idsOf(owners.filter(isReached)),

@@ -12,13 +12,10 @@ import { learned } from "./shared-state.ts";
 import { recoveryRankOf } from "./site.ts";
 import type { Survey } from "./survey.ts";
 
-/** A node of an earlier release refuses the command, so it is not repeated for ever. */
-const attemptsMax = 10;
-
 export class Outranking {
   private rank = 0;
-  /** By node ID: its epoch before the first command for `rank`, and the number of commands so far. */
-  private readonly attempts = new Map<string, { readonly epoch: number; count: number }>();
+  /** By node ID: its epoch before the first command for `rank`. */
+  private readonly formerEpochs = new Map<string, number>();
 
   /** Must be called in each round. The box notes its success only when it sees the new epochs. */
   round(membership: Membership, survey: Survey, nodes: readonly OwnNode[]): KeeperEffect[] {
@@ -26,10 +23,10 @@ export class Outranking {
     const rank = recoveryRankOf(site);
     if (!tookPart(site, own.id) || membership.record.raisedRank === rank || !survey.isMajority())
       return [];
-    if (rank !== this.rank) this.attempts.clear();
+    if (rank !== this.rank) this.formerEpochs.clear();
     this.rank = rank;
     const { shared } = membership;
-    if (site.isEncrypted && shared.version.number < rank) {
+    if (shared.version.number < rank) {
       const version = { number: rank, runId: own.runId };
       const content = { text: shared.text, editIds: shared.editIds };
       membership.setShared(learned(shared, { promised: version, version, content }));
@@ -39,12 +36,10 @@ export class Outranking {
     for (const { port, view } of nodes) {
       const line = view.find(({ flags }) => flags.includes("myself"));
       if (line === undefined || line.slots.length === 0) continue;
-      const attempt = this.attempts.get(line.id) ?? { epoch: line.epoch, count: 0 };
-      if (line.epoch > attempt.epoch || attempt.count === attemptsMax) continue;
+      if (line.epoch > (this.formerEpochs.get(line.id) ?? line.epoch)) continue;
       isDone = false;
       if (!isUndisputed(survey, line.id)) continue;
-      attempt.count++;
-      this.attempts.set(line.id, attempt);
+      this.formerEpochs.set(line.id, line.epoch);
       effects.push({ kind: "command", port, words: ["CLUSTER", "BUMPEPOCH", "OUTRANK"] });
     }
     if (isDone) membership.record = { ...membership.record, raisedRank: rank };

@@ -3,7 +3,7 @@
  * survivors, so their members, configuration and epochs may seem newer.
  */
 import { hasEnoughApplicants, isAdmitted } from "./admission.ts";
-import { type BoxReport, knowsAdmission } from "./report.ts";
+import type { BoxReport } from "./report.ts";
 import { type Member, mergeSites, recoveryRankOf, type Site, withMember } from "./site.ts";
 import type { Survey } from "./survey.ts";
 
@@ -13,8 +13,7 @@ export function isOutranked(site: Site, report: BoxReport): boolean {
   const other = report.site?.recovery;
   if (rank === 0 || recoveryRankOf(report.site) > rank) return false;
   if (site.members.some(({ id, state }) => id === report.id && state === "gone")) return true;
-  // Earlier releases drop the recovery from their copies of the record.
-  if (tookPart(site, report.id) || !knowsAdmission(report)) return false;
+  if (tookPart(site, report.id)) return false;
   return other?.rank !== rank || !other.presentIds.some((id) => tookPart(site, id));
 }
 
@@ -51,9 +50,7 @@ export class ForcedFailovers {
   admit(survey: Survey): boolean {
     // New boxes bring a small site no majority. It needs a new voter, which only `atoll recover` chooses.
     if (survey.isSmall) return false;
-    const counts = survey.own.nodes.map(
-      ({ port, site }) => [port, site?.forcedCount ?? 0] as const,
-    );
+    const counts = survey.own.nodes.map(({ port, site }) => [port, site.forcedCount ?? 0] as const);
     const wasForced = counts.some(([port, count]) => count > (this.pastCounts.get(port) ?? count));
     const hasMajority = survey.isMajority();
     const admits = wasForced && !hasMajority && survey.isServed && hasEnoughApplicants(survey);

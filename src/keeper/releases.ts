@@ -6,10 +6,11 @@ import { isAtLeast } from "../base/version.ts";
 import type { Survey } from "./survey.ts";
 
 /**
- * Returns true if every member runs `release` or a later one, and so has its features. A member that does not answer
- * may have gone back to the previous release, so it counts as lacking them.
+ * Returns true if every member runs `release` or a later one, and so has its features. A box that does not answer may
+ * have gone back to the previous release. A node that has outlived its box's process may still be of that release.
  */
-export function allMembersRun({ boxes, awaited, emptySeats }: Survey, release: string): boolean {
-  if (awaited.length > 0 || emptySeats.length > 0) return false;
-  return boxes.every(({ report }) => isAtLeast(report.release ?? "", release));
+export function allMembersRun({ isComplete, boxes, nodes }: Survey, release: string): boolean {
+  const causes = nodes.flatMap((node) => node.causes ?? []);
+  if (!isComplete || causes.some(({ code }) => code === "node-outdated")) return false;
+  return boxes.every(({ report }) => isAtLeast(report.release, release));
 }

@@ -1,6 +1,6 @@
 /**
- * The types of the reports that boxes exchange, and of a box's observations of itself. Boxes of different releases
- * exchange reports during an upgrade, so fields may be added but not changed.
+ * The types of the reports that boxes exchange, and of a box's observations of itself. A rolling upgrade mixes this
+ * release with the previous one, so a new field stays optional for one release, and no field may change.
  */
 
 import type { Death } from "../base/redis/deaths.ts";
@@ -31,7 +31,7 @@ export interface BoxSettings {
   readonly isWitness: boolean;
   readonly shape: Shape;
   /** The number of databases that this box asks for when it founds a site. */
-  readonly databases?: number | undefined;
+  readonly databases: number;
   /** The cluster's node timeout. The keeper's delays before its steps are multiples of it. */
   readonly nodeTimeoutMs: number;
   /** True unless the operator has given `--node-timeout`. */
@@ -39,20 +39,18 @@ export interface BoxSettings {
   /**
    * True if the box's local settings define the clients' password, so that it is not derived from the site's secret.
    */
-  readonly hasOwnPassword?: boolean | undefined;
-  readonly ownSettings?: readonly OwnSetting[] | undefined;
+  readonly hasOwnPassword: boolean;
+  readonly ownSettings: readonly OwnSetting[];
   /** The value of `--sentinel-name`. It is set only for a box with a Sentinel port. */
   readonly sentinelName?: string | undefined;
-  /** True with `--require-tls`. Such a box joins only an encrypted site. */
-  readonly requiresTls?: boolean | undefined;
   /** True with `--durable`. Such a box founds or joins only a durable site. */
   readonly wantsDurable?: boolean | undefined;
   /** True if the box was started with `appendonly no` for its nodes. */
   readonly lacksLog?: boolean | undefined;
   /** The number of nodes for which the box's ranges of ports have room. */
-  readonly nodeCountMax?: number | undefined;
-  /** The box's version of Atoll, for example "0.2.0, commit 1a2b3c4d". */
-  readonly release?: string | undefined;
+  readonly nodeCountMax: number;
+  /** The box's version of Atoll, for example "0.6.0, commit 1a2b3c4d". */
+  readonly release: string;
 }
 
 /**
@@ -66,11 +64,8 @@ export interface FormerBox {
 
 export type DurableReport = Pick<
   DurableFacts,
-  "state" | "memberIds" | "currentIds" | "trouble" | "waitUs" | "hasFreshReads"
-> & {
-  /** Releases before 0.5.0 send only `trouble`. */
-  readonly causes?: readonly Cause[] | undefined;
-};
+  "state" | "memberIds" | "currentIds" | "causes" | "trouble" | "waitUs" | "hasFreshReads"
+>;
 
 /** The state of a node, mostly taken from its reply to INFO. */
 export interface NodeFigures {
@@ -95,26 +90,20 @@ export interface NodeFigures {
   readonly isTransferring?: boolean | undefined;
   /** The problems that concern only this node. Their subjects are empty. */
   readonly causes?: readonly Cause[] | undefined;
-  /** The first of them as a phrase to print after the node's name, which is all that releases before 0.5.0 know. */
+  /** The first of them as a phrase to print after the node's name, for boxes that do not know its code. */
   readonly warning?: string | undefined;
   /**
    * A status phrase about the node's hidden time series samples. They may be hidden on purpose, so they do not affect
    * the site's health.
    */
   readonly hiddenSamples?: string | undefined;
-  /** The result of comparing this primary's data with its replicas'. Only primaries report it, since release 0.4.0. */
+  /** The result of comparing this primary's data with its replicas'. Only primaries report it. */
   readonly comparison?: ComparisonReport | undefined;
-  /**
-   * The node's site-related state, such as its vote and its configuration version. Undefined for a node of release
-   * 0.1.0.
-   */
-  readonly site?: SiteFacts | undefined;
+  /** The node's site-related state, such as its vote and its configuration version. */
+  readonly site: SiteFacts;
   /** The node's state in durable mode. Undefined if it is not in that mode. */
   readonly durable?: DurableReport | undefined;
-  /**
-   * True if the node's release supports durable mode. A node can be older than its box, because a box that was upgraded
-   * after a crash adopts the nodes that are still running.
-   */
+  /** Always true. Without it, a box of release 0.5.0 refuses `atoll durable`. */
   readonly mayBeDurable?: boolean | undefined;
   /** True if the node runs with `appendonly no`. */
   readonly lacksLog?: boolean | undefined;
@@ -159,7 +148,7 @@ export interface AbsentNode {
   readonly damage?: { readonly reason: string; readonly command: string } | undefined;
   /** True if the box keeps the node down, because it has run out of memory repeatedly. */
   readonly isStarved?: boolean | undefined;
-  /** Set from the end of a primary's process until the next one answers. Releases before 0.5.0 do not send it. */
+  /** Set from the end of a primary's process until the next one answers. */
   readonly death?: Death | undefined;
 }
 
@@ -226,7 +215,7 @@ export interface BackupReport {
   readonly number?: number | undefined;
   /** When the backup was created. This distinguishes two backups that have the same number. */
   readonly madeMs?: number | undefined;
-  /** Whether this box could open the newest backup. Release 0.2.0 does not send this field. */
+  /** Whether this box could open the newest backup. */
   readonly proof?: ProofReport | undefined;
   /** The progress of the backup that this box is making, for example "uploading (40 %)". */
   readonly doing?: string | undefined;
@@ -237,10 +226,7 @@ export interface BackupReport {
   readonly problem?: string | undefined;
 }
 
-/**
- * A box's report about the uplink. It is sent while the box's shared configuration defines an uplink, and never by
- * release 0.2.0.
- */
+/** A box's report about the uplink. It is sent while the box's shared configuration defines an uplink. */
 export interface UplinkReport {
   /** Set if this box claims to be the one that runs the uplink. The claim with the highest term wins. */
   readonly term?: number | undefined;
@@ -267,28 +253,28 @@ export interface BoxReport {
   readonly isWitness: boolean;
   readonly list: readonly string[];
   readonly shape: Shape;
-  /** The number of databases that the box asks for when it founds a site. Earlier releases do not send this field. */
-  readonly databases?: number | undefined;
-  /** Whether the box was started with `--durable`. Undefined if its release does not support durable mode. */
-  readonly wantsDurable?: boolean | undefined;
+  /** The number of databases that the box asks for when it founds a site. */
+  readonly databases: number;
+  /** Whether the box was started with `--durable`. */
+  readonly wantsDurable: boolean;
   readonly lacksLog?: boolean | undefined;
   /** The ID of the site that this box is ready to found. Set only while it has no site. */
   readonly proposal?: string | undefined;
   readonly site?: Site | undefined;
   /** The ID of the site that this box waits to join. It reports no `site` meanwhile. */
   readonly appliesTo?: string | undefined;
-  /** The boxes that wait to join, and have answered this box. Releases before 0.5.0 do not send this field. */
-  readonly applicants?: readonly Applicant[] | undefined;
-  /** The state of the box's copy of the shared configuration. Every release that sends this field also supports TLS. */
-  readonly shared?: SharedReport | undefined;
+  /** The boxes that wait to join, and have answered this box. */
+  readonly applicants: readonly Applicant[];
+  /** The state of the box's copy of the shared configuration. */
+  readonly shared: SharedReport;
   readonly nodes: readonly NodeReport[];
   readonly absent: readonly AbsentNode[];
   readonly freeBytes: number;
-  /** Releases before 0.5.0 do not send this field. */
+  /** Undefined until the box has polled its machine. */
   readonly memory?: MemoryReport | undefined;
   readonly diskFreeBytes?: number | undefined;
-  /** See `BoxSettings`. Only releases that can reshape a site send it. */
-  readonly nodeCountMax?: number | undefined;
+  /** See `BoxSettings`. */
+  readonly nodeCountMax: number;
   /**
    * The IDs of all slot-owning primaries that this box's nodes know of. The nodes of a new box do not know of primaries
    * that were lost earlier.
@@ -310,7 +296,7 @@ export interface BoxReport {
   /** Problems with the box's disk and clock, as phrases to print after its name. */
   readonly diskTrouble?: string | undefined;
   readonly clockTrouble?: string | undefined;
-  /** See `Observation.asideFolder`. Releases before 0.5.0 do not send it. */
+  /** See `Observation.asideFolder`. */
   readonly asideFolder?: string | undefined;
   /**
    * `clock` holds the machine's wall-clock time and the site's time. `isStale` is true if the rest of the report is out
@@ -319,24 +305,21 @@ export interface BoxReport {
   readonly clock?: { readonly wallMs: number; readonly siteMs?: number | undefined } | undefined;
   readonly isStale?: boolean | undefined;
   /** The site's health as this box sees it. When it changes, the other boxes start a round immediately. */
-  readonly level?: Health["level"] | undefined;
-  readonly release?: string | undefined;
-  /** The boot ID of the kernel, which boxes on one machine share. Releases before 0.5.0 do not send it. */
+  readonly level: Health["level"];
+  readonly release: string;
+  /** The boot ID of the kernel, which boxes on one machine share. */
   readonly bootId?: string | undefined;
   /** Settings that should be the same on all boxes. */
-  readonly nodeTimeoutMs?: number | undefined;
-  readonly hasOwnPassword?: boolean | undefined;
-  /** The box's local settings, as they were when it started. Releases before 0.4.0 do not send them. */
-  readonly ownSettings?: readonly OwnSetting[] | undefined;
-  /** The box's `--sentinel-name`, or empty if it has no Sentinel port. Releases before 0.4.0 do not send it. */
-  readonly sentinelName?: string | undefined;
+  readonly nodeTimeoutMs: number;
+  readonly hasOwnPassword: boolean;
+  /** The box's local settings, as they were when it started. */
+  readonly ownSettings: readonly OwnSetting[];
+  /** The box's `--sentinel-name`, or empty if it has no Sentinel port. */
+  readonly sentinelName: string;
   readonly backup?: BackupReport | undefined;
   readonly uplink?: UplinkReport | undefined;
-  /**
-   * True if the box supports heartbeats, and none of its nodes must be polled in every round. Releases before 0.4.0 do
-   * not send it.
-   */
-  readonly hasHeartbeats?: boolean | undefined;
+  /** True if the box can rest, because none of its nodes must be polled in every round. */
+  readonly hasHeartbeats: boolean;
   /** True while a restart requested with `atoll restart` is pending on this box. */
   readonly wantsRestart: boolean;
   /** True if the box is requesting the turn (the site-wide lock) in order to perform a step, or is performing one. */
@@ -347,15 +330,6 @@ export interface BoxReport {
   readonly doing?: string | undefined;
   /** Why this box's last keeper step failed, while that step is waiting to be retried. */
   readonly problem?: string | undefined;
-}
-
-export function knowsAdmission({ applicants }: BoxReport): boolean {
-  return applicants !== undefined;
-}
-
-/** Returns true for an empty box of an earlier release, which joins any site that is shown to it. */
-export function joinsUnasked(report: BoxReport): boolean {
-  return report.site === undefined && !knowsAdmission(report);
 }
 
 /** The result of calling one of the contacts in this round. */
@@ -376,6 +350,8 @@ export type Answer =
       readonly contact: string;
       /** Why the box gave no answer, as a phrase to print after its name, such as "refuses the connection". */
       readonly silence: Silence;
+      /** The nodes that the box last ran, if it was refused because its release is too old. */
+      readonly refusedNodeIds?: readonly string[] | undefined;
     };
 
 /**

@@ -205,7 +205,7 @@ function peersOf({ own, answers }: QuietRound, nowMs: number): Peer[] | undefine
     "report" in answer && answer.report.runId !== own.runId ? answer : [],
   );
   const isReady = ({ hasHeartbeats, level, site }: BoxReport): boolean =>
-    hasHeartbeats === true && level === "healthy" && site?.id === own.site?.id;
+    hasHeartbeats && level === "healthy" && site?.id === own.site?.id;
   if (!isReady(own) || !others.every(({ report }) => isReady(report))) return undefined;
   const peers: Peer[] = [];
   for (const { report, receivedMs = nowMs } of others) {

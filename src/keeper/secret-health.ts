@@ -6,10 +6,7 @@
 import { type Cause, usualCause } from "../health/cause.ts";
 import type { Survey } from "./survey.ts";
 
-/**
- * The entry of a node's `digests` that lists a short hash of each secret, the newest last. Earlier releases do not send
- * it, but they report a difference between other boxes with these words.
- */
+/** The entry of a node's `digests` that lists a short hash of each secret, the newest last. */
 export const SECRETS_DIGEST = "the secrets that it accepts";
 
 interface Holder {
@@ -32,14 +29,7 @@ export function secretRisks(survey: Survey): Cause[] {
   // No box may drop the old secret while another has only that one, because they would lose contact.
   if (lacking.length > 0) return blame("secret-missing", lacking, withBoth[0] ?? current[0]);
   const finished = current.find(({ older }) => older === undefined);
-  if (finished !== undefined) return blame("secret-outdated", withBoth, finished);
-  // The second pass would cut off a box of an earlier release that has missed the first.
-  const unknown = survey.boxes.filter(
-    ({ report: { nodes } }) => nodes[0]?.digests && !nodes[0].digests[SECRETS_DIGEST],
-  );
-  return withBoth.length === 0
-    ? []
-    : unknown.map(({ shown }) => usualCause("secret-unknown", { subject: shown }));
+  return blame("secret-outdated", withBoth, finished);
 }
 
 export function secretNotes(survey: Survey): Cause[] {

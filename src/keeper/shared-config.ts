@@ -84,9 +84,7 @@ export class ConfigEditor {
   advance(own: SharedConfig, survey: Survey, nowMs: number): SharedConfig {
     const { ballot } = this;
     const open = this.edits.filter(({ isConfirmed }) => !isConfirmed);
-    const reports = survey.boxes.flatMap(({ member, report }) =>
-      report.shared ? { ...report.shared, member } : [],
-    );
+    const reports = survey.boxes.map(({ member, report }) => ({ ...report.shared, member }));
     if (open.length === 0) this.ballot = this.ticket = undefined;
     else if (ballot === undefined) return this.begin(own, survey, nowMs);
     else if (compareVersions(own.promised, ballot) > 0) {
@@ -115,7 +113,7 @@ export class ConfigEditor {
     const mustWait = survey.boxes.some(
       ({ report: { shared, runId, isStale } }) =>
         !isStale &&
-        shared?.ticket !== undefined &&
+        shared.ticket !== undefined &&
         (shared.isProposing || compareVersions({ number: shared.ticket, runId }, place) < 0),
     );
     if (mustWait) return own;
@@ -136,7 +134,7 @@ export class ConfigEditor {
    * to apply it, so that a new user can log in as soon as the command returns.
    */
   takeEnded(own: SharedConfig, { nodes }: Survey, nowMs: number): EditEnd[] {
-    const isSpread = nodes.every(({ site }) => site?.configVersion === versionName(own.version));
+    const isSpread = nodes.every(({ site }) => site.configVersion === versionName(own.version));
     const ended = this.edits.filter(
       (edit) => nowMs >= edit.deadlineMs || (edit.isConfirmed && isSpread),
     );

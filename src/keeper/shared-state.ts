@@ -27,7 +27,7 @@ export interface SharedReport extends Pick<SharedConfig, "promised" | "version">
   readonly isUnsaved?: boolean | undefined;
   /** The users defined in the box's local files. Undefined if there are too many to report. */
   readonly ownUsers?: readonly string[] | undefined;
-  /** The directives that the box's local settings override at present. Releases before 0.5.0 do not send them. */
+  /** The directives that the box's local settings override at present. */
   readonly ownDirectives?: readonly string[] | undefined;
   readonly isProposing?: boolean | undefined;
   /**

@@ -42,12 +42,11 @@ export interface Member {
   readonly state: "member" | "leaving" | "gone";
   /**
    * The ID of the node that casts this box's vote in failovers (`voters.ts`). Empty if the box has only just joined.
-   * Release 0.1.0 drops this field.
    */
   readonly voterId?: string | undefined;
-  /** The box's memory, which limits its shards even while it is switched off. Releases before 0.5.0 drop this field. */
+  /** The box's memory, which limits its shards even while it is switched off. */
   readonly memoryBytes?: number | undefined;
-  /** True if the box holds no copy of any shard. Releases before 0.5.0 drop this field. */
+  /** True if the box holds no copy of any shard. */
   readonly isEmpty?: boolean | undefined;
   /** During a change of shape: the first slot of each shard that the box holds, for when it does not answer. */
   readonly heldSlots?: readonly number[] | undefined;
@@ -57,27 +56,25 @@ export interface Site {
   /** The site's ID, as 32 hexadecimal digits. Nodes with different site IDs refuse to talk to each other. */
   readonly id: string;
   readonly shape: Shape;
-  /** The latest change of `shape`. Releases before 0.5.0 cannot be members of a site that has one. */
+  /** The latest change of `shape`. */
   readonly reshaping?: Reshaping | undefined;
   /**
    * The site's `cluster-databases`. It is set if the founders chose more than one database, or if the number has since
-   * been raised on all nodes. Earlier releases drop this field.
+   * been raised on all nodes.
    */
   readonly databases?: number | undefined;
-  /**
-   * Set permanently once all members support TLS at the same time. From then on, all traffic between them is encrypted.
-   */
-  readonly isEncrypted?: boolean | undefined;
+  /** Every site is encrypted. A box of release 0.5.0 needs this field in the record to know that. */
+  readonly isEncrypted: true;
   /** True if the site's nodes run with `cluster-durable`. This cannot be undone. */
   readonly isDurable?: boolean | undefined;
   /** The default of `cluster-shared-users`, which the founders have chosen. */
   readonly sharesUsers?: boolean | undefined;
   /**
    * The default of `backup-configuration`. It is true in sites founded since release 0.4.0, until the operator turns
-   * the setting off. False is final. Earlier releases drop this field.
+   * the setting off. False is final.
    */
   readonly backsUpConfiguration?: boolean | undefined;
-  /** The default of `aof-preallocate`. It is true in sites founded since release 0.5.0. Earlier releases drop it. */
+  /** The default of `aof-preallocate`. It is true in sites founded since release 0.5.0. */
   readonly preallocates?: boolean | undefined;
   readonly seats: readonly Seat[];
   /** Sorted by ID. */
@@ -92,7 +89,7 @@ export interface Site {
    * slots.
    */
   readonly abandoned: readonly string[];
-  /** Undefined until an operator has recovered the site without a majority. Releases before 0.5.0 drop this field. */
+  /** Undefined until an operator has recovered the site without a majority. */
   readonly recovery?: Recovery | undefined;
   /** Set if the site was founded on one box, or one box has carried on alone. */
   readonly small?: Smallness | undefined;
@@ -201,7 +198,6 @@ export interface BoxRecord {
 export function mergeSites(own: Site, other: Site): Site {
   const { databases = 1 } = other;
   let base = databases > (own.databases ?? 1) ? { ...own, databases } : own;
-  if (other.isEncrypted && !own.isEncrypted) base = { ...base, isEncrypted: true };
   if (other.isDurable && !own.isDurable) base = { ...base, isDurable: true };
   if (other.preallocates && !own.preallocates) base = { ...base, preallocates: true };
   const { backsUpConfiguration = own.backsUpConfiguration } = other;
@@ -221,8 +217,8 @@ export function mergeSites(own: Site, other: Site): Site {
 export function withMember(site: Site, member: Member): Site {
   const known = site.members.find(({ id }) => id === member.id);
   if (known?.state === "gone") return site;
-  // Between entries of the same version, prefer the one with more fields. The other may have passed through a box of an
-  // older release, which drops those that it does not know.
+  // Between entries of the same version, prefer the one with more fields. The other may have been stored by a release
+  // that did not know them.
   const rank = ({ version, voterId, memoryBytes }: Member): number =>
     3 * version + Number(voterId !== undefined) + Number(memoryBytes !== undefined);
   if (known !== undefined && member.state !== "gone" && rank(member) <= rank(known)) return site;

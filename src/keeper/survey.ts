@@ -8,8 +8,8 @@ import type { Death } from "../base/redis/deaths.ts";
 import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
 import { type Absence, absenceCause, mismatches, silences } from "../health/box-phrases.ts";
 import { type Cause, cause, causeText, usualCause } from "../health/cause.ts";
-import { causesIn } from "../health/earlier-site.ts";
 import { type Remedy, remedy } from "../health/remedy.ts";
+import { causesOrQuote } from "../health/wire.ts";
 import type { SlotRange } from "../resp/node-lines.ts";
 import type { SiteInstructions } from "../resp/site-instructions.ts";
 import type { BoxLine } from "./effects.ts";
@@ -21,11 +21,8 @@ import {
   type Applicant,
   type BoxReport,
   deathsIn,
-  joinsUnasked,
-  knowsAdmission,
   type NodeReport,
 } from "./report.ts";
-import { isTooOldFor } from "./reshape/record.ts";
 import { type Member, type Site, shortName, soleVoterOf, succeeds } from "./site.ts";
 
 /** A member box that answered in this round, or this box itself. */
@@ -86,6 +83,8 @@ export class Survey {
   /** The primaries with slots. */
   readonly owners: BoxNode[];
   readonly replicas: Replica[];
+  /** The nodes of boxes whose release is too old. They get no part in the cluster. */
+  readonly refusedNodeIds: string[];
   /** If two running boxes have the same ID, their addresses, formatted for a message. */
   readonly twins: string | undefined;
   /** The broken links: pairs of running boxes in which at least one gets no answer from the other. */
@@ -138,6 +137,10 @@ export class Survey {
     this.nodes = this.boxes.flatMap((box) =>
       this.nodesOf(box).map((node) => ({ ...node, box, shown: nodeName(box, node.port) })),
     );
+    // A box that has been upgraded and has moved leaves its last refusal behind at its old address.
+    this.refusedNodeIds = answers
+      .flatMap((answer) => ("silence" in answer && answer.refusedNodeIds) || [])
+      .filter((id) => !this.nodes.some((node) => node.id === id));
     this.owners = this.nodes.filter(({ slots }) => slots.length > 0);
     this.replicas = this.nodes.filter((node): node is Replica => node.primaryId !== undefined);
   }
@@ -158,7 +161,7 @@ export class Survey {
       // A primary checks its replicas' progress only while it accepts writes, so its `currentIds` are meaningful only
       // then.
       const isAsking = primary?.isOk && primary.slots.length > 0;
-      const isBehind = isAsking && primary.site?.currentIds.includes(node.id) === false;
+      const isBehind = isAsking && !primary.site.currentIds.includes(node.id);
       const isUncounted = primary?.durable?.currentIds.includes(node.id) === false;
       return isBehind || isUncounted ? { ...node, isSynchronized: false } : node;
     });
@@ -368,11 +371,11 @@ export class Survey {
    * If this box has a Sentinel port, returns the data that it needs: the ports of all nodes, and the number of boxes.
    */
   sentinelInstructions(): Pick<SiteInstructions, "nodePorts" | "boxCount"> {
-    if (!this.own.nodes.some(({ site }) => site?.sentinelPort)) return {};
+    if (!this.own.nodes.some(({ site }) => site.sentinelPort)) return {};
     const nodePorts = this.nodes.map(({ id, site }) => ({
       id,
-      plainPort: site?.plainPort ?? 0,
-      sentinelPort: site?.sentinelPort ?? 0,
+      plainPort: site.plainPort ?? 0,
+      sentinelPort: site.sentinelPort ?? 0,
     }));
     return { nodePorts, boxCount: this.boxes.length + this.awaited.length };
   }
@@ -381,7 +384,6 @@ export class Survey {
     const lineOf = ({ id, name, isWitness, state }: Member): BoxLine => {
       const box = this.boxes.find((each) => each.member.id === id);
       const { absent = [], diskTrouble, clockTrouble } = box?.report ?? {};
-      const release = box && (box.report.release ?? "0.1.0");
       const nodes = box === undefined ? [] : this.nodesOf(box);
       const troubles = [diskTrouble ?? [], clockTrouble ?? []].flat();
       const silence = this.silent.find((box) => box.member.id === id)?.silence;
@@ -393,15 +395,15 @@ export class Survey {
         isWitness,
         isLeaving,
         ...(id === soleVoterOf(this.site)?.id && { isSoleVoter: true }),
-        isApplicant: box && knowsAdmission(box.report) ? false : undefined,
-        release,
+        isApplicant: false,
+        release: box?.report.release,
         troubles,
         silence,
         nodes,
         absent,
         ownSettings: box?.report.ownSettings,
-        ownDirectives: box?.report.shared?.ownDirectives,
-        ownUsers: box?.report.shared?.ownUsers,
+        ownDirectives: box?.report.shared.ownDirectives,
+        ownUsers: box?.report.shared.ownUsers,
       };
     };
     const waiting = this.applicants.map(
@@ -428,7 +430,7 @@ export class Survey {
   differences(): string[] {
     const { own } = this;
     return this.boxes.flatMap(({ report, shown }) => {
-      const { nodeTimeoutMs = own.nodeTimeoutMs, hasOwnPassword = own.hasOwnPassword } = report;
+      const { nodeTimeoutMs, hasOwnPassword } = report;
       const hasClients = !report.isWitness && !own.isWitness;
       return [
         nodeTimeoutMs === own.nodeTimeoutMs
@@ -437,8 +439,7 @@ export class Survey {
         hasClients && hasOwnPassword !== own.hasOwnPassword
           ? `clients need a different password on ${shown} than on this box`
           : [],
-        // Skip boxes of earlier releases, which send no `sentinelName` and cannot have a Sentinel port.
-        report.sentinelName === undefined || report.sentinelName === own.sentinelName
+        report.sentinelName === own.sentinelName
           ? []
           : `${shown} has ${sentinelText(report)}, but this box has ${sentinelText(own)}`,
       ].flat();
@@ -447,10 +448,12 @@ export class Survey {
 
   /** Returns the problems that the boxes have found on single nodes. */
   nodeCauses(): Cause[] {
-    return this.nodes.flatMap(({ shown, causes, warning }) => {
-      if (causes?.length) return causes.map((each) => ({ ...each, subject: shown }));
-      return warning ? causesIn(`${shown} ${warning}`) : [];
-    });
+    return this.nodes.flatMap(({ shown, causes, warning }) =>
+      causesOrQuote(
+        causes?.map((each) => ({ ...each, subject: shown })),
+        warning ? `${shown} ${warning}` : "",
+      ),
+    );
   }
 
   /** Returns a cause for each missing box and node. */
@@ -478,14 +481,8 @@ function ipOfName({ name, runId }: BoxReport, answers: readonly Answer[]): strin
   return answer && "report" in answer && answer.report.runId === runId ? answer.ip : undefined;
 }
 
-function applicantOf(report: BoxReport, site: Site): Applicant[] {
-  const { id, name, isWitness, appliesTo, wantsDurable } = report;
-  const isFit =
-    (!site.isDurable || wantsDurable !== undefined) &&
-    !soleVoterOf(site) &&
-    !isTooOldFor(site, report);
-  const applies = appliesTo === site.id || (joinsUnasked(report) && isFit);
-  return applies && name !== undefined ? [{ id, name, isWitness }] : [];
+function applicantOf({ id, name, isWitness, appliesTo }: BoxReport, site: Site): Applicant[] {
+  return appliesTo === site.id && name !== undefined ? [{ id, name, isWitness }] : [];
 }
 
 function distinct(applicants: readonly Applicant[]): Applicant[] {
@@ -511,7 +508,6 @@ function silenceOf(answer: Answer | undefined, site: Site): Absence {
   if (answer === undefined) return silences.mute;
   if ("silence" in answer) return answer.silence;
   const other = answer.report.site;
-  if (site.isDurable && answer.report.wantsDurable === undefined) return mismatches.notDurable;
   if (other === undefined) return mismatches.emptied;
   return other.id === site.id ? mismatches.otherBox : mismatches.otherSite;
 }

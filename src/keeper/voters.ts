@@ -13,9 +13,9 @@ import type { Survey } from "./survey.ts";
 
 /**
  * Returns the IDs of the voting nodes, one per box. Returns undefined while the ordinary cluster voting rules apply: in
- * a site with one shard that was never reshaped, or until all boxes run a release that supports one vote per box.
+ * a site with one shard that was never reshaped, or until each box has recorded its voter.
  */
-export function voterIdsOf({ site, nodes }: Survey): string[] | undefined {
+export function voterIdsOf({ site }: Survey): string[] | undefined {
   const { reshaping } = site;
   if (!site.wasWhole || (site.shape.shards === 1 && reshaping === undefined)) return undefined;
   const members = site.members.filter(
@@ -24,7 +24,7 @@ export function voterIdsOf({ site, nodes }: Survey): string[] | undefined {
   const ids = members
     .filter((old) => !members.some((next) => next.voterId && succeeds(next, old)))
     .map(({ voterId }) => voterId);
-  if (ids.includes(undefined) || nodes.some((node) => node.site === undefined)) return undefined;
+  if (ids.includes(undefined)) return undefined;
   const known = [...new Set(ids.flatMap((id) => id || []))];
   return known.length > (reshaping === undefined ? 1 : 0) ? known : undefined;
 }
@@ -44,7 +44,7 @@ export function firstVoterId({ members, wasWhole }: Site, own: Member): string |
  */
 export function ownVoterId(survey: Survey, own: readonly OwnNode[]): string | undefined {
   const first = own.find(({ port }) => port === survey.own.port);
-  if (first?.site === undefined || mustDeferVote(survey)) return undefined;
+  if (first === undefined || mustDeferVote(survey)) return undefined;
   const knowsAll = survey.nodes.every((node) => first.view.some(({ id }) => id === node.id));
   return knowsAll ? first.view.find(({ flags }) => flags.includes("myself"))?.id : undefined;
 }

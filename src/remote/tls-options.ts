@@ -85,7 +85,7 @@ export class TlsOptions {
   get advice(): string {
     return this.settings.loginSecret === undefined
       ? ""
-      : ". The server may have a different secret, or no TLS, as in release 0.1.0. " +
+      : ". The server may have a different secret, or no TLS. " +
           "If it has no TLS, use -a with the output of 'atoll secret --password'";
   }
 

@@ -1,8 +1,7 @@
 /** The fields of INFO CLUSTER about the durable mode. docs/reference/durable.md explains each. */
 
 import type { Cause } from "../health/cause.ts";
-import { causesIn } from "../health/earlier-site.ts";
-import { decodeCauses } from "../health/wire.ts";
+import { causesOrQuote, decodeCauses } from "../health/wire.ts";
 import { infoNumber, infoText } from "./info-fields.ts";
 import { unescaped } from "./keeper-info.ts";
 
@@ -12,8 +11,8 @@ export interface DurableFacts {
   /** What a primary does with writes. "none": the node has no slots. */
   readonly state: (typeof durableStates)[number];
   readonly term: number;
-  /** Whether reads must be fresh by its settings. Undefined for release 0.2.0, whose reads may be stale. */
-  readonly hasFreshReads?: boolean | undefined;
+  /** Whether reads must be fresh by its settings. */
+  readonly hasFreshReads: boolean;
   /** The nodes whose majority counts. On the primary: those of them whose disks have all but the last two seconds. */
   readonly memberIds: readonly string[];
   readonly currentIds: readonly string[];
@@ -43,10 +42,10 @@ export function readDurableFacts(info: string): DurableFacts | undefined {
   return {
     state,
     term: number("term"),
-    hasFreshReads: text("reads") === "" ? undefined : text("reads") === "fresh",
+    hasFreshReads: text("reads") === "fresh",
     memberIds: text("members").match(/\w+/g) ?? [],
     currentIds: text("current").match(/\w+/g) ?? [],
-    causes: decodeCauses(text("causes")) ?? causesIn(trouble),
+    causes: causesOrQuote(decodeCauses(text("causes")), trouble),
     trouble,
     waitUs: number("wait_usec"),
     waits: number("waits"),

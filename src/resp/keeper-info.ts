@@ -2,7 +2,6 @@
  * Formats and parses the INFO fields that report the keeper's status and the site's health. A node writes them, and the
  * dashboard and the tools read them.
  */
-import { failureIn, withCauses } from "../health/earlier-site.ts";
 import {
   type BackupStatus,
   backupStates,
@@ -11,7 +10,7 @@ import {
   type KeeperState,
   keeperStates,
 } from "../health/site.ts";
-import { decodeCauses } from "../health/wire.ts";
+import { decodeCauses, withCauses } from "../health/wire.ts";
 import { infoText } from "./info-fields.ts";
 
 /** `textOf` returns the value of `state`, `age_seconds`, `number`, `note` or `failure`. */
@@ -21,7 +20,7 @@ export function readBackup(textOf: (word: string) => string | undefined): Backup
     /^\d+$/.test(textOf(word) ?? "") ? Number(textOf(word)) : undefined,
   );
   const note = textOf("note") ?? "";
-  const failure = textOf("failure") || failureIn(note);
+  const failure = textOf("failure");
   return state && { state, ageSeconds, number, note, ...(failure && { failure }) };
 }
 
@@ -45,7 +44,7 @@ export interface KeeperInfo {
   readonly next: string;
   /** True if this node has `cluster-keeper-paused yes`. */
   readonly isPausedHere: boolean;
-  /** Missing on a node of release 0.1.0. */
+  /** Missing if a later release reports a verdict that is unknown here. */
   readonly health?: Health;
   readonly backup?: BackupStatus;
   /** The boxes vote, each through one node, and not the primaries. */

@@ -70,7 +70,6 @@ export interface SiteInstructions extends ShardInstructions {
   readonly shares?: number | undefined;
   /** What the engine of each of those nodes may allocate. */
   readonly budgetBytes?: number | undefined;
-  readonly isEncrypted?: boolean | undefined;
   readonly isDurable?: boolean | undefined;
   /** How many databases all nodes of the site have. */
   readonly databases?: number | undefined;
@@ -84,6 +83,8 @@ export interface SiteInstructions extends ShardInstructions {
   readonly deaths?: readonly Death[] | undefined;
   /** In a durable site with the default timeout: the nodes whose boxes are silent. */
   readonly silentNodeIds?: readonly string[] | undefined;
+  /** The nodes of boxes whose release is too old. Their messages on the bus are ignored. */
+  readonly refusedNodeIds?: readonly string[] | undefined;
 }
 
 export function hasAbsences(instructions: SiteInstructions | undefined): boolean {
@@ -154,7 +155,6 @@ export function instructionsOfWords(words: readonly string[]): SiteInstructions 
     ip: values.get("ip"),
     isSoleVoter: values.get("isSoleVoter") === "true" || undefined,
     isAlone: values.get("isAlone") === "true" || undefined,
-    isEncrypted: values.get("isEncrypted") === "true" || undefined,
     isDurable: values.get("isDurable") === "true" || undefined,
     backup: readBackup((word) => values.get(`backup_${word}`)),
     share: values.get("share"),
@@ -162,6 +162,7 @@ export function instructionsOfWords(words: readonly string[]): SiteInstructions 
     limitingBoxes: values.get("limitingBoxes")?.split(","),
     deaths: deaths === undefined ? undefined : readDeaths(deaths),
     silentNodeIds: values.get("silentNodeIds")?.split(","),
+    refusedNodeIds: values.get("refusedNodeIds")?.split(","),
     ...numbers,
   };
 }
@@ -174,44 +175,39 @@ export type WriteRefusal = (typeof refusals)[number];
 export interface SiteFacts extends LimitFacts {
   readonly hasVote: boolean;
   readonly voterCount: number;
-  /** Whether the node has stored its voters. Undefined for a release that cannot reshape a site. */
-  readonly keepsVoters?: boolean | undefined;
+  /** Whether the node has stored its voters. */
+  readonly keepsVoters: boolean;
   /** The replicas that have all but the last moments of this primary's writes. */
   readonly currentIds: readonly string[];
-  /** The nodes that have not answered this node's ping in time. Releases before 0.5.0 do not report them. */
+  /** The nodes that have not answered this node's ping in time. */
   readonly unansweredIds?: readonly string[] | undefined;
   /** How often the node has accepted CLUSTER FAILOVER TAKEOVER or LOSE-DATA since its start, if ever. */
   readonly forcedCount?: number | undefined;
   /** `min-replicas-to-write`, if that is in force. */
   readonly replicasMin?: number | undefined;
-  /** Releases without TLS have none of these three. */
-  readonly hasTls?: boolean | undefined;
   readonly configVersion?: string | undefined;
   /** The directives of the shared configuration that have another value here. */
   readonly oddSettings?: readonly string[] | undefined;
-  /** Boxes report these two since release 0.4.0. */
   readonly plainPort?: number | undefined;
   readonly sentinelPort?: number | undefined;
-  /** `cluster-databases`. Releases before 0.4.0 do not report it. */
+  /** The value of `cluster-databases`. */
   readonly databases?: number | undefined;
   /** For a replica, "disk" and "memory" say what it would do as a primary. */
   readonly refusal?: WriteRefusal | undefined;
 }
 
-/** Returns undefined for a node of release 0.1.0. */
+/** Returns undefined for a node that belongs to no site. */
 export function readSiteFacts(info: string): SiteFacts | undefined {
   const voterCount = infoNumber(info, "cluster_site_voters");
   if (voterCount === undefined) return undefined;
-  const keepsVoters = infoNumber(info, "cluster_site_keeps_voters");
   return {
     ...readLimitFacts(info),
-    keepsVoters: keepsVoters === undefined ? undefined : keepsVoters === 1,
+    keepsVoters: infoNumber(info, "cluster_site_keeps_voters") === 1,
     hasVote: infoNumber(info, "cluster_site_has_vote") === 1,
     voterCount,
     currentIds: infoText(info, "cluster_site_current_replicas")?.match(/\w+/g) ?? [],
     unansweredIds: infoText(info, "cluster_site_unanswered_nodes")?.match(/\w+/g) ?? undefined,
     forcedCount: infoNumber(info, "cluster_site_forced_failovers") || undefined,
-    hasTls: (infoText(info, "cluster_site_tls") ?? "no") !== "no" || undefined,
     configVersion: infoText(info, "cluster_site_config_version"),
     oddSettings: infoText(info, "cluster_site_config_differs")?.match(/\S+/g) ?? undefined,
     databases: infoNumber(info, "cluster_site_databases"),

@@ -4,9 +4,9 @@ import { megabytes } from "../base/text/megabytes.ts";
 import { infoNumber, infoText } from "./info-fields.ts";
 import { unescaped } from "./keeper-info.ts";
 
-/** What sets the memory limit of a node in a site. Releases before 0.5.0 report neither field. */
+/** What sets the memory limit of a node in a site. */
 export interface LimitFacts {
-  /** The node's `maxmemory`, or 0 if none is set. */
+  /** The node's `maxmemory`, or 0 if none is set. Undefined outside a site. */
   readonly configuredBytes?: number | undefined;
   /** The boxes whose memory sets the limit. Undefined if `maxmemory` or the engine sets it. */
   readonly limitingBoxes?: readonly string[] | undefined;

@@ -284,8 +284,7 @@ export async function upgradeDurableSite(
     install(box, options.executable);
   }
   await days.found();
-  // A primary of an earlier release may show old data.
-  await using ledger = new Ledger(site, Number(options.nodeTimeoutMs ?? 1000) + 2000, false);
+  await using ledger = new Ledger(site, Number(options.nodeTimeoutMs ?? 1000) + 2000);
   const check = async (step: string, { lost }: Pick<Outcome, "lost">): Promise<void> => {
     await auditAll(site, ledger, true, lost);
     print(`${step}: nothing is lost`);

@@ -27,11 +27,8 @@ export async function upgradeAndGoBack(
     await box.must("restart");
   };
   const goBack = async (box: TestBox): Promise<void> => {
-    if (box === site.boxes.at(-1)) await box.must("config", "unset", "aof-preallocate");
-    await box.must("down");
-    await until(() => !box.isRunning, site.waitMs);
     install(box, previous);
-    box.start();
+    await box.must("restart");
   };
   const count = await underLoad(site, 0, async (writes) => {
     const changeEachBox = async (change: typeof upgrade, outcome: string): Promise<void> => {
@@ -48,7 +45,6 @@ export async function upgradeAndGoBack(
     };
     await changeEachBox(upgrade, "is upgraded");
     await share(site, "slowlog-max-len", "200");
-    await share(site, "aof-preallocate", "yes");
     await changeEachBox(goBack, "has gone back");
     await untilShared(site, "slowlog-max-len", "200");
     await share(site, "slowlog-max-len", "300");

@@ -3,6 +3,7 @@
 import type { Socket } from "bun";
 import { SendQueue } from "../../base/bytes/send-queue.ts";
 import { type Silence, silences } from "../../health/box-phrases.ts";
+import { plainRemedyText, remedy } from "../../health/remedy.ts";
 import { type Listening, listenOnAll } from "../../io/net/listen.ts";
 import { readWaiting, wakeAtBytes } from "../../io/net/low-water.ts";
 import { descriptorOf, isDisconnected, throwIfBug } from "../../io/net/socket.ts";
@@ -176,7 +177,11 @@ export class Callers {
   private refuse(caller: Caller, silence: Silence): void {
     this.drop(caller);
     if (silence === silences.mute) return;
-    this.refusals.note(caller.ip, silence, `A call from ${caller.ip} is refused: it ${silence}`);
+    const isOlder = silence === silences.olderRelease;
+    if (isOlder) this.settings.onRefusedCall?.(caller.ip);
+    const advice = isOlder ? `; ${plainRemedyText(remedy("upgrade-box"))}` : "";
+    const text = `A call from ${caller.ip} is refused: it ${silence}${advice}`;
+    this.refusals.note(caller.ip, silence, text);
   }
 
   private drop(caller: Caller): void {

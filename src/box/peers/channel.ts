@@ -4,9 +4,11 @@
  *
  * If that answer has `hasHeartbeats` set, the connecting side may also send heartbeats, which get no answer. A
  * heartbeat is a record of eight bytes: the sender's time in milliseconds, as a big-endian double.
- * A box that sends this field, even as false, also accepts shortened reports (`deltas.ts`), in either direction.
+ *
+ * A box whose release is too old gets the record `REFUSAL` instead of an answer. Reports may be shortened (`deltas.ts`).
  */
 
+import { equal } from "../../base/bytes/bytes.ts";
 import { tlsWriteBytesMax } from "../../base/limits.ts";
 import { type Silence, silences } from "../../health/box-phrases.ts";
 import type { BoxReport } from "../../keeper/report.ts";
@@ -23,7 +25,7 @@ export interface ChannelOwner {
   onReport(report: BoxReport): void;
   onHeartbeat?(wallMs: number): void;
   /** Called with the reason when the link has failed. The owner must then close it. */
-  onFault(silence: Silence): void;
+  onFault(silence: Silence, refusedNodeIds?: readonly string[]): void;
 }
 
 const faultSilences: Readonly<Record<SealFault, Silence>> = {
@@ -34,18 +36,19 @@ const faultSilences: Readonly<Record<SealFault, Silence>> = {
 };
 
 const HEARTBEAT_BYTES = 8;
+/** MessagePack's nil. Releases before 0.6.0 show it as a report that they cannot read. */
+const REFUSAL = Uint8Array.of(0xc0);
 
 export class Channel {
   private readonly heartbeat = Buffer.alloc(HEARTBEAT_BYTES);
   private readonly seal: SealedLink;
   private session: TlsSession | undefined;
   private readonly deltas = new ReportDeltas();
-  private peerAcceptsDeltas = false;
   private isEnded = false;
 
   constructor(
     private readonly role: Role,
-    private readonly settings: Pick<LinkSettings, "secrets" | "tls" | "needsTls" | "codec">,
+    private readonly settings: Pick<LinkSettings, "secrets" | "tls" | "codec">,
     private readonly owner: ChannelOwner,
   ) {
     const recordBytesMax = boxReportBytesMax;
@@ -64,13 +67,8 @@ export class Channel {
     return secret !== undefined && !includesSecret(this.settings.secrets(), secret);
   }
 
-  get usesTls(): boolean {
-    return this.seal.usesTls;
-  }
-
   send(report: BoxReport): void {
-    const bytes = this.settings.codec.encode(report);
-    this.sendRecord(this.peerAcceptsDeltas ? this.deltas.shorten(bytes) : bytes);
+    this.sendRecord(this.deltas.shorten(this.settings.codec.encode(report)));
   }
 
   sendHeartbeat(wallMs: number): void {
@@ -80,15 +78,8 @@ export class Channel {
 
   private sendRecord(bytes: Uint8Array): void {
     const record = this.seal.seal(bytes);
-    if (this.isRefused) this.owner.onFault(silences.noTls);
-    else if (this.session === undefined) this.owner.write(record);
-    else
-      for (let at = 0; at < record.length; at += tlsWriteBytesMax)
-        this.session.send(record, at, Math.min(tlsWriteBytesMax, record.length - at));
-  }
-
-  private get isRefused(): boolean {
-    return !this.seal.usesTls && this.settings.needsTls?.() === true;
+    for (let at = 0; at < record.length; at += tlsWriteBytesMax)
+      this.session?.send(record, at, Math.min(tlsWriteBytesMax, record.length - at));
   }
 
   receive(chunk: Uint8Array): void {
@@ -98,8 +89,7 @@ export class Channel {
 
   private onSecretProven(): void {
     const { owner, settings, role } = this;
-    if (this.isRefused) owner.onFault(silences.noTls);
-    else if (!this.seal.usesTls) owner.onProven();
+    if (!this.seal.usesTls) owner.onFault(silences.olderRelease);
     else {
       this.session = settings.tls.toPeer(role === "listening" ? "server" : "client")({
         onEstablished: () => this.isEnded || owner.onProven(),
@@ -126,18 +116,28 @@ export class Channel {
     else if (!wasProven && seal.secret !== undefined) this.onSecretProven();
     for (const record of records) {
       if (this.isEnded) return;
-      if (record.length === HEARTBEAT_BYTES && owner.onHeartbeat !== undefined) {
-        this.heartbeat.set(record);
-        owner.onHeartbeat(this.heartbeat.readDoubleBE());
-        continue;
-      }
-      const bytes = this.deltas.restore(record);
-      const report = bytes && this.settings.codec.decode(bytes);
-      this.peerAcceptsDeltas ||= report?.hasHeartbeats !== undefined;
-      if (report === undefined) owner.onFault(silences.unreadable);
-      else owner.onReport(report);
+      this.onRecord(record);
     }
     if (fault !== undefined && !this.isEnded) owner.onFault(faultSilences[fault]);
+  }
+
+  private onRecord(record: Uint8Array): void {
+    const { owner } = this;
+    if (record.length === HEARTBEAT_BYTES && owner.onHeartbeat !== undefined) {
+      this.heartbeat.set(record);
+      owner.onHeartbeat(this.heartbeat.readDoubleBE());
+    } else if (equal(record, REFUSAL)) owner.onFault(silences.newerRelease);
+    else this.onReport(this.deltas.restore(record));
+  }
+
+  private onReport(bytes: Uint8Array | undefined): void {
+    const { owner } = this;
+    const report = bytes && this.settings.codec.decode(bytes);
+    if (report === undefined) owner.onFault(silences.unreadable);
+    else if ("refusedNodeIds" in report) {
+      if (this.role === "listening") this.sendRecord(REFUSAL);
+      owner.onFault(silences.olderRelease, report.refusedNodeIds);
+    } else owner.onReport(report);
   }
 
   /** Shuts the channel down. Its owner gets no more events, not even for the rest of the current chunk. */

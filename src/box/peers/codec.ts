@@ -6,10 +6,11 @@
 import { decode, encode } from "@msgpack/msgpack";
 import { attempt } from "../../base/attempt.ts";
 import { checkMessagePack } from "../../base/bytes/message-pack.ts";
+import { isAtLeast, previousRelease } from "../../base/version.ts";
 import { boxesMax } from "../../keeper/limits.ts";
 import type { BoxReport } from "../../keeper/report.ts";
 import { boxReportBytesMax } from "./limits.ts";
-import { reportSchema } from "./schema.ts";
+import { reportSchema, senderSchema } from "./schema.ts";
 
 const packLimits = { depthMax: 16, elementsMax: boxReportBytesMax / 4, allowsMaps: true };
 /**
@@ -22,6 +23,11 @@ const clockPattern = /^\xa5clock\x82\xa6wallMs\xcb.{8}\xa6siteMs\xcb.{8}$/s;
 const CLOCK_AT = 39;
 const WALL_AT = 24;
 const SITE_AT = 8;
+
+/** All that is taken from the report of a box whose release is too old. */
+export interface RefusedReport {
+  readonly refusedNodeIds: readonly string[];
+}
 
 interface Received {
   readonly length: number;
@@ -51,7 +57,7 @@ export class ReportCodec {
   }
 
   /** Returns undefined if the record is not a valid report. */
-  decode(record: Uint8Array): BoxReport | undefined {
+  decode(record: Uint8Array): BoxReport | RefusedReport | undefined {
     const bytes = Buffer.from(record.buffer, record.byteOffset, record.length);
     const clock = clockAtEnd(bytes);
     const head = clock === undefined ? bytes : bytes.subarray(0, -CLOCK_AT);
@@ -60,7 +66,7 @@ export class ReportCodec {
     );
     if (known !== undefined) return clock === undefined ? known.report : { ...known.report, clock };
     const report = attempt(() => readReport(bytes));
-    if (report === undefined) return undefined;
+    if (report === undefined || "refusedNodeIds" in report) return report;
     const others = this.received.filter((each) => each.report.id !== report.id);
     const entry = { length: bytes.length, head: Buffer.from(head), report };
     this.received = [entry, ...others].slice(0, boxesMax);
@@ -76,7 +82,12 @@ function clockAtEnd(bytes: Buffer): BoxReport["clock"] {
   return Number.isFinite(wallMs + siteMs) ? { wallMs, siteMs } : undefined;
 }
 
-function readReport(bytes: Uint8Array): BoxReport | undefined {
+/** This is the only check of a peer's release. Every report that passes it is of the previous release or a later one. */
+function readReport(bytes: Uint8Array): BoxReport | RefusedReport | undefined {
   if (checkMessagePack(bytes, packLimits) !== undefined) return undefined;
-  return reportSchema.safeParse(decode(bytes)).data;
+  const value = decode(bytes);
+  const sender = senderSchema.safeParse(value).data;
+  if (sender !== undefined && !isAtLeast(sender.release, previousRelease))
+    return { refusedNodeIds: sender.nodes.map(({ id }) => id) };
+  return reportSchema.safeParse(value).data;
 }

@@ -18,6 +18,8 @@ const byWeight: readonly Silence[] = Object.values(silences);
 export class Contact {
   private link: OutgoingLink | undefined;
   private silence: Silence = silences.mute;
+  /** The nodes of a box whose release is too old. They may outlive its process, so only a valid report clears this. */
+  private refusedNodeIds: readonly string[] | undefined;
   /** The connection attempts of the current dial, one per address. Replacing this array cancels that dial. */
   private attempts: OutgoingLink[] = [];
   private timer: Timer | undefined;
@@ -31,7 +33,7 @@ export class Contact {
   /** Set if the link leads back to this process. Until `untilMs`, calls on it are answered without the network. */
   private loop: { readonly link: OutgoingLink; readonly untilMs: number } | undefined;
   /**
-   * The link to send heartbeats on. It is set only if the last answer came from another box that supports heartbeats.
+   * The link to send heartbeats on. It is set only if the last answer came from another box that can rest.
    */
   private heartbeatLink: OutgoingLink | undefined;
 
@@ -54,26 +56,32 @@ export class Contact {
     if (this.isAwaited) await this.firstDial.promise;
     this.isAwaited = false;
     const { link, name: contact } = this;
-    if (link === undefined) return { contact, silence: this.silence };
+    if (link === undefined) return this.noAnswer(this.silence);
     void this.checkAddress(link);
     const { ip, ownIp } = link;
     if (link === this.loop?.link && performance.now() < this.loop.untilMs)
       return { contact, report: own, ip, ownIp };
     const report = await link.call(own, deadlineMs - performance.now());
-    if (typeof report === "string") return { contact, silence: report };
+    this.refusedNodeIds = link.refusedNodeIds ?? this.refusedNodeIds;
+    if (typeof report === "string") return this.noAnswer(report);
+    this.refusedNodeIds = undefined;
     // The backoff is reset by a valid report, not by the handshake. Otherwise a box that sends invalid reports would be
     // redialled in a tight loop.
     this.pauseMs = redialMs;
     this.heartbeatLink = report.hasHeartbeats && report.runId !== own.runId ? link : undefined;
     const receivedMs = performance.now();
-    // If this box has called itself, answer further calls locally for a while. Do that only on a TLS link: a link
-    // without TLS must keep sending, because sending is what closes it once the site requires TLS.
-    if (link.usesTls && report.id === own.id && report.runId === own.runId)
+    // If this box has called itself, answer further calls locally for a while.
+    if (report.id === own.id && report.runId === own.runId)
       this.loop = { link, untilMs: receivedMs + resolveMs };
     // If this process was suspended, the answer has been waiting in the socket, and the sender's clock would seem to be
     // behind. So ignore the clock reading in a late answer.
     const timely = receivedMs > deadlineMs ? { ...report, clock: undefined } : report;
     return { contact, report: timely, ip, ownIp, receivedMs };
+  }
+
+  private noAnswer(silence: Silence): Answer {
+    const { name: contact, refusedNodeIds } = this;
+    return { contact, silence, ...(refusedNodeIds && { refusedNodeIds }) };
   }
 
   sendHeartbeat(wallMs: number): void {

@@ -21,7 +21,7 @@ export class ReportDeltas {
   private sent: Uint8Array | undefined;
   private received: Uint8Array | undefined;
 
-  /** Returns the record to send. Once this is used on a link, all later reports must pass through it. */
+  /** Returns the record to send. All reports on the link must pass through this. */
   shorten(report: Uint8Array): Uint8Array {
     const { sent } = this;
     this.sent = copyOf(report);

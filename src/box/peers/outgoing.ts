@@ -19,6 +19,8 @@ const refusalMsMax = 900;
 
 export class OutgoingLink {
   ownIp = "";
+  /** Set if the link has ended because the box's release is too old. */
+  refusedNodeIds: readonly string[] | undefined;
   private readonly end = Promise.withResolvers<Silence>();
   readonly ended = this.end.promise;
   private readonly socket = new Socket();
@@ -49,7 +51,10 @@ export class OutgoingLink {
           onProven();
         },
         onReport: (report) => this.onReport(report),
-        onFault: (silence) => this.close(silence),
+        onFault: (silence, refusedNodeIds) => {
+          this.refusedNodeIds = refusedNodeIds;
+          this.close(silence);
+        },
       });
     });
     socket.on("data", (chunk: Buffer) => this.channel?.receive(chunk));
@@ -73,10 +78,6 @@ export class OutgoingLink {
 
   get hasRemovedSecret(): boolean {
     return this.channel?.hasRemovedSecret ?? false;
-  }
-
-  get usesTls(): boolean {
-    return this.channel?.usesTls ?? false;
   }
 
   /**

@@ -69,7 +69,7 @@ export class Peers {
     );
   }
 
-  /** Sends a heartbeat to each box that supports them. `wallMs` is this machine's wall-clock time. */
+  /** Sends a heartbeat to each box that can rest. `wallMs` is this machine's wall-clock time. */
   sendHeartbeats(wallMs: number): void {
     for (const contact of this.contacts.values()) contact.sendHeartbeat(wallMs);
   }

@@ -73,7 +73,10 @@ const sentence = z.pipe(
   z.transform((text) => printableUnicode(toByteText(text.slice(0, boxTextLengthMax)))),
 );
 
-const causes = z.optional(z.pipe(z.unknown(), z.transform(checkedCauses)));
+const causes = z.pipe(
+  z.optional(z.unknown()),
+  z.transform((value) => checkedCauses(value) ?? []),
+);
 
 const ranges = listOf(
   z.object({ first: slot, last: slot }).check(z.refine(({ first, last }) => first <= last)),
@@ -111,7 +114,8 @@ export const siteSchema: z.ZodMiniType<Site> = fields<Site>({
   shape,
   reshaping: z.optional(reshaping),
   databases: z.optional(count),
-  isEncrypted: z.optional(flag),
+  // A site that release 0.1.0 has stored lacks this field, and is encrypted from its next start on.
+  isEncrypted: z.catch(z.literal(true), true),
   isDurable: z.optional(flag),
   sharesUsers: z.optional(flag),
   backsUpConfiguration: z.optional(flag),
@@ -152,11 +156,10 @@ const sharedReport = fields<SharedReport>({
 const siteFacts = fields<SiteFacts>({
   hasVote: flag,
   voterCount: count,
-  keepsVoters: z.optional(flag),
+  keepsVoters: flag,
   currentIds: listOf(word),
   unansweredIds: z.optional(listOf(word)),
   forcedCount: z.optional(count),
-  hasTls: z.optional(flag),
   configVersion: z.optional(word),
   oddSettings: z.optional(listOf(word)),
   plainPort: z.optional(port),
@@ -175,7 +178,7 @@ const durable = fields<DurableReport>({
   causes,
   trouble: sentence,
   waitUs: z.number(),
-  hasFreshReads: z.optional(flag),
+  hasFreshReads: flag,
 });
 
 const node = fields<NodeReport>({
@@ -196,7 +199,7 @@ const node = fields<NodeReport>({
   layout: z.number(),
   offset: z.optional(bytes),
   isTransferring: z.optional(flag),
-  causes,
+  causes: z.optional(causes),
   warning: z.optional(sentence),
   comparison: z.optional(
     fields<ComparisonReport>({
@@ -208,7 +211,7 @@ const node = fields<NodeReport>({
   ),
   hiddenSamples: z.optional(sentence),
   isBarred: z.optional(flag),
-  site: z.optional(siteFacts),
+  site: siteFacts,
   durable: z.optional(durable),
   mayBeDurable: z.optional(flag),
   lacksLog: z.optional(flag),
@@ -253,10 +256,7 @@ const backup = fields<BackupReport>({
 export const statusSchema: z.ZodMiniType<UplinkStatus> = fields<UplinkStatus>({
   state: z.catch(z.enum(uplinkStates), "failing"),
   reason: sentence,
-  causes: z.pipe(
-    z.optional(z.unknown()),
-    z.transform((value) => checkedCauses(value) ?? []),
-  ),
+  causes,
   state_seconds: count,
   lag_seconds: count,
   keys: count,
@@ -265,8 +265,7 @@ export const statusSchema: z.ZodMiniType<UplinkStatus> = fields<UplinkStatus>({
   lost: count,
   sent: count,
   sent_bytes: count,
-  // A box of release 0.3.0 does not send this figure.
-  warnings: z.catch(count, 0),
+  warnings: count,
 });
 
 // Invalid uplink statistics are dropped. Rejecting the whole report would make its box count as unreachable, which is
@@ -282,6 +281,12 @@ const ownSetting = fields<OwnSetting>({
   isOption: flag,
 });
 
+/** What is read first of a report, to decide whether its sender's release may run beside ours. */
+export const senderSchema = z.object({
+  release: z.string(),
+  nodes: listOf(z.object({ id: word })),
+});
+
 export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
   id: word,
   runId: word,
@@ -290,20 +295,20 @@ export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
   isWitness: flag,
   list: listOf(word),
   shape,
-  databases: z.optional(count),
-  wantsDurable: z.optional(flag),
+  databases: count,
+  wantsDurable: flag,
   lacksLog: z.optional(flag),
   proposal: z.optional(word),
   site: z.optional(siteSchema),
   appliesTo: z.optional(word),
-  applicants: z.optional(listOf(fields<Applicant>({ id: word, name: word, isWitness: flag }))),
-  shared: z.optional(sharedReport),
+  applicants: listOf(fields<Applicant>({ id: word, name: word, isWitness: flag })),
+  shared: sharedReport,
   nodes: listOf(node),
   absent: listOf(absentNode),
   freeBytes: bytes,
   memory: z.optional(memory),
   diskFreeBytes: z.optional(bytes),
-  nodeCountMax: z.optional(count),
+  nodeCountMax: count,
   ownerIds: z.optional(listOf(word)),
   reachedIds: z.optional(listOf(word)),
   suspectedIds: z.optional(listOf(word)),
@@ -314,16 +319,16 @@ export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
   asideFolder: z.optional(sentence),
   clock: z.optional(z.object({ wallMs: z.number(), siteMs: z.optional(z.number()) })),
   isStale: z.optional(flag),
-  level: z.catch(z.optional(z.enum(healthLevels)), undefined),
-  release: z.optional(sentence),
+  level: z.catch(z.enum(healthLevels), "at-risk"),
+  release: sentence,
   bootId: z.optional(word),
-  nodeTimeoutMs: z.optional(count),
-  hasOwnPassword: z.optional(flag),
-  ownSettings: z.optional(listOf(ownSetting)),
-  sentinelName: z.optional(sentence),
+  nodeTimeoutMs: count,
+  hasOwnPassword: flag,
+  ownSettings: listOf(ownSetting),
+  sentinelName: sentence,
   backup: z.optional(backup),
   uplink: z.optional(uplink),
-  hasHeartbeats: z.optional(flag),
+  hasHeartbeats: flag,
   wantsRestart: flag,
   wantsTurn: flag,
   backs: z.optional(word),

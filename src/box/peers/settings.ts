@@ -16,10 +16,10 @@ export interface LinkSettings {
   readonly secrets: () => Secrets;
   readonly tls: SecretTls;
   readonly codec: ReportCodec;
-  /** Returns true if links must use TLS, so that boxes whose release does not support it are refused. */
-  readonly needsTls?: () => boolean;
   /** Answers the call of a box at `ip`, which has dialled `ownIp`. */
   readonly onCall: (report: BoxReport, ip: string, ownIp: string) => BoxReport;
+  /** Called instead of `onCall` if the caller's release is too old. */
+  readonly onRefusedCall?: (ip: string) => void;
   /** Called when a call arrives. If it returns a promise, the answer waits for that. */
   readonly beforeAnswer?: (report: BoxReport) => Promise<void> | undefined;
   /**

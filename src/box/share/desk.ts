@@ -112,9 +112,9 @@ export class ShareDesk {
           `${isEdit ? "gets the change when it returns" : "may have a newer configuration"}`
         );
       if (!isEdit) return [];
-      if (nodes.some(({ site }) => site?.configVersion !== version))
+      if (nodes.some(({ site }) => site.configVersion !== version))
         return `the nodes of ${name} do not have the change yet`;
-      const odd = new Set(nodes.flatMap(({ site }) => site?.oddSettings ?? []));
+      const odd = new Set(nodes.flatMap(({ site }) => site.oddSettings ?? []));
       return odd.size === 0
         ? []
         : `nodes of ${name} still have different values for ${[...odd].join(", ")}`;

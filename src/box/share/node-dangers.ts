@@ -98,7 +98,7 @@ function memoryDanger(
   inEffect: InEffect,
   plannedBytes: number,
 ): string | undefined {
-  const limit = inEffect("maxmemory", site?.configuredBytes?.toString());
+  const limit = inEffect("maxmemory", site.configuredBytes?.toString());
   const policy = policyOf(inEffect, evicts);
   const oldBytes = limitBytes || Infinity;
   const bytes = limit.after === limit.before ? oldBytes : Number(limit.after) || plannedBytes;

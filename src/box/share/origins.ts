@@ -4,7 +4,6 @@
  */
 import { defaultText, findDirective } from "../../config/directives.ts";
 import { asArgument } from "../../config/quoting.ts";
-import { BACKS_UP_CONFIGURATION } from "../../keeper/backup-plan.ts";
 import type { BoxLine } from "../../keeper/effects.ts";
 import type { OwnSetting } from "../../keeper/report.ts";
 import { nodesUser } from "../../secret/derived.ts";
@@ -42,13 +41,7 @@ export function explainDirective(
   let origin = layer.name;
   if (layer.value !== undefined && layer.value !== actual) {
     const wanted = `${shown(name, layer.value)} (${layer.name})`;
-    // A box of an earlier release does not report its local settings, so the cause of the difference may be unknown.
-    // But its nodes do list the shared settings that they have not applied.
-    const isKnown =
-      box.ownSettings !== undefined ||
-      box.nodes.some((node) => node.site?.oddSettings?.includes(name));
-    if (!isKnown) origin = `${SITE_CONFIG}, command line or CONFIG SET`;
-    else if (isBehind(site, box)) origin = `unknown; should be ${wanted}`;
+    if (isBehind(site, box)) origin = `unknown; should be ${wanted}`;
     else if (findDirective(name)?.directive.flags.immutable)
       origin = `an earlier setting; needs atoll restart to get ${wanted}`;
     else origin = `CONFIG SET, instead of ${wanted}`;
@@ -80,8 +73,6 @@ export function explainUser(
  * for them.
  */
 export function explainBoxSetting(site: SiteOverview, box: BoxLine, name: string): Explained {
-  if (name === BACKS_UP_CONFIGURATION && box.ownSettings === undefined)
-    return { value: "no", origin: `${releaseOf(box)} backs up only the data` };
   if (isBehind(site, box))
     return { value: "(unknown)", origin: "the box has another version of the configuration" };
   const layer = layerOf(site, box, name);
@@ -122,8 +113,6 @@ function userLayer(site: SiteOverview, box: BoxLine, user: string): string | und
 
 function withRemarks(origin: string, site: SiteOverview, box: BoxLine, name: string): string {
   const remarks = [origin];
-  if (box.ownSettings === undefined)
-    remarks.push(`${releaseOf(box)} does not report its own settings`);
   if (isBehind(site, box)) remarks.push("the box has another version of the configuration");
   const started = settingIn(box.ownSettings, name);
   if (box.isOwn && !Bun.deepEquals(started, settingIn(site.nextSettings, name)))
@@ -140,7 +129,7 @@ function ownLayer({ isOption }: OwnSetting): string {
 }
 
 function isBehind({ version }: SiteOverview, { nodes }: BoxLine): boolean {
-  return nodes.some(({ site }) => site?.configVersion !== version);
+  return nodes.some(({ site }) => site.configVersion !== version);
 }
 
 export function releaseOf({ release = "" }: BoxLine): string {

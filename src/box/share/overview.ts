@@ -57,7 +57,7 @@ export function reportedSettings(own: OwnSettings | undefined, options: BoxOptio
     settings.push({ name, value: isHidden ? undefined : value, isOption });
   };
   for (const [name, value] of Object.entries(values)) add(name, value, optionNames.includes(name));
-  for (const [name, value] of Object.entries(accessDirectives(options, options.port, true)))
+  for (const [name, value] of Object.entries(accessDirectives(options, options.port)))
     if (value !== undefined) add(name, toByteText(value), true);
   if (requirepass || own?.userNames.includes("default"))
     settings.push({ name: DEFAULT_USER, isOption: optionNames.includes("requirepass") });

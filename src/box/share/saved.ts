@@ -179,9 +179,7 @@ function missingParts(saved: SavedConfiguration, boxes: readonly BoxLine[]): str
   if (!saved.isLocalComplete)
     notes.push("Some boxes had not reported their own settings when the backup was made.");
   for (const { name } of boxes.filter((box) => !hasReported(box)))
-    notes.push(
-      `The local settings of ${name} were not checked, because it does not answer or runs an earlier release.`,
-    );
+    notes.push(`The local settings of ${name} were not checked, because it has not reported them.`);
   return notes;
 }
 

@@ -11,7 +11,6 @@ import { salvageAdvice } from "./salvage-advice.ts";
 import {
   absentNodes,
   announcedAddress,
-  answeringBoxes,
   awaitedBoxes,
   boxNames,
   isPresent,
@@ -126,16 +125,11 @@ export function insteadOfAlone(site: SiteState): string {
 
 function spareNote(site: SiteState): string {
   const waiting = site.boxes.filter(({ isApplicant }) => isApplicant);
-  if (waiting.length > 0)
-    return (
-      `The empty boxes so far (${boxNames(waiting)}) are not enough. ` +
-      "Each lost box needs one, with --witness only if it was a witness. "
-    );
-  const isEarlier = answeringBoxes(site).every(({ isApplicant }) => isApplicant === undefined);
-  return isEarlier && !answersInMajority(site)
-    ? "Stop this box and start it with this release first. " +
-        "Otherwise empty boxes join at once, and the old ones may not be able to return. "
-    : "";
+  if (waiting.length === 0) return "";
+  return (
+    `The empty boxes so far (${boxNames(waiting)}) are not enough. ` +
+    "Each lost box needs one, with --witness only if it was a witness. "
+  );
 }
 
 export function forLastCopy({ site }: Situation): string {

@@ -1,4 +1,5 @@
 /** Decides which silent boxes `atoll recover` removes from a site, and whether enough others answer for that. */
+import { hasOtherRelease } from "../../health/box-phrases.ts";
 import { boxesMin } from "../../keeper/limits.ts";
 import { shapeAfterLoss, shapeFlaw } from "../../keeper/shape.ts";
 import { answeringBoxes, awaitedBoxes, type SiteState, silentBoxes } from "./situation.ts";
@@ -22,8 +23,8 @@ export function aloneProblem(site: SiteState): string | undefined {
   if (hasMemberMajority(site) || (members.length > 1 && !isSmall(site)))
     return "more than one box answers";
   if (members.every(({ isWitness }) => isWitness)) return "no box with data answers";
-  const isEarlier = members.some(({ isApplicant }) => isApplicant === undefined);
-  return isEarlier ? "the last box runs an earlier release; start it with this one" : undefined;
+  const running = site.boxes.find(({ silence }) => hasOtherRelease(silence));
+  return running && `${running.name} is not lost, but ${running.silence}`;
 }
 
 /**

@@ -11,8 +11,7 @@ import type { Step } from "./steps.ts";
 function lacksMajority({ fleet, site }: Situation): boolean {
   if (site !== undefined) {
     if (isSmall(site)) return !hasMemberMajority(site);
-    // A box of an earlier release becomes a member as soon as it takes a lost box's name, but knows nothing of the
-    // past.
+    // A box that has taken a lost box's name is a member, but may know nothing of the past.
     const names = new Set(site.boxes.map(({ name }) => name));
     return !hasMemberMajority(site) || 2 * silentBoxes(site).length >= names.size;
   }

@@ -80,7 +80,7 @@ async function send(
   return (await nodes.call(splitAddress(address), "CLUSTER", ...words)).text;
 }
 
-/** Redis, Valkey and earlier releases take only the next epoch. A later step then shuts the lost nodes out. */
+/** Redis and Valkey take only the next epoch. A later step then shuts the lost nodes out. */
 async function outrank(nodes: Nodes, node: FleetNode): Promise<void> {
   try {
     await send(nodes, node, ["BUMPEPOCH", "OUTRANK"]);

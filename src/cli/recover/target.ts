@@ -6,8 +6,8 @@ import { askBox } from "../../box/control-socket.ts";
 import { endedText, readBoxFile, startCommand } from "../../box/folder.ts";
 import { isOwnAddress } from "../../box/peers/addresses.ts";
 import type { ListeningSource } from "../../deployment/collect/entry.ts";
-import { withCauses } from "../../health/earlier-site.ts";
 import type { Health } from "../../health/site.ts";
+import { withCauses } from "../../health/wire.ts";
 import type { OperatorRequest } from "../../keeper/effects.ts";
 import { targetShape } from "../../keeper/reshape/record.ts";
 import { connectLikeCollector, RemoteSource } from "../../remote/deployment.ts";
@@ -81,11 +81,7 @@ async function readBox(
         `${startCommand(directory, file)}`,
     );
   }
-  const { boxes, outlook, health, settlesInMs = 0 } = reply.state;
-  if (health === undefined)
-    throw new Error(
-      "the running box is too old for this command; stop it, and start it with this release",
-    );
+  const { boxes, outlook, health, settlesInMs } = reply.state;
   const { isDurable } = file.record.site;
   const shape = targetShape(file.record.site);
   const isReshaped = file.record.site.reshaping !== undefined;

@@ -32,7 +32,7 @@ export function consequencesOf(boxes: readonly BoxLine[], change: Change): Findi
   const { present, target } = change;
   const nodes = boxes.filter(({ isWitness }) => !isWitness).flatMap((box) => box.nodes);
   // Replicas count too, because each of them can become a primary.
-  const replicasMin = Math.max(0, ...nodes.map(({ site }) => site?.replicasMin ?? 0));
+  const replicasMin = Math.max(0, ...nodes.map(({ site }) => site.replicasMin ?? 0));
   const obstacles: string[] = [];
   const warnings: string[] = [];
   if (replicasMin > target.replicas) {

@@ -37,9 +37,7 @@ interface Plan {
 }
 
 const QUESTION = "Reshape the site? (type 'yes' to accept): ";
-const NOT_READY =
-  "this box has not joined a site yet, or still runs a release that cannot reshape one. " +
-  "After an upgrade, run atoll restart";
+const NOT_READY = "this box has not joined a site yet";
 
 export class ReshapeSession {
   constructor(

@@ -5,8 +5,6 @@ import type { Outlook } from "../../keeper/effects.ts";
 import type { ReshapePreview, ReshapeProgress } from "../../keeper/reshape/preview.ts";
 import { sizeText } from "../../keeper/reshape/texts.ts";
 
-const OF_FIRST_CHANGE =
-  "No box of this site can run release 0.4.0 or earlier again, even if you take the change back.";
 const OF_FIXED_SHARDS =
   "A new box will no longer get a shard of its own until you run atoll reshape again, " +
   "even if you take this change back.";
@@ -17,11 +15,7 @@ export function unchangedText({ target, replacesDefault }: ReshapePreview): stri
 }
 
 export function planText(preview: ReshapePreview, findings: readonly string[]): string {
-  const warnings = [
-    ...findings,
-    ...(preview.replacesDefault ? [OF_FIXED_SHARDS] : []),
-    ...(preview.isFirst ? [OF_FIRST_CHANGE] : []),
-  ];
+  const warnings = [...findings, ...(preview.replacesDefault ? [OF_FIXED_SHARDS] : [])];
   const room = (bytes: number): string =>
     Number.isFinite(bytes) ? `, and room for ${megabytes(bytes)}` : "";
   return [

@@ -71,7 +71,6 @@ export async function config(argv: readonly string[]): Promise<number> {
     return fail(`there is no box in ${directory}; set its directory with --dir`);
   if (action.kind === "show") return report(await askForShare(directory, action), []);
   if (action.kind === "apply") return change(directory, action, isatty(0) && words[1] !== "-");
-  // This also recognizes a box of an earlier release, which would drop a request to set or unset without a reason.
   const site = await askForOverview(directory);
   if ("problem" in site) return fail(site.problem);
   if (action.kind === "get") return print(await valueLines(site, action.subject));

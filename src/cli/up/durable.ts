@@ -24,7 +24,7 @@ keep working. The command returns when the primary confirms writes in this way.`
   options: { yes: flag("do not ask for confirmation"), ...directoryOption },
 } satisfies CommandTable;
 
-const QUESTION = `Each write will wait for the disks of the majority, and earlier releases cannot run this site.
+const QUESTION = `Each write will wait for the disks of the majority.
 The site will always have one shard, so all of its data must fit into one box.
 This cannot be undone. Switch to durable writes? (type 'yes' to accept): `;
 
@@ -33,12 +33,6 @@ export async function durable(argv: readonly string[]): Promise<number> {
   const command = readDirectoryCommand(durableTable, argv);
   if (typeof command === "number") return command;
   const { directory, values } = command;
-  const first = await askBox(directory);
-  if ("state" in first && first.state.isDurable === undefined)
-    return reportError(
-      "durable",
-      "this box runs a release that does not support durable writes; upgrade it first",
-    );
   const trial = await makeRequest("durable", directory, { kind: "durable", isTrial: true });
   if (typeof trial === "number") return trial;
   if (!trial.isDurable && !values.yes) {

@@ -39,8 +39,6 @@ export async function found(argv: readonly string[]): Promise<number> {
     return state !== undefined && isReached(state);
   };
   await poll(() => reaches(({ phase }) => phase === "running"), STARTED_WITHIN_MS, FOLLOW_EVERY_MS);
-  if (state !== undefined && state.mayFound === undefined)
-    return reportError("found", "this box runs an earlier release; start it with this one");
   const granted = await makeRequest("found", directory, { kind: "found" });
   if (typeof granted === "number") return granted;
   if (!(await poll(() => reaches(acceptsWrites), SERVED_WITHIN_MS, FOLLOW_EVERY_MS))) {

@@ -5,7 +5,7 @@
 import { readFileSync } from "node:fs";
 import { attempt } from "../../base/attempt.ts";
 import type { CommandTable } from "../../base/tools/option-rows.ts";
-import { askBox, type BoxState } from "../../box/control-socket.ts";
+import { askBox, type BoxState, releaseProblem } from "../../box/control-socket.ts";
 import { healthLines, isWell, outlookText, type Progress } from "../../box/output.ts";
 import { suggest } from "../../supervisor/texts.ts";
 import { reportError } from "../shared/report-error.ts";
@@ -39,6 +39,9 @@ export async function restart(argv: readonly string[]): Promise<number> {
   if (typeof command === "number") return command;
   const { directory } = command;
   const isInterrupted = watchInterrupt();
+  const first = await askBox(directory);
+  const obstacle = "state" in first ? olderMemberProblem(first.state) : undefined;
+  if (obstacle !== undefined) return reportError("restart", obstacle);
   const before = await makeRequest("restart", directory, { kind: "restart" });
   if (typeof before === "number") return before;
   const progress = newProgress();
@@ -70,6 +73,11 @@ export async function restart(argv: readonly string[]): Promise<number> {
     if (state.phase !== "running") progress.show(`this box is ${state.phase}`);
     else if (state.runId === before.runId) {
       if (!state.wantsRestart) return fail(state.restartProblem ?? "the restart was cancelled");
+      const lateObstacle = olderMemberProblem(state);
+      if (lateObstacle !== undefined) {
+        await takeBack(directory, before, progress);
+        return fail(lateObstacle);
+      }
       progress.show(outlookText(state.outlook));
     } else if (state.nodePids.some((pid) => before.nodePids.includes(pid))) {
       return fail("the box is back, but a node could not save its data and was not restarted");
@@ -82,6 +90,13 @@ export async function restart(argv: readonly string[]): Promise<number> {
   }
   await takeBack(directory, before, progress);
   return INTERRUPTED;
+}
+
+/** A box of the previous release may still have older members, from which this release would cut it off. */
+function olderMemberProblem({ boxes }: BoxState): string | undefined {
+  return boxes
+    .map(({ name, release }) => release && releaseProblem(name, release))
+    .find((problem) => problem);
 }
 
 function isSettled({ outlook, boxes }: BoxState): boolean {

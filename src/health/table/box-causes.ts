@@ -54,12 +54,6 @@ export const boxCauses = {
     remedies: ["copy-newest-secret"],
     group: "box-settings",
   },
-  "secret-unknown": {
-    summary: "a box of an earlier release may lack the new secret",
-    text: "{subject} runs an earlier release, which does not report whether it has the new secret",
-    remedies: ["check-secret-file"],
-    group: "box-settings",
-  },
   "secret-changing": {
     summary: "a change of the secret is not finished; this is only a note",
     text: "the site accepts both the old and the new secret",

@@ -40,6 +40,11 @@ export const nodeCauses = {
     remedies: ["open-bus-ports"],
     isAdviceApart: true,
   },
+  "node-outdated": {
+    summary: "a node that has outlived its box's process is being restarted",
+    text: "{subject} uses its previous release, ports or access settings until it has restarted",
+    remedies: [],
+  },
   "node-not-durable": {
     summary: "a node of a durable site is not in durable mode",
     text: "{subject} is not running in durable mode",

@@ -13,14 +13,13 @@ export const siteRemedies = {
   "copy-newest-secret":
     "if the last secret in the file of {other} is the one that you want to keep, copy that file to the other boxes. \
 Otherwise correct that file",
-  "check-secret-file": "check its secret file before you remove the old secret from all boxes",
   "drop-old-secret":
     "once all boxes and clients have the new one, remove the first secret from the file on each box",
   "separate-boxes": "unless this is a trial, give each box its own machine",
   "copy-set-aside":
     "if you miss data, copy that folder before its files expire after a week, \
 and see 'Writes that were set aside' in the manual",
-  "upgrade-box": "give all boxes the same release",
+  "upgrade-box": "stop all boxes that have the older release, and start them with the newer one",
   "correct-box":
     "check which program runs at that address, and start the box there with its own folder, \
 or with an empty one if that is lost",
@@ -60,7 +59,7 @@ or with an empty one if that is lost",
   "recover-empty":
     "if the missing data is lost for good, `atoll recover` brings those slots back empty",
 
-  // Durable shards. The `atoll recover` of release 0.4.0 reads the address after the words "LOSE-DATA on".
+  // Durable shards.
   "recover-durable":
     "if the others are lost for good, \
 `atoll recover` (CLUSTER FAILOVER LOSE-DATA on {node}) continues with two new nodes, and may lose confirmed writes",

@@ -87,11 +87,8 @@ export async function callBox(
 export async function askForShare(directory: string, share: ShareRequest): Promise<ShareReply> {
   const refuse = (refusal: string): ShareReply => ({ refusal, lines: [], warnings: [] });
   try {
-    const reply = (await callBox(directory, { share }, SHARE_WITHIN_MS)) as { share?: ShareReply };
-    return (
-      reply.share ??
-      refuse("this box still runs a release without a shared configuration; run atoll restart")
-    );
+    const reply = (await callBox(directory, { share }, SHARE_WITHIN_MS)) as { share: ShareReply };
+    return reply.share;
   } catch (error) {
     const isOpen = !isDown(error) && codeOf(error) !== "EACCES" && share.kind !== "show";
     return refuse(

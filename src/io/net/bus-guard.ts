@@ -32,8 +32,7 @@ const refusalTexts: Readonly<Record<BusRefusal, string>> = {
   "no-own-secret": "asks for a secret, but this node has no cluster-bus-secret-file",
   "wrong-secret": `${faultTexts["wrong-secret"]}. ${sameFile}`,
   "other-site": `${faultTexts["other-site"]}: its cluster-bus-site differs`,
-  "no-tls":
-    "does not encrypt its links. It needs cluster-secret-tls, and a release that supports this directive",
+  "no-tls": "does not encrypt its links. It needs cluster-secret-tls",
   altered: faultTexts.altered,
 };
 

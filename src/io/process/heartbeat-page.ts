@@ -19,7 +19,7 @@ import { systemFunctionsOnDemand } from "../system-library.ts";
 /** A box may take over the nodes of another release, so the layout may only grow under this name. */
 const NAME = "atoll-heartbeat-1";
 const Word = { changeCount: 0, nodeTime: 1, boxTime: 2, historyTag: 3, syncTime: 6 } as const;
-/** The index of the confirmed offset among the page's doubles. The page of release 0.4.0 ends before the tag. */
+/** The index of the confirmed offset among the page's doubles. */
 const OFFSET_INDEX = 2;
 const PAGE_BYTES = 28;
 const MFD_CLOEXEC = 1;
@@ -86,7 +86,7 @@ export class HeartbeatPage {
     Atomics.store(this.words, Word.syncTime, this.nowMs());
   }
 
-  /** Undefined if the node has not synced yet, or runs an earlier release. */
+  /** Undefined if the node has not synced yet. */
   get syncAgeMs(): number | undefined {
     const time = this.words[Word.syncTime];
     return time ? this.ageOf(time) : undefined;
@@ -113,7 +113,7 @@ export class HeartbeatPage {
     if (isNew) Atomics.store(this.words, Word.historyTag, historyTag);
   }
 
-  /** Undefined if the node has never been a primary, or runs an earlier release. */
+  /** Undefined if the node has never been a primary. */
   get confirmed(): ConfirmedPoint | undefined {
     const historyTag = (this.words[Word.historyTag] ?? 0) >>> 0;
     const offset = this.doubles[OFFSET_INDEX];

@@ -54,7 +54,7 @@ export class SiteModel {
       const plannedBytes = shards.get(shardIdOf(node))?.limitBytes ?? Infinity;
       node.limitBytes = Math.min(
         plannedBytes,
-        node.site?.configuredBytes || Infinity,
+        node.site.configuredBytes || Infinity,
         shardBytesMax,
       );
     }

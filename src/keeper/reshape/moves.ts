@@ -85,7 +85,7 @@ function planBounds({ source, target }: Transfer<LiveShard>, memory: MemoryPlan)
       // A box that also holds the source gets its room back after the migration.
       { bytes: source.copies.has(box) ? Infinity : pool.roomWith(count, reshapeFullPart), lack },
       {
-        bytes: (node.site?.configuredBytes || Infinity) * reshapeFullPart - usedBytes,
+        bytes: (node.site.configuredBytes || Infinity) * reshapeFullPart - usedBytes,
         lack: `the maxmemory of ${node.shown} is too low`,
       },
     ];

@@ -14,8 +14,6 @@ export interface ReshapePreview {
    * True if the site has this target already, so that the request changes nothing. It may still be on its way there.
    */
   readonly isUnchanged: boolean;
-  /** True if the site has never been reshaped. */
-  readonly isFirst: boolean;
   /** True if an earlier change has not finished. */
   readonly isUnderWay: boolean;
   /** True if the request returns to the number of shards from before that unfinished change. */

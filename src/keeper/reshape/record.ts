@@ -1,6 +1,5 @@
 /** Reads the state of a change of shape from the site's record. `stages.ts` advances it. */
 
-import type { BoxReport } from "../report.ts";
 import { shapeFlaw, shapeText } from "../shape.ts";
 import type { Member, Shape, Site } from "../site.ts";
 
@@ -19,16 +18,6 @@ export function siteFlaw(
   boxes: readonly Pick<Member, "isWitness">[],
 ): string | undefined {
   return shapeFlaw(targetShape(site), boxes, site.reshaping !== undefined);
-}
-
-/** The same releases also support small sites. */
-export function knowsReshaping({ nodeCountMax }: BoxReport): boolean {
-  return nodeCountMax !== undefined;
-}
-
-/** Returns true if the box's release would ignore the site's new shape, and try to restore the first one. */
-export function isTooOldFor(site: Site, report: BoxReport): boolean {
-  return site.reshaping !== undefined && !knowsReshaping(report);
 }
 
 /** Returns a line for the log of a box whose `--shards` or `--replicas` no longer describe its site. */

@@ -65,7 +65,7 @@ function fullText({ usedBytes, limitBytes }: BoxNode): string {
 }
 
 function nodeCountProblem({ real: { shown, report }, nodes }: ModelBox): string | undefined {
-  const { nodeCountMax = 0, memory } = report;
+  const { nodeCountMax, memory } = report;
   if (nodes.length <= report.nodes.length) return undefined;
   if (nodes.length > nodeCountMax) return `${shown} has ports for only ${nodeCountMax} nodes`;
   // Each engine gets the least budget, whether or not the box has that much.

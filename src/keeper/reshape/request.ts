@@ -11,7 +11,7 @@ import { shapeFlaw, shapeProblem, sizeOf } from "../shape.ts";
 import type { Reshaping, Shape, Site } from "../site.ts";
 import type { Box, Survey } from "../survey.ts";
 import type { ReshapePreview, ReshapeProgress, SiteSize } from "./preview.ts";
-import { isReshaping, knowsReshaping, targetShape } from "./record.ts";
+import { isReshaping, targetShape } from "./record.ts";
 import { rehearse } from "./rehearsal.ts";
 
 export type ReshapeAnswer =
@@ -36,7 +36,6 @@ export function requestReshape(survey: Survey, site: Site, wanted: Shape): Resha
     present: presentSize(survey),
     target,
     isUnchanged,
-    isFirst: site.reshaping === undefined,
     isUnderWay: isReshaping(site),
     isWayBack: isReshaping(site) && target.shards === formerShards,
     replacesDefault: last.shards === undefined && wanted.shards !== undefined,
@@ -110,7 +109,7 @@ function capacityOf({ owners }: Survey): number {
 }
 
 function hasVote({ report }: Box): boolean {
-  return report.nodes.some(({ site }) => site?.hasVote);
+  return report.nodes.some(({ site }) => site.hasVote);
 }
 
 function targetProblem(survey: Survey, site: Site, shape: Shape): string | undefined {
@@ -128,14 +127,9 @@ function isKeptSmall(survey: Survey, site: Site): boolean {
 }
 
 function boxProblem(survey: Survey): string | undefined {
-  const { boxes, nodes } = survey;
+  const { boxes } = survey;
   if (!survey.isComplete)
     return ["all boxes and nodes must answer", ...survey.absences()].join("; ");
-  const old =
-    boxes.find(({ report }) => !knowsReshaping(report)) ??
-    nodes.find(({ site }) => site?.keepsVoters === undefined);
-  if (old !== undefined)
-    return `${old.shown} runs a release that cannot reshape a site; upgrade it first`;
   const leaver = boxes.find(({ member }) => member.state === "leaving");
   if (leaver !== undefined) return `${leaver.shown} is leaving; wait until it has left`;
   const [ailing] = ailingBoxes(survey);
@@ -152,7 +146,7 @@ function nodeProblem(survey: Survey): string | undefined {
   // The first change takes over the present voters, so they must be known.
   const areVotersKnown =
     boxes.every(({ member }) => member.voterId) &&
-    owners.every((owner) => owner.site?.voterCount === boxes.filter(hasVote).length);
+    owners.every((owner) => owner.site.voterCount === boxes.filter(hasVote).length);
   if (site.reshaping === undefined && !areVotersKnown)
     return "the nodes do not agree about the voters yet; try again";
   // The nodes disagree briefly after each migration, which must not keep the operator from taking a change back.

@@ -67,5 +67,5 @@ function prepare(survey: Survey, reshaping: Reshaping): Site | undefined {
  */
 function areVotersStored(survey: Survey): boolean {
   const count = voterIdsOf(survey)?.length;
-  return survey.nodes.every(({ site }) => site?.keepsVoters && site.voterCount === count);
+  return survey.nodes.every(({ site }) => site.keepsVoters && site.voterCount === count);
 }

@@ -44,7 +44,7 @@ export class Growth {
 
   /** Without replicas nobody can be elected, and a single shard then never has a second voter. */
   private haveNodesFollowed({ site, own }: Survey, wereTold: boolean): boolean {
-    const countOthers = own.nodes.every((node) => (node.site?.voterCount ?? 0) > 1);
+    const countOthers = own.nodes.every((node) => node.site.voterCount > 1);
     return wereTold && (countOthers || site.shape.replicas === 0);
   }
 }
@@ -84,7 +84,6 @@ function isReady(survey: Survey): boolean {
 
 function canVote({ member, report }: Box, { own }: Survey): boolean {
   const { shared, nodes, suspectedIds = [] } = report;
-  if (shared === undefined || own.shared === undefined) return false;
   return (
     member.state === "member" &&
     member.voterId === nodes[0]?.id &&

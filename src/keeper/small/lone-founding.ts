@@ -23,7 +23,12 @@ export class LoneFounding {
   }
 
   onCall(caller: BoxReport, ip: string, nowMs: number): void {
-    if (knowsSite(caller)) this.lastCall = { ip, atMs: nowMs };
+    if (knowsSite(caller)) this.noteSite(ip, nowMs);
+  }
+
+  /** Notes that the box at `ip` belongs to a site, or may belong to one. */
+  noteSite(ip: string, nowMs: number): void {
+    this.lastCall = { ip, atMs: nowMs };
   }
 
   /**

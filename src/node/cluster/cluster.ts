@@ -77,7 +77,7 @@ export class ClusterRuntime implements BusEvents {
   readonly slotDeletions: SlotDeletions;
   readonly migrations: SlotMigrations;
   readonly site: SiteMember;
-  /** Sends our `notify-keyspace-events` to another node, which may be of any release. */
+  /** Sends our `notify-keyspace-events` to another node, by CONFIG SET. */
   readonly tellEvents: (id: string) => void;
   /** Shares scripts and `notify-keyspace-events` with the other nodes of the site. Undefined outside a site. */
   readonly setup: SiteSetup | undefined;
@@ -241,7 +241,6 @@ export class ClusterRuntime implements BusEvents {
           type: SETUP_FORMAT,
           payload,
         }),
-      tellEvents: this.tellEvents,
     });
   }
 
@@ -397,7 +396,7 @@ export class ClusterRuntime implements BusEvents {
 
   onMessages(linkId: LinkId, messages: readonly BusMessage[]): void {
     if (this.duringScript.isActive) this.router.postponeStall();
-    const admitted = this.migrations.admit(this.duringScript.admit(messages));
+    const admitted = this.migrations.admit(this.duringScript.admit(this.site.admit(messages)));
     this.dispatch({ kind: "messages", linkId, messages: admitted });
     if (admitted[0]?.isSettled) this.joinRound(linkId);
     if (this.setup === undefined || !this.core.queries.hasLink(linkId)) return;

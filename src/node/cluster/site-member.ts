@@ -13,6 +13,7 @@ import {
   upNodeTimeoutMs,
 } from "../../base/limits.ts";
 import { printable } from "../../base/text/printable.ts";
+import type { BusMessage } from "../../cluster/bus/message.ts";
 import type { ClusterCore } from "../../cluster/core.ts";
 import type { ClusterEvent } from "../../cluster/events.ts";
 import { usualCause } from "../../health/cause.ts";
@@ -114,7 +115,7 @@ export class SiteMember {
     this.modules.dispatch({ kind: "site", voterIds, isUnfit: false, isSoleVoter });
     const { configuration } = this.node;
     configuration.onChange(["cluster-secret-tls"], () =>
-      configuration.get("cluster-secret-tls") === "yes" && this.instructions?.isEncrypted
+      configuration.get("cluster-secret-tls") === "yes"
         ? undefined
         : "in a site, the boxes set it automatically, and it cannot be changed by hand",
     );
@@ -142,8 +143,6 @@ export class SiteMember {
       });
     }
     if (hasAbsences(instructions) || hasAbsences(before)) this.reportAbsences(instructions, before);
-    if (instructions.isEncrypted && node.configuration.get("cluster-secret-tls") !== "yes")
-      node.configuration.set(["cluster-secret-tls", "yes"]);
     // Turning durable mode on fails while data is being loaded. It is tried again when the box repeats its
     // instructions.
     if (instructions.isDurable && !node.configuration.get("cluster-durable"))
@@ -206,6 +205,12 @@ export class SiteMember {
     const holdBytes = this.core.queries.isPrimary ? instructions?.holdBytes : undefined;
     hold.check(node.engine.usedMemory, holdBytes, nowMs);
     if (hold.hasRunOut !== hasRunOut) this.shareMemory();
+  }
+
+  /** Returns the messages that do not come from the node of a refused box. */
+  admit(messages: readonly BusMessage[]): readonly BusMessage[] {
+    const refusedIds = this.instructions?.refusedNodeIds;
+    return refusedIds ? messages.filter(({ sender }) => !refusedIds.includes(sender)) : messages;
   }
 
   /** See `SiteInstructions`. */

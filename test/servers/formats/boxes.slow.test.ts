@@ -27,7 +27,7 @@ async function unpack(fixture: Fixture, name: string, site: TestSite): Promise<v
   const move = (text: string, path: string): string =>
     movePorts(text, port, site.port).replace(/127\.0\.0\.\d+/g, (host) => {
       const box = site.boxes[hosts.indexOf(host)];
-      return box?.[path.endsWith("atoll-box.json") ? "name" : "host"] ?? host;
+      return box?.[path.includes("atoll-box.") ? "name" : "host"] ?? host;
     });
   for (const [at, box] of site.boxes.entries()) {
     await fixture.unpack(`${name}-${at}`, box.setup.home, move);
@@ -36,13 +36,15 @@ async function unpack(fixture: Fixture, name: string, site: TestSite): Promise<v
 
 async function open(fixture: Fixture, name: string): Promise<void> {
   const { args, shared, term, boxes } = fixture.expected.sites[name];
-  await using site = await TestSite.create({ args, nodeTimeoutMs: NODE_TIMEOUT_MS });
+  const options = { args, boxes: boxes.length, nodeTimeoutMs: NODE_TIMEOUT_MS };
+  await using site = await TestSite.create(options);
   await unpack(fixture, name, site);
   // A durable primary that still loads its files when both replicas are ready lets one of them take over.
   const first = site.box(boxes.findIndex(({ nodes }) => nodes[0].place.includes("myself,master")));
   const preallocates = async () =>
     (await Bun.file(`${first.directory}/atoll-box.json`).json()).record.site.preallocates;
   const preallocated = await preallocates();
+  const setAside = setAsideIn(site);
   first.start();
   if (term !== undefined)
     await until(
@@ -51,17 +53,21 @@ async function open(fixture: Fixture, name: string): Promise<void> {
       () => `the load\n${site.history}`,
     );
   for (const box of site.boxes) if (box !== first) box.start();
-  await site.untilHealthy();
+  await (boxes.length > 1 ? site.untilHealthy() : site.untilOutlook(/^healthy/));
 
   expect(await boxesOf(site)).toEqual(boxes);
-  if (shared !== undefined) expect(await site.box(2).must("config", "show")).toBe(shared);
+  if (shared !== undefined) expect(await site.boxes.at(-1)!.must("config", "show")).toBe(shared);
   expect(await preallocates()).toBe(preallocated);
   // Each start of a primary begins a new term.
   if (term !== undefined) expect(await termOf(site)).toBeGreaterThan(term);
-  // A site of 0.1.0 switches to TLS now.
-  const isEncrypted = async () =>
-    `${await site.members[0]!.must("INFO", "cluster")}`.includes("cluster_site_tls:yes");
-  await until(isEncrypted, site.waitMs, () => `TLS\n${site.history}`);
+  expect(setAsideIn(site)).toContainValues(setAside);
+  if (setAside.length > 0) expect(await first.must("status")).toContain("set-aside");
+  // The site of 0.1.0 was stored without TLS.
+  expect(`${await site.members[0]!.must("INFO", "cluster")}`).toContain("cluster_site_tls:yes");
+}
+
+function setAsideIn({ directory }: TestSite): string[] {
+  return [...new Bun.Glob("*/atoll-data/set-aside/*/*").scanSync(directory)].sort();
 }
 
 async function dataOf(site: TestSite) {
@@ -97,7 +103,7 @@ for (const release of RELEASES) {
       () => open(fixture, name),
       SITE_TIMEOUT_MS,
     );
-    if (isSoak) {
+    if (isSoak && fixture.expected.sites[name].boxes.length > 1) {
       test(
         `the ${name} site of release ${release} keeps its keys through atoll reshape`,
         () => reshape(fixture, name),

@@ -4,7 +4,15 @@ import { dirname, join } from "node:path";
 import { wholenessOf, withChecksum, withJsonChecksum } from "../../../src/base/hashes/checksums.ts";
 import { BUS_PORT_OFFSET } from "../../support/run/ports.ts";
 
-export const RELEASES = ["fff0257", "b6f76dc", "969dec3a", "cbae3cab", "b9b582d1", "576804e8"];
+export const RELEASES = [
+  "fff0257",
+  "b6f76dc",
+  "969dec3a",
+  "cbae3cab",
+  "b9b582d1",
+  "576804e8",
+  "af838990",
+];
 
 /** Stands for the folder in which the files were written. */
 const HOME = "/recorded";

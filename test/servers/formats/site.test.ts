@@ -1,14 +1,12 @@
 /**
  * Tests compatibility with `site.json`, which records what the first release with sites stored, derived and sent.
- * Clients keep using the derived password, and boxes of two releases communicate during every upgrade. Never regenerate
+ * Clients keep using the derived password. Never regenerate
  * the file.
  */
 import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { decode } from "@msgpack/msgpack";
 import { matchFolder } from "../../../src/box/folder.ts";
-import { reportSchema } from "../../../src/box/peers/schema.ts";
 import { clientsPassword, nodesPassword } from "../../../src/secret/derived.ts";
 import { SealedLink } from "../../../src/secret/sealed.ts";
 import { hex, Secret } from "../../../src/secret/secret.ts";
@@ -20,7 +18,7 @@ const secret = new Secret(recorded.secret);
 const { record } = recorded.boxFile;
 
 /** Plays the connecting side to a listening one that has the random number of the recording. Returns the record. */
-function replay(purpose: "box" | "bus", site?: string): Uint8Array {
+function replay(purpose: string, site: string): Uint8Array {
   const options = { secrets: [secret], purpose, site, recordBytesMax: 10_000 };
   const link = new SealedLink({ role: "listening", ...options });
   const { connecting, listening } = recorded[purpose];
@@ -49,12 +47,4 @@ test("the record of a box is read", () => {
 
 test("a link of the closed bus is accepted", () => {
   expect(Buffer.from(replay("bus", record.site.id)).toString()).toBe("a message");
-});
-
-test("the call of a box is understood", () => {
-  expect(reportSchema.parse(decode(replay("box")))).toMatchObject({
-    site: record.site,
-    nodes: [{ port: 7000, slots: [{ first: 0, last: 5460 }] }],
-    absent: [{ port: 7001, reason: "loading" }],
-  });
 });

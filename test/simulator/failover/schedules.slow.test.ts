@@ -9,20 +9,19 @@ const layouts = { oneShard, threeShards, durable };
 const SEEDS_MAX = 20;
 
 test.each([
-  ["death", "oneShard", 0],
-  ["death", "threeShards", 0],
-  ["death", "durable", 0],
-  ["death", "oneShard", 2],
-  ["powerCut", "oneShard", 0],
-  ["powerCut", "durable", 2],
-  ["repeatedCuts", "durable", 0],
-  ["shortCut", "oneShard", 0],
-  ["partialSilence", "durable", 0],
+  ["death", "oneShard"],
+  ["death", "threeShards"],
+  ["death", "durable"],
+  ["powerCut", "oneShard"],
+  ["powerCut", "durable"],
+  ["repeatedCuts", "durable"],
+  ["shortCut", "oneShard"],
+  ["partialSilence", "durable"],
 ])(
-  "%s in the layout %s, with up to %d old boxes",
-  (story, name, oldBoxCount) => {
+  "%s in the layout %s",
+  (story, name) => {
     for (let seed = 1; seed <= orSoak(1, 50); seed++) {
-      const { error } = runFailoverSeed(seed, { story, layout: layouts[name], oldBoxCount });
+      const { error } = runFailoverSeed(seed, { story, layout: layouts[name] });
       expect(error, `seed ${seed}`).toBeUndefined();
     }
   },
@@ -37,7 +36,7 @@ test.each([
   "%s fails without %s",
   (story, name, owner, breach) => {
     const layout = { ...oneShard, hosts: 2, witnesses: 1 };
-    const run = (seed: number) => runFailoverSeed(seed, { story, layout, oldBoxCount: 0 }).error;
+    const run = (seed: number) => runFailoverSeed(seed, { story, layout }).error;
     const spy = spyOn(owner, name).mockReturnValue(true);
     let seed = 0;
     let error: unknown;

@@ -1,4 +1,4 @@
-/** One failure of a primary for each seed, in a site with the default timeouts. Some boxes may run release 0.4.0. */
+/** One failure of a primary for each seed, in a site with the default timeouts. */
 import type { SeedResult } from "../random.ts";
 import { type Layout, Site } from "../site/site.ts";
 import { SiteWorld } from "../site/world.ts";
@@ -22,20 +22,14 @@ const encodedSeedPeriod = 97;
 export interface Script {
   readonly layout?: Layout;
   readonly story?: string;
-  readonly oldBoxCount?: number;
 }
 
 export function runFailoverSeed(seed: number, script: Script = {}): SeedResult {
   const isQuick = seed % encodedSeedPeriod !== 0;
   const world = new SiteWorld({ seed, isQuick, hasRealTiming: true });
   const { prng, nowMs: startMs } = world;
-  const {
-    layout = prng.pick(layouts),
-    story = prng.pick(Object.keys(stories)),
-    oldBoxCount = prng.pick([0, 0, 0, 1, 2]),
-  } = script;
+  const { layout = prng.pick(layouts), story = prng.pick(Object.keys(stories)) } = script;
   const site = new Site(world, layout);
-  for (let i = 0; i < oldBoxCount; i++) prng.pick(site.boxes).lacksEarlyElections = true;
   world.network.delayMaxMs = 5;
   let error: unknown;
   try {
@@ -46,6 +40,6 @@ export function runFailoverSeed(seed: number, script: Script = {}): SeedResult {
   } catch (thrown) {
     error = thrown;
   }
-  world.note(`--- this was: ${story}, ${oldBoxCount} old boxes, ${JSON.stringify(layout)}`);
+  world.note(`--- this was: ${story}, ${JSON.stringify(layout)}`);
   return { simulation: world, simulatedMs: world.nowMs - startMs, error };
 }

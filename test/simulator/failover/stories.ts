@@ -10,9 +10,9 @@ const afterTimeoutMs = 6300;
 function death(trial: Trial): void {
   trial.untilReplicated();
   trial.kill();
-  trial.untilServed(trial.hasOldBoxes ? undefined : afterDeathMs);
+  trial.untilServed(afterDeathMs);
   const isDown = ({ keeper, clockMs }) => keeper.healthAt(clockMs).level === "down";
-  if (!trial.hasOldBoxes && !trial.isDurable)
+  if (!trial.isDurable)
     trial.world.until("the verdict follows", 700, () => !trial.site.boxes.some(isDown));
   trial.recover();
 }
@@ -23,7 +23,7 @@ function deathWithLag(trial: Trial): void {
   const { network, prng } = world;
   for (const replica of replicas) if (prng.chance(0.7)) network.slowReplication(replica, 300);
   world.run(prng.below(1500));
-  trial.kill(trial.hasOldBoxes ? undefined : prng.pick([1000, 2000, 8000]));
+  trial.kill(prng.pick([1000, 2000, 8000]));
   network.heal();
   network.delayMaxMs = prng.pick([5, 50, 200]);
   trial.untilServed();
@@ -67,12 +67,11 @@ function unheardWinner(trial: Trial): void {
   trial.recover();
 }
 
-function powerCut(trial: Trial, isEarly = trial.isDurable && !trial.hasOldBoxes): void {
+function powerCut(trial: Trial, isEarly = trial.isDurable): void {
   switchOff(trial.box);
   const outageMs = trial.untilServed(isEarly ? afterSilenceMs : afterTimeoutMs);
-  const mayBeEarly = isEarly || (trial.isDurable && trial.hasOldBoxes);
   demand(
-    mayBeEarly || outageMs >= trial.world.nodeTimeoutMs,
+    isEarly || outageMs >= trial.world.nodeTimeoutMs,
     () => `an election after ${outageMs} ms`,
   );
   trial.recover({ mayLose: true });

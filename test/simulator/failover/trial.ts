@@ -16,7 +16,6 @@ export class Trial {
   readonly box: SimBox;
   readonly replicas: BoxNode[];
   readonly isDurable: boolean;
-  readonly hasOldBoxes: boolean;
 
   constructor(readonly site: Site) {
     this.world = site.world;
@@ -24,7 +23,6 @@ export class Trial {
     this.box = this.primary.box;
     this.replicas = site.nodes.filter(({ primaryId }) => primaryId === this.primary.id);
     this.isDurable = site.layout.isDurable === true;
-    this.hasOldBoxes = site.boxes.some((box) => box.lacksEarlyElections);
   }
 
   get server(): BoxNode | undefined {

@@ -261,13 +261,3 @@ test("the old cards can be put back one at a time", async () => {
   shelf.bringBack(primary);
   expectWhole(written);
 });
-
-test("a survivor of an earlier release is to be upgraded before empty boxes start", async () => {
-  const { shelf, primary, others, operator } = founded();
-  for (const bay of others) shelf.takeOut(bay);
-  expect(await operator.recover({ confirms: false })).not.toContain("with this release first");
-  const { keeper } = primary.box;
-  const report = keeper.report.bind(keeper);
-  keeper.report = () => ({ ...report(), applicants: undefined });
-  expect(await operator.recover({ confirms: false })).toContain("with this release first");
-});

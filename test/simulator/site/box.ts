@@ -48,8 +48,6 @@ export class SimBox implements Box {
   private ended: Observation["ended"];
   private readonly starting = new Set<number>();
   private clockOffsetMs = 0;
-  /** True if it behaves like release 0.4.0, which neither reports nor uses dead nodes and silent boxes. */
-  lacksEarlyElections = false;
   private hasNews = false;
   /** Set between two rounds. It begins the next one. */
   private endPause: (() => void) | undefined;

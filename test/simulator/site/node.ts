@@ -1,7 +1,7 @@
 /** A node of a simulated box: what its box sees of it, and the commands that it takes. */
 
 import type { Death } from "../../../src/base/redis/deaths.ts";
-import { type BusMessage, NodeFlag } from "../../../src/cluster/bus/message.ts";
+import { NodeFlag } from "../../../src/cluster/bus/message.ts";
 import type { AdminCommand } from "../../../src/cluster/events.ts";
 import { nodeFlagsText } from "../../../src/cluster/file/node-line.ts";
 import { slotRanges } from "../../../src/cluster/slots/slot-bitmap.ts";
@@ -49,7 +49,6 @@ export interface Box extends Machine {
   readonly freeBytes: number;
   readonly nodeLimitBytes: number;
   readonly diskTrouble: string | undefined;
-  readonly lacksEarlyElections: boolean;
   onNews(): void;
   later(delayMs: number, action: () => void): void;
   removeNode(node: BoxNode): void;
@@ -174,12 +173,8 @@ export class BoxNode extends SimNode {
   /** Every write is confirmed as soon as it is in the stream. */
   get confirmed(): Death | undefined {
     const { historyTag, offset } = this.data.facts;
-    if (this.data.isReplica || this.box.lacksEarlyElections) return undefined;
+    if (this.data.isReplica) return undefined;
     return historyTag === undefined ? undefined : { nodeId: this.id, historyTag, offset };
-  }
-
-  protected override understood(message: BusMessage): BusMessage {
-    return this.box.lacksEarlyElections ? { ...message, historyTag: undefined } : message;
   }
 
   override serves(slot: number): boolean {
@@ -189,7 +184,7 @@ export class BoxNode extends SimNode {
   tell(instructions: SiteInstructions): void {
     const { voterIds, isUnfit, limitBytes = Infinity, holdBytes = Infinity } = instructions;
     const { deaths = [], silentNodeIds = [] } = instructions;
-    if ([instructions, this.lastInstructions].some(hasAbsences) && !this.box.lacksEarlyElections)
+    if ([instructions, this.lastInstructions].some(hasAbsences))
       this.handle({ kind: "absences", deaths, silentNodeIds });
     this.lastInstructions = instructions;
     this.holdBytes = holdBytes;
@@ -259,7 +254,6 @@ export class BoxNode extends SimNode {
             : undefined,
       },
       durable: this.durableFacts,
-      mayBeDurable: true,
       view,
     };
   }

@@ -1,6 +1,7 @@
 /** A simulated site: the boxes that share one join list, and their operator. */
 
 import type { Member, Shape } from "../../../src/keeper/site.ts";
+import { derivedSettings } from "../../src/keeper/sites.ts";
 import { watchedSlots } from "../dataset.ts";
 import { firstPort } from "../sim-node.ts";
 import type { Write } from "../writes.ts";
@@ -65,6 +66,7 @@ export class Site {
     const name = this.prefix + String.fromCharCode(97 + this.boxes.length);
     const { world, list, layout } = this;
     const settings = {
+      ...derivedSettings,
       list,
       shape: layout.shape,
       isWitness,

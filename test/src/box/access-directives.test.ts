@@ -4,9 +4,9 @@ import {
   directiveText,
   outdatedDirectives,
 } from "../../../src/box/access-directives.ts";
+import { defaultText } from "../../../src/config/directives.ts";
 import { boxOptions } from "../../support/site/box-folder.ts";
 
-// A node of an earlier release leaves out the directives that it lacks.
 test.each([
   ["", "", ""],
   ["--plain-socket=s", "", "cluster-plain-socket"],
@@ -15,8 +15,9 @@ test.each([
   ["--plain-port=6379", "cluster-plain-port 0", "cluster-plain-port"],
   ["--plain-port=6379", "cluster-plain-port 6379", ""],
 ])("with the option %j, a running node that has %j differs in %j", (option, reply, names) => {
-  const wanted = accessDirectives(option ? boxOptions(option) : boxOptions(), 7000, true);
-  const items = reply.split(" ").map((text) => ({ text }));
+  const wanted = accessDirectives(option ? boxOptions(option) : boxOptions(), 7000);
+  const defaults = Object.keys(wanted).flatMap((name) => [name, defaultText(name)]);
+  const items = [...defaults, ...reply.split(" ")].map((text) => ({ text }));
   expect(outdatedDirectives(wanted, { items }).join()).toBe(names);
 });
 

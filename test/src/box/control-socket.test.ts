@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { chownSync, existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { atollVersion } from "../../../src/base/version.ts";
 import { askBox, type ControlReply, serveControl } from "../../../src/box/control-socket.ts";
 import { sparePath } from "../../../src/io/net/box-socket.ts";
 import type { OperatorRequest } from "../../../src/keeper/effects.ts";
@@ -11,7 +12,7 @@ import { folders } from "../../support/site/box-folder.ts";
 const newFolder = folders();
 const long = "é".repeat(200_000);
 const echo = async (operatorRequest: OperatorRequest | undefined) =>
-  ({ refusal: operatorRequest?.kind ?? long }) as ControlReply;
+  ({ refusal: operatorRequest?.kind ?? long, state: { version: atollVersion } }) as ControlReply;
 
 test("the socket works under a long path, replaces an old one, and is only for its owner", async () => {
   const directory = join(newFolder(), "long name é".repeat(20));
@@ -34,6 +35,21 @@ test("a request of a later version is not taken for another one", async () => {
     isDown: false,
     problem: expect.stringContaining("cannot be asked"),
   });
+  close();
+});
+
+test("a box whose release is too old gets no request, and the tool says what to do", async () => {
+  const directory = newFolder();
+  const requests = [];
+  const close = await serveControl(directory, async (request) => {
+    requests.push(request);
+    return { state: { version: "0.4.0" } };
+  });
+  expect(await askBox(directory, { kind: "restart" })).toEqual({
+    isDown: false,
+    problem: expect.stringMatching(/runs Atoll 0\.4\.0, .* stop them all with atoll down/),
+  });
+  expect(requests).toEqual([undefined]);
   close();
 });
 

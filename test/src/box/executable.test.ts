@@ -1,32 +1,21 @@
 import { expect, test } from "bun:test";
+import { atollVersion, previousRelease } from "../../../src/base/version.ts";
 import { Executable } from "../../../src/box/executable.ts";
 
-test("an encrypted box does not restart into a release without TLS", async () => {
+function problemOf(...command) {
   const executable = new Executable();
-  executable.command = () => ["echo", "usage: --join"];
-  expect(await executable.problem(undefined)).toBeUndefined();
-  expect(await executable.problem({ isEncrypted: true })).toContain("a release without TLS");
+  executable.command = () => command;
+  return executable.problem();
+}
+
+test.each([previousRelease, atollVersion, "0.10.0"])("a box restarts into %s", async (release) => {
+  expect(await problemOf("echo", `x (Atoll ${release})`)).toBeUndefined();
 });
 
-test("a later release is not judged by the words of its help", async () => {
-  const executable = new Executable();
-  executable.command = ([first]) => ["echo", first === "--version" ? "x (Atoll 0.10.0)" : "Hilfe"];
-  expect(await executable.problem({ isEncrypted: true, isDurable: true })).toBeUndefined();
-});
-
-test("a box does not restart into an earlier release that lacks one of its options", async () => {
-  const executable = new Executable();
-  executable.command = ([first]) => [
-    "echo",
-    first === "--version" ? "x (Atoll 0.3.0)" : "usage: --join --sentinel",
-  ];
-  expect(await executable.problem(undefined, ["--join", "a"])).toBeUndefined();
-  expect(await executable.problem(undefined, ["--sentinel-port", "1"])).toContain(
-    "without --sentinel-port",
-  );
-  expect(await executable.problem({ members: [], reshaping: {} })).toContain("reshaped");
-  expect(await executable.problem(undefined, [], ["hz"])).toBeUndefined();
-  expect(await executable.problem(undefined, [], ["aof-preallocate"])).toContain(
-    "without aof-preallocate",
-  );
+test.each([
+  [["echo", "x (Atoll 0.4.0)"], `is Atoll 0.4.0, and a box of ${atollVersion} can go back only to`],
+  [["echo", "Redis server v=7.0.15"], "is not Atoll"],
+  [["false"], "does not run (exit code 1)"],
+])("a box does not restart into %j", async (command, problem) => {
+  expect(await problemOf(...command)).toContain(problem);
 });

@@ -39,7 +39,7 @@ test("a record is read as it was written, also with another list and address", (
   expect(matchFolder(join(directory, "new"), options)).toBeUndefined();
 });
 
-test("a small site has a format that earlier releases refuse, and a spare record until it has grown", () => {
+test("a small site has a spare record until it has grown", () => {
   const usual = boxRecord();
   const recordOf = (hasGrown) => ({
     ...usual,
@@ -49,7 +49,6 @@ test("a small site has a format that earlier releases refuse, and a spare record
   writeFileSync(join(directory, "atoll-box.json"), "");
   expect(readBoxFile(directory)).toMatchObject({ format: 4, record: recordOf(false) });
   writeBoxFile(directory, boxOptions(), recordOf(true));
-  expect(readBoxFile(directory).format).toBe(1);
   expect(readdirSync(directory)).toEqual(["atoll-box.json"]);
 });
 
@@ -89,7 +88,7 @@ test.each([
   expect(matchFolder(directory, boxOptions(...words.split(" ")))).toContain(reason);
 });
 
-test("a reshaped box starts with its old options, and has a record that earlier releases refuse", () => {
+test("a reshaped box starts with its old options", () => {
   const first = boxRecord({ shards: 1 });
   const reshaping = {
     version: 1,
@@ -102,7 +101,6 @@ test("a reshaped box starts with its old options, and has a record that earlier 
   const record = { ...first, site: { ...first.site, reshaping } };
   const directory = member(record);
   expect(matchFolder(directory, boxOptions("--shards", "3"))).toEqual(record);
-  expect(readBoxFile(directory).format).toBe(4);
 });
 
 test("a damaged record is not used, and one of a later version stops the start", () => {
@@ -120,13 +118,15 @@ test("a damaged record is not used, and one of a later version stops the start",
   expect(matchFolder(directory, boxOptions())).toContain("from a later version");
 });
 
-test("only an encrypted site takes --require-tls, and has a record that earlier releases refuse", () => {
+test("the unencrypted site of release 0.1.0 is encrypted, in a format that only 0.5.0 and later read", () => {
   const directory = member();
+  const path = join(directory, "atoll-box.json");
+  const { checksum: _, record, ...content } = JSON.parse(readFileSync(path, "utf8"));
+  const site = { ...record.site, isEncrypted: undefined };
+  writeFileSync(path, JSON.stringify({ ...content, format: 1, record: { ...record, site } }));
   const options = boxOptions("--require-tls");
-  expect(matchFolder(directory, options)).toContain("would shut out boxes");
-  const record = { ...boxRecord(), site: { ...boxRecord().site, isEncrypted: true } };
-  writeBoxFile(directory, options, record);
-  expect([matchFolder(directory, options), readBoxFile(directory).format]).toEqual([record, 2]);
+  writeBoxFile(directory, options, matchFolder(directory, options));
+  expect(JSON.parse(readFileSync(path, "utf8"))).toMatchObject({ format: 4, record: boxRecord() });
 });
 
 test("beside a damaged record, the nodes must name one site, and match the options", () => {
@@ -210,13 +210,13 @@ test("commands use the service's directory only if it has a box and there is no 
   expect(defaultDirectory(missing, newFolder())).toBe(missing);
 });
 
-test("only a durable site takes --durable, and has a record that earlier releases refuse", () => {
+test("only a durable site takes --durable", () => {
   const options = boxOptions("--durable");
   const plain = boxRecord({ shards: 1 });
   expect(matchFolder(member(plain), options)).toContain("atoll durable");
   const record = { ...plain, site: { ...plain.site, isDurable: true } };
   const directory = member(record);
-  expect([matchFolder(directory, options), readBoxFile(directory).format]).toEqual([record, 3]);
+  expect(matchFolder(directory, options)).toEqual(record);
 });
 
 test("a refusal advises no command that this box's site would refuse", () => {

@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { atollVersion } from "../../../src/base/version.ts";
 import { serveControl } from "../../../src/box/control-socket.ts";
 import { healthProblem } from "../../../src/box/health.ts";
 
@@ -16,7 +17,7 @@ test.each([
 ])("the health of a box that %s", async (_, state, problem) => {
   const directory = mkdtempSync(join(tmpdir(), "atoll-health-"));
   const close = await serveControl(directory, async () => ({
-    state: { phase: "running", ...state },
+    state: { version: atollVersion, phase: "running", ...state },
   }));
   const running = await healthProblem(directory);
   close();

@@ -185,7 +185,5 @@ test.each([
     const text = readFileSync(join(place.directory, "redis.conf"), "utf8");
     const [overridable] = text.split("include ../site.conf");
     expect(overridable.match(/(?<=^aof-preallocate ).*/gm) ?? []).toEqual(values);
-    // This makes release 0.4.0 drop the lines, which it could not read.
-    expect(text).toMatch(/^# Set for the whole box:.* aof-preallocate/m);
   },
 );

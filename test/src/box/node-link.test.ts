@@ -13,7 +13,9 @@ const job = (state: string): Reply =>
 
 function poll(fields: Record<string, string | number>, states: string[] = []) {
   const all = { master_host: "10.0.0.2", master_port: 7000, master_link_status: "up", ...fields };
-  const info = Object.entries(all).map(([name, value]) => `${name}:${value}\r\n`);
+  const info = Object.entries({ ...all, cluster_site_voters: 3 }).map(
+    ([name, value]) => `${name}:${value}\r\n`,
+  );
   return ownNodeOf(7001, info.join(""), nodes, list(states.map(job)));
 }
 
@@ -66,9 +68,12 @@ test.each([
   link.close();
 });
 
+function warningOf(fields: string) {
+  return ownNodeOf(1, `${fields}\r\ncluster_site_voters:3\r\n`, "", { items: [] }).warning;
+}
+
 test("a node warns at maxclients, which the bus's links count against, and without its secret file", () => {
-  const warning = (text) =>
-    ownNodeOf(1, `${text.replaceAll(" ", "\r\n")}\r\n`, "", { items: [] }).warning;
+  const warning = (text) => warningOf(text.replaceAll(" ", "\r\n"));
   expect(warning("connected_clients:9 cluster_connections:10 maxclients:20")).toBeUndefined();
   expect(warning("connected_clients:10 cluster_connections:10 maxclients:20")).toContain(
     "maxclients",
@@ -77,8 +82,7 @@ test("a node warns at maxclients, which the bus's links count against, and witho
 });
 
 test("of the nodes with an unfinished restore, the primary warns", () => {
-  const warning = (role) =>
-    ownNodeOf(1, `role:${role}\r\nrestore_is_unfinished:1\r\n`, "", { items: [] }).warning;
+  const warning = (role) => warningOf(`role:${role}\r\nrestore_is_unfinished:1`);
   expect(warning("master")).toContain("unfinished restore");
   expect(warning("slave")).toBeUndefined();
 });
@@ -87,5 +91,5 @@ test.each([
   ["aof_rewrite_missing_bytes:5", "no room on its disk"],
   ["role:master\r\nfiles_may_lack_writes:1", "is waiting for a node with more complete data"],
 ])("%j is a warning", (fields, text) => {
-  expect(ownNodeOf(1, `${fields}\r\n`, "", { items: [] }).warning).toContain(text);
+  expect(warningOf(fields)).toContain(text);
 });

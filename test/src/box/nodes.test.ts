@@ -1,6 +1,8 @@
 import { expect, spyOn, test } from "bun:test";
+import { atollVersion, previousRelease } from "../../../src/base/version.ts";
 import { DiskWatch } from "../../../src/box/disk.ts";
 import { BoxNodes } from "../../../src/box/nodes.ts";
+import { defaultText } from "../../../src/config/directives.ts";
 import { Secret } from "../../../src/secret/secret.ts";
 import { freePorts } from "../../support/run/ports.ts";
 import { until } from "../../support/servers/server.ts";
@@ -81,4 +83,33 @@ test("the disk is suspected once when a running node stops answering", async () 
     await nodes.poll();
   }
   expect(trouble.mock.calls.map(([, isSuspect]) => isSuspect)).toEqual([false, false, true, false]);
+});
+
+test.each([
+  [atollVersion, false],
+  [previousRelease, true],
+])("whether an adopted node of release %s is restarted", async (release, isRestarted) => {
+  const options = boxOptions("--port", String(freePorts(1)), "--bind", "127.0.0.1");
+  const nodes = new BoxNodes(options, newFolder(), {
+    serverCommand: () => ["sh", "-c", "exec sleep 600"],
+    secrets: () => [new Secret("a secret")],
+    print() {},
+    onNews() {},
+  });
+  await using _ = { [Symbol.asyncDispose]: () => nodes.stop() };
+  nodes.follow({ ...boxRecord(), nodeCount: 1 });
+  await until(() => nodes.running.length === 1);
+  nodes["adopted"].set(nodes.running[0], "unchecked");
+  using terminate = spyOn(nodes.running[0], "terminate").mockReturnValue(undefined);
+  const link = nodes.linkOf(options.port);
+  link.poll = async () => ({ port: options.port, site: {} });
+  link.call = async (_command, _word, ...names) => ({
+    text: `atoll_version:${release}\r\n`,
+    items: names.flatMap((name) => [{ text: name }, { text: defaultText(name) }]),
+  });
+  const [node] = (await nodes.poll()).nodes;
+  expect([terminate.mock.calls.length > 0, node.causes?.[0].code === "node-outdated"]).toEqual([
+    isRestarted,
+    isRestarted,
+  ]);
 });

@@ -14,7 +14,7 @@ const job = (name: string, state: string, message = ""): Reply =>
 
 function node(role: string, slots = "", more: Partial<OwnNode> = {}): OwnNode {
   const line = `a :1@2 myself,${role} 0 0 1 connected ${slots}\nb :3@4 master - 0 0 2 connected\nc :5@6 master - 0 0 3 connected`;
-  return { ...ownNodeOf(1, "", line, list([])), ...more };
+  return { ...ownNodeOf(1, "cluster_site_voters:3\r\n", line, list([])), ...more };
 }
 
 const empty = node("master -");

@@ -6,20 +6,16 @@ import { reportsOf, usual } from "../keeper/sites.ts";
 
 const nodesOf = (text) => reportsOf({ ...usual, a: text })[0].nodes;
 
-test("a node is told each change at once, and one of the first release only what it understands", () => {
+test("a node is told each change at once, and only once", () => {
   const calls = [];
   const link = { call: async (...words) => calls.push(words.slice(2).join(" ")) };
-  const [old] = nodesOf("X z");
+  const [node] = nodesOf("X z");
   const instructions = { health: { level: "at-risk", causes: [], reason: "x" }, isUnfit: false };
   const teller = new Teller();
   for (const text of ["one", "one", "two"])
-    teller.tell(link, old, { state: "idle", text }, instructions);
-  teller.tell(link, { ...old, site: {} }, { state: "idle", text: "three" }, instructions);
-  expect(calls).toEqual([
-    "waiting one",
-    "waiting two",
-    "idle three level at-risk reason x causes [] isUnfit false",
-  ]);
+    teller.tell(link, node, { state: "idle", text }, instructions);
+  const words = "level at-risk reason x causes [] isUnfit false";
+  expect(calls).toEqual([`idle one ${words}`, `idle two ${words}`]);
 });
 
 test("the usual number of nodes follows a site that has shrunk, but not one whose boxes are still arriving", () => {

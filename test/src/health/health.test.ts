@@ -5,14 +5,8 @@ import * as fc from "fast-check";
 import { reportSchema } from "../../../src/box/peers/schema.ts";
 import { silences } from "../../../src/health/box-phrases.ts";
 import { causeText, groupOf, usualCause } from "../../../src/health/cause.ts";
-import { causesIn, failureIn, withCauses } from "../../../src/health/earlier-site.ts";
-import {
-  adviceLines,
-  advisesRecovery,
-  healthFrom,
-  withoutRecovery,
-} from "../../../src/health/site.ts";
-import { causesMax, decodeCauses, encodeCauses } from "../../../src/health/wire.ts";
+import { adviceLines, advisesRecovery } from "../../../src/health/site.ts";
+import { causesMax, decodeCauses, encodeCauses, withCauses } from "../../../src/health/wire.ts";
 import { healthOf } from "../../../src/keeper/health.ts";
 import { Survey } from "../../../src/keeper/survey.ts";
 import { instructionsOfWords, wordsOfInstructions } from "../../../src/resp/site-instructions.ts";
@@ -27,6 +21,7 @@ const stalled = {
   memberIds: [],
   currentIds: ["a1"],
   waitUs: 0,
+  hasFreshReads: true,
   trouble: "",
   causes: [late],
 };
@@ -60,7 +55,7 @@ const troubles = [
     "clients-full",
     "clients-full",
     usual,
-    onNode({ warning: "has reached maxclients, and refuses new clients" }),
+    onNode({ causes: [usualCause("clients-full", { subject: "", name: "maxclients" })] }),
   ],
   ["writes-stalled", "durable-stalled", usual, onNode({ durable: stalled })],
   ["replica-behind", "few-copies", { ...usual, c: "Z y?" }, {}],
@@ -92,7 +87,7 @@ test.each(troubles)("%s reaches the centre as %s", (code, group, boxes, details)
   expect(causes.map(groupOf)).not.toContain("backup");
 });
 
-test("no name of a box changes a cause, whether it is sent or read from an earlier release's sentence", async () => {
+test("no name of a box changes a cause", async () => {
   const word = fc.oneof(
     fc.constantFrom(
       ..."backup disk clock maxmemory node the this without no {subject} $& %3A küche".split(" "),
@@ -105,62 +100,11 @@ test("no name of a box changes a cause, whether it is sent or read from an earli
     fc.tuple(names, fc.constantFrom(...troubles)),
     ([name, [, , boxes, details]]) => {
       const expected = codesOf(verdictWith("c", boxes, details).causes);
-      const { causes, reason } = verdictWith(name, boxes, details);
+      const { causes } = verdictWith(name, boxes, details);
       expect(codesOf(causes)).toEqual(expected);
       expect(causeText(causes[0])).toContain(name);
-      expect(codesOf(causesIn(reason))).toEqual(expected);
     },
   );
-});
-
-test.each([
-  [
-    "b refuses the connection; c cannot be reached; this box takes no writes without the majority; start the other boxes, or repair the network. If that is not possible, run atoll recover",
-    "box-silent b, box-silent c, box-minority ",
-  ],
-  [
-    "the slots [0-5460] have no primary; a:7001 will take over if it is a current copy",
-    "electing a:7001",
-  ],
-  [
-    "the slots [0-9],[20-29] have no primary, and a:7001 was not elected; the missing primary may have newer data: bring it back, or give that data up with atoll recover",
-    "not-elected a:7001",
-  ],
-  [
-    "no answering node has a copy of 12 slots; if the missing box is lost for good, atoll recover brings those slots back empty",
-    "no-copy ",
-  ],
-  [
-    "1 of 3 nodes are up with their data, and 2 are needed. If the others are lost for good, atoll recover (CLUSTER FAILOVER LOSE-DATA on [::1]:7000) continues with two new nodes, and may lose confirmed writes",
-    "durable-minority [::1]:7000",
-  ],
-  ["b:7000 is full, and refuses writes; delete keys, or raise maxmemory", "refuses-memory b:7000"],
-  [
-    "b has a failing disk (EIO); the backup is overdue; and 2 more",
-    "disk-failing b, backup-overdue ",
-  ],
-  [
-    "a:7000 confirms no writes: the primary cannot write its files",
-    "writes-stalled a:7000, durable-disk ",
-  ],
-  [
-    "12 slots have no primary; a:7000 reports: the nodes are electing a leader",
-    "durable-headless , durable-electing ",
-  ],
-  ["b cannot write the files of node 7000", "disk-failing b"],
-  ["b is haunted", "unknown-cause "],
-])("release 0.4.0 says: %s", (reason, expected) => {
-  const { health } = instructionsOfWords(["level", "down", "reason", reason]);
-  expect(health.causes.map(({ code, subject }) => `${code} ${subject}`).join(", ")).toBe(expected);
-  expect(advisesRecovery(health.causes)).toBe(reason.includes("atoll recover"));
-  expect(healthFrom("down", health.causes.map(withoutRecovery)).reason).not.toContain(
-    "atoll recover",
-  );
-});
-
-test("the error of a backup is found in the note of an earlier release", () => {
-  expect(failureIn("a is uploading; b has failed: no room")).toBe("no room");
-  expect(failureIn("a is uploading")).toBeUndefined();
 });
 
 test("advice that the reason leaves out gets a line of its own", () => {
@@ -188,7 +132,7 @@ test("the encoding is safe in INFO, is bounded, and skips what a later release h
   for (const word of ["", "%", "{}", "null"]) expect(decodeCauses(word)).toBeUndefined();
 });
 
-test("a verdict with only unknown causes is read from its sentence, and gets the advice that this leaves out", () => {
+test("a verdict with only unknown causes quotes its sentence", () => {
   const later = [{ code: "later", subject: "", values: {}, remedies: [] }];
   const { causes, notes } = withCauses({
     level: "at-risk",
@@ -196,7 +140,8 @@ test("a verdict with only unknown causes is read from its sentence, and gets the
     causes: later,
     notes: later,
   });
-  expect([adviceLines(causes), notes]).toEqual([["b has a full disk: free some space there"], []]);
+  expect(causes).toMatchObject([{ code: "unknown-cause" }]);
+  expect([causeText(causes[0]), notes]).toEqual(["b has a full disk", []]);
 });
 
 test("a box that is shut out by its secret advises no recovery", () => {

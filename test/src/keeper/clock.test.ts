@@ -9,7 +9,7 @@ const ahead = right + year;
 const behind = right - hour;
 const unset = 9000;
 
-/** Each other box is its clock, or its clock and the time that it keeps; "off"; "late" without a clock; or "old" for release 0.1.0. */
+/** Each other box is its clock, or its clock and the time that it keeps; "off"; or "late" without a clock. */
 function compare(clock, own, ...others) {
   const boxes = { ...usual };
   const details = {};
@@ -17,8 +17,7 @@ function compare(clock, own, ...others) {
     const id = "bc"[i];
     const [wallMs, siteMs] = [other].flat();
     if (other === "off") boxes[id] = `silent ${boxes[id]}`;
-    else if (other === "late") details[id] = { release: "0.2.0" };
-    else if (other !== "old") details[id] = { clock: { wallMs, siteMs } };
+    else if (other !== "late") details[id] = { clock: { wallMs, siteMs } };
   }
   clock.setWall(own);
   clock.compare(surveyOf(boxes, { boxes: details }), 0);
@@ -43,7 +42,6 @@ test.each([
   ["the others' clocks are not read yet", [ahead, "late", "late"], undefined, undefined],
   ["two are in 1970", [unset, unset, right], right, notSet],
   ["all are in 1970", [unset, unset + 500, unset + 20_000], unset, notSet],
-  ["the others show no clock", [right, "old", "old"], right, undefined],
 ])("at the start: %s", (_, clocks, time, trouble) => {
   expect(compare(new SiteClock(), ...clocks)).toEqual([time, trouble]);
 });

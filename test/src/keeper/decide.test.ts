@@ -123,12 +123,10 @@ describe("replicas and primaries", () => {
     expect(next({ ...usual, a: "X z W=0", b: "Y x w" })).toBe("empty the spare replica b:7002");
   });
 
+  const tiny = { site: { configuredBytes: megabyte } };
   test.each([
     ["free memory", { boxes: { b: { freeBytes: 150 * megabyte }, c: { freeBytes: 0 } } }],
-    [
-      "limit",
-      { nodes: { "b:7001": { limitBytes: megabyte }, "c:7000": { limitBytes: megabyte } } },
-    ],
+    ["maxmemory", { nodes: { "b:7001": tiny, "c:7000": tiny } }],
   ])("a replica must fit into a box's %s", (_, details) => {
     expect(next({ ...usual, b: "Y -" }, details)).toBe(
       "no box has enough memory for a replica of a:7000",

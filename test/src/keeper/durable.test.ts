@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { usualCause } from "../../../src/health/cause.ts";
 import { dismissal } from "../../../src/keeper/dismissal.ts";
 import { mayTellMode, switchProblem } from "../../../src/keeper/durable.ts";
 import { searchSite } from "../../../src/keeper/founding.ts";
@@ -13,7 +14,7 @@ const site = { shape: { shards: 1 }, isDurable: true };
 const stalled = {
   state: "refusing",
   currentIds: [],
-  trouble: "the last writes are not on enough disks",
+  causes: [usualCause("durable-late", { nodes: "b" })],
 };
 const tight = { memberIds: [...ids, "lost"] };
 
@@ -45,20 +46,13 @@ test.each([
   expect(searchSite(emptyReport("d", own), answersOf(three, { site })).text).toContain(text);
 });
 
-const able = { wantsDurable: false, nodeCountMax: 10 };
-const ready = {
-  site,
-  boxes: { a: able, b: able, c: able },
-  nodes: { all: { mayBeDurable: true } },
-};
+const ready = { site };
 test.each([
   ["granted", {}, {}],
   ["--shards 1. Run atoll reshape --shards 1 --replicas 2 first", {}, { site: {} }],
   ["a witness", { c: "- witness" }, {}],
   ["c does not answer", { c: "x silent" }, {}],
-  ["c runs a release", {}, { boxes: { a: able, b: able } }],
-  ["a:7000 runs a release", {}, { nodes: {} }],
-  ["b has appendonly no", {}, { nodes: { ...ready.nodes, "b:7000": { lacksLog: true } } }],
+  ["b has appendonly no", {}, { nodes: { "b:7000": { lacksLog: true } } }],
   ["two current replicas", { c: "x?" }, {}],
 ])("the switch: %s", (text, boxes, details) => {
   expect(
@@ -67,9 +61,7 @@ test.each([
 });
 
 test("a reshaped site is switched only while it has at most four boxes", () => {
-  const boxes = { ...ready.boxes, d: able, e: able };
-  const problem = (more, site) =>
-    switchProblem(surveyOf({ ...three, ...more }, { ...ready, boxes, site }));
+  const problem = (more, site) => switchProblem(surveyOf({ ...three, ...more }, { site }));
   const reshaped = { ...site, reshaping: { stage: "done", voterlessIds: [] } };
   const five = { d: "-", e: "-" };
   expect(problem(five, reshaped)).toContain("at most 4 boxes");

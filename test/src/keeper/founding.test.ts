@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { silences } from "../../../src/health/box-phrases.ts";
 import { Founding, searchSite } from "../../../src/keeper/founding.ts";
 import { boxesMax, membersMax } from "../../../src/keeper/limits.ts";
 import type { BoxReport } from "../../../src/keeper/report.ts";
@@ -20,6 +21,9 @@ test("all boxes of the list found the site when all propose it", () => {
     kind: "found",
     site: {
       id: "d",
+      isEncrypted: true,
+      sharesUsers: true,
+      backsUpConfiguration: true,
       preallocates: true,
       shape: {},
       seats,
@@ -132,27 +136,31 @@ test.each([
   expect(search({ c: { site: siteOf(usual, { members }) } })).toEqual({ kind: "wait", text });
 });
 
-test("a site gets more databases if a founder wants them, and none is of an earlier release", () => {
-  const siteWith = (...wishes: (number | undefined)[]) => {
+test("a site gets more databases if a founder wants them", () => {
+  const siteWith = (...wishes: number[]) => {
     const [a, b, c] = wishes.map((databases) => ({ databases }));
     return search({ a, b, c }).site;
   };
-  const sites = [siteWith(1, 16, 16), siteWith(16, 16, undefined), siteWith(1, 1, 1)];
-  expect(sites.map(({ databases }) => databases)).toEqual([16, undefined, undefined]);
-  // A box of an earlier release passes the site on without the number.
+  const sites = [siteWith(1, 16, 16), siteWith(1, 1, 1)];
+  expect(sites.map(({ databases }) => databases)).toEqual([16, undefined]);
   const [whole, dropped] = sites;
   expect([mergeSites(whole, dropped), mergeSites(dropped, whole)]).toEqual([whole, whole]);
 });
 
-test("only founders turn on reserved space, and an older box that drops the field does not turn it off", () => {
+test("a box that joins does not turn on reserved space, and no merge turns it off", () => {
   const old = siteOf(usual);
-  const answers = [answer(emptyReport("b", { site: old }))];
-  const join = (proposal) => searchSite(emptyReport("e", { proposal }), answers).site;
-  const founded = join(old.id);
-  for (const site of [founded, mergeSites(old, founded), mergeSites(founded, old)])
+  const joined = searchSite(emptyReport("e"), [answer(emptyReport("b", { site: old }))]).site;
+  expect(joined.preallocates).toBeUndefined();
+  const founded = { ...old, preallocates: true };
+  for (const site of [mergeSites(old, founded), mergeSites(founded, old)])
     expect(site.preallocates).toBe(true);
-  for (const site of [join(undefined), join("0"), mergeSites(old, old)])
-    expect(site.preallocates).toBeUndefined();
+});
+
+test("a box that lists one of an older release says what to do", () => {
+  const older = { contact: "a:7000", silence: silences.olderRelease };
+  expect(searchSite(emptyReport("b"), [older]).text).toEndWith(
+    `a ${silences.olderRelease}; stop all boxes that have the older release, and start them with the newer one`,
+  );
 });
 
 test("a box that lists only a silent box asks for a running one", () => {

@@ -2,12 +2,12 @@ import { describe, expect, test } from "bun:test";
 import { Keeper } from "../../../src/keeper/core.ts";
 import type { KeeperEffect } from "../../../src/keeper/effects.ts";
 import type { Answer, Observation } from "../../../src/keeper/report.ts";
-import { noConfig } from "../../../src/keeper/shared-state.ts";
 import {
   answer,
   answersOf,
   type Boxes,
   type Details,
+  derivedSettings,
   emptyReport,
   member,
   reportsOf,
@@ -17,6 +17,7 @@ import {
 } from "./sites.ts";
 
 const settings = {
+  ...derivedSettings,
   list: ["a:7000", "b:7000", "c:7000"],
   port: 7000,
   isWitness: false,
@@ -120,7 +121,11 @@ describe("a box without a site", () => {
 
   test("joins under its address only when a silent entry has had time to be its own", () => {
     const keeper = new Keeper(settings, id, undefined);
-    const answers = [silent("a"), answer(emptyReport("b", { site: siteOf(usual) })), silent("c")];
+    const answers = [
+      silent("a"),
+      answer(emptyReport("b", { site: siteOf({ b: "" }) })),
+      silent("c"),
+    ];
     expect(keeper.round(answers, 100)).toEqual([]);
     expect(keeper.round(answers, 5100)[1]).toEqual({ kind: "log", text: "Joined the site site." });
     expect(keeper.report().name).toBe("10.0.0.1:7000");
@@ -133,7 +138,8 @@ describe("the record", () => {
     expect(bench.turn()).toEqual([]);
     expect(bench.outlook).toBe("healthy: nothing to do");
     bench.boxes = { ...usual, d: "silent -" };
-    expect(bench.round()).toMatchObject([{ kind: "save", record: { site: siteOf(bench.boxes) } }]);
+    const members = [..."abcd"].map((id) => ({ id }));
+    expect(bench.round()).toMatchObject([{ kind: "save", record: { site: { members } } }]);
     expect(bench.outlook).toBe("waiting: 3 of 4 boxes; d does not answer");
     expect(bench.keeper.contacts()).toContain("d:7000");
     expect(bench.keeper.lines().map(({ name, isOwn, silence }) => [name, isOwn, silence])).toEqual([
@@ -440,27 +446,9 @@ test("a box with a bad disk changes nothing that it would have to save", () => {
   expect(bench.round()[0].record.site.members[0].voterId).toBe("X");
 });
 
-describe("encryption and the shared configuration", () => {
-  const shared = { promised: noConfig.promised, version: noConfig.version };
-  const site = { hasVote: true, voterCount: 3, currentIds: [], hasTls: true };
-  const nodes = Object.fromEntries(
-    [..."abc"].flatMap((box) => [7000, 7001].map((port) => [`${box}:${port}`, { site }])),
-  );
-  const boxes = { b: { shared }, c: { shared } };
-
-  test.each([
-    ["all have TLS", usual, { boxes, nodes }, true],
-    ["a box lacks it", usual, { boxes: { b: { shared } }, nodes }, undefined],
-    ["a node lacks it", usual, { boxes, nodes: { ...nodes, "c:7001": {} } }, undefined],
-    ["a box is silent", { ...usual, c: "Z y silent" }, { boxes, nodes }, undefined],
-  ])("the switch when %s", (_, layout, details, isEncrypted) => {
-    const { keeper } = new Bench(layout, details);
-    expect(keeper.instructions(0).isEncrypted).toBe(isEncrypted);
-    expect("id" in keeper.edit(() => "", 0)).toBe(isEncrypted === true);
-  });
-
+describe("the shared configuration", () => {
   test.each([false, true])("a box whose disk refuses the text does not count: %p", (isUnsaved) => {
-    const bench = new Bench({ ...usual, c: "Z y silent" }, { site: { isEncrypted: true } });
+    const bench = new Bench({ ...usual, c: "Z y silent" });
     bench.keeper.edit(() => "hz 20", 0);
     const effects = Array.from({ length: 9 }, () => {
       bench.details.boxes = { b: { shared: { ...bench.keeper.report().shared, isUnsaved } } };
@@ -469,12 +457,6 @@ describe("encryption and the shared configuration", () => {
     const problem = isUnsaved ? expect.stringContaining("Nothing has changed") : undefined;
     expect(effects.flat().filter(({ kind }) => kind === "edited")).toMatchObject([{ problem }]);
   });
-});
-
-test("a durable site hides from a new box of an earlier release", () => {
-  const { keeper } = new Bench({ a: "X", b: "x", c: "x" }, { site: { isDurable: true } });
-  const shown = (more) => keeper.onCall(emptyReport("d", more), "10.0.0.4", 0).site?.id;
-  expect([shown({}), shown({ wantsDurable: false })]).toEqual([undefined, "site"]);
 });
 
 test("writes change the report of a healthy site only by much memory", () => {

@@ -61,14 +61,6 @@ describe("the limit of a shard", () => {
     expect(limits(survey)).toEqual(expected);
     expect(planMemory(survey).followsData).toBe(false);
   });
-
-  test("follows the limit that a box of an earlier release has given itself", () => {
-    const boxes = { c: { memory: undefined } };
-    const nodes = { "c:7000": { limitBytes: 200 * megabyte } };
-    expect(limits(sized(oneShard, { boxes, nodes }))).toEqual(["X 200 c"]);
-    // The limit of such a replica rises with its data.
-    expect(limits(sized(oneShard, { boxes, nodes, used: 200 }))).toEqual(["X 198 c"]);
-  });
 });
 
 describe("a box that is too small", () => {

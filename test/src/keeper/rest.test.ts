@@ -90,8 +90,8 @@ test("a rest lasts 45 seconds, and one round that finds nothing new begins the n
 });
 
 test.each([
-  ["a box of an earlier release", { others: { hasHeartbeats: undefined } }],
-  ["a node of an earlier release", { observation: { changeCount: undefined } }],
+  ["a box without heartbeats", { others: { hasHeartbeats: false } }],
+  ["a node without heartbeats", { observation: { changeCount: undefined } }],
   ["a box with another verdict", { others: { level: "at-risk" } }],
   ["an answer without a clock", { others: { clock: undefined } }],
   ["a bad disk", { observation: { diskTrouble: "has a full disk" } }],

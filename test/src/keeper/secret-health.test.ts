@@ -4,7 +4,7 @@ import { healthOf } from "../../../src/keeper/health.ts";
 import { Secret } from "../../../src/secret/secret.ts";
 import { surveyOf } from "./sites.ts";
 
-/** Each word is the secret file of a box, with a letter for each secret. "?" is a box of release 0.4.0. */
+/** Each word is the secret file of a box, with a letter for each secret. The node of "?" has not sent its digest yet. */
 function healthWith(files: string[]) {
   const nodes = files.map((file, at) => {
     const secrets = [...file].map((letter) => new Secret(letter));
@@ -51,11 +51,4 @@ test("a digest has 16 bits for each secret, and differs between sites", () => {
   );
   expect(one).toMatch(/^[0-9a-f]{4},[0-9a-f]{4}$/);
   expect(one).not.toBe(other);
-});
-
-test("during a change, a box that does not report its secrets is a risk", () => {
-  expect(healthWith(["on", "on", "?"])).toMatchObject({
-    level: "at-risk",
-    causes: [{ code: "secret-unknown", subject: "c" }],
-  });
 });

@@ -10,14 +10,27 @@
  * The words "silent", "leaving", "witness" and "restart" describe the box. A box "b2" has come to the place of "b" with
  * an empty disk. The first box is the one that looks.
  */
+import { votesByRole } from "../../../src/base/redis/votes.ts";
+import { atollVersion } from "../../../src/base/version.ts";
 import { decide } from "../../../src/keeper/decide.ts";
+import { nodesPerBoxMax } from "../../../src/keeper/limits.ts";
 import type { Answer, BoxReport, NodeReport } from "../../../src/keeper/report.ts";
+import { noConfig } from "../../../src/keeper/shared-state.ts";
 import type { Member, Site } from "../../../src/keeper/site.ts";
 import { Survey } from "../../../src/keeper/survey.ts";
 import type { NodeLine } from "../../../src/resp/node-lines.ts";
 
 export const megabyte = 2 ** 20;
 export const usual = { a: "X z", b: "Y x", c: "Z y" };
+
+/** The keeper's settings that a box works out at its start. */
+export const derivedSettings = {
+  databases: 1,
+  hasOwnPassword: false,
+  ownSettings: [],
+  nodeCountMax: nodesPerBoxMax,
+  release: `${atollVersion}, commit 1a2b3c4d`,
+};
 
 export type Boxes = Record<string, string>;
 
@@ -49,7 +62,8 @@ export function siteOf(boxes: Boxes, changes: Partial<Site> = {}): Site {
     })
     .sort((left, right) => (left.id < right.id ? -1 : 1));
   const seats = members.slice(0, 3).map(({ name, isWitness }) => ({ name, isWitness }));
-  return { id: "site", shape: {}, seats, members, wasWhole: true, abandoned: [], ...changes };
+  const usual = { id: "site", shape: {}, isEncrypted: true, wasWhole: true, abandoned: [] };
+  return { ...usual, seats, members, ...changes };
 }
 
 function slotsOf(boxes: Boxes): Map<string, NodeReport["slots"]> {
@@ -81,6 +95,14 @@ export function emptyReport(id: string, changes: Partial<BoxReport> = {}): BoxRe
     isWitness: false,
     list: ["a:7000", "b:7000", "c:7000"],
     shape: {},
+    ...derivedSettings,
+    wantsDurable: false,
+    applicants: [],
+    shared: { promised: noConfig.promised, version: noConfig.version },
+    level: "healthy",
+    nodeTimeoutMs: 5000,
+    sentinelName: "",
+    hasHeartbeats: false,
     nodes: [],
     absent: [],
     freeBytes: 4096 * megabyte,
@@ -90,13 +112,33 @@ export function emptyReport(id: string, changes: Partial<BoxReport> = {}): BoxRe
   };
 }
 
+/** The nodes vote by their roles, and each primary counts its synchronized replicas as current. */
+function factsOf(boxes: Boxes, boxId: string, word: string): NodeReport["site"] {
+  const owners = [...slotsOf(boxes)].filter(([, slots]) => slots.length > 0).map(([id]) => id);
+  const isReplica = /^[a-z]/.test(word);
+  const role = boxes[boxId].includes("witness") ? "witness" : isReplica ? "replica" : "primary";
+  const currentIds = Object.entries(boxes).flatMap(([id, text]) =>
+    nodeWords(text).flatMap((each, i) => (each[0] === word[0].toLowerCase() ? `${id}${i}` : [])),
+  );
+  return {
+    hasVote: votesByRole(role, isReplica || owners.includes(word[0]), owners.length === 1),
+    voterCount: 0,
+    keepsVoters: false,
+    currentIds,
+  };
+}
+
+function nodeWords(text: string): string[] {
+  return text.split(" ").filter((word) => !boxWords.includes(word));
+}
+
 /** Returns the reports of all boxes, also of the silent ones. */
 export function reportsOf(boxes: Boxes, details: Details = {}): BoxReport[] {
   const site = siteOf(boxes, details.site);
   const owned = slotsOf(boxes);
   const ownerIds = [...owned].flatMap(([id, slots]) => (slots.length > 0 ? id : []));
   return Object.entries(boxes).map(([id, text]) => {
-    const words = text.split(" ").filter((word) => !boxWords.includes(word));
+    const words = nodeWords(text);
     const absent = words.flatMap((word, i) =>
       reasons.filter((reason) => reason === word).map((reason) => ({ port: 7000 + i, reason })),
     );
@@ -124,7 +166,8 @@ export function reportsOf(boxes: Boxes, details: Details = {}): BoxReport[] {
         unowned: [],
         layout: 1,
       };
-      return [{ ...node, ...details.nodes?.["all"], ...details.nodes?.[`${id}:${port}`] }];
+      const changes = { ...details.nodes?.["all"], ...details.nodes?.[`${id}:${port}`] };
+      return [{ ...node, ...changes, site: { ...factsOf(boxes, id, word), ...changes.site } }];
     });
     const flags = { isWitness: text.includes("witness"), wantsRestart: text.includes("restart") };
     return emptyReport(id, { site, nodes, absent, ownerIds, ...flags, ...details.boxes?.[id] });

@@ -25,8 +25,7 @@ test("a new box gets its vote with its first node, and then takes that of its pr
 test.each([
   ["during the founding", three, { site: { wasWhole: false } }],
   ["with one shard", three, { site: { shape: { shards: 1 } } }],
-  ["while a member is of the first release", { ...three, c: undefined }, {}],
-  ["while a node is", three, { nodes: { all: facts, "b:7001": { site: undefined } } }],
+  ["while a member has not recorded its voter", { ...three, c: undefined }, {}],
 ])("the nodes vote as in any cluster %s", (_, ids, details) => {
   expect(voters(ids, details)).toBeUndefined();
 });

@@ -32,6 +32,6 @@ test("--secret-file names what to do with a server that has no TLS", async () =>
   using server = Bun.listen({ hostname: host, port: 0, socket });
   for (const line of [`cli -p ${server.port} ping`, `backup ${host}:${server.port} target`])
     expect(await rig.run(line.replace(" ", " --secret-file site.key "))).toContain(
-      "as in release 0.1.0",
+      "a different secret, or no TLS",
     );
 });

@@ -22,7 +22,9 @@ test("the fields are read as they were written, and other servers have none", ()
 
 test("a box warns of damage until it is repaired, and of an overdue check", () => {
   const warning = (change) =>
-    ownNodeOf(1, infoOf({ ...repaired, ...change }), "", { items: [] }).warning;
+    ownNodeOf(1, `cluster_site_voters:3\r\n${infoOf({ ...repaired, ...change })}`, "", {
+      items: [],
+    }).warning;
   expect(warning({})).toBeUndefined();
   expect(warning({ damagedFiles: 1 })).toContain("not repaired yet");
   expect(warning({ isOverdue: true })).toContain("two weeks");

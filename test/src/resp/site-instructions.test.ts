@@ -39,7 +39,7 @@ test.each(["level fine", "bootMs soon", "shares 0", "limitBytes -1", "ip"])(
   },
 );
 
-test("a node of the first release has no facts", () => {
+test("a node outside a site has no facts", () => {
   expect(readSiteFacts("cluster_keeper_state:healthy\r\n")).toBeUndefined();
   const info = "voters:3 has_vote:1 current_replicas:a_b refusal:disk"
     .split(" ")
@@ -47,6 +47,7 @@ test("a node of the first release has no facts", () => {
   expect(readSiteFacts(info.join(""))).toEqual({
     hasVote: true,
     voterCount: 3,
+    keepsVoters: false,
     currentIds: ["a", "b"],
     refusal: "disk",
   });

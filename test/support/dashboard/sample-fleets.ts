@@ -1,8 +1,8 @@
 /** Fleets for the dashboard's tests, without servers. The node with the number 2 has the port 7002. */
 
 import type { Fleet, FleetNode, NodeFacts } from "../../../src/deployment/fleet.ts";
-import { withCauses } from "../../../src/health/earlier-site.ts";
 import type { Health, KeeperState } from "../../../src/health/site.ts";
+import { withCauses } from "../../../src/health/wire.ts";
 
 const mebibyte = 1024 * 1024;
 

@@ -24,7 +24,12 @@ export function boxRecord(shape: Shape = {}): BoxRecord {
     state: "member" as const,
   }));
   const site = { id: "f".repeat(32), shape, seats, members, wasWhole: true, abandoned: [] };
-  return { id: members[0]!.id, site, nodeCount: 2, hasEnded: false };
+  return {
+    id: members[0]!.id,
+    site: { ...site, isEncrypted: true },
+    nodeCount: 2,
+    hasEnded: false,
+  };
 }
 
 /** Returns a function that makes empty directories. They are deleted after the file's tests. */

@@ -240,17 +240,15 @@ export interface NodeState extends NodeLine {
   readonly fullSyncs: number;
   /** "healthy: nothing to do". */
   readonly outlook: string;
-  /** The verdict on the site, with its reason. Empty for an executable that has none. */
+  /** The verdict on the site, with its reason. */
   readonly verdict: string;
   readonly isHealthy: boolean;
   /** Its position in the replication stream. */
   readonly offset: number;
 }
 
-/** Reads INFO. For an executable without a verdict, the state of the keeper counts. */
 export function saysHealthy(info: string): boolean {
-  const keeper = readKeeperInfo(info);
-  return (keeper?.health?.level ?? keeper?.state) === "healthy";
+  return readKeeperInfo(info)?.health?.level === "healthy";
 }
 
 export class BoxNode implements WrittenNode {

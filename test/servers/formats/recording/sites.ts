@@ -1,5 +1,7 @@
-/** Records the folders of the three boxes of a site, with the secret, after an orderly stop. */
+/** Records the folders of the boxes of several sites, with their secrets. */
 import { join } from "node:path";
+import { until } from "../../../support/servers/server.ts";
+import { untilAccepted } from "../../../support/site/advice.ts";
 import { ownersOf, TestSite } from "../../../support/site/site.ts";
 import { boxesOf, termOf } from "../boxes.ts";
 import { fill, fillShard } from "./data.ts";
@@ -16,6 +18,8 @@ export async function recordSites() {
   return {
     encrypted: await recordSite("encrypted", [], fillShards),
     durable: await recordSite("durable", ["--durable"], fillAroundFailover),
+    reshaped: await recordSite("reshaped", [], reshapeAndSetAside),
+    small: await recordSmallSite(),
   };
 }
 
@@ -32,8 +36,47 @@ async function recordSite(name: string, args: string[], write: (site: TestSite) 
   for (const node of site.members)
     await node.must("CONFIG", "SET", "shutdown-on-sigterm", "default");
   await Promise.all(site.boxes.map((box) => box.must("down")));
+  return { ...keepFolders(name, site), args, shared, term, boxes };
+}
+
+/** The box is killed, so its append-only file still ends in reserved space. */
+async function recordSmallSite() {
+  const site = await TestSite.create({ executable, boxes: 1, nodeTimeoutMs: "default" });
+  sites.use(site);
+  const box = site.box(0);
+  box.start();
+  await untilAccepted(box, "found");
+  const shared = await share(site);
+  await fill(box.nodes[0], "a");
+  await box.nodes[0].must("WAITAOF", 1, 0, 0);
+  const boxes = await boxesOf(site);
+  await box.kill();
+  return { ...keepFolders("small", site), args: [], shared, boxes };
+}
+
+function keepFolders(name: string, site: TestSite) {
   for (const [at, box] of site.boxes.entries()) folders[`${name}-${at}`] = box.setup.home;
-  return { port: site.port, hosts: site.boxes.map(({ host }) => host), args, shared, term, boxes };
+  return { port: site.port, hosts: site.boxes.map(({ host }) => host) };
+}
+
+/** The primary confirms a write that no replica gets, and sets it aside when it returns after a failover. */
+async function reshapeAndSetAside(site: TestSite): Promise<void> {
+  await fillShards(site);
+  await untilAccepted(site.box(0), "reshape", "--shards", "1", "--yes");
+  const { node } = ownersOf(await site.untilHealthy())[0]!;
+  await node.must("WAITAOF", 1, 2, 0);
+  const others = site.boxes.filter((box) => box !== node.box);
+  for (const box of others) box.suspend();
+  await node.mustAll([
+    ["SET", "given-up", "value"],
+    ["WAITAOF", 1, 0, 0],
+  ]);
+  await Promise.all(site.boxes.map((box) => box.kill()));
+  for (const box of others) box.start();
+  await site.untilServed();
+  node.box.start();
+  await site.untilHealthy();
+  await until(async () => (await node.box.must("status")).includes("set-aside"), site.waitMs);
 }
 
 /** Returns the shared text. */

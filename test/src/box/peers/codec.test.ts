@@ -18,7 +18,7 @@ const reports = [
   at(4.5, { freeBytes: 5 }),
 ];
 
-test("each report is plain MessagePack, as earlier releases read and write it", () => {
+test("each report is plain MessagePack, as the previous release reads and writes it", () => {
   const codec = new ReportCodec();
   for (const report of reports) {
     expect(decode(codec.encode(report))).toEqual(report);
@@ -73,7 +73,7 @@ test("a report is kept as a copy, because the link uses its buffer again", () =>
   expect(codec.decode(buffer).freeBytes).toBe(2);
 });
 
-test("a report of an earlier release, with its clock elsewhere or none, is checked only once", () => {
+test("a report with its clock elsewhere, or none, is checked only once", () => {
   const codec = new ReportCodec();
   const { clock, ...rest } = at(1.5);
   for (const report of [rest, { clock, ...rest }])

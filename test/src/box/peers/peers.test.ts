@@ -2,12 +2,15 @@ import { afterEach, describe, expect, spyOn, test } from "bun:test";
 import { connect } from "node:net";
 import { hostname } from "node:os";
 import { addressesFor } from "../../../../src/box/peers/addresses.ts";
+import { Channel } from "../../../../src/box/peers/channel.ts";
 import { ReportDeltas } from "../../../../src/box/peers/deltas.ts";
 import { boxLinkTimes, boxReportBytesMax } from "../../../../src/box/peers/limits.ts";
 import { Peers } from "../../../../src/box/peers/peers.ts";
+import { silences } from "../../../../src/health/box-phrases.ts";
 import { unprovenLinksMax } from "../../../../src/secret/limits.ts";
 import { SealedLink } from "../../../../src/secret/sealed.ts";
 import { Secret } from "../../../../src/secret/secret.ts";
+import { SecretTls } from "../../../../src/secret/secret-tls.ts";
 import { freePorts } from "../../../support/run/ports.ts";
 import { until } from "../../../support/servers/server.ts";
 import { fullReport } from "./reports.ts";
@@ -67,7 +70,7 @@ function openBox(id: string, { times = {}, ...options } = {}) {
 }
 
 /** Listens on a box port, and is no box. */
-function openMock(onData: (socket: Bun.Socket<SealedLink>, chunk: Uint8Array) => void) {
+function openMock(onData: (socket: Bun.Socket, chunk: Uint8Array) => void) {
   const port = freeBoxPort();
   const mock = { name: `127.0.0.1:${port}`, opened: 0, closed: 0 };
   const listener = Bun.listen({
@@ -83,17 +86,20 @@ function openMock(onData: (socket: Bun.Socket<SealedLink>, chunk: Uint8Array) =>
 function openSealedMock(
   onRecord: (answer: (bytes: Uint8Array) => void, bytes: Uint8Array) => void,
 ) {
+  const secrets = () => [old];
+  const settings = {
+    secrets,
+    tls: new SecretTls(() => ({ secrets: secrets() })),
+    codec: { encode: ({ bytes }) => bytes, decode: (bytes) => ({ bytes: Uint8Array.from(bytes) }) },
+  };
   return openMock((socket, chunk) => {
-    socket.data ??= new SealedLink({
-      role: "listening",
-      secrets: [old],
-      purpose: "box",
-      recordBytesMax: 1e6,
+    socket.data ??= new Channel("listening", settings, {
+      write: (bytes) => socket.write(bytes),
+      onProven() {},
+      onReport: (record) => onRecord((bytes) => socket.data.send({ bytes }), record.bytes),
+      onFault: () => socket.end(),
     });
-    const { reply, records } = socket.data.receive(chunk);
-    if (reply !== undefined) socket.write(reply);
-    for (const record of records)
-      onRecord((bytes) => socket.write(socket.data.seal(bytes)), record.slice());
+    socket.data.receive(chunk);
   });
 }
 
@@ -142,8 +148,8 @@ describe("heartbeats", () => {
     expect(await answer).toBe("b");
   });
 
-  test("a box of an earlier release gets none", async () => {
-    const { a, b, heard } = await linkedBoxes({ hasHeartbeats: undefined });
+  test("a box that cannot rest gets none", async () => {
+    const { a, b, heard } = await linkedBoxes({ hasHeartbeats: false });
     a.beat(1);
     expect([await a.ask(b.name), heard]).toEqual(["b", []]);
   });
@@ -469,19 +475,50 @@ test("the clock of an answer that has waited for this process does not count", a
   expect([answer.report.id, answer.report.clock]).toEqual(["b", undefined]);
 });
 
-test("an encrypted site sends no report to a box without TLS", async () => {
-  let needsTls = false;
-  let count = 0;
-  const mock = openSealedMock((answer, bytes) => {
-    count++;
-    answer(bytes);
+describe("a box whose release is too old", () => {
+  const nodeIds = fullReport().nodes.map(({ id }) => id);
+
+  function olderBox(options) {
+    const box = openBox("older", options);
+    // It also lacks a field that is required now.
+    box.report = fullReport({ id: "older", release: "0.4.0, commit 1", applicants: undefined });
+    return box;
+  }
+
+  test("gets no answer to its calls, and both ends learn why", async () => {
+    const refusedIps = [];
+    const a = openBox("a", { onRefusedCall: (ip) => refusedIps.push(ip) });
+    expect(await olderBox().ask(a.name)).toBe(silences.newerRelease);
+    expect([a.calls, refusedIps]).toEqual([[], ["127.0.0.1"]]);
+    expect(a.lines.join()).toContain(`it ${silences.olderRelease}; stop all boxes that have`);
   });
-  const [early, late] = ["a", "b"].map((id) => openBox(id, { needsTls: () => needsTls }));
-  expect(await early.ask(mock.name)).toBe("a");
-  needsTls = true;
-  for (const box of [early, late])
-    expect(await box.ask(mock.name)).toContain("a release without TLS");
-  expect([count, await early.ask(late.name)]).toEqual([1, "b"]);
+
+  test("counts as silent, and its nodes stay refused until it has been upgraded", async () => {
+    const a = openBox("a", { times: { redialMs: 1, redialMsMax: 1 } });
+    const older = olderBox();
+    const refusal = { contact: older.name, refusedNodeIds: nodeIds };
+    expect(await a.call(older.name)).toEqual([{ ...refusal, silence: silences.olderRelease }]);
+    older.close();
+    await until(async () => (await a.ask(older.name)) === silences.refused);
+    expect(await a.call(older.name)).toMatchObject([refusal]);
+    const upgraded = openBox("b", { port: older.port });
+    await until(async () => (await a.ask(older.name)) === "b");
+    upgraded.close();
+    await until(async () => (await a.ask(older.name)) === silences.refused);
+    expect((await a.call(older.name))[0].refusedNodeIds).toBeUndefined();
+  });
+
+  test("gets no report if it has no TLS", async () => {
+    let count = 0;
+    const options = { role: "listening", secrets: [old], purpose: "box", recordBytesMax: 1e6 };
+    const mock = openMock((socket, chunk) => {
+      socket.data ??= new SealedLink(options);
+      const { reply, records } = socket.data.receive(chunk);
+      if (reply !== undefined) socket.write(reply);
+      count += records.length;
+    });
+    expect([await openBox("a").ask(mock.name), count]).toEqual([silences.olderRelease, 0]);
+  });
 });
 
 describe("the link of a box to itself", () => {
@@ -514,16 +551,6 @@ describe("the link of a box to itself", () => {
     openBox("b", { port: first.port });
     await until(async () => (await a.ask(first.name)) === "b");
   });
-
-  test("is called each time if it has no TLS", async () => {
-    let count = 0;
-    const mock = openSealedMock((answer, bytes) => {
-      count++;
-      answer(bytes);
-    });
-    const a = openBox("a", { times: { resolveMs: never } });
-    expect([await a.ask(mock.name), await a.ask(mock.name), count]).toEqual(["a", "a", 2]);
-  });
 });
 
 test("all links of a box share the reports that it has decoded", async () => {
@@ -534,16 +561,13 @@ test("all links of a box share the reports that it has decoded", async () => {
   expect(second.report.nodes).toBe(first.report.nodes);
 });
 
-test.each([
-  ["this release, even if they never rest, get", false, true],
-  ["an earlier release get no", undefined, false],
-])("boxes of %s shortened reports", async (_, hasHeartbeats, isShortened) => {
+test("boxes get shortened reports, even if they never rest", async () => {
   const restore = spyOn(ReportDeltas.prototype, "restore");
   cleanUps.push(() => restore.mockRestore());
   const a = openBox("a");
   const b = openBox("b");
-  for (const box of [a, b]) box.report = { ...box.report, runId: box.name, hasHeartbeats };
+  for (const box of [a, b]) box.report = { ...box.report, runId: box.name, hasHeartbeats: false };
   for (let round = 0; round < 4; round++) expect(await a.ask(b.name)).toBe("b");
   const lengths = restore.mock.calls.map(([record]) => record.length);
-  expect(lengths.at(-1) < lengths[1]).toBe(isShortened);
+  expect(lengths.at(-1)).toBeLessThan(lengths[1]);
 });

@@ -1,8 +1,10 @@
 /** Reports for the tests of the links between boxes. */
+import { previousRelease } from "../../../../src/base/version.ts";
 import type { BoxReport } from "../../../../src/keeper/report.ts";
 import { statusOf } from "../../../support/tools/uplink-status.ts";
 
 const id = "a".repeat(32);
+const version = { number: 0, runId: "" };
 const name = "box-1.example:7000";
 
 /** Has every field. */
@@ -16,10 +18,18 @@ export function fullReport(changes = {}): BoxReport {
     isWitness: false,
     list: [name, "[2001:db8::1]:7000"],
     shape,
+    databases: 1,
+    wantsDurable: false,
+    applicants: [],
+    shared: { promised: version, version },
+    nodeCountMax: 10,
+    ownSettings: [],
+    sentinelName: "",
     proposal: "c".repeat(32),
     site: {
       id: "c".repeat(32),
       shape,
+      isEncrypted: true,
       seats: [{ name, isWitness: false }],
       members: [
         {
@@ -56,7 +66,13 @@ export function fullReport(changes = {}): BoxReport {
         offset: 2 ** 40,
         isTransferring: true,
         isBarred: true,
-        site: { hasVote: true, voterCount: 3, currentIds: [id], refusal: "disk" },
+        site: {
+          hasVote: true,
+          voterCount: 3,
+          keepsVoters: false,
+          currentIds: [id],
+          refusal: "disk",
+        },
         digests: { "its users": "1a2b" },
       },
     ],
@@ -79,7 +95,7 @@ export function fullReport(changes = {}): BoxReport {
     diskTrouble: "has a full disk",
     clockTrouble: "has a clock that is not set",
     clock: { wallMs: 1.5, siteMs: 2.5 },
-    release: "0.2.0, commit 1a2b3c4d",
+    release: `${previousRelease}, commit 1a2b3c4d`,
     nodeTimeoutMs: 5000,
     hasOwnPassword: false,
     uplink: { term: 1, standing: statusOf("offline", { reason: "refused" }) },

@@ -47,7 +47,6 @@ test("a status of the uplink that cannot be read does not silence its box", () =
   const uplinkWith = (changes) =>
     read({ uplink: { term: 1, standing: { ...status, ...changes } } }).uplink;
   expect(uplinkWith({ waiting: -1 })).toEqual({ term: 1 });
-  expect(uplinkWith({ warnings: undefined }).standing).toEqual(status);
   expect(uplinkWith({ warnings: 2 }).standing.warnings).toBe(2);
   expect(uplinkWith({ state: "asleep" }).standing.state).toBe("failing");
 });

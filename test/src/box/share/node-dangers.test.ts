@@ -22,7 +22,7 @@ async function refusalOf(text: string, command: string, { own = [], node = {}, b
       shareBytes: (200 + 100 * at) * MB,
       ownSettings: [...settings].map(([name, value]) => ({ name, value })),
       ownDirectives: [...settings.keys()],
-      nodes: [{ ...role, usedBytes: 99 * MB, limitBytes: 100 * MB, evicts, ...node }],
+      nodes: [{ ...role, usedBytes: 99 * MB, limitBytes: 100 * MB, evicts, site: {}, ...node }],
       ...box,
     };
   });

@@ -1,10 +1,6 @@
 import { expect, test } from "bun:test";
 import { hashOf } from "../../../../src/acl/user.ts";
-import {
-  explainBoxSetting,
-  explainDirective,
-  explainUser,
-} from "../../../../src/box/share/origins.ts";
+import { explainDirective, explainUser } from "../../../../src/box/share/origins.ts";
 import { reportedSettings } from "../../../../src/box/share/overview.ts";
 
 const own = {
@@ -45,17 +41,6 @@ test("an edited site.conf and an outdated text are named", () => {
   expect(explainDirective({ ...site, version: "3" }, box, "maxclients", "9").origin).toMatch(
     /^unknown.*another version/,
   );
-});
-
-test("nothing is guessed about a box of release 0.3.0", () => {
-  const old = { nodes: box.nodes, release: "0.3.0, commit abc" };
-  expect(explainDirective(site, old, "hz", "30").origin).toBe(
-    "site.conf, command line or CONFIG SET; release 0.3.0 does not report its own settings",
-  );
-  const values = [old, box].map(
-    (each) => explainBoxSetting(site, each, "backup-configuration").value,
-  );
-  expect(values).toEqual(["no", "yes"]);
 });
 
 test("no secret is reported or shown", () => {

@@ -8,7 +8,7 @@ import { answerShare } from "../../../../src/box/share/requests.ts";
 import { noConfig } from "../../../../src/keeper/shared-state.ts";
 import { savedForms } from "../../../support/samples/saved-forms.ts";
 
-const figures = { usedBytes: 50 << 20, limitBytes: 90 << 20, evicts: false };
+const figures = { usedBytes: 50 << 20, limitBytes: 90 << 20, evicts: false, site: {} };
 const nodes = [
   { ...figures, id: "a", slots: [{ first: 0, last: 9 }] },
   { ...figures, id: "b", primaryId: "a", slots: [], isSynchronized: true },

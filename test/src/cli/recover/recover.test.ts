@@ -6,8 +6,7 @@ import { planOf } from "../../../../src/cli/recover/plan.ts";
 import { RecoverySession } from "../../../../src/cli/recover/session.ts";
 import { hasMoved } from "../../../../src/cli/recover/target.ts";
 import { refusalOf } from "../../../../src/deployment/collect/source.ts";
-import { cause, usualCause } from "../../../../src/health/cause.ts";
-import { causesIn } from "../../../../src/health/earlier-site.ts";
+import { cause, causeText, usualCause } from "../../../../src/health/cause.ts";
 import { healthFrom } from "../../../../src/health/site.ts";
 import { changed, failedNode, sampleFleet } from "../../../support/dashboard/sample-fleets.ts";
 
@@ -110,12 +109,12 @@ describe("the plan", () => {
   const withD = (more) => outage({ d: running("d", { of: "a", offset: 20, ...more }) });
   const withAbsent = (node) =>
     inSite("c d e a?", { absent: [{ port: 7001, reason: "down", ...node }] });
-  const durable = (trouble) => {
+  const durable = (found) => {
     const copy = (id, offset) =>
       running(id, {
         of: "a",
         offset,
-        facts: { durable: { memberIds: ["c", "d"], trouble, causes: causesIn(trouble) } },
+        facts: { durable: { memberIds: ["c", "d"], trouble: causeText(found), causes: [found] } },
       });
     return outage({ c: copy("c", 10), d: copy("d", 20) });
   };
@@ -247,10 +246,10 @@ describe("the plan", () => {
     ],
     [
       "trusts durable nodes about the best copy",
-      durable("2 of 5 nodes are up; LOSE-DATA on c:7000 goes on"),
+      durable(cause("durable-minority", { subject: "c:7000", count: 2, total: 5, needed: 3 })),
       "loseData c",
     ],
-    ["never forces a durable election", durable("the nodes are electing"), "instruct"],
+    ["never forces a durable election", durable(cause("durable-electing", {})), "instruct"],
     ["needs a box for a site", withD({ facts: { keeper: {} } }), "on one of its boxes"],
     ["only advises servers", servers("servers"), "REPLICAOF NO ONE"],
     ["only advises sentinels", servers("sentinel"), "SENTINEL FAILOVER"],

@@ -13,7 +13,10 @@ test.each([
   [[1, 2], [3, 1], strict(2), /would stop all writes. Choose --replicas 2/, /./],
   [[1, 2], [3, 1], { causes: [{ code: "restore-unfinished" }] }, /restore is unfinished/, /./],
 ])("from %j to %j with a node that reports %j", (before, after, node, obstacle, warning) => {
-  const boxes = [{ nodes: [{}, node] }, { isWitness: true, nodes: [strict(9)] }];
+  const boxes = [
+    { nodes: [{ site: {} }, { site: {}, ...node }] },
+    { isWitness: true, nodes: [strict(9)] },
+  ];
   const found = consequencesOf(boxes, { present: size(before), target: size(after) });
   expect(found.obstacles.join()).toMatch(obstacle);
   expect(found.warnings.join()).toMatch(warning);

@@ -3,9 +3,8 @@ import { cells } from "../../../../src/deployment/sites/cells.ts";
 import { fairShare } from "../../../../src/deployment/sites/fair-share.ts";
 import { parseRecord } from "../../../../src/deployment/sites/record.ts";
 import { judgeSite, worstFirst } from "../../../../src/deployment/sites/row.ts";
-import { silences } from "../../../../src/health/box-phrases.ts";
+import { absenceCause, silences } from "../../../../src/health/box-phrases.ts";
 import { groupOf } from "../../../../src/health/cause.ts";
-import { causesIn } from "../../../../src/health/earlier-site.ts";
 import { quietReport } from "../../../support/tools/site-records.ts";
 
 const nowMs = 1_800_000_000_000;
@@ -84,10 +83,7 @@ test("local reasons become codes", () => {
     silences.unresolved,
     "has come back with an empty disk",
   ])
-    expect(causesIn(`box1 ${silence}; the backup is overdue`).map(groupOf)).toEqual([
-      "box-missing",
-      "backup",
-    ]);
+    expect(groupOf(absenceCause("box1", silence))).toBe("box-missing");
 });
 
 test("the backlog of a silent site is shown as unknown", () => {

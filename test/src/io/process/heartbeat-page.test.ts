@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { closeSync, ftruncateSync, openSync, writeFileSync } from "node:fs";
+import { closeSync, openSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { HeartbeatPage } from "../../../../src/io/process/heartbeat-page.ts";
 import { until } from "../../../support/servers/server.ts";
@@ -43,12 +43,4 @@ test("a box reads how far its primary has confirmed writes, also after the node 
   node.confirm(2 ** 32 - 1, 2 ** 50 + 1);
   closeSync(node.descriptor);
   expect(box.confirmed).toEqual({ historyTag: 2 ** 32 - 1, offset: 2 ** 50 + 1 });
-});
-
-test("the shorter page of release 0.4.0 has heartbeats, but no confirmed offset", () => {
-  const node = HeartbeatPage.create();
-  ftruncateSync(node.descriptor, 12);
-  const box = HeartbeatPage.open(process.pid, node.descriptor);
-  node.beatAsNode(3);
-  expect([box.changeCount, box.confirmed, box.syncAgeMs]).toEqual([3, undefined, undefined]);
 });

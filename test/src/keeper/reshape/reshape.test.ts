@@ -1,6 +1,5 @@
 import { expect, test } from "bun:test";
 import { nodeDataBytes } from "../../../../build/reference/limits.ts";
-import { Keeper } from "../../../../src/keeper/core.ts";
 import { decide } from "../../../../src/keeper/decide.ts";
 import { searchSite } from "../../../../src/keeper/founding.ts";
 import { removalProblem, staying } from "../../../../src/keeper/membership.ts";
@@ -70,8 +69,6 @@ test.each([
   ["the maxmemory of", usual, 50, { shards: 1 }, { nodeFacts: { configuredBytes: 1e8 } }],
   ["b has too little disk space", usual, 50, { shards: 1 }, { box: { diskFreeBytes: 1e8 } }],
   ["b has ports for only 1", single, 10, { shards: 3 }, { box: { nodeCountMax: 1 } }],
-  ["b runs a release", single, 10, { shards: 3 }, { box: { nodeCountMax: undefined } }],
-  ["a:7000 runs a release", single, 10, { shards: 3 }, { nodeFacts: { keepsVoters: undefined } }],
   ["must answer", { ...usual, c: "Z y silent" }, 10, { shards: 1 }, {}],
   ["c is leaving", { ...usual, c: "Z y leaving" }, 10, { shards: 1 }, {}],
   ["is paused", usual, 10, { shards: 1 }, { node: { isPaused: true } }],
@@ -141,22 +138,17 @@ test("only a cache keeps moving slots once it is full", () => {
   expect([kindWith(false), kindWith(true)]).toEqual(["wait", "task"]);
 });
 
-test("a box joins with the old options, but not with an earlier release", () => {
+test("a box joins with the old options", () => {
   const own = emptyReport("d", { shape: { shards: 3 } });
   const { site } = searchSite(own, answersOf(usual, { site: shrinking }));
   expect(outdatedOptionsText(site, own.shape)).toContain("ignores its options --shards 3");
   expect(outdatedOptionsText(site, {})).toBeUndefined();
-  const settings = { list: [], port: 7000, shape: {}, nodeTimeoutMs: 1000 };
-  const keeper = new Keeper(settings, "run", { id: "a", site, nodeCount: 1 });
-  const shownTo = (more) => keeper.onCall(emptyReport("b", { site, ...more }), "10.0.0.2", 0).site;
-  expect([shownTo({}), shownTo({ nodeCountMax: 10 })]).toEqual([undefined, site]);
 });
 
 test("the plan says what cannot be taken back", () => {
   const planOf = (site) => ask(survey(usual, 10, { site }), { shards: 1 }).preview;
-  expect(planOf({})).toMatchObject({ isFirst: true, replacesDefault: true, isUnderWay: false });
+  expect(planOf({})).toMatchObject({ replacesDefault: true, isUnderWay: false });
   expect(planOf(shrinking)).toMatchObject({
-    isFirst: false,
     replacesDefault: false,
     isUnderWay: true,
   });

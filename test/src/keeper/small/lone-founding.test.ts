@@ -44,10 +44,8 @@ test("a box that lists only itself calls its old site back, and founds no other"
   expect(keeper.submit(found).refusal).toContain("has called from 10.0.0.2");
 });
 
-test("a small site is hidden from empty boxes of earlier releases", () => {
+test("a box founds no site while one of an older release calls it", () => {
   const keeper = waiting();
-  keeper.submit(found);
-  const shownTo = (changes) => keeper.onCall(emptyReport("b", changes), "10.0.0.2", 0).site;
-  expect(shownTo({})).toBeUndefined();
-  expect(shownTo({ nodeCountMax: 10 })).toBeDefined();
+  keeper.onRefusedCall("10.0.0.2", listeningMs);
+  expect(keeper.submit(found).refusal).toContain("has called from 10.0.0.2");
 });

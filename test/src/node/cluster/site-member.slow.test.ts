@@ -49,6 +49,7 @@ async function startNode(directory, ...more) {
     server,
     client,
     password,
+    secretFile: file,
     words,
     untilInfo,
     tell: (instructions) => box.must(...words(instructions)),
@@ -127,6 +128,37 @@ test("clients get only the databases that the whole site has, and those with key
     await node.tell({ databases: 64 });
     await plain.must("SELECT", "63");
     plain.close();
+  } finally {
+    await node.server.stop();
+  }
+});
+
+test("a node ignores the nodes of a refused box, until they are no longer named", async () => {
+  const node = await startNode(newFolder());
+  try {
+    const other = await startServer({
+      args: ["--cluster-enabled", "yes", "--cluster-bus-secret-file", node.secretFile],
+    });
+    try {
+      const peer = await other.connect();
+      const refusedNodeIds = [String(await peer.must("CLUSTER", "MYID"))];
+      await node.tell({ refusedNodeIds });
+      const meet = () => peer.must("CLUSTER", "MEET", "127.0.0.1", node.server.port);
+      await meet();
+      await until(async () =>
+        String(await peer.must("CLUSTER", "INFO")).includes("cluster_stats_messages_meet_sent"),
+      );
+      // The sender gives up a handshake that gets no answer.
+      await peer.must("CONFIG", "SET", "cluster-node-timeout", "1000");
+      await until(async () => !String(await peer.must("CLUSTER", "NODES")).includes("handshake"));
+      expect(String(await node.client.must("CLUSTER", "INFO"))).toContain("cluster_known_nodes:1");
+      await node.tell();
+      await peer.must("CONFIG", "SET", "cluster-node-timeout", "60000");
+      await meet();
+      await node.untilInfo(refusedNodeIds[0], "CLUSTER", "NODES");
+    } finally {
+      await other.stop();
+    }
   } finally {
     await node.server.stop();
   }
