@@ -28,7 +28,7 @@ const beginnings = {
 
 /** Flags that some tools accept although their help does not name them. */
 const unlisted =
-  "--pass --password --host --port --askpass-hex --mptcp --slave --precision --threads -e --primaries-id";
+  "--pass --password --host --port --askpass-hex --mptcp --slave --precision --threads -e -h --primaries-id";
 
 async function candidatesOf(tools: Transcript, name: string, subcommands: string[]) {
   let help = await tools.must(`${name} --help`);

@@ -1,4 +1,4 @@
-/** The tools still behave as `record.ts` has recorded those of release 0.3.0. Their JSON may have more fields. */
+/** The tools still behave as `record.ts` has recorded those of release 0.5.0. Their JSON may have more fields. */
 import { beforeAll, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -8,7 +8,7 @@ import { accepts } from "./flags.ts";
 import { play, scenarios } from "./scenarios.ts";
 import { Transcript } from "./transcript.ts";
 
-const rows = readFileSync(join(import.meta.dir, "0.3.0.jsonl"), "utf8")
+const rows = readFileSync(join(import.meta.dir, "0.5.0.jsonl"), "utf8")
   .trim()
   .split("\n")
   .map((line) => JSON.parse(line));
