@@ -4,8 +4,7 @@
  *
  *   holds/   and for each hold   cause/age/retention/from/before/after/reached/
  *
- * Files have it as a label whose name differs from that of the marks only in case. Release 0.3.0 takes it for malformed
- * marks, and drops it.
+ * Files have it as a label whose name differs from that of the marks only in case.
  */
 import { HoldCause } from "../abi";
 import { equalsWord, writeText } from "../base/bytes";

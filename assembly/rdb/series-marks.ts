@@ -7,9 +7,6 @@
  * If there are late intervals, a second label follows, whose name is the same in upper case:
  *
  *   late/count/   and for each interval   from/to/generation/
- *
- * Release 0.3.0 takes the second label for a repetition of the first, and drops it. So a file that it saves again never
- * has outdated intervals.
  */
 import { equalsWord, writeText } from "../base/bytes";
 import { free } from "../base/memory";

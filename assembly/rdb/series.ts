@@ -252,7 +252,7 @@ export function digestSeries(sum: usize, ptr: usize): void {
   for (let at = Walk.next(); at != 0; at = Walk.next()) mix(sum, at, SAMPLE);
 }
 
-/** Leaves out the late intervals, so that the digest equals that of a node of release 0.3.0, which has none. */
+/** Leaves out the late intervals. The digest must not change, because nodes of two releases compare it. */
 function digestMarks(sum: usize, marks: Marks): void {
   const lateCount = marks.lateCount;
   marks.lateCount = 0;

@@ -102,9 +102,9 @@ export function isHiddenName(ptr: usize, length: u32): bool {
 }
 
 /**
- * Sets the last delivered ID. A hidden group gets 0-0 instead of the highest ID, which the uplink of 0.3.0 uses. A
- * Redis that loads our files shows the group, and that ID would break Java clients and make cleanup jobs trim the whole
- * stream.
+ * Sets the last delivered ID. A hidden group gets 0-0 instead of the highest ID, which it has in files of release
+ * 0.3.0. A Redis that loads our files shows the group, and that ID would break Java clients and make cleanup jobs trim
+ * the whole stream.
  */
 export function setGroupId(group: Group, ms: u64, seq: u64): void {
   const isReplaced = group.isHidden && ms == u64.MAX_VALUE && seq == u64.MAX_VALUE;

@@ -62,16 +62,9 @@ export function setOrAdd(mayAdd: bool, change: () => void, event: string): void 
   }
   if (isChanged) {
     Doc.announce(event);
-    journalSetOrMerge();
+    Journal.verbatim(currentDatabase().index);
     replyOk();
   } else replyNull();
-}
-
-/** The FORMAT of JSON.MERGE has no effect, and is left out because a replica of release 0.3.0 would refuse it. */
-function journalSetOrMerge(): void {
-  const count: u32 = commandId == Command.JsonMerge ? 4 : argc;
-  if (!Journal.begin(currentDatabase().index, count)) return;
-  for (let i: u32 = 0; i < count; i++) Journal.bytes(Arg.ptr(i), Arg.length(i));
 }
 
 function editOrAdd(root: usize, mayAdd: bool, change: () => void): void {

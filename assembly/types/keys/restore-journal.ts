@@ -47,7 +47,10 @@ export function prepareRestoreJournal(e: usize, isPart: bool): bool {
   return false;
 }
 
-/** Atoll 0.3.0 refuses these versions of a time series. The version is the last byte of the module's identity. */
+/**
+ * A time series in one of these versions may take its duplicate policy from the server that loads it, so a replica
+ * could give it another one. The version is the last byte of the module's identity.
+ */
 function isEarlySeries(e: usize, payload: usize): bool {
   return Entry.type(e) == ValueType.Series && <u32>load<u8>(payload, 9) < FEWER_FLAGS_VERSION;
 }

@@ -21,7 +21,8 @@ export function collectRecords(d: usize): u32 {
   const found = Streams.output;
   found.length = 0;
   const wanted = min(ScanOptions.count, COUNT_MAX);
-  const start = positionOfCursor(ScanOptions.cursor);
+  // Cursors have 31 bits. A larger one lies beyond the end.
+  const start = min<u64>(ScanOptions.cursor, 1 << 31) << 1;
   let position = start;
   let count: u64 = 0;
   let effort = <i64>(wanted * SCAN_EFFORT);
@@ -42,12 +43,6 @@ export function collectRecords(d: usize): u32 {
   } while (!isLast);
   replyScanCursor(position >> 1);
   return <u32>count;
-}
-
-/** A cursor of 32 bits comes from a release up to 0.3.0, and restarts the walk. A larger one lies beyond the end. */
-function positionOfCursor(cursor: u64): u64 {
-  if (cursor <= <u64>i32.MAX_VALUE) return cursor << 1;
-  return cursor <= <u64>u32.MAX_VALUE ? 0 : cursor;
 }
 
 /** Removes the records at the position where the next step begins from `cells`. Returns how many are left. */

@@ -127,7 +127,7 @@ export function naturalAt(index: u32): i64 {
 
 /** As `naturalAt`, for an end of a range, which may also be its `sign`: `-` for the start, and `+` for the end. */
 export function boundAt(index: u32, sign: string): i64 {
-  // Release 0.3.0 accepted and journaled both signs at either end.
+  // Append-only files of release 0.3.0 may have either sign at either end.
   if (!Arg.is(index, sign) && !isReplayed()) return naturalAt(index);
   if (Arg.is(index, "-")) return 0;
   return Arg.is(index, "+") ? i64.MAX_VALUE : naturalAt(index);

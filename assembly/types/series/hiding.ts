@@ -4,7 +4,7 @@
  * and `repair.ts` make these decisions.
  *
  * Only a primary starts a hold. It journals `TS.ALTER key HIDDEN text` before the command that hides the samples. Redis
- * and release 0.3.0 ignore these arguments. Their own journals never contain them, and so replay as they always did.
+ * ignores these arguments. A journal without them, such as that of Redis, starts no holds when it is replayed.
  */
 import { HoldCause } from "../../abi";
 import { Arg, argc } from "../../base/frame";
@@ -40,7 +40,7 @@ export function journalHolds(database: Database, series: Series): void {
   Journal.bytes(decoded, writeHolds(series));
 }
 
-/** Journals a retention that only Redis and release 0.3.0 apply. A replica receives that command from its primary. */
+/** Journals a retention that only Redis applies. A replica receives that command from its primary. */
 export function journalForeignRetention(series: Series, retention: i64): void {
   if (isFromPrimary() || !Journal.begin(currentDatabase().index, 6)) return;
   Journal.word("TS.ALTER");

@@ -189,8 +189,8 @@ export class Options {
   }
 
   /**
-   * Release 0.3.0 dropped labels that are named like options, but journaled TS.ALTER as it was sent. So a replayed
-   * TS.ALTER keeps such labels only with the word KEEP_LABELS, which that release and Redis ignore.
+   * Append-only files of release 0.3.0 may have a TS.ALTER with labels that are named like options, which that release
+   * dropped. So a replayed TS.ALTER keeps such labels only with the word KEEP_LABELS, which Redis ignores.
    */
   static journalAlter(database: i32): void {
     if (!hasOptionAsLabel || has(Option.KeepLabels)) return Journal.verbatim(database);

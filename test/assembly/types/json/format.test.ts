@@ -21,8 +21,8 @@ testLines(
   arrpop k format 0 => 3`,
 );
 
-testSteps("JSON.MERGE is journaled without its FORMAT, which release 0.3.0 refuses", [
-  ["JSON.MERGE k $ [1] FORMAT JSON", "OK", "JSON.MERGE k $ [1]"],
+testSteps("JSON.MERGE accepts a FORMAT, which has no effect", [
+  ["JSON.MERGE k $ [1] FORMAT JSON", "OK", "JSON.MERGE k $ [1] FORMAT JSON"],
 ]);
 
 testEngines("FORMAT in RESP3 gives replies of the values' types", (session) => {

@@ -1,9 +1,8 @@
-/** Tests that SCAN cursors fit a C `int`, and that continuing from an earlier release's cursor skips no keys. */
-import { expect, test } from "bun:test";
+/** Tests that SCAN cursors fit a C `int`, and that continuing from another process's cursor skips no keys. */
+import { expect } from "bun:test";
 import { ClientFlag } from "../../../../assembly/abi.ts";
-import { Setting } from "../../../../assembly/settings.ts";
 import { keyHashSlot } from "../../../../src/base/redis/hash-slot.ts";
-import { Session, startEngines } from "../../../support/engine/harness.ts";
+import type { Session } from "../../../support/engine/harness.ts";
 import { batch } from "../../../support/engine/keyspace.ts";
 import { testEngines } from "../../../support/engine/transcript.ts";
 
@@ -58,34 +57,23 @@ testEngines("a walk that deletes its keys neither restarts nor misses any", (ses
   expect(found.sort()).toEqual([...kept, ...deleted]);
 });
 
-testEngines("a loop with atoi gets each member once, also after a 32-bit cursor", (session) => {
+testEngines("a loop with atoi gets each member once", (session) => {
   const members = names("m", 2000);
   session.call("SADD", "SSCAN", ...members);
   session.call("HSET", "HSCAN", ...members.flatMap((member) => [member, "1"]));
   session.call("ZADD", "ZSCAN", ...members.flatMap((member) => ["1", member]));
   for (const name of ["SSCAN", "HSCAN", "ZSCAN"]) {
-    for (const start of [0, 3_000_000_000]) {
-      const found = pages(session, [name, name], start).flat();
-      expect(found.filter((word) => word !== "1").sort()).toEqual(members);
-    }
+    const found = pages(session, [name, name]).flat();
+    expect(found.filter((word) => word !== "1").sort()).toEqual(members);
+    expect(session.call(name, name, "3000000000")).toEqual(["0", []]);
   }
 });
 
-testEngines("a cursor of 0.3.0 restarts the walk, even a small one in slot 0", (session) => {
+testEngines("a cursor that this process cannot have replied restarts the walk", (session) => {
   const keys = fill(session, names("k", 100));
-  const inSlotZero = [2, 3, 5, 7, 27, 200].map((buckets) => Math.ceil(2 ** 32 / buckets));
-  for (const start of [5158255722496, ...inSlotZero])
+  const withTwoBytes = 2 ** 23 + 9000;
+  for (const start of [5158255722496, 2 ** 14 + 9000, withTwoBytes])
     expect(pages(session, ["SCAN"], start).flat().sort()).toEqual(keys);
-});
-
-test("for a cluster client, a long cursor restarts its slot and stays long", async () => {
-  const session = new Session((await startEngines())[0]!);
-  fill(session, ["b"]);
-  const keys = fill(session, names("{c}", 300));
-  session.instance.engine.setSetting(Setting.ClusterEnabled, 1);
-  const start = (keyHashSlot("c") + 0.5) * 2 ** 32;
-  expect(pages(session, ["SCAN"], start, Number).flat().sort()).toEqual(keys);
-  expect(Number((session.call("SCAN", String(start)) as Page)[0])).toBeGreaterThan(start);
 });
 
 testEngines(
