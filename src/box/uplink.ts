@@ -126,8 +126,7 @@ export class BoxUplink {
       this.told.set(link, { text, atMs: nowMs });
       const words = status ? ["REPORT", ...wordsOfUplink(status)] : ["FORGET"];
       link.call("UPLINK", ...words).catch((error) => {
-        // Retry in the next round, unless the node replied with an error: nodes of earlier releases do not have the
-        // UPLINK command.
+        // Retry in the next round, unless the node replied with an error, as it does if UPLINK is renamed.
         if (CallFailure.from(error).code !== "refused") this.told.delete(link);
       });
     }

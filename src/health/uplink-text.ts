@@ -14,7 +14,7 @@ const valueBytesMax = 400;
 const shownKeyLengthMax = 80;
 
 export interface Explanation {
-  /** There are two if both ends fail. An uplink of a release before 0.5.0 sends none. */
+  /** There are two if both ends fail. UPLINK REPORT may leave them out. */
   readonly causes: readonly Cause[];
   /** The causes as one printable line without a full stop, for readers that do not know them. */
   readonly reason: string;

@@ -3,7 +3,7 @@
  * dashboard and the metrics read it from there.
  */
 import { durationText } from "../base/text/duration.ts";
-import { type Cause, cause, groupOf } from "./cause.ts";
+import { cause, groupOf } from "./cause.ts";
 import { type Explanation, explainedBy, explanationText } from "./uplink-text.ts";
 
 /**
@@ -55,15 +55,6 @@ export function figuresOf(figureOf: (name: keyof Figures) => number): Figures {
 /** True in the states whose reason is a warning, and not a failure. */
 export function isSending({ state }: UplinkStatus): boolean {
   return state === "current" || state === "behind";
-}
-
-/** Adds a warning before all others. The reason of a failure stays. */
-export function withWarning(status: UplinkStatus, warning: Cause): UplinkStatus {
-  return {
-    ...status,
-    ...(isSending(status) && explainedBy([warning])),
-    warnings: status.warnings + 1,
-  };
 }
 
 /** The status of an uplink that could not start. */

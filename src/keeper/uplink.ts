@@ -7,10 +7,6 @@
  *      comes back does not take the uplink back.
  *   3. If the running uplink cannot send, the cause may be that box's network connection or files. So the other boxes
  *      periodically test the centre. A box that reaches it claims the next term, unless the uplink recovers soon.
- *   4. Release 0.3.0 writes no status record, and ignores the outbox and the limits at the centre. A newer box
- *      therefore takes the uplink from it as soon as it has reached the centre. If the old box got the uplink by rule
- *      3, the newer box waits before its test, because its own uplink may be the one that has failed. That wait doubles
- *      with each such takeover.
  *
  * This needs neither a majority nor a disk. Boxes that cannot reach each other may both run the uplink, which only
  * wastes bandwidth.
@@ -18,17 +14,9 @@
 
 import { backOff } from "../base/backoff.ts";
 import { type Cause, cause } from "../health/cause.ts";
-import { remedy } from "../health/remedy.ts";
-import {
-  agedUplink,
-  figuresOf,
-  isSending,
-  type UplinkStatus,
-  withWarning,
-} from "../health/uplink.ts";
+import { agedUplink, figuresOf, isSending, type UplinkStatus } from "../health/uplink.ts";
 import { explainedBy } from "../health/uplink-text.ts";
 import {
-  retryDoublingsMax,
   uplinkCheckEveryMs,
   uplinkGraceMs,
   uplinkOfflineMs,
@@ -36,27 +24,17 @@ import {
   uplinkRetryMsMin,
   uplinkVacancyMs,
 } from "./limits.ts";
-import type { BoxReport, UplinkReport } from "./report.ts";
+import type { UplinkReport } from "./report.ts";
 import type { Box, Survey } from "./survey.ts";
 
 /**
- * A period in which the uplink on another box cannot send or is outdated, with the times at which this box will test
- * the centre and take over.
+ * A period in which the uplink on another box cannot send, with the times at which this box will test the centre and
+ * take over.
  */
 interface Outage {
   readonly claim: string;
-  /** The time between a successful test and the takeover. */
-  readonly graceMs: number;
   checkMs: number;
   takeoverMs: number;
-  /** Why the last test of the centre has failed. */
-  checkFailure?: string | undefined;
-}
-
-/** The waits before a box tests the centre, and between a successful test and its takeover. */
-interface Delays {
-  readonly checkAfterMs: number;
-  readonly graceMs: number;
 }
 
 interface Heard {
@@ -73,9 +51,6 @@ export class UplinkDuty {
   task: "run" | "check" | undefined;
   /** The name of the box that is elected to run the uplink. */
   runner: string | undefined;
-  private isRunnerOutdated = false;
-  /** How often this box has taken the uplink from an outdated box. */
-  private outdatedTakeovers = 0;
   private latest: Heard | undefined;
   /**
    * The last status of the previous uplink process, on this or another box. It is kept until our process has sent
@@ -106,10 +81,7 @@ export class UplinkDuty {
       const explanation = explainedBy([cause("uplink-silent", {})]);
       return { ...status, ...explanation, state: "stopped", state_seconds };
     }
-    if (status === undefined || !this.isRunnerOutdated) return status;
-    const error = this.outage?.checkFailure;
-    const advice = error ? remedy("repair-centre-test", { error }) : remedy("upgrade-uplink-box");
-    return withWarning(status, cause("uplink-outdated", { subject: this.runner ?? "" }, advice));
+    return status;
   }
 
   /**
@@ -133,7 +105,6 @@ export class UplinkDuty {
     // The highest term wins. Ties go to the lowest ID, because the boxes are sorted by ID and the sort is stable.
     const [winner] = able.filter((box) => termOf(box) >= 0).sort((a, b) => termOf(b) - termOf(a));
     this.runner = winner?.shown;
-    this.isRunnerOutdated = hasOutdatedUplink(winner?.report.release);
     this.vacantMs = winner === undefined ? (this.vacantMs ?? nowMs) : undefined;
     if (boxes.every((box) => termOf(box) < 0)) this.orphanedMs ??= nowMs;
     if (winner === undefined) {
@@ -144,7 +115,7 @@ export class UplinkDuty {
       this.report = {};
       if (this.task === "run") this.task = undefined;
       this.note(winner.report.uplink?.standing, nowMs);
-      if (!own.isWitness) this.standBy(winner, own, nowMs);
+      if (!own.isWitness) this.standBy(winner, nowMs);
     }
   }
 
@@ -164,8 +135,7 @@ export class UplinkDuty {
     this.task = undefined;
     if (task === "check" && outage !== undefined) {
       outage.checkMs = nowMs + uplinkCheckEveryMs;
-      outage.checkFailure = isSuccess ? undefined : explainedBy([cause]).reason;
-      if (isSuccess) outage.takeoverMs = nowMs + outage.graceMs;
+      if (isSuccess) outage.takeoverMs = nowMs + uplinkGraceMs;
     }
     if (task !== "run") return;
     const hasLasted = nowMs - retry.atMs > 2 * uplinkRetryMsMax;
@@ -186,8 +156,6 @@ export class UplinkDuty {
 
   private claim(term: number): void {
     this.report = { term };
-    if (this.isRunnerOutdated) this.outdatedTakeovers++;
-    this.isRunnerOutdated = false;
     this.inherited = this.latest;
     this.task = "run";
     this.outage = undefined;
@@ -204,41 +172,31 @@ export class UplinkDuty {
       this.latest = { status, atMs: nowMs };
   }
 
-  private standBy(runner: Box, own: BoxReport, nowMs: number): void {
-    const delays = failureDelays(runner) ?? this.upgradeDelays(runner, own);
-    if (delays === undefined) {
+  private standBy(runner: Box, nowMs: number): void {
+    const checkAfterMs = checkDelayMs(runner);
+    if (checkAfterMs === undefined) {
       this.task = this.outage = undefined;
       return;
     }
-    const { checkAfterMs, graceMs } = delays;
     const claim = `${runner.report.runId} ${termOf(runner)}`;
-    if (this.outage?.claim !== claim || this.outage.graceMs !== graceMs)
-      this.outage = { claim, graceMs, checkMs: nowMs + checkAfterMs, takeoverMs: Infinity };
+    if (this.outage?.claim !== claim)
+      this.outage = { claim, checkMs: nowMs + checkAfterMs, takeoverMs: Infinity };
     if (nowMs >= this.outage.takeoverMs) this.claim(termOf(runner) + 1);
     else this.task = nowMs >= this.outage.checkMs ? "check" : undefined;
   }
-
-  /** Applies rule 4. A box without an answering node could not read the site, although its test would succeed. */
-  private upgradeDelays(runner: Box, own: BoxReport): Delays | undefined {
-    if (!this.isRunnerOutdated || own.nodes.length === 0) return undefined;
-    const waitMs = uplinkCheckEveryMs * 2 ** Math.min(this.outdatedTakeovers, retryDoublingsMax);
-    return { checkAfterMs: termOf(runner) === 0 ? 0 : waitMs, graceMs: 0 };
-  }
 }
 
-export function hasOutdatedUplink(release: string | undefined): boolean {
-  return release?.startsWith("0.3.") === true;
-}
-
-/** Applies rule 3. Returns undefined if no other box could do better. */
-function failureDelays(runner: Box): Delays | undefined {
+/**
+ * Applies rule 3. Returns how long the other boxes wait before they test the centre, or undefined if none of them could
+ * do better.
+ */
+function checkDelayMs(runner: Box): number | undefined {
   const { uplink, nodes } = runner.report;
   const state = uplink?.standing?.state;
-  if (state === "stopped") return { checkAfterMs: 0, graceMs: uplinkGraceMs };
+  if (state === "stopped") return 0;
   // The uplink reaches the site through a node on its own box. So if it is failing and no node there answers, another
   // box may do better.
-  if (state === "offline" || (state === "failing" && nodes.length === 0))
-    return { checkAfterMs: uplinkOfflineMs, graceMs: uplinkGraceMs };
+  if (state === "offline" || (state === "failing" && nodes.length === 0)) return uplinkOfflineMs;
   return undefined;
 }
 

@@ -1,22 +1,20 @@
 /** Converts the status of an uplink to the arguments of UPLINK REPORT, and reads it from them and from INFO. */
-import { figuresOf, isSending, type UplinkStatus, uplinkStates } from "../health/uplink.ts";
+import { figuresOf, type UplinkStatus, uplinkStates } from "../health/uplink.ts";
 import { decodeCauses, encodeCauses } from "../health/wire.ts";
 import { infoText } from "./info-fields.ts";
 import { unescaped } from "./keeper-info.ts";
 
-/**
- * The arguments of UPLINK REPORT. A warning has a name of its own, because a node of 0.3.0 takes any reason for a
- * failure.
- */
+/** Returns the arguments of UPLINK REPORT. */
 export function wordsOfUplink(status: UplinkStatus): string[] {
-  return Object.entries({ ...status, causes: encodeCauses(status.causes) }).flatMap(
-    ([name, value]) => [name === "reason" && isSending(status) ? "warning" : name, String(value)],
-  );
+  return Object.entries({ ...status, causes: encodeCauses(status.causes) })
+    .flat()
+    .map(String);
 }
 
 /** `textOf` returns the value of a field. Returns undefined without a known state. */
 export function readUplink(textOf: (name: string) => string | undefined): UplinkStatus | undefined {
   const state = uplinkStates.find((each) => each === textOf("state"));
+  // Release 0.5.0 sends the reason of a warning under that name.
   const reason = textOf("reason") || textOf("warning") || "";
   const causes = decodeCauses(textOf("causes")) ?? [];
   const figures = figuresOf((name) => Number(/^\d{1,15}$/.exec(textOf(name) ?? "")?.[0] ?? 0));

@@ -202,7 +202,7 @@ export class StatusWriter {
     const { status, evidence, nowMs } = moment;
     const health = this.health?.at(nowMs);
     const sinceMs = evidence.knowsLag ? nowMs : (this.recordedCatchUpMs ?? nowMs);
-    // Readers of release 0.4.0 ignore the causes of a healthy site, so the first one is repeated as the reason.
+    // If the uplink has no reason of its own, the first warning of a healthy site is the reason.
     const warning = health?.verdict === "healthy" ? health.causes[0] : undefined;
     return {
       periodMs: this.schedule.periodAt(nowMs),

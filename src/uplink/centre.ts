@@ -11,8 +11,8 @@
  *   accepted   set by a user who deletes the key on purpose or accepts its loss.
  *              `evicted` and `vanished` are then ignored
  *   foreign    for a stream, the ID ranges in which the centre's entries differ from the site's
- *   moved      the end of the last foreign range. Release 0.3.0 does not know `foreign`,
- *              and distrusts all IDs up to this one
+ *   moved      the end of the last foreign range. If `foreign` does not end there, as in a hash
+ *              that release 0.3.0 has written, all IDs up to this one are foreign
  *   parts      the name of a large entry, and the number of its parts that have arrived.
  *              The parts are stored in `part:1`, `part:2` and so on
  *   unsent     set if a jump (`jump.ts`) wrote a cursor before the key existed,

@@ -140,7 +140,7 @@ export class SeriesSource implements Source {
 
   /**
    * Returns the parts of the range `hole` that contain out-of-order samples. Returns the whole range if the site cannot
-   * provide that detail, as with Atoll 0.3.0.
+   * provide that detail.
    */
   private *spansIn(hole: Span, lateSince: string | undefined): SiteSteps<Span[]> {
     if (lateSince === undefined) return [hole];

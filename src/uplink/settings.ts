@@ -71,8 +71,8 @@ export function rateProblem(text: string): string | undefined {
 export const timeRange = { bareUnit: "s", minMs: 10, maxMs: dayMs } as const;
 
 /**
- * Parses `uplink-interval`. It accepts only the formats that earlier releases understand, because their boxes read the
- * same shared configuration.
+ * Parses `uplink-interval`. It accepts only whole numbers up to the unit `h`, like the previous release, whose boxes
+ * read the same shared configuration.
  */
 export function parseTime(text: string): number | undefined {
   const { bareUnit, minMs, maxMs } = timeRange;

@@ -118,13 +118,12 @@ end`;
 
 /**
  * Detects where this server should store checkpoints, and replies with a `CheckpointPlace`. Only Atoll has the UPLINK
- * command, and only the releases that hide the uplink's consumer group support XINFO STREAM BRIEF.
+ * command.
  */
 export const placeScript = `#!lua flags=no-writes
 ${checkpoints}
-if not pcall(redis.acl_check_cmd, 'UPLINK', 'FORGET') then return mayUseHash() and 'hash' or 'denied' end
-local fault = redis.pcall('XINFO', 'STREAM', key, 'BRIEF').err
-return fault and fault:find('subcommand') and 'group' or 'hidden'`;
+if pcall(redis.acl_check_cmd, 'UPLINK', 'FORGET') then return 'hidden' end
+return mayUseHash() and 'hash' or 'denied'`;
 
 /**
  * Reads a stream's counters and checkpoints. To read entries too, pass three more arguments: the first ID, the page

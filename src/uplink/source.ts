@@ -117,10 +117,9 @@ export type CompleteCheckpoints = (
  *
  *   hidden    inside the key, where applications do not see them
  *   hash      in a separate hash for each stream, on Redis and Valkey
- *   group     in a visible consumer group, on Atoll 0.3.0
  *   denied    in a visible consumer group, because the site's user may not write the hash
  */
-export type CheckpointPlace = "hidden" | "hash" | "group" | "denied";
+export type CheckpointPlace = "hidden" | "hash" | "denied";
 
 export interface Source {
   readonly key: string;

@@ -9,7 +9,7 @@
  *   loss:<ID>  a running total of lost entries and samples: see `ledger.ts`
  *   loss_ids   the number of these fields. They are all deleted when there are too many
  *   loss_sum   the sum of their growth
- *   lost       that sum, or the uplink's own count if that is higher. Release 0.4.0 writes only this count
+ *   lost       that sum, or the uplink's own count if that is higher. Records of 0.4.0 have only this count
  *   lost_at    when a new loss was last reported
  *   census     a digest of the site's keys: see `census.ts`
  *   gap_at     when the census was last not what the uplink expected
@@ -151,8 +151,9 @@ end`;
  * sites would appear silent on a full centre.
  *
  * A total of losses that has fallen also counts as news, because its key was restored and may have lost other items
- * since. A rival marks the owner's report, because readers of release 0.4.0 do not know the field `rival`.
- * Totals that only itemize the count that release 0.4.0 has left are no news.
+ * since. Totals that only itemize a `lost` that the record already has are no news.
+ *
+ * A rival gives the owner's report the reason `shared-prefix`, because the owner may be silent.
  */
 export const statusScript = `#!lua flags=allow-oom
 local phase, expected, newOwner, newRival, report, writer, dataAge, lag, lost, losses, census = unpack(ARGV)

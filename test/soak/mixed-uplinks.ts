@@ -1,16 +1,17 @@
 /**
  * Runs an uplink, its site, its centre and `atoll sites` in every mix of two releases: `mixed-uplinks.ts OLD NEW`, with
- * the paths of both executables. All users have exactly the rights that the manual of 0.4.0 grants.
+ * the paths of both executables. All users have exactly the rights that the manual of 0.5.0 grants.
  */
 import { deepStrictEqual } from "node:assert";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { readUplinkInfo } from "../../src/resp/uplink-info.ts";
 import { freePort } from "../support/run/ports.ts";
 import { pace } from "../support/run/time.ts";
 import { startServer, until } from "../support/servers/server.ts";
 import { type Call, entriesOf, PREFIX, samplesOf } from "../support/tools/uplink.ts";
-import { releasedRights } from "../support/tools/uplink-rights.ts";
+import { optionalRights, releasedRights } from "../support/tools/uplink-rights.ts";
 
 const executables = { old: resolve(process.argv[2]), new: resolve(process.argv[3]) };
 type Release = keyof typeof executables;
@@ -22,6 +23,7 @@ async function start(stack: AsyncDisposableStack, release: Release, users: reado
   const directory = mkdtempSync(join(tmpdir(), "atoll-mixed-"));
   stack.defer(() => rmSync(directory, { recursive: true, force: true }));
   const command = [executables[release], "server", "--port", `${port}`, "--dir", directory];
+  command.push("--appendonly", "yes");
   const server = stack.adopt(await startServer({ command, port, directory }), (it) => it.stop());
   const client = stack.adopt(await server.connect(), (it) => it.close());
   const call: Call = (...words) => client.must(...words);
@@ -45,12 +47,19 @@ async function readList(release: Release, address: string) {
   return { complete, sites: sites.map(({ status, lost, waiting }) => ({ status, lost, waiting })) };
 }
 
+/** Returns the state that the uplink has reported to the site's node. */
+async function readState(call: Call) {
+  return readUplinkInfo(String(await call("INFO", "uplink")))?.state;
+}
+
 /** The uplink is upgraded and then downgraded, so each release continues from the other's bookkeeping. */
 async function runMix(siteRelease: Release, centreRelease: Release, hasOutbox: boolean) {
   await using stack = new AsyncDisposableStack();
-  const site = await start(stack, siteRelease, [`uplink ~r:* ${releasedRights.site}`]);
+  const site = await start(stack, siteRelease, [
+    `uplink ~r:* ${releasedRights.site} ${optionalRights.site}`,
+  ]);
   const centre = await start(stack, centreRelease, [
-    `plant7 ~${PREFIX}* ${releasedRights.centre}`,
+    `plant7 ~${PREFIX}* ${releasedRights.centre} ${optionalRights.centre}`,
     `reader ${releasedRights.reader}`,
   ]);
   const args = [
@@ -71,14 +80,13 @@ async function runMix(siteRelease: Release, centreRelease: Release, hasOutbox: b
       () => samplesOf(centre.call, `${PREFIX}r:series`),
       await samplesOf(site.call, "r:series"),
     );
+    await untilEqual(() => readState(site.call), "current");
     await untilEqual(() => site.call("XLEN", "r:stream"), hasOutbox ? 0 : entries.length);
     deepStrictEqual((await site.call("XINFO", "GROUPS", "r:stream")).length, hasOutbox ? 1 : 0);
-    // This centre cannot confirm that an entry is on its disk, which only a new uplink notices.
-    const status = hasOutbox && release === "new" ? "warning" : "ok";
-    const list = { complete: true, sites: [{ status, lost: 0, waiting: 0 }] };
+    const list = { complete: true, sites: [{ status: "ok", lost: 0, waiting: 0 }] };
     for (const reader of releases) await untilEqual(() => readList(reader, centre.address), list);
     console.log(
-      `${siteRelease} site, ${centreRelease} centre, ${release} uplink with ${hasOutbox ? "an outbox" : "limits"}: both readers say ${status}`,
+      `${siteRelease} site, ${centreRelease} centre, ${release} uplink with ${hasOutbox ? "an outbox" : "limits"}: both readers say ok`,
     );
   }
 }

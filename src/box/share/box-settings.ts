@@ -7,8 +7,6 @@ import { fromByteText } from "../../base/bytes/bytes.ts";
 import { didYouMean } from "../../base/text/spelling.ts";
 import { prefixProblem } from "../../config/site-prefixes.ts";
 import { backupSettings, pathProblem } from "../../keeper/backup-plan.ts";
-import type { BoxLine } from "../../keeper/effects.ts";
-import { hasOutdatedUplink } from "../../keeper/uplink.ts";
 import {
   centreProblem,
   databaseProblem,
@@ -47,24 +45,6 @@ function switchProblem(text: string): string | undefined {
 
 type UplinkOption = readonly [name: string, option: string, check: Check];
 
-/** A box of release 0.3.0 stores these settings, but does not pass them to its uplink. */
-const laterUplinkOptions: readonly UplinkOption[] = [
-  /** The number of entries of each stream that the centre keeps, instead of all. */
-  ["uplink-maxlen", "centre-maxlen", lengthProblem],
-  /** How long the centre keeps samples, such as `48h` or `365d`. */
-  ["uplink-retention", "centre-retention", retentionProblem],
-  /**
-   * With `yes`, deletes stream entries at the site once they are sent and all consumer groups have acknowledged them.
-   */
-  ["uplink-outbox", "outbox", switchProblem],
-  /** Replaces `uplink-outbox`, and turns the outbox on only for the streams with these patterns, all on one line. */
-  ["uplink-outbox-keys", "outbox-keys", keysProblem],
-  /** The number of consumer groups that a stream must have before `uplink-outbox` deletes from it. */
-  ["uplink-outbox-groups", "outbox-groups", groupsProblem],
-  /** With `yes`, also reports the site's health, its release and the age of its last backup to the centre. */
-  ["uplink-send-health", "send-health", switchProblem],
-];
-
 /** The settings that become options of `atoll uplink`. */
 export const uplinkOptions: readonly UplinkOption[] = [
   /** The patterns of the streams and time series to send, all on one line and separated by spaces. */
@@ -87,7 +67,20 @@ export const uplinkOptions: readonly UplinkOption[] = [
   ["uplink-interval", "interval", timeProblem],
   /** The database of the site from which the uplink reads. */
   ["uplink-db", "db", databaseProblem],
-  ...laterUplinkOptions,
+  /** The number of entries of each stream that the centre keeps, instead of all. */
+  ["uplink-maxlen", "centre-maxlen", lengthProblem],
+  /** How long the centre keeps samples, such as `48h` or `365d`. */
+  ["uplink-retention", "centre-retention", retentionProblem],
+  /**
+   * With `yes`, deletes stream entries at the site once they are sent and all consumer groups have acknowledged them.
+   */
+  ["uplink-outbox", "outbox", switchProblem],
+  /** Replaces `uplink-outbox`, and turns the outbox on only for the streams with these patterns, all on one line. */
+  ["uplink-outbox-keys", "outbox-keys", keysProblem],
+  /** The number of consumer groups that a stream must have before `uplink-outbox` deletes from it. */
+  ["uplink-outbox-groups", "outbox-groups", groupsProblem],
+  /** With `yes`, also reports the site's health, its release and the age of its last backup to the centre. */
+  ["uplink-send-health", "send-health", switchProblem],
 ];
 
 const checks: ReadonlyMap<string, Check> = new Map([
@@ -154,11 +147,7 @@ export function boxSettingsOf(rows: readonly (readonly string[])[]): Settings | 
   return settings;
 }
 
-/**
- * A box of release 0.4.0 ignores `uplink-outbox-keys`. With `uplink-outbox` it would trim all streams, and without it,
- * it would remove the outbox groups. But given only `uplink-outbox-groups`, its uplink refuses to start, and a newer
- * box takes over. So the settings are always stored in that form.
- */
+/** Lets `uplink-outbox-keys` replace `uplink-outbox`, and states the default of `uplink-outbox-groups`. */
 function withOutboxKeys(settings: Map<string, string>): Settings | string {
   const names = [...settings.keys()];
   // The patterns may narrow an earlier `uplink-outbox yes`. A later one asks for all streams, and must not be ignored.
@@ -191,33 +180,4 @@ export function uplinkWords(settings: Settings): string[] {
     );
   });
   return [target, ...options].map(fromByteText);
-}
-
-/** Returns a warning for each box whose release is too old to apply some of the configured uplink settings. */
-export function ignoredUplinkSettings(
-  settings: Settings,
-  boxes: readonly Pick<BoxLine, "name" | "release" | "isWitness">[],
-): string[] {
-  const names = laterUplinkOptions
-    .map(([name]) => name)
-    .filter((name) => (settings.get(name) ?? "no") !== "no");
-  if (names.length === 0) return [];
-  const isMixed = new Set(boxes.map(({ release }) => release)).size > 1;
-  const unable = (isMixed ? boxes : [])
-    .filter(
-      ({ release, isWitness }) =>
-        settings.has(OUTBOX_KEYS) && !isWitness && release?.startsWith("0.4."),
-    )
-    .map(
-      ({ name }) =>
-        `${name} has release 0.4, and cannot run the uplink with ${OUTBOX_KEYS}, ` +
-        "so nothing is sent while no newer box is up; upgrade it",
-    );
-  return boxes
-    .filter(({ release, isWitness }) => !isWitness && hasOutdatedUplink(release))
-    .map(
-      ({ name }) =>
-        `${name} has release 0.3, and ignores ${names.join(", ")} while it runs the uplink; upgrade it`,
-    )
-    .concat(unable);
 }

@@ -13,8 +13,7 @@ import { countBackups } from "../backups.ts";
 import { defaultLines } from "../node-config.ts";
 import type { BoxOptions } from "../options.ts";
 import type { OwnSettings } from "../settings.ts";
-import { ignoredUplinkSettings } from "./box-settings.ts";
-import { linesOf, parseSiteConfig } from "./config.ts";
+import { linesOf } from "./config.ts";
 import type { RunningBox } from "./node-dangers.ts";
 import { reportedSettings, type SiteOverview } from "./overview.ts";
 import { answerShare } from "./requests.ts";
@@ -49,11 +48,7 @@ export class ShareDesk {
     });
     if (reply.refusal !== undefined) return reply;
     if (isEdit) for (const line of reply.lines) modules.log(`Configuration: ${line}`);
-    const ignored = ignoredUplinkSettings(
-      parseSiteConfig(keeper.shared.text).settings,
-      keeper.memberLines(),
-    );
-    return { ...reply, warnings: [...reply.warnings, ...this.gaps(isEdit), ...ignored] };
+    return { ...reply, warnings: [...reply.warnings, ...this.gaps(isEdit)] };
   }
 
   /**

@@ -213,7 +213,7 @@ function rowsOf(prefix: string, reply: Reply, { expected, absent }: FoundSites):
       unknownSite(
         prefix,
         "no-record",
-        "it has no status record: its uplink cannot write to the node for that record, or runs release 0.3.0",
+        "it has no status record: its uplink cannot write to the node for that record",
       ),
     ];
   const record = parseRecord(fields);

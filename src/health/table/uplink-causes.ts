@@ -1,6 +1,6 @@
 /**
- * The causes that an uplink finds. Centres of release 0.4.0 know only the codes of the rows without a group, so a new
- * row needs one.
+ * The causes that an uplink finds. A status record names the group of a cause, or its code if it has no group. Centres
+ * and their programs know those names, so a new row needs a group.
  */
 import type { ReportedRow } from "./row.ts";
 import { uplinkKeyCauses } from "./uplink-key-causes.ts";
@@ -120,13 +120,6 @@ export const uplinkCauses = {
     summary: "the uplink's process has exited",
     text: "its process exited with code {code}",
     remedies: [],
-    group: "other",
-  },
-  "uplink-outdated": {
-    summary: "a box with release 0.3 runs the uplink",
-    text: "{subject} runs the uplink with release 0.3, which sends no status record, \
-and ignores the outbox and the limits at the centre",
-    remedies: ["upgrade-uplink-box", "repair-centre-test"],
     group: "other",
   },
   "centre-evicts": {

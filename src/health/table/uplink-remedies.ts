@@ -76,8 +76,4 @@ add the running uplink's arguments)",
     "if that prefix is no longer used, run `atoll uplink remove --prefix={prefix}` with that uplink's other arguments",
   "delete-former-outbox":
     "give up its unsent entries of this stream with `XGROUP DESTROY {key} {group}` at the site",
-
-  "upgrade-uplink-box": "upgrade that box",
-  "repair-centre-test":
-    "before you upgrade that box, repair this box's test of the centre: {error}",
 } as const;

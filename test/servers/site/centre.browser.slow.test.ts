@@ -58,7 +58,7 @@ const alerts = {
   warning: "Warns",
 };
 
-/** The rights that the guide of release 0.3.0 grants. */
+/** The fewest rights with which an uplink can send. */
 const rights =
   "+eval +evalsha +exists +hget +hgetall +hset +hdel +xadd +xinfo +xrange +ping +select +cluster|slots +client|setname";
 

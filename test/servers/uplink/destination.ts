@@ -24,7 +24,7 @@ export interface CentreSettings {
 export class Destination {
   readonly centre: Host;
   readonly route: Route;
-  /** If false, the site's user has exactly the rights that the guide of 0.4.0 grants. */
+  /** If false, the site's user has only the rights that the manual requires. */
   readonly hasAllRights: boolean;
   /** Whether the uplink sets limits at the centre, from its next start on. */
   hasLimits: boolean;

@@ -2,7 +2,7 @@
 
 import { Prng } from "../../../src/base/prng.ts";
 import { statusKeyOf } from "../../../src/uplink/status.ts";
-import { releasedRights } from "../../support/tools/uplink-rights.ts";
+import { optionalRights, releasedRights } from "../../support/tools/uplink-rights.ts";
 import { Application, jobs, type KeyKind, keyKinds, valuesAt } from "./application.ts";
 import { Audit } from "./audit.ts";
 import { Destination, periodMs } from "./destination.ts";
@@ -42,7 +42,7 @@ export class Model {
     this.runtime = runtime;
     this.faultNames = plan.faults;
     this.mayStoreLosses = seed % 2 === 0;
-    const hashRights = this.mayStoreLosses ? " ~atoll-uplink:* +hgetall +hset +hdel" : "";
+    const hashRights = this.mayStoreLosses ? ` ${optionalRights.site}` : "";
     this.site = new Host(runtime, "site", 7000, random.pick(["always", "everysec"]), [
       `uplink on nopass ~r:* ${releasedRights.site}${hashRights}`,
     ]);

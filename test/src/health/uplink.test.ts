@@ -10,18 +10,15 @@ import { statusOf } from "../../support/tools/uplink-status.ts";
 
 const codeOf = (code, state = "failing") => recordedCode(statusOf(state, { causes: [{ code }] }));
 
-test("a centre gets exactly the codes that release 0.4.0 knows and the listed later ones, and can explain them", () => {
+test("a centre gets exactly the codes that the previous release knows, and can explain them", () => {
   const released =
     `site-unreadable key-unreadable site-read-only centre-full centre-denies centre-evicts centre-refuses
-    wrong-type shared-prefix renumbered outbox shrinking unread retention-denied no-match other`.split(
-      /\s+/,
-    );
-  // Release 0.4.0 prints these as they are, so they must speak for themselves.
-  const later = ["outbox-unsafe", "box-clock", "retention-ahead", "retention-lacks-clock"];
+    wrong-type shared-prefix renumbered outbox shrinking unread retention-denied no-match other
+    outbox-unsafe box-clock retention-ahead retention-lacks-clock`.split(/\s+/);
   expect(new Set(Object.keys(uplinkCauses).map((code) => codeOf(code)))).toEqual(
-    new Set([...released, ...later, ""]),
+    new Set([...released, ""]),
   );
-  expect([...released, ...later].filter((code) => reasonText(code) === code)).toEqual([]);
+  expect(released.filter((code) => reasonText(code) === code)).toEqual([]);
 });
 
 test.each([

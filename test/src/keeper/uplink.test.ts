@@ -61,7 +61,7 @@ test("a box that is held up loses the uplink", () => {
   expect([round(11, {}, "a"), round(16, {}, "a")]).toEqual(["", "b run"]);
 });
 
-test("a witness and a box of an earlier release do not run it; the witness knows how it goes", () => {
+test("a witness and a box without the uplink's settings do not run it; the witness knows how it goes", () => {
   const { round, b, c } = threeBoxes("bc");
   const site = { b: "- witness" };
   expect([round(0, site), round(5, site)]).toEqual(["", "c run"]);
@@ -90,55 +90,6 @@ test("a box with a better line takes over, and gets the whole time to connect", 
   expect([round(114), round(115), round(116)]).toEqual(["a run", "a run,c run", "c run"]);
   c.onStatus(statusOf("offline", { reason: "again" }), 117_000);
   expect([round(117), round(176), round(177)]).toEqual(["c run", "c run", "a check,b check,c run"]);
-});
-
-/** Returns box "a" and its round, beside a box "b" of release 0.3.0 that claims the uplink with this term. */
-function besideOldBox(firstTerm, boxes = usual) {
-  const a = new UplinkDuty();
-  a.follow(true);
-  const round = (seconds, state = "current", term = firstTerm) => {
-    const status = statusOf(state, { sent: seconds, warnings: 0 });
-    const b = { release: "0.3.0, commit b9b582d1", uplink: { term, standing: status } };
-    a.round(surveyOf(boxes, { boxes: { a: { uplink: a.report }, b } }), seconds * 1000);
-    return a.task;
-  };
-  return { a, round };
-}
-
-test("a box takes the uplink from release 0.3.0 once it reaches the centre, and warns until then", () => {
-  const { a, round } = besideOldBox(0);
-  expect(round(0)).toBe("check");
-  a.onEnded(false, refusal("refused"), 1000);
-  expect([round(300), round(301)]).toEqual([undefined, "check"]);
-  expect(a.statusAt(301_000)).toMatchObject({
-    warnings: 1,
-    reason: expect.stringMatching(
-      /^b runs the uplink with release 0.3.*before you upgrade.*: refused$/,
-    ),
-  });
-  a.onEnded(true, refusal(""), 302_000);
-  expect([round(302), a.report.term, a.statusAt(302_000).warnings]).toEqual(["run", 1, 0]);
-});
-
-test("a box of release 0.3.0 that has stepped in keeps the uplink for five minutes, unless it fails", () => {
-  const { round } = besideOldBox(2);
-  expect([round(0), round(299), round(300)]).toEqual([undefined, undefined, "check"]);
-  const failing = besideOldBox(2);
-  expect([failing.round(0), failing.round(1, "stopped")]).toEqual([undefined, "check"]);
-});
-
-test("a box that keeps losing the uplink to release 0.3.0 waits longer each time, and one without nodes never takes it", () => {
-  const { a, round } = besideOldBox(0);
-  let minute = 0;
-  const waits = [0, 2, 4, 6].map((term) => {
-    const from = minute;
-    while (round(60 * minute, "current", term) !== "check") minute++;
-    a.onEnded(true, refusal(""), 60_000 * minute);
-    round(60 * minute, "current", term);
-    return minute - from;
-  });
-  expect(waits).toEqual([0, 10, 20, 40]);
-  expect(besideOldBox(0, { ...usual, a: "down down" }).round(0)).toBeUndefined();
 });
 
 test("keys that fail are no reason to move, but a box without nodes is", () => {

@@ -41,7 +41,7 @@ for (const real of firstOf(1, laterServers)) {
       expect(await site("KEYS", "*plain*")).toEqual([]);
     });
 
-    test("keeps the group for a user with the rights of release 0.3.0, and replaces it once that is allowed", async () => {
+    test("keeps the group for a user who may not write the hash, and replaces it once that is allowed", async () => {
       await add("rights", 1, 5);
       await site(
         "ACL",

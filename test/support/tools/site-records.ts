@@ -16,7 +16,7 @@ export const quietReport: SiteReport = {
   lagSeconds: 0,
 };
 
-/** The user gets exactly the rights that the guide of release 0.3.0 grants for streams. */
+/** The user gets the fewest rights with which it can send streams. */
 export function addSiteUser(call: Call, name: string, prefix: string) {
   const rights =
     "+eval +evalsha +exists +hget +hgetall +hset +hdel +xadd +xinfo +xrange +ping +select +cluster|slots +client|setname";

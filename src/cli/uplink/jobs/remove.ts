@@ -101,12 +101,8 @@ export class Removal {
     };
   }
 
-  /**
-   * Searches the site's client lists for this uplink. Release 0.3.0 does not put the prefix in its client name, so any
-   * uplink of that release counts as a match.
-   */
+  /** Searches the site's client lists for this uplink. */
   private async isRunning(): Promise<boolean> {
-    const fields = [` name=${clientName} `, ` name=${clientName}:${this.prefix} `];
     for (const peer of this.session.site.primaries) {
       await peer.open();
       const reply = await peer.connection?.call(["CLIENT", "LIST"]);
@@ -115,7 +111,7 @@ export class Removal {
           "The uplink must be stopped first. " +
             "Whether it is running could not be checked; the site's user needs +client|list for that.",
         );
-      else if (fields.some((field) => reply.text.includes(field))) return true;
+      else if (reply.text.includes(` name=${clientName}:${this.prefix} `)) return true;
     }
     return false;
   }

@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from "bun:test";
 import { hashOf } from "../../../../src/acl/user.ts";
-import { ignoredUplinkSettings, uplinkWords } from "../../../../src/box/share/box-settings.ts";
+import { uplinkWords } from "../../../../src/box/share/box-settings.ts";
 import { checkSiteConfig } from "../../../../src/box/share/check.ts";
 import { parseSiteConfig } from "../../../../src/box/share/config.ts";
 import { nodeShareOf } from "../../../../src/box/share/node-share.ts";
@@ -215,7 +215,7 @@ test.each([
   expect(refusal).not.toContain("hunter2");
 });
 
-test("limits and the outbox need a confirmation when they delete more, and boxes of 0.3.0 are named", async () => {
+test("limits and the outbox need a confirmation when they delete more", async () => {
   const lines = ["uplink-maxlen 500", "uplink-retention 30d", "uplink-outbox yes"];
   for (const line of lines) expect((await apply(uplink + line)).refusal).toContain("deletes");
   const file = uplink + lines.join("\n");
@@ -226,10 +226,6 @@ test("limits and the outbox need a confirmation when they delete more, and boxes
     "--centre-retention=30d",
     "--outbox",
   ]);
-  const boxes = ["0.3.0", "0.4.0"].map((release, at) => ({ name: `box${at}`, release }));
-  expect(ignoredUplinkSettings(settings, boxes)).toEqual([
-    expect.stringMatching(/^box0 .* uplink-outbox /),
-  ]);
   expect((await apply(file.replace("30d", "40h"))).refusal).toContain("40h deletes");
   expect((await apply("# none")).refusal).toContain("the outbox's group stays");
   expect((await apply("# none")).refusal).not.toContain("deletes all entries");
@@ -239,7 +235,7 @@ test("limits and the outbox need a confirmation when they delete more, and boxes
   expect(uplinkWords(parseSiteConfig(text).settings)).not.toContain("--outbox");
 });
 
-test("the outbox's patterns are stored in a form with which the uplink of 0.4.0 does not start", async () => {
+test("the outbox's patterns replace uplink-outbox, and need a confirmation when they delete more", async () => {
   await ask({ kind: "apply", text: `${uplink}uplink-outbox yes`, isConfirmed: true });
   expect((await set("uplink-outbox-keys", "a", "b")).refusal).toBeUndefined();
   expect(uplinkWords(parseSiteConfig(text).settings).slice(4)).toEqual([
@@ -251,12 +247,6 @@ test("the outbox's patterns are stored in a form with which the uplink of 0.4.0 
     expect((await set("uplink-outbox", value)).refusal).toContain(
       "unset uplink-outbox-keys uplink-outbox-groups",
     );
-  expect(
-    ignoredUplinkSettings(
-      parseSiteConfig(text).settings,
-      ["0.4.0", "0.5.0"].map((release) => ({ name: "box", release })),
-    ),
-  ).toEqual([expect.stringContaining("nothing is sent")]);
   expect((await set("uplink-outbox-keys", "a", "c")).refusal).toContain("deletes all entries");
   expect((await apply(`${uplink}uplink-outbox yes`)).refusal).toContain("deletes all entries");
   expect((await set("uplink-target", "redis://other")).refusal).toContain("remove --outbox-of=");

@@ -18,7 +18,7 @@ import {
   TestUplink,
 } from "../../../support/tools/uplink.ts";
 
-/** The rule that the guide of release 0.3.0 gives a site's user. */
+/** The fewest rights with which a site's user can send streams and series. */
 const RIGHTS = `~${PREFIX}* +eval +evalsha +exists +hget +hgetall +hset +hdel +xadd +xinfo +xrange +ts.add +ping +cluster|slots +client|setname`;
 
 const authority = new TestAuthority();

@@ -33,8 +33,6 @@ test("INFO has the section only between a report and FORGET", () => {
 test("the warnings of all uplinks are counted, and the first is shown unless one fails", () => {
   const { say, read } = start();
   const words = wordsOfUplink(statusOf("current", { warnings: 1, reason: "evicted" }));
-  // A node of 0.3.0 would export a reason as a failure.
-  expect(words).not.toContain("reason");
   say(`UPLINK REPORT ${words.join(" ")}`);
   expect(uplinkText(read())).toBe("current; 2 keys; 1 warning: evicted");
   say("UPLINK REPORT name two state behind");
@@ -42,6 +40,12 @@ test("the warnings of all uplinks are counted, and the first is shown unless one
   expect(uplinkText(read())).toBe("behind for 0 s; 0 keys; 3 warnings, the first: evicted");
   say("UPLINK REPORT name two state offline reason cut");
   expect(uplinkText(read())).toBe("offline for 0 s: cut; 0 keys; 3 warnings");
+});
+
+test("a warning is also read in the form of release 0.5.0", () => {
+  const { say, read } = start();
+  say("UPLINK REPORT state current warnings 1 warning evicted");
+  expect(read()).toMatchObject({ warnings: 1, reason: "evicted" });
 });
 
 test("causes reach the readers of INFO, even if they are longer than a reason", () => {
