@@ -1,7 +1,5 @@
 /**
- * Stores a site's shared configuration in a backup, and reads it back. It is a field of the manifest and not a separate
- * file, because earlier releases ignore unknown fields, but would leave an unknown file behind when they delete the
- * backup.
+ * Stores a site's shared configuration in a backup, and reads it back. It is a field of the manifest.
  */
 import * as z from "zod/mini";
 import { attempt } from "../base/attempt.ts";

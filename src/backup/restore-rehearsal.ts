@@ -9,7 +9,6 @@ import { seriesSplitter } from "./large/series.ts";
 import { WHOLE_BYTES_MAX } from "./large/splitter.ts";
 import { renewalOf, StagingNames, type Words } from "./large/staging.ts";
 import { type BackupPart, bytesStep } from "./plain-files.ts";
-import { RdbType } from "./rdb/format.ts";
 import type { BackupKey, BackupReader, LargeKey, PartFacts } from "./reader.ts";
 import { closingOf, isWanted, sharesOf } from "./restore-keys.ts";
 import { type LargeLoad, Load, type RestoreRules, sum } from "./restore-load.ts";
@@ -171,7 +170,7 @@ function rehearseLarge(
   load.noteArgument(key, output.longestArgument);
   if (!output.used.has("RESTORE"))
     load.largestWrite = Math.max(load.largestWrite, output.longestCommand);
-  each.workBytes = workBytesOf(large, output, load);
+  each.workBytes = workBytesOf(large, output);
   const examples = [...output.used].map(
     ([command, words]): Words => [
       command,
@@ -182,12 +181,8 @@ function rehearseLarge(
   return [...examples, ...(name === key ? [] : renewalOf(name)), ...closingOf(large, output)];
 }
 
-function workBytesOf(large: LargeKey, output: CommandOutput, load: Load): number {
-  const { type } = large.stored;
+function workBytesOf(large: LargeKey, output: CommandOutput): number {
   if (output.longestCommand > WHOLE_BYTES_MAX) return output.longestCommand * COMMAND_COPIES;
-  // Releases without sessions ask for twice the length of a string in each SETRANGE.
-  const { isAtoll, hasSession } = load.abilities;
-  if (type === RdbType.String && isAtoll && !hasSession) return 2 * large.bytes;
   return large.splitter.isCopiedToGrow ? large.bytes : 0;
 }
 

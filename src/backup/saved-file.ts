@@ -1,5 +1,5 @@
 /**
- * Reads a node's data through its RDB file, for `atoll backup --salvage`. Replicas of Redis, Valkey and older releases
+ * Reads a node's data through its RDB file, for `atoll backup --salvage`. Replicas of Redis and Valkey
  * refuse SYNC while their primary is gone, but they still accept SAVE.
  */
 import { statSync } from "node:fs";

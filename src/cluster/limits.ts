@@ -288,8 +288,3 @@ export const setupBurstBytes = 2 * 1024 * 1024;
 export const setupBytesPerSecond = 1024;
 /** How long a node waits for a script that it has requested from a peer, before it asks the next peer. */
 export const scriptRequestMsMax = 5000;
-/**
- * A peer that does not answer the "greeting" message (`setup/messages.ts`) within this time is assumed to run an
- * earlier release.
- */
-export const greetingReplyMsMax = 1000;

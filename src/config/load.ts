@@ -11,7 +11,7 @@ import type { ConfigError, LoadFailure, Origin, Place } from "./errors.ts";
 import { loadModule } from "./load-module.ts";
 import { splitArguments, trimLine } from "./quoting.ts";
 
-/** Directives of older versions. They have no effect, but must have exactly one argument. */
+/** Directives of older versions of Redis. They have no effect, but must have exactly one argument. */
 const removedDirectives: ReadonlySet<string> = new Set([
   "list-max-ziplist-entries",
   "list-max-ziplist-value",

@@ -24,7 +24,7 @@ export const fileOnlyNames: ReadonlySet<string> = new Set([
 
 /**
  * Start-only directives whose lines stay as they are. Storing an argument would keep a way in open after the operator
- * has removed that argument, and would keep an earlier release from starting a box's node.
+ * has removed that argument.
  */
 const untouchedNames: ReadonlySet<string> = new Set([
   ...localAccessDirectives,

@@ -10,8 +10,8 @@
  * data. The first marker of each file and of each replication history also carries the lineage
  * (`src/base/redis/lineage.ts`) and the offset at which the last write ended.
  *
- * For compatibility with earlier releases, each check marker is followed by a `#REPL` marker (`aof-markers.ts`). A
- * `#REPL` marker without a preceding check marker ends the record, because its writer did not follow these rules.
+ * Each check marker is followed by a `#REPL` marker (`aof-markers.ts`), from which a start reads the offset. A `#REPL`
+ * marker without a preceding check marker ends the record, because its writer did not follow these rules.
  *
  * The annotation shown below precedes a write for which a primary sent its replicas different commands than it logged.
  * From there on, loading the files does not reproduce the data of that history, or of any history that continues it:

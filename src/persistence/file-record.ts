@@ -29,8 +29,8 @@ export interface Stop {
   readonly aof: string;
   readonly timeMs: number;
   /**
-   * The timestamps and sizes in the append-only directory at shutdown. Recorded only in a site, and only since release
-   * 0.3.0.
+   * The timestamps and sizes in the append-only directory at shutdown. Recorded only in a site. Records from before
+   * release 0.3.0 do not have them.
    */
   readonly folder?: FolderStamps | undefined;
 }

@@ -23,8 +23,7 @@ export interface AofManifest {
   readonly base: AofFileEntry | undefined;
   /**
    * The length of a base file in command format. It is recorded because such a file still looks complete if it is
-   * truncated between two commands. It appears as `bytes <length>` on the base file's line, which Redis and earlier
-   * releases ignore.
+   * truncated between two commands. It appears as `bytes <length>` on the base file's line, which Redis ignores.
    */
   readonly baseBytes?: number | undefined;
   /**

@@ -323,7 +323,7 @@ function endsBefore({ replid, offset }: StreamPoint, servedFrom: number | undefi
  * gives a file an earlier modification time. `chown` and `chmod` do none of these things.
  */
 function lossOf({ folder: before, timeMs }: Stop, now: FolderStamps): Findings["loss"] {
-  // Earlier releases did not record file timestamps, so compare with the time of the shutdown instead.
+  // A record from before release 0.3.0 has no file timestamps, so compare with the time of the shutdown instead.
   if (before === undefined) return now.changedMs > timeMs ? undefined : "end";
   const isHandled = now.changedMs !== before.changedMs;
   if (now.modifiedMs !== before.modifiedMs) return undefined;

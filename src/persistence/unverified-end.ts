@@ -34,8 +34,8 @@ export class UnverifiedEnd {
     this.openFrom = item.kind === "commands" ? (this.openFrom ?? offset) : undefined;
     if (item.kind === "unverified") this.recordedFrom = item.offset;
     if (item.kind !== "sum") return;
-    // A changed position marker cancels the `#UNVERIFIED` line, since an earlier release that ignores the line may have
-    // appended to the file. A durable node must never truncate writes that its position covers.
+    // A changed position marker cancels the `#UNVERIFIED` line, since the file may have been continued by a release
+    // that did not know the line. A durable node must never truncate writes that its position covers.
     if (item.held !== (this.held ?? item.held)) this.recordedFrom = undefined;
     this.held = item.held;
   }

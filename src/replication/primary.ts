@@ -35,8 +35,8 @@ type SyncEvent = Extract<ReplicationEvent, { kind: "sync" }>;
 const pingBytes = encodeCommand(["PING"]);
 const getAckBytes = encodeCommand(["REPLCONF", "GETACK", "*"]);
 /**
- * In place of the `*` of GETACK, this asks a replica to sync its append-only file at once. Redis, Valkey and earlier
- * releases ignore that argument. It is one byte long too, which `isInSync` relies on.
+ * In place of the `*` of GETACK, this asks a replica to sync its append-only file at once. Redis and Valkey
+ * ignore that argument. It is one byte long too, which `isInSync` relies on.
  */
 export const FSYNC_REQUEST = "f";
 const getFsyncBytes = encodeCommand(["REPLCONF", "GETACK", FSYNC_REQUEST]);

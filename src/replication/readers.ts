@@ -3,9 +3,9 @@
  *
  *   Valkey 8 and later                     version 9.1.0
  *   Redis 8                                capa rdb-channel-repl, unless `repl-rdb-channel` is off
- *   Atoll                                  capa atoll, capa hidden-samples since 0.4.0,
+ *   Atoll                                  capa atoll, capa hidden-samples,
  *                                          and a capa for each built-in module
- *   Redis 7, Valkey 7.2, earlier Atolls    nothing
+ *   Redis 7, Valkey 7.2                    nothing
  *   `--rdb` of each family's cli           rdb-only 1
  */
 import type { BuiltInModule } from "../base/redis/built-in-modules.ts";
@@ -51,7 +51,7 @@ export function mayLackModule(
 }
 
 /**
- * Returns true for a replica that frees the time series samples that we only hide, as release 0.3.0 and Redis do.
+ * Returns true for a replica that frees the time series samples that we only hide, as Redis does.
  * Clients without a listening port are excluded, because they are tools such as backups.
  */
 export function lacksHiddenSamples({ traits }: ReplicaLink): boolean {

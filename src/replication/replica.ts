@@ -53,7 +53,7 @@ export class ReplicaSide {
   /**
    * The replication ID and offset at the end of the append-only file that was loaded at startup. Cleared once
    * replication resumes or the data is replaced. PSYNC sends this ID prefixed with "?", so that a primary that has lost
-   * more writes than we have does not overwrite our data. Earlier releases answer such a request with a full sync.
+   * more writes than we have does not overwrite our data. Redis and Valkey answer such a request with a full sync.
    */
   filePoint: FileHistory | undefined;
   /**

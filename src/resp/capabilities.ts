@@ -2,7 +2,10 @@
 import type { BuiltInModule } from "../base/redis/built-in-modules.ts";
 import type { Reply } from "./reply.ts";
 
-/** In the reply to CLUSTER SYNCSLOTS CAPABILITIES. A source without it replaces the target's libraries. */
+/**
+ * The reply to CLUSTER SYNCSLOTS CAPABILITIES. Without it, the `atoll cluster` of release 0.5.0 assumes that an atomic
+ * migration would replace the target's function libraries.
+ */
 export const keepsLibraries = "keeps-libraries";
 
 /** Redis and Valkey answer this too, with or without their module. */

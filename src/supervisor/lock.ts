@@ -29,7 +29,7 @@ export type DirectoryLock =
  * there, nothing is locked: the next access to the directory reports the reason.
  *
  * There are two locks. A full or read-only disk may take no lock file, so one is on the directory itself. That on the
- * file also excludes earlier releases, and other machines that share the directory.
+ * file also excludes other machines that share the directory.
  */
 export function lockDirectory(directory: string): DirectoryLock {
   const path = join(directory, LOCK);

@@ -1,6 +1,6 @@
 /**
- * Describes the data types that are modules in Redis but built into Atoll. Any of them may be missing on an earlier
- * Atoll release, on Redis or on Valkey.
+ * Describes the data types that are modules in Redis but built into Atoll. Any of them may be missing on Redis or
+ * on Valkey.
  */
 import { ValueType } from "../../../assembly/abi.ts";
 

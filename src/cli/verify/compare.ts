@@ -129,8 +129,7 @@ async function ableMembers(nodes: Nodes, members: readonly NodeLine[]): Promise<
 
 async function obstacleOf(nodes: Nodes, member: NodeLine): Promise<string | undefined> {
   const status = readComparison(await nodes.info(member));
-  if (status === undefined)
-    return "that needs Atoll 0.4.0 or later, in a site or in the durable mode";
+  if (status === undefined) return "that needs Atoll in a site or in the durable mode";
   if (!status.isOn) return "cluster-compare-data is off";
   return (await untilLinked(nodes, member)) ? undefined : "it has no link to its primary";
 }

@@ -2,7 +2,7 @@
  * Batch frames, which carry many published messages between Atoll nodes without the usual header of 2256 bytes.
  * Copying, signing and comparing that header for each message would be most of the cost of publishing.
  *
- * A node offers to accept these frames in its first message on a link, so Redis, Valkey and earlier releases never get
+ * A node offers to accept these frames in its first message on a link, so Redis and Valkey never get
  * one. A frame has its own type and replication offset. The other header fields are those of the last published message
  * that was sent in full on the same link, so a change of those fields requires another full message.
  */

@@ -39,7 +39,7 @@ export const Header = layout(HEADER_BYTES, {
   /** Number of extensions after the gossip sections. */
   extensions: { offset: 2214, bytes: 2 },
   unused: { offset: 2216, bytes: 12 },
-  /** Only the nodes of a site use this field. Redis, Valkey and releases before 0.5.0 send 0 and ignore it. */
+  /** Only the nodes of a site use this field. Redis and Valkey send 0 and ignore it. */
   historyTag: { offset: 2228, bytes: 4 },
   unusedRest: { offset: 2232, bytes: 14 },
   plainPort: { offset: 2246, bytes: 2 },

@@ -4,9 +4,9 @@ import { decodeBatch, isBatch, offersBatches } from "./batch.ts";
 import { expand, isCompact, offersCompact } from "./compact.ts";
 import { decodeMessage } from "./decode.ts";
 import { frameBytes } from "./framer.ts";
-import { HEADER_BYTES, Header, PUBLISH_HEADER_BYTES, SIGNATURE } from "./layout.ts";
+import { HEADER_BYTES, Header, PUBLISH_HEADER_BYTES } from "./layout.ts";
 import { type BusMessage, isPublish, type MessageHeader, type PublishBody } from "./message.ts";
-import { countItems, itemBytes, PublicationRun } from "./publications.ts";
+import { itemBytes, PublicationRun } from "./publications.ts";
 
 /**
  * Buffer for the current batch of published messages. All links can share it, because only one is decoded at a time,
@@ -18,12 +18,6 @@ const run = new PublicationRun();
  * Decodes the frames of one bus link. Consecutive published messages with the same header are combined into one batch.
  */
 export class LinkDecoder {
-  /**
-   * If true, a frame may consist of published messages without a bus header; the header of the last published message
-   * then applies. Such a frame starts with a channel length, which is never large enough to be mistaken for the bus
-   * signature. Only releases before 0.5.0 send such frames.
-   */
-  takesBareItems = false;
   /** True once the other end has offered compact frames, or has sent one. */
   peerAcceptsCompact = false;
   /** True once the other end has offered to accept batch frames. */
@@ -51,11 +45,6 @@ export class LinkDecoder {
         onSkipped("a compact message is malformed or too long");
         continue;
       }
-      if (this.takesBareItems && frame[0] !== SIGNATURE.charCodeAt(0)) {
-        if (!this.addItems(frame))
-          onSkipped("published messages without a header, or with wrong lengths");
-        continue;
-      }
       if (this.hasKnownHeader(frame)) {
         run.appendPart(frame, HEADER_BYTES, frame.length);
         run.count++;
@@ -72,14 +61,6 @@ export class LinkDecoder {
     }
     this.endRun(messages);
     return messages;
-  }
-
-  private addItems(items: Uint8Array): boolean {
-    const count = countItems(items);
-    if (this.known === undefined || count === 0) return false;
-    run.append(items);
-    run.count += count;
-    return true;
   }
 
   private remember(message: BusMessage, frame: Uint8Array): void {

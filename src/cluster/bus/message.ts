@@ -205,8 +205,7 @@ export interface MessageHeader {
   /** `MessageFlag` bits. */
   messageFlags: number;
   /**
-   * Whether the sender supports voter lists, and whether it asks for one. Undefined for Redis, Valkey and older
-   * versions of Atoll.
+   * Whether the sender supports voter lists, and whether it asks for one. Undefined for Redis and Valkey.
    */
   stance?: Stance;
   /**

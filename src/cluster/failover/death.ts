@@ -10,7 +10,7 @@
  * 3. The candidate must have that history up to that offset. The candidate and each voter check this. In the durable
  *    mode, the election compares the data by itself.
  * 4. The primary is not marked as failed. FAIL would also admit a replica that lacks writes, and it names no run. So if
- *    nobody is elected, for example because the voters run an earlier release, the restart or the node timeout decides.
+ *    nobody is elected, the restart or the node timeout decides.
  * 5. A report counts only until the primary is suspected, which limits the number of attempts.
  * 6. If no replica has all writes, the primary gets `restartNodeTimeouts` to return before it is suspected. A slow or
  *    busy box can need more than one node timeout for a restart.

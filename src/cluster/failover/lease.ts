@@ -60,8 +60,8 @@ export function pingForLease(context: ClusterContext, ageMs: number): void {
 }
 
 /**
- * Returns the deadline for the next lease ping to this node. Nodes of earlier releases, which do not use short pings,
- * need two pings a second to judge a replica's lag.
+ * Returns the deadline for the next lease ping to this node. A node that has not agreed on short pings needs
+ * two pings a second to judge a replica's lag.
  */
 export function nextLeasePingMs(context: ClusterContext, node: ClusterNode): number {
   const isAgreed = node.link !== null && hasAgreement(context, node.link);

@@ -10,7 +10,7 @@
  *   again.
  * - An elected replica takes over the list, so its former primary has a vote as soon as it returns.
  *
- * Redis, Valkey and older versions of Atoll do not announce support for lists (`Stance`). They are never sent a list or
+ * Redis and Valkey do not announce support for lists (`Stance`). They are never sent a list or
  * put on one.
  */
 import { majorityOf } from "../../base/redis/votes.ts";

@@ -4,7 +4,7 @@
  * link."
  *
  * 1. A settled node says so in its full pings and pongs. Both ends of a link agree on short pings when a full ping and
- *    its pong both say so. Redis, Valkey and earlier releases never do, so they get only full messages.
+ *    its pong both say so. Redis and Valkey never do, so they get only full messages.
  * 2. When a node stops being settled, all its agreements end.
  * 3. A node without an agreement answers a short ping with "retry", never with a pong. The sender may be a primary that
  *    has been replaced. Only its full ping shows the outdated claim, which is then corrected. A pong would just renew

@@ -1,7 +1,7 @@
 /**
  * The messages with which the nodes of a site share Lua scripts and `notify-keyspace-events`
- * (`src/node/cluster/site-setup.ts`). They travel as module messages on the bus, which no client can send and which
- * earlier releases ignore. The payload is one line of JSON, followed by a script's source if there is one.
+ * (`src/node/cluster/site-setup.ts`). They travel as module messages on the bus, which no client can send. The payload
+ * is one line of JSON, followed by a script's source if there is one.
  */
 import { attempt } from "../../base/attempt.ts";
 import { latin1, latin1Text } from "../../base/bytes/bytes.ts";

@@ -58,7 +58,6 @@ export class BusLink {
     });
     this.tls = tls;
     this.socket = channelOf(tls);
-    this.decoder.takesBareItems = true;
     tls.begin();
   }
 

@@ -33,7 +33,7 @@ function userOf({ user }: Account): User {
 
 /**
  * Returns false if the user is gone or disabled, or has lost a password. Redis 7.4 keeps the clients of a user that
- * still exists, but operators of earlier versions revoke access in these ways.
+ * still exists, but operators of earlier versions of Redis revoke access in these ways.
  */
 function keepsLogins(before: Account | undefined, after: Account | undefined): boolean {
   if (before === undefined || after === undefined) return false;

@@ -52,6 +52,6 @@ export const scriptErrorMarkField = "marks_script_errors";
 
 /**
  * A forwarding node divides a client's WAITAOF into short rounds, and marks them by the spelling of the command, which
- * Redis, Valkey and earlier releases ignore. The first round forces a sync, and the later ones wait for that sync.
+ * Redis and Valkey ignore. The first round forces a sync, and the later ones wait for that sync.
  */
 export const waitAofRounds = { first: "wAITAOf", later: "wAITAof" } as const;

@@ -77,7 +77,7 @@ export class ClusterRuntime implements BusEvents {
   readonly slotDeletions: SlotDeletions;
   readonly migrations: SlotMigrations;
   readonly site: SiteMember;
-  /** Sends our `notify-keyspace-events` to another node, which may be of any release. */
+  /** Sends our `notify-keyspace-events` to another node's client port. */
   readonly tellEvents: (id: string) => void;
   /** Shares scripts and `notify-keyspace-events` with the other nodes of the site. Undefined outside a site. */
   readonly setup: SiteSetup | undefined;
@@ -241,7 +241,6 @@ export class ClusterRuntime implements BusEvents {
           type: SETUP_FORMAT,
           payload,
         }),
-      tellEvents: this.tellEvents,
     });
   }
 

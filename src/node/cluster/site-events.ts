@@ -35,8 +35,8 @@ export class SiteEvents {
   }
 
   /**
-   * The latest change, as it is sent to the other nodes. Its value is omitted if an operator or a node of an earlier
-   * release has since overwritten the directive on this node.
+   * The latest change, as it is sent to the other nodes. Its value is omitted if a CONFIG SET has since overwritten
+   * the directive on this node.
    */
   get announced(): EventsChange {
     const { last } = this;

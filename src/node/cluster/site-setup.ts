@@ -7,7 +7,7 @@
  */
 import { unreachable } from "../../base/assert.ts";
 import type { LinkId } from "../../cluster/effects.ts";
-import { greetingReplyMsMax, scriptRequestMsMax } from "../../cluster/limits.ts";
+import { scriptRequestMsMax } from "../../cluster/limits.ts";
 import {
   decodeSetup,
   encodeSetup,
@@ -30,11 +30,6 @@ interface SetupModules {
   };
   /** Sends to one node, or to all if `targetId` is null. */
   readonly send: (targetId: string | null, payload: Uint8Array) => void;
-  /**
-   * Sends our current `notify-keyspace-events` to another node's client port, and sends it again if it changes during
-   * the call.
-   */
-  readonly tellEvents: (targetId: string) => void;
 }
 
 export class SiteSetup {
@@ -42,8 +37,6 @@ export class SiteSetup {
   private readonly events: SiteEvents;
   private readonly changeBudget = new SendBudget();
   private readonly greetedLinks = new Set<LinkId>();
-  /** The peers that have not answered our "greeting" message yet, with the time at which it was sent. */
-  private readonly unanswered = new Map<string, number>();
   /** The scripts that each peer has listed, and that this node has yet to fetch. */
   private readonly listed = new Map<string, ScriptLabel[]>();
   /** Scripts are fetched one at a time, so that they neither fill a link nor arrive from several peers. */
@@ -112,7 +105,6 @@ export class SiteSetup {
   onPing(linkId: LinkId, senderId: string): void {
     if (this.greetedLinks.has(linkId) || this.modules.queries.node(senderId) === null) return;
     this.greetedLinks.add(linkId);
-    this.unanswered.set(senderId, this.node.clock.steadyMs());
     this.sendList(senderId, "greeting");
   }
 
@@ -121,7 +113,6 @@ export class SiteSetup {
   }
 
   onMessage(senderId: string, payload: Uint8Array): void {
-    this.unanswered.delete(senderId);
     // Ignore the message, because the script cache must not change while a script runs. Afterwards the node catches up
     // by greeting all peers.
     if (this.node.scripts.current !== undefined) {
@@ -144,7 +135,6 @@ export class SiteSetup {
   cron(nowMs: number): void {
     if (this.node.scripts.current !== undefined) return;
     this.dropStaleScripts();
-    this.tellEarlierReleases(nowMs);
     if (this.mustGreetAll) this.sendList(null, "greeting");
     this.mustGreetAll = false;
     if (this.hasUnsentChange || this.scripts.hasUnsent) this.sendNews();
@@ -156,19 +146,6 @@ export class SiteSetup {
     // scripts.
     this.sendList(peerId, "greeting");
     this.fetchNext();
-  }
-
-  /**
-   * Sends `notify-keyspace-events` by CONFIG SET to peers that have not answered our greeting. A restarted node of
-   * release 0.3.0 needs the value too, or the site's health would stay "at risk".
-   */
-  private tellEarlierReleases(nowMs: number): void {
-    for (const [peerId, greetedMs] of this.unanswered) {
-      if (nowMs - greetedMs < greetingReplyMsMax) continue;
-      this.unanswered.delete(peerId);
-      const { value, isRevoked } = this.events.announced;
-      if (this.hasSlots && value !== null && !isRevoked) this.modules.tellEvents(peerId);
-    }
   }
 
   private learnChanges({ flush, events }: SetupMessage, isFromPrimary: boolean): void {

@@ -239,8 +239,9 @@ export class SlotExport {
   }
 
   /**
-   * The ACK of release 0.1.0 can overtake the error of a command just before the MARK, such as JSON.SET. That target
-   * would take the slots without the key. The error does arrive before the next ACK.
+   * Offers the slots only after a second MARK. On a target of release 0.1.0, the ACK can overtake the error of a
+   * command just before the MARK, so that target would take the slots without the key. The source cannot refuse such a
+   * target, because no reply names its release.
    */
   private offerOrMark(): void {
     if (this.isMarkRepeated) this.offer();

@@ -169,7 +169,6 @@ export class Downstream {
       this.namedForModule.set(module, names);
       log.warning(
         `These replicas may be unable to hold the ${module.values} of this server: ${names}. ` +
-          "If they run an earlier Atoll release, upgrade them. " +
           `Redis and Valkey need a ${module.title} module: without it they skip such writes, ` +
           "and cannot load a snapshot.",
       );

@@ -3,8 +3,8 @@
  *
  * 1. The answer is the plain port of the primary that owns slot 0. The cluster elects that primary, so all boxes agree
  *    on it.
- * 2. If that node has no plain port, as on a box of an earlier release, the answer is the node with the lowest ID that
- *    has a plain port and has not failed. Every plain port serves the same data.
+ * 2. If that node has no plain port, the answer is the node with the lowest ID that has a plain port and has not
+ *    failed. Every plain port serves the same data.
  * 3. Like a Redis Sentinel, a box keeps naming a failed primary until a successor is elected. Libraries would take the
  *    absence of an address for an unknown name.
  * 4. A box that cannot reach the majority has no answer, because it would not learn of an election. After that, and

@@ -1,6 +1,6 @@
 /**
  * Encodes and parses the messages of a data comparison. They travel as extra arguments of two existing commands.
- * Servers that do not know these arguments ignore them without replying, so earlier releases, Redis and Valkey can be
+ * Servers that do not know these arguments ignore them without replying, so Redis and Valkey can be
  * in the same shard:
  *
  *   in the stream    REPLCONF GETACK * compare1 <order or result>

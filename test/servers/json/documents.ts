@@ -12,7 +12,7 @@ export const SLOT = keyHashSlot("b");
 export const WAIT_MS = 30_000;
 /** No node seems to have failed on a busy machine. */
 export const PATIENT = { nodeTimeoutMs: scaled(15_000) };
-/** Stands for an earlier release. It still reads documents in files and payloads. */
+/** Stands for a server without the JSON commands. It still reads documents in files and payloads. */
 export const WITHOUT_JSON = ["--rename-command", "JSON.SET", ""];
 const EXPIRY_MS = 4_000_000_000_000;
 

@@ -102,7 +102,7 @@ test.each([
     await ask(
       `CONFIG SET maxmemory ${infoNumber(String(await ask("INFO memory")), "used_memory")}`,
     );
-    // Without a session, the server behaves as those of earlier releases do.
+    // Without a session, the server applies its limit to the restore, too.
     await ask("ACL SETUSER default -client|restoring");
     const digest = await ask("DEBUG DIGEST");
     await rig.must(`backup ${address} target`);

@@ -118,7 +118,7 @@ test("a span is served only when its marker has reached the file", () => {
 });
 
 test.each([
-  ["an earlier release continues it", "second", "#REPL:1\r\n"],
+  ["a writer without check markers continues it", "second", "#REPL:1\r\n"],
   ["another program begins a file", "third", "*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n"],
 ])("the record ends when %s", (_, name, text) => {
   const { files } = written(new Prng(testSeed), 5);

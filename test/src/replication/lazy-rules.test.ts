@@ -65,7 +65,7 @@ test("a replica waits longer after each time that it is woken", () => {
   }
 });
 
-test("a node of an earlier release is neither asked nor granted anything", () => {
+test("a node with another version of the protocol is neither asked nor granted anything", () => {
   expect(nextTicket(startReplica("+OK lazy1"))).toBeUndefined();
   const primary = startPrimary();
   expect(primary.replconf(2, "capa", "lazy1").join()).not.toContain("lazy");

@@ -5,7 +5,6 @@
 
 import { type ManagedNode, slotRanges } from "../../../remote/managed-node.ts";
 import { poll } from "../../../remote/poll.ts";
-import { keepsLibraries } from "../../../resp/capabilities.ts";
 import { infoKeyCount, infoVersion } from "../../../resp/info-fields.ts";
 import { recordsIn } from "../../../resp/reply.ts";
 import { forEachDatabase } from "../manager/databases.ts";
@@ -46,16 +45,6 @@ async function familyOf(manager: ClusterManager, node: ManagedNode): Promise<Fam
   const valkey = infoVersion(info, "valkey");
   if (valkey !== undefined) return valkey >= 900 ? "valkey" : undefined;
   return (infoVersion(info, "redis") ?? 0) >= 804 ? "redis" : undefined;
-}
-
-/** Returns true if a move in one step would overwrite the target's function libraries with the source's. */
-export async function replacesLibraries(
-  manager: ClusterManager,
-  { family, source }: AtomicMove,
-): Promise<boolean> {
-  if (family !== "atoll") return family === "redis";
-  const reply = await manager.tryCall(source, "CLUSTER", "SYNCSLOTS", "CAPABILITIES");
-  return !reply?.items.some(({ text }) => text === keepsLibraries);
 }
 
 /**

@@ -5,7 +5,7 @@
 
 import { type ManagedNode, slotsText } from "../../../remote/managed-node.ts";
 import type { ClusterManager } from "../manager/manager.ts";
-import { commonFamily, moveAtOnce, replacesLibraries } from "./atomic-move.ts";
+import { commonFamily, moveAtOnce } from "./atomic-move.ts";
 import { copyLibraries } from "./libraries.ts";
 import { canHoldSlots } from "./module-values.ts";
 import { moveSlot } from "./move-slot.ts";
@@ -60,7 +60,8 @@ async function moveAll(
   const areLibrariesSame = await copyLibraries(manager, source, target);
   if (family !== undefined) {
     const move = { family, source, target, slots };
-    if (!areLibrariesSame && (await replacesLibraries(manager, move))) {
+    // Redis overwrites the target's function libraries with the source's.
+    if (!areLibrariesSame && family === "redis") {
       manager.log(
         isForced ? "error" : "warning",
         `*** An atomic migration from ${source.address} would replace function libraries of ${target.address}.\n`,

@@ -46,7 +46,7 @@ function clockText(seconds: number, withSeconds: boolean): string {
 
 function refusalText(error: string): string {
   if (error.startsWith("NOPERM")) return "This user may not run HISTORY on this node.";
-  return error.includes("unknown command") ? "This version keeps no history." : shown(error);
+  return shown(error);
 }
 
 export function CurvesCard(props: CurvesProps): JSX.Element {

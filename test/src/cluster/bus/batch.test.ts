@@ -69,10 +69,9 @@ test("a change of any field that a batch leaves out requires a full message", ()
   expect(ignored).toEqual(["replicationOffset", "slots", "body"]);
 });
 
-test("an earlier release gets no batches, and its messages without a header are still read", () => {
+test("a node that makes no offer, such as Redis, gets no batches", () => {
   const link = new BusLink(1);
-  link.decoder.takesBareItems = true;
-  expect(link.decoder.decode([full, first.body.items], expect.unreachable)).toEqual([first, first]);
+  expect(link.decoder.decode([full], expect.unreachable)).toEqual([first]);
   expect([link.choosesBatch(first), link.choosesBatch(first)]).toEqual([false, false]);
 });
 

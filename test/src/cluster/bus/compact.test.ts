@@ -65,7 +65,7 @@ test("after one full message, both ends of a link send compact ones", () => {
   for (const link of [one, other]) expect(link.send().length).toBeLessThan(HEADER_BYTES / 10);
 });
 
-test("an earlier release makes no offer, and keeps getting full messages", () => {
+test("a node that makes no offer keeps getting full messages", () => {
   const link = sealedLink();
   link.receive(full);
   expect(link.send()).toHaveLength(HEADER_BYTES);

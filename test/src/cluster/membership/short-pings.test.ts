@@ -33,7 +33,7 @@ scenario(
 );
 
 scenario(
-  "rule 1: a replica of an earlier release gets two full pings a second",
+  "rule 1: a replica that offers no short pings gets two full pings a second",
   options,
   (simulation) => {
     const [[a], [, d]] = formBoxes(simulation);

@@ -5,7 +5,6 @@ import { sha1Hex } from "../../../../src/base/hashes/sha1.ts";
 import { HEADER_BYTES } from "../../../../src/cluster/bus/layout.ts";
 import {
   evalScriptsBytesMax,
-  greetingReplyMsMax,
   namedScriptsBytesMax,
   scriptRequestMsMax,
   setupBurstBytes,
@@ -21,7 +20,6 @@ const directive = "notify-keyspace-events";
 class Rig {
   members = [];
   actions = [];
-  commands = [];
   nowMs = 0;
   linkCount = 0;
 
@@ -49,12 +47,7 @@ class Rig {
         this.actions.push(() => other.setup.onMessage(id, payload));
       }
     };
-    const setup = new SiteSetup(node, {
-      config,
-      queries,
-      send,
-      tellEvents: (target) => this.commands.push([target, node.configuration.text(directive)]),
-    });
+    const setup = new SiteSetup(node, { config, queries, send });
     const member = {
       id,
       node,
@@ -269,15 +262,4 @@ test("a node catches up after a long script, and when its source fails", () => {
   expect(rig.holders("return 1")).toEqual([0, 1, 2]);
   for (const text of ["", "null\n", '{"kind":"list"}\n'])
     expect(() => busy.setup.onMessage(2, latin1(text))).not.toThrow();
-});
-
-test("only a node that ignores the greeting, as earlier releases do, gets CONFIG SET", () => {
-  const rig = new Rig();
-  const [primary, , old] = rig.members;
-  primary.setup.onEventsSet("xE");
-  old.isCut = true;
-  for (const member of rig.members.slice(0, 2)) rig.connect(member);
-  rig.pass(greetingReplyMsMax);
-  rig.pass(greetingReplyMsMax);
-  expect(rig.commands).toEqual([[2, "xE"]]);
 });

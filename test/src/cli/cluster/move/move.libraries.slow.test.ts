@@ -1,9 +1,5 @@
 /** Function libraries when slots move and nodes join: the target keeps its own, and the difference is reported. */
 import { afterAll, beforeAll, beforeEach, expect, test } from "bun:test";
-import { defaultOptions } from "../../../../../src/cli/client/options.ts";
-import { Output } from "../../../../../src/cli/client/output.ts";
-import { ClusterManager } from "../../../../../src/cli/cluster/manager/manager.ts";
-import { replacesLibraries } from "../../../../../src/cli/cluster/move/atomic-move.ts";
 import { type ClientRun, runAtollAs } from "../../../../support/clients/clients.ts";
 import { hashSlot } from "../../../../support/clients/hash-slot.ts";
 import { type ClusterMember, TestCluster } from "../../../../support/cluster/cluster.ts";
@@ -111,7 +107,7 @@ describeWithTools(["redis-server"], "two nodes of Atoll and one of Redis", () =>
     ).toEqual(["Function renamed already", "Library 'prices' already"]);
   });
 
-  test("a source of an earlier release asks in vain for a replacement", async () => {
+  test("a source asks in vain for a replacement", async () => {
     const sender = await atoll.running.connect();
     const names = ["SOURCE", source.id, "NAME", "a".repeat(40)];
     await sender.call("CLUSTER", "SYNCSLOTS", "BEGIN", ...names, "SLOTSRANGE", 5002, 5002);
@@ -120,23 +116,6 @@ describeWithTools(["redis-server"], "two nodes of Atoll and one of Redis", () =>
     await until(async () => (await atoll.call("FCALL", "extra", 0)) === "extra");
     sender.close();
     await expectKept(atoll);
-  });
-
-  test("sources that would replace libraries are known", async () => {
-    const manager = new ClusterManager(defaultOptions(false), new Map(), new Output());
-    await manager.load(source);
-    const replaces = (family: "atoll" | "redis" | "valkey", { id }: ClusterMember) => {
-      const node = manager.nodeById(id)!;
-      return replacesLibraries(manager, { family, source: node, target: node, slots: [] });
-    };
-    expect(await replaces("atoll", source)).toBe(false);
-    // Like an earlier Atoll, it refuses the question.
-    expect(await replaces("atoll", redis)).toBe(true);
-    expect([await replaces("redis", redis), await replaces("valkey", redis)]).toEqual([
-      true,
-      false,
-    ]);
-    for (const node of manager.nodes) node.connection?.close();
   });
 
   test("reshard moves key by key if the source has a password that the target does not want", async () => {

@@ -173,7 +173,7 @@ describeWithBrowser("the view of a node", () => {
       ]);
       await tab.expectSound("node-sentinel");
       await tab.go(`#/node?address=127.0.0.1:${old.port}`);
-      await tab.untilText("This version keeps no history.");
+      await tab.untilText("unknown command");
       await tab.go(`#/node?address=${primary.address}`);
       await tab.untilText("One point every 10 seconds");
       await tab.untilText("resident");
