@@ -21,7 +21,7 @@ export interface BusRules {
   readonly needsTls?: boolean;
 }
 
-export type BusRefusal = SealFault | "no-answer" | "no-own-secret" | "no-tls";
+export type BusRefusal = SealFault | "no-answer" | "no-own-secret" | "no-tls" | "no-signature";
 
 const sameFile = "All nodes need the same cluster-bus-secret-file";
 const refusalTexts: Readonly<Record<BusRefusal, string>> = {
@@ -34,6 +34,7 @@ const refusalTexts: Readonly<Record<BusRefusal, string>> = {
   "other-site": `${faultTexts["other-site"]}: its cluster-bus-site differs`,
   "no-tls":
     "does not encrypt its links. It needs cluster-secret-tls, and a release that supports this directive",
+  "no-signature": "sends messages in a form that only releases before 0.5.0 use. Upgrade it",
   altered: faultTexts.altered,
 };
 

@@ -3,6 +3,7 @@ import { lengthOf } from "../../base/bytes/bytes.ts";
 import { SendQueue } from "../../base/bytes/send-queue.ts";
 import { encodeBatch, isBatch } from "../../cluster/bus/batch.ts";
 import { encodeMessage } from "../../cluster/bus/encode.ts";
+import { SIGNATURE } from "../../cluster/bus/layout.ts";
 import { type BusMessage, isPublish } from "../../cluster/bus/message.ts";
 import {
   decodeShortPing,
@@ -271,7 +272,10 @@ export class TcpClusterBus implements ClusterBus {
         this.onEnded(link, this.guard.refuse(link.remoteIp, "no-tls"));
       else this.admitIfAllowed(link);
     }
-    if (link.isReady) this.onFrames(link, records);
+    // The signatures of all kinds of frames begin with the same letter.
+    if (records.some((record) => record[0] !== SIGNATURE.charCodeAt(0)))
+      this.onEnded(link, this.guard.refuse(link.remoteIp, "no-signature"));
+    else if (link.isReady) this.onFrames(link, records);
     if (fault !== undefined) this.onEnded(link, this.guard.refuse(link.remoteIp, fault));
   }
 

@@ -8,7 +8,7 @@ import type { BusEvents } from "../../../../src/node/cluster/ports.ts";
 import { SealedLink } from "../../../../src/secret/sealed.ts";
 import { Secret } from "../../../../src/secret/secret.ts";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
-import { plainMessage } from "../../../support/cluster/messages.ts";
+import { plainMessage, runOf } from "../../../support/cluster/messages.ts";
 import { freePort } from "../../../support/run/ports.ts";
 import { until } from "../../../support/servers/server.ts";
 
@@ -87,6 +87,32 @@ test.each([
     expect(opened).toHaveLength(admitted);
   },
 );
+
+test("a closed bus ends a link with published messages that have no header, instead of dropping them", async () => {
+  const bus = new TcpClusterBus({ soon: nothing });
+  const rules = { secrets: [new Secret("secret")], site: "", acceptsOpen: false };
+  const closed = Promise.withResolvers<string>();
+  const port = freePort();
+  bus.setRules(rules);
+  bus.listen(["127.0.0.1"], port, {
+    onInboundOpened: nothing,
+    onLinkClosed: (_id, reason) => closed.resolve(reason),
+    onBadMessage: (_id, reason) => closed.resolve(`dropped: ${reason}`),
+    sendBufferLimit: () => 0,
+  });
+  const link = new SealedLink({ ...rules, role: "connecting", purpose: "bus", recordBytesMax: 0 });
+  const socket = connect(port, "127.0.0.1");
+  socket.write(link.hello);
+  socket.on("data", (chunk) => {
+    const { reply } = link.receive(chunk);
+    if (reply !== undefined) socket.write(reply);
+    if (link.secret !== undefined) socket.write(link.seal(runOf("publish", ["news", "a"]).items));
+  });
+  const reason = await closed.promise;
+  socket.destroy();
+  bus.close();
+  expect(reason).toContain("releases before 0.5.0");
+});
 
 test("a node knows another one by the address that its link comes from", async () => {
   const cluster = await TestCluster.start({
