@@ -21,7 +21,7 @@ export interface BusRules {
   readonly needsTls?: boolean;
 }
 
-export type BusRefusal = SealFault | "no-answer" | "no-own-secret" | "no-tls";
+export type BusRefusal = SealFault | "no-answer" | "no-own-secret" | "no-tls" | "no-signature";
 
 const sameFile = "All nodes need the same cluster-bus-secret-file";
 const refusalTexts: Readonly<Record<BusRefusal, string>> = {
@@ -33,6 +33,7 @@ const refusalTexts: Readonly<Record<BusRefusal, string>> = {
   "wrong-secret": `${faultTexts["wrong-secret"]}. ${sameFile}`,
   "other-site": `${faultTexts["other-site"]}: its cluster-bus-site differs`,
   "no-tls": "does not encrypt its links. It needs cluster-secret-tls",
+  "no-signature": "sends messages in a form that only releases before 0.5.0 use. Upgrade it",
   altered: faultTexts.altered,
 };
 

@@ -47,11 +47,7 @@ class Rig {
         this.actions.push(() => other.setup.onMessage(id, payload));
       }
     };
-    const setup = new SiteSetup(node, {
-      config,
-      queries,
-      send,
-    });
+    const setup = new SiteSetup(node, { config, queries, send });
     const member = {
       id,
       node,
