@@ -40,7 +40,6 @@ const notInTime = "The target has not taken over the slots in time";
  *   CLUSTER SYNCSLOTS MARK                   ->    +ACK, when this is executed, replicated and in its AOF
  *                                                  (+SAVED before it, if it has an AOF)
  *   writes are paused; the last writes, MARK ->    +ACK
- *   MARK, with nothing before it             ->    +ACK
  *   CLUSTER SYNCSLOTS PAUSED                 ->    takes over the slots, and the cluster bus tells all nodes
  *
  * After PAUSED the target decides. Writes that the source accepted now could be lost, so they stay paused until the
@@ -56,8 +55,6 @@ export class SlotExport {
   private heldBytes = 0;
   /** Bytes of the stream since the last MARK. */
   private sinceMark = 0;
-  /** The last MARK was sent in the pause, and directly followed another one. */
-  private isMarkRepeated = false;
   private pausedSinceMs = 0;
   /** PAUSED was sent. */
   private isOffered = false;
@@ -212,7 +209,6 @@ export class SlotExport {
 
   private mark(): void {
     if (hasEnded(this.job)) return;
-    this.isMarkRepeated = this.job.state === "pausing" && this.sinceMark === 0;
     this.sinceMark = 0;
     this.send("CLUSTER", "SYNCSLOTS", "MARK");
   }
@@ -222,7 +218,7 @@ export class SlotExport {
   private onCaughtUp(): void {
     // CLIENT PAUSE promises that the data stays as it is. The target needs a fresh MARK after that.
     if (this.node.pauses.has("client")) this.node.system.after(exportRetryMs, () => this.mark());
-    else if (this.job.state === "pausing") this.offerOrMark();
+    else if (this.job.state === "pausing") this.offer();
     else if (this.sinceMark > exportLagBytes) this.mark();
     else this.sendLastWrites();
   }
@@ -236,16 +232,6 @@ export class SlotExport {
     node.journal.take();
     node.journal.setSlotReader(undefined);
     this.mark();
-  }
-
-  /**
-   * Offers the slots only after a second MARK. On a target of release 0.1.0, the ACK can overtake the error of a
-   * command just before the MARK, so that target would take the slots without the key. The source cannot refuse such a
-   * target, because no reply names its release.
-   */
-  private offerOrMark(): void {
-    if (this.isMarkRepeated) this.offer();
-    else this.mark();
   }
 
   private offer(): void {

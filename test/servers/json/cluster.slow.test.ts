@@ -3,7 +3,6 @@
  * durable mode.
  */
 import { afterEach, beforeEach, expect, test } from "bun:test";
-import { latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { keyHashSlot } from "../../../src/base/redis/hash-slot.ts";
 import { readDurableFacts } from "../../../src/resp/durable-info.ts";
 import {
@@ -93,39 +92,6 @@ test("a node that has only JSON gets the slots with documents, and no other modu
   await replaceBy(() => writeDocument(source, "b"));
   await rig.must(`cluster fix ${source.address}`);
   await expectDocuments(target, "b");
-});
-
-test("no slot is offered to a target whose ACK overtakes its error, as in release 0.1.0", async () => {
-  let received = "";
-  let isErrorDue = false;
-  let beforeAck = async (): Promise<unknown> => undefined;
-  using earlier = Bun.listen({
-    hostname: "127.0.0.1",
-    port: 0,
-    socket: {
-      async data(socket, bytes) {
-        const text = latin1Text(bytes);
-        if (isErrorDue) socket.write("-ERR unknown command 'JSON.SET'\r\n");
-        received += text;
-        if (text.includes("BEGIN")) socket.write("+OK\r\n");
-        if (!text.includes("MARK")) return;
-        isErrorDue = received.includes("JSON.SET");
-        if (!isErrorDue) await beforeAck();
-        socket.write("+ACK\r\n");
-      },
-    },
-  });
-  const { source, target } = await start(2, { kinds: ["atoll", "atoll"] });
-  await target.must("CONFIG", "SET", "cluster-announce-port", earlier.port);
-  await until(async () => (await source.viewOf(target))?.port === earlier.port, WAIT_MS);
-  beforeAck = () => writeDocument(source, "b");
-  for (const place of ["among the last writes", "in the snapshot"]) {
-    received = "";
-    isErrorDue = false;
-    expect(await migrate(source, target), place).toContain("unknown command");
-    expect(received, place).not.toContain("PAUSED");
-  }
-  await expectDocuments(source, "b");
 });
 
 testWithRedis("a server without JSON gets no slot with a document", async () => {
