@@ -1,6 +1,8 @@
-/** Decodes the bytes from a terminal in raw mode into key presses, for the line editor. */
-import { StringDecoder } from "node:string_decoder";
+/** Reads key presses from a terminal in raw mode, and names them by what they do in the line editor. */
+import { emitKeypressEvents, type Interface, type Key as Keypress } from "node:readline";
+import { PassThrough } from "node:stream";
 import { readSome } from "../input.ts";
+import type { ByteSource } from "../text-input.ts";
 
 /** A named key, or text that was typed or pasted. */
 export type Key = { readonly name: KeyName } | { readonly text: string };
@@ -29,80 +31,96 @@ export type KeyName =
   | "unknown"
   | "up";
 
-const controlKeys: Readonly<Record<string, KeyName>> = {
-  "\x01": "home",
-  "\x02": "left",
-  "\x03": "interrupt",
-  "\x04": "delete-or-end",
-  "\x05": "end",
-  "\x06": "right",
-  "\b": "backspace",
-  "\t": "tab",
-  "\n": "enter",
-  "\v": "kill-to-end",
-  "\f": "clear",
-  "\r": "enter",
-  "\x0e": "down",
-  "\x10": "up",
-  "\x12": "search",
-  "\x14": "swap",
-  "\x15": "kill-line",
-  "\x17": "delete-word",
-  "\x7f": "backspace",
+/** The keys are named as `node:readline` names them. */
+const bindings: Readonly<Record<string, KeyName>> = {
+  backspace: "backspace",
+  delete: "delete",
+  down: "down",
+  end: "end",
+  enter: "enter",
+  escape: "escape",
+  home: "home",
+  left: "left",
+  return: "enter",
+  right: "right",
+  tab: "tab",
+  up: "up",
+  "ctrl-a": "home",
+  "ctrl-b": "left",
+  "ctrl-c": "interrupt",
+  "ctrl-d": "delete-or-end",
+  "ctrl-e": "end",
+  "ctrl-f": "right",
+  "ctrl-k": "kill-to-end",
+  "ctrl-l": "clear",
+  "ctrl-n": "down",
+  "ctrl-p": "up",
+  "ctrl-r": "search",
+  "ctrl-t": "swap",
+  "ctrl-u": "kill-line",
+  "ctrl-w": "delete-word",
+  "ctrl-left": "previous-word",
+  "ctrl-right": "next-word",
+  "meta-b": "previous-word",
+  "meta-f": "next-word",
 };
 
-/** What follows the escape character. */
-const escapeKeys: Readonly<Record<string, KeyName>> = {
-  "[A": "up",
-  "[B": "down",
-  "[C": "right",
-  "[D": "left",
-  "[H": "home",
-  "[F": "end",
-  OA: "up",
-  OB: "down",
-  OC: "right",
-  OD: "left",
-  OH: "home",
-  OF: "end",
-  "[1~": "home",
-  "[3~": "delete",
-  "[4~": "end",
-  "[7~": "home",
-  "[8~": "end",
-  "[1;5C": "next-word",
-  "[1;5D": "previous-word",
-  b: "previous-word",
-  f: "next-word",
-};
-
-/** Returns the first key of `input` and its length in characters. */
-export function decodeKey(input: string): { readonly key: Key; readonly length: number } {
-  if (input.startsWith("\x1b")) {
-    const [code = ""] = /^(?:\[[0-9;]*[A-Za-z~]|O[A-Za-z]|[a-z])/.exec(input.slice(1)) ?? [];
-    const name = code === "" ? "escape" : (escapeKeys[code] ?? "unknown");
-    return { key: { name }, length: 1 + code.length };
-  }
-  // Who presses the tab key waits for the completion. A tab with more behind it was pasted.
-  const [text] = /^(?:\P{Cc}+|\t+(?=[\P{Cc}\r\n]))/u.exec(input) ?? [];
-  if (text !== undefined) return { key: { text }, length: text.length };
-  return { key: { name: controlKeys[input[0] ?? ""] ?? "unknown" }, length: 1 };
-}
+/** An escape character with nothing behind it for this long is the escape key, and not the start of a sequence. */
+const ESCAPE_WAIT_MS = 50;
 
 /** Reads keys from standard input. What was typed in advance stays for the next call. */
 export class KeyReader {
-  private readonly decoder = new StringDecoder("utf8");
-  private input = "";
+  private readonly decoder = new PassThrough();
+  private readonly keys: Key[] = [];
+  private reading: Promise<void> | undefined;
+  private isAtEnd = false;
+  private wake = (): void => {};
+
+  constructor(private readonly read: ByteSource = readSome) {
+    emitKeypressEvents(this.decoder, { escapeCodeTimeout: ESCAPE_WAIT_MS } as unknown as Interface);
+    this.decoder.on("keypress", (_, keypress: Keypress) => {
+      this.add(keyOf(keypress));
+      this.wake();
+    });
+  }
 
   /** Returns undefined at the end of the input. */
   async next(): Promise<Key | undefined> {
-    while (this.input === "") {
-      const bytes = await readSome();
-      if (bytes === undefined) return undefined;
-      this.input = this.decoder.write(bytes);
+    while (this.keys.length === 0 && !this.isAtEnd) {
+      this.reading ??= this.readMore();
+      // The escape key is reported by a timer, while the read still waits.
+      await Promise.race([this.reading, new Promise<void>((resolve) => (this.wake = resolve))]);
     }
-    const { key, length } = decodeKey(this.input);
-    this.input = this.input.slice(length);
-    return key;
+    return this.keys.shift();
   }
+
+  private async readMore(): Promise<void> {
+    const bytes = await this.read();
+    this.reading = undefined;
+    if (bytes === undefined) this.isAtEnd = true;
+    else this.decoder.emit("data", bytes);
+  }
+
+  /** Joins pasted characters, so that the editor draws them once. */
+  private add(key: Key): void {
+    if ("text" in key || key.name === "enter") {
+      // A user who presses the tab key waits for the completion. Tabs with more behind them were pasted.
+      const tabs = this.keys.splice(this.keys.findLastIndex((each) => !isTab(each)) + 1);
+      if (tabs.length > 0) this.add({ text: "\t".repeat(tabs.length) });
+    }
+    const last = this.keys.at(-1);
+    if ("text" in key && last !== undefined && "text" in last)
+      this.keys[this.keys.length - 1] = { text: last.text + key.text };
+    else this.keys.push(key);
+  }
+}
+
+function isTab(key: Key): boolean {
+  return "name" in key && key.name === "tab";
+}
+
+function keyOf({ sequence = "", name = "", ctrl, meta }: Keypress): Key {
+  if (/^\P{Cc}+$/u.test(sequence)) return { text: sequence };
+  const modifier = ctrl ? "ctrl-" : meta ? "meta-" : "";
+  return { name: bindings[modifier + name] ?? bindings[name] ?? "unknown" };
 }
