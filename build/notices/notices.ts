@@ -7,6 +7,7 @@ import { FURTHER_PARTS, LUA_PARTS, type Part, RUNTIME_PARTS } from "./parts.ts";
 
 /** Packages with code in the executable, and their files with notices. Of AssemblyScript it is the library. */
 export const BUNDLED_PACKAGES: Readonly<Record<string, readonly string[]>> = {
+  "@exodus/bytes": ["LICENSE"],
   "@msgpack/msgpack": ["LICENSE"],
   "@noble/curves": ["LICENSE"],
   "@noble/hashes": ["LICENSE"],

@@ -5,7 +5,7 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { fromByteText } from "../base/bytes/bytes.ts";
-import { cleanText } from "../base/text/saved-text.ts";
+import { cleanText, encodingProblem } from "../base/text/saved-text.ts";
 import { systemErrorText } from "../io/system-error.ts";
 import { BackupFault } from "./store.ts";
 
@@ -99,7 +99,10 @@ function readSmall(path: string): string {
     const status = statSync(path);
     if (!status.isFile() || status.size > fileBytesMax)
       throw new Error("it is too large, or is not a regular file");
-    return fromByteText(cleanText(readFileSync(path, "latin1")));
+    const saved = readFileSync(path, "latin1");
+    const problem = encodingProblem(saved);
+    if (problem !== undefined) throw new Error(problem);
+    return fromByteText(cleanText(saved));
   } catch (error) {
     throw new BackupFault(`Cannot read ${path}: ${systemErrorText(error)}`);
   }

@@ -77,7 +77,8 @@ const plainTexts = {
   "replica-in-cluster": "replicaof directive not allowed in cluster mode",
   "include-depth": "Too many nested include directives",
   "zero-byte":
-    "The line has text after a zero byte. The file is damaged, or a part of it is in UTF-16 or UTF-32",
+    "The line has text after a zero byte. The file is damaged, or has UTF-16 without a byte order mark. " +
+    "Save it as UTF-8",
   "wrong-type": "value of a wrong type",
   immutable: "can't set immutable config",
   protected: "can't set protected config",

@@ -9,7 +9,7 @@
  * The base file (`b`) has the data as it was at the last rewrite; the incremental files (`i`) have all later writes, in
  * this order. History files (`h`) are no longer needed and will be deleted. The text has one character per byte.
  */
-import { cleanText } from "../base/text/saved-text.ts";
+import { cleanText, encodingProblem } from "../base/text/saved-text.ts";
 import { withSlip } from "../base/text/typing-slips.ts";
 import { quote, splitArguments, trimLine } from "../config/quoting.ts";
 
@@ -59,6 +59,8 @@ export function manifestName(appendFilename: string): string {
 
 /** Parses the raw contents of a manifest file. They are first normalized with `cleanText`. */
 export function parseManifest(saved: string): AofManifest | ManifestFault {
+  const problem = encodingProblem(saved);
+  if (problem !== undefined) return { line: 1, text: "", reason: problem };
   const text = cleanText(saved);
   if (text === "") return { line: 0, text, reason: "Found an empty AOF manifest" };
   // Blank lines are allowed, but a manifest with only blank lines must have lost its contents.

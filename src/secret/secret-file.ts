@@ -1,7 +1,9 @@
 /** Reads the secret file and watches it for changes. Error messages never include the file's content. */
+
 import { readFileSync, statSync } from "node:fs";
 import { messageOf } from "../base/attempt.ts";
-import { cleanText } from "../base/text/saved-text.ts";
+import { trimEnd } from "../base/text/characters.ts";
+import { cleanText, encodingProblem } from "../base/text/saved-text.ts";
 import { containsSecret, secretPrefix } from "../base/text/secret-text.ts";
 import { secretFileBytesMax, secretLengthMin, secretsMax } from "./limits.ts";
 import { KEY_BYTES, Secret, type Secrets } from "./secret.ts";
@@ -29,7 +31,9 @@ export function readSmallFile(path: string, hint: string): string | { readonly p
     // A pipe could block the process, and cannot be read again.
     if (!status.isFile()) return { problem: "is not a regular file" };
     if (status.size > secretFileBytesMax) return { problem: `is too large. ${hint}` };
-    return readFileSync(path, "latin1");
+    const saved = readFileSync(path, "latin1");
+    const problem = encodingProblem(saved);
+    return problem === undefined ? saved : { problem: `cannot be read: ${problem}` };
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === "ENOENT") return { problem: "does not exist" };
@@ -48,12 +52,15 @@ const distinctCharactersMin = 8;
 
 /** Takes a text with one character per byte. A problem continues a sentence about the file. */
 export function parseSecrets(saved: string): SecretsRead {
-  // PowerShell's `>>` appends UTF-16 to any file.
-  const lines = cleanText(saved, { hasQuotes: false })
-    .replaceAll("\0", "")
-    .split(/\r?\n|\r/);
+  // A power failure may leave zero bytes at the end of a file.
+  const lines = trimEnd(cleanText(saved, { hasQuotes: false }), "\0\n").split(/\r?\n|\r/);
   const texts = new Set<string>();
   for (const [index, line] of lines.entries()) {
+    // Windows PowerShell's `>>` appends UTF-16 to any file.
+    if (line.includes("\0")) {
+      const cause = "as UTF-16 without a byte order mark has. Save the whole file as UTF-8";
+      return { problem: `has zero bytes in line ${index + 1}, ${cause}` };
+    }
     const bare = line
       .replace(oddSpaces, " ")
       .replace(/(?:^|[ \t])#.*/, "")

@@ -7,7 +7,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../base/attempt.ts";
 import { toByteText } from "../base/bytes/bytes.ts";
-import { cleanText } from "../base/text/saved-text.ts";
+import { cleanText, encodingProblem } from "../base/text/saved-text.ts";
 import { quote } from "../config/quoting.ts";
 import { runNow } from "../io/files/disk-steps.ts";
 import { replaceContent } from "../io/files/replace-file.ts";
@@ -20,6 +20,14 @@ export function directoryLine(place: NodePlace): string {
 export function readConfig(place: NodePlace): string[] {
   const text = cleanText(readFileSync(join(place.directory, configName(place)), "latin1"));
   return text.replace(/\n$/, "").split("\n");
+}
+
+/** For a file that its owner may have edited. Throws if rewriting it would mix two encodings. */
+export function readEditedConfig(place: NodePlace): string[] {
+  const lines = readConfig(place);
+  const problem = encodingProblem(lines.join("\n"));
+  if (problem === undefined) return lines;
+  throw new Error(`cannot read ${join(place.directory, configName(place))}: ${problem}`);
 }
 
 export function writeConfig(place: NodePlace, lines: readonly string[]): void {

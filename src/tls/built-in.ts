@@ -1,9 +1,11 @@
 /**
  * TLS with the runtime's library (BoringSSL), for systems without OpenSSL 3. docs/reference/tls.md lists what it lacks.
  */
+
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import type { Duplex } from "node:stream";
 import type { SecureContext, SecureContextOptions, TLSSocket } from "node:tls";
+import { withoutMark } from "../base/text/saved-text.ts";
 import {
   defaultVersions,
   type TlsContext,
@@ -63,7 +65,7 @@ function readPem(path: string): string {
   const text = readFileSync(Buffer.from(path, "latin1"), "latin1");
   if (!text.includes("-----BEGIN "))
     throw new Error(`Failed to load ${path}: no data in PEM format`);
-  return text.replace(/^\xef\xbb\xbf/, "");
+  return withoutMark(text);
 }
 
 function versionRange({ versions = defaultVersions }: TlsSettings): SecureContextOptions {

@@ -2,6 +2,7 @@
  * Normalizes text files, however an editor or shell has saved them, to the form that all our parsers expect: UTF-8
  * without byte order marks, with a line feed after each line. Strings have one character per byte.
  */
+import { getBOMEncoding } from "@exodus/bytes/encoding-lite.js";
 import { latin1, toByteText } from "../bytes/bytes.ts";
 import { trimEnd } from "./characters.ts";
 
@@ -12,8 +13,7 @@ export interface TextFormat {
 
 /** Returns the clean form of a whole file. Bytes that are not UTF-8 stay as they are: passwords may have any. */
 export function cleanText(saved: string, format: TextFormat = { hasQuotes: true }): string {
-  const decode = utf16Decoder(saved);
-  const text = decode === undefined ? saved : decode(saved, true);
+  const text = utf16Decoder(saved)?.(saved, true) ?? saved;
   if (text.endsWith("\n") && !/\r|\xef\xbb\xbf/.test(text)) return text;
   const lines = text.split("\n");
   if (lines.at(-1) === "") lines.pop();
@@ -65,15 +65,16 @@ export function outsideQuotes(line: string): string {
 /** Converts the next piece of a text to UTF-8. */
 export type Decoder = (piece: string, isLast: boolean) => string;
 
-/**
- * Returns a decoder if the text that starts with `head` is UTF-16. Without a byte order mark, it is if it starts with
- * an ASCII character and has three in a row, each with its zero byte.
- */
+/** Returns a decoder if `head` starts with a byte order mark of UTF-16. Any other text keeps its bytes. */
 export function utf16Decoder(head: string): Decoder | undefined {
-  const starts = (mark: string, first: RegExp, three: RegExp): boolean =>
-    head.startsWith(mark) || (first.test(head) && three.test(head));
-  const isLittle = starts("\xff\xfe", /^[\t-~]\0/, /(?:[\t-~]\0){3}/);
-  if (!isLittle && !starts("\xfe\xff", /^\0[\t-~]/, /(?:\0[\t-~]){3}/)) return undefined;
-  const decoder = new TextDecoder((isLittle ? "utf-16le" : "utf-16be") as Bun.Encoding);
+  const encoding = getBOMEncoding(latin1(head.slice(0, 2)));
+  if (encoding === null) return undefined;
+  const decoder = new TextDecoder(encoding as Bun.Encoding);
   return (piece, isLast) => toByteText(decoder.decode(latin1(piece), { stream: !isLast }));
+}
+
+/** Returns the reason to refuse a text whose first characters alternate with zero bytes. No parser could use it. */
+export function encodingProblem(saved: string): string | undefined {
+  if (!/^\0?[\t-~]\0[\t-~]\0/.test(saved)) return undefined;
+  return "the text seems to be UTF-16 without a byte order mark. Save it as UTF-8";
 }

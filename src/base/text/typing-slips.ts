@@ -1,15 +1,13 @@
 /**
  * Detects characters, such as typographic quotes, that slip into a line of a file or a piped command when it is copied
  * from a web page or typed in a word processor. The warnings never quote the line, because it may contain a password.
- * Lines have one character per byte.
+ * Lines are UTF-8, with one character per byte.
  */
 import { fromByteText } from "../bytes/bytes.ts";
 import { cleanText, outsideQuotes } from "./saved-text.ts";
 
 interface Slip {
-  readonly unicode: RegExp;
-  /** The same in Windows-1252. Beside other bytes above 127 it would be part of another encoding's character. */
-  readonly singleByte?: RegExp;
+  readonly pattern: RegExp;
   readonly text: string;
 }
 
@@ -17,21 +15,19 @@ const colorCode = "\x1b[";
 
 const characterSlips: readonly Slip[] = [
   {
-    unicode: /[\u2018-\u201f\xab\xbb\uff02\uff07]/,
-    singleByte: /(?<![\x80-\xff])[\x84\x91-\x94]{1,2}(?![\x80-\xff])/,
+    pattern: /[\u2018-\u201f\xab\xbb\uff02\uff07]/,
     text: "has typographic quotes, which are read as ordinary characters. Only \" and ' are quotes.",
   },
   {
-    unicode: /[\xa0\u2000-\u200a\u202f\u205f\u3000]/,
-    singleByte: /(?<![\x80-\xff])\xa0+(?![\x80-\xff])/,
+    pattern: /[\xa0\u2000-\u200a\u202f\u205f\u3000]/,
     text: "has a no-break space or another special space, which does not separate words. Use a plain space.",
   },
   {
-    unicode: /[\xad\u200b\u200e\u200f\u2028\u2029\u2060\ufeff]/,
+    pattern: /[\xad\u200b\u200e\u200f\u2028\u2029\u2060\ufeff]/,
     text: "has an invisible character, which is read as part of a word. Type the line again.",
   },
   {
-    unicode: /(?:^|\s)[\u2010-\u2015\u2212]+(?:[a-z@]|\s)|^[a-z-]+[\u2010-\u2015\u2212]/,
+    pattern: /(?:^|\s)[\u2010-\u2015\u2212]+(?:[a-z@]|\s)|^[a-z-]+[\u2010-\u2015\u2212]/,
     text: "has a typographic dash where a plain - is needed.",
   },
 ];
@@ -43,10 +39,7 @@ export function characterSlip(text: string): string | undefined {
   if (text.includes(colorCode)) return "has terminal color codes. Type the line again.";
   if (!/[\x80-\xff]/.test(text)) return undefined;
   const decoded = fromByteText(text);
-  const isUtf8 = !decoded.includes("\ufffd");
-  return characterSlips.find(
-    ({ unicode, singleByte }) => unicode.test(decoded) || (!isUtf8 && singleByte?.test(text)),
-  )?.text;
+  return characterSlips.find(({ pattern }) => pattern.test(decoded))?.text;
 }
 
 export const commentSlip =

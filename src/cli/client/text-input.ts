@@ -2,9 +2,16 @@
  * Normalizes the encoding and line endings of standard input, which may come from a file saved as UTF-16 or with a byte
  * order mark. It is the streaming counterpart of `cleanText`.
  */
+
 import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import { inputHeadBytesMax } from "../../base/limits.ts";
-import { returnsEndLines, utf16Decoder, withoutMark } from "../../base/text/saved-text.ts";
+import {
+  encodingProblem,
+  returnsEndLines,
+  utf16Decoder,
+  withoutMark,
+} from "../../base/text/saved-text.ts";
+import { failWith } from "./output.ts";
 
 /** Returns the next bytes, or undefined at the end. */
 export type ByteSource = () => Promise<Uint8Array | undefined>;
@@ -20,6 +27,8 @@ export function asPlainText(read: ByteSource): ByteSource {
     if (isAtEnd) return undefined;
     if (convert === undefined) {
       const head = await readHead(read);
+      const problem = encodingProblem(head.text);
+      if (problem !== undefined) failWith("Reading from standard input", new Error(problem));
       isAtEnd = head.isAll;
       const first = conversionFor(head.text, head.isAll);
       convert = first.convert;
@@ -33,15 +42,15 @@ export function asPlainText(read: ByteSource): ByteSource {
 
 type Conversion = (bytes: Uint8Array | undefined) => Uint8Array | undefined;
 
-/** Reads up to the first line feed. An empty first line in UTF-16 without a mark is too short to show its encoding. */
+/** Reads up to the first line feed. */
 async function readHead(read: ByteSource): Promise<{ text: string; isAll: boolean }> {
   let text = "";
   while (text.length < inputHeadBytesMax) {
     const bytes = await read();
     if (bytes === undefined) return { text, isAll: true };
     text += latin1Text(bytes);
-    const decoded = utf16Decoder(text)?.(text, false);
-    if (decoded?.includes("\n") ?? (text.includes("\n") && !/^.?\0/s.test(text))) break;
+    const decoded = utf16Decoder(text)?.(text, false) ?? text;
+    if (decoded.includes("\n")) break;
   }
   return { text, isAll: false };
 }

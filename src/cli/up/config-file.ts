@@ -3,7 +3,7 @@
 import { plainDatabases } from "../../base/limits.ts";
 import { isLoopback } from "../../base/net/ip.ts";
 import { splitArguments } from "../../config/quoting.ts";
-import { directoryLine, readConfig, writeConfig } from "../../supervisor/config-file.ts";
+import { directoryLine, readEditedConfig, writeConfig } from "../../supervisor/config-file.ts";
 import type { NodePlace } from "../../supervisor/node.ts";
 import { SENTINEL_SETUP } from "./options.ts";
 import type { Shape } from "./shape.ts";
@@ -49,7 +49,7 @@ function plainPortLines(place: NodePlace): string[] {
 
 /** Adds, changes or removes the plain port in a node's file. All other lines are kept. */
 export function writePlainPort(place: NodePlace): void {
-  const others = readConfig(place).filter(
+  const others = readEditedConfig(place).filter(
     (line) => splitArguments(line)?.[0]?.toLowerCase() !== plainDirective(place),
   );
   writeConfig(place, [...others, ...plainPortLines(place)]);

@@ -4,7 +4,8 @@ import { existsSync, openSync, readSync } from "node:fs";
 import { isatty } from "node:tty";
 import { messageOf } from "../../base/attempt.ts";
 import { fromByteText, toByteText } from "../../base/bytes/bytes.ts";
-import { cleanText } from "../../base/text/saved-text.ts";
+import { bytesText } from "../../base/text/format.ts";
+import { cleanText, encodingProblem } from "../../base/text/saved-text.ts";
 import { type CommandTable, flag } from "../../base/tools/option-rows.ts";
 import { askForOverview } from "../../box/control-socket.ts";
 import { holdsBox } from "../../box/paths.ts";
@@ -147,8 +148,10 @@ function readSource(file: string): { readonly kind: "read"; readonly text: strin
   if (file === "-" && isatty(0)) writeText(2, "Type the text, then press Enter and Ctrl-D.\n");
   try {
     const text = readStart(file, fileBytesMax + 1);
+    const problem = encodingProblem(text);
+    if (problem !== undefined) return refused(`cannot read ${file}: ${problem}`);
     if (text.length <= fileBytesMax) return { kind: "read", text };
-    return refused(`${file} is larger than ${fileBytesMax / 1024} KB`);
+    return refused(`${file} is larger than ${bytesText(fileBytesMax)}`);
   } catch (error) {
     return refused(`cannot read ${file}: ${messageOf(error)}`);
   }

@@ -10,7 +10,7 @@ import { toByteText } from "../../base/bytes/bytes.ts";
 import { splitArguments } from "../../config/quoting.ts";
 import {
   directoryLine,
-  readConfig,
+  readEditedConfig,
   writeAtomically,
   writeConfig,
 } from "../../supervisor/config-file.ts";
@@ -183,7 +183,7 @@ export function updateDirectories(directory: string, layout: Layout): void {
   if (home === directory && (realHome === undefined || realHome === realpathSync(directory)))
     return;
   for (const place of placesOf(directory, layout)) {
-    const lines = readConfig(place);
+    const lines = readEditedConfig(place);
     const old = [home ?? [], realHome ?? []]
       .flat()
       .map((each) => toByteText(nodeDirectory(each, place.port)));

@@ -14,7 +14,7 @@ import { isAddressText, isAnnouncedName } from "../../base/net/address.ts";
 import { PORT_MAX } from "../../base/net/ip.ts";
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { isNodeId } from "../../base/redis/identifiers.ts";
-import { cleanText } from "../../base/text/saved-text.ts";
+import { cleanText, encodingProblem } from "../../base/text/saved-text.ts";
 import { withSlip } from "../../base/text/typing-slips.ts";
 import { splitArguments } from "../../config/quoting.ts";
 import { NodeFlag } from "../bus/message.ts";
@@ -38,8 +38,11 @@ export type ParsedConfig = { config: ClusterConfig } | { reason: string; line: n
  * file means that there is no configuration yet (Redis creates one to lock it).
  */
 export function parseClusterConfig(bytes: Uint8Array): ParsedConfig {
+  const saved = latin1Text(bytes);
+  const problem = encodingProblem(saved);
+  if (problem !== undefined) return { reason: problem, line: 1 };
   const reading = new ConfigParser();
-  const lines = cleanText(latin1Text(bytes)).split("\n");
+  const lines = cleanText(saved).split("\n");
   for (const [i, line] of lines.entries()) {
     const reason = reading.take(line);
     if (reason !== "") return { reason: withSlip(reason, line), line: i + 1 };

@@ -1,4 +1,5 @@
 /** General file helpers: reading and replacing files, syncing directories, and checking free disk space. */
+
 import {
   closeSync,
   copyFileSync,
@@ -13,6 +14,7 @@ import {
 import { parseUserLine } from "../../acl/files.ts";
 import { attempt } from "../../base/attempt.ts";
 import { latin1Text } from "../../base/bytes/bytes.ts";
+import { encodingProblem } from "../../base/text/saved-text.ts";
 import type { ConfigEnvironment } from "../../config/directive.ts";
 import { failure, type Outcome, success } from "../../config/directive.ts";
 import { systemErrorText } from "../system-error.ts";
@@ -21,9 +23,12 @@ import { enterDirectory, pathBytes, workingDirectory } from "./path.ts";
 import { expandPattern } from "./path-pattern.ts";
 import { finishReplacement, replaceContent } from "./replace-file.ts";
 
+/** Returns one character for each byte. It fails for a file in an encoding that Atoll cannot read. */
 export function readText(path: string): Outcome<string, string> {
   try {
-    return success(latin1Text(readFileSync(pathBytes(path))));
+    const text = latin1Text(readFileSync(pathBytes(path)));
+    const problem = encodingProblem(text);
+    return problem === undefined ? success(text) : failure(problem);
   } catch (reason) {
     return failure(systemErrorText(reason));
   }

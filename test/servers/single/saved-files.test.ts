@@ -15,7 +15,13 @@ import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { parseClusterConfig } from "../../../src/cluster/file/nodes-conf-read.ts";
 import { beginsAsManifest, parseManifest } from "../../../src/persistence/manifest.ts";
 import { freePort } from "../../support/run/ports.ts";
-import { bytesOf, savedForms, utf16 } from "../../support/samples/saved-forms.ts";
+import {
+  bytesOf,
+  savedForms,
+  unmarkedCause,
+  unmarkedForms,
+  utf16,
+} from "../../support/samples/saved-forms.ts";
 import { atollCommand, startServer, type TestServer } from "../../support/servers/server.ts";
 
 let directory = "";
@@ -108,6 +114,40 @@ test("a node starts from such files, warns of slips, and rewrites its configurat
   const { text } = run([...cli, "--askpass"], latin1(input));
   expect(text).toStartWith(bytesOf("‘a’\n"));
   expect(text).toContain("line 1 of the input has typographic quotes");
+});
+
+test.each([
+  ["server text", "# ours\nrequirepass hunter2\n"],
+  ["server -", "# ours\nrequirepass hunter2\n"],
+  ["server --aclfile text", "user ann on >hunter2\n"],
+  ["server --cluster-enabled yes --cluster-config-file text", nodeLine("5")],
+  ["server --appendonly yes --appenddirname folder --appendfilename a", manifest],
+  ["sentinel text", "sentinel auth-pass main hunter2\n"],
+])("%s refuses UTF-16 without a byte order mark", (words, text) => {
+  mkdirSync(path("folder"));
+  for (const [, save] of unmarkedForms) {
+    for (const name of ["text", "folder/a.manifest"]) write(name, save(text));
+    const result = run([...words.split(" "), "--port", String(freePort())], latin1(save(text)));
+    expect(result).toEqual({ code: 1, text: expect.stringMatching(unmarkedCause) });
+    expect(result.text.replaceAll("\0", "")).not.toContain("hunter2");
+  }
+});
+
+test("the tools and CONFIG REWRITE refuse UTF-16 without a byte order mark", async () => {
+  const server = await startServer({ directory, config: latin1("hz 11\n") });
+  servers.push(server);
+  const text = utf16("set k v\n");
+  write("redis.conf", text);
+  const cli = `cli -p ${server.port}`;
+  for (const words of [cli, `${cli} --pipe`, "config apply redis.conf", "config set hz -"]) {
+    const result = run(words.split(" "), latin1(text));
+    expect(result.text, words).toMatch(unmarkedCause);
+    expect(result.code, words).not.toBe(0);
+  }
+  const client = await server.connect();
+  expect(await client.rawCall("CONFIG", "REWRITE")).toMatch(unmarkedCause);
+  expect(readFileSync(path("redis.conf"), "latin1")).toBe(text);
+  expect(await client.must("DBSIZE")).toBe(0);
 });
 
 test.each([

@@ -12,7 +12,7 @@ import { findAccess } from "../../../src/backup/s3-access.ts";
 import { Spool } from "../../../src/backup/spool.ts";
 import { upload } from "../../../src/backup/transfer.ts";
 import { newSecretText, Secret } from "../../../src/secret/secret.ts";
-import { savedForms } from "../../support/samples/saved-forms.ts";
+import { savedForms, unmarkedCause, utf16 } from "../../support/samples/saved-forms.ts";
 import { BackupRig } from "../../support/tools/backups.ts";
 
 function manifestOf(number: number, keys = 1, id = "a".repeat(32)): Manifest {
@@ -163,5 +163,6 @@ test("a file of credentials gives the same keys however it was saved", async () 
   expect(() => read("access_key_id=a\nsecret_access_key=b\nS3_ENDPOINT=nas")).toThrow(
     "must be in AWS_ENDPOINT_URL",
   );
+  expect(() => read(utf16("AWS_ACCESS_KEY_ID=id\n"))).toThrow(unmarkedCause);
   expect(() => read("AWS_ACCESS_KEY_ID=id\nhidden\n")).toThrow(/^Line 2 of \S+ is not NAME=VALUE$/);
 });

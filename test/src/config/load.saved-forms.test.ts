@@ -136,9 +136,7 @@ test("a name that resembles none gets no suggestion, nor does a right one", () =
 
 test.each([
   [bytesOf("“hunter2”"), "typographic quotes"],
-  ["\x93hunter2\x94", "typographic quotes"],
   [bytesOf("hunter2\u00a0"), "no-break space"],
-  ["hunter2\xa0", "no-break space"],
   ["#hunter2", "comment"],
 ])("the password %j keeps its meaning, with a warning", (password, cause) => {
   const { configuration, warnings } = load(`\nrequirepass ${password}\n`);

@@ -7,6 +7,7 @@ import {
   fingerprints,
   parseSecrets,
   readSecrets,
+  readSmallFile,
   SecretWatcher,
 } from "../../../src/secret/secret-file.ts";
 
@@ -23,7 +24,7 @@ test.each([
   ["CRLF and a byte order mark", `\xef\xbb\xbf${a}\r\n${b}\r\n`],
   ["CR", `${a}\r${b}\r`],
   ["UTF-16", utf16(`\ufeff${a}\r\n${b}\r\n`)],
-  ["UTF-16 appended", `${a}\n${utf16(`${b}\r\n`)}`],
+  ["zero bytes at its end", `${a}\n${b}\n\0\0\0`],
   ["blank lines, comments and spaces", `# old\n\n  ${a} \t\n${b}\xc2\xa0 # new\n\n`],
   ["quotes", `"${a}"\n'${b}' \n`],
   ["a secret appended to a line without an end", `${a}${b}\n`],
@@ -38,6 +39,7 @@ test("a secret may come from another program", () => {
 
 test.each([
   ["", "has no secret"],
+  [`${a}\n${utf16(`${b}\r\n`)}`, "line 2, as UTF-16 without a byte order mark"],
   [`# ${a}\n`, "has no secret"],
   ["\nhunter2\n", "fewer than 32 characters in line 2"],
   ["ab".repeat(30), "easy to guess"],
@@ -117,4 +119,12 @@ describe("the watcher", () => {
     writeFileSync(path, a);
     expect(checks()).toEqual([]);
   });
+});
+
+test("a password file keeps its bytes, but UTF-16 without a byte order mark is refused", () => {
+  const path = join(directory, "password");
+  writeFileSync(path, "a\0\xe4\xff", "latin1");
+  expect(readSmallFile(path, "")).toBe("a\0\xe4\xff");
+  writeFileSync(path, "hunter2", "utf16le");
+  expect(readSmallFile(path, "").problem).toContain("UTF-16 without a byte order mark");
 });

@@ -26,7 +26,13 @@ export const savedForms: readonly (readonly [name: string, save: (text: string) 
   ["columns", (text) => text.replaceAll(" ", "  ").replace(/^(?=.)/gm, "  ")],
   ["UTF-16LE", (text) => utf16(mark + crlf(text))],
   ["UTF-16BE", (text) => utf16(mark + text, "be")],
-  ["UTF-16LE without a mark", (text) => utf16(`\n${text}`)],
-  ["UTF-16BE without a mark", (text) => utf16(crlf(text), "be")],
   ["UTF-16LE with CR", (text) => utf16(mark + cr(text))],
 ];
+
+/** These forms are refused, with an error that matches `unmarkedCause`. */
+export const unmarkedForms: typeof savedForms = [
+  ["UTF-16LE without a mark", (text) => utf16(`\n${text}`)],
+  ["UTF-16BE without a mark", (text) => utf16(crlf(text), "be")],
+];
+
+export const unmarkedCause = /UTF-16 without a byte order mark.*Save .* as UTF-8/;

@@ -10,7 +10,7 @@ import type { Address } from "../../../base/net/address.ts";
 import { quote, splitArguments } from "../../../config/quoting.ts";
 import { addressOf } from "../../../sentinel/address.ts";
 import { defaultPeriods } from "../../../sentinel/periods.ts";
-import { readConfig, writeConfig } from "../../../supervisor/config-file.ts";
+import { readConfig, readEditedConfig, writeConfig } from "../../../supervisor/config-file.ts";
 import type { NodePlace } from "../../../supervisor/node.ts";
 import { SENTINEL_SETUP } from "../options.ts";
 
@@ -68,7 +68,7 @@ export function correctFile(
   primary: Address | undefined,
   password: string | undefined,
 ): void {
-  const old = readConfig(place);
+  const old = readEditedConfig(place);
   let lines = password === undefined ? old : withPassword(old, place, toByteText(password));
   if (place.kind === "server" && primary !== undefined) {
     const isPrimary = primary.host === place.host && primary.port === place.port;

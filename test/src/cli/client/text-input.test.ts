@@ -29,9 +29,7 @@ test.each(savedForms)("%s gives the same commands, however the bytes arrive", as
   const value = bytesOf("ä😀à");
   const commands = [["set", "k", value], ["get", "k"], ["ping"]];
   for (const pieceBytes of [1, 2, 3, 5, 1000]) {
-    // One byte cannot show that an empty first line is UTF-16.
     const saved = save(`set k "${value}"\nget k\nping\n`);
-    if (pieceBytes === 1 && saved.startsWith("\n\0")) continue;
     expect(await read(saved, pieceBytes)).toEqual({ commands, warnings: [] });
   }
 });
@@ -45,7 +43,7 @@ test("a CR inside a line stays what it is", async () => {
 });
 
 test("a line is returned before the next one arrives", async () => {
-  for (const text of ["ping\n", "\n", utf16("ping\n")]) {
+  for (const text of ["ping\n", "\n", utf16(bytesOf("\ufeffping\n"))]) {
     const pieces = [latin1(text)];
     const lines = new PipedLines(undefined, async () => pieces.pop() ?? Promise.reject("waits"));
     expect(await lines.next()).toBe(text === "\n" ? "" : "ping");
