@@ -1,7 +1,7 @@
 /** Finds out whether a restore would succeed, without changing anything. */
 
 import { keyHashSlot } from "../base/redis/hash-slot.ts";
-import { megabytes } from "../base/text/megabytes.ts";
+import { bytesText } from "../base/text/format.ts";
 import { quote } from "../config/quoting.ts";
 import { trailerBytes } from "../engine/function-dump.ts";
 import { encodeAround } from "../resp/command.ts";
@@ -84,7 +84,7 @@ export async function checkShard(
     lengthMax = Math.min(lengthMax, Number(setting ?? Infinity));
     if (length > lengthMax)
       throw new BackupFault(
-        `The key ${quote(key.slice(0, 100))} is ${megabytes(length)}, ` +
+        `The key ${quote(key.slice(0, 100))} is ${bytesText(length)}, ` +
           `which is more than '${name}' of ${node.address} allows. Raise that setting`,
       );
   }

@@ -7,8 +7,9 @@
  * - Other servers refuse writes or evict keys at their limit, so the high estimate must fit that. With --force, the low
  *   one must.
  */
+
 import { dataShare, engineBudget, stretchedDataShare } from "../base/memory-shares.ts";
-import { megabytes } from "../base/text/megabytes.ts";
+import { bytesText } from "../base/text/format.ts";
 import { infoNumber, infoText } from "../resp/info-fields.ts";
 import { type Load, sum } from "./restore-load.ts";
 
@@ -115,8 +116,8 @@ function lastChanceRefusal(
   const emptyLimit = infoNumber(info, "cluster_site_empty_maxmemory") || Infinity;
   if (needed <= Math.max(emptyLimit, comingLimit)) return undefined;
   return (
-    `The backup needs about ${megabytes(needed)} on ${address}, ` +
-    `but the boxes of that shard allow only ${megabytes(emptyLimit)} for new data. If the restore is interrupted, ` +
+    `The backup needs about ${bytesText(needed)} on ${address}, ` +
+    `but the boxes of that shard allow only ${bytesText(emptyLimit)} for new data. If the restore is interrupted, ` +
     "they will need more memory before you can repeat it. Give them more memory first, or add --force"
   );
 }
@@ -127,13 +128,13 @@ function refusalText(
   needed: number,
   { limit, isConfigured }: Pick<Estimate, "limit" | "isConfigured">,
 ): string {
-  const need = `${verb === "does" ? "about" : "up to"} ${megabytes(needed)}`;
+  const need = `${verb === "does" ? "about" : "up to"} ${bytesText(needed)}`;
   const advice = isConfigured
     ? "Raise that limit if its machine and those of its replicas have the memory"
     : "Use machines with more memory";
   return (
     `The backup ${verb} not fit: ${address} needs ${need} during the restore, ` +
-    `and its ${isConfigured ? "'maxmemory'" : "memory"} allows ${megabytes(limit)}. ${advice}`
+    `and its ${isConfigured ? "'maxmemory'" : "memory"} allows ${bytesText(limit)}. ${advice}`
   );
 }
 

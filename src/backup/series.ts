@@ -2,8 +2,9 @@
  * Manages the numbered sequence of backups that one server or cluster has in one folder or bucket: adds a new backup
  * and deletes old ones. It is unrelated to time series.
  */
+
 import { attempt } from "../base/attempt.ts";
-import { megabytes } from "../base/text/megabytes.ts";
+import { bytesText } from "../base/text/format.ts";
 import type { Secrets } from "../secret/secret.ts";
 import {
   type Entry,
@@ -95,7 +96,7 @@ export class Series {
     await this.read();
     const made = this.entries.find(({ folder }) => folder === folderOf(source, manifest));
     if (!made?.manifest) throw new BackupFault(`The new backup ${made?.flaw ?? "is not listed"}`);
-    const size = `${totalOf(manifest, "keys")} keys, ${megabytes(totalOf(manifest, "storedBytes"))}`;
+    const size = `${totalOf(manifest, "keys")} keys, ${bytesText(totalOf(manifest, "storedBytes"))}`;
     const level = manifest.isSalvaged ? "warning" : "success";
     tool.say(level, `Backup ${made.number} of ${source} is in ${store.address}: ${size}.`);
   }

@@ -1,7 +1,7 @@
 /** Describes the risks in a site's memory plan, and what the operator can do about them. Used by `health.ts`. */
 
-import { listed } from "../base/text/format.ts";
-import { inWholeMegabytes, maxmemoryText, megabytes } from "../base/text/megabytes.ts";
+import { listed, roundedBytesText } from "../base/text/format.ts";
+import { inWholeMegabytes, maxmemoryText } from "../base/text/megabytes.ts";
 import { type Cause, cause, usualCause } from "../health/cause.ts";
 import { type Remedy, remedy } from "../health/remedy.ts";
 import type { BoxMemory } from "./box-memory.ts";
@@ -96,9 +96,9 @@ function sizeRisks(survey: Survey, plan: MemoryPlan): Cause[] {
     const isNew = isGrowing && box.copies.length === 0;
     if (isNew) missing.push(totalBytes / shards);
     const shardBytes = Math.max(0, ...missing, ...box.copies.map(({ bytes }) => bytes));
-    const size = megabytes(shardBytes, "rounded up");
+    const size = roundedBytesText(shardBytes, "up");
     if (isNew ? !box.hasRoomForNewShard(shardBytes) : !box.isLargeEnough(shardBytes)) {
-      const most = megabytes(box.copyBytesMax, "rounded down");
+      const most = roundedBytesText(box.copyBytesMax, "down");
       return cause(
         "box-too-small",
         { subject: box.shown, size },

@@ -3,7 +3,7 @@
 import { assert } from "../base/assert.ts";
 import { fitTolerance } from "../base/memory-shares.ts";
 import { sharesOf, type Transfer, transfersOf } from "../base/redis/slot-shares.ts";
-import { megabytes } from "../base/text/megabytes.ts";
+import { roundedBytesText } from "../base/text/format.ts";
 import { bytesNeeded } from "./box-memory.ts";
 import { moveBytesMax, slotTolerance } from "./limits.ts";
 import type { MemoryPlan } from "./memory-plan.ts";
@@ -46,12 +46,12 @@ export function nextMove(
   for (const node of transfer.target.copies.values()) {
     const { shown, report } = node.box;
     if (report.freeBytes < bytesNeeded(bytes)) {
-      const needed = megabytes(bytesNeeded(bytes), "rounded up");
-      const free = megabytes(report.freeBytes, "rounded up");
+      const needed = roundedBytesText(bytesNeeded(bytes), "up");
+      const free = roundedBytesText(report.freeBytes, "up");
       return wait(`${what} need ${needed}, but ${shown} has ${free} free`);
     }
     if (!(node.evicts && mayEvict) && node.usedBytes + bytes > node.limitBytes) {
-      const needed = megabytes(bytes, "rounded up");
+      const needed = roundedBytesText(bytes, "up");
       return wait(`${what} need ${needed}, which is beyond the memory limit of ${node.shown}`);
     }
   }

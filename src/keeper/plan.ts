@@ -3,7 +3,7 @@
  * `decide.ts` chooses the steps that lead there.
  */
 
-import { megabytes } from "../base/text/megabytes.ts";
+import { roundedBytesText } from "../base/text/format.ts";
 import { Arrangement, isFree } from "./arrange.ts";
 import { bytesNeeded } from "./box-memory.ts";
 import { ailingBoxes } from "./fitness.ts";
@@ -109,9 +109,9 @@ function grown(outset: Outset, present: readonly Shard[]): Plan {
 
   const [refusal] = small.map(({ shown, report }) => {
     if (report.freeBytes >= needed)
-      return wait(`${shown} is too small for shards of ${megabytes(shardBytes, "rounded up")}`);
-    const share = megabytes(needed, "rounded up");
-    const free = megabytes(report.freeBytes, "rounded up");
+      return wait(`${shown} is too small for shards of ${roundedBytesText(shardBytes, "up")}`);
+    const share = roundedBytesText(needed, "up");
+    const free = roundedBytesText(report.freeBytes, "up");
     return wait(
       `${shown} needs ${share} of memory for its share of the data, but has ${free} free`,
     );

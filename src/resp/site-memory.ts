@@ -1,6 +1,5 @@
 /** Describes how full a site is, and what sets its limit, for `atoll status` and the dashboard. */
-import { listed, percentText } from "../base/text/format.ts";
-import { megabytes } from "../base/text/megabytes.ts";
+import { bytesText, listed, percentText } from "../base/text/format.ts";
 import { infoNumber, infoText } from "./info-fields.ts";
 import { unescaped } from "./keeper-info.ts";
 
@@ -43,7 +42,7 @@ export function fullnessOf(shards: readonly ShardMemory[]): Fullness | undefined
   if (fullest === undefined) return undefined;
   const { usedBytes, limitBytes, evicts } = fullest;
   const place = shards.length > 1 ? " in the fullest shard" : "";
-  const text = `${megabytes(usedBytes)} of ${megabytes(limitBytes)}${place}${sourceText(fullest)}`;
+  const text = `${bytesText(usedBytes)} of ${bytesText(limitBytes)}${place}${sourceText(fullest)}`;
   return { part: Math.min(1, partOf(fullest)), evicts, text };
 }
 

@@ -29,15 +29,24 @@ export function shortDuration(ms: number): string {
   return `${ms / unitMs[unit]}${unit}`;
 }
 
-/** `45 s`, `3 min`, `2 h 5 min`, `4 d 1 h`. */
+const shownUnits = ["d", "h", "min", "s", "ms"] as const;
+
+/** `500 ms`, `1 min 30 s`, `1 d 2 h 5 s`, rounded down to a multiple of `stepMs`. `parseDuration` reads this form. */
+export function exactDurationText(ms: number, stepMs = 1): string {
+  let restMs = ms - (ms % stepMs);
+  const parts = shownUnits.flatMap((unit) => {
+    const amount = Math.floor(restMs / unitMs[unit]);
+    restMs %= unitMs[unit];
+    return amount > 0 ? [`${amount} ${unit}`] : [];
+  });
+  return parts.join(" ") || "0 s";
+}
+
+/** Leaves out the units that are too small to matter: `45 s`, `3 min`, `2 h 5 min`, `4 d 1 h`. */
 export function durationText(seconds: number): string {
-  const whole = Math.max(0, Math.floor(seconds));
-  const minutes = Math.floor(whole / 60);
-  const hours = Math.floor(minutes / 60);
-  const pair = (first: string, rest: number, unit: string): string =>
-    rest === 0 ? first : `${first} ${rest} ${unit}`;
-  if (minutes === 0) return `${whole} s`;
-  if (hours === 0) return `${minutes} min`;
-  if (hours < 24) return pair(`${hours} h`, minutes % 60, "min");
-  return pair(`${Math.floor(hours / 24).toLocaleString("en-US")} d`, hours % 24, "h");
+  const ms = Math.max(0, seconds * 1000);
+  const stepMs = ms < unitMs.min ? unitMs.s : ms < dayMs ? unitMs.min : unitMs.h;
+  return exactDurationText(ms, stepMs).replace(/^\d{4,}/, (days) =>
+    Number(days).toLocaleString("en-US"),
+  );
 }

@@ -4,21 +4,35 @@ import { durationText } from "./duration.ts";
 const byteUnits = ["B", "KiB", "MiB", "GiB", "TiB"];
 const countUnits = ["", "k", "M", "G", "T"];
 
-function scaled(value: number, base: number, units: readonly string[]): string {
+/** Returns the value in the largest unit of which it has at least one, and the index of that unit. */
+function scaled(value: number, base: number): [amount: number, step: number] {
   let step = 0;
-  let rest = value;
-  for (; Math.round(rest) >= base && step < units.length - 1; step++) rest /= base;
-  return `${Number(rest.toFixed(rest < 100 ? 1 : 0))} ${units[step]}`.trimEnd();
+  let amount = value;
+  for (; Math.round(amount) >= base && step < countUnits.length - 1; step++) amount /= base;
+  return [amount, step];
 }
 
-/** `1.5 MiB`. */
+/** `512 B`, `153.6 MiB`, `3.72 GiB`. Every size that Atoll shows in its own words is written this way. */
 export function bytesText(bytes: number): string {
-  return scaled(Math.round(bytes), 1024, byteUnits);
+  return sizeText(Math.round(bytes), Math.round);
+}
+
+/** Does the same as `bytesText` in steps of at least 1 MiB. Round a requirement up, and an allowance down. */
+export function roundedBytesText(bytes: number, direction: "up" | "down"): string {
+  const round = direction === "up" ? Math.ceil : Math.floor;
+  return sizeText(round(bytes / 2 ** 20) * 2 ** 20, round);
+}
+
+function sizeText(bytes: number, round: (value: number) => number): string {
+  const [amount, step] = scaled(bytes, 1024);
+  const parts = step < byteUnits.indexOf("GiB") ? 10 : 100;
+  return `${round(amount * parts) / parts} ${byteUnits[step]}`;
 }
 
 /** `12.3 k`. */
 export function roughText(count: number): string {
-  return scaled(count, 1000, countUnits);
+  const [amount, step] = scaled(count, 1000);
+  return `${Number(amount.toFixed(amount < 100 ? 1 : 0))} ${countUnits[step]}`.trimEnd();
 }
 
 /** `16,384`. `toLocaleString` would take many times as long. */

@@ -1,15 +1,4 @@
-/**
- * Formats a size in megabytes for display. The rounded forms give whole megabytes: use `"rounded up"` for a
- * requirement, and `"rounded down"` for an allowance.
- */
-export function megabytes(
-  bytes: number,
-  form: "tenths" | "rounded up" | "rounded down" = "tenths",
-): string {
-  const count = bytes / 2 ** 20;
-  if (form === "tenths") return `${count.toFixed(1)} MB`;
-  return `${form === "rounded up" ? Math.ceil(count) : Math.floor(count)} MB`;
-}
+/** Rounds sizes to whole megabytes, for the values of `maxmemory` that Atoll suggests. */
 
 /** Rounds a size down to whole megabytes. */
 export function inWholeMegabytes(bytes: number): number {

@@ -4,7 +4,8 @@
  */
 
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
-import { maxmemoryText, megabytes } from "../../base/text/megabytes.ts";
+import { bytesText } from "../../base/text/format.ts";
+import { maxmemoryText } from "../../base/text/megabytes.ts";
 import { type DirectiveName, defaultText } from "../../config/directives.ts";
 import type { BoxLine } from "../../keeper/effects.ts";
 import { countOf } from "../../keeper/ranges.ts";
@@ -103,15 +104,15 @@ function memoryDanger(
   const oldBytes = limitBytes || Infinity;
   const bytes = limit.after === limit.before ? oldBytes : Number(limit.after) || plannedBytes;
   const outcome = outcomeOf(policy.after);
-  const fact = `a primary uses ${megabytes(usedBytes)}`;
+  const fact = `a primary uses ${bytesText(usedBytes)}`;
   // The site's own limit never evicts the data that a shard already holds. It only stops the shard from growing.
   const keepsData = limit.after === "0" && policy.after.startsWith("allkeys-");
   if (bytes < oldBytes && usedBytes > bytes && !keepsData) {
     const source = limit.after === "0" ? "the site's own limit" : "a maxmemory";
-    return `${fact}, so with ${source} of ${sizeText(bytes)} it ${outcome}`;
+    return `${fact}, so with ${source} of ${bytesText(bytes)} it ${outcome}`;
   }
   if (outcome === outcomeOf(policy.before) || usedBytes < bytes * fullPart) return undefined;
-  return `${fact} of ${sizeText(bytes)}, so with maxmemory-policy ${policy.after} it ${outcome}`;
+  return `${fact} of ${bytesText(bytes)}, so with maxmemory-policy ${policy.after} it ${outcome}`;
 }
 
 /** A node reports only whether it evicts. If that contradicts its configuration, CONFIG SET has changed the policy. */
@@ -127,10 +128,6 @@ function outcomeOf(policy: string): string {
   return policy.startsWith("volatile-")
     ? "deletes keys that have an expiry, and refuses writes when none is left"
     : "deletes keys";
-}
-
-function sizeText(bytes: number): string {
-  return bytes < 2 ** 20 ? `${bytes} bytes` : megabytes(bytes);
 }
 
 function replicasDanger(

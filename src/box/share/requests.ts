@@ -5,6 +5,7 @@
 
 import { parseUserLine } from "../../acl/files.ts";
 import { newUser, ruleFaultText, withRules } from "../../acl/user.ts";
+import { bytesText } from "../../base/text/format.ts";
 import { cleanText } from "../../base/text/saved-text.ts";
 import { findDirective } from "../../config/directives.ts";
 import { asArgument } from "../../config/quoting.ts";
@@ -115,7 +116,7 @@ async function carryOut(edit: Edit | string, host: ShareHost): Promise<ShareRepl
       ? text
       : {
           refusal:
-            `the site's users and settings may take up at most ${sharedConfigBytesMax / 1024} KB, ` +
+            `the site's users and settings may take up at most ${bytesText(sharedConfigBytesMax)}, ` +
             "including deleted-user lines",
         };
   };

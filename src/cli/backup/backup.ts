@@ -12,7 +12,7 @@ import { BackupFault } from "../../backup/store.ts";
 import { findSurvivors } from "../../backup/survivors.ts";
 import { unpackBackup } from "../../backup/unpack.ts";
 import { alignColumns } from "../../base/text/columns.ts";
-import { megabytes } from "../../base/text/megabytes.ts";
+import { bytesText } from "../../base/text/format.ts";
 import { type CommandTable, duration, flag } from "../../base/tools/option-rows.ts";
 import { configurationToSave, savedAsFile } from "../../box/share/saved.ts";
 import { commandLine } from "../../supervisor/texts.ts";
@@ -96,7 +96,7 @@ async function list(job: BackupJob): Promise<void> {
     String(number),
     timeText(manifest),
     String(totalOf(manifest, "keys")),
-    megabytes(totalOf(manifest, "storedBytes")),
+    bytesText(totalOf(manifest, "storedBytes")),
     manifest.key ? "yes" : "no",
     manifest.configuration ? "yes" : "no",
   ]);

@@ -2,8 +2,9 @@
  * Finds a slot that is too large for a change of shape. The keeper plans with slots of equal size, and the engine does
  * not count the bytes of a slot, so this adds up the estimates of MEMORY USAGE.
  */
+
 import { keyHashSlot, SLOT_COUNT } from "../../base/redis/hash-slot.ts";
-import { megabytes } from "../../base/text/megabytes.ts";
+import { bytesText } from "../../base/text/format.ts";
 import { movedRoomPart } from "../../keeper/reshape/moves.ts";
 import type { ReshapePreview } from "../../keeper/reshape/preview.ts";
 import type { Findings } from "./consequences.ts";
@@ -33,16 +34,16 @@ export async function largeSlotFindings(
     : slotBytesMax(change, present.shards, change.capacityBeforeBytes);
   if (usedBytes <= Math.min(bytesMax, backBytesMax)) return none;
   const { slot, bytes } = await largestSlot(sizes);
-  const found = `Slot ${slot} holds about ${megabytes(bytes)}`;
+  const found = `Slot ${slot} holds about ${bytesText(bytes)}`;
   if (bytes > bytesMax) {
-    const text = `${found}, but this change has room for only ${megabytes(bytesMax)} in one slot. ${REMEDY}`;
+    const text = `${found}, but this change has room for only ${bytesText(bytesMax)} in one slot. ${REMEDY}`;
     // A change that is stuck must be able to return, and the large slot may never have moved.
     return change.isWayBack ? { ...none, warnings: [text] } : { ...none, obstacles: [text] };
   }
   if (bytes <= backBytesMax) return none;
   const warning =
     `${found}. Once this change has finished, ` +
-    `you can take it back only if no slot exceeds about ${megabytes(backBytesMax)}.`;
+    `you can take it back only if no slot exceeds about ${bytesText(backBytesMax)}.`;
   return { ...none, warnings: [warning] };
 }
 

@@ -1,5 +1,5 @@
 /** Formats the plan and the progress of `atoll reshape`. */
-import { megabytes } from "../../base/text/megabytes.ts";
+import { bytesText } from "../../base/text/format.ts";
 import { outlookText } from "../../box/output.ts";
 import type { Outlook } from "../../keeper/effects.ts";
 import type { ReshapePreview, ReshapeProgress } from "../../keeper/reshape/preview.ts";
@@ -23,11 +23,11 @@ export function planText(preview: ReshapePreview, findings: readonly string[]): 
     ...(preview.isFirst ? [OF_FIRST_CHANGE] : []),
   ];
   const room = (bytes: number): string =>
-    Number.isFinite(bytes) ? `, and room for ${megabytes(bytes)}` : "";
+    Number.isFinite(bytes) ? `, and room for ${bytesText(bytes)}` : "";
   return [
     `Now          ${sizeText(preview.present)}${room(preview.capacityBeforeBytes)}`,
     `Afterwards   ${sizeText(preview.target)}${room(preview.capacityAfterBytes)}`,
-    `Data         ${megabytes(preview.usedBytes)}; about ${megabytes(preview.movedBytes)} will be copied between nodes`,
+    `Data         ${bytesText(preview.usedBytes)}; about ${bytesText(preview.movedBytes)} will be copied between nodes`,
     ...(warnings.length > 0 ? ["", "What to expect:"] : []),
     ...warnings.map((warning) => `  - ${warning}`),
     "\n",

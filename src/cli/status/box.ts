@@ -2,7 +2,7 @@
 
 import { attempt } from "../../base/attempt.ts";
 import { addressText, splitAddress } from "../../base/net/address.ts";
-import { megabytes } from "../../base/text/megabytes.ts";
+import { bytesText } from "../../base/text/format.ts";
 import { askBox, type NoReply } from "../../box/control-socket.ts";
 import { endedText, readBoxFile, startCommand } from "../../box/folder.ts";
 import { NodeLink } from "../../box/node-link.ts";
@@ -235,7 +235,7 @@ function nodeText(
         ? `primary, ${countOf(slots)} slots ${ranges}`
         : "no role yet";
   const notes = [node.isMoving ? "slots are moving" : [], node.isOk ? [] : "cluster down"].flat();
-  return [role, megabytes(node.usedBytes), ...notes, ...oddNotes(node)].join(" | ");
+  return [role, bytesText(node.usedBytes), ...notes, ...oddNotes(node)].join(" | ");
 }
 
 function oddNotes({ site }: NodeReport): string[] {

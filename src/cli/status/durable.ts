@@ -1,4 +1,5 @@
 /** Formats the line of `atoll status` that says whether durable writes are being confirmed. */
+import { microsecondsText } from "../../base/text/format.ts";
 import type { DurableReport } from "../../keeper/report.ts";
 
 /** Takes the facts of all nodes. Returns undefined if none has the mode. `isDown`: the site's verdict says so. */
@@ -16,7 +17,7 @@ export function durableText(
   // The copies can be current while the primary refuses all clients, as without its bus.
   if (isDown) return "not confirming, because the site is down";
   const { currentIds, memberIds, waitUs, hasFreshReads } = leader;
-  const wait = waitUs > 0 ? `, a write waits ${(waitUs / 1000).toFixed(1)} ms` : "";
+  const wait = waitUs > 0 ? `, a write waits ${microsecondsText(waitUs)}` : "";
   const cause =
     hasFreshReads === false ? "cluster-durable-stale-reads is on" : "upgrade the primary";
   const reads = hasFreshReads ? "" : `; reads may be stale: ${cause}`;

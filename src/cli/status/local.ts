@@ -1,6 +1,6 @@
 /** `atoll status` for the directory of a cluster or Sentinel setup that `atoll up` has made. */
 
-import { megabytes } from "../../base/text/megabytes.ts";
+import { bytesText } from "../../base/text/format.ts";
 import { judgeFailover } from "../../deployment/findings/single-shard.ts";
 import { keyCountOf } from "../../deployment/fleet.ts";
 import { isLinked, type Watch, watchOf } from "../../deployment/roster.ts";
@@ -99,7 +99,7 @@ export function describeNode(
   const { role, memoryBytes } = node.facts;
   if (role === "sentinel")
     return `sentinel | ${describeWatch(watchOf(node, SENTINEL_SETUP.name))}${process}`;
-  return `${role}${lag} | ${keyCountOf(node)} keys | ${megabytes(memoryBytes)}${process}`;
+  return `${role}${lag} | ${keyCountOf(node)} keys | ${bytesText(memoryBytes)}${process}`;
 }
 
 function describeWatch(watch: Watch | undefined): string {

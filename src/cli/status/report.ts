@@ -1,7 +1,6 @@
 /** What `atoll status` prints about a deployment, as text and as JSON. */
 
-import { counted } from "../../base/text/format.ts";
-import { megabytes } from "../../base/text/megabytes.ts";
+import { bytesText, counted } from "../../base/text/format.ts";
 import {
   adviceOf,
   type Finding,
@@ -137,6 +136,6 @@ function nodeText(node: FleetNode): string {
   if (facts === null) return `${role} | ${problem?.shortText ?? problem?.text}`;
   const lag = (facts.link?.state ?? "up") === "up" ? "" : " (not in sync)";
   const hasData = facts.role !== "sentinel" && !node.isWitness;
-  const data = hasData ? [counted(keyCountOf(node), "key"), megabytes(facts.memoryBytes)] : [];
+  const data = hasData ? [counted(keyCountOf(node), "key"), bytesText(facts.memoryBytes)] : [];
   return [role + lag, ...data, `${facts.product} ${facts.version}`].join(" | ");
 }

@@ -1,5 +1,5 @@
 /** The status line of `atoll up`, which `atoll status` also prints. */
-import { megabytes } from "../../base/text/megabytes.ts";
+import { bytesText } from "../../base/text/format.ts";
 import { keyCountOf } from "../../deployment/fleet.ts";
 import {
   hasDamage,
@@ -60,5 +60,5 @@ function loadText(all: readonly NodeReading[], primaries: readonly NodeReading[]
   const keys = primaries.reduce((sum, each) => sum + keyCountOf(each), 0);
   const operations = primaries.reduce((sum, each) => sum + each.operationsPerSecond, 0);
   const bytes = all.reduce((sum, { facts }) => sum + facts.memoryBytes, 0);
-  return `${keys} keys | ${operations} ops/s | ${megabytes(bytes)}`;
+  return `${keys} keys | ${operations} ops/s | ${bytesText(bytes)}`;
 }

@@ -5,7 +5,7 @@
 
 import { concat, latin1Text } from "../../base/bytes/bytes.ts";
 import { dashboardBatchBytesMax } from "../../base/limits.ts";
-import { megabytes } from "../../base/text/megabytes.ts";
+import { bytesText } from "../../base/text/format.ts";
 import { printableUnicode } from "../../base/text/printable.ts";
 import type { Failure, Words } from "../../dashboard/protocol.ts";
 import { encodeCommands } from "../../resp/command.ts";
@@ -43,7 +43,7 @@ const tooLong: Failure = {
   code: "too-long",
   text:
     "The replies are too long for the dashboard, " +
-    `which shows ${megabytes(dashboardBatchBytesMax, "rounded up")} at most.`,
+    `which shows ${bytesText(dashboardBatchBytesMax)} at most.`,
 };
 
 const noRoom: Failure = {

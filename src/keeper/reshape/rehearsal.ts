@@ -2,9 +2,10 @@
  * Finds out whether every step of a change of shape fits, by running the keeper's own rules on a model of the site. It
  * assumes that the slots of a shard are equally large.
  */
+
 import { engineBytesMin } from "../../base/limits.ts";
 import { engineBudget } from "../../base/memory-shares.ts";
-import { megabytes } from "../../base/text/megabytes.ts";
+import { roundedBytesText } from "../../base/text/format.ts";
 import { decide } from "../decide.ts";
 import { rehearsedFullPart, rehearsedWorkMax, reshapeDiskReserveBytes } from "../limits.ts";
 import { staying } from "../membership.ts";
@@ -60,8 +61,8 @@ function fullnessOf({ usedBytes, limitBytes }: BoxNode): number {
 }
 
 function fullText({ usedBytes, limitBytes }: BoxNode): string {
-  const used = megabytes(usedBytes, "rounded up");
-  return `a shard of ${used} would have only ${megabytes(limitBytes, "rounded down")} of memory`;
+  const used = roundedBytesText(usedBytes, "up");
+  return `a shard of ${used} would have only ${roundedBytesText(limitBytes, "down")} of memory`;
 }
 
 function nodeCountProblem({ real: { shown, report }, nodes }: ModelBox): string | undefined {
@@ -81,5 +82,5 @@ function diskProblem({ real, nodes, receivedBytes }: ModelBox): string | undefin
   const rewriteBytes = Math.max(...nodes.map(({ usedBytes }) => usedBytes));
   const fits = receivedBytes + rewriteBytes + reshapeDiskReserveBytes <= diskFreeBytes;
   if (fits || receivedBytes === 0) return undefined;
-  return `${real.shown} has too little disk space, with ${megabytes(diskFreeBytes, "rounded down")} free`;
+  return `${real.shown} has too little disk space, with ${roundedBytesText(diskFreeBytes, "down")} free`;
 }

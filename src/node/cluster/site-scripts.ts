@@ -2,6 +2,7 @@
  * One node's copy of the Lua scripts that are shared across its site. `site-setup.ts` exchanges them with the other
  * nodes.
  */
+import { bytesText } from "../../base/text/format.ts";
 import {
   evalScriptsBytesMax,
   namedScriptsBytesMax,
@@ -60,7 +61,7 @@ export class SiteScripts {
     if (!this.lacks(label)) return false;
     if (text.length > sharedScriptBytesMax) {
       this.warnOnce(
-        `A script of more than ${sharedScriptBytesMax / 1024} KB is not shared with the site`,
+        `A script of more than ${bytesText(sharedScriptBytesMax)} is not shared with the site`,
       );
       return false;
     }
@@ -125,7 +126,7 @@ export class SiteScripts {
     for (const name of dropped) this.node.scripts.release(name);
     if (dropped.length > 0 && script.label.isNamed)
       this.warnOnce(
-        `The site keeps only the latest ${namedScriptsBytesMax / 1024} KB of loaded scripts`,
+        `The site keeps only the latest ${bytesText(namedScriptsBytesMax)} of loaded scripts`,
       );
     return script;
   }

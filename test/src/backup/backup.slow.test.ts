@@ -165,7 +165,7 @@ test("a restore that one primary would refuse changes none", async () => {
   const restore = () => rig.run(`restore ${first.address} target --yes`);
   for (const [command, bad, good, cause] of [
     ["CONFIG SET maxmemory", "18mb", "32mb", `does not fit: ${last.address}`],
-    ["CONFIG SET proto-max-bulk-len", "1mb", "8mb", 'key "{a}large" is 1.9 MB'],
+    ["CONFIG SET proto-max-bulk-len", "1mb", "8mb", 'key "{a}large" is 1.9 MiB'],
     ["ACL SETUSER default", "-flushall", "+@all", "refuses FLUSHALL"],
     ["ACL SETUSER default", "-function|load", "+@all", "refuses FUNCTION"],
   ]) {

@@ -68,7 +68,7 @@ test.each([
       if (text.startsWith("0 ")) continue;
       const forced = await restore(share * used, " --force");
       if (text.includes("--force")) expect(forced).toStartWith("0 ");
-      const advised = Number(/needs (?:about|up to) ([\d.]+) MB/.exec(text)![1]) + 0.1;
+      const advised = Number(/needs (?:about|up to) ([\d.]+) MiB/.exec(text)![1]) + 0.1;
       if (share === shares[0]) expect(await restore(advised * MB)).toStartWith("0 ");
     }
   },

@@ -13,6 +13,6 @@ test("a shard that is above its plan asks before a restore that could not be rep
     Object.assign(load, { keys: 1, bytes: megabytes * MB, savedBytes: Infinity, abilities });
     return memoryRefusal(load, room);
   };
-  expect(refusalFor(148, false)).toMatch(/118.0 MB.*interrupted.*--force/);
+  expect(refusalFor(148, false)).toMatch(/118 MiB.*interrupted.*--force/);
   expect([refusalFor(148, true), refusalFor(118, false)]).toEqual([undefined, undefined]);
 });

@@ -112,7 +112,7 @@ test.each([
     expect(await rig.run(`restore ${address} target --yes --force`)).toMatch(
       /^1 .*Nothing was changed/s,
     );
-    const megabytes = Number(/about ([\d.]+) MB/.exec(refusal)![1]) + 0.1;
+    const megabytes = Number(/about ([\d.]+) MiB/.exec(refusal)![1]) + 0.1;
     await ask(`CONFIG SET maxmemory ${Math.ceil(megabytes * 2 ** 20)}`);
     await rig.must(`restore ${address} target --yes`);
     expect(await ask("DEBUG DIGEST")).toBe(digest);

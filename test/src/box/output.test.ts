@@ -33,10 +33,10 @@ test("status lists each box with its nodes", () => {
   const silent = box("c:7000", { silence: "refuses the connection" });
   expect(boxLines([own, leaving, silent, witness], "process 5")).toEqual([
     "Box a:7000  this box (process 5)",
-    "  7000  primary, 16384 slots [0-16383] | 1.0 MB",
+    "  7000  primary, 16384 slots [0-16383] | 1 MiB",
     "Box b:7000  is leaving",
     "  7000  is loading its data",
-    "  7001  replica of a:7000 (not in sync) | 1.0 MB",
+    "  7001  replica of a:7000 (not in sync) | 1 MiB",
     "Box c:7000  refuses the connection",
     "Witness w:7000",
     "  7000  votes",

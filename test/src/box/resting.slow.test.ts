@@ -45,7 +45,7 @@ test(
     await untilResting(site, 5500, () => primary.must("APPEND", "log", "x".repeat(2000)));
     await primary.must("SETRANGE", "large", 12_000_000, "x");
     await until(
-      async () => /primary.*\| \d\d\.\d MB/.test(await replica.box.must("status")),
+      async () => /primary.*\| \d\d(\.\d)? MiB/.test(await replica.box.must("status")),
       20_000,
     );
     for (const node of site.members) node.disconnect();

@@ -169,7 +169,7 @@ describe("a new box", () => {
 
   test("gets nothing if its share does not fit", () => {
     expect(next({ ...usual, d: "- -" }, { boxes: { d: { freeBytes: 100 * megabyte } } })).toBe(
-      "d needs 212 MB of memory for its share of the data, but has 100 MB free",
+      "d needs 212 MiB of memory for its share of the data, but has 100 MiB free",
     );
   });
 

@@ -77,21 +77,21 @@ describe("a box that is too small", () => {
     expect(limits(survey)).toEqual(["X 332 a,b"]);
     expect(decide(survey).kind).toBe("wait");
     expect(reasonOf(survey)).toStartWith(
-      "c has too little memory for a shard of 200 MB; give it more memory, or delete keys until each shard is below 102 MB",
+      "c has too little memory for a shard of 200 MiB; give it more memory, or delete keys until each shard is below 102 MiB",
     );
   });
 
   test("is named if it joins as a fourth box", () => {
     const survey = sized({ ...usual, d: "- -" }, { sizes: { d: 256 }, used: 140 });
-    expect(decide(survey).text).toBe("d is too small for shards of 105 MB");
-    expect(reasonOf(survey)).toStartWith("d has too little memory for a shard of 105 MB");
+    expect(decide(survey).text).toBe("d is too small for shards of 105 MiB");
+    expect(reasonOf(survey)).toStartWith("d has too little memory for a shard of 105 MiB");
   });
 
   test("keeps a copy that it has, and its other shard leaves room for that", () => {
     const survey = sized(usual, { sizes: { a: 1024, b: 1024 }, used: { X: 9, Y: 247, Z: 20 } });
     expect(limits(survey)).toEqual(["X 332 a,b", "Y 267 c", "Z 40 c"]);
     expect(decide(survey).kind).toBe("idle");
-    expect(reasonOf(survey)).toStartWith("c has too little memory for a shard of 247 MB");
+    expect(reasonOf(survey)).toStartWith("c has too little memory for a shard of 247 MiB");
   });
 
   test.each(["silent", "loading"])("limits a shard while it is %s only if it holds copies", (c) => {
@@ -112,7 +112,7 @@ describe("a box that is too small", () => {
       { a: "X Z y", b: "Y x z", c: "- -" },
       { sizes: { a: 2048, b: 2048 }, used: 200 },
     );
-    expect(reasonOf(survey)).toStartWith("c has too little memory for a shard of 200 MB");
+    expect(reasonOf(survey)).toStartWith("c has too little memory for a shard of 200 MiB");
   });
 
   test("gets no slots that would evict keys", () => {
@@ -290,6 +290,6 @@ describe("a node that is killed for memory", () => {
 test("a box whose memory other programs use is named", () => {
   const boxes = { c: { freeBytes: 100 * megabyte } };
   expect(reasonOf(sized({ ...oneShard, c: "-" }, { boxes }))).toStartWith(
-    "c has too little memory free for a shard of 100 MB; stop other programs there",
+    "c has too little memory free for a shard of 100 MiB; stop other programs there",
   );
 });

@@ -18,14 +18,14 @@ test("one step moves a limited amount of data", () => {
 
 test.each(["b", "c"])("the slots must fit into each copy of the target: box %s", (box) => {
   expect(next(uneven, { boxes: { [box]: { freeBytes: 50 * megabyte } } })).toEndWith(
-    `from a:7000 to b:7000 need 73 MB, but ${box} has 50 MB free`,
+    `from a:7000 to b:7000 need 73 MiB, but ${box} has 50 MiB free`,
   );
 });
 
 test("a node's limit counts, unless it evicts", () => {
   const limited = { limitBytes: 110 * megabyte };
   expect(next(uneven, { nodes: { "c:7001": limited } })).toEndWith(
-    "need 34 MB, which is beyond the memory limit of c:7001",
+    "need 34 MiB, which is beyond the memory limit of c:7001",
   );
   expect(next(uneven, { nodes: { "c:7001": { ...limited, evicts: true } } })).toStartWith("move");
 });

@@ -21,7 +21,7 @@ test.each([
   ["", ""],
 ])("a site is as full as its fullest shard, and says what limits that (%#)", (info, source) => {
   expect(fullnessText(fullnessOf([shard(200, 400), shard(93, 100, info)]))).toBe(
-    `93 % full: 93.0 MB of 100.0 MB in the fullest shard${source}`,
+    `93 % full: 93 MiB of 100 MiB in the fullest shard${source}`,
   );
 });
 

@@ -1,5 +1,7 @@
 /** A progress bar for long operations, with the estimated time remaining. It is shown only on terminals. */
+
 import { toByteText } from "../../../base/bytes/bytes.ts";
+import { durationText } from "../../../base/text/duration.ts";
 import { StatusLine } from "../../../terminal/status-line.ts";
 import type { Output } from "../../client/output.ts";
 
@@ -63,17 +65,10 @@ export class ProgressBar {
     const leftMs = done === 0 ? undefined : (elapsedMs / done) * (this.total - done);
     const time =
       done === this.total
-        ? `, ${duration(elapsedMs)}`
+        ? `, ${durationText(elapsedMs / 1000)}`
         : leftMs === undefined
           ? ""
-          : `, ${duration(leftMs)} left`;
+          : `, ${durationText(leftMs / 1000)} left`;
     this.line.set(`${this.title} [${bar}]${percent}  ${done}/${this.total} ${this.unit}${time}`);
   }
-}
-
-function duration(ms: number): string {
-  const seconds = Math.round(ms / 1000);
-  if (seconds < 60) return `${seconds} s`;
-  if (seconds < 3600) return `${Math.floor(seconds / 60)} min ${seconds % 60} s`;
-  return `${Math.floor(seconds / 3600)} h ${Math.floor((seconds % 3600) / 60)} min`;
 }

@@ -3,7 +3,7 @@
  * setting an expiry.
  */
 import { keyListedNameBytesMax, wholeValueBytesMax } from "../../../base/limits.ts";
-import { parseDuration, unitMs } from "../../../base/text/duration.ts";
+import { exactDurationText, parseDuration } from "../../../base/text/duration.ts";
 import { fieldsOf, isError, type Reply } from "../../../resp/reply.ts";
 import type { Words } from "../../protocol.ts";
 import { json, type Kind, keyIsGone, kinds } from "./kinds.ts";
@@ -141,11 +141,5 @@ export function ttlMsOf(typed: string): number | undefined {
 
 /** `1 d 2 h 5 s`, as `ttlMsOf` takes it. */
 export function exactTtlText(ttlMs: number): string {
-  let restMs = Math.max(1000, Math.round(ttlMs / 1000) * 1000);
-  const parts = (["d", "h", "min", "s"] as const).flatMap((unit) => {
-    const amount = Math.floor(restMs / unitMs[unit]);
-    restMs %= unitMs[unit];
-    return amount === 0 ? [] : [`${amount} ${unit}`];
-  });
-  return parts.join(" ");
+  return exactDurationText(Math.max(1000, Math.round(ttlMs / 1000) * 1000));
 }

@@ -8,6 +8,7 @@ import {
   bytesText,
   counted,
   countText,
+  microsecondsText,
   percentText,
   roughText,
 } from "../../../base/text/format.ts";
@@ -64,7 +65,7 @@ export function Totals(): JSX.Element {
       {isDurable(fleet) && (
         <Figure
           label="Durable writes wait"
-          value={leader?.waitUs ? `${(leader.waitUs / 1000).toFixed(1)} ms` : "–"}
+          value={leader?.waitUs ? microsecondsText(leader.waitUs) : "–"}
         >
           {leader
             ? `${leader.currentIds.length} of ${leader.memberIds.length} copies are current`

@@ -2,7 +2,9 @@
  * Predicts which replica the sentinels would promote, using the selection rules common to the sentinels of Redis,
  * Valkey and Atoll.
  */
+
 import { addressText } from "../../../base/net/address.ts";
+import { durationText, exactDurationText } from "../../../base/text/duration.ts";
 import { remedy } from "../../../health/remedy.ts";
 import { at, distinct, type Place, type Seen, type SentinelView } from "../../groups.ts";
 import type { Finding, RemedyFor } from "../finding.ts";
@@ -47,14 +49,11 @@ function flawOf(watched: Watched, sentinel: SentinelView, replica: Seen): Findin
     return unfit("its replica-priority is 0", remedy("raise-priority"), remedy("keep-setting"));
   const limitMs = LINK_DOWN_FACTOR * sentinel.downAfterMs + sentinel.primary.downMs;
   if (replica.linkDownMs <= limitMs) return undefined;
+  const downTime = exactDurationText(replica.linkDownMs, 1000);
   return unfit(
-    `its link has been down for ${seconds(replica.linkDownMs)}, and the limit is ${seconds(limitMs)}`,
+    `its link has been down for ${downTime}, and the limit is ${exactDurationText(limitMs, 1000)}`,
     remedy("read-replica-log"),
   );
-}
-
-function seconds(ms: number): string {
-  return `${Math.round(ms / 1000)} s`;
 }
 
 function bestFirst(left: Seen, right: Seen): number {
@@ -142,6 +141,7 @@ function judgeData(
     );
   }
   if (replica.isLinkUp || primary.contact === "silent") return [];
-  const text = `${that} has had no link for ${seconds(replica.linkDownMs)}, and lacks the writes since then.`;
+  const downTime = durationText(replica.linkDownMs / 1000);
+  const text = `${that} has had no link for ${downTime}, and lacks the writes since then.`;
   return [finding("link-down", [replica], "possible", text, wait)];
 }

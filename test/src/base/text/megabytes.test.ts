@@ -1,11 +1,7 @@
 import { expect, test } from "bun:test";
-import { megabytes } from "../../../../src/base/text/megabytes.ts";
+import { inWholeMegabytes, maxmemoryText } from "../../../../src/base/text/megabytes.ts";
 
-test.each([
-  [0, "0.0 MB", "0 MB"],
-  [2 ** 20, "1.0 MB", "1 MB"],
-  [2 ** 20 + 1, "1.0 MB", "2 MB"],
-  [1.26 * 2 ** 20, "1.3 MB", "2 MB"],
-])("%d bytes are %s, or rounded up %s", (bytes, tenths, whole) => {
-  expect([megabytes(bytes), megabytes(bytes, "rounded up")]).toEqual([tenths, whole]);
+test("a suggested maxmemory is rounded down", () => {
+  const bytes = 153.6 * 2 ** 20;
+  expect([inWholeMegabytes(bytes), maxmemoryText(bytes)]).toEqual([153 * 2 ** 20, "153mb"]);
 });

@@ -41,11 +41,11 @@ const stretched = { node: { usedBytes: 250 * MB, limitBytes: 280 * MB } };
 const unguarded = "min-replicas-max-lag 0";
 
 test.each([
-  [cache, "noeviction", {}, "99.0 MB of 100.0 MB, so with maxmemory-policy noeviction it refuses"],
+  [cache, "noeviction", {}, "99 MiB of 100 MiB, so with maxmemory-policy noeviction it refuses"],
   [cache, "noeviction", { own: [cache] }, "after a failover to b, a primary uses"],
   [cache, "noeviction", { own: [cache, cache], box: { ownDirectives: [] } }, "refuses writes"],
   [cache, "noeviction", { box: { ownSettings: undefined } }, "refuses writes"],
-  [`maxmemory ${280 * MB}`, "0", stretched, "the site's own limit of 200.0 MB it refuses writes"],
+  [`maxmemory ${280 * MB}`, "0", stretched, "the site's own limit of 200 MiB it refuses writes"],
   [unguarded, "10", { own: ["min-replicas-to-write 2"] }, "min-replicas-to-write 2 stops writes"],
   ["cluster-require-full-coverage no", "yes", {}, "stops all shards"],
 ])(

@@ -113,7 +113,7 @@ test.each([
 });
 
 test("the text has a limit", async () => {
-  expect((await setUser("a", `~${"x".repeat(300_000)}`)).refusal).toContain("256 KB");
+  expect((await setUser("a", `~${"x".repeat(300_000)}`)).refusal).toContain("256 KiB");
 });
 
 test("a deletion is kept until all boxes have said that they lack the user", async () => {
@@ -137,8 +137,8 @@ test("only a line that says so ends the sharing of users", async () => {
 });
 
 test.each([
-  ["maxmemory 512\nmaxmemory-policy allkeys-lru", "maxmemory of 512 bytes it deletes keys"],
-  ["maxmemory 40mb", "a primary uses 50.0 MB, so with a maxmemory of 40.0 MB it refuses writes"],
+  ["maxmemory 512\nmaxmemory-policy allkeys-lru", "maxmemory of 512 B it deletes keys"],
+  ["maxmemory 40mb", "a primary uses 50 MiB, so with a maxmemory of 40 MiB it refuses writes"],
   ["maxmemory 5gb", "the memory of b fits a maxmemory of at most 4096mb"],
   ["min-replicas-to-write 2", "stops writes"],
   ["backup-interval 24", "means seconds"],

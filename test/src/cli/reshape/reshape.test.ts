@@ -53,8 +53,8 @@ async function run({
 
 test("the plan and its warnings come before the question, and the progress after it", async () => {
   const parts = [
-    "Now +1 shard with 2 replicas, and room for 300.0 MB",
-    "Afterwards +3 shards with 1 replica each, and room for 400.0 MB",
+    "Now +1 shard with 2 replicas, and room for 300 MiB",
+    "Afterwards +3 shards with 1 replica each, and room for 400 MiB",
     "CROSSSLOT",
     "RQ seems",
     "no longer get a shard",

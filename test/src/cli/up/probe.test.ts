@@ -28,7 +28,7 @@ test("sums up a cluster without counting keys and commands of replicas", () => {
   const replica = reading("role:slave\r\nmaster_link_status:up");
   expect(summarize({}, [reading(), reading(), reading(), replica, replica, replica])).toEqual({
     health: "cluster ok | 3 primaries, 3 replicas | 16384 slots",
-    load: "27 keys | 30 ops/s | 12.0 MB",
+    load: "27 keys | 30 ops/s | 12 MiB",
     isOk: true,
   });
 });

@@ -248,8 +248,8 @@ test("loaded scripts beyond the limits stay on their primary, which warns", () =
   expect(rig.holders(texts[11])).toEqual([0, 1, 2]);
   for (const text of [texts[0], `${texts[0]} `]) expect(rig.holders(text)).toEqual([0]);
   expect(warnings).toEqual([
-    expect.stringContaining("latest 2048 KB"),
-    expect.stringContaining("more than 256 KB"),
+    expect.stringContaining("latest 2 MiB"),
+    expect.stringContaining("more than 256 KiB"),
   ]);
 });
 
