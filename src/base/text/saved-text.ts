@@ -75,6 +75,6 @@ export function utf16Decoder(head: string): Decoder | undefined {
 
 /** Returns the reason to refuse a text whose first characters alternate with zero bytes. No parser could use it. */
 export function encodingProblem(saved: string): string | undefined {
-  if (!/^\0?[\t-~]\0[\t-~]\0/.test(saved)) return undefined;
+  if (!/^\0?[^\0]\0[^\0]\0/.test(saved)) return undefined;
   return "the text seems to be UTF-16 without a byte order mark. Save it as UTF-8";
 }

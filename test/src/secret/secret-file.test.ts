@@ -125,6 +125,6 @@ test("a password file keeps its bytes, but UTF-16 without a byte order mark is r
   const path = join(directory, "password");
   writeFileSync(path, "a\0\xe4\xff", "latin1");
   expect(readSmallFile(path, "")).toBe("a\0\xe4\xff");
-  writeFileSync(path, "hunter2", "utf16le");
+  writeFileSync(path, "pässword", "utf16le");
   expect(readSmallFile(path, "").problem).toContain("UTF-16 without a byte order mark");
 });
