@@ -43,8 +43,15 @@ export function ipv6Words(text: string): number[] | null {
   return [...head, ...zeros, ...tail].map((word) => Number.parseInt(word, 16));
 }
 
-/** Returns the form of RFC 5952, or null. Other characters could end the URL's host, or be skipped. */
+/** Returns the form of RFC 5952, or null. */
 function shortIpv6(text: string): string | null {
-  if (!/^[\da-f:.]+$/i.test(text)) return null;
-  return URL.parse(`http://[${text}]`)?.hostname.slice(1, -1) ?? null;
+  // The runtime's parser refuses some valid addresses that end in an IPv4 address, so that part is given as hex.
+  const hex = text.replace(/(?<=:)[\d.]+$/, (tail) => {
+    if (!isIpv4(tail)) return tail;
+    const [a = 0, b = 0, c = 0, d = 0] = tail.split(".").map(Number);
+    return `${((a << 8) | b).toString(16)}:${((c << 8) | d).toString(16)}`;
+  });
+  // Other characters could end the URL's host or be skipped, and the parser overlooks a single colon at the end.
+  if (!/^[\da-f:]*(?:[\da-f]|::)$/i.test(hex)) return null;
+  return URL.parse(`http://[${hex}]`)?.hostname.slice(1, -1) ?? null;
 }
