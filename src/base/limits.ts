@@ -50,6 +50,8 @@ export const keeperTextBytesMax = 512;
  */
 export const siteHealthMsMax = 2500;
 export const keeperAbsentMs = 15_000;
+/** A site is at risk when a shard that cannot evict keys uses this share of its memory limit. */
+export const nearlyFullShare = 0.99;
 /** The default of `atoll up --node-timeout`. */
 export const upNodeTimeoutMs = 5000;
 /** With that timeout, a durable site replaces a primary whose whole box has been silent for this long. */

@@ -123,6 +123,7 @@ const requestSchema = z.object({
     z.union([
       z.object({ kind: z.enum(["leave", "stay", "restart", "found"]) }),
       z.object({ kind: z.literal("durable"), isTrial: z.boolean() }),
+      z.object({ kind: z.literal("acceptSize"), boxCount: z.int(), isTrial: z.boolean() }),
       z.object({
         kind: z.literal("reshape"),
         shards: z.optional(z.int().check(z.gte(1))),

@@ -148,7 +148,7 @@ function failoverObstacle(
     return "In the durable mode, no node can serve clients without a majority. See the overview for what to do.";
   if (mode !== "safe")
     return isLost(primary) ? undefined : `${primary.label} answers, so no force is needed.`;
-  return replica.facts?.link?.state === "up"
+  return replica.facts?.link?.state === "up" && !replica.isCutOff
     ? undefined
     : `${replica.label} is not in sync with ${primary.label}. Wait until it is.`;
 }

@@ -67,6 +67,8 @@ export interface FleetNode {
   readonly isUnverified?: boolean;
   /** True for a replica of an earlier collection that its primary no longer lists. */
   readonly isMissed?: boolean;
+  /** True for a replica whose link counts as up, although nothing arrives over it. */
+  readonly isCutOff?: boolean;
   /** Only where sentinels name the nodes. */
   readonly place?: Place;
   /** The remaining fields are only in a thorough fleet, and only for nodes to which they apply. */
@@ -116,11 +118,11 @@ export interface ReplicationFacts {
   readonly replicaCount: number;
   /** The replicas that count for `min-replicas-to-write`. Null if that setting is off. */
   readonly goodReplicaCount: number | null;
-  /** The connected replicas. One is heard if it has recently acknowledged the stream. */
+  /** The connected replicas, each with the time since it last acknowledged the stream. */
   readonly replicas?: readonly {
     readonly host: string;
     readonly port: number;
-    readonly isHeard: boolean;
+    readonly lagSeconds: number;
   }[];
   /** True while FAILOVER pauses writes until a replica has caught up. */
   readonly awaitsSuccessor?: boolean;

@@ -6,7 +6,16 @@
 import { counted, countText } from "../base/text/format.ts";
 import { remedy } from "../health/remedy.ts";
 import type { Health } from "../health/site.ts";
-import { damages, gaps, lag, links, mixedVersions, storage } from "./findings/conditions.ts";
+import {
+  damages,
+  gaps,
+  isInSync,
+  isOutOfSync,
+  lag,
+  links,
+  mixedVersions,
+  storage,
+} from "./findings/conditions.ts";
 import { durability } from "./findings/durable.ts";
 import {
   headless,
@@ -21,19 +30,19 @@ import {
   type FindingCode,
   isDown,
   isRecovery,
-  linkStateOf,
   ownersOf,
 } from "./findings/finding.ts";
-import { idleKeeper, withKeeperAdvice } from "./findings/keeper.ts";
+import { idleKeeper } from "./findings/keeper.ts";
 import { refusals } from "./findings/refusals.ts";
 import { monitoring } from "./findings/sentinel/outlook.ts";
-import { correctedHealth, lostNodes, siteHealthOf, siteVerdict } from "./findings/site.ts";
+import { lostNodes, siteVerdict } from "./findings/site.ts";
 import { uncovered, unsettled } from "./findings/slots.ts";
 import { lostTargets } from "./findings/stranded.ts";
 import { disagreements, forbiddenTakeovers, partitions, singleShard } from "./findings/views.ts";
 import { crowdedVoters, lostMajority, weakVotes } from "./findings/votes.ts";
-import type { Fleet, FleetNode } from "./fleet.ts";
-import { isProblem, type Problem } from "./problem.ts";
+import type { Fleet } from "./fleet.ts";
+import { keepingOf } from "./keeper.ts";
+import type { Problem } from "./problem.ts";
 import { isRecoverable } from "./recoverable.ts";
 
 export type Verdict = Health["level"];
@@ -106,43 +115,27 @@ function rulesFor(fleet: Fleet, health: Health | undefined): readonly Rule[] {
 }
 
 /**
- * There are no findings for a user who may not see the fleet. A tool on a box passes the verdict of that box, which is
- * newer than the copy in its nodes.
+ * There are no findings for a user who may not see the fleet. A site's verdict comes from its boxes, and no finding
+ * changes it. A tool on a box passes the verdict of that box, which is newer than the copy in its nodes.
  */
-export function judge(fleet: Fleet, keeperHealth = siteHealthOf(fleet)): Judgement {
+export function judge(fleet: Fleet, health = keepingOf(fleet)?.health): Judgement {
   if (fleet.missingRight !== null) return { verdict: "at-risk", findings: [] };
-  const health = keeperHealth && correctedHealth(fleet, keeperHealth);
   const rules = [...rulesFor(fleet, health), ...commonRules];
-  const found = withKeeperAdvice(
-    fleet,
-    rules.flatMap((rule) => rule(fleet)),
-  );
+  const found = rules.flatMap((rule) => rule(fleet));
   const findings = ["bad", "warning", "remark"].flatMap((each) =>
     found.filter(({ severity }) => severity === each),
   );
-  const worst = findings[0]?.severity ?? "remark";
   if (health === undefined) {
-    const verdict = verdictsBySeverity[worst];
+    const verdict = verdictsBySeverity[findings[0]?.severity ?? "remark"];
     return {
       verdict,
       findings: isRecoverable(fleet, verdict, findings) ? findings : findings.map(withoutRecovery),
     };
   }
-  const troubled = fleet.nodes.filter(
-    (node) => isDown(node) || (linkStateOf(node) ?? "up") !== "up",
-  );
-  // The keeper's verdict may be some seconds old, so fresh facts can take "healthy" away.
-  const isDoubtful = worst === "bad" || (fleet.isThorough && fleet.nodes.some(isUnasked));
-  return {
-    verdict: health.level === "healthy" && isDoubtful ? "at-risk" : health.level,
-    findings: [
-      ...siteVerdict(
-        health,
-        troubled.map(({ address }) => address),
-      ),
-      ...findings,
-    ],
-  };
+  const troubled = fleet.nodes
+    .filter((node) => isDown(node) || isOutOfSync(node))
+    .map(({ address }) => address);
+  return { verdict: health.level, findings: [...siteVerdict(health, troubled), ...findings] };
 }
 
 /** No finding may advise `atoll recover` while the report says that it cannot help. */
@@ -150,11 +143,7 @@ function withoutRecovery<Code extends FindingCode>(finding: Finding<Code>): Find
   return { ...finding, remedies: finding.remedies.filter((each) => !isRecovery(each)) };
 }
 
-function isUnasked({ facts, view }: FleetNode): boolean {
-  return facts === null || (view !== undefined && isProblem(view));
-}
-
-/** Judges a box that is stopped, is starting, has left, or runs release 0.1.0. The other boxes have not been asked. */
+/** Judges a box that is stopped, is starting or has left. The other boxes have not been asked. */
 export function judgeBoxAlone(state: string, hasServingNode: boolean): Judgement {
   const finding: Finding = {
     severity: hasServingNode ? "warning" : "bad",
@@ -195,20 +184,17 @@ export interface Headline {
   readonly finding?: Finding;
 }
 
-/** Warnings stand below the verdict "healthy". But good news never stands above something that hurts clients now. */
+/** The headline of a site is its verdict. Any findings about a healthy site stand below it. */
 export function headlineOf(fleet: Fleet, findings: readonly Finding[]): Headline {
-  const isHealthy = siteHealthOf(fleet)?.level === "healthy";
-  const finding = findings.find(
-    ({ severity }) => severity === "bad" || (severity === "warning" && !isHealthy),
-  );
-  if (finding !== undefined) return { text: finding.text, finding };
-  return { text: isHealthy ? "The site is healthy." : "All is well." };
+  if (keepingOf(fleet)?.health?.level === "healthy") return { text: "The site is healthy." };
+  const finding = findings.find(({ severity }) => severity !== "remark");
+  return finding === undefined ? { text: "All is well." } : { text: finding.text, finding };
 }
 
 /** Says why all is well, below a headline that is good news. */
 export function reassuranceOf(fleet: Fleet): string {
   const owners = ownersOf(fleet);
-  const replicaCount = fleet.nodes.filter((node) => linkStateOf(node) === "up").length;
+  const replicaCount = fleet.nodes.filter(isInSync).length;
   const copies =
     replicaCount === 0
       ? ""

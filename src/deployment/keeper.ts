@@ -12,7 +12,7 @@ export interface Keeping {
   readonly next: string;
   /** True if it undoes changes that are made by hand. */
   readonly isActive: boolean;
-  /** The verdict on the site. Boxes of release 0.1.0 have none. */
+  /** The verdict on the site. A node that no box has started has none. */
   readonly health: Health | undefined;
   readonly backup: BackupStatus | undefined;
   readonly fullness: Fullness | undefined;
@@ -27,7 +27,7 @@ export function keepingOf(fleet: Fleet): Keeping | undefined {
   const told = nodes.filter((node) => !isUnkept(node));
   const own = nodes.find(({ isSelf }) => isSelf);
   const source = own && !isUnkept(own) ? own : (told[0] ?? own ?? nodes[0]!);
-  const { state, next, backup, health = own?.facts?.keeper?.health } = source.facts!.keeper!;
+  const { state, next, backup, health } = source.facts!.keeper!;
   const fullness = fullnessOf(nodes.flatMap(shardMemoryOf));
   return { state, next, isActive: takesSteps(state), health, backup, fullness, nodes };
 }

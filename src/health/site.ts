@@ -23,7 +23,7 @@ export interface Health {
   readonly causes: readonly Cause[];
   /** Facts that the operator should know, but that do not affect the verdict. */
   readonly notes?: readonly Cause[] | undefined;
-  /** The causes as one line without a full stop, for people and for earlier releases. */
+  /** The causes as one line without a full stop. */
   readonly reason: string;
 }
 

@@ -74,6 +74,7 @@ import {
 import { SilentBoxes } from "./silent-boxes.ts";
 import { type BoxRecord, soleVoterOf } from "./site.ts";
 import { Growth, isSoleVoter } from "./small/growth.ts";
+import { acceptSize } from "./small/intended-size.ts";
 import { LoneFounding } from "./small/lone-founding.ts";
 import { Survey } from "./survey.ts";
 import { Backing } from "./turn.ts";
@@ -460,6 +461,11 @@ export class Keeper {
       if (result.kind === "refused") return { refusal: result.reason };
       reshape = result.preview;
       if (request.isTrial) return { effects: [], reshape };
+      stage.merge(result.site);
+    } else if (request.kind === "acceptSize") {
+      const result = acceptSize(survey, stage.site, request.boxCount);
+      if (result.kind === "refused") return { refusal: result.reason };
+      if (request.isTrial) return { effects: [] };
       stage.merge(result.site);
     } else if (request.kind === "durable") {
       if (isReshaping(stage.site) && !stage.site.isDurable)

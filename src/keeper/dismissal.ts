@@ -4,6 +4,7 @@ import { stalledOwner } from "./durable.ts";
 import { changeMember, removalProblem } from "./membership.ts";
 import type { Site } from "./site.ts";
 import { carryingOnProblem, smallnessAfterLoss } from "./small/carrying-on.ts";
+import { withFormerSize } from "./small/intended-size.ts";
 import type { SilentBox, Survey } from "./survey.ts";
 
 export type Dismissal =
@@ -64,10 +65,11 @@ export function dismissal(
   const problem = isAlone ? carryingOnProblem(survey, ids) : shortage;
   if (problem !== undefined) return refuse(problem);
   const next = isAlone ? { ...site, wasWhole: true, small: smallnessAfterLoss(survey) } : site;
-  const rest = ids.reduce(
+  const reduced = ids.reduce(
     (record, id) => changeMember(record, id, { state: "gone" }),
     isRecovery ? withRecovery(next, survey, wallMs) : site,
   );
+  const rest = ids.length > 0 ? withFormerSize(survey, reduced) : reduced;
   if (stalledOwner(survey) && !losesData) {
     return refuse(
       `the site confirms no writes, and ${name} may hold confirmed writes that the other boxes lack; ` +

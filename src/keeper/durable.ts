@@ -6,6 +6,7 @@
 import { majorityOf } from "../base/redis/votes.ts";
 import { type Cause, cause, usualCause } from "../health/cause.ts";
 import { causesIn } from "../health/earlier-site.ts";
+import { lacksMajority } from "../resp/durable-info.ts";
 import { durableReplicasMax, durableReplicasMin } from "./limits.ts";
 import type { BoxReport } from "./report.ts";
 import { targetShape } from "./reshape/record.ts";
@@ -130,6 +131,22 @@ export function mayTellMode(survey: Survey): boolean {
  */
 export function stalledOwner({ owners }: Survey): BoxNode | undefined {
   return owners.find(({ durable }) => durable !== undefined && durable.state !== "confirming");
+}
+
+/**
+ * Reports a durable primary that has lost most of its copies. While it is idle, it reports no trouble until its links
+ * time out. The nodes of a silent box may still run, so they count until the primary's box misses their pongs.
+ */
+export function isolationCauses({ owners, nodes, awaited }: Survey): Cause[] {
+  const isBoxSilent = awaited.length > 0;
+  return owners.flatMap(({ durable, box, shown: subject }) => {
+    const mayRun = (id: string): boolean =>
+      nodes.some((node) => node.id === id) ||
+      (isBoxSilent && !box.report.suspectedIds?.includes(id));
+    if (durable === undefined || !lacksMajority(durable, mayRun)) return [];
+    // A box that answers restarts its nodes by itself.
+    return (isBoxSilent ? usualCause : cause)("durable-isolated", { subject });
+  });
 }
 
 /** Returns true if, without this box, the up-to-date members of a durable shard would no longer form a majority. */

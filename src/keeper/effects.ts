@@ -76,6 +76,8 @@ export type OperatorRequest =
   | { readonly kind: "leave" }
   /** Creates a site on this box alone. */
   | { readonly kind: "found" }
+  /** Says that a small site is meant to have no more boxes than it has. With `isTrial`, nothing is changed. */
+  | { readonly kind: "acceptSize"; readonly boxCount: number; readonly isTrial: boolean }
   /** Cancels a pending "leave" or "restart" request. */
   | { readonly kind: "stay" }
   | { readonly kind: "restart" }

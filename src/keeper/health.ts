@@ -4,6 +4,7 @@
  * counts as a risk.
  */
 
+import { nearlyFullShare } from "../base/limits.ts";
 import { splitAddress } from "../base/net/address.ts";
 import { majorityOf, votesByRole } from "../base/redis/votes.ts";
 import { diskCause, silences } from "../health/box-phrases.ts";
@@ -13,8 +14,8 @@ import { type Health, healthFrom } from "../health/site.ts";
 import type { WriteRefusal } from "../resp/site-instructions.ts";
 import { hasEnoughApplicants } from "./admission.ts";
 import type { BackupSchedule } from "./backups.ts";
-import { isNeeded, stallCauses, stalledOwner, stallOf } from "./durable.ts";
-import { lossCauses } from "./loss.ts";
+import { isNeeded, isolationCauses, stallCauses, stalledOwner, stallOf } from "./durable.ts";
+import { lossCauses, withSafeAdvice } from "./loss.ts";
 import { machineNotes } from "./machines.ts";
 import { staying } from "./membership.ts";
 import { memoryRisks, roomRemedies } from "./memory-health.ts";
@@ -23,7 +24,7 @@ import { SECRETS_DIGEST, secretNotes, secretRisks } from "./secret-health.ts";
 import { sizeOf } from "./shape.ts";
 import { versionName } from "./shared-state.ts";
 import { presentShape, shortName, soleVoterOf } from "./site.ts";
-import { sizeNotes, smallWeaknesses } from "./small/health.ts";
+import { sizeNotes, sizeRisks, smallWeaknesses } from "./small/health.ts";
 import type { BoxNode, Survey } from "./survey.ts";
 
 type Backups = Pick<BackupSchedule, "status" | "risks">;
@@ -52,7 +53,7 @@ function verdictOf(survey: Survey, backups: Backups | undefined): Health {
     ...unfitness(survey),
     ...memoryRisks(survey),
   ];
-  const outage = outageOf(survey);
+  const outage = withSafeAdvice(survey, outageOf(survey));
   if (outage.length > 0) return healthFrom("down", [...outage, ...troubles]);
   // While a box or node is missing, leave out the missing replicas and votes (`weaknesses`), which are only its
   // consequences.
@@ -60,6 +61,7 @@ function verdictOf(survey: Survey, backups: Backups | undefined): Health {
     ...lackOfMode(survey),
     ...troubles,
     ...(absences.length === 0 ? weaknesses(survey) : []),
+    ...sizeRisks(survey),
     ...secretRisks(survey),
     ...oddSettings(survey),
     ...lackOfBackup(backups),
@@ -103,7 +105,9 @@ function outageOf(survey: Survey): Cause[] {
   if (stalled !== undefined) return stallOf(survey, stalled);
   if (stopped !== undefined) return [usualCause("primary-not-ok", { subject: stopped.shown })];
   const refusing = owners.find(({ site }) => site?.refusal !== undefined);
-  return refusing?.site?.refusal ? [refusalCause(survey, refusing, refusing.site.refusal)] : [];
+  return refusing?.site?.refusal
+    ? [refusalCause(survey, refusing, refusing.site.refusal)]
+    : isolationCauses(survey);
 }
 
 function refusalCause(survey: Survey, owner: BoxNode, refusal: WriteRefusal): Cause {
@@ -146,7 +150,7 @@ function weaknesses(survey: Survey): Cause[] {
   if (!survey.isServed) return [usualCause("slots-moving", { slots: "some slots" })];
   const { replicas } = sizeOf(presentShape(survey.site), staying(survey));
   if (replicas === 0) {
-    if (survey.isSmall) return smallWeaknesses(survey);
+    if (survey.isSmall) return [...almostFull(survey), ...smallWeaknesses(survey)];
     const usual = sizeOf({ shards: survey.site.shape.shards }, staying(survey));
     return [usualCause("no-replicas-wanted", { count: usual.replicas })];
   }
@@ -154,6 +158,14 @@ function weaknesses(survey: Survey): Cause[] {
   const ofCopies = ofShards.length > 0 ? ofShards : memberWeakness(survey);
   const ofVotes = survey.isSmall ? smallWeaknesses(survey) : voteWeakness(survey);
   return [...ofCopies, ...busWeakness(survey), ...ofVotes];
+}
+
+/** For shards without replicas. Where there is a replica, it reports this by itself (`shardWeakness`). */
+function almostFull(survey: Survey): Cause[] {
+  return survey.owners
+    .filter(({ evicts, limitBytes }) => !evicts && limitBytes > 0)
+    .filter(({ usedBytes, limitBytes }) => usedBytes > limitBytes * nearlyFullShare)
+    .map((owner) => cause("almost-full", { subject: owner.shown }, ...roomRemedies(survey, owner)));
 }
 
 function lackOfBackup(backups: Backups | undefined): readonly Cause[] {

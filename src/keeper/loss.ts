@@ -2,14 +2,24 @@
 import { splitAddress } from "../base/net/address.ts";
 import { type Cause, cause, usualCause } from "../health/cause.ts";
 import { remedy } from "../health/remedy.ts";
+import { withoutRecovery } from "../health/site.ts";
 import { rangesText } from "../resp/node-lines.ts";
 import { stallCauses } from "./durable.ts";
 import { countOf } from "./ranges.ts";
 import { soleVoterOf } from "./site.ts";
 import { repairOf, type Survey } from "./survey.ts";
 
-/** A remedy that gives up data is offered only once the problem is unlikely to resolve itself. */
 export function lossCauses(survey: Survey): Cause[] {
+  return withSafeAdvice(survey, reasonsForLoss(survey));
+}
+
+/** Leaves out the advice to recover while the nodes of a silent box still serve slots. */
+export function withSafeAdvice({ unattendedIds }: Survey, causes: Cause[]): Cause[] {
+  return unattendedIds.length > 0 ? causes.map(withoutRecovery) : causes;
+}
+
+/** A remedy that gives up data is offered only once the problem is unlikely to resolve itself. */
+function reasonsForLoss(survey: Survey): Cause[] {
   const { unserved, candidates, heir, lostOwnerIds } = survey;
   const slots =
     unserved.length > 3 ? `${countOf(unserved)} slots` : `the slots ${rangesText(unserved)}`;

@@ -105,6 +105,14 @@ export interface Smallness {
   readonly shards: number;
   /** True once the boxes vote as in any site. */
   readonly hasGrown?: boolean | undefined;
+  /** See `small/intended-size.ts`. Release 0.5.0 drops this field. */
+  readonly intended?: IntendedSize | undefined;
+}
+
+export interface IntendedSize {
+  /** Each change increments it. */
+  readonly version: number;
+  readonly boxCount: number;
 }
 
 /** Returns the box that votes alone, or undefined if the site is not small. */
@@ -117,12 +125,21 @@ export function presentShape({ shape, small }: Site): Shape {
   return small && !small.hasGrown ? { ...shape, shards: small.shards } : shape;
 }
 
-/** The later recovery decides. Otherwise growth is final, and the ID settles two recoveries of the same rank. */
+/**
+ * The later recovery decides. Otherwise growth is final, and the ID settles two recoveries of the same rank. Of two
+ * intended sizes, the later one counts, or else the larger.
+ */
 function laterSmallness(own: Site, other: Site): Smallness | undefined {
-  const lead = recoveryRankOf(other) - recoveryRankOf(own);
   const keyOf = ({ small }: Site): string =>
     small ? `${Number(small.hasGrown === true)} ${small.boxId}` : "";
-  return lead > 0 || (lead === 0 && keyOf(other) > keyOf(own)) ? other.small : own.small;
+  const intendedOf = ({ small }: Site): IntendedSize =>
+    small?.intended ?? { version: 0, boxCount: 0 };
+  const lead =
+    recoveryRankOf(other) - recoveryRankOf(own) ||
+    Number(keyOf(other) > keyOf(own)) - Number(keyOf(other) < keyOf(own)) ||
+    intendedOf(other).version - intendedOf(own).version ||
+    intendedOf(other).boxCount - intendedOf(own).boxCount;
+  return lead > 0 ? other.small : own.small;
 }
 
 export const reshapeStages = ["proposed", "slots", "copies", "done"] as const;

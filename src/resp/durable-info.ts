@@ -1,5 +1,6 @@
 /** The fields of INFO CLUSTER about the durable mode. docs/reference/durable.md explains each. */
 
+import { majorityOf } from "../base/redis/votes.ts";
 import type { Cause } from "../health/cause.ts";
 import { causesIn } from "../health/earlier-site.ts";
 import { decodeCauses } from "../health/wire.ts";
@@ -56,4 +57,12 @@ export function readDurableFacts(info: string): DurableFacts | undefined {
     heldBytes: number("held_bytes"),
     missingDiskBytes: number("missing_disk_bytes"),
   };
+}
+
+/** Returns true if a primary claims to confirm writes, although the members that pass this test are no majority. */
+export function lacksMajority(
+  { state, memberIds }: Pick<DurableFacts, "state" | "memberIds">,
+  answers: (id: string) => boolean,
+): boolean {
+  return state === "confirming" && memberIds.filter(answers).length < majorityOf(memberIds.length);
 }

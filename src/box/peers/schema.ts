@@ -28,6 +28,7 @@ import type {
 } from "../../keeper/report.ts";
 import type { ConfigVersion, SharedConfig, SharedReport } from "../../keeper/shared-state.ts";
 import {
+  type IntendedSize,
   type Member,
   type Recovery,
   type Reshaping,
@@ -121,7 +122,12 @@ export const siteSchema: z.ZodMiniType<Site> = fields<Site>({
   wasWhole: flag,
   abandoned: listOf(word),
   small: z.optional(
-    fields<Smallness>({ boxId: word, shards: count.check(z.gte(1)), hasGrown: z.optional(flag) }),
+    fields<Smallness>({
+      boxId: word,
+      shards: count.check(z.gte(1)),
+      hasGrown: z.optional(flag),
+      intended: z.optional(fields<IntendedSize>({ version: count, boxCount: count })),
+    }),
   ),
   recovery: z.optional(
     fields<Recovery>({ rank: count, presentIds: listOf(word), admittedIds: listOf(word) }),

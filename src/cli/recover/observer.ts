@@ -103,7 +103,7 @@ export class Observer {
   }
 }
 
-/** On a box, the judge starts from the verdict of that box, and makes it worse if the nodes contradict it. */
+/** On a box, the verdict is that of the box, and the judge only adds its advice. */
 export function judgedState(fleet: Fleet, boxHealth?: Health): State {
   const { verdict, findings } = judge(fleet, boxHealth);
   const [worst] = findings;

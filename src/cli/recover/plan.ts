@@ -15,6 +15,7 @@ import {
   slotCountOf,
   viewOf,
 } from "../../deployment/fleet.ts";
+import { adviceText } from "../../health/cause.ts";
 import { durableReplicasMin, steadyTimeouts, takeoverTimeouts } from "../../keeper/limits.ts";
 import { countOf } from "../../keeper/ranges.ts";
 import * as advice from "./advice.ts";
@@ -87,11 +88,14 @@ export function planOf(situation: Situation, choices: Choices = {}): Plan {
   if (expulsion.length > 0 && stepsOf(situation).length === 0)
     return { kind: "act", steps: expulsion };
   if (health.level === "healthy" && missingNodes(fleet).length === 0) return { kind: "healthy" };
+  // A box that carries on alone has recovered as far as it can, so there is nothing to wait for.
+  const codes = health.causes.map(({ code }) => code);
+  if (String(codes) === "box-unreplaced" && missingNodes(fleet).length === 0)
+    return instruct(health.causes.map(adviceText).join(" "));
   if (fleet.kind !== "cluster") return instruct(advice.forServers(situation));
   if (site === undefined && fleet.nodes.some(({ facts }) => facts?.keeper))
     return instruct(advice.USE_A_BOX);
-  if (health.causes.some(({ code }) => code === "site-unreached"))
-    return instruct(advice.NO_MEMBER);
+  if (codes.includes("site-unreached")) return instruct(advice.NO_MEMBER);
   const plan =
     health.level === "down" ? planOutage(situation, choices) : planDifference(situation, choices);
   return plan ?? planRemoval(situation, choices) ?? planRemainder(situation);
@@ -329,7 +333,9 @@ function planRemainder(situation: Situation): Plan {
   const mayChange = site !== undefined || health.level === "down" || isUnnoticed;
   if (mayChange && (!isSteady(situation) || isReconnecting(situation)))
     return wait("the nodes may still recover by themselves", instruction);
-  return health.level === "healthy" ? { kind: "healthy" } : instruct(instruction);
+  // A site may be healthy although this command cannot ask one of its nodes.
+  const isDone = health.level === "healthy" && site === undefined;
+  return isDone ? { kind: "healthy" } : instruct(instruction);
 }
 
 /** Returns why these steps are not covered by the operator's consent. Fewer steps than were confirmed are covered. */

@@ -276,6 +276,7 @@ export class RecoverySession {
       print("This command has changed nothing.");
     this.showVerdict(situation);
     if (instruction !== undefined) print(`What to do: ${instruction}`);
-    return exitCodes[situation.health.level];
+    const { level } = situation.health;
+    return exitCodes[level === "healthy" && instruction !== undefined ? "at-risk" : level];
   }
 }

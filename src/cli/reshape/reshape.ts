@@ -2,6 +2,7 @@
 import { type CommandTable, count, flag } from "../../base/tools/option-rows.ts";
 import { askBox } from "../../box/control-socket.ts";
 import { REPLICAS_MAX } from "../../box/option-table.ts";
+import { boxesMin } from "../../keeper/limits.ts";
 import { NODES_MAX } from "../../supervisor/directory.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { readLine } from "../client/input.ts";
@@ -13,7 +14,10 @@ import { inspectSite } from "./stored-data.ts";
 
 export const reshapeTable = {
   name: "reshape",
-  usage: ["[--shards N] [--replicas N] [--dry-run] [--yes] [--dir PATH]"],
+  usage: [
+    "[--shards N] [--replicas N] [--dry-run] [--yes] [--dir PATH]",
+    "--boxes N [--dry-run] [--dir PATH]",
+  ],
   about: `Changes the numbers of shards and replicas of a running site. Run it on one box, while all boxes
 answer. It shows the plan and what will stop working, asks, and returns when the site has its new
 shape. The site keeps serving. The change continues after Ctrl-C or a power failure: repeat the
@@ -25,6 +29,12 @@ command to watch it, or give the old numbers to take it back.`,
       "the number of replicas for each primary; if you have never chosen it, one shard gets 2 and several get 1",
       0,
       REPLICAS_MAX,
+    ),
+    boxes: count(
+      "N",
+      "after the loss of a box: accept that the site has only this many boxes with data",
+      1,
+      boxesMin - 1,
     ),
     "dry-run": flag("run the checks and show the plan, but change nothing"),
     yes: flag("do not ask for confirmation"),
@@ -39,8 +49,13 @@ export async function reshape(argv: readonly string[]): Promise<number> {
   const command = readDirectoryCommand(reshapeTable, argv);
   if (typeof command === "number") return command;
   const { directory, values } = command;
-  const { shards, replicas } = values;
-  if (shards === undefined && replicas === undefined)
+  const { shards, replicas, boxes } = values;
+  const hasShape = shards !== undefined || replicas !== undefined;
+  if (boxes !== undefined) {
+    if (hasShape) return reportError("reshape", "give --boxes without --shards and --replicas");
+    return acceptSize(directory, boxes, values["dry-run"]);
+  }
+  if (!hasShape)
     return reportError("reshape", "give the new shape with --shards, --replicas, or both");
   const progress = newProgress();
   const session = new ReshapeSession(
@@ -63,4 +78,14 @@ export async function reshape(argv: readonly string[]): Promise<number> {
     },
   );
   return session.run();
+}
+
+async function acceptSize(directory: string, boxCount: number, isTrial: boolean): Promise<number> {
+  const reply = await sendRequest("reshape", directory, { kind: "acceptSize", boxCount, isTrial });
+  if (typeof reply === "number") return reply;
+  const text = isTrial
+    ? "This was a dry run. Nothing was changed."
+    : "The site is now small by choice, so its size no longer counts as a risk.";
+  writeText(1, `${text}\n`);
+  return 0;
 }

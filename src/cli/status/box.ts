@@ -10,15 +10,13 @@ import { leftNodes } from "../../box/nodes.ts";
 import { healthLines, isWell, summaryOf } from "../../box/output.ts";
 import { findDirective } from "../../config/directives.ts";
 import { collectFromAny } from "../../deployment/collect/entry.ts";
-import { lacksMajority } from "../../deployment/findings/durable.ts";
-import { correctedHealth, siteVerdict } from "../../deployment/findings/site.ts";
+import { siteVerdict } from "../../deployment/findings/site.ts";
 import type { Fleet } from "../../deployment/fleet.ts";
 import { type Judgement, judgeBoxAlone } from "../../deployment/judge.ts";
 import { isProblem } from "../../deployment/problem.ts";
 import { isRecoverable } from "../../deployment/recoverable.ts";
 import { causeText } from "../../health/cause.ts";
-import { withCauses } from "../../health/earlier-site.ts";
-import { advisesRecovery, type Health, sizeNoteOf } from "../../health/site.ts";
+import { type Health, sizeNoteOf } from "../../health/site.ts";
 import type { BoxLine } from "../../keeper/effects.ts";
 import { countOf } from "../../keeper/ranges.ts";
 import { type AbsentNode, type NodeReport, reportOf } from "../../keeper/report.ts";
@@ -53,16 +51,9 @@ export async function boxStatus(
   const reply = await askBox(directory);
   if (!("state" in reply)) return statusWithoutBox(directory, reply, json);
   const { boxes, outlook, phase, pid, version, advice, dashboard, protection = [] } = reply.state;
-  const told = reply.state.health && withCauses(reply.state.health);
-  const needsNodes =
-    told?.level === "down" ? json || advisesRecovery(told.causes) : mayLackCopies(boxes);
-  const fleet = needsNodes ? await askNodes(directory, boxes) : undefined;
-  const health = fleet && told ? correctedHealth(fleet, told) : told;
+  const { health } = reply.state;
   const isRunning = phase === "running";
-  // A keeper that waits for a lost primary repeats the advice of its verdict, which the nodes may have corrected.
-  const step =
-    health !== told && outlook.state === "waiting" ? { ...outlook, text: "see below" } : outlook;
-  const summary = isRunning ? summaryOf(step, boxes, health) : `this box is ${phase}`;
+  const summary = isRunning ? summaryOf(outlook, boxes, health) : `this box is ${phase}`;
   const release = boxes.find(({ isOwn }) => isOwn)?.release ?? version;
   const isFormed = isRunning && outlook.state !== "forming";
   const judged = isFormed ? health : undefined;
@@ -74,7 +65,6 @@ export async function boxStatus(
     health?.level === "down",
   );
   const mode = durable === undefined ? [] : [`Durable writes   ${durable}`];
-  // A box of release 0.1.0 gives no verdict.
   const isGood = strict ? health?.level === "healthy" : health?.level !== "down";
   const text = [
     ...lines,
@@ -86,16 +76,10 @@ export async function boxStatus(
     summary,
     judged ? siteLine(judged) : boxLine(boxes),
   ];
+  // Only the nodes can show whether `atoll recover` would help.
+  const fleet = json && judged?.level === "down" ? await askNodes(directory, boxes) : undefined;
   const document = judged ? siteJson(boxes, judged, fleet) : boxJson(boxes, summary);
   return { lines: json ? [document] : text, isGood: isFormed && isWell(boxes) && isGood };
-}
-
-/** The nodes of a silent box may still run, so only asking them shows whether a durable primary has lost its copies. */
-function mayLackCopies(boxes: readonly BoxLine[]): boolean {
-  const reported = addressesById(boxes);
-  return boxes
-    .flatMap(({ nodes }) => nodes)
-    .some(({ durable }) => durable && lacksMajority(durable, (id) => reported.has(id)));
 }
 
 async function askNodes(directory: string, boxes: readonly BoxLine[]): Promise<Fleet | undefined> {

@@ -2,6 +2,7 @@
 
 import { counted } from "../../base/text/format.ts";
 import { megabytes } from "../../base/text/megabytes.ts";
+import { isOutOfSync } from "../../deployment/findings/conditions.ts";
 import {
   adviceOf,
   type Finding,
@@ -77,7 +78,7 @@ export function reportJson({ verdict, findings, fleet }: Report): string {
       primary: node.primary,
       group: node.group,
       slots: node.slots,
-      link: node.facts?.link?.state ?? null,
+      link: node.isCutOff ? "down" : (node.facts?.link?.state ?? null),
       keys: node.facts && keyCountOf(node),
       version: node.facts && `${node.facts.product} ${node.facts.version}`,
       problem: node.problem?.text ?? null,
@@ -135,7 +136,7 @@ function nodeText(node: FleetNode): string {
   const owner = primary ?? group;
   const role = `${roleOf(node)}${owner === null ? "" : ` of ${owner}`}${share}`;
   if (facts === null) return `${role} | ${problem?.shortText ?? problem?.text}`;
-  const lag = (facts.link?.state ?? "up") === "up" ? "" : " (not in sync)";
+  const lag = isOutOfSync(node) ? " (not in sync)" : "";
   const hasData = facts.role !== "sentinel" && !node.isWitness;
   const data = hasData ? [counted(keyCountOf(node), "key"), megabytes(facts.memoryBytes)] : [];
   return [role + lag, ...data, `${facts.product} ${facts.version}`].join(" | ");

@@ -156,6 +156,13 @@ export class ClusterQueries {
     return this.context.state.nodeList.map(({ flags, link }) => (link ? flags : ~flags)).join();
   }
 
+  /** True if the cluster is down for this node, or a primary with slots does not answer it. */
+  get seesOutage(): boolean {
+    const { state, nodeList } = this.context.state;
+    const isLost = (node: ClusterNode): boolean => node.isFailed || node.isSuspected;
+    return state === "fail" || nodeList.some((node) => node.slotCount > 0 && isLost(node));
+  }
+
   get hasLostMajority(): boolean {
     return hasLostMajority(this.context);
   }

@@ -6,7 +6,7 @@ import { splitAddress } from "../../base/net/address.ts";
 import type { Fleet, FleetNode } from "../fleet.ts";
 import { isProblem, type Problem } from "../problem.ts";
 import { collectCluster } from "./cluster.ts";
-import { withContacts } from "./contacts.ts";
+import { withContacts, withCutLinks } from "./contacts.ts";
 import { factsOf } from "./facts.ts";
 import { endpointAt, type Member, type Members, portOf, type Round } from "./round.ts";
 import { collectSentinel } from "./sentinel.ts";
@@ -40,7 +40,7 @@ export async function collect(source: Source, start: Start): Promise<Fleet | Pro
     ? await Promise.all(found.members.map((member) => withWriteSettings(source, member)))
     : found.members;
   const nowMs = source.nowMs();
-  const nodes = nodesOf(members, address, nowMs);
+  const nodes = withCutLinks(nodesOf(members, address, nowMs));
   const fleet: Fleet = {
     kind,
     isThorough,

@@ -1,11 +1,15 @@
 /**
- * Tells "this command cannot reach the node" from "the node is down". Behind a tunnel or a published container port,
- * only some addresses work, but the nodes that answer know whether they still hear from the others.
+ * Finds out which nodes still hear from each other. That reveals a replica that is cut off. It also tells "this command
+ * cannot reach the node" from "the node is down": behind a tunnel or a container's port, only some addresses work.
  */
 import { addressText, splitAddress } from "../../base/net/address.ts";
 import { type Fleet, type FleetNode, hearsPrimary, viewOf } from "../fleet.ts";
 import { at } from "../groups.ts";
 import type { Problem } from "../problem.ts";
+import { HEARD_WITHIN_SECONDS } from "./facts.ts";
+
+/** A replica acknowledges the stream every second, even if it is idle or lazy. */
+const CUT_OFF_SECONDS = 5;
 
 /** Sets `reachedBy` for each node that could not be reached from here, but is in contact with other nodes. */
 export function withContacts(fleet: Fleet): Fleet {
@@ -47,13 +51,41 @@ function contactsOf({ kind, nodes, groups }: Fleet, node: FleetNode): string[] {
   }
 }
 
+function hearsReplica(primary: FleetNode, address: string): boolean {
+  const lags = lagsOf(primary, address);
+  return lags.length > 0 && Math.max(...lags) <= HEARD_WITHIN_SECONDS;
+}
+
 /**
- * The primary may know the replica by another host, such as a loopback address. Then all replicas with its port must be
- * heard.
+ * Returns how many seconds ago the replica at this address last acknowledged the stream. The primary may know it by
+ * another host, such as a loopback address. The result then has the figures of all replicas with its port.
  */
-function hearsReplica({ facts }: FleetNode, address: string): boolean {
+function lagsOf({ facts }: FleetNode, address: string): number[] {
   const { host, port } = splitAddress(address);
   const candidates = facts?.replication.replicas?.filter((each) => each.port === port) ?? [];
-  const named = candidates.find((each) => each.host === host);
-  return named?.isHeard ?? (candidates.length > 0 && candidates.every(({ isHeard }) => isHeard));
+  const named = candidates.filter((each) => each.host === host);
+  return (named.length > 0 ? named : candidates).map(({ lagSeconds }) => lagSeconds);
+}
+
+/** Sets `isCutOff`. Both ends of a broken link call it up until `repl-timeout` has passed. */
+export function withCutLinks(nodes: readonly FleetNode[]): FleetNode[] {
+  const byAddress = new Map(nodes.map((node) => [node.address, node]));
+  return nodes.map((node) => {
+    const primary = byAddress.get(node.primary ?? "");
+    // Through a tunnel, the address of its primary may lead to the replica itself.
+    const isCut = primary !== undefined && primary !== node && isCutOff(node, primary);
+    return isCut ? { ...node, isCutOff: true } : node;
+  });
+}
+
+function isCutOff(replica: FleetNode, primary: FleetNode): boolean {
+  const link = replica.facts?.link;
+  if (replica.facts !== null && link?.state !== "up") return false;
+  const lags = lagsOf(primary, replica.address);
+  if (lags.length > 0 && Math.min(...lags) >= CUT_OFF_SECONDS) return true;
+  if (!link) return false;
+  // The primary has closed the link, and the replica has not heard of that.
+  if (primary.facts?.replication.replicaCount === 0) return true;
+  // An idle primary may ping rarely, so its silence proves nothing if the replica is known to have all writes.
+  return !hearsPrimary(replica) && link.lagBytes !== 0;
 }

@@ -21,7 +21,7 @@ import type { Answer } from "./source.ts";
  * A link counts as up for a minute after its other end has lost power. By default, a primary pings its replicas every
  * ten seconds, so a link that has been silent for longer than this is no sign of life.
  */
-const HEARD_WITHIN_SECONDS = 15;
+export const HEARD_WITHIN_SECONDS = 15;
 
 function numberIn(info: string, field: string): number {
   return infoNumber(info, field) ?? 0;
@@ -131,7 +131,7 @@ function replicationOf(answer: Answer): ReplicationFacts {
     replicas: acknowledgements.map(([, host = "", port, lag]) => ({
       host,
       port: Number(port),
-      isHeard: isRecent(Number(lag)),
+      lagSeconds: Number(lag),
     })),
     awaitsSuccessor: infoText(info, "master_failover_state") === "waiting-for-sync",
     hearsPrimary:

@@ -20,7 +20,7 @@ import { about, type Finding, isDown, linkStateOf, namesOf, type RemedyFor } fro
 /** A node logs a warning at the same share. */
 export const memoryPartHigh = 0.9;
 const memoryPartFull = 0.99;
-export const lagBytesHigh = 8 * 1024 * 1024;
+const lagBytesHigh = 8 * 1024 * 1024;
 /** INFO does not tell the save points. The default ones save any change within an hour. */
 const unsavedSecondsMax = 3700;
 
@@ -140,12 +140,30 @@ function isUnsaved({ facts }: FleetNode): boolean {
   return !(isAppendOnly || isRunning || hasFailed) && changes > 0 && ageSeconds > unsavedSecondsMax;
 }
 
-export function links(fleet: Fleet): Finding[] {
-  // A link to a primary that is down is no news.
-  const replicas = fleet.nodes.filter((node) => {
+export function isFarBehind({ facts }: FleetNode): boolean {
+  return (facts?.link?.lagBytes ?? 0) >= lagBytesHigh;
+}
+
+/** Every display that calls a replica "in sync" asks this function. */
+export function isInSync(node: FleetNode): boolean {
+  return linkStateOf(node) === "up" && !node.isCutOff && !isFarBehind(node);
+}
+
+/** Returns false for a primary, and for a replica of whose link nothing is known. */
+export function isOutOfSync(node: FleetNode): boolean {
+  return linkStateOf(node) === undefined ? node.isCutOff === true : !isInSync(node);
+}
+
+/** Leaves out the replicas of a primary that is down, because their broken links are no news. */
+function runningReplicas(fleet: Fleet): FleetNode[] {
+  return fleet.nodes.filter((node) => {
     const primary = nodeAt(fleet, node.primary);
     return node.role === "replica" && !isDown(node) && !(primary && isDown(primary));
   });
+}
+
+export function links(fleet: Fleet): Finding[] {
+  const replicas = runningReplicas(fleet);
   const copying = replicas.filter((node) => linkStateOf(node) === "synchronizing");
   const cut = replicas.filter((node) => linkStateOf(node) === "down" && !node.facts?.isLoading);
   return [
@@ -167,12 +185,20 @@ export function links(fleet: Fleet): Finding[] {
 }
 
 export function lag(fleet: Fleet): Finding[] {
+  const cut = runningReplicas(fleet).filter(({ isCutOff }) => isCutOff);
   const behind = worstOf(fleet, lagBytesHigh, ({ link }) => link?.lagBytes ?? 0);
-  return about(behind, "warning", "lag", ({ names, first, pick }) => [
-    `${names} ${pick("is", "are up to")} ${bytesText(first.facts?.link?.lagBytes ?? 0)} behind: ` +
-      "a failure of the primary would lose those writes.",
-    remedy("check-replica-load"),
-  ]);
+  return [
+    ...about(cut, "warning", "link-silent", ({ names, pick }) => [
+      `${names} ${pick("is cut off from its primary", "are cut off from their primaries")}: ` +
+        "a failure of the primary would lose the writes since then.",
+      remedy("check-replica-load"),
+    ]),
+    ...about(behind, "warning", "lag", ({ names, first, pick }) => [
+      `${names} ${pick("is", "are up to")} ${bytesText(first.facts?.link?.lagBytes ?? 0)} behind: ` +
+        "a failure of the primary would lose those writes.",
+      remedy("check-replica-load"),
+    ]),
+  ];
 }
 
 /**

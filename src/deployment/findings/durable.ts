@@ -7,7 +7,7 @@ import { majorityOf } from "../../base/redis/votes.ts";
 import { clausesOf } from "../../health/cause.ts";
 import { remedy } from "../../health/remedy.ts";
 import { withoutRecovery } from "../../health/site.ts";
-import type { DurableFacts } from "../../resp/durable-info.ts";
+import { type DurableFacts, lacksMajority } from "../../resp/durable-info.ts";
 import { type Fleet, type FleetNode, viewOf } from "../fleet.ts";
 import { about, type Finding, isDown, isGivenUp, ownersOf } from "./finding.ts";
 import { nodesReaching, servingNodes } from "./views.ts";
@@ -19,14 +19,6 @@ export function isDurable({ nodes }: Fleet): boolean {
 /** Returns the facts of the primary, if it confirms writes. */
 export function confirmingOf({ nodes }: Fleet): DurableFacts | undefined {
   return nodes.map(({ facts }) => facts?.durable).find((it) => it?.state === "confirming");
-}
-
-/** Returns true if a primary claims to confirm writes, although the members that pass this test are no majority. */
-export function lacksMajority(
-  { state, memberIds }: Pick<DurableFacts, "state" | "memberIds">,
-  answers: (id: string) => boolean,
-): boolean {
-  return state === "confirming" && memberIds.filter(answers).length < majorityOf(memberIds.length);
 }
 
 /**
@@ -50,6 +42,11 @@ export function isolatedPrimary({ nodes, isThorough }: Fleet): FleetNode | undef
 export function mayServeElsewhere(fleet: Fleet): boolean {
   const lost = ownersOf(fleet).filter(isDown);
   if (lost.some((node) => nodesReaching(fleet, node).length > 0)) return true;
+  return servesOnOtherSide(fleet);
+}
+
+/** Returns true if the cluster is down for the node that was asked first, but other nodes accept writes. */
+export function servesOnOtherSide(fleet: Fleet): boolean {
   if (isolatedPrimary(fleet) !== undefined) return false;
   return fleet.cluster?.isDown === true && servingNodes(fleet).length > 0;
 }

@@ -6,6 +6,7 @@
 import { counted } from "../../base/text/format.ts";
 import { remedy } from "../../health/remedy.ts";
 import { type Fleet, type FleetNode, hearsPrimary, replicasOf } from "../fleet.ts";
+import { keepingOf } from "../keeper.ts";
 import {
   about,
   allSlotCount,
@@ -205,7 +206,7 @@ export function placement(fleet: Fleet): Finding[] {
     ...about(beside, "warning", "replica-beside", ({ names, pick }) => [
       `${names} ${pick("has its replica on its", "have their replicas on their")} own machine: ` +
         "if that machine fails, both copies are unavailable.",
-      remedy("add-replica"),
+      keepingOf(fleet)?.isActive ? remedy("give-boxes-machines") : remedy("add-replica"),
     ]),
     ...about(
       isSpread || fleet.kind === "sentinel" ? [] : fleet.nodes,

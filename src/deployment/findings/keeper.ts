@@ -1,21 +1,10 @@
-/**
- * Health rules that report a site's keeper as silent, paused or waiting. This file also adapts the advice of other
- * findings for clusters that a keeper manages.
- */
+/** Health rules that report a site's keeper as silent or paused. */
 
 import { listed } from "../../base/text/format.ts";
 import { remedy } from "../../health/remedy.ts";
 import type { Fleet } from "../fleet.ts";
 import { isUnkept, keepingOf, pausesKeeper } from "../keeper.ts";
-import {
-  about,
-  type Finding,
-  type FindingCode,
-  isDown,
-  machinesOf,
-  namesOf,
-  type RemedyFor,
-} from "./finding.ts";
+import { about, type Finding, isDown, machinesOf, namesOf } from "./finding.ts";
 
 export function idleKeeper(fleet: Fleet): Finding[] {
   const keeping = keepingOf(fleet);
@@ -48,34 +37,5 @@ export function idleKeeper(fleet: Fleet): Finding[] {
       nodes: isNamed ? pausing.map(({ address }) => address) : [],
     });
   }
-  if (state === "waiting" && keeping.health === undefined)
-    findings.push({
-      severity: "remark",
-      code: "keeper-waits",
-      text: "The keeper is waiting.",
-      remedies: [remedy("ask-keeper")],
-      nodes: [],
-    });
   return findings;
-}
-
-/** The usual advice would work against the keeper. */
-const keeperRemedies: { readonly [Code in FindingCode]?: RemedyFor<Code> } = {
-  "no-slots": remedy("ask-keeper"),
-  uncovered: remedy("ask-keeper"),
-  failed: remedy("return-or-leave"),
-  silent: remedy("return-or-leave"),
-  "no-replica": remedy("start-or-add-box"),
-  "replica-beside": remedy("give-boxes-machines"),
-  "crowded-votes": remedy("await-all-boxes"),
-  "no-election": remedy("await-all-boxes"),
-};
-
-export function withKeeperAdvice(fleet: Fleet, findings: Finding[]): Finding[] {
-  return keepingOf(fleet)?.isActive ? findings.map(withKeeperRemedy) : findings;
-}
-
-function withKeeperRemedy<Code extends FindingCode>(finding: Finding<Code>): Finding<Code> {
-  const replacement: RemedyFor<Code> | undefined = keeperRemedies[finding.code];
-  return replacement === undefined ? finding : { ...finding, remedies: [replacement] };
 }

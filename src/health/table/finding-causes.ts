@@ -63,19 +63,12 @@ export const serverFindings = {
       "stop-busy-script",
       "remove-lost-node",
       "await-forgetting",
-      "return-or-leave",
       "reset-sentinels",
     ],
   },
   silent: {
     summary: "a node other than a primary with data does not answer",
-    remedies: [
-      "start-nodes",
-      "stop-busy-script",
-      "remove-lost-node",
-      "await-forgetting",
-      "return-or-leave",
-    ],
+    remedies: ["start-nodes", "stop-busy-script", "remove-lost-node", "await-forgetting"],
   },
   "two-primaries": {
     summary: "two nodes accept writes for the same keys",
@@ -88,7 +81,6 @@ export const serverFindings = {
       "await-backlog-end",
       "add-replica",
       "start-or-add-replica",
-      "start-or-add-box",
       "await-discovery",
       "start-first-replica",
     ],
@@ -149,6 +141,10 @@ export const serverFindings = {
     summary: "a replica has no link to its primary",
     remedies: ["read-replica-log", "set-replica-login", "keep-setting"],
   },
+  "link-silent": {
+    summary: "the link of a replica counts as up, but nothing arrives over it",
+    remedies: ["check-replica-load"],
+  },
   synchronizing: {
     summary: "a replica is copying all data",
     remedies: ["await-end", "raise-backlog"],
@@ -180,11 +176,11 @@ export const clusterFindings = {
   },
   "no-slots": {
     summary: "the cluster has not been created",
-    remedies: ["create-cluster", "ask-keeper"],
+    remedies: ["create-cluster"],
   },
   uncovered: {
     summary: "some slots have no owner",
-    remedies: ["cover-slots", "recover-cluster", "recover-on-box", "ask-keeper"],
+    remedies: ["cover-slots", "recover-cluster", "recover-on-box"],
   },
   "cluster-down": {
     summary: "the node that was asked says that the cluster is down",
@@ -212,11 +208,11 @@ export const clusterFindings = {
   },
   "no-election": {
     summary: "the cluster has too few voters ever to fail over by itself",
-    remedies: ["let-replicas-vote", "keep-setting", "add-third-voter", "await-all-boxes"],
+    remedies: ["let-replicas-vote", "keep-setting", "add-third-voter"],
   },
   "crowded-votes": {
     summary: "the loss of one machine would leave too few voters or sentinels",
-    remedies: ["spread-voters", "spread-sentinels", "await-all-boxes"],
+    remedies: ["spread-voters", "spread-sentinels"],
   },
   "open-slots": {
     summary: "slots are being moved, or a move was interrupted",
@@ -262,7 +258,7 @@ export const siteFindings = {
     remedies: [],
   },
   "no-verdict": {
-    summary: "the box gives no verdict, because it is stopped, is starting, has left or is too old",
+    summary: "the box gives no verdict, because it is stopped, is starting or has left",
     remedies: ["ask-another-box"],
   },
   "lost-nodes": {
@@ -276,10 +272,6 @@ export const siteFindings = {
   "keeper-paused": {
     summary: "the keeper is paused",
     remedies: ["unpause-keeper", "return-or-leave"],
-  },
-  "keeper-waits": {
-    summary: "the keeper is waiting, and does not report the site's health",
-    remedies: ["ask-keeper"],
   },
 } as const satisfies Rows;
 

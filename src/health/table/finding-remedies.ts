@@ -121,7 +121,6 @@ With two replicas, you can instead run `CONFIG SET cluster-replicas-vote yes` on
 
 const forSites = {
   "ask-another-box": "Run `atoll status` on another box. The site may still be serving clients.",
-  "ask-keeper": "If this persists, `atoll status` on a box shows what the keeper waits for.",
   "recover-on-box":
     "If this lasts, run `atoll recover` on a box. It shows the recovery options, and asks before it gives up data.",
   "return-or-leave":
@@ -130,11 +129,8 @@ Or let a box with another name join, and then run `atoll leave --box NAME` with 
   "start-box-process":
     "Read the box's log. `atoll status` on that box shows the command that starts it again.",
   "unpause-keeper": "To resume, run `CONFIG SET cluster-keeper-paused no` on {nodes}.",
-  "start-or-add-box":
-    "Start the boxes that are down, or add a box. The keeper places the replicas.",
   "give-boxes-machines":
     "The keeper keeps a primary and its replicas on different boxes. Give each box a machine of its own.",
-  "await-all-boxes": "The keeper spreads the votes when all boxes answer.",
   "enlarge-boxes": "To hold more data, give {boxes} more memory.",
   "raise-own-site-limit":
     "If you have set a limit, `atoll config set maxmemory SIZE` checks whether a higher one fits, and applies it.",

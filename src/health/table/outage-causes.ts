@@ -33,8 +33,8 @@ export const outageCauses = {
     group: "box-missing",
   },
   "boxes-absent": {
-    summary: "no box process answers, and not all slots are served",
-    text: "no box process answers, and not all slots are served",
+    summary: "the box process of a node is silent, and not all slots are served",
+    text: "the box of this node is silent, and not all slots are served",
     remedies: ["start-other-boxes"],
     isAdviceApart: true,
     group: "box-missing",

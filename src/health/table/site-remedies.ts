@@ -5,6 +5,8 @@ export const siteRemedies = {
   "start-box": "start that box, or check its power and its network",
   "join-second-box": "for a second copy, start another box with --join {box}",
   "join-third-box": "automatic failover needs a third box or a witness",
+  "join-replacement": "start an empty box with --join {box}",
+  "accept-size": "if the smaller site is intended, run `atoll reshape --boxes {count}`",
   "reshape-to-fit": "add boxes, or run `atoll reshape --shards {shards} --replicas {replicas}`",
   "start-founders": "start all boxes that the site is being created from",
   "start-other-boxes": "start the other boxes, or repair the network",

@@ -13,6 +13,13 @@ export const smallCauses = {
     text: "the site survives the loss of any box but {subject}, without which it stops until you promote a copy",
     remedies: ["join-third-box"],
   },
+  "box-unreplaced": {
+    summary: "a site is small because it has lost a box",
+    text: "the site has lost a box that has not been replaced",
+    remedies: ["join-replacement", "accept-size"],
+    isAdviceApart: true,
+    group: "box-missing",
+  },
   "primary-away": {
     summary: "a primary of a small site has not yet returned to the box that votes",
     text: "the primary {subject} is not on the box that votes, so the site needs both boxes for now",

@@ -1,7 +1,6 @@
 /** The rules by which `atoll recover` lets one box carry on as the only voter of its site. Used by `dismissal.ts`. */
 
 import { countOf } from "../ranges.ts";
-import { knowsReshaping } from "../reshape/record.ts";
 import { type Smallness, soleVoterOf } from "../site.ts";
 import type { Box, Survey } from "../survey.ts";
 
@@ -15,8 +14,6 @@ export function carryingOnProblem(
   if (boxes.length > 1 && soleVoterOf(site) === undefined) return "this is not the last box";
   if (silent.some(({ member }) => !removedIds.includes(member.id)))
     return "another box has stopped answering";
-  if (boxes.some(({ report }) => !knowsReshaping(report)))
-    return "the last box runs an earlier release; start it with this one";
   return smallnessAfterLoss(survey) ? undefined : "no box with data answers";
 }
 

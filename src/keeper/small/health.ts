@@ -1,6 +1,6 @@
 /**
- * What `health.ts` says about a small site. Its size is the operator's choice, so that is a note and not a risk. The
- * site is healthy when it has all the protection that its boxes can give.
+ * What `health.ts` says about a small site. A size that the operator has chosen is a note and not a risk. The
+ * site is then healthy when it has all the protection that its boxes can give.
  */
 import { type Cause, cause, usualCause } from "../../health/cause.ts";
 import { remedy } from "../../health/remedy.ts";
@@ -10,11 +10,12 @@ import { targetShape } from "../reshape/record.ts";
 import { shapeFlaw, sizeOf } from "../shape.ts";
 import { shortName, soleVoterOf } from "../site.ts";
 import type { Survey } from "../survey.ts";
+import { lacksIntendedBox, presentBoxCount } from "./intended-size.ts";
 
 export function sizeNotes(survey: Survey): Cause[] {
   const { site, own } = survey;
   const voter = soleVoterOf(site);
-  if (voter === undefined) return [];
+  if (voter === undefined || lacksIntendedBox(survey)) return [];
   const hasCopy = site.members.some(
     ({ name, isWitness, state }) => name !== voter.name && !isWitness && state === "member",
   );
@@ -22,6 +23,12 @@ export function sizeNotes(survey: Survey): Cause[] {
   if (!hasCopy || site.shape.replicas === 0) return [usualCause("one-box", facts)];
   const hasThirdBox = staying(survey).length >= boxesMin;
   return [hasThirdBox ? cause("one-voter", facts) : usualCause("one-voter", facts)];
+}
+
+export function sizeRisks(survey: Survey): Cause[] {
+  const voter = soleVoterOf(survey.site);
+  if (voter === undefined || !lacksIntendedBox(survey)) return [];
+  return [usualCause("box-unreplaced", { box: voter.name, count: presentBoxCount(survey) })];
 }
 
 /** Takes the place of the check of the votes. It assumes that all boxes answer. */

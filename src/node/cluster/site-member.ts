@@ -354,10 +354,17 @@ export class SiteMember {
 
   /**
    * The site's health as the box last reported it. If the box has fallen silent, "healthy" becomes "at-risk", because
-   * it may no longer be true.
+   * it may no longer be true. A silent box cannot report an outage either, so the node then reports those that it sees.
    */
   private get health(): Health {
     const told = this.instructions?.health;
+    if (
+      told !== undefined &&
+      told.level !== "down" &&
+      this.isBoxSilent &&
+      this.core.queries.seesOutage
+    )
+      return healthFrom("down", [usualCause("boxes-absent", {})]);
     if (told === undefined || (this.isBoxSilent && told.level === "healthy")) {
       return healthFrom("at-risk", [usualCause("own-box-silent", {})]);
     }

@@ -5,7 +5,7 @@
 
 import { Stat } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
-import { engineBytesMin } from "../../base/limits.ts";
+import { engineBytesMin, nearlyFullShare } from "../../base/limits.ts";
 import {
   dataCeiling,
   dataShare,
@@ -23,7 +23,6 @@ import { type SiteCeiling, siteCeiling } from "./site-ceiling.ts";
  */
 const warnShare = 0.9;
 const resetShare = 0.85;
-const nearlyFullShare = 0.99;
 
 /** A limit that the system sets. */
 export interface MemoryBound {

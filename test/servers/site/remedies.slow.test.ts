@@ -3,8 +3,6 @@
 import { expect, test } from "bun:test";
 import { appendFileSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { adviceOf } from "../../../src/deployment/findings/finding.ts";
-import { judge } from "../../../src/deployment/judge.ts";
 import { UNFINISHED_KEY } from "../../../src/resp/site-instructions.ts";
 import { createIdentity } from "../../../src/tls/certificates.ts";
 import { send, statusOf, untilReported } from "../../support/health/operator.ts";
@@ -91,12 +89,6 @@ testRemedy("the process of a box has died", async ({ site, primary, box }) => {
   expect(await run(box, advised("ask-another-box", await run(dead, status, "--json")))).toContain(
     `\nat risk: ${dead.name}`,
   );
-
-  // The nodes of the first release report the keeper's state, but no verdict.
-  const { fleet } = await statusOf(primary, { password: primary.clientsPassword });
-  for (const { facts } of fleet.nodes) facts.keeper.health = undefined;
-  const advice = judge(fleet).findings.map(adviceOf).join("\n");
-  expect(await run(box, advised("ask-keeper", advice))).toContain("waiting: 2 of 3 boxes");
 
   const [, options] = /To start it, run: \S+ up (.*)\nat risk: .*\n$/.exec(await run(dead, status));
   dead.args = options.split(" ");

@@ -43,9 +43,22 @@ test(
     await untilCause(second.nodes[0], "box-minority");
     const offer = await untilOutput(second, ["recover"], ({ text }) => text.includes("--alone"));
     const [command] = advised("carry-on-alone", offer.text);
-    expect(await follow(second, command, "--yes")).toMatch(
-      /would still be a majority.*list a running box/s,
-    );
+    const recovery = await second.run(...command.split(" ").slice(1), "--yes");
+    expect(recovery.text).toMatch(/would still be a majority.*list a running box.*\nat risk: /s);
+    expect(recovery.code).toBe(2);
+
+    // Nobody has chosen a site of one box yet, whatever restarts in between.
+    await second.losePower();
+    second.start();
+    await untilStatus(second, /^at risk: the site has lost a box that has not been replaced$/m);
+    const [accept] = advised("accept-size", recovery.text);
+    await follow(second, accept, "--dry-run");
+    expect((await second.run("reshape", "--boxes", "2")).text).toContain("with data is 1");
+    expect((await second.run("status", "--strict")).text).toContain(accept);
+    await follow(second, accept);
+    await second.losePower();
+    second.start();
+    expect(await untilAccepted(second, "status", "--strict")).toMatch(/^healthy: small by choice/m);
     await site.untilServed();
     expect(await second.nodes[0].must("INCR", "a")).toBe(2);
     expect(String(await second.nodes[0].must("ACL", "USERS"))).toContain("sensor");

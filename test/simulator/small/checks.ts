@@ -1,8 +1,10 @@
 /** The promises of a site of one or two boxes. They are checked against the actual nodes, not the keeper's view. */
+import { atollVersion } from "../../../src/base/version.ts";
 import { historyOf, type Ledger } from "../operator/ledger.ts";
 import type { SimBox } from "../site/box.ts";
 import { switchOff } from "../site/faults.ts";
 import { demand } from "../site/rules.ts";
+import { settlingMaxMs } from "../site/settling.ts";
 import type { SiteWorld } from "../site/world.ts";
 
 /** A restarted primary waits up to 30 seconds for a replica if its own files may be incomplete. */
@@ -73,4 +75,20 @@ export function checkOverlap(boxes: readonly SimBox[]): void {
       );
     }
   }
+}
+
+/** Waits until the only risk of a recovered site is its size, also after a power failure, and then accepts that size. */
+export function acceptLoss(first: SimBox): void {
+  const { world } = first;
+  const isOnlyRisk = (): boolean =>
+    String(first.keeper?.healthAt(first.clockMs).causes.map(({ code }) => code)) ===
+    "box-unreplaced";
+  world.until("only the lost box is missed", settlingMaxMs, isOnlyRisk);
+  switchOff(first);
+  first.settings.release = atollVersion;
+  first.start();
+  world.until("the lost box is still missed", settlingMaxMs, isOnlyRisk);
+  const boxCount = first.keeper.memberLines().length;
+  const refusal = first.submit({ kind: "acceptSize", boxCount, isTrial: false });
+  demand(refusal === undefined, () => `atoll reshape --boxes is refused: ${refusal}`);
 }

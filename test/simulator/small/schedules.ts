@@ -13,6 +13,7 @@ import { isHealthy, running, settle, settlingMaxMs } from "../site/settling.ts";
 import { Site } from "../site/site.ts";
 import { nameOfBox, type SiteOptions, SiteWorld } from "../site/world.ts";
 import {
+  acceptLoss,
   awaitWrites,
   checkOutlivesCrash,
   checkOverlap,
@@ -247,6 +248,8 @@ class Life {
       switchOff(first);
       first.start();
     }
+    // An empty box may have replaced the first of two.
+    if (site.members.length === 1) acceptLoss(first);
     this.settleSmall();
     awaitWrites(world, ledger, "the last box serves");
   }

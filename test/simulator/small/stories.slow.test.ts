@@ -13,7 +13,7 @@ import { switchOff } from "../site/faults.ts";
 import { isHealthy, running, settlingMaxMs } from "../site/settling.ts";
 import { Site } from "../site/site.ts";
 import { nameOfBox, SiteWorld } from "../site/world.ts";
-import { awaitWrites, checkOverlap, keptWrites } from "./checks.ts";
+import { acceptLoss, awaitWrites, checkOverlap, keptWrites } from "./checks.ts";
 
 const timeoutMs = scaled(120_000);
 
@@ -43,6 +43,7 @@ function begin(hosts, shape, options = {}) {
     }
     world.run(700);
     await recover(true);
+    acceptLoss(first);
     until("the last box is healthy", () => isHealthy([first]));
   };
   return { ledger, world, site, first, join, until, recover, carryOnAlone };

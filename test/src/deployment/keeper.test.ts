@@ -23,7 +23,7 @@ test("the outlook is that of the own box, or else of one whose process runs", ()
   expect(keepingOf(sampleFleet())).toBeUndefined();
 });
 
-test("the verdict comes from the same box, or from the own node if that box has none", () => {
+test("the verdict comes from the same box", () => {
   const says = (state, level) => ({
     facts: judged(sampleFleet(), level, "", state).nodes[0].facts,
   });
@@ -32,9 +32,6 @@ test("the verdict comes from the same box, or from the own node if that box has 
   const down = judged(sampleFleet(), "down");
   expect(levelOf(down, says("idle", "at-risk"))).toBe("at-risk");
   expect(levelOf(down, says("absent", "at-risk"))).toBe("down");
-  const old = kept(sampleFleet(), "healthy");
-  expect(levelOf(old, says("absent", "at-risk"))).toBe("at-risk");
-  expect(levelOf(old, {})).toBeUndefined();
 });
 
 test("an idle keeper still undoes changes that are made by hand", () => {

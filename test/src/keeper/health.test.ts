@@ -141,3 +141,27 @@ test("a link is not blamed at once for a box that another has only not missed ye
     "the link between a and c is broken",
   );
 });
+
+test("an idle durable primary is down when most of its copies are known to be lost", () => {
+  const memberIds = ["X", "b0", "c0"];
+  const durable = { state: "confirming", memberIds, currentIds: memberIds, trouble: "" };
+  const of = (others, suspectedIds) =>
+    verdict(
+      { a: "X", b: others, c: others },
+      { nodes: { all: { durable } }, boxes: { a: { suspectedIds } } },
+    );
+  expect(of("silent x", ["b0", "c0"])).toMatch(/^down: .*cannot confirm writes.*atoll recover/);
+  expect(of("down", [])).toMatch(/^down: .*too few of its replicas answer$/);
+  // The nodes of a box whose process has died may still confirm writes.
+  expect(of("silent x", ["b0"])).toStartWith("at-risk");
+});
+
+test("no recovery is advised while a primary of a silent box is still reached", () => {
+  const of = (reachedIds) =>
+    verdict(
+      { a: "X z", b: "silent Y x", c: "silent Z y" },
+      { boxes: { a: { reachedIds } }, nodes: { all: { isOk: false } } },
+    );
+  expect(of(["X"])).toMatch(/^down: .*atoll recover/);
+  expect(of(["X", "Y"])).toMatch(/^down: .*repair the network$/);
+});

@@ -1,5 +1,5 @@
 /** Groups nodes into shards, and gives them the order, labels and colours that all views use. */
-import { lagBytesHigh } from "../../../deployment/findings/conditions.ts";
+import { isFarBehind, isInSync } from "../../../deployment/findings/conditions.ts";
 import { isDown, linkStateOf } from "../../../deployment/findings/finding.ts";
 import { type Fleet, type FleetNode, replicasOf } from "../../../deployment/fleet.ts";
 import type { Tone } from "../parts/parts.tsx";
@@ -44,9 +44,9 @@ export function stateOf(node: FleetNode): readonly [Tone, string] {
   if (isDown(node)) return ["bad", standing === "failed" ? "Failed" : "No answer"];
   if (link === "synchronizing") return ["warning", "Copying"];
   if (facts?.isLoading) return ["warning", "Loading"];
-  if (link === "down") return ["warning", "No link"];
+  if (link === "down" || node.isCutOff) return ["warning", "No link"];
   if (facts?.save.hasFailed) return ["warning", "Save failed"];
-  if ((facts?.link?.lagBytes ?? 0) >= lagBytesHigh) return ["warning", "Behind"];
+  if (isFarBehind(node)) return ["warning", "Behind"];
   if (node.problem?.code === "denied") return ["neutral", "No access"];
-  return ["good", link === "up" ? "In sync" : "Up"];
+  return ["good", isInSync(node) ? "In sync" : "Up"];
 }

@@ -480,14 +480,14 @@ describe("a session", () => {
     );
   });
 
-  test("does not repeat a box's verdict of healthy while a node cannot be asked", async () => {
+  test("shows the box's verdict, but does not succeed while a node cannot be asked", async () => {
     const full = { facts: null, problem: refusalOf("INFO", { text: "ERR max number" }) };
     const fleet = { ...changed(sampleFleet(), { 0: full }), isThorough: true };
     const site = inSite("a b c", {}, { outlook: { state: "idle" } });
     const { code, text } = await run([
       { ...site, ...judgedState(fleet, { level: "healthy", causes: [] }) },
     ]);
-    expect(text).toMatch(/^at risk: .*What to do: .*max number/s);
+    expect(text).toMatch(/^healthy\n.*What to do: .*max number/s);
     expect(code).toBe(2);
   });
 

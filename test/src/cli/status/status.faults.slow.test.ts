@@ -1,13 +1,14 @@
 /** `atoll status` while replicas, Sentinel, a cluster and a site lose their members. */
 import { afterEach, beforeAll, expect, test } from "bun:test";
 import { TestCluster, useExecutable } from "../../../support/cluster/cluster.ts";
+import { startRelay } from "../../../support/faults/relay.ts";
 import { untilReported } from "../../../support/health/operator.ts";
 import { scaled } from "../../../support/run/machine-speed.ts";
 import { freePort, freePorts } from "../../../support/run/ports.ts";
 import { startServer, type TestServer } from "../../../support/servers/server.ts";
 import { TestSite } from "../../../support/site/site.ts";
 import { SECRET_FILE } from "../../../support/site/site-box.ts";
-import { askStatus, untilStatus, untilTool } from "../../../support/tools/status.ts";
+import { askStatus, runStatus, untilStatus, untilTool } from "../../../support/tools/status.ts";
 
 const servers: TestServer[] = [];
 const soon = ["--timeout", `${scaled(500)}ms`];
@@ -53,6 +54,29 @@ test("a primary with a replica", async () => {
   await replica.signal("SIGKILL");
   await untilSays(primary, /^0 at-risk no-replica$/);
   await untilSays(primary, /^1 at-risk no-replica$/, "--strict");
+});
+
+test("a replica that is cut off is not in sync, whichever end is asked, but an idle one is", async () => {
+  const common = "requirepass pw\nmasterauth pw\nrepl-diskless-sync-delay 0\n";
+  const primary = await start(`${common}repl-ping-replica-period 1\n`);
+  const client = await primary.connect();
+  await client.must("AUTH", "pw");
+  using relay = await startRelay(primary.port);
+  const cut = await start(`${common}replicaof 127.0.0.1 ${relay.port}\n`);
+  const idle = await start(`${common}replicaof 127.0.0.1 ${primary.port}\n`);
+  await untilTool(async () => (await client.must("WAIT", 2, 100)) === 2, 30_000);
+  await untilSays(cut, /^0 healthy$/);
+  await client.must("CONFIG", "SET", "repl-ping-replica-period", 3600);
+  relay.stall();
+  await client.must("SET", "lost", "1");
+  client.close();
+  for (const asked of [primary, cut, idle]) {
+    const { nodes } = await untilSays(asked, /^0 at-risk link-silent$/);
+    const linkOf = (server) => nodes.find(({ address }) => address === addressOf(server)).link;
+    expect([linkOf(cut), linkOf(idle)]).toEqual(["down", "up"]);
+  }
+  const { output } = await runStatus(addressOf(primary), "-a", "pw");
+  expect(output).toMatch(new RegExp(`^${addressOf(cut)} .*not in sync`, "m"));
 });
 
 test("Sentinel", async () => {
@@ -123,7 +147,7 @@ test("a site, by each of its ports and by its directory", async () => {
   for (const words of [at(site.port), withTls, at(plainPort), at(sentinelPort), directory])
     expect((await untilStatus(/^0 healthy$/, words)).deployment).toBe("site");
   const tunnel = { password: box.password, isTunnel: true };
-  await untilReported({ address: `${box.host}:${site.port}` }, /^at-risk out-of-reach$/, tunnel);
+  await untilReported({ address: `${box.host}:${site.port}` }, /^healthy out-of-reach$/, tunnel);
   await untilReported({ address: `${box.host}:${sentinelPort}` }, /^at-risk out-of-reach$/, tunnel);
   await second.kill();
   await untilStatus(/^1 at-risk site-at-risk lost-nodes$/, at(site.port));

@@ -50,7 +50,7 @@ async function run(nodes) {
 const line = (id, flags, slots = "", host = id) =>
   `${id} ${host}:1@2 ${flags} ${flags.includes("slave") ? "a" : "-"} 0 0 1 connected ${slots}`;
 const member = (role, state, ...lines) => ({
-  INFO: `cluster_enabled:1 role:${role} master_link_status:up`,
+  INFO: `cluster_enabled:1 role:${role} connected_slaves:1 master_link_status:up master_last_io_seconds_ago:1`,
   "CLUSTER NODES": lines.join("\n"),
   "CLUSTER INFO": `cluster_size:1\r\ncluster_state:${state}`,
 });

@@ -44,15 +44,12 @@ test("advice and actions fit the mode", () => {
   );
 });
 
-test.each([[undefined], [{ level: "healthy", causes: [] }], [{ level: "at-risk", causes: [] }]])(
-  "an idle primary without its replicas is down, although the keeper says %j",
-  (health) => {
-    const fleetWith = (changes) => ({ ...shard(changes), isThorough: true });
-    const silent = { facts: null, problem: { code: "silent", text: "no reply" } };
-    const denied = { facts: null, problem: { code: "denied", text: "wrong password" } };
-    const alone = fleetWith({ 1: silent, 2: silent });
-    expect(judge(alone, health).verdict).toBe("down");
-    expect(isRecoverable(alone, "down")).toBe(true);
-    expect(judge(fleetWith({ 1: silent, 2: denied }), health).verdict).toBe("at-risk");
-  },
-);
+test("an idle primary without its replicas is down", () => {
+  const fleetWith = (changes) => ({ ...shard(changes), isThorough: true });
+  const silent = { facts: null, problem: { code: "silent", text: "no reply" } };
+  const denied = { facts: null, problem: { code: "denied", text: "wrong password" } };
+  const alone = fleetWith({ 1: silent, 2: silent });
+  expect(judge(alone).verdict).toBe("down");
+  expect(isRecoverable(alone, "down")).toBe(true);
+  expect(judge(fleetWith({ 1: silent, 2: denied })).verdict).toBe("at-risk");
+});

@@ -5,6 +5,7 @@ import { judge } from "../../../../src/deployment/judge.ts";
 import {
   changed,
   failedNode,
+  judged,
   keeperSays,
   kept,
   sampleFacts,
@@ -45,7 +46,6 @@ const cases: Record<string, [Fleet, string, string?]> = {
   "a box with a spare node": [kept(changed(seven, { 6: empty }), "healthy"), ""],
   "two boxes and a witness": [kept(changed(shard, { 2: witness }), "healthy"), ""],
   "a keeper that moves slots": [kept(uneven, "working"), ""],
-  "a keeper that waits": [kept(boxes, "waiting"), "keeper-waits"],
   "a keeper that is paused everywhere": [
     kept(uneven, "paused", "", true),
     "keeper-paused imbalance",
@@ -57,7 +57,7 @@ const cases: Record<string, [Fleet, string, string?]> = {
   ],
   "a box without its process": [
     changed(kept(boxes, "waiting"), { 0: keeperSays("absent"), 5: keeperSays("absent") }),
-    "keeper-absent keeper-waits",
+    "keeper-absent",
     "warning: The box process on 10.0.0.1 is not reporting: if a node there exits, it will not be restarted.",
   ],
   "a single server": [single, ""],
@@ -280,15 +280,17 @@ test.each([
   expect(shareText(count)).toBe(text);
 });
 
-test("with a running keeper, no advice works against it", () => {
+test("in a site, no advice works against the keeper", () => {
   const allAdvice = (fleet: Fleet) => judge(fleet).findings.map(adviceOf).join(" ");
   const lost = changed(boxes, { 3: failedNode });
-  expect(allAdvice(kept(lost, "waiting"))).toContain("atoll leave --box");
-  expect(allAdvice(kept(lost, "waiting"))).not.toMatch(/remove|add a replica/i);
-  expect(allAdvice(kept(lost, "paused"))).toContain("add a replica");
-  expect(allAdvice(kept(lost, "paused"))).toContain("that has paused it does not answer");
+  const site = (fleet, state) => judged(fleet, "at-risk", "", state);
+  expect(allAdvice(site(lost, "waiting"))).toContain("atoll leave --box");
+  expect(allAdvice(site(lost, "waiting"))).not.toMatch(/remove|add a replica/i);
+  expect(allAdvice(site(lost, "paused"))).toContain("that has paused it does not answer");
   expect(allAdvice(kept(lost, "paused", "", true))).toContain("paused no` on all nodes");
+  const beside = sampleFleet({ machines: [1, 2, 3, 1, 3, 2] });
+  expect(allAdvice(site(beside, "idle"))).toContain("Give each box a machine");
   const bare = changed(boxes, { 0: { slots: [] }, 1: { slots: [] }, 2: { slots: [] } });
   expect(allAdvice(bare)).toContain("atoll cluster create");
-  expect(allAdvice(kept(bare, "forming"))).not.toContain("atoll cluster");
+  expect(allAdvice(site(bare, "forming"))).not.toContain("atoll cluster");
 });

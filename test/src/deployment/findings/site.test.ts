@@ -4,7 +4,6 @@ import {
   changed,
   failedNode,
   judged,
-  kept,
   sampleFleet,
   silentNode,
 } from "../../../support/dashboard/sample-fleets.ts";
@@ -33,9 +32,7 @@ test.each([
   ["little memory", judged(memory(95), "healthy"), healthy, "memory-high"],
   ["hardly any memory", judged(memory(99), "at-risk"), atRisk, "site-at-risk memory-full"],
   ["no memory", judged(memory(100), "down"), down, "site-down"],
-  ["no memory, and no word of it", judged(memory(100), "healthy"), "7001 is at its", "memory-full"],
-  ["boxes without a verdict", kept(boxes, "healthy"), "All is well.", ""],
-  ["the same, crowded", kept(crowded, "healthy"), "10.0.0.1 has 2 of the 3", "crowded-votes"],
+  ["no memory, and no word of it", judged(memory(100), "healthy"), healthy, "memory-full"],
 ])("%s", (_, fleet, headline, codes) => {
   const findings = judge(fleet).findings;
   expect(headlineOf(fleet, findings).text).toStartWith(headline);
@@ -52,10 +49,8 @@ test("the verdict has its reason, and marks the nodes that need attention", () =
   expect(judge(judged(twoLost, "down")).findings[0].severity).toBe("bad");
 });
 
-test("a verdict that is old does not hide what the nodes show", () => {
-  const silent = judged(changed(boxes, { 1: silentNode }), "healthy");
-  expect(judge({ ...silent, isThorough: true }).verdict).toBe("at-risk");
-  expect(judge(judged(memory(100), "healthy")).verdict).toBe("at-risk");
-  expect(judge(judged(twoLost, "at-risk", "", "absent")).verdict).toBe("down");
-  expect(judge(judged(boxes, "at-risk", "", "absent")).verdict).toBe("at-risk");
+test.each(["healthy", "at-risk", "down"])("no finding changes the verdict %s", (level) => {
+  for (const fleet of [changed(boxes, { 1: silentNode }), memory(100), twoLost, cut])
+    for (const state of ["idle", "absent"])
+      expect(judge({ ...judged(fleet, level, "", state), isThorough: true }).verdict).toBe(level);
 });

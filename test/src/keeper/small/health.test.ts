@@ -64,3 +64,12 @@ test("the note asks for a third box only until one joins", () => {
   expect(remediesOf({ a: "X", b: "x" })).toMatchObject([{ code: "join-third-box" }]);
   expect(remediesOf({ a: "X", b: "x", c: "-" })).toEqual([]);
 });
+
+test("a single box that is almost full is at risk, unless it evicts keys", () => {
+  const causesOf = (evicts) => {
+    const all = { usedBytes: 995 * megabyte, limitBytes: 1000 * megabyte, evicts };
+    return healthOf(surveyOf({ a: "X" }, { ...small, nodes: { all } })).causes;
+  };
+  expect(causesOf(false)).toMatchObject([{ code: "almost-full" }]);
+  expect(causesOf(true)).toEqual([]);
+});
