@@ -464,7 +464,7 @@ groups:
         annotations:
           summary: "The site {{ $labels.prefix }} has no status record, so its state is unknown"
           description: >-
-            Upgrade the site if it runs release 0.3.0. Otherwise check that its uplink runs, and that the centre evicts no keys.
+            Check that its uplink runs, and that the centre evicts no keys.
 
       - alert: AtollCentreSiteUnreadable
         expr: max without (instance, condition) (atoll_centre_site_condition{condition="unreadable"})

@@ -6,8 +6,8 @@
 
 import { nearlyFullShare } from "../base/limits.ts";
 import { splitAddress } from "../base/net/address.ts";
-import { majorityOf, votesByRole } from "../base/redis/votes.ts";
-import { diskCause, silences } from "../health/box-phrases.ts";
+import { majorityOf } from "../base/redis/votes.ts";
+import { diskCause, hasOtherRelease, silences } from "../health/box-phrases.ts";
 import { type Cause, cause, usualCause } from "../health/cause.ts";
 import { remedy } from "../health/remedy.ts";
 import { type Health, healthFrom } from "../health/site.ts";
@@ -92,8 +92,10 @@ function outageOf(survey: Survey): Cause[] {
   if (survey.boxes.length === 0) return [usualCause("site-unreached", {})];
   const stopped = owners.find(({ isOk }) => !isOk);
   if (!survey.isMajority() && (isLost || stopped !== undefined)) {
-    // Boxes with another secret are running. If they would restore the majority, nothing needs a start or a recovery.
-    const running = survey.awaited.filter(({ silence }) => silence === silences.otherSecret);
+    // Boxes with another secret or release are running. If they would restore the majority, no recovery is needed.
+    const running = survey.awaited.filter(
+      ({ silence }) => silence === silences.otherSecret || hasOtherRelease(silence),
+    );
     const isShutOut = survey.isMajority([...survey.boxes, ...running]);
     const voter = soleVoterOf(survey.site);
     if (voter !== undefined && !isShutOut)
@@ -230,16 +232,8 @@ function busWeakness({ boxes, nodes, cuts }: Survey): Cause[] {
   });
 }
 
-function voteWeakness({ boxes, nodes, owners }: Survey): Cause[] {
-  // A node of release 0.1.0 does not report whether it votes, so infer that from its role.
-  const hasVote = ({ site, box, slots, primaryId }: BoxNode): boolean => {
-    const role = box.member.isWitness ? "witness" : primaryId ? "replica" : "primary";
-    return (
-      site?.hasVote ??
-      votesByRole(role, role === "replica" || slots.length > 0, owners.length === 1)
-    );
-  };
-  const voters = nodes.filter(hasVote);
+function voteWeakness({ boxes, nodes }: Survey): Cause[] {
+  const voters = nodes.filter(({ site }) => site?.hasVote);
   const count = Math.max(voters.length, ...nodes.map(({ site }) => site?.voterCount ?? 0));
   const needed = boxes.find(
     (box) => voters.filter((node) => node.box !== box).length < majorityOf(count),

@@ -13,8 +13,7 @@ import { countBackups } from "../backups.ts";
 import { defaultLines } from "../node-config.ts";
 import type { BoxOptions } from "../options.ts";
 import type { OwnSettings } from "../settings.ts";
-import { ignoredUplinkSettings } from "./box-settings.ts";
-import { linesOf, parseSiteConfig } from "./config.ts";
+import { linesOf } from "./config.ts";
 import type { RunningBox } from "./node-dangers.ts";
 import { reportedSettings, type SiteOverview } from "./overview.ts";
 import { answerShare } from "./requests.ts";
@@ -49,11 +48,7 @@ export class ShareDesk {
     });
     if (reply.refusal !== undefined) return reply;
     if (isEdit) for (const line of reply.lines) modules.log(`Configuration: ${line}`);
-    const ignored = ignoredUplinkSettings(
-      parseSiteConfig(keeper.shared.text).settings,
-      keeper.memberLines(),
-    );
-    return { ...reply, warnings: [...reply.warnings, ...this.gaps(isEdit), ...ignored] };
+    return { ...reply, warnings: [...reply.warnings, ...this.gaps(isEdit)] };
   }
 
   /**
@@ -112,9 +107,9 @@ export class ShareDesk {
           `${isEdit ? "gets the change when it returns" : "may have a newer configuration"}`
         );
       if (!isEdit) return [];
-      if (nodes.some(({ site }) => site?.configVersion !== version))
+      if (nodes.some(({ site }) => site.configVersion !== version))
         return `the nodes of ${name} do not have the change yet`;
-      const odd = new Set(nodes.flatMap(({ site }) => site?.oddSettings ?? []));
+      const odd = new Set(nodes.flatMap(({ site }) => site.oddSettings ?? []));
       return odd.size === 0
         ? []
         : `nodes of ${name} still have different values for ${[...odd].join(", ")}`;

@@ -17,6 +17,7 @@ import { isProblem } from "../../deployment/problem.ts";
 import { isRecoverable } from "../../deployment/recoverable.ts";
 import { causeText } from "../../health/cause.ts";
 import { type Health, sizeNoteOf } from "../../health/site.ts";
+import { withCauses } from "../../health/wire.ts";
 import type { BoxLine } from "../../keeper/effects.ts";
 import { countOf } from "../../keeper/ranges.ts";
 import { type AbsentNode, type NodeReport, reportOf } from "../../keeper/report.ts";
@@ -51,7 +52,7 @@ export async function boxStatus(
   const reply = await askBox(directory);
   if (!("state" in reply)) return statusWithoutBox(directory, reply, json);
   const { boxes, outlook, phase, pid, version, advice, dashboard, protection = [] } = reply.state;
-  const { health } = reply.state;
+  const health = reply.state.health && withCauses(reply.state.health);
   const isRunning = phase === "running";
   const summary = isRunning ? summaryOf(outlook, boxes, health) : `this box is ${phase}`;
   const release = boxes.find(({ isOwn }) => isOwn)?.release ?? version;

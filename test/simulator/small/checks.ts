@@ -1,5 +1,4 @@
 /** The promises of a site of one or two boxes. They are checked against the actual nodes, not the keeper's view. */
-import { atollVersion } from "../../../src/base/version.ts";
 import { historyOf, type Ledger } from "../operator/ledger.ts";
 import type { SimBox } from "../site/box.ts";
 import { switchOff } from "../site/faults.ts";
@@ -85,7 +84,6 @@ export function acceptLoss(first: SimBox): void {
     "box-unreplaced";
   world.until("only the lost box is missed", settlingMaxMs, isOnlyRisk);
   switchOff(first);
-  first.settings.release = atollVersion;
   first.start();
   world.until("the lost box is still missed", settlingMaxMs, isOnlyRisk);
   const boxCount = first.keeper.memberLines().length;

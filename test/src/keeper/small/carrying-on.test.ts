@@ -21,7 +21,7 @@ const carryOn = (from) =>
 test("the last box gets the only vote, whatever older records say", () => {
   const before = survey(last, { small: { boxId: "b", shards: 1, hasGrown: true } });
   const { site } = carryOn(before);
-  expect(site.small).toEqual({ boxId: "a", shards: 2 });
+  expect(site.small).toEqual({ boxId: "a", shards: 2, intended: { version: 1, boxCount: 3 } });
   expect(soleVoterOf(mergeSites(site, before.site)).id).toBe("a");
   expect(soleVoterOf(mergeSites(before.site, site)).id).toBe("a");
 });
