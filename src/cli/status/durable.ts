@@ -17,8 +17,6 @@ export function durableText(
   if (isDown) return "not confirming, because the site is down";
   const { currentIds, memberIds, waitUs, hasFreshReads } = leader;
   const wait = waitUs > 0 ? `, a write waits ${(waitUs / 1000).toFixed(1)} ms` : "";
-  const cause =
-    hasFreshReads === false ? "cluster-durable-stale-reads is on" : "upgrade the primary";
-  const reads = hasFreshReads ? "" : `; reads may be stale: ${cause}`;
+  const reads = hasFreshReads ? "" : "; reads may be stale: cluster-durable-stale-reads is on";
   return `confirming, ${currentIds.length} of ${memberIds.length} copies are current${wait}${reads}`;
 }

@@ -5,7 +5,6 @@ import { readDurableFacts } from "../../../../src/resp/durable-info.ts";
 test.each([
   ["cluster_durable_reads:fresh", ""],
   ["cluster_durable_reads:stale", "; reads may be stale: cluster-durable-stale-reads is on"],
-  ["", "; reads may be stale: upgrade the primary"],
 ])("the status says when the primary's reads are not fresh: %p", (line, note) => {
   const fields = ["state:confirming", "members:a b c", "current:a b"];
   const info = `${fields.map((field) => `cluster_durable_${field}\r\n`).join("")}${line}\r\n`;
