@@ -5,7 +5,7 @@
  * If that answer has `hasHeartbeats` set, the connecting side may also send heartbeats, which get no answer. A
  * heartbeat is a record of eight bytes: the sender's time in milliseconds, as a big-endian double.
  *
- * A box whose release is too old gets the record `REFUSAL` instead of an answer. Reports may be shortened (`deltas.ts`).
+ * Reports may be shortened (`deltas.ts`). A box whose release is too old gets the record `REFUSAL` as its answer.
  */
 
 import { equal } from "../../base/bytes/bytes.ts";
