@@ -35,7 +35,7 @@ import {
 import { idleKeeper } from "./findings/keeper.ts";
 import { refusals } from "./findings/refusals.ts";
 import { monitoring } from "./findings/sentinel/outlook.ts";
-import { lostNodes, siteVerdict } from "./findings/site.ts";
+import { lostNodes, siteVerdict, withoutNeedlessRecovery } from "./findings/site.ts";
 import { uncovered, unsettled } from "./findings/slots.ts";
 import { lostTargets } from "./findings/stranded.ts";
 import { disagreements, forbiddenTakeovers, partitions, singleShard } from "./findings/views.ts";
@@ -135,7 +135,8 @@ export function judge(fleet: Fleet, health = keepingOf(fleet)?.health): Judgemen
   const troubled = fleet.nodes
     .filter((node) => isDown(node) || isOutOfSync(node))
     .map(({ address }) => address);
-  return { verdict: health.level, findings: [...siteVerdict(health, troubled), ...findings] };
+  const ofSite = siteVerdict(withoutNeedlessRecovery(fleet, health), troubled);
+  return { verdict: health.level, findings: [...ofSite, ...findings] };
 }
 
 /** No finding may advise `atoll recover` while the report says that it cannot help. */

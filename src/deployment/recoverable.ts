@@ -2,13 +2,7 @@
  * Decides whether `atoll recover` is the right tool for an outage. The flag in JSON and the advice both follow from it.
  */
 import { advisesRecovery, type Health, isShutOut } from "../health/site.ts";
-import {
-  confirmingOf,
-  isDurable,
-  isolatedPrimary,
-  mayServeElsewhere,
-  servesOnOtherSide,
-} from "./findings/durable.ts";
+import { confirmingOf, isDurable, isolatedPrimary, mayServeElsewhere } from "./findings/durable.ts";
 import { type Finding, isDown, ownersOf } from "./findings/finding.ts";
 import { brokenMoves, strandedReplicas } from "./findings/stranded.ts";
 import type { Fleet } from "./fleet.ts";
@@ -21,8 +15,7 @@ export function isRecoverable(
 ): boolean {
   if (verdict !== "down") return false;
   const causes = findings.flatMap((finding) => finding.causes ?? []);
-  // A box that is cut off cannot know that the other boxes serve, so it names the recovery as one of its remedies.
-  if (advisesRecovery(causes)) return fleet === undefined || !servesOnOtherSide(fleet);
+  if (advisesRecovery(causes)) return true;
   if (isShutOut(causes)) return false;
   if (fleet?.kind !== "cluster") return false;
   if (strandedReplicas(fleet).length > 0 || brokenMoves(fleet).length > 0) return true;

@@ -7,7 +7,7 @@
 import { clausesOf } from "../health/cause.ts";
 import { isFree, release } from "./arrange.ts";
 import { areSeatsClaiming, isAbandoned } from "./chores.ts";
-import { lossCauses } from "./loss.ts";
+import { lossCauses, withSafeAdvice } from "./loss.ts";
 import { bySlots, countOf } from "./ranges.ts";
 import type { Survey } from "./survey.ts";
 import { type Decision, firstOf, idle, type Rule, type Task, task, wait } from "./verdict.ts";
@@ -45,7 +45,10 @@ const coverRules: readonly Rule<Survey>[] = [
   },
   // A missing box or node may hold the only copy of the slots. Only an operator may give that data up, so just report
   // the problem.
-  { name: "report the loss", apply: (survey) => wait(clausesOf(lossCauses(survey))) },
+  {
+    name: "report the loss",
+    apply: (survey) => wait(clausesOf(withSafeAdvice(survey, lossCauses(survey)))),
+  },
 ];
 
 export function coverSlots(survey: Survey): Decision | undefined {

@@ -1,4 +1,5 @@
 /** The rules for an operator's request to remove unreachable boxes, by `atoll leave --box` or `atoll recover`. */
+import { hasOtherRelease } from "../health/box-phrases.ts";
 import { hasEnoughApplicants, withRecovery } from "./admission.ts";
 import { stalledOwner } from "./durable.ts";
 import { changeMember, removalProblem } from "./membership.ts";
@@ -41,6 +42,9 @@ export function dismissal(
   // Require a majority, or new boxes that make one. Otherwise each side of a network partition could remove the other
   // side, and become a majority itself.
   const isRecovery = !survey.isMajority();
+  const refused = silent.find(({ silence }) => hasOtherRelease(silence));
+  if (isRecovery && refused !== undefined)
+    return refuse(`${refused.shown} is not lost, but ${refused.silence}`);
   if (isRecovery && !isAlone && survey.isSmall)
     return refuse("the only box that votes does not answer; start it, or run atoll recover");
   if (isRecovery && !isAlone && !hasEnoughApplicants(survey)) {

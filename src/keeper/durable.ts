@@ -139,8 +139,9 @@ export function isolationCauses({ owners, nodes, awaited }: Survey): Cause[] {
       nodes.some((node) => node.id === id) ||
       (isBoxSilent && !box.report.suspectedIds?.includes(id));
     if (durable === undefined || !lacksMajority(durable, mayRun)) return [];
-    // A box that answers restarts its nodes by itself.
-    return (isBoxSilent ? usualCause : cause)("durable-isolated", { subject });
+    if (isBoxSilent) return usualCause("durable-isolated", { subject });
+    // A box that answers restarts its nodes by itself, so the operator needs no remedy.
+    return cause("durable-isolated", { subject });
   });
 }
 

@@ -106,8 +106,8 @@ function outageOf(survey: Survey): Cause[] {
   const stalled = stalledOwner(survey);
   if (stalled !== undefined) return stallOf(survey, stalled);
   if (stopped !== undefined) return [usualCause("primary-not-ok", { subject: stopped.shown })];
-  const refusing = owners.find(({ site }) => site?.refusal !== undefined);
-  return refusing?.site?.refusal
+  const refusing = owners.find(({ site }) => site.refusal !== undefined);
+  return refusing?.site.refusal
     ? [refusalCause(survey, refusing, refusing.site.refusal)]
     : isolationCauses(survey);
 }
@@ -204,13 +204,13 @@ function shardWeakness(survey: Survey, owner: BoxNode, wanted: number): Cause | 
   if (ready.every(({ isBarred }) => isBarred)) {
     return usualCause("failover-barred", { subject, name: "cluster-replica-no-failover" });
   }
-  if ([owner, ...ready].some(({ site }) => (site?.replicasMin ?? 0) >= ready.length)) {
+  if ([owner, ...ready].some(({ site }) => (site.replicasMin ?? 0) >= ready.length)) {
     return usualCause("replicas-tight", { subject, name: "min-replicas-to-write" });
   }
-  const full = ready.find(({ site }) => site?.refusal === "memory");
+  const full = ready.find(({ site }) => site.refusal === "memory");
   if (full === undefined) return undefined;
   // A replica that follows the memory plan has the limit of its primary.
-  const isPlanned = full.site?.configuredBytes !== undefined && full.limitBytes >= owner.limitBytes;
+  const isPlanned = full.site.configuredBytes !== undefined && full.limitBytes >= owner.limitBytes;
   if (isPlanned) return cause("almost-full", { subject }, ...roomRemedies(survey, owner));
   return usualCause("replica-too-small", {
     subject: full.shown,
@@ -233,8 +233,8 @@ function busWeakness({ boxes, nodes, cuts }: Survey): Cause[] {
 }
 
 function voteWeakness({ boxes, nodes }: Survey): Cause[] {
-  const voters = nodes.filter(({ site }) => site?.hasVote);
-  const count = Math.max(voters.length, ...nodes.map(({ site }) => site?.voterCount ?? 0));
+  const voters = nodes.filter(({ site }) => site.hasVote);
+  const count = Math.max(voters.length, ...nodes.map(({ site }) => site.voterCount));
   const needed = boxes.find(
     (box) => voters.filter((node) => node.box !== box).length < majorityOf(count),
   );
@@ -247,7 +247,7 @@ function voteWeakness({ boxes, nodes }: Survey): Cause[] {
  */
 function oddSettings({ nodes, own }: Survey): Cause[] {
   const version = own.shared && versionName(own.shared.version);
-  const behind = nodes.find(({ site }) => (site?.configVersion ?? version) !== version);
+  const behind = nodes.find(({ site }) => (site.configVersion ?? version) !== version);
   if (behind !== undefined) return [usualCause("config-behind", { subject: behind.shown })];
   const hosts = nodes.filter(({ box, digests }) => !box.member.isWitness && digests !== undefined);
   const names = new Set(hosts.flatMap(({ digests }) => Object.keys(digests ?? {})));

@@ -9,17 +9,13 @@ import { countOf } from "./ranges.ts";
 import { soleVoterOf } from "./site.ts";
 import { repairOf, type Survey } from "./survey.ts";
 
-export function lossCauses(survey: Survey): Cause[] {
-  return withSafeAdvice(survey, reasonsForLoss(survey));
-}
-
 /** Leaves out the advice to recover while the nodes of a silent box still serve slots. */
 export function withSafeAdvice({ unattendedIds }: Survey, causes: Cause[]): Cause[] {
   return unattendedIds.length > 0 ? causes.map(withoutRecovery) : causes;
 }
 
 /** A remedy that gives up data is offered only once the problem is unlikely to resolve itself. */
-function reasonsForLoss(survey: Survey): Cause[] {
+export function lossCauses(survey: Survey): Cause[] {
   const { unserved, candidates, heir, lostOwnerIds } = survey;
   const slots =
     unserved.length > 3 ? `${countOf(unserved)} slots` : `the slots ${rangesText(unserved)}`;

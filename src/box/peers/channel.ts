@@ -89,6 +89,7 @@ export class Channel {
 
   private onSecretProven(): void {
     const { owner, settings, role } = this;
+    // Only release 0.1.0 lacks TLS, and no report may travel without it.
     if (!this.seal.usesTls) owner.onFault(silences.olderRelease);
     else {
       this.session = settings.tls.toPeer(role === "listening" ? "server" : "client")({

@@ -90,7 +90,8 @@ export function planOf(situation: Situation, choices: Choices = {}): Plan {
   if (health.level === "healthy" && missingNodes(fleet).length === 0) return { kind: "healthy" };
   // A box that carries on alone has recovered as far as it can, so there is nothing to wait for.
   const codes = health.causes.map(({ code }) => code);
-  if (String(codes) === "box-unreplaced" && missingNodes(fleet).length === 0)
+  const lacksOnlyBoxes = codes.length === 1 && codes[0] === "box-unreplaced";
+  if (lacksOnlyBoxes && missingNodes(fleet).length === 0)
     return instruct(health.causes.map(adviceText).join(" "));
   if (fleet.kind !== "cluster") return instruct(advice.forServers(situation));
   if (site === undefined && fleet.nodes.some(({ facts }) => facts?.keeper))

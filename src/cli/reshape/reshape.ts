@@ -1,8 +1,10 @@
 /** `atoll reshape`: changes the numbers of shards and replicas of a running site. */
 import { type CommandTable, count, flag } from "../../base/tools/option-rows.ts";
+import { isAtLeast } from "../../base/version.ts";
 import { askBox } from "../../box/control-socket.ts";
 import { REPLICAS_MAX } from "../../box/option-table.ts";
 import { boxesMin } from "../../keeper/limits.ts";
+import { INTENDED_SIZE_RELEASE, UPGRADE_FIRST } from "../../keeper/small/intended-size.ts";
 import { NODES_MAX } from "../../supervisor/directory.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { readLine } from "../client/input.ts";
@@ -81,6 +83,10 @@ export async function reshape(argv: readonly string[]): Promise<number> {
 }
 
 async function acceptSize(directory: string, boxCount: number, isTrial: boolean): Promise<number> {
+  // A box of the previous release would drop the request without a reason.
+  const first = await askBox(directory);
+  if ("state" in first && !isAtLeast(first.state.version, INTENDED_SIZE_RELEASE))
+    return reportError("reshape", UPGRADE_FIRST);
   const reply = await sendRequest("reshape", directory, { kind: "acceptSize", boxCount, isTrial });
   if (typeof reply === "number") return reply;
   const text = isTrial

@@ -10,13 +10,13 @@ import { leftNodes } from "../../box/nodes.ts";
 import { healthLines, isWell, summaryOf } from "../../box/output.ts";
 import { findDirective } from "../../config/directives.ts";
 import { collectFromAny } from "../../deployment/collect/entry.ts";
-import { siteVerdict } from "../../deployment/findings/site.ts";
+import { siteVerdict, withoutNeedlessRecovery } from "../../deployment/findings/site.ts";
 import type { Fleet } from "../../deployment/fleet.ts";
 import { type Judgement, judgeBoxAlone } from "../../deployment/judge.ts";
 import { isProblem } from "../../deployment/problem.ts";
 import { isRecoverable } from "../../deployment/recoverable.ts";
 import { causeText } from "../../health/cause.ts";
-import { type Health, sizeNoteOf } from "../../health/site.ts";
+import { advisesRecovery, type Health, sizeNoteOf } from "../../health/site.ts";
 import { withCauses } from "../../health/wire.ts";
 import type { BoxLine } from "../../keeper/effects.ts";
 import { countOf } from "../../keeper/ranges.ts";
@@ -51,8 +51,12 @@ export async function boxStatus(
 ): Promise<DirectoryStatus | number> {
   const reply = await askBox(directory);
   if (!("state" in reply)) return statusWithoutBox(directory, reply, json);
-  const { boxes, outlook, phase, pid, version, advice, dashboard, protection = [] } = reply.state;
-  const health = reply.state.health && withCauses(reply.state.health);
+  const { boxes, outlook, phase, pid, version, advice, dashboard, protection } = reply.state;
+  const told = withCauses(reply.state.health);
+  // Only the nodes can show whether `atoll recover` would help.
+  const needsNodes = told.level === "down" && (json || advisesRecovery(told.causes));
+  const fleet = needsNodes ? await askNodes(directory, boxes) : undefined;
+  const health = withoutNeedlessRecovery(fleet, told);
   const isRunning = phase === "running";
   const summary = isRunning ? summaryOf(outlook, boxes, health) : `this box is ${phase}`;
   const release = boxes.find(({ isOwn }) => isOwn)?.release ?? version;
@@ -63,10 +67,10 @@ export async function boxStatus(
   const lines = boxLines(boxes, `process ${pid}, Atoll ${release}`);
   const durable = durableText(
     boxes.flatMap(({ nodes }) => nodes.map((node) => node.durable)),
-    health?.level === "down",
+    health.level === "down",
   );
   const mode = durable === undefined ? [] : [`Durable writes   ${durable}`];
-  const isGood = strict ? health?.level === "healthy" : health?.level !== "down";
+  const isGood = strict ? health.level === "healthy" : health.level !== "down";
   const text = [
     ...lines,
     ...dashboard,
@@ -77,8 +81,6 @@ export async function boxStatus(
     summary,
     judged ? siteLine(judged) : boxLine(boxes),
   ];
-  // Only the nodes can show whether `atoll recover` would help.
-  const fleet = json && judged?.level === "down" ? await askNodes(directory, boxes) : undefined;
   const document = judged ? siteJson(boxes, judged, fleet) : boxJson(boxes, summary);
   return { lines: json ? [document] : text, isGood: isFormed && isWell(boxes) && isGood };
 }
@@ -224,7 +226,7 @@ function nodeText(
 }
 
 function oddNotes({ site }: NodeReport): string[] {
-  const groups = Map.groupBy(site?.oddSettings ?? [], (name) =>
+  const groups = Map.groupBy(site.oddSettings ?? [], (name) =>
     findDirective(name)?.directive.flags.immutable
       ? "needs atoll restart for"
       : "differs from the site in",

@@ -3,7 +3,7 @@
 import { bytesText } from "../../base/text/format.ts";
 import { judgeFailover } from "../../deployment/findings/single-shard.ts";
 import { keyCountOf } from "../../deployment/fleet.ts";
-import { isLinked, type Watch, watchOf } from "../../deployment/roster.ts";
+import { type Watch, watchOf } from "../../deployment/roster.ts";
 import { uplinkAmong, uplinkText } from "../../health/uplink.ts";
 import type { CallFailure, KnownErrorReply } from "../../remote/call-failure.ts";
 import { comparisonReport, comparisonText, readComparison } from "../../resp/comparison-info.ts";
@@ -17,7 +17,7 @@ import { type FoundCluster, passwordFor } from "../up/control.ts";
 import { placesOf } from "../up/layout.ts";
 import { SENTINEL_SETUP } from "../up/options.ts";
 import { type NodeReading, StatusProbe } from "../up/probe.ts";
-import { summarize } from "../up/summary.ts";
+import { isLagging, summarize } from "../up/summary.ts";
 import { durableText } from "./durable.ts";
 import { type DirectoryStatus, findingLines, type Report, verdictLine } from "./report.ts";
 
@@ -41,9 +41,9 @@ export async function localStatus(
   );
   for (const { place, reading, running, failure } of nodes) {
     const plain = place.plainPort === undefined ? "" : ` | plain port ${place.plainPort}`;
-    lines.push(
-      `${place.host}:${place.port}  ${describeNode(reading, running?.pid, failure)}${plain}`,
-    );
+    const isBehind = reading !== undefined && isLagging(reading, place.port, report);
+    const text = describeNode(reading, running?.pid, failure, isBehind);
+    lines.push(`${place.host}:${place.port}  ${text}${plain}`);
   }
   const failover = judgeFailover(nodes.flatMap(({ reading }) => reading?.cluster ?? []));
   if (failover?.isOff === false) lines.push(failover.text);
@@ -65,7 +65,7 @@ export async function localStatus(
   const { health, load, isOk } = summarize(
     found.layout,
     nodes.map(({ reading }) => reading),
-    report.verdict === "down",
+    report,
   );
   const problem = nodes.map(({ failure }) => passwordProblem(failure)).find(Boolean);
   lines.push(problem ? `state unknown: a node ${problem}` : `${health} | ${load}`);
@@ -89,12 +89,13 @@ export function describeNode(
   node: NodeReading | undefined,
   pid: number | undefined,
   failure?: CallFailure,
+  isBehind = false,
 ): string {
   if (node === undefined)
     return pid === undefined
       ? (passwordProblem(failure) ?? "down")
       : `process ${pid} ${suspension(pid) ?? describeFailure(failure)}`;
-  const lag = isLinked(node) ? "" : " (not in sync)";
+  const lag = isBehind ? " (not in sync)" : "";
   const process = pid === undefined ? "" : ` | process ${pid}`;
   const { role, memoryBytes } = node.facts;
   if (role === "sentinel")

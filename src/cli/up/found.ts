@@ -57,5 +57,5 @@ export async function found(argv: readonly string[]): Promise<number> {
 }
 
 function acceptsWrites({ outlook, boxes, health }: BoxState): boolean {
-  return outlook.state !== "forming" && isServed(boxes) && health?.level !== "down";
+  return outlook.state !== "forming" && isServed(boxes) && health.level !== "down";
 }

@@ -2,11 +2,16 @@
  * `atoll restart`: restarts a box as soon as the site can run without it, and waits until it is safe to restart the
  * next box.
  */
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { attempt } from "../../base/attempt.ts";
+import { encodingProblem } from "../../base/text/saved-text.ts";
 import type { CommandTable } from "../../base/tools/option-rows.ts";
 import { askBox, type BoxState, releaseProblem } from "../../box/control-socket.ts";
+import { readBoxFile } from "../../box/folder.ts";
 import { healthLines, isWell, outlookText, type Progress } from "../../box/output.ts";
+import { SITE_CONFIG } from "../../box/paths.ts";
+import { readSecrets } from "../../secret/secret-file.ts";
 import { suggest } from "../../supervisor/texts.ts";
 import { reportError } from "../shared/report-error.ts";
 import { directoryOption, readDirectoryCommand } from "./command.ts";
@@ -40,7 +45,8 @@ export async function restart(argv: readonly string[]): Promise<number> {
   const { directory } = command;
   const isInterrupted = watchInterrupt();
   const first = await askBox(directory);
-  const obstacle = "state" in first ? olderMemberProblem(first.state) : undefined;
+  const obstacle =
+    "state" in first ? (olderMemberProblem(first.state) ?? fileProblem(directory)) : undefined;
   if (obstacle !== undefined) return reportError("restart", obstacle);
   const before = await makeRequest("restart", directory, { kind: "restart" });
   if (typeof before === "number") return before;
@@ -97,6 +103,18 @@ function olderMemberProblem({ boxes }: BoxState): string | undefined {
   return boxes
     .map(({ name, release }) => release && releaseProblem(name, release))
     .find((problem) => problem);
+}
+
+/** The box checks its files by the rules of its own release, but this release must start with them. */
+function fileProblem(directory: string): string | undefined {
+  const path = join(directory, SITE_CONFIG);
+  const problem = encodingProblem(attempt(() => readFileSync(path, "latin1")) ?? "");
+  if (problem !== undefined) return `${path}: ${problem}`;
+  const file = readBoxFile(directory);
+  // Outside of the box's container, the secret file may have another path.
+  if (typeof file !== "object" || !existsSync(file.secretFile)) return undefined;
+  const read = readSecrets(file.secretFile);
+  return "problem" in read ? read.problem : undefined;
 }
 
 function isSettled({ outlook, boxes }: BoxState): boolean {

@@ -35,7 +35,7 @@ export class StatusWatch {
       await this.poll(this.probes.filter((_, index) => readings[index] !== undefined));
     }
     const { report } = this.last;
-    return { ...summarize(this.layout, readings, report.verdict === "down"), report };
+    return { ...summarize(this.layout, readings, report), report };
   }
 
   close(): void {

@@ -1,5 +1,6 @@
 /** The status line of `atoll up`, which `atoll status` also prints. */
 import { bytesText } from "../../base/text/format.ts";
+import { isOutOfSync } from "../../deployment/findings/conditions.ts";
 import { keyCountOf } from "../../deployment/fleet.ts";
 import {
   hasDamage,
@@ -7,6 +8,7 @@ import {
   judgeClusterRoster,
   judgeSentinelRoster,
 } from "../../deployment/roster.ts";
+import type { Report } from "../status/report.ts";
 import type { Layout } from "./layout.ts";
 import { SENTINEL_SETUP } from "./options.ts";
 import type { NodeReading } from "./probe.ts";
@@ -20,22 +22,28 @@ export interface Summary {
 
 type Readings = readonly (NodeReading | undefined)[];
 
-/**
- * `readings` are in the order of the ports. `isDown` says that the verdict is down, although the nodes may all be ok.
- */
-export function summarize(layout: Layout, readings: Readings, isDown = false): Summary {
+/** Returns true for a replica that is not in sync. Only the report knows whether a link that seems up is cut off. */
+export function isLagging(reading: NodeReading, port: number, report?: Report): boolean {
+  const node = report?.fleet?.nodes.find((each) => each.port === port);
+  return !isLinked(reading) || (node !== undefined && isOutOfSync(node));
+}
+
+/** `readings` are in the order of the ports. The report's verdict may be down, although the nodes are all ok. */
+export function summarize(layout: Layout, readings: Readings, report?: Report): Summary {
   const up = readings.filter((each) => each !== undefined);
   const {
     primary: primaries = [],
     replica: replicas = [],
     sentinel: sentinels = [],
   } = Object.groupBy(up, ({ facts }) => facts.role);
-  const unlinked = replicas.filter((each) => !isLinked(each)).length;
+  const unlinked = readings.filter(
+    (each, index) => each !== undefined && isLagging(each, layout.port + index, report),
+  ).length;
   const down = readings.length - up.length;
   const copies = `${replicas.length} replicas${unlinked > 0 ? ` (${unlinked} not in sync)` : ""}`;
   const loss = down > 0 ? `, ${down} down` : "";
   const shown = (state: string): string =>
-    isDown && down === 0 && state === "ok" ? "down" : state;
+    report?.verdict === "down" && down === 0 && state === "ok" ? "down" : state;
   const summary = (text: string, isOk: boolean): Summary => ({
     health: hasDamage(readings) ? `${text} | at risk: run atoll verify` : text,
     load: loadText(up, primaries),

@@ -3,6 +3,7 @@
  * and version.
  */
 
+import { nearlyFullShare } from "../../base/limits.ts";
 import { durationText } from "../../base/text/duration.ts";
 import { bytesText, listed, percentText } from "../../base/text/format.ts";
 import { remedy } from "../../health/remedy.ts";
@@ -19,7 +20,6 @@ import { about, type Finding, isDown, linkStateOf, namesOf, type RemedyFor } fro
 
 /** A node logs a warning at the same share. */
 export const memoryPartHigh = 0.9;
-const memoryPartFull = 0.99;
 const lagBytesHigh = 8 * 1024 * 1024;
 /** INFO does not tell the save points. The default ones save any change within an hour. */
 const unsavedSecondsMax = 3700;
@@ -40,7 +40,7 @@ export function isFull({ role, facts }: FleetNode): boolean {
   if (role !== "primary" || !facts?.ceilingBytes) return false;
   // Eviction makes room only while there are keys.
   if (facts.evicts && keyCountOf({ facts }) > 0) return false;
-  return (facts.memoryBytes - facts.uncountedBytes) / facts.ceilingBytes >= memoryPartFull;
+  return (facts.memoryBytes - facts.uncountedBytes) / facts.ceilingBytes >= nearlyFullShare;
 }
 
 export function roomRemedies({ kind }: Fleet, { facts }: FleetNode): RemedyFor<"memory-full">[] {

@@ -20,7 +20,7 @@ export function advanceReshaping(survey: Survey): Site | undefined {
   if (reshaping === undefined || reshaping.stage === "done" || !survey.isComplete) return undefined;
   const isStored = boxes.every(
     ({ report }) =>
-      compareReshapings(report.site?.reshaping, reshaping) === 0 && !report.shared?.isUnsaved,
+      compareReshapings(report.site?.reshaping, reshaping) === 0 && !report.shared.isUnsaved,
   );
   if (!isStored) return undefined;
   if (reshaping.stage === "proposed") return prepare(survey, reshaping);

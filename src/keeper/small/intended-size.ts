@@ -9,7 +9,8 @@ import type { Member, Site, Smallness } from "../site.ts";
 import { Survey } from "../survey.ts";
 
 /** The release that began to store `Smallness.intended`. */
-const RELEASE = "0.6.0";
+export const INTENDED_SIZE_RELEASE = "0.6.0";
+export const UPGRADE_FIRST = `all boxes must run release ${INTENDED_SIZE_RELEASE} or a later one; upgrade them first`;
 
 /** A witness protects nothing in a site of fewer than three boxes, and a fourth box is not needed for a failover. */
 function countOf(members: readonly Member[]): number {
@@ -53,7 +54,7 @@ export function withFormerSize(survey: Survey, next: Site): Site {
     ip,
     ownIp: "",
   }));
-  if (!allMembersRun(new Survey(next, survey.own, answers), RELEASE)) return next;
+  if (!allMembersRun(new Survey(next, survey.own, answers), INTENDED_SIZE_RELEASE)) return next;
   const earlier = survey.isSmall ? intendedBoxCount(survey.site) : boxesMin;
   return { ...next, small: withIntended(small, Math.max(earlier, presentBoxCount(survey))) };
 }
@@ -76,7 +77,6 @@ export function acceptSize(survey: Survey, site: Site, boxCount: number): SizeAn
         "add a box with atoll up --join, or remove one with atoll leave",
     );
   }
-  if (!allMembersRun(survey, RELEASE))
-    return refuse(`all boxes must run release ${RELEASE} or a later one; upgrade them first`);
+  if (!allMembersRun(survey, INTENDED_SIZE_RELEASE)) return refuse(UPGRADE_FIRST);
   return { kind: "granted", site: { ...site, small: withIntended(site.small, boxCount) } };
 }

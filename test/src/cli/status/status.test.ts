@@ -2,6 +2,10 @@
 import { expect, test } from "bun:test";
 import { mkdirSync } from "node:fs";
 import { reportJson, reportLines, reportOf } from "../../../../src/cli/status/report.ts";
+import { judge } from "../../../../src/deployment/judge.ts";
+import { isRecoverable } from "../../../../src/deployment/recoverable.ts";
+import { usualCause } from "../../../../src/health/cause.ts";
+import { healthFrom } from "../../../../src/health/site.ts";
 import { collectDeployment } from "../../../../src/remote/deployment.ts";
 import {
   changed,
@@ -78,6 +82,20 @@ test.each([
     code: 1,
     errors: expect.stringContaining(text),
   });
+});
+
+test("a box that is cut off advises no recovery while the tool sees the other boxes serve", () => {
+  const health = healthFrom("down", [usualCause("box-minority", {})]);
+  const adviceWith = (state) => {
+    const fleet = sampleFleet();
+    const nodes = fleet.nodes.map((node) => ({ ...node, view: { ...node.view, state } }));
+    const cutOff = { ...fleet, nodes, cluster: { ...fleet.cluster, isDown: true } };
+    const { verdict, findings } = judge(cutOff, health);
+    const isAdvised = JSON.stringify(findings[0]).includes("recover");
+    return [verdict, isAdvised, isRecoverable(cutOff, verdict, findings)];
+  };
+  expect(adviceWith("fail")).toEqual(["down", true, true]);
+  expect(adviceWith("ok")).toEqual(["down", false, false]);
 });
 
 test("only an outage that atoll recover can end points to it", () => {

@@ -28,3 +28,11 @@ test.each([
   expect(health).toStartWith(`mymaster ${text}`);
   expect(isOk).toBe(Object.keys(changes).length === 0);
 });
+
+test("a replica whose link seems up is not in sync if the report has found it cut off", () => {
+  const report = {
+    verdict: "at-risk",
+    fleet: { nodes: [{ port: 2, isCutOff: true, facts: null }] },
+  };
+  expect(summarize(layout, healthy, report).health).toContain("2 replicas (1 not in sync)");
+});
