@@ -7,14 +7,7 @@ import { availableParallelism } from "node:os";
 import { relative } from "node:path";
 import { isFull, isSoak } from "../test/support/run/effort.ts";
 import { measureSlowness } from "../test/support/run/machine-speed.ts";
-import {
-  BUDGET_SECONDS,
-  costliestLines,
-  grownLines,
-  machineFactor,
-  normalized,
-  totalLines,
-} from "./runner/budget.ts";
+import { BUDGET_MINUTES, costliestLines, totalLines } from "./runner/budget.ts";
 import { runBatch } from "./runner/bun-test.ts";
 import { canCreateCgroups } from "./runner/cgroup.ts";
 import { buildForTests, checkSources } from "./runner/checks.ts";
@@ -81,23 +74,21 @@ async function runAll(options: TestOptions, results: Results): Promise<void> {
 function reportCosts(options: TestOptions, costs: Costs, results: Results): void {
   const { measurements } = results;
   const isPart = options.patterns.length > 0 || options.checks || options.changed || options.shard;
-  const budget = isPart || isSoak ? undefined : BUDGET_SECONDS[isFull ? "full" : "quick"];
-  // The tables know neither the sizes of the soak, nor those of slow files in a quick run.
-  const comparable = measurements.filter(({ path }) => !isSoak && (isFull || !isSlow(path)));
-  // A slower server would make all tests with servers cost more, and must not pass for a slower machine.
-  const yardsticks = comparable.filter(({ path }) => poolOf(path) === "computation");
-  const factor = machineFactor(yardsticks, costs);
-  const current = normalized(comparable, factor);
+  const budget = isPart || isSoak ? undefined : BUDGET_MINUTES[isFull ? "full" : "quick"];
   costliestLines(measurements).forEach(say);
-  grownLines(current, costs).forEach(say);
-  totalLines(measurements, factor, budget).forEach(say);
-  if (options.record) record(current, costs, results);
+  totalLines(measurements, process.uptime() / 60, budget).forEach(say);
+  if (options.record) record(costs, results);
 }
 
-/** Leaves out files with a failed or skipped test, because these have not done their usual work. */
-function record(current: Costs, costs: Costs, { measurements, failures, skipped }: Results): void {
+/**
+ * Leaves out files with a failed or skipped test, because these have not done their usual work. The quick table has no
+ * slow files.
+ */
+function record(costs: Costs, { measurements, failures, skipped }: Results): void {
   const notPassed = [...failures, ...skipped].join("\n");
-  const passed = [...current].filter(([path]) => !notPassed.includes(`${path}: `));
+  const passed = measurements
+    .filter(({ path }) => (isFull || !isSlow(path)) && !notPassed.includes(`${path}: `))
+    .map((measurement) => [measurement.path, measurement] as const);
   writeCosts(costsPath(isFull), new Map([...costs, ...passed]));
   say(
     `recorded ${passed.length} of ${measurements.length} files in ${relative(root, costsPath(isFull))}`,

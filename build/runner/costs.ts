@@ -1,7 +1,4 @@
-/**
- * Reads and writes the tables of what each test file costs. The runner schedules by them, and compares each run with
- * them.
- */
+/** Reads and writes the tables of what each test file costs. The runner schedules by them. */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "../tools.ts";

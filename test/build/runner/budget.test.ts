@@ -1,15 +1,8 @@
 import { expect, test } from "bun:test";
-import {
-  costliestLines,
-  grownLines,
-  machineFactor,
-  normalized,
-  totalLines,
-} from "../../../build/runner/budget.ts";
+import { costliestLines, totalLines } from "../../../build/runner/budget.ts";
 
 const measured = (path, processor) => ({ path, processor, elapsed: 1, hasDaemons: true });
 const run = (factor) => Array.from({ length: 30 }, (_, at) => measured(`file${at}`, at * factor));
-const recorded = normalized(run(1), 1);
 
 test("the 20 costliest files are named, the costliest first", () => {
   const lines = costliestLines(run(5));
@@ -20,24 +13,13 @@ test("the 20 costliest files are named, the costliest first", () => {
   ]);
 });
 
-test("on a slower machine, only the files that have really grown are named", () => {
-  const slower = [...run(2), measured("new", 10), measured("new and cheap", 1)];
-  slower[10] = measured("file10", 40);
-  slower[1] = measured("file1", 4);
-  expect(grownLines(normalized(slower, machineFactor(slower, recorded)), recorded)).toEqual([
-    "grown: file10 costs 20.0 s; recorded: 10.0 s",
-    "grown: new costs 5.0 s; recorded: none",
+test("the elapsed time is compared with the budget, whatever the processor time is", () => {
+  expect(totalLines(run(100), 30.9, 31).at(-1)).toEndWith("30.9 min, within the budget of 31 min");
+  expect(totalLines(run(1), 31.1, 31).at(-1)).toEndWith("31.1 min, OVER the budget of 31 min");
+  expect(totalLines(run(2), 2)).toEqual([
+    "processor time of the tests: 870 s",
+    "elapsed time of the run: 2.0 min",
   ]);
-});
-
-test("the growth of a file that runs alone is not taken for a slower machine", () => {
-  expect(machineFactor([measured("file10", 40)], recorded)).toBe(1);
-});
-
-test("the total is compared with the budget at the recorded speed", () => {
-  expect(totalLines(run(2), 2, 440).at(-1)).toEndWith("435 s, within the budget of 440 s");
-  expect(totalLines(run(2), 2, 430).at(-1)).toEndWith("435 s, OVER the budget of 430 s");
-  expect(totalLines(run(2), 2)).toEqual(["processor time of the tests: 870 s"]);
 });
 
 test("an incomplete total says so", () => {
