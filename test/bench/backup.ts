@@ -1,9 +1,12 @@
 /** What an encrypted backup to MinIO costs a server under load: memory, and the latency of its clients. */
+
 import { readFileSync, writeFileSync } from "node:fs";
 import { attempt } from "../../src/base/attempt.ts";
 import { newSecretText } from "../../src/secret/secret.ts";
 import { encodeCommand } from "../support/clients/resp-client.ts";
 import { BackupRig, noise } from "../support/tools/backups.ts";
+import { besideRelease } from "./beside-release.ts";
+import { FLOORS, type Note } from "./comparison.ts";
 import { fill, runLoad } from "./load.ts";
 import { type Programs, progress, say } from "./pair.ts";
 import { median, table, times, verdict } from "./report.ts";
@@ -19,7 +22,7 @@ function ownMegabytes(pid: number): number {
 }
 
 export async function measureBackup(
-  { rounds }: { readonly rounds: number },
+  { rounds, scale }: { readonly rounds: number; readonly scale: number },
   programs: Programs,
 ): Promise<void> {
   const rows = [
@@ -37,9 +40,11 @@ export async function measureBackup(
       "its MB",
     ],
   ];
-  for (const megabytes of [100, 1000]) {
+  for (const megabytes of scale < 1 ? [100] : [100, 1000]) {
     progress(`backup: ${megabytes} MB`);
-    rows.push(await rowOf(megabytes, rounds, programs));
+    rows.push(
+      ...(await besideRelease(programs, 1, (each, note) => rowOf(megabytes, rounds, each, note))),
+    );
   }
   progress("");
   say(
@@ -47,7 +52,12 @@ export async function measureBackup(
   );
 }
 
-async function rowOf(megabytes: number, rounds: number, programs: Programs): Promise<string[]> {
+async function rowOf(
+  megabytes: number,
+  rounds: number,
+  programs: Programs,
+  note: Note,
+): Promise<string[]> {
   await using rig = new BackupRig();
   const minio = await rig.minio();
   // It stands for another machine, so it gets only idle processors.
@@ -110,6 +120,11 @@ async function rowOf(megabytes: number, rounds: number, programs: Programs): Pro
   const [ofServer, all] = ["server", "all"].map((name) =>
     Math.max(...runs.map((each) => each[name])),
   );
+  for (const each of runs) {
+    note(`backup of ${megabytes} MB: ms`, 1000 * each.seconds, FLOORS.waitMs);
+    note(`backup of ${megabytes} MB: the tool's MB`, each.tool, FLOORS.megabytes);
+  }
+  note(`restore of ${megabytes} MB: ms`, 1000 * restored.seconds, FLOORS.waitMs);
   const ratios = [found.Reading, found.Uploading].map((some) => median(some) / median(found.none));
   return [
     ...[megabytes, median(runs.map(({ seconds }) => seconds)), ofServer, all].map((each) =>

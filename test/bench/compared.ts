@@ -1,8 +1,7 @@
-/**
- * Benchmark helpers that alternate two measurements and report their ratio, and that measure what a new data type costs
- * workloads that do not use it.
- */
-import { elapse } from "../support/run/time.ts";
+/** Helpers for the benchmarks of data types, which alternate two measurements. */
+
+import { RespClient } from "../support/clients/resp-client.ts";
+import { FLOORS, Sheet } from "./comparison.ts";
 import { runLoad } from "./load.ts";
 import { type Programs, progress } from "./pair.ts";
 import { median, times } from "./report.ts";
@@ -26,32 +25,47 @@ export function throughput(programs: Programs, server, line: string, requests = 
       .perSecond;
 }
 
-/** Returns no rows without `--release`. */
-export async function comparedWithRelease(rounds: number, programs: Programs) {
-  if (programs.release === undefined) return [];
-  const commands = [programs.atoll, programs.release];
-  const start = (command) => BenchServer.start({ name: "atoll", command, mode: "standalone" });
-  const starting = (command) => async () => {
-    const server = await start(command);
-    await server.stop();
-    return server.startMs;
-  };
-  const rows = [await compared("time: start by release", rounds * 8, ...commands.map(starting))];
-  const servers = [];
-  try {
-    for (const command of commands) servers.push(await start(command));
-    await elapse(10_000);
-    rows.push([
-      "own MB when idle: this, release",
-      ...servers.map(({ ownBytes }) => (ownBytes / 1e6).toFixed(2)),
-      "",
-    ]);
-    for (const line of ["SET __rand_int__ v", "GET __rand_int__", "HSET h __rand_int__ v"]) {
-      const sides = servers.map((server) => throughput(programs, server, line));
-      rows.push(await compared(`throughput: ${line.split(" ")[0]} by release`, rounds, ...sides));
+/** Until the runtime has compiled the code. */
+const WARM_ROUNDS = 2;
+
+/** With `--release`, compares the memory of the data that `fill` writes, and the throughput of these commands on it. */
+export async function judgeDataType(
+  type: {
+    name: string;
+    fill(client: RespClient): Promise<unknown>;
+    requests: Record<string, number>;
+  },
+  rounds: number,
+  programs: Programs,
+): Promise<void> {
+  if (programs.release === undefined) return;
+  const measure = async () => {
+    await using stack = new AsyncDisposableStack();
+    const sheet = new Sheet();
+    const sides = [];
+    for (const [side, command] of [
+      ["ours", programs.atoll],
+      ["theirs", programs.release],
+    ] as const) {
+      const server = await BenchServer.start({ name: "atoll", command, mode: "standalone" });
+      stack.defer(() => server.stop());
+      const note = sheet.noteOf(side);
+      const before = await server.usedMemoryBytes();
+      const client = await RespClient.connect({ port: server.port });
+      await type.fill(client).finally(() => client.close());
+      note(`${type.name}: bytes`, (await server.usedMemoryBytes()) - before, FLOORS.storedBytes);
+      sides.push({ server, note });
     }
-  } finally {
-    await Promise.all(servers.map((server) => server.stop()));
-  }
-  return rows;
+    for (const [line, requests] of Object.entries(type.requests)) {
+      progress(line);
+      for (let round = -WARM_ROUNDS; round < 2 * rounds; round++) {
+        for (const { server, note } of round % 2 === 0 ? sides : sides.toReversed()) {
+          const perSecond = await throughput(programs, server, line, requests)();
+          if (round >= 0) note(`${line.split(" ")[0]}: a second`, perSecond, FLOORS.throughput);
+        }
+      }
+    }
+    return sheet.rows;
+  };
+  await programs.comparison.judge(await measure(), measure);
 }

@@ -3,7 +3,7 @@
 import type { RespClient } from "../support/clients/resp-client.ts";
 import { PlainCluster } from "../support/plain/plain.ts";
 import { watchPeak } from "../support/servers/peak-memory.ts";
-import { type Programs, progress, say } from "./pair.ts";
+import { progress, say } from "./pair.ts";
 import { table } from "./report.ts";
 import { cpuMsOf } from "./server.ts";
 
@@ -36,8 +36,7 @@ const WORK: Record<string, (count: number, client: RespClient) => Promise<string
   "SSUBSCRIBE with two shards": async (count) => numbered(count, (at) => ["SSUBSCRIBE", `c${at}`]),
 };
 
-export async function measureGrowth({ only }: { only: RegExp }, programs: Programs): Promise<void> {
-  process.env["ATOLL_BINARY"] ??= programs.atoll[0];
+export async function measureGrowth({ only }: { only: RegExp }): Promise<void> {
   const counts = [5000, 50_000, 500_000];
   const rows = [["", ...counts.flatMap((count) => [`${count}: µs each`, "MiB"])]];
   for (const [name, prepare] of Object.entries(WORK).filter(([each]) => only.test(each))) {

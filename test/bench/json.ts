@@ -1,7 +1,7 @@
-/** JSON documents: their memory, the cost of reading and changing a field, and what other commands pay for the type. */
+/** JSON documents: their memory, and the cost of reading and changing a field. */
 import { Prng } from "../../src/base/prng.ts";
 import { RespClient } from "../support/clients/resp-client.ts";
-import { compared, comparedWithRelease, throughput } from "./compared.ts";
+import { compared, judgeDataType, throughput } from "./compared.ts";
 import { type Programs, progress, type Size, say, startPair, stopPair } from "./pair.ts";
 import { table, times } from "./report.ts";
 import type { BenchServer } from "./server.ts";
@@ -140,7 +140,6 @@ export async function measureJson({ rounds }: Size, programs: Programs): Promise
       ),
       await compared("time: append to 1 MB by 100 KB", rounds, appending(1e6), appending(1e5)),
     );
-    rows.push(...(await comparedWithRelease(rounds, programs)));
   } finally {
     atoll.close();
     redis.close();
@@ -148,4 +147,12 @@ export async function measureJson({ rounds }: Size, programs: Programs): Promise
   }
   progress("");
   say(`\n${table(rows)}`);
+  const text = JSON.stringify({ state: 1, devices: listOf(shapes.devices, 4000) });
+  const fill = (client) =>
+    client.pipeline(Array.from({ length: 1000 }, (_, at) => ["JSON.SET", `doc${at}`, "$", text]));
+  const requests = {
+    "JSON.GET doc0 $.state": 200_000,
+    "JSON.SET doc0 $.state 1__rand_int__": 200_000,
+  };
+  await judgeDataType({ name: "1000 documents", fill, requests }, rounds, programs);
 }

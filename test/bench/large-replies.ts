@@ -6,7 +6,7 @@ import { PlainCluster } from "../support/plain/plain.ts";
 import { freePorts } from "../support/run/ports.ts";
 import { type LargeReply, largeKey, largeReplies } from "../support/samples/large-replies.ts";
 import { watchPeak } from "../support/servers/peak-memory.ts";
-import { type Programs, progress, say } from "./pair.ts";
+import { progress, say } from "./pair.ts";
 import { table } from "./report.ts";
 
 interface Entrance {
@@ -104,11 +104,7 @@ async function measureRow(way: (typeof WAYS)[number], reply: LargeReply): Promis
   }
 }
 
-export async function measureLargeReplies(
-  { only }: { only: RegExp },
-  programs: Programs,
-): Promise<void> {
-  process.env["ATOLL_BINARY"] ??= programs.atoll[0];
+export async function measureLargeReplies({ only }: { only: RegExp }): Promise<void> {
   for (const way of WAYS) {
     const rows = [
       ["", ...["1 MB", "10 MB", "beyond"].flatMap((size) => [`${size}: MiB`, "ms", ""])],

@@ -4,6 +4,7 @@
  */
 
 import { statSync } from "node:fs";
+import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { executablePath } from "../../build/executable.ts";
 import { elapse } from "../support/run/time.ts";
@@ -11,7 +12,9 @@ import { laterProgram, laterServers, missingLater } from "../support/servers/lat
 import { requireTool } from "../support/servers/oracle.ts";
 import { type AggregateRow, aggregateRows } from "./aggregates.ts";
 import { measureBackup } from "./backup.ts";
+import { besideRelease } from "./beside-release.ts";
 import { measureClosedBus } from "./closed-bus.ts";
+import { Comparison, FLOORS } from "./comparison.ts";
 import { measureDurable } from "./durable/durable.ts";
 import { measureFailover } from "./failover.ts";
 import { measureForwarding } from "./forwarding.ts";
@@ -84,8 +87,11 @@ const HELP = `usage: npm run bench -- [options]
   --gap SECONDS      the longest time between the starts of two boxes, for site (default 60)
   --megabytes N      the data for "fourth", "restarts", "consumers" and "checks" of site (default 1024)
   --box-memory LIST  the megabytes of each of three equal boxes, for capacity (default 512,1024,2048)
-  --minutes N        the length of site-memory (default 120)
-  --release PATH     the executable of the last release, for light, changing-load, cost, forwarding, durable, json, series and site-memory
+  --minutes N        the length of site-memory (default 120, at least 3)
+  --release PATH     the executable of the last release. The run then fails if a row is worse than in that release,
+                     beyond the noise. A missed goal is only reported
+
+ATOLL_BINARY names the executable to measure (default build/out/atoll).
 `;
 
 interface Plan {
@@ -219,26 +225,33 @@ async function measureMemory(mode: Mode, plan: Plan, programs: Programs): Promis
 
 async function measureStart(mode: Mode, plan: Plan, programs: Programs): Promise<void> {
   progress(`${mode}: start-up`);
-  const starts: Record<Side, number[]> = { redis: [], atoll: [] };
-  const idles: Record<Side, number[]> = { redis: [], atoll: [] };
-  const owns: Record<Side, number[]> = { redis: [], atoll: [] };
-  const shares: Record<Side, number[]> = { redis: [], atoll: [] };
-  for (let round = 0; round < plan.rounds; round += 1) {
-    for (const side of SIDES) {
-      const server = await BenchServer.start({ name: side, command: programs[side], mode });
-      await elapse(IDLE_SETTLE_MS);
-      starts[side].push(server.startMs);
-      idles[side].push(server.residentBytes);
-      const cpuBefore = server.cpuMs;
-      await elapse(IDLE_MS);
-      shares[side].push(((server.cpuMs - cpuBefore) / IDLE_MS) * 100);
-      owns[side].push(server.ownBytes);
-      await server.stop();
-    }
-  }
+  const atRest = async (name: Side, command: readonly string[]) => {
+    const server = await BenchServer.start({ name, command, mode });
+    await elapse(IDLE_SETTLE_MS);
+    const { startMs, residentBytes, cpuMs } = server;
+    await elapse(IDLE_MS);
+    const percent = ((server.cpuMs - cpuMs) / IDLE_MS) * 100;
+    const { ownBytes } = server;
+    await server.stop();
+    return { startMs, residentBytes, percent, ownBytes };
+  };
+  const rounds = await besideRelease(programs, plan.rounds, async (each, note) => {
+    const redis = each === programs ? await atRest("redis", programs.redis) : undefined;
+    const atoll = await atRest("atoll", each.atoll);
+    note(`${mode}: start to first reply, ms`, atoll.startMs, FLOORS.workMs);
+    note(`${mode}: idle, own MB`, atoll.ownBytes / 2 ** 20, FLOORS.megabytes);
+    note(`${mode}: idle, % of a core`, atoll.percent, FLOORS.percentOfCore);
+    return { redis, atoll };
+  });
   progress("");
-  const startMs = { redis: median(starts.redis), atoll: median(starts.atoll) };
-  const idle = { redis: median(idles.redis), atoll: median(idles.atoll) };
+  const mediansOf = (figure: string): Record<Side, number> => ({
+    redis: median(rounds.map(({ redis }) => redis[figure])),
+    atoll: median(rounds.map(({ atoll }) => atoll[figure])),
+  });
+  const startMs = mediansOf("startMs");
+  const idle = mediansOf("residentBytes");
+  const own = mediansOf("ownBytes");
+  const share = mediansOf("percent");
   const size = {
     redis: statSync(programs.redis[0] ?? "").size,
     atoll: statSync(programs.atoll[0] ?? "").size,
@@ -259,8 +272,8 @@ async function measureStart(mode: Mode, plan: Plan, programs: Programs): Promise
         megabytes(idle.atoll),
         verdict(idle.atoll <= IDLE_BYTES_MAX, `<= ${megabytes(IDLE_BYTES_MAX)}`),
       ],
-      ["idle, own memory, MB", megabytes(median(owns.redis)), megabytes(median(owns.atoll)), ""],
-      ["idle, % of a core", median(shares.redis).toFixed(2), median(shares.atoll).toFixed(2), ""],
+      ["idle, own memory, MB", megabytes(own.redis), megabytes(own.atoll), ""],
+      ["idle, % of a core", share.redis.toFixed(2), share.atoll.toFixed(2), ""],
       ["executable, MB", megabytes(size.redis), megabytes(size.atoll), "one file"],
     ]),
   );
@@ -368,14 +381,18 @@ async function main(argv: readonly string[]): Promise<number> {
     }
     const missing = missingLater(laterServers);
     if (missing !== undefined) throw new Error(missing);
+    const executable = resolve(process.env["ATOLL_BINARY"] ?? executablePath());
+    process.env["ATOLL_BINARY"] = executable;
     const programs: Programs = {
       redis: [laterProgram("redis8")],
-      release: plan.release === undefined ? undefined : [plan.release, "server"],
-      atoll: [executablePath(), "server"],
+      release: plan.release === undefined ? undefined : [resolve(plan.release), "server"],
+      comparison: new Comparison(progress),
+      atoll: [executable, "server"],
       benchmark: requireTool("redis-benchmark"),
     };
     for (const measure of plan.named) await measure(plan, programs);
-    return 0;
+    say(programs.comparison.report());
+    return programs.comparison.hasFailed ? 1 : 0;
   } catch (error) {
     progress("");
     process.stderr.write(`bench: ${error instanceof Error ? error.message : String(error)}\n`);

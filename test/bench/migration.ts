@@ -8,7 +8,9 @@ import { type NodeKind, TestCluster } from "../support/cluster/cluster.ts";
 import { outputOf } from "../support/run/programs.ts";
 import { requireTool } from "../support/servers/oracle.ts";
 import { until } from "../support/servers/server.ts";
-import { progress, type Size, say } from "./pair.ts";
+import { besideRelease } from "./beside-release.ts";
+import { FLOORS } from "./comparison.ts";
+import { type Programs, progress, type Size, say } from "./pair.ts";
 import { median, table, times, verdict } from "./report.ts";
 
 const SLOTS = 1000;
@@ -73,21 +75,21 @@ async function measure(kind: NodeKind, move: Move, keys: number): Promise<number
   }
 }
 
-export async function measureMigration({ rounds, keys }: Size): Promise<void> {
+export async function measureMigration({ rounds, keys }: Size, programs: Programs): Promise<void> {
   progress("migration of slots");
-  const found: Record<"redis" | "atoll" | "atomic", number[]> = {
-    redis: [],
-    atoll: [],
-    atomic: [],
-  };
-  for (let round = 0; round < rounds; round++) {
-    found.redis.push(await measure("redis", keyByKey, keys));
-    found.atoll.push(await measure("atoll", keyByKey, keys));
-    found.atomic.push(await measure("atoll", atomically, keys));
-  }
-  const redis = median(found.redis);
-  const atoll = median(found.atoll);
-  const atomic = median(found.atomic);
+  const found = await besideRelease(programs, rounds, async (each, note) => {
+    const round = {
+      redis: each === programs ? await measure("redis", keyByKey, keys) : undefined,
+      atoll: await measure("atoll", keyByKey, keys),
+      atomic: await measure("atoll", atomically, keys),
+    };
+    note("moving slots key by key, ms", round.atoll, FLOORS.waitMs);
+    note("moving slots atomically, ms", round.atomic, FLOORS.waitMs);
+    return round;
+  });
+  const redis = median(found.map((round) => round.redis));
+  const atoll = median(found.map((round) => round.atoll));
+  const atomic = median(found.map((round) => round.atomic));
   const bar = verdict(atoll / atomic >= GAIN_MIN, `<= ${(atoll / GAIN_MIN).toFixed(0)}`);
   progress("");
   say(`\nMoving ${keys} keys of ${VALUE_BYTES} bytes in ${SLOTS} slots\n\n`);

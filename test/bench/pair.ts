@@ -1,4 +1,5 @@
 /** Both servers side by side: starting them, and showing what is being measured. */
+import type { Comparison } from "./comparison.ts";
 import { BenchServer, type Mode } from "./server.ts";
 
 export interface Programs {
@@ -6,6 +7,8 @@ export interface Programs {
   readonly redis: readonly string[];
   /** An earlier Atoll, if one is given. */
   readonly release: readonly string[] | undefined;
+  /** Judges the figures of this build by those of the release. */
+  readonly comparison: Comparison;
   readonly atoll: readonly string[];
   readonly benchmark: string;
 }

@@ -5,7 +5,7 @@ import { unreadRequests } from "../support/clients/unread-http.ts";
 import { freePorts } from "../support/run/ports.ts";
 import { machineOf, watchPeak } from "../support/servers/peak-memory.ts";
 import { startServer } from "../support/servers/server.ts";
-import { type Programs, progress, say } from "./pair.ts";
+import { progress, say } from "./pair.ts";
 import { table } from "./report.ts";
 
 interface Input {
@@ -99,11 +99,7 @@ async function measure(input: Input, size: number, env: Record<string, string>):
   }
 }
 
-export async function measureRestMemory(
-  { only }: { only: RegExp },
-  programs: Programs,
-): Promise<void> {
-  process.env["ATOLL_BINARY"] ??= programs.atoll[0];
+export async function measureRestMemory({ only }: { only: RegExp }): Promise<void> {
   const columns = ["usual", "ten times", "largest", "with 256 MB"];
   const rows = [["", ...columns.flatMap((name) => [name, "MiB", "ms", ""])]];
   for (const input of INPUTS.filter(({ name }) => only.test(name))) {

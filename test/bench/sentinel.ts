@@ -1,4 +1,5 @@
 /** Sentinels of Atoll beside those of Redis, with default periods: the time of a failover, processor time and memory. */
+
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,7 +7,9 @@ import { Prng } from "../../src/base/prng.ts";
 import { elapse, randomMoment } from "../support/run/time.ts";
 import { SETTLE_MS, TestGroup } from "../support/sentinel/processes.ts";
 import { until } from "../support/servers/server.ts";
-import { type Programs, progress, SIDES, type Side, say } from "./pair.ts";
+import { besideRelease } from "./beside-release.ts";
+import { FLOORS } from "./comparison.ts";
+import { type Programs, progress, type Side, say } from "./pair.ts";
 import { median, table, times, verdict } from "./report.ts";
 import { BenchServer } from "./server.ts";
 
@@ -98,9 +101,14 @@ async function costs(programs: Programs, count: number, watchMs: number): Promis
   try {
     const options = { name: "primary", command: programs.redis, mode: "standalone" } as const;
     while (primaries.length < count) primaries.push(await BenchServer.start(options));
-    const found: Cost[] = [];
-    for (const side of SIDES) found.push(await costOf(side, programs, primaries, watchMs));
-    return found;
+    const redis = await costOf("redis", programs, primaries, watchMs);
+    const [atoll] = await besideRelease(programs, 1, async (each, note) => {
+      const cost = await costOf("atoll", each, primaries, watchMs);
+      note(`a sentinel of ${count}: % of a core`, cost.corePercent, FLOORS.percentOfCore);
+      note(`a sentinel of ${count}: own MB`, cost.ownMegabytes, FLOORS.megabytes);
+      return cost;
+    });
+    return [redis, atoll];
   } finally {
     await Promise.all(primaries.map((primary) => primary.stop()));
   }
@@ -129,7 +137,14 @@ export async function measureSentinel(
 ): Promise<void> {
   progress("sentinel: failovers");
   // Both groups mostly wait.
-  const failovers = await Promise.all(SIDES.map((side) => failoverTimes(side, plan.rounds)));
+  const failovers = await Promise.all([
+    failoverTimes("redis", plan.rounds),
+    besideRelease(programs, 1, async (_, note) => {
+      const found = await failoverTimes("atoll", plan.rounds);
+      for (const ms of found) note("sentinels: failover in ms", ms, FLOORS.waitMs);
+      return found;
+    }).then(([found]) => found),
+  ]);
   const idle = await costs(programs, 1, WATCH_MS * plan.scale);
   const busy = await costs(programs, PRIMARIES, WATCH_MS * plan.scale);
   progress("");

@@ -9,7 +9,7 @@ import { RespClient } from "../support/clients/resp-client.ts";
 import { outputOf } from "../support/run/programs.ts";
 import { elapse } from "../support/run/time.ts";
 import { startServer } from "../support/servers/server.ts";
-import { compared, comparedWithRelease } from "./compared.ts";
+import { compared, judgeDataType } from "./compared.ts";
 import { runLoad } from "./load.ts";
 import { type Programs, progress, type Size, say, startPair, stopPair } from "./pair.ts";
 import { table, times } from "./report.ts";
@@ -123,7 +123,7 @@ function redisBits(samples: number[][]): number {
 }
 
 /** Each row has a new server, which gets some million samples as restored copies. So the process's growth can be measured. */
-async function measureMemory(programs: Programs): Promise<void> {
+async function measureMemory(programs: Programs, scale: number): Promise<void> {
   const sets = {
     "Seattle's weather": await realReadings(),
     "one decimal": [generated(1)],
@@ -136,6 +136,7 @@ async function measureMemory(programs: Programs): Promise<void> {
       ),
     ],
   };
+  const rounds = Math.ceil(10 * scale);
   const rows = [["bytes a sample", "times", "Redis's bits", "used_memory", "resident", "ratio"]];
   for (const [name, columns] of Object.entries(sets)) {
     for (const jitterMs of [0, 20]) {
@@ -159,12 +160,12 @@ async function measureMemory(programs: Programs): Promise<void> {
             await client.must("EVAL", script, 1, `first:${at}`, round, copies);
         };
         const settled = () =>
-          elapse(3000).then(async () => [await server.usedMemoryBytes(), server.ownBytes]);
+          elapse(3000 * scale).then(async () => [await server.usedMemoryBytes(), server.ownBytes]);
         await copyAll("warm", 100);
         const before = await settled();
-        for (let round = 0; round < 10; round++) await copyAll(round, 100);
+        for (let round = 0; round < rounds; round++) await copyAll(round, 100);
         const [used, resident] = (await settled()).map(
-          (bytes, at) => (bytes - before[at]) / count / 1000,
+          (bytes, at) => (bytes - before[at]) / count / (100 * rounds),
         );
         rows.push([
           name,
@@ -308,8 +309,11 @@ export async function measureLateSamples(server: BenchServer, client): Promise<v
   say(`\n${table(rows)}`);
 }
 
-export async function measureSeries({ rounds }: Size, programs: Programs): Promise<void> {
-  await measureMemory(programs);
+export async function measureSeries(
+  { rounds, scale }: Size & { readonly scale: number },
+  programs: Programs,
+): Promise<void> {
+  await measureMemory(programs, scale);
   await measureFloats();
   const pair = await startPair("standalone", programs);
   const client = await RespClient.connect({ port: pair.atoll.port });
@@ -345,7 +349,16 @@ export async function measureSeries({ rounds }: Size, programs: Programs): Promi
     client.close();
     await stopPair(pair);
   }
-  rows.push(...(await comparedWithRelease(rounds, programs)));
   progress("");
   say(`\n${table(rows)}`);
+  const samples = timed(generated(2, 500_000), 20);
+  const fill = async (each) => {
+    await each.must("CONFIG", "SET", "ts-duplicate-policy", "last");
+    await addAll(each, "long", samples);
+  };
+  const requests = {
+    [`TS.RANGE long - ${FIRST_MS + 10_000_000} AGGREGATION avg 3600000`]: 1600,
+    "TS.ADD s:__rand_int__ * __rand_int__e-1": 200_000,
+  };
+  await judgeDataType({ name: "500 000 samples", fill, requests }, rounds, programs);
 }

@@ -2,11 +2,14 @@
  * Stops primaries under load, and measures for how long their clients cannot write: Atoll by SIGTERM with
  * `shutdown-on-sigterm failover`, and redis-server by CLUSTER FAILOVER, which its operators send before a stop.
  */
+
 import { type ClusterMember, type NodeKind, TestCluster } from "../support/cluster/cluster.ts";
 import { elapse } from "../support/run/time.ts";
 import { until } from "../support/servers/server.ts";
 import { PlainPool, plainWriter, type Writer } from "../support/workloads/writers.ts";
-import { progress, type Size, say } from "./pair.ts";
+import { besideRelease } from "./beside-release.ts";
+import { FLOORS } from "./comparison.ts";
+import { type Programs, progress, type Size, say } from "./pair.ts";
 import { percentile, table, times, verdict } from "./report.ts";
 
 /** Each waits 3 ms between two writes. */
@@ -77,10 +80,14 @@ async function measure(kind: NodeKind, stops: number): Promise<number[]> {
   return gaps;
 }
 
-export async function measureStops({ rounds }: Size): Promise<void> {
+export async function measureStops({ rounds }: Size, programs: Programs): Promise<void> {
   progress("orderly stops");
   const redis = await measure("redis", rounds);
-  const atoll = await measure("atoll", rounds);
+  const [atoll] = await besideRelease(programs, 1, async (_, note) => {
+    const gaps = await measure("atoll", rounds);
+    for (const ms of gaps) note("an orderly stop: pause in ms", ms, FLOORS.waitMs);
+    return gaps;
+  });
   const cells = (percent: number): string[] => {
     const theirs = percentile(redis, percent);
     const ours = percentile(atoll, percent);

@@ -1,4 +1,5 @@
 /** The dashboard: what an open page costs, and how soon each view appears with many nodes and with many keys. */
+import { besideRelease } from "../beside-release.ts";
 import { KEYSPACE } from "../load.ts";
 import { type Programs, progress, say } from "../pair.ts";
 import { firstSightTable } from "./first-sight.ts";
@@ -44,10 +45,13 @@ export async function measureDashboard(plan: Plan, programs: Programs): Promise<
     ["keys", 6, plan.fleet.keys],
   ] as const) {
     if (viewsOf(part).length === 0) continue;
-    await using fleet = await BenchFleet.start(programs, nodes, keys);
+    const [text] = await besideRelease(programs, 1, async (each, note) => {
+      await using fleet = await BenchFleet.start(each, nodes, keys);
+      return await firstSightTable(fleet, viewsOf(part), plan.rounds, note);
+    });
     report(
       `Until Chromium shows a view, without a cache, with ${nodes} nodes and ${keys} keys`,
-      await firstSightTable(fleet, viewsOf(part), plan.rounds),
+      text,
     );
   }
 }

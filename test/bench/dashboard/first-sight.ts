@@ -1,5 +1,7 @@
 /** How long a browser without a cache needs until it shows a view. */
+
 import { TestBrowser } from "../../support/dashboard/browser.ts";
+import { FLOORS, type Note } from "../comparison.ts";
 import { progress } from "../pair.ts";
 import { median, table, verdict } from "../report.ts";
 import type { BenchFleet, View } from "./fleet.ts";
@@ -45,6 +47,7 @@ export async function firstSightTable(
   fleet: BenchFleet,
   views: readonly View[],
   rounds: number,
+  note: Note,
 ): Promise<string> {
   const found = views.map((): number[] => []);
   const browser = await TestBrowser.start();
@@ -53,7 +56,9 @@ export async function firstSightTable(
       const at = visit % views.length;
       progress(`${fleet.servers.length} nodes: opening ${views[at].name}`);
       const httpPort = fleet.httpPorts[visit % fleet.httpPorts.length];
-      found[at].push(await timeOnce(browser, httpPort, views[at]));
+      const ms = await timeOnce(browser, httpPort, views[at]);
+      found[at].push(ms);
+      note(`${fleet.servers.length} nodes, ${views[at].name}: ms until shown`, ms, FLOORS.waitMs);
     }
   } finally {
     await browser.stop();

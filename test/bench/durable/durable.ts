@@ -1,7 +1,10 @@
 /** The durable mode: its writes beside those of Redis and etcd, its cost for other commands, and its pauses. */
+
 import { readFileSync } from "node:fs";
 import { elapse } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
+import { besideRelease } from "../beside-release.ts";
+import { type ComparedRow, FLOORS } from "../comparison.ts";
 import { CLIENTS, fill, KEYSPACE, type Measured, runLoad } from "../load.ts";
 import { type Programs, progress, say } from "../pair.ts";
 import { median, percentile, table, times, verdict } from "../report.ts";
@@ -17,6 +20,7 @@ interface Plan {
 }
 
 type Kind = "puts" | "gets";
+type ShardName = Parameters<typeof startShard>[1];
 
 const READ_KEYS = 1000;
 const WRITE_MS = 1200;
@@ -24,6 +28,7 @@ const IDLE_MS = 10_000;
 const LOAD_SECONDS = 0.4;
 /** Until the runtime has compiled the code. */
 const WARM_ROUNDS = 4;
+const STALE_READS_RATIO_MIN = 0.95;
 const REPLICA_PAUSE_MS_MAX = 100;
 /** Beyond the node timeout. */
 const PRIMARY_PAUSE_MS_MAX = 3000;
@@ -147,49 +152,71 @@ async function reads(plan: Plan, programs: Programs): Promise<string> {
 }
 
 async function ratios({ rounds, scale }: Plan, programs: Programs): Promise<string> {
-  await using stack = new AsyncDisposableStack();
-  const rows = [
-    ["", "clients", "per second", "against", "by processor time", "range", "ratio", "bar"],
-  ];
-  const start = async (name: Parameters<typeof startShard>[1], command: readonly string[]) => {
+  const start = async (
+    stack: AsyncDisposableStack,
+    name: ShardName,
+    command: readonly string[],
+  ) => {
     const shard = await startShard(stack, name, command);
     await fill(shard.servers[0], KEYSPACE);
     return shard;
   };
-  const compare = async (pair: Shard[], command: string, ratioMin: number): Promise<void> => {
-    for (const clients of [CLIENTS, 1]) {
-      const args = ["-t", command, "-c", `${clients}`, "-d", "16"];
-      const load = (requests: number) => (shard: Shard) =>
-        runLoad(programs.benchmark, shard.servers[0], { args, pipeline: 1, requests });
-      const [[first]] = await alternate(pair, 1, load(Math.max(5000, 500 * clients)));
-      const requests = Math.ceil(first.perSecond * LOAD_SECONDS * scale);
-      await alternate(pair, WARM_ROUNDS, load(requests));
-      const [ours, theirs] = await alternate(pair, 2 * rounds, load(requests));
-      const quotients = (figure: keyof Measured): number[] =>
-        ours.map((each, at) => each[figure] / theirs[at][figure]);
-      const rates = quotients("perSecond");
-      rows.push([
-        `${command}, ${pair[0].name} against ${pair[1].name}`,
-        `${clients}`,
-        ...[ours, theirs].map((all) => median(all.map(({ perSecond }) => perSecond)).toFixed(0)),
-        times(1 / median(quotients("cpuMicros"))),
-        `${times(Math.min(...rates))} to ${times(Math.max(...rates))}`,
-        times(median(rates)),
-        verdict(median(rates) >= ratioMin, `>= ${ratioMin}`),
-      ]);
-    }
+  const runsOf = async (pair: Shard[], command: string, clients: number) => {
+    const args = ["-t", command, "-c", `${clients}`, "-d", "16"];
+    const load = (requests: number) => (shard: Shard) =>
+      runLoad(programs.benchmark, shard.servers[0], { args, pipeline: 1, requests });
+    const [[first]] = await alternate(
+      pair,
+      1,
+      load(Math.round(Math.max(5000, 500 * clients) * scale)),
+    );
+    const requests = Math.ceil(first.perSecond * LOAD_SECONDS * scale);
+    await alternate(pair, WARM_ROUNDS, load(requests));
+    return await alternate(pair, 2 * rounds, load(requests));
   };
   // Both sides of a pair are new, so that the runtime's compilers have seen the same.
-  const off = () => start("mode off", programs.atoll);
-  await compare([await start("stale reads", programs.atoll), await off()], "GET", 0.95);
-  if (programs.release !== undefined) {
-    const pair = [await off(), await start("release", programs.release)];
-    for (const command of ["GET", "SET"]) await compare(pair, command, 0.98);
-    const durables = [
-      await start("durable", programs.atoll),
-      await start("durable release", programs.release),
+  const besideTheRelease = async (name: ShardName): Promise<ComparedRow[]> => {
+    await using stack = new AsyncDisposableStack();
+    const pair = [
+      await start(stack, name, programs.atoll),
+      await start(stack, name, programs.release!),
     ];
-    await compare(durables, "SET", 0.95);
+    const compared: ComparedRow[] = [];
+    for (const command of ["GET", "SET"]) {
+      for (const clients of [CLIENTS, 1]) {
+        const runs = await runsOf(pair, command, clients);
+        const [ours, theirs] = runs.map((all) => all.map(({ perSecond }) => perSecond));
+        const row = `${name}, ${command} -c ${clients}: a second`;
+        compared.push({ name: row, floor: FLOORS.throughput, ours, theirs });
+      }
+    }
+    return compared;
+  };
+  for (const name of programs.release ? (["mode off", "durable"] as const) : [])
+    await programs.comparison.judge(await besideTheRelease(name), () => besideTheRelease(name));
+
+  await using stack = new AsyncDisposableStack();
+  const rows = [
+    ["", "clients", "per second", "against", "by processor time", "range", "ratio", "bar"],
+  ];
+  const pair = [
+    await start(stack, "stale reads", programs.atoll),
+    await start(stack, "mode off", programs.atoll),
+  ];
+  for (const clients of [CLIENTS, 1]) {
+    const [ours, theirs] = await runsOf(pair, "GET", clients);
+    const quotients = (figure: keyof Measured): number[] =>
+      ours.map((each, at) => each[figure] / theirs[at][figure]);
+    const rates = quotients("perSecond");
+    rows.push([
+      `GET, ${pair[0].name} against ${pair[1].name}`,
+      `${clients}`,
+      ...[ours, theirs].map((all) => median(all.map(({ perSecond }) => perSecond)).toFixed(0)),
+      times(1 / median(quotients("cpuMicros"))),
+      `${times(Math.min(...rates))} to ${times(Math.max(...rates))}`,
+      times(median(rates)),
+      verdict(median(rates) >= STALE_READS_RATIO_MIN, `>= ${STALE_READS_RATIO_MIN}`),
+    ]);
   }
   return `With redis-benchmark; the median of ${2 * rounds} pairs of runs\n\n${table(rows)}`;
 }
@@ -225,9 +252,14 @@ async function pauseMs(programs: Programs, nodeTimeoutMs: number, victim: number
 async function pauses(plan: Plan, programs: Programs): Promise<string> {
   const [timeoutMs] = plan.nodeTimeoutsMs;
   const rounds = Math.ceil(plan.rounds / 2);
-  const [replica, primary] = await alternate([1, 0], rounds, (at) =>
-    pauseMs(programs, timeoutMs, at),
-  );
+  const pausesOf = (name: string, victim: number) =>
+    besideRelease(programs, rounds, async (each, note) => {
+      const ms = await pauseMs(each, timeoutMs, victim);
+      note(`durable: pause after a kill of ${name}, ms`, ms, FLOORS.waitMs);
+      return ms;
+    });
+  const replica = await pausesOf("a replica", 1);
+  const primary = await pausesOf("the primary", 0);
   const row = (name: string, found: number[], barMs: number): string[] => [
     name,
     found.join(", "),

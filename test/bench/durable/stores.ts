@@ -26,20 +26,13 @@ export interface Shard extends Store {
 
 export async function startShard(
   stack: AsyncDisposableStack,
-  name:
-    | "durable"
-    | "stale reads"
-    | "durable release"
-    | "mode off"
-    | "release"
-    | "redis"
-    | "redis, pipelined",
+  name: "durable" | "stale reads" | "mode off" | "redis" | "redis, pipelined",
   command: readonly string[],
   nodeTimeoutMs = 5000,
   extras: { readonly directives?: readonly string[]; newDirectory?(): string } = {},
 ): Promise<Shard> {
   // Waiting for the disk would hide the difference between two releases.
-  const policy = name === "mode off" || name === "release" ? "everysec" : "always";
+  const policy = name === "mode off" ? "everysec" : "always";
   const isDurable = /durable|stale/.test(name);
   const directives = [
     ...["--appendonly", "yes", "--appendfsync", policy, "--auto-aof-rewrite-percentage", "0"],

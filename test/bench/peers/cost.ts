@@ -2,20 +2,25 @@
 
 import { join } from "node:path";
 import { laterProgram } from "../../support/servers/later-servers.ts";
+import { besideRelease } from "../beside-release.ts";
+import { type ComparedRow, FLOORS } from "../comparison.ts";
 import { type Measured, type Row, runLoad } from "../load.ts";
 import { type Programs, progress, say } from "../pair.ts";
 import { percentile, table, times, verdict } from "../report.ts";
 import type { Application } from "./applications.ts";
 import type { Deployment } from "./deployment.ts";
 import {
+  BUILDS,
   betterPeer,
   type Contender,
+  comparedRows,
   type Each,
   FIGURES_HEADER,
   type Field,
   figureCells,
   inTurns,
   mediansOf,
+  namesOf,
   takeTurns,
   withField,
 } from "./field.ts";
@@ -36,64 +41,95 @@ const WARM_UP_RUNS_MAX = 30;
 const CALM_RUNS = 3;
 const PROBE_MS_MAX = 25;
 
+/** A row of the table. A cold work can have several. */
+interface Finding {
+  readonly name: string;
+  readonly work: Work;
+  readonly found: Each<Measured[]>;
+}
+
 export async function measureCost(choice: Choice, programs: Programs): Promise<void> {
-  const rows = [
-    ["work", ...FIGURES_HEADER, "noise", "speed", "p99", programs.release ? "to release" : ""],
-  ];
   const chosen = WORKS.filter(({ name }) => choice.only.test(name));
-  const warm = chosen.filter(({ coldRuns }) => coldRuns === undefined);
-  for (const works of Map.groupBy(warm, (work) => JSON.stringify(work.on)).values()) {
-    await withField(programs, works[0].on ?? {}, async (field) => {
-      for (const work of works) {
-        progress(work.name);
-        rows.push(rowOf(work, await resultsOf(work, field, choice, programs.benchmark)));
-      }
-    });
-  }
-  for (const work of chosen.filter((each) => !warm.includes(each))) {
-    progress(work.name);
-    rows.push(...(await coldRowsOf(work, choice, programs)));
-  }
+  const findings = await measureWorks(chosen, choice, programs, namesOf(programs));
   progress("");
   say(
     "\nMicroseconds of processor time of all servers for one request. Ratios are to the better peer;\n",
   );
   say("the noise is their range without the outer quarters.\n");
-  say(table(rows));
+  say(table([["work", ...FIGURES_HEADER, "noise", "speed", "p99"], ...findings.map(rowOf)]));
+  await programs.comparison.judge(findings.flatMap(comparedOf), async (suspects) => {
+    const works = findings
+      .filter((finding) => comparedOf(finding).some(({ name }) => suspects.includes(name)))
+      .map(({ work }) => work);
+    const longer = { ...choice, rounds: Math.max(2, choice.rounds) };
+    return (await measureWorks([...new Set(works)], longer, programs, BUILDS)).flatMap(comparedOf);
+  });
   if (choice.only.test("cli ping")) await measureProbe(choice.rounds, programs);
 }
 
-async function coldRowsOf(work: Work, choice: Choice, programs: Programs): Promise<string[][]> {
-  const all: Each<Measured[]>[] = [];
-  for (let round = 0; round < choice.rounds; round++) {
-    await withField(programs, work.on ?? {}, async (field) => {
-      all.push(await resultsOf(work, field, choice, programs.benchmark));
-    });
+async function measureWorks(
+  chosen: readonly Work[],
+  choice: Choice,
+  programs: Programs,
+  names: readonly Contender[],
+): Promise<Finding[]> {
+  const onNewServers = async (works: readonly Work[]): Promise<Finding[]> => {
+    const findings: Finding[] = [];
+    const measure = async (field: Field): Promise<void> => {
+      for (const work of works) {
+        progress(work.name);
+        const found = await resultsOf(work, field, choice, programs.benchmark);
+        findings.push({ name: work.name, work, found });
+      }
+    };
+    await withField(programs, works[0].on ?? {}, measure, names);
+    return findings;
+  };
+  const all: Finding[] = [];
+  const warm = chosen.filter(({ coldRuns }) => coldRuns === undefined);
+  for (const works of Map.groupBy(warm, (work) => JSON.stringify(work.on)).values())
+    all.push(...(await onNewServers(works)));
+  for (const work of chosen.filter((each) => !warm.includes(each))) {
+    const rounds: Finding[] = [];
+    while (rounds.length < choice.rounds) rounds.push(...(await onNewServers([work])));
+    all.push(...byColdRun(work, rounds));
   }
-  return all[0].atoll.map((_, run, { length }) => {
-    const pairs = Object.keys(all[0]).map((name) => [
+  return all;
+}
+
+/** Returns one finding for each run since the start, with that run of all rounds. */
+function byColdRun(work: Work, rounds: readonly Finding[]): Finding[] {
+  return rounds[0].found.atoll.map((_, run, { length }) => {
+    const pairs = Object.keys(rounds[0].found).map((name) => [
       name,
-      all.flatMap((found) => found[name][run] ?? []),
+      rounds.flatMap(({ found }) => found[name][run] ?? []),
     ]);
     const name = length === 1 ? work.name : `${work.name}, run ${run + 1}`;
-    return rowOf({ ...work, name }, Object.fromEntries(pairs));
+    return { name, work, found: Object.fromEntries(pairs) };
   });
 }
 
-function rowOf(work: Work, found: Each<Measured[]>): string[] {
+function comparedOf({ name, work, found }: Finding): ComparedRow[] {
+  const ofTime = (floor) => comparedRows(`${name}: µs`, found, floor, (run) => run.cpuMicros);
+  if (work.coldRuns !== undefined) return ofTime(FLOORS.coldProcessorTime);
+  return [
+    ...ofTime(FLOORS.processorTime),
+    ...comparedRows(`${name}: a second`, found, FLOORS.throughput, (run) => run.perSecond),
+  ];
+}
+
+function rowOf({ name, work, found }: Finding): string[] {
   const cpu = mediansOf(found, (run) => run.cpuMicros);
   const seconds = mediansOf(found, (run) => 1 / run.perSecond);
   const p99 = mediansOf(found, (run) => run.p99Ms);
-  const ratiosTo = (name: Contender) =>
-    found[name].map((run, at) => found.atoll[at].cpuMicros / run.cpuMicros);
-  const ratios = ratiosTo(cpu.redis8 < cpu.valkey9 ? "redis8" : "valkey9");
+  const peer = cpu.redis8 < cpu.valkey9 ? found.redis8 : found.valkey9;
+  const ratios = peer.map((run, at) => found.atoll[at].cpuMicros / run.cpuMicros);
   return [
-    work.name,
+    name,
     ...figureCells(cpu, work.goal),
     [25, 75].map((percent) => percentile(ratios, percent).toFixed(2)).join("-"),
     times(betterPeer(seconds) / seconds.atoll),
     times(p99.atoll / betterPeer(p99)),
-    found.release.length === 0 ? "" : times(percentile(ratiosTo("release"), 50)),
   ];
 }
 
@@ -199,8 +235,12 @@ async function measureProbe(rounds: number, programs: Programs): Promise<void> {
     atoll: [programs.atoll[0] as string, "cli"],
   };
   await withField(programs, { isSingle: true, replicas: 0 }, async (field) => {
-    const probe = (name: Contender, wrapper: readonly string[] = []): string => {
-      const run = Bun.spawnSync([...wrapper, ...tools[name], "-p", `${field[name].port}`, "ping"]);
+    const probe = (
+      name: Contender,
+      wrapper: readonly string[] = [],
+      tool = tools[name],
+    ): string => {
+      const run = Bun.spawnSync([...wrapper, ...tool, "-p", `${field[name].port}`, "ping"]);
       if (`${run.stdout}` !== "PONG\n") throw new Error(`${name}: ${run.stdout}${run.stderr}`);
       return `${run.stderr}`;
     };
@@ -213,6 +253,11 @@ async function measureProbe(rounds: number, programs: Programs): Promise<void> {
     const megabytes = await inTurns(rounds, async (name) =>
       Bun.which("time") ? Number(probe(name, ["time", "-f", "%M"])) / 1024 : Number.NaN,
     );
+    await besideRelease(programs, rounds * 10, async ({ atoll }, note) => {
+      const startedAt = performance.now();
+      probe("atoll", [], [atoll[0], "cli"]);
+      note("cli ping, ms", performance.now() - startedAt, FLOORS.workMs);
+    });
     const bar = verdict(ms.atoll <= PROBE_MS_MAX, `<= ${PROBE_MS_MAX} ms`);
     say("\nA health probe: each server's own cli with ping\n");
     say(

@@ -1,6 +1,8 @@
 /** Atoll and its peers, running side by side, and the columns that compare them. */
+
 import { type LaterServer, laterProgram } from "../../support/servers/later-servers.ts";
 import { TestAuthority } from "../../support/servers/tls.ts";
+import type { ComparedRow, Floor } from "../comparison.ts";
 import type { Programs } from "../pair.ts";
 import { median, times, verdict } from "../report.ts";
 import { type Arrangement, Deployment } from "./deployment.ts";
@@ -10,6 +12,8 @@ export type Each<T> = Record<Contender, T>;
 export type Field = Each<Deployment>;
 
 export const CONTENDERS: readonly Contender[] = ["redis8", "valkey9", "atoll"];
+/** Only these two are needed to measure a suspect row again. */
+export const BUILDS: readonly Contender[] = ["atoll", "release"];
 export const FIGURES_HEADER = ["redis 8.8", "valkey 9.1", "atoll", "ratio", "goal"];
 
 export function commandOf(name: Contender, programs: Programs): readonly string[] {
@@ -62,6 +66,17 @@ export async function takeTurns<T>(
 export function mediansOf<T>(found: Each<T[]>, pick: (result: T) => number): Each<number> {
   const pairs = Object.entries(found).map(([name, results]) => [name, median(results.map(pick))]);
   return Object.fromEntries(pairs);
+}
+
+/** Returns the row for the comparison with the release, or none if that has not taken part. */
+export function comparedRows<T>(
+  name: string,
+  found: Each<T[]>,
+  floor: Floor,
+  pick: (result: T) => number = Number,
+): ComparedRow[] {
+  if (found.release.length === 0) return [];
+  return [{ name, floor, ours: found.atoll.map(pick), theirs: found.release.map(pick) }];
 }
 
 export async function inTurns(

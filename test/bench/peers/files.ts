@@ -1,7 +1,9 @@
 /** The time to move all data: into a snapshot, from the files at a start, and to a new replica. */
+
 import { cpSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { FLOORS } from "../comparison.ts";
 import { fill } from "../load.ts";
 import { type Programs, progress, say } from "../pair.ts";
 import { table } from "../report.ts";
@@ -9,11 +11,17 @@ import { BenchServer } from "../server.ts";
 import { untilInfo } from "../turns.ts";
 import type { Choice } from "./cost.ts";
 import {
+  BUILDS,
   type Contender,
   commandOf,
+  comparedRows,
+  type Each,
   FIGURES_HEADER,
+  type Field,
   figureCells,
-  inTurns,
+  mediansOf,
+  namesOf,
+  takeTurns,
   withField,
 } from "./field.ts";
 
@@ -25,9 +33,9 @@ async function timeOf(action: () => Promise<unknown>): Promise<number> {
   return performance.now() - startedMs;
 }
 
-export async function measureFiles({ rounds }: Choice, programs: Programs): Promise<void> {
-  const rows = [["milliseconds", ...FIGURES_HEADER]];
-  await withField(programs, { isSingle: true, replicas: 0 }, async (field) => {
+async function timesOf(rounds: number, programs: Programs, names: readonly Contender[]) {
+  const rows: { what: string; found: Each<number[]> }[] = [];
+  const measureAll = async (field: Field): Promise<void> => {
     const save = (name: Contender) => {
       const { admin } = field[name];
       return timeOf(() =>
@@ -63,9 +71,23 @@ export async function measureFiles({ rounds }: Choice, programs: Programs): Prom
       ["a new replica", copy],
     ] as const) {
       progress(what);
-      rows.push([what, ...figureCells(await inTurns(rounds, measure), 1, 0)]);
+      rows.push({ what, found: await takeTurns(rounds, measure, names) });
     }
-  });
+  };
+  await withField(programs, { isSingle: true, replicas: 0 }, measureAll, names);
+  return rows;
+}
+
+export async function measureFiles({ rounds }: Choice, programs: Programs): Promise<void> {
+  const first = await timesOf(rounds, programs, namesOf(programs));
+  const rows = [
+    ["milliseconds", ...FIGURES_HEADER],
+    ...first.map(({ what, found }) => [what, ...figureCells(mediansOf(found, Number), 1, 0)]),
+  ];
   progress("");
   say(`\nA server with ${KEYS} small keys; the ratio is to the better peer\n${table(rows)}`);
+  const compared = ({ what, found }) => comparedRows(`${what}, ms`, found, FLOORS.workMs);
+  await programs.comparison.judge(first.flatMap(compared), async () =>
+    (await timesOf(rounds, programs, BUILDS)).flatMap(compared),
+  );
 }

@@ -1,5 +1,7 @@
 /** Compares the resident memory of an item with the peers. */
 
+import { besideRelease } from "../beside-release.ts";
+import { FLOORS } from "../comparison.ts";
 import { type Programs, progress, type Size, say } from "../pair.ts";
 import { table } from "../report.ts";
 import { BenchServer } from "../server.ts";
@@ -14,9 +16,13 @@ export async function measureItems(choice: Choice & Size, programs: Programs): P
     const resident = {} as Each<number>;
     const own = {} as Each<number>;
     for (const name of CONTENDERS) {
-      const start = () =>
-        BenchServer.start({ name, command: commandOf(name, programs), mode: "standalone" });
-      const [row] = await itemRows(start, choice.keys, [kind]);
+      const [row] = await besideRelease(programs, 1, async (each, note) => {
+        const start = () =>
+          BenchServer.start({ name, command: commandOf(name, each), mode: "standalone" });
+        const [found] = await itemRows(start, choice.keys, [kind]);
+        if (name === "atoll") note(`${kind.name}: own bytes`, found.ownBytes, FLOORS.storedBytes);
+        return found;
+      });
       resident[name] = row.residentBytes;
       own[name] = row.ownBytes;
     }

@@ -6,13 +6,15 @@ import { elapse, pace } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
 import { ownersOf, TestSite } from "../../support/site/site.ts";
 import { connect } from "../../support/workloads/confirmed-writes.ts";
+import { FLOORS, Sheet } from "../comparison.ts";
 import { type Programs, progress, say } from "../pair.ts";
-import { table, times, verdict } from "../report.ts";
+import { table } from "../report.ts";
 import { cpuMsOf, ownBytesOf, switchesOf } from "../server.ts";
 import { type Application, hasSidekiq, openBullMq, openSidekiq } from "./applications.ts";
 import { type Choice, profile } from "./cost.ts";
 import { type Arrangement, type Deployment, withPeersOpenSsl } from "./deployment.ts";
 import {
+  BUILDS,
   type Contender,
   commandOf,
   FIGURES_HEADER,
@@ -42,8 +44,8 @@ interface Load {
   readonly perSecond: number;
   /** Default: `GOAL`. */
   readonly goal?: number;
-  /** The highest ratio to the release. A load with this goal has no peers, and runs only with `--release`. */
-  readonly releaseGoal?: number;
+  /** The peers have no such arrangement. */
+  readonly hasNoPeers?: boolean;
   readonly on?: Arrangement;
   /** Six periods of ten minutes, instead of a few short ones. It runs only if `--only` names the hour. */
   readonly lastsAnHour?: boolean;
@@ -90,7 +92,7 @@ const LOADS: readonly Load[] = [
     : []),
   ...(EXPORTER ? [{ name: "Prometheus every 15 s", perSecond: 0, isWatched: true }] : []),
   ...atRates("site", "usual", AS_SITE, { 0: 1.5, 10: 1.7, 100: 1.3 }),
-  { name: "three shards, idle", perSecond: 0, site: "sharded", releaseGoal: 1 },
+  { name: "three shards, idle", perSecond: 0, site: "sharded", hasNoPeers: true },
   ...atRates("plain port of a replica", "plain", AS_SITE, { 10: GOAL }),
   ...atRates(
     "durable",
@@ -100,6 +102,8 @@ const LOADS: readonly Load[] = [
   ),
 ];
 const SECONDS_PER_ROUND = 12;
+/** A load that ends later, and more than 2 % too late, has not had its rate. */
+const LATE_SECONDS_MAX = 1;
 const THREAD_POLL_MS = 4000;
 const WATCH_SECONDS = 15;
 const OWN_MEGABYTES_MAX = 22;
@@ -201,7 +205,8 @@ async function send(target: Target, load: Load, seconds: number, phase: number):
   }
   client.close();
   const tookSeconds = (performance.now() - startedMs) / 1000;
-  if (tookSeconds > seconds * 1.02) throw new Error(`${load.name}: the load took ${tookSeconds} s`);
+  if (tookSeconds > seconds + Math.max(seconds * 0.02, LATE_SECONDS_MAX))
+    throw new Error(`${load.name}: the load took ${tookSeconds} s`);
 }
 
 /** Lets the time pass, and returns the context switches per second. It polls, because a thread's count ends with the thread. */
@@ -223,6 +228,7 @@ async function rowOf(
   targets: Map<Contender, Target>,
   choice: Choice,
   period: number,
+  sheet: Sheet,
 ): Promise<string[]> {
   const seconds = load.lastsAnHour ? 600 : choice.rounds * SECONDS_PER_ROUND;
   await using _ = profile(choice, load.name, targets.get("atoll")!.pids);
@@ -243,9 +249,12 @@ async function rowOf(
   const megabytes = (name: Contender) =>
     Math.max(...targets.get(name)!.nodePids.map(ownBytesOf)) / 2 ** 20;
   const own = megabytes("atoll");
-  const { releaseGoal } = load;
-  const hasPeers = releaseGoal === undefined;
-  const toRelease = percent.atoll / percent.release;
+  for (const name of targets.has("release") ? BUILDS : []) {
+    const note = sheet.noteOf(name === "atoll" ? "ours" : "theirs");
+    note(`${load.name}: % of a core`, percent[name], FLOORS.percentOfCore);
+    note(`${load.name}: own MB`, megabytes(name), FLOORS.megabytes);
+  }
+  const hasPeers = targets.has("redis8");
   return [
     load.name,
     `${period * seconds}-${(period + 1) * seconds}`,
@@ -257,8 +266,6 @@ async function rowOf(
     `${own.toFixed(1)}${own > OWN_MEGABYTES_MAX ? ` (> ${OWN_MEGABYTES_MAX})` : ""}`,
     hasPeers ? Math.min(megabytes("redis8"), megabytes("valkey9")).toFixed(1) : "-",
     wakeUps.get("release") ?? "",
-    targets.has("release") ? times(toRelease) : "",
-    hasPeers ? "" : verdict(toRelease <= releaseGoal, `<= ${releaseGoal}`),
   ];
 }
 
@@ -268,38 +275,47 @@ function periodsOf({ lastsAnHour, site }: Load): number {
   return site === undefined ? 2 : 3;
 }
 
+/** Starts new servers. Returns a row of the table for each period; these are also the rounds of the comparison. */
+async function measureLoad(
+  load: Load,
+  names: readonly Contender[],
+  choice: Choice,
+  programs: Programs,
+) {
+  progress(load.name);
+  const rows: string[][] = [];
+  const sheet = new Sheet();
+  const isSite = (name: Contender) => load.site !== undefined && isAtoll(name);
+  const measure = async (field: Field): Promise<void> => {
+    await using stack = new AsyncDisposableStack();
+    const targets = new Map<Contender, Target>();
+    for (const name of names.toReversed()) {
+      const target = isSite(name)
+        ? siteTarget(load, commandOf(name, programs)[0], stack)
+        : serversTarget(load, field[name], stack);
+      targets.set(name, await target);
+    }
+    for (let period = 0; period < periodsOf(load); period++)
+      rows.push(await rowOf(load, targets, choice, period, sheet));
+  };
+  const servers = names.filter((name) => !isSite(name));
+  await withField(programs, load.on ?? {}, measure, servers);
+  return { rows, compared: sheet.rows };
+}
+
 export async function measureLight(choice: Choice, programs: Programs): Promise<void> {
-  const releaseHeader = programs.release ? ["release wake-ups", "to release"] : [];
+  const releaseHeader = programs.release ? ["release wake-ups"] : [];
   const rows = [
     ["load", "seconds", ...FIGURES_HEADER, "wake-ups", "peer", "own MB", "peers", ...releaseHeader],
   ];
   for (const load of LOADS.filter(({ name }) => choice.only.test(name))) {
     if (load.lastsAnHour && !choice.only.source.includes("hour")) continue;
-    const hasPeers = load.releaseGoal === undefined;
-    if (!hasPeers && programs.release === undefined) {
-      rows.push([`${load.name}: needs --release`]);
-      continue;
-    }
-    const names = namesOf(programs).filter((name) => hasPeers || isAtoll(name));
-    progress(load.name);
-    const isSite = (name: Contender) => load.site !== undefined && isAtoll(name);
-    const measure = async (field: Field): Promise<void> => {
-      await using stack = new AsyncDisposableStack();
-      const targets = new Map<Contender, Target>();
-      for (const name of names.toReversed()) {
-        const target = isSite(name)
-          ? siteTarget(load, commandOf(name, programs)[0], stack)
-          : serversTarget(load, field[name], stack);
-        targets.set(name, await target);
-      }
-      for (let period = 0; period < periodsOf(load); period++)
-        rows.push(await rowOf(load, targets, choice, period));
-    };
-    await withField(
-      programs,
-      load.on ?? {},
-      measure,
-      names.filter((name) => !isSite(name)),
+    const names = namesOf(programs).filter((name) => !load.hasNoPeers || isAtoll(name));
+    const first = await measureLoad(load, names, choice, programs);
+    rows.push(...first.rows);
+    await programs.comparison.judge(
+      first.compared,
+      async () => (await measureLoad(load, BUILDS, choice, programs)).compared,
     );
   }
   progress("");

@@ -2,6 +2,7 @@
  * Measures how much data three equal boxes hold in each mode, and how much disk each needs for it. The site is filled until
  * it refuses writes. On small boxes, its data is then overwritten through an automatic rewrite and a full synchronization.
  */
+
 import { randomBytes } from "node:crypto";
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -14,6 +15,8 @@ import { until } from "../../support/servers/server.ts";
 import { ownersOf, replicasOf, TestSite } from "../../support/site/site.ts";
 import type { BoxNode, NodeState, TestBox } from "../../support/site/site-box.ts";
 import { connect } from "../../support/workloads/confirmed-writes.ts";
+import { besideRelease } from "../beside-release.ts";
+import { FLOORS } from "../comparison.ts";
 import { type Programs, progress, say } from "../pair.ts";
 import { table, verdict } from "../report.ts";
 
@@ -138,6 +141,18 @@ async function synchronizeFully(site: TestSite): Promise<void> {
     throw new Error("there was no full synchronization");
 }
 
+/** Founds the site, and writes until it refuses. */
+async function fillUp(site: TestSite): Promise<{ usedBytes: number; keyCount: number }> {
+  await site.found();
+  await write(site, "SET");
+  const held = { usedBytes: 0, keyCount: 0 };
+  for (const { node } of ownersOf(await site.untilServed())) {
+    held.usedBytes += await infoNumber(node, "memory", "used_memory");
+    held.keyCount += Number(await node.must("DBSIZE"));
+  }
+  return held;
+}
+
 /** Returns the cells of a row. If a phase fails, the row has the figures up to then, and the reason. */
 async function measure(site: TestSite): Promise<string[]> {
   const megabytes = (bytes: number): string => (bytes / MIB).toFixed(0);
@@ -152,12 +167,7 @@ async function measure(site: TestSite): Promise<string[]> {
   let keyCount = 0;
   let failure = "";
   try {
-    await site.found();
-    await write(site, "SET");
-    for (const { node } of ownersOf(await site.untilServed())) {
-      usedBytes += await infoNumber(node, "memory", "used_memory");
-      keyCount += Number(await node.must("DBSIZE"));
-    }
+    ({ usedBytes, keyCount } = await fillUp(site));
     disks.filled = megabytes(sample());
     if (site.box(0).memory.megabytes! <= OVERWRITTEN_MEGABYTES_MAX) {
       await write(site, "DEL", DELETED_SHARE);
@@ -197,14 +207,23 @@ export async function measureCapacity({ only, boxMegabytes }: Plan, programs: Pr
     ];
     for (const { name, args } of MODES.filter((mode) => only.test(mode.name))) {
       progress(`${name} on boxes of ${size} MB`);
-      await using site = await TestSite.create({
-        executable: programs.atoll[0],
-        args,
-        memory: [size, size, size],
-        nodeTimeoutMs: "default",
-        waitMs: WAIT_MS,
+      const create = ({ atoll }: Programs) =>
+        TestSite.create({
+          executable: atoll[0],
+          args,
+          memory: [size, size, size],
+          nodeTimeoutMs: "default",
+          waitMs: WAIT_MS,
+        });
+      {
+        await using site = await create(programs);
+        rows.push([name, ...(await measure(site))]);
+      }
+      if (programs.release === undefined) continue;
+      await besideRelease(programs, 1, async (each, note) => {
+        await using site = await create(each);
+        note(`${name}, ${size} MB: keys held`, (await fillUp(site)).keyCount, FLOORS.capacity);
       });
-      rows.push([name, ...(await measure(site))]);
     }
     progress("");
     say(`\nThree boxes of ${size} MB, full of random values of ${VALUE_BYTES} bytes\n`);

@@ -1,9 +1,11 @@
 /** Founds many sites, and measures the time from the start of the last box. */
+
 import { Prng } from "../../../src/base/prng.ts";
 import { inAnyOrder, interruptFounding } from "../../servers/site/scenarios.ts";
 import { testSeed } from "../../support/run/seed.ts";
 import { elapse, randomMoment } from "../../support/run/time.ts";
 import { TestSite } from "../../support/site/site.ts";
+import { FLOORS, type Note } from "../comparison.ts";
 import { percentile, table, verdict } from "../report.ts";
 
 const SERVED_MS_MAX = 5000;
@@ -19,6 +21,7 @@ export async function foundingTable(
   runs: number,
   gapMsMax: number,
   kills: boolean,
+  note: Note,
 ): Promise<string> {
   const found: Times[] = [];
   const numbers = Array(runs).keys();
@@ -57,6 +60,7 @@ export async function foundingTable(
     bar,
   ];
   const served = found.map(({ servedMs }) => servedMs);
+  note(`founding${kills ? ", kill" : ""}: ms until served`, percentile(served, 50), FLOORS.waitMs);
   const inTime = served.filter((each) => each <= SERVED_MS_MAX).length;
   return table([
     ["milliseconds", "least", "median", "most", "bar"],

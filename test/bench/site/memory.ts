@@ -2,14 +2,15 @@
  * The memory of a site with one shard over hours, at 100 requests a second, beside a site of the release. Late requests
  * and failovers do not end the run, so the machine may do other work meanwhile.
  */
+
 import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { attempt } from "../../../src/base/attempt.ts";
-import { portsApartFromTests } from "../../support/run/ports.ts";
 import { elapse, pace } from "../../support/run/time.ts";
 import { ownersOf, TestSite } from "../../support/site/site.ts";
 import type { BoxNode } from "../../support/site/site-box.ts";
+import { type ComparedRow, FLOORS } from "../comparison.ts";
 import { type Programs, say } from "../pair.ts";
 import { MIX } from "../peers/light.ts";
 import { median, table, verdict } from "../report.ts";
@@ -20,12 +21,12 @@ const REQUEST_GAP_MS = 10;
 const LATE_MS_MAX = 500;
 const RETRY_MS = 1000;
 const SAMPLES_PER_MINUTE = 12;
-/** Memory rises and falls between collections, so the verdict compares medians of this many minutes. The first is the warm-up. */
-const PERIOD_MINUTES = 10;
+/** Memory rises and falls between collections, so the verdict compares medians of periods. The first is the warm-up. */
+const PERIODS_MIN = 3;
+const PERIOD_MINUTES_MAX = 10;
 const PROCESSES = 6;
 /** Memory counts as level if it grows by at most half a megabyte for each process. */
 const GROWTH_MEGABYTES_MAX = PROCESSES / 2;
-const EXTRA_MEGABYTES_MAX = 8;
 
 function megabytesOf(pids: readonly number[]): number {
   return pids.reduce((sum, pid) => sum + (attempt(() => ownBytesOf(pid)) ?? 0), 0) / 2 ** 20;
@@ -113,39 +114,47 @@ async function foundSite(name: string, program: string, stack: AsyncDisposableSt
     args: ["--shards", "1"],
     nodeTimeoutMs: "default",
     isOnLoopback: true,
-    port: portsApartFromTests(20, "127.0.0.2") + 1,
     waitMs: 300_000,
   });
   await stack.use(site).found();
   return new MeasuredSite(name, site);
 }
 
-function verdictOf(atoll: MeasuredSite, release: MeasuredSite, minutes: number): string {
-  if (minutes < 3 * PERIOD_MINUTES) return `A verdict needs ${3 * PERIOD_MINUTES} minutes.\n`;
-  const at = (site: MeasuredSite, end: number) => site.megabytes(end, PERIOD_MINUTES);
-  const growthOf = (site: MeasuredSite) => at(site, minutes) - at(site, 2 * PERIOD_MINUTES);
-  const extras: number[] = [];
-  for (let end = minutes; end >= 2 * PERIOD_MINUTES; end -= PERIOD_MINUTES)
-    extras.push(at(atoll, end) - at(release, end));
-  const extra = Math.max(...extras);
+/** Prints the table, and returns the rows for the comparison. Each period after the warm-up is a round. */
+function conclude(atoll: MeasuredSite, release: MeasuredSite, minutes: number): ComparedRow[] {
+  const period = Math.min(PERIOD_MINUTES_MAX, Math.floor(minutes / PERIODS_MIN));
+  const at = (site: MeasuredSite, end: number) => site.megabytes(end, period);
+  const growthOf = (site: MeasuredSite) => at(site, minutes) - at(site, 2 * period);
+  const ends: number[] = [];
+  for (let end = minutes; end >= 2 * period; end -= period) ends.push(end);
   const atMost = (value: number, limit: number) => verdict(value <= limit, `<= ${limit}`);
   const both = (cell: (site: MeasuredSite) => string) => [atoll, release].map(cell);
-  return table([
-    [`own MB, medians of ${PERIOD_MINUTES} minutes`, "atoll", "release", "goal"],
-    ["after the warm-up", ...both((site) => at(site, 2 * PERIOD_MINUTES).toFixed(1))],
+  const text = table([
+    [`own MB, medians of ${period} minutes`, "atoll", "release", "goal"],
+    ["after the warm-up", ...both((site) => at(site, 2 * period).toFixed(1))],
     ["at the end", ...both((site) => at(site, minutes).toFixed(1))],
     [
       "growth",
       ...both((site) => growthOf(site).toFixed(1)),
       atMost(growthOf(atoll), GROWTH_MEGABYTES_MAX),
     ],
-    ["most above the release", extra.toFixed(1), "", atMost(extra, EXTRA_MEGABYTES_MAX)],
     [
       "the same processes throughout",
       ...both((site) => (site.hasKeptProcesses ? "yes" : "no")),
       verdict(atoll.hasKeptProcesses && release.hasKeptProcesses, "yes"),
     ],
   ]);
+  say(text);
+  const row = (name: string, floor, figuresOf: (site: MeasuredSite) => number[]) => ({
+    name,
+    floor,
+    ours: figuresOf(atoll),
+    theirs: figuresOf(release),
+  });
+  return [
+    row("a site: own MB", FLOORS.megabytes, (site) => ends.map((end) => at(site, end))),
+    row("a site: growth in MB", FLOORS.growthMegabytes, (site) => [growthOf(site)]),
+  ];
 }
 
 export async function measureSiteMemory(
@@ -153,12 +162,17 @@ export async function measureSiteMemory(
   programs: Programs,
 ): Promise<void> {
   if (programs.release === undefined) throw new Error("site-memory needs --release");
+  if (minutes < PERIODS_MIN) throw new Error(`site-memory needs at least ${PERIODS_MIN} minutes`);
+  const measure = () => watchSites(minutes, only.source === "idle", programs);
+  await programs.comparison.judge(await measure(), measure);
+}
+
+async function watchSites(minutes: number, isIdle: boolean, programs: Programs) {
   await using stack = new AsyncDisposableStack();
   const release = await foundSite("release", programs.release[0], stack);
   const atoll = await foundSite("atoll", programs.atoll[0], stack);
   const sites = [atoll, release];
   const startedMs = performance.now();
-  const isIdle = only.source === "idle";
   const loads = isIdle ? [] : sites.map((site) => site.sendUntil(startedMs + minutes * 60_000));
   say(`\nOwn MB of a site, ${isIdle ? "idle" : "at 100 requests a second"}\n`);
   for (let count = 1; count <= minutes * SAMPLES_PER_MINUTE; count++) {
@@ -169,5 +183,5 @@ export async function measureSiteMemory(
     say(`minute ${minute}: ${sites.map((site) => site.describeMinute(minute)).join("; ")}\n`);
   }
   await Promise.all(loads);
-  say(verdictOf(atoll, release, minutes));
+  return conclude(atoll, release, minutes);
 }

@@ -4,6 +4,7 @@
  *
  * Each round has a new site, because a site reacts more slowly to a failure that repeats.
  */
+
 import { Prng } from "../../../src/base/prng.ts";
 import { TestNetwork } from "../../support/faults/network.ts";
 import { elapse, randomMoment } from "../../support/run/time.ts";
@@ -22,8 +23,10 @@ import {
   setLine,
   type WriteLine,
 } from "../../support/workloads/steady-writer.ts";
+import { besideRelease } from "../beside-release.ts";
+import { FLOORS } from "../comparison.ts";
 import { putOverHttp, startMembers } from "../durable/etcd.ts";
-import { progress, say } from "../pair.ts";
+import { type Programs, progress, say } from "../pair.ts";
 import { median, table, verdict } from "../report.ts";
 import { fillKeys } from "./fill.ts";
 
@@ -122,23 +125,26 @@ function spreadOf(pausesMs: readonly number[]): string[] {
   return [seconds(median(pausesMs)), range];
 }
 
-export async function measureOutage(plan: Plan): Promise<void> {
+export async function measureOutage(plan: Plan, programs: Programs): Promise<void> {
   const lines = [["seconds", "waiting: median", "range", "retrying: median", "range", "bar"]];
   for (const row of ROWS) {
     const { event, subject, keys, goalMs } = row;
     const name = `${event}, ${keys === undefined ? subject : `${keys / 1e6} million keys`}`;
     if (!plan.only.test(name)) continue;
     progress(`outage: ${name}`);
-    const waits: number[] = [];
-    const retries: number[] = [];
-    for (let round = 1; round <= plan.rounds; round++) {
-      const title = `${name}, round ${round}`;
-      const { waitingMs, retryingMs } =
+    let runs = 0;
+    const rounds = await besideRelease(programs, plan.rounds, async (each, note) => {
+      const title = `${name}, run ${++runs}${each === programs ? "" : " (release)"}`;
+      const pauses =
         subject === "etcd" ? await etcdRound(row) : await siteRound(subject, row, title, plan);
-      progress(`outage: ${title} took ${seconds(waitingMs)} and ${seconds(retryingMs)} s`);
-      waits.push(waitingMs);
-      retries.push(retryingMs);
-    }
+      progress(
+        `outage: ${title} took ${seconds(pauses.waitingMs)} and ${seconds(pauses.retryingMs)} s`,
+      );
+      if (subject !== "etcd") note(`${name}: pause in ms`, pauses.retryingMs, FLOORS.waitMs);
+      return pauses;
+    });
+    const waits = rounds.map(({ waitingMs }) => waitingMs);
+    const retries = rounds.map(({ retryingMs }) => retryingMs);
     const bar = goalMs ? verdict(Math.max(...waits) <= goalMs, `<= ${goalMs / 1000}`) : "";
     lines.push([name, ...spreadOf(waits), ...spreadOf(retries), bar]);
   }

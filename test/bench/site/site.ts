@@ -6,7 +6,9 @@ import { underLoad, withReplicasWatched } from "../../servers/site/scenarios.ts"
 import { elapse } from "../../support/run/time.ts";
 import { ownersOf, TestSite } from "../../support/site/site.ts";
 import type { NodeState } from "../../support/site/site-box.ts";
-import { progress, say } from "../pair.ts";
+import { besideRelease } from "../beside-release.ts";
+import { FLOORS, type Note } from "../comparison.ts";
+import { type Programs, progress, say } from "../pair.ts";
 import { table, verdict } from "../report.ts";
 import { cpuMsOf, ownBytesOf } from "../server.ts";
 import { checksTable } from "./checks.ts";
@@ -51,7 +53,7 @@ const sharesOf = (states: readonly NodeState[]): number[] =>
   ownersOf(states).map(({ slots }) => countOf(slots));
 
 /** Throws if a write is lost, or a shard has no synchronized replica. */
-async function fourthBoxTable(megabytes: number): Promise<string> {
+async function fourthBoxTable(megabytes: number, note: Note): Promise<string> {
   await using site = await TestSite.create({ boxes: 4, nodeTimeoutMs: "default", waitMs: 600_000 });
   await site.found();
   await fill(site, megabytes);
@@ -73,6 +75,8 @@ async function fourthBoxTable(megabytes: number): Promise<string> {
       await row("each primary has its share", sharedMs, verdict(sharedMs <= JOIN_MS_MAX, "<= 60"));
       await row("nothing is left to do", sharedMs + (await timed(() => site.untilHealthy())));
       const leftMs = await timed(() => site.box(3).must("leave"));
+      note("a fourth box: ms until it has its share", sharedMs, FLOORS.waitMs);
+      note("a fourth box: ms until it has left", leftMs, FLOORS.waitMs);
       await row("atoll leave returns", leftMs);
       await row("nothing is left to do", leftMs + (await timed(() => site.untilHealthy())));
     }),
@@ -83,7 +87,7 @@ async function fourthBoxTable(megabytes: number): Promise<string> {
   return `${table(rows)}\n${result}`;
 }
 
-async function returnTable(): Promise<string> {
+async function returnTable(note: Note): Promise<string> {
   await using site = await TestSite.create({ nodeTimeoutMs: "default" });
   await site.found();
   const rows = [
@@ -100,6 +104,8 @@ async function returnTable(): Promise<string> {
       const servedMs = await timed(() => site.untilServed());
       box.start();
       const backMs = await timed(() => site.untilHealthy());
+      note("a lost box: ms until all slots are served", servedMs, FLOORS.waitMs);
+      note("a returning box: ms until healthy", backMs, FLOORS.waitMs);
       rows.push([
         box.name,
         seconds(servedMs),
@@ -112,7 +118,7 @@ async function returnTable(): Promise<string> {
 }
 
 /** From the moment when the site is healthy. Each figure is the mean of the three boxes. */
-async function idleTable(lengthMs: number): Promise<string> {
+async function idleTable(lengthMs: number, note: Note): Promise<string> {
   await using site = await TestSite.create({ nodeTimeoutMs: "default" });
   await site.found();
   const states = await site.poll();
@@ -130,6 +136,8 @@ async function idleTable(lengthMs: number): Promise<string> {
       pids.reduce((sum, pid) => sum + of(pid), 0) / site.boxes.length;
     const percent = (100 * mean((pid) => cpuMsOf(pid) - before.get(pid)!)) / lengthMs;
     const megabytes = mean(ownBytesOf) / 2 ** 20;
+    note(`idle, ${name}: % of a core`, percent, FLOORS.percentOfCore);
+    note(`idle, ${name}: own MB`, megabytes, FLOORS.megabytes);
     const bar = (figure: number, most: number) =>
       pids === all ? verdict(figure <= most, `<= ${most}`) : "";
     return [
@@ -141,20 +149,23 @@ async function idleTable(lengthMs: number): Promise<string> {
   return table([["", "% of a core", "bar", "own MB", "bar"], ...rows]);
 }
 
-export async function measureSite({ rounds, scale, only, boxes }: Plan): Promise<void> {
+export async function measureSite(
+  { rounds, scale, only, boxes }: Plan,
+  programs: Programs,
+): Promise<void> {
   const { gapMsMax, megabytes } = boxes;
   const starts = `From the last start, ${rounds} runs with gaps of up to ${seconds(gapMsMax)} s`;
-  const parts: [name: string, title: string, measure: () => Promise<string>][] = [
-    ["founding", starts, () => foundingTable(rounds, gapMsMax, false)],
+  const parts: [name: string, title: string, measure: (note: Note) => Promise<string>][] = [
+    ["founding", starts, (note) => foundingTable(rounds, gapMsMax, false, note)],
     [
       "founding, kill",
       `${starts}, and kill -9 during the founding`,
-      () => foundingTable(rounds, gapMsMax, true),
+      (note) => foundingTable(rounds, gapMsMax, true, note),
     ],
     [
       "fourth",
       `A fourth box comes and leaves, with ${megabytes} MB of values, under load`,
-      () => fourthBoxTable(megabytes),
+      (note) => fourthBoxTable(megabytes, note),
     ],
     ["return", "Each box loses power and returns, under load", returnTable],
     [
@@ -190,12 +201,12 @@ export async function measureSite({ rounds, scale, only, boxes }: Plan): Promise
     [
       "idle",
       `An idle box, in its first ${seconds(IDLE_MS * scale)} s`,
-      () => idleTable(IDLE_MS * scale),
+      (note) => idleTable(IDLE_MS * scale, note),
     ],
   ];
   for (const [name, title, measure] of parts.filter(([name]) => only.test(name))) {
     progress(`site: ${name}`);
-    const text = await measure();
+    const [text] = await besideRelease(programs, 1, (_, note) => measure(note));
     progress("");
     say(`\n${title}\n\n${text}`);
   }

@@ -2,12 +2,15 @@
  * Measures what each box of a site writes to its block device, including the journal of ext4, beside one Redis with the
  * same syncs. All rows run at once, each box and server on a disk of its own.
  */
+
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { missingDisks, TestDisk } from "../../support/faults/disk.ts";
 import { pace } from "../../support/run/time.ts";
 import { ownersOf, TestSite } from "../../support/site/site.ts";
+import { besideRelease } from "../beside-release.ts";
+import { FLOORS, type Note } from "../comparison.ts";
 import { measureSyncLatency } from "../durable/sync-latency.ts";
 import { type Programs, progress, say } from "../pair.ts";
 import { table, times, verdict } from "../report.ts";
@@ -105,17 +108,21 @@ async function writeFor(seconds: number, { writers }: Subject, { perSecond }: Ro
 }
 
 /** Returns the gigabytes a day and the flushes a second, each for the disk that has the most. */
-async function wearOf(subject: Subject, row: Row) {
+async function wearOf(subject: Subject, row: Row, seconds: number) {
   await writeFor(SETTLE_SECONDS, subject, row);
   const before = subject.disks.map((disk) => disk.written);
-  await writeFor(MEASURED_SECONDS, subject, row);
+  await writeFor(seconds, subject, row);
   const rate = (name: "bytes" | "flushes"): number =>
-    Math.max(...subject.disks.map((disk, at) => disk.written[name] - before[at][name])) /
-    MEASURED_SECONDS;
+    Math.max(...subject.disks.map((disk, at) => disk.written[name] - before[at][name])) / seconds;
   return { gigabytes: (rate("bytes") * DAY_SECONDS) / 1e9, flushes: rate("flushes") };
 }
 
-async function measureRows(rows: readonly Row[], programs: Programs): Promise<void> {
+async function measureRows(
+  rows: readonly Row[],
+  seconds: number,
+  programs: Programs,
+  note: Note,
+): Promise<string[][]> {
   await using stack = new AsyncDisposableStack();
   const pairs: Subject[][] = [];
   for (const row of rows) {
@@ -124,7 +131,10 @@ async function measureRows(rows: readonly Row[], programs: Programs): Promise<vo
   }
   progress("wear: writing");
   const measured = rows.map(async (row, at) => {
-    const [atoll, redis] = await Promise.all(pairs[at].map((subject) => wearOf(subject, row)));
+    const [atoll, redis] = await Promise.all(
+      pairs[at].map((subject) => wearOf(subject, row, seconds)),
+    );
+    note(`${row.name}: GB a day`, atoll.gigabytes, FLOORS.gigabytesPerDay);
     const ratio = row.perSecond === 0 ? Number.NaN : atoll.gigabytes / redis.gigabytes;
     return [
       row.name,
@@ -134,19 +144,23 @@ async function measureRows(rows: readonly Row[], programs: Programs): Promise<vo
       ...[atoll, redis].map(({ flushes }) => flushes.toFixed(2)),
     ];
   });
-  const lines = await Promise.all(measured);
-  progress("");
-  say("\nWrites to the block device of a site's busiest box, and of one Redis\n");
-  say(table([["", "GB a day", "redis", "ratio", "bar", "flushes a second", "redis"], ...lines]));
+  return await Promise.all(measured);
 }
 
 export async function measureWear(
-  plan: { readonly only: RegExp; readonly rounds: number },
+  plan: { readonly only: RegExp; readonly rounds: number; readonly scale: number },
   programs: Programs,
 ) {
   const missing = missingDisks();
   if (missing !== undefined) throw new Error(missing);
   const rows = ROWS.filter(({ name }) => plan.only.test(name));
-  if (rows.length > 0) await measureRows(rows, programs);
+  if (rows.length > 0) {
+    const [lines] = await besideRelease(programs, 1, (each, note) =>
+      measureRows(rows, MEASURED_SECONDS * plan.scale, each, note),
+    );
+    progress("");
+    say("\nWrites to the block device of a site's busiest box, and of one Redis\n");
+    say(table([["", "GB a day", "redis", "ratio", "bar", "flushes a second", "redis"], ...lines]));
+  }
   if (plan.only.test("latency")) await measureSyncLatency(plan.rounds, programs);
 }

@@ -2,6 +2,7 @@
  * Measures how well `atoll uplink` uses a slow link, and its resource use when idle, during an outage, and with 100
  * sensors.
  */
+
 import { join } from "node:path";
 import { Prng } from "../../../src/base/prng.ts";
 import { type Argument, RespClient } from "../../support/clients/resp-client.ts";
@@ -11,6 +12,8 @@ import { startServer, until } from "../../support/servers/server.ts";
 import { TestAuthority } from "../../support/servers/tls.ts";
 import { ownersOf, TestSite } from "../../support/site/site.ts";
 import { FaultyLine, PREFIX } from "../../support/tools/uplink.ts";
+import { atOnceWithRelease } from "../beside-release.ts";
+import { FLOORS, type Note } from "../comparison.ts";
 import { type Programs, progress, say } from "../pair.ts";
 import { table, verdict } from "../report.ts";
 import { cpuMsOf, ownBytesOf } from "../server.ts";
@@ -30,7 +33,12 @@ function reading(kind: Kind, key: string, time: number | "*" = "*"): Argument[] 
 
 /** The processes of one measurement. */
 class Rig extends AsyncDisposableStack {
-  constructor(readonly programs: Programs) {
+  constructor(
+    readonly programs: Programs,
+    /** The factor for the amount of data and the length of a measurement. */
+    readonly scale: number,
+    readonly note: Note,
+  ) {
     super();
   }
 
@@ -124,13 +132,15 @@ async function untilAllHave(centre: RespClient, kind: Kind, keys: number, each: 
 /** The time counts from the start of the tool, and the bytes with all headers. */
 async function backlog(rig: Rig, kind: Kind, keys: number, delayMs: number): Promise<Row[]> {
   const { line, site, centre, start } = await rig.farApart(delayMs);
-  const items = kind === "entries" ? 150_000 : 250_000;
+  const items = Math.round((kind === "entries" ? 150_000 : 250_000) * rig.scale);
   await fill(site, kind, keys, items / keys);
   const startedMs = performance.now();
   start();
   await untilAllHave(centre, kind, keys, items / keys);
   const seconds = (performance.now() - startedMs) / 1000;
   const { sent } = await line.bytes();
+  rig.note("items a second", items / seconds, FLOORS.throughput);
+  rig.note("bytes an item", sent / items, FLOORS.sentBytes);
   const share = sent / seconds / 1250;
   const figure = `${share.toFixed(0)} % of the line; ${(items / seconds).toFixed(0)} a second, ${(sent / items).toFixed(0)} bytes each`;
   return [
@@ -155,6 +165,7 @@ async function idle(rig: Rig, args: string[] = [], deletesKey = false): Promise<
   const kb =
     ((after.sent + after.received - before.sent - before.received) * DAY_SECONDS) / seconds / 1000;
   const figure = `${kb.toFixed(0)} KB a day in both directions; ${((cpuMsOf(pid) - beforeMs) / seconds / 10).toFixed(2)} % of a core`;
+  rig.note("KB a day", kb, FLOORS.sentBytes);
   const name = deletesKey ? "1000 idle streams, one deleted" : "1000 idle streams";
   return [[[name, ...args].join(" "), figure, verdict(kb < 1000, "1 MB")]];
 }
@@ -175,6 +186,7 @@ async function slowSensor(rig: Rig): Promise<Row[]> {
   }
   const after = await line.bytes();
   const each = (way: "sent" | "received") => Math.round((after[way] - before[way]) / readings);
+  rig.note("bytes a sample", each("sent") + each("received"), FLOORS.sentBytes);
   return [["one sample every 10 s", `${each("sent")} bytes up, ${each("received")} down`, ""]];
 }
 
@@ -188,7 +200,7 @@ async function outage(rig: Rig): Promise<Row[]> {
   const megabytes = () => ownBytesOf(pid) / 2 ** 20;
   const live = async (seconds: number) => {
     let most = 0;
-    for (const end = second + seconds; second < end; second += 5) {
+    for (const end = second + seconds * rig.scale; second < end; second += 5) {
       await Promise.all([fill(site.client, "samples", SENSORS, 5, second), pace(10)]);
       if (second % 500 === 0) most = Math.max(most, megabytes());
     }
@@ -204,6 +216,7 @@ async function outage(rig: Rig): Promise<Row[]> {
   const watch = setInterval(() => (catchingUp = Math.max(catchingUp, megabytes())), 200);
   await untilAllHave(centre.client, "samples", SENSORS, second).finally(() => clearInterval(watch));
   const later = await live(DAY_SECONDS / 16);
+  rig.note("the most MB", during, FLOORS.megabytes);
   const figures = Object.entries({ steady, during, atEnd, catchingUp, later });
   const figure = figures.map(([name, value]) => `${name} ${value.toFixed(0)}`).join(", ");
   return [["the tool's most MB around a day's outage", figure, verdict(atEnd <= steady, "steady")]];
@@ -248,10 +261,11 @@ async function cost(rig: Rig, kind: Kind, isSite: boolean): Promise<Row[]> {
     }
     return cpuMs().map((ms, at) => (ms - before[at]!) / seconds / 10);
   };
-  await run(60);
-  const [without, withUplink] = (await run(120)) as [number, number];
+  await run(60 * rig.scale);
+  const [without, withUplink] = (await run(120 * rig.scale)) as [number, number];
   const megabytes = (ownBytesOf(targets[1]!.pids.at(-1)!) / 2 ** 20).toFixed(0);
   for (const { client } of targets) client.close();
+  rig.note("% of a core", withUplink, FLOORS.percentOfCore);
   const more = 100 * (withUplink / without - 1);
   const figure = `${more.toFixed(0)} % more than ${without.toFixed(2)} % of a core; the tool has ${megabytes} MB`;
   return [
@@ -280,12 +294,18 @@ const MEASUREMENTS: Readonly<Record<string, (rig: Rig) => Promise<Row[]>>> = {
   "cost: server, samples": (rig) => cost(rig, "samples", false),
 };
 
-export async function measureUplink({ only }: { readonly only: RegExp }, programs: Programs) {
+export async function measureUplink(
+  { only, scale }: { readonly only: RegExp; readonly scale: number },
+  programs: Programs,
+) {
   const rows = [["uplink", "figure", "bar"]];
   for (const [name, measure] of Object.entries(MEASUREMENTS).filter(([name]) => only.test(name))) {
     progress(`uplink: ${name}`);
-    await using rig = new Rig(programs);
-    rows.push(...(await measure(rig)));
+    const found = await atOnceWithRelease(programs, async (each, note) => {
+      await using rig = new Rig(each, scale, (what, ...rest) => note(`${name}: ${what}`, ...rest));
+      return await measure(rig);
+    });
+    rows.push(...found);
   }
   progress("");
   say(`\n${table(rows)}`);

@@ -31,20 +31,9 @@ export function freePorts(count: number): number {
   }
 }
 
-/** Like `freePorts`, but below the ranges of all tests, for a long measurement that runs beside them and listens at `host`. */
-export function portsApartFromTests(count: number, host: string): number {
-  // The bus ports, too, are below `FIRST_PORT`.
-  for (let first = 1100; first + count + BUS_PORT_OFFSET <= FIRST_PORT; first += count) {
-    const ports = Array.from({ length: count }, (_, index) => first + index);
-    if (ports.every((port) => isFree(port, host) && isFree(port + BUS_PORT_OFFSET, host)))
-      return first;
-  }
-  throw new Error(`no ${count} consecutive ports are free at ${host}`);
-}
-
-function isFree(port: number, hostname = "127.0.0.1"): boolean {
+function isFree(port: number): boolean {
   try {
-    Bun.listen({ hostname, port, socket: { data() {} } }).stop(true);
+    Bun.listen({ hostname: "127.0.0.1", port, socket: { data() {} } }).stop(true);
     return true;
   } catch {
     return false;
