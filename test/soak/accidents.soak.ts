@@ -8,6 +8,7 @@
 import { test } from "bun:test";
 import { Prng } from "../../src/base/prng.ts";
 import { accidents, runAccidents, singleAccidents } from "../servers/cluster/accidents.ts";
+import { deckOf } from "../support/run/deck.ts";
 import { soakSeed } from "../support/run/seed.ts";
 
 const clusters = Number(process.env["SOAK_CLUSTERS"] ?? 12);
@@ -17,8 +18,9 @@ for (let seed = soakSeed; seed < soakSeed + clusters; seed++) {
   const random = new Prng(seed);
   const movesSlots = seed % 2 === 0;
   const inMemory = seed % 3 === 0;
-  const list = Array.from({ length: rounds }, () =>
-    random.pick(inMemory ? singleAccidents : accidents),
+  const list = Array.from(
+    { length: rounds },
+    deckOf(inMemory ? singleAccidents : accidents, random),
   );
   test(
     `${rounds} accidents with seed ${seed}`,

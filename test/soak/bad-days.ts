@@ -9,6 +9,7 @@ import { type FaultName, faultNames } from "../servers/site/faults.ts";
 import { changeSecret, replaceAndRestart, underLoad } from "../servers/site/scenarios.ts";
 import { useExecutable } from "../support/cluster/cluster.ts";
 import { TornLogs } from "../support/faults/torn-logs.ts";
+import { shareOf } from "../support/run/deck.ts";
 import { soakSeed } from "../support/run/seed.ts";
 import { until } from "../support/servers/server.ts";
 import { TestSite, type TestSiteOptions } from "../support/site/site.ts";
@@ -20,6 +21,7 @@ import { checkMixedVerdicts } from "./upgrade-verdicts.ts";
 
 const usage = `npm run bad-days -- [options]
   --faults N           so many faults (default 200)
+  --share I/N          instead: each fault of the I-th of N shares once; --durable adds all of its own
   --shards 1|3         (default 3)
   --memory A,B,C       the megabytes of the three boxes, which are kept 90 % full (default 320,320,512);
                        "none" gives boxes without limits and with little data, as --upgrade-from always has
@@ -89,6 +91,7 @@ const { values } = parseArgs({
     wait: { type: "string", default: "60" },
     calm: { type: "string", default: "12" },
     only: { type: "string" },
+    share: { type: "string" },
     durable: { type: "boolean", default: false },
     "without-mode": { type: "boolean", default: false },
     "no-verify": { type: "boolean", default: false },
@@ -103,7 +106,11 @@ const { values } = parseArgs({
 });
 const number = (text: string): number => (/^\d+$/.test(text) ? Number(text) : fail(usage));
 const known = values.durable ? durableFaultNames : faultNames;
-const names = (values.only?.split(",") ?? known) as FaultName[];
+const shared = values.share && [
+  ...shareOf(faultNames, values.share),
+  ...known.slice(faultNames.length),
+];
+const names = (shared || (values.only?.split(",") ?? known)) as FaultName[];
 const seed = number(values.seed);
 const shards = number(values.shards);
 if (values.help || ![1, 3].includes(shards) || names.some((name) => !known.includes(name)))
@@ -145,7 +152,7 @@ console.log(`seed ${seed}`);
 const tornLogs = new TornLogs(new Prng(seed));
 const breaches = await (values.durable ? soakDurableSite : soakSite)({
   seed,
-  count: number(values.faults),
+  count: shared ? names.length : number(values.faults),
   site: { ...site, memory },
   names,
   hasMode: !values["without-mode"],

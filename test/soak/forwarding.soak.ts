@@ -7,15 +7,18 @@
 import { test } from "bun:test";
 import { Prng } from "../../src/base/prng.ts";
 import { type Failover, runUpheaval } from "../servers/forwarding/upheaval.ts";
+import { deckOf } from "../support/run/deck.ts";
 import { soakSeed as seed } from "../support/run/seed.ts";
 
 const count = Number(process.env["SOAK_ROUNDS"] ?? 100);
 
 for (const shards of [3, 1] as const) {
   const random = new Prng(seed);
+  const pause = deckOf<Failover>(["none", "replica"], random);
+  const failover = deckOf<Failover>(["manual", "manual", "kill", "kill", "freeze"], random);
   const rounds = Array.from({ length: count }, (_, at): Failover[] => [
-    ...(at % 5 === 0 ? [random.pick(["none", "replica"] as const)] : []),
-    random.pick(["manual", "manual", "kill", "kill", "freeze"] as const),
+    ...(at % 5 === 0 ? [pause()] : []),
+    failover(),
   ]).flat();
   test(
     `${count} failovers in ${shards === 1 ? "one shard" : "three shards"}, with seed ${seed}`,

@@ -46,6 +46,9 @@ const REPLICATION: Record<string, Hindrance | undefined> = {
   stalled: { losesOneIn: 1 },
 };
 
+/** The rounds take these in turn, so that a short run has them all. */
+const CONDITIONS = ["free", "slowed", "free", "stalled"];
+
 interface Outcome {
   readonly condition: string;
   readonly end: "election" | "restart";
@@ -132,6 +135,7 @@ async function killOnce(
   record: SiteRecord,
   primary: NodeState,
   random: Prng,
+  round: number,
 ): Promise<Outcome> {
   const { node } = primary;
   const pid = await node.pid();
@@ -140,7 +144,7 @@ async function killOnce(
   const indexOf = (state: NodeState) => site.boxes.indexOf(state.node.box);
   const replicas = replicasOf(await site.poll(), primary);
   const hindered = random.chance(0.5) ? replicas : [random.pick(replicas)];
-  const replication = random.pick(["free", "free", "slowed", "stalled"]);
+  const replication = CONDITIONS[round % CONDITIONS.length];
   const hindrance = REPLICATION[replication];
   const condition = hindrance ? `${hindered.length} of ${replicas.length} ${replication}` : "free";
 
@@ -195,7 +199,7 @@ async function useSite(mode: SiteMode, outcomes: Outcome[], count: number, rando
     if (candidates.length === 0) break;
     const primary = random.pick(candidates);
     killed.push(primary.node);
-    const outcome = await killOnce(site, record, primary, random);
+    const outcome = await killOnce(site, record, primary, random, outcomes.length);
     outcomes.push(outcome);
     console.log(`${mode}, kill ${outcomes.length}: ${JSON.stringify(outcome)}`);
   }

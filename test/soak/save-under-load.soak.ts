@@ -5,10 +5,10 @@
  *   SOAK_KEYS   number of keys, default 2 000 000
  */
 import { expect, test } from "bun:test";
-import { executablePath } from "../../build/executable.ts";
 import { fill } from "../bench/load.ts";
 import { BenchServer } from "../bench/server.ts";
 import { RespClient } from "../support/clients/resp-client.ts";
+import { useExecutable } from "../support/cluster/cluster.ts";
 import { requireTool } from "../support/servers/oracle.ts";
 import { until } from "../support/servers/server.ts";
 import { infoFields } from "../support/servers/shared-server.ts";
@@ -25,7 +25,7 @@ test.each([
   async (command, inProgress, appendOnly) => {
     const server = await BenchServer.start({
       name: "atoll",
-      command: [executablePath(), "server"],
+      command: [await useExecutable(), "server"],
       mode: "standalone",
       directives: ["--appendonly", appendOnly, "--auto-aof-rewrite-percentage", "0"],
     });

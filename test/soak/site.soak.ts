@@ -9,6 +9,7 @@
 import { Prng } from "../../src/base/prng.ts";
 import { runSiteAccidents, siteAccidents } from "../servers/site/accidents.ts";
 import { testWithNetwork } from "../support/faults/network.ts";
+import { deckOf } from "../support/run/deck.ts";
 import { soakSeed } from "../support/run/seed.ts";
 
 const sites = Number(process.env["SOAK_SITES"] ?? 6);
@@ -18,7 +19,7 @@ const all = Object.keys(siteAccidents).filter((name) => only.test(name));
 
 for (let seed = soakSeed; seed < soakSeed + sites; seed++) {
   const random = new Prng(seed);
-  const names = Array.from({ length: rounds }, () => random.pick(all));
+  const names = Array.from({ length: rounds }, deckOf(all, random));
   const args = seed % 3 === 0 ? ["--shards", "1"] : [];
   testWithNetwork(
     `${rounds} accidents of a site with seed ${seed}`,
