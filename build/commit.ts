@@ -19,6 +19,13 @@ export interface Commit {
 const SOURCES = /^"?(?:(?:src|assembly|build)\/|(?:package|package-lock|tsconfig)\.json$|LICENSE$)/;
 
 /**
+ * The release check sets this variable to `COMMIT:DIRECTORY`. Builds in that directory then keep this commit, so that
+ * an edited or committed document does not replace the executable under a running part. The check itself notices if
+ * the code changes.
+ */
+export const PINNED_COMMIT = "RELEASE_CHECK_COMMIT";
+
+/**
  * Returns the commit according to `given`, else to git, else to the note that `git archive` leaves. Returns undefined
  * if none of them knows.
  */
@@ -42,7 +49,11 @@ export function commitName(commit: Commit): string {
 function fromGit(directory: string): Commit | undefined {
   // Otherwise git would describe a repository around the directory.
   if (!existsSync(join(directory, ".git")) || Bun.which("git") === null) return undefined;
-  const commit = parse(git(directory, "log", "-1", "--no-show-signature", "--format=%H %ct") ?? "");
+  const commitAt = (revision: string): Commit | undefined =>
+    parse(git(directory, "log", "-1", "--no-show-signature", "--format=%H %ct", revision) ?? "");
+  const [, pinned, pinnedIn] = /^(\w+):(.*)$/s.exec(process.env[PINNED_COMMIT] ?? "") ?? [];
+  if (pinned !== undefined && pinnedIn === directory) return commitAt(pinned);
+  const commit = commitAt("HEAD");
   const status = git(directory, "status", "--porcelain", "--no-renames", "-unormal");
   if (commit === undefined || status === undefined) return undefined;
   return { ...commit, isDirty: status.split("\n").some(isChange) };

@@ -56,7 +56,7 @@ const tasks = {
     run: (args) => bun("build/release/release.ts", ...args),
   },
   "check-release": {
-    what: "the long runs that a release must pass; --help lists the options",
+    what: "everything that a release must pass; --help lists the options",
     run: (args) => bun("build/release-check/release-check.ts", ...args),
   },
   prepare: {

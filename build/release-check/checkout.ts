@@ -9,7 +9,7 @@ export interface Checkout {
   readonly changes: readonly string[];
 }
 
-const NOT_CODE = /^(?:docs\/.*|[^/]+\.md|test\/release-results\.jsonl|test\/costs-\w+\.tsv)$/;
+const NOT_CODE = /^(?:docs\/.*|.+\.md|test\/release-results\.jsonl|test\/costs-\w+\.tsv)$/;
 
 export async function readCheckout(directory: string): Promise<Checkout> {
   const git = async (...args: string[]): Promise<string> =>

@@ -8,10 +8,10 @@ export interface RunSetting {
   readonly directory: string;
   readonly log: string;
   readonly interruption: AbortSignal;
+  /** A longer run is stuck, and is stopped. */
+  readonly minutesMax: number;
 }
 
-/** A longer run is stuck. */
-const RUN_HOURS_MAX = 4;
 /** After SIGTERM, bad days first end their current fault, so that no frozen disk remains. */
 const STOP_MS_MAX = 120_000;
 const KILL_ROUNDS_MAX = 50;
@@ -24,7 +24,7 @@ const IGNORED_VARIABLE = /^(?:ATOLL_(?!LATER_SERVERS$|SLOWNESS$)|SOAK_|BUN_JSC_|
 /** Returns why the command has failed, or undefined. Throws the reason of an interruption. */
 export async function runLogged(
   command: readonly string[],
-  { directory, log, interruption }: RunSetting,
+  { directory, log, interruption, minutesMax }: RunSetting,
   env: Readonly<Record<string, string>> = {},
 ): Promise<string | undefined> {
   interruption.throwIfAborted();
@@ -48,7 +48,7 @@ export async function runLogged(
     child.kill("SIGTERM");
     within(child.exited, STOP_MS_MAX, "the end").catch(() => child.kill("SIGKILL"));
   };
-  const bound = setTimeout(stop, RUN_HOURS_MAX * 3_600_000);
+  const bound = setTimeout(stop, minutesMax * 60_000);
   interruption.addEventListener("abort", stop);
   const code = await child.exited;
   clearTimeout(bound);
@@ -57,7 +57,7 @@ export async function runLogged(
   await killMarked(mark);
 
   interruption.throwIfAborted();
-  if (wasStopped) return `it did not end within ${RUN_HOURS_MAX} hours`;
+  if (wasStopped) return `it did not end within ${Math.ceil(minutesMax)} min`;
   return code === 0 ? undefined : `exit code ${code}`;
 }
 

@@ -1,170 +1,197 @@
-/** The table of `npm run check-release`. Each part is one run of a script that can also be started by hand. */
+/**
+ * The table of `npm run check-release`. Each part is one run of a script that can also be started by hand. The sizes
+ * are chosen so that every kind of fault occurs, and the whole check takes well under three hours on two cores.
+ */
 import { basename } from "node:path";
-import { filesOf, INSTALL_FILES, TEST_FILES } from "../runner/selection.ts";
+import { executablePath } from "../executable.ts";
+import { filesOf } from "../runner/selection.ts";
+import type { Need } from "./schedule.ts";
 
 export interface Part {
   /** The group and the part, as in `soak/json`. */
   readonly name: string;
+  readonly needs: Need;
+  /** About how long it takes on two cores. Its place in the order and its time limit follow from this. */
+  readonly minutes: number;
   /** The arguments of Bun. */
   readonly args: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   /** A line of the output that fails the part, although its exit code is 0. */
   readonly failsOn?: RegExp;
-  /** Parts with the same queue never run at once. */
-  readonly queue?: string;
 }
 
-/** Among the arguments, this stands for the executable of the previous release. */
+/** Among the arguments, these stand for the executables of this commit and of the two releases before it. */
+export const CURRENT = "CURRENT";
 export const PREVIOUS = "PREVIOUS";
+export const OLDER = "OLDER";
 /** A benchmark marks each row that misses its goal. */
 export const MISSED_GOAL = / MISSED\b/;
 /** A line in the summary of `bun test`. */
 export const SKIPPED_TESTS = /^ *[1-9]\d* (?:skip|todo)$/;
 
-/** All runs of `npm test` have the same ports. The tests of the packages and the guests both build the release. */
-const TESTS_QUEUE = "tests or guests";
-const BAD_DAYS_RUNS = 2;
-/** Each kind of fault comes once before any comes again, so a run of this length has them all. */
-const FAULTS_PER_RUN = 36;
-const AS_SOAK = { ATOLL_SOAK: "1" };
-const SITE_MODES = {
-  "one-shard": "--shards 1",
-  "three-shards": "--shards 3",
-  durable: "--durable",
+type Row = readonly [needs: Need, minutes: number, words: string];
+type Rows = Readonly<Record<string, Row>>;
+
+const BAD_DAYS = "test/soak/bad-days.ts";
+const UPGRADE = `${BAD_DAYS} --upgrade-from ${PREVIOUS}`;
+
+const upgrades: Rows = {
+  "back-one-shard": ["core", 1, `${UPGRADE} --and-back --shards 1`],
+  "back-three-shards": ["core", 1, `${UPGRADE} --and-back --shards 3`],
+  "back-durable": ["core", 1, `${UPGRADE} --and-back --durable`],
+  verdicts: ["core", 1, `${UPGRADE} --verdicts`],
+  uplink: ["core", 1, `${UPGRADE} --uplink`],
+  "wrong-clock": ["core", 1, `${UPGRADE} --in-1970`],
+  "power-cuts": ["core", 1, `${UPGRADE} --durable`],
+  "mixed-uplinks": ["core", 1, `test/soak/mixed-uplinks.ts ${PREVIOUS} ${CURRENT}`],
+  refused: ["little", 1, `test/soak/older-release.ts refused ${OLDER}`],
+  older: ["little", 1, `test/soak/older-release.ts upgrade ${OLDER} ${PREVIOUS}`],
 };
 
-const upgrades = {
-  ...Object.fromEntries(
-    Object.entries(SITE_MODES).map(([mode, flags]) => [`back-${mode}`, `--and-back ${flags}`]),
-  ),
-  verdicts: "--verdicts",
-  uplink: "--uplink",
-  "wrong-clock": "--in-1970",
-  "power-cuts": "--durable",
+/** The runs divide the kinds of faults among them. The seed is fixed, so that a repeated part meets the same faults. */
+const badDays: Rows = {
+  "one-shard": ["core", 3, "--shards 1 --share 1/3 --seed 1"],
+  "three-shards": ["core", 4, "--shards 3 --share 2/3 --seed 1"],
+  durable: ["core", 6, "--durable --share 3/3 --seed 1"],
 };
 
-/** A test file belongs to the first part that matches it, or else to `tests/other`. */
-const testFolders = {
-  "simulator/site": /^test\/simulator\/site\//,
-  "simulator/operator": /^test\/simulator\/operator\//,
-  "simulator/small": /^test\/simulator\/small\//,
-  "simulator/other": /^test\/simulator\//,
-  "tests/engine": /^test\/(?:assembly|compat)\//,
-  "tests/sites-a-e": /^test\/servers\/site\/[a-e]/,
-  "tests/sites-f-z": /^test\/servers\/site\//,
-  "tests/servers": /^test\/servers\//,
-  "tests/src": /^test\/src\//,
+/** Further seeds, after those of the simulator's tests. With 500 seeds, `--recovery` must also reach all its cases. */
+const simulations: Rows = {
+  cluster: ["core", 0.3, "--from 2001 --seeds 1000"],
+  "one-shard": ["core", 0.3, "--one-shard --seeds 250"],
+  durable: ["core", 0.3, "--durable --from 101 --seeds 500"],
+  terms: ["core", 0.3, "--terms --from 2001 --seeds 8000"],
+  recovery: ["core", 0.6, "--recovery --from 115 --seeds 900"],
+  sentinel: ["core", 0.3, "--sentinel --from 1001 --seeds 800"],
+  failover: ["core", 0.3, "--failover --from 51 --seeds 100"],
+  site: ["core", 0.6, "--site --from 151 --seeds 300"],
+  operator: ["core", 0.3, "--operator --from 101 --seeds 100"],
+  small: ["core", 0.3, "--small --from 101 --seeds 100"],
 };
 
-/** Further seeds, after those that the simulator's tests have at the size of the soak. */
-const simulations = {
-  "cluster-seeds": "--from 2001 --seeds 3000",
-  "one-shard-seeds": "--one-shard --seeds 1000",
-  "durable-seeds": "--durable --from 101 --seeds 1900",
-  "terms-seeds": "--terms --from 2001 --seeds 8000",
-  "recovery-seeds": "--recovery --from 115 --seeds 900",
-  "sentinel-seeds": "--sentinel --from 1001 --seeds 4000",
-  "failover-seeds": "--failover --from 51 --seeds 450",
-  "site-seeds": "--site --from 151 --seeds 1850",
+/** The words are the variables that shorten the file, as its first comment describes them. */
+const soaks: Rows = {
+  accidents: ["core", 2, "SOAK_CLUSTERS=2 SOAK_ROUNDS=13"],
+  "aof-crash": ["little", 1, "SOAK_ROUNDS=20"],
+  "aof-damage": ["core", 0.3, "SOAK_ROUNDS=10000"],
+  applications: ["core", 1, ""],
+  bloom: ["core", 0.3, "SOAK_MINUTES=0.25"],
+  "durable-sidekiq": ["core", 1, ""],
+  forwarding: ["core", 2, "SOAK_ROUNDS=6"],
+  hostile: ["core", 1, "ATOLL_SEEDS=2"],
+  "hostile-scripts": ["core", 0.5, ""],
+  json: ["core", 0.3, "SOAK_MINUTES=0.25"],
+  "later-servers": ["core", 0.6, "SOAK_COMMANDS=20000"],
+  "link-cuts": ["core", 0.5, "SOAK_CUTS=100"],
+  "needless-elections": ["core", 2, "SOAK_MINUTES=1.5 SOAK_BUSY=1"],
+  partitions: ["little", 1, "SOAK_SCHEDULES=1 SOAK_ROUNDS=6"],
+  "power-loss": ["core", 0.3, "SOAK_ROUNDS=250"],
+  "primary-kills": ["core", 2, "SOAK_ROUNDS=12"],
+  "rdb-damage": ["core", 0.3, "ATOLL_SEEDS=10"],
+  replicas: ["core", 0.3, "SOAK_COMMANDS=250000"],
+  reshape: ["core", 10, ""],
+  reshard: ["core", 2, ""],
+  "save-under-load": ["core", 0.6, ""],
+  sentinel: ["little", 1, "SOAK_ROUNDS=2"],
+  series: ["core", 0.3, "SOAK_MINUTES=0.25"],
+  "series-old-files": ["core", 0.3, "SOAK_MINUTES=0.25"],
+  simulator: ["core", 0.5, "ATOLL_SEEDS=20"],
+  site: ["core", 4, "SOAK_SITES=1 SOAK_ROUNDS=12"],
+  "two-data-sets": ["core", 1, ""],
+  uplink: ["core", 0.5, "SOAK_ROUNDS=50"],
+  witness: ["little", 1, "SOAK_ROUNDS=10"],
 };
 
-/** The measurements of docs/reference/performance.md, with the options that it names. */
-const benchmarks = {
-  start: "start,files",
-  "light-servers": `light --only ^(?!site|three|plain|durable) --release ${PREVIOUS}`,
-  "light-sites": `light --only ^(site|three|plain|durable) --release ${PREVIOUS}`,
-  cost: `cost --rounds 2 --release ${PREVIOUS}`,
-  items: "items --keys 1000000",
-  pauses: "stops,migration --keys 500000",
-  outage: "outage --rounds 5",
-  founding: "site --only ^founding$ --rounds 50",
-  site: "site --only fourth|return|idle",
-  wear: "wear",
-  durable: `durable --rounds 7 --release ${PREVIOUS}`,
-  sentinel: "sentinel --rounds 15",
-  backup: "backup --rounds 1",
-  json: `json --rounds 9 --release ${PREVIOUS}`,
-  series: `series --release ${PREVIOUS}`,
-  uplink: "uplink --only ^(?!idle)",
-  "uplink-idle": "uplink --only ^idle",
-  dashboard: "dashboard",
-  "site-memory": `site-memory --release ${PREVIOUS}`,
+/** The benchmarks of docs/reference/performance.md, at smaller sizes. Bytes can be counted on a busy machine. */
+const benchmarks: Rows = {
+  "site-memory": ["little", 16, "site-memory --minutes 15"],
+  "uplink-idle": ["little", 13, "uplink --only ^idle:.plain"],
+  "uplink-idle-outbox": ["little", 13, "uplink --only ^idle:.both"],
+  "uplink-idle-receipts": ["little", 19, "uplink --only ^idle:.receipts"],
+  uplink: ["little", 11, "uplink --quick --only ^(?!idle)"],
+  wear: ["little", 10, "wear --quick --only ^(?!latency)"],
+  items: ["core", 2, "items --keys 500000"],
+  "light-servers": ["quiet", 5, "light --rounds 1 --only ^(?!site|three|plain|durable)"],
+  "light-sites": ["quiet", 4, "light --rounds 1 --only ^(site|three)"],
+  "light-durable": ["quiet", 4, "light --rounds 1 --only ^(plain|durable)"],
+  crashes: ["quiet", 4, "outage --rounds 1 --only ^crash"],
+  "power-cuts": ["quiet", 4, "outage --rounds 1 --only ^power"],
+  sentinel: ["quiet", 3, "sentinel --quick --rounds 2"],
+  site: ["quiet", 3, "site --quick --rounds 2 --only ^founding$|fourth|return|idle"],
+  start: ["machine", 1, "start,files --rounds 2"],
+  cost: ["machine", 9, "cost --rounds 1"],
+  pauses: ["machine", 1, "stops,migration --rounds 2 --keys 50000"],
+  durable: ["machine", 2, "durable --quick --rounds 2"],
+  "sync-latency": ["machine", 0.3, "wear --rounds 1 --only ^latency"],
+  backup: ["machine", 0.5, "backup --quick --rounds 1"],
+  json: ["machine", 1, "json --rounds 2"],
+  series: ["machine", 2, "series --quick --rounds 2"],
+  dashboard: ["machine", 2, "dashboard --quick --rounds 1"],
 };
 
-/** Returns the parts in the order in which they run. The benchmarks are last, because any fix outdates them. */
+/**
+ * Returns the parts in the order in which they begin. The tests are first, because they build everything, and find most
+ * faults. Parts that run side by side begin with the longest, so that they end together.
+ */
 export function releaseParts(): Part[] {
-  const badDays = "test/soak/bad-days.ts";
-  const bench = "test/bench/main.ts --tests";
-  return [
-    ...group("upgrade", `${badDays} --upgrade-from ${PREVIOUS}`, upgrades),
-    part("upgrade/mixed-uplinks", `test/soak/mixed-uplinks.ts ${PREVIOUS} build/out/atoll`),
-    ...group("simulator", "test/simulator/main.ts", simulations),
-    ...testParts(),
-    // The seeds are fixed, so that a part meets the same faults when it is repeated after a fix.
-    ...upTo(BAD_DAYS_RUNS).flatMap((seed) =>
-      Object.entries(SITE_MODES).map(([mode, flags]) =>
-        part(
-          `bad-days/${mode}-${seed}`,
-          `${badDays} ${flags} --faults ${FAULTS_PER_RUN} --seed ${seed}`,
-        ),
-      ),
-    ),
-    ...filesOf("test/**/*.soak.ts").map((file) =>
-      testsInOneProcess(`soak/${basename(file, ".soak.ts")}`, [file]),
-    ),
-    { ...part("guests", "test/guests/guests.ts"), queue: TESTS_QUEUE },
-    // Its goal is that sites work and the kernel kills no process. That is no matter of noise, and needs real limits.
-    { ...part("bench/capacity", `${bench} capacity`), failsOn: / MISSED\b|FAILED:|\(no cgroup\)/ },
-    part("bench/job-queues", "test/bench/job-queues.ts"),
+  const bench = `test/bench/main.ts --release ${PREVIOUS} --tests `;
+  const others = [
+    part("guests", ["core", 35, "test/guests/guests.ts"]),
+    ...group("upgrade", "", upgrades),
+    ...group("bad-days", `${BAD_DAYS} `, badDays),
+    ...filesOf("test/**/*.soak.ts").map(soak),
+    ...group("simulator", "test/simulator/main.ts ", simulations),
     ...group("bench", bench, benchmarks),
+    part("bench/job-queues", ["core", 1, "test/bench/job-queues.ts --jobs 1000"]),
+    // Its goal is that sites work and the kernel kills no process. That is no matter of noise, and needs real limits.
+    {
+      ...part("bench/capacity", ["core", 4, `${bench}capacity --box-memory 512`]),
+      failsOn: / MISSED\b|FAILED:|\(no cgroup\)/,
+    },
   ];
+  const stages: Readonly<Record<Need, number>> = { little: 1, core: 1, quiet: 2, machine: 3 };
+  others.sort(
+    (left, right) => stages[left.needs] - stages[right.needs] || right.minutes - left.minutes,
+  );
+  const tests = part("tests", ["machine", 28, "build/test.ts --install --no-skips"]);
+  // As in CI, they use the executable in its usual place.
+  return [{ ...tests, env: { ATOLL_FULL: "1", ATOLL_BINARY: executablePath() } }, ...others];
+}
+
+/** A part that takes longer is stuck. There is room for a slow machine, or for a benchmark that measures again. */
+export function minutesMaxOf({ minutes }: Part): number {
+  return 3 * minutes + 5;
 }
 
 /** Returns the named parts and groups, or all without a name. Throws an error if a name is unknown. */
 export function partsNamed(names: readonly string[], parts: readonly Part[]): readonly Part[] {
-  if (names.length === 0) return parts;
-  const found = names.flatMap((name) => {
-    const matches = parts.filter((each) => each.name === name || each.name.startsWith(`${name}/`));
-    if (matches.length === 0)
-      throw new Error(`no part or group is named "${name}"; --status lists them`);
-    return matches;
-  });
-  return [...new Set(found)];
+  const isNamed = (each: Part, name: string): boolean =>
+    each.name === name || each.name.startsWith(`${name}/`);
+  const unknown = names.find((name) => !parts.some((each) => isNamed(each, name)));
+  if (unknown !== undefined)
+    throw new Error(`no part or group is named "${unknown}"; --status lists them`);
+  return parts.filter((each) => names.length === 0 || names.some((name) => isNamed(each, name)));
 }
 
-function testParts(): Part[] {
-  const other = "tests/other";
-  const filesByPart = Map.groupBy(
-    [...filesOf(TEST_FILES), ...filesOf(INSTALL_FILES)],
-    (file) => Object.entries(testFolders).find(([, pattern]) => pattern.test(file))?.[0] ?? other,
-  );
-  return [...Object.keys(testFolders), other].map((name) => {
-    const files = filesByPart.get(name);
-    if (files === undefined) throw new Error(`no test file belongs to the part ${name}`);
-    // A simulation needs one core and no ports, so it can run beside any other part.
-    if (name.startsWith("simulator/")) return testsInOneProcess(name, files);
-    const args = ["build/test.ts", "--install", "--no-skips", ...files];
-    return { name, args, env: AS_SOAK, queue: TESTS_QUEUE };
-  });
-}
-
-function testsInOneProcess(name: string, files: readonly string[]): Part {
+function soak(file: string): Part {
+  const name = basename(file, ".soak.ts");
+  const row = soaks[name];
+  if (row === undefined) throw new Error(`${file} needs a row in build/release-check/parts.ts`);
+  const [needs, minutes, words] = row;
+  const variables = words.match(/\S+/g)?.map((word) => word.split("=")) ?? [];
   return {
-    name,
-    args: ["test", "--timeout=7200000", ...files.map((file) => `./${file}`)],
-    env: AS_SOAK,
+    ...part(`soak/${name}`, [needs, minutes, `test --timeout=7200000 ./${file}`]),
+    env: { ATOLL_SOAK: "1", ...Object.fromEntries(variables) },
     failsOn: SKIPPED_TESTS,
   };
 }
 
-function group(name: string, start: string, rows: Readonly<Record<string, string>>): Part[] {
-  return Object.entries(rows).map(([row, rest]) => part(`${name}/${row}`, `${start} ${rest}`));
+function group(name: string, start: string, rows: Rows): Part[] {
+  return Object.entries(rows).map(([row, [needs, minutes, words]]) =>
+    part(`${name}/${row}`, [needs, minutes, start + words]),
+  );
 }
 
-function part(name: string, line: string): Part {
-  return { name, args: line.split(" ") };
-}
-
-function upTo(count: number): number[] {
-  return Array.from({ length: count }, (_, index) => index + 1);
+function part(name: string, [needs, minutes, line]: Row): Part {
+  return { name, needs, minutes, args: line.split(" ") };
 }

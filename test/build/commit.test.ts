@@ -2,7 +2,7 @@ import { afterEach, test as anyTest, beforeEach, expect } from "bun:test";
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { commitName, findCommit } from "../../build/commit.ts";
+import { commitName, findCommit, PINNED_COMMIT } from "../../build/commit.ts";
 import { releaseVersion } from "../../build/release/release.ts";
 import { root } from "../../build/tools.ts";
 import { missingProgram, unless } from "../support/run/needs.ts";
@@ -36,6 +36,19 @@ test.each([
 ])("%s: dirty is %p", async (_, isDirty, change) => {
   await outputOf(["sh", "-ec", change], { cwd: directory });
   expect(findCommit(directory, "")).toMatchObject({ id, isDirty });
+});
+
+test("a pinned commit outlasts changes of documents, but only in its own directory", async () => {
+  const before = process.env[PINNED_COMMIT] ?? "";
+  using stack = new DisposableStack();
+  stack.defer(() => Object.assign(process.env, { [PINNED_COMMIT]: before }));
+  writeFileSync(join(directory, "README.md"), "two");
+  const later = await commitAll(directory);
+  writeFileSync(join(directory, "README.md"), "three");
+  process.env[PINNED_COMMIT] = `${id}:${directory}`;
+  expect(findCommit(directory, "")).toMatchObject({ id, isDirty: false });
+  process.env[PINNED_COMMIT] = `${id}:${root}`;
+  expect(findCommit(directory, "")).toMatchObject({ id: later, isDirty: true });
 });
 
 test("an archive knows its commit, also inside another repository", async () => {

@@ -3,10 +3,15 @@ import { expect, test } from "bun:test";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { partsNamed, releaseParts } from "../../../build/release-check/parts.ts";
-import { PREVIOUS_RELEASE } from "../../../build/release-check/previous.ts";
+import { OLDER_RELEASE, PREVIOUS_RELEASE } from "../../../build/release-check/previous.ts";
 import { filesOf } from "../../../build/runner/selection.ts";
 import { root } from "../../../build/tools.ts";
-import { durableFaultNames } from "../../soak/durable-days.ts";
+import { Prng } from "../../../src/base/prng.ts";
+import { accidents } from "../../servers/cluster/accidents.ts";
+import { faults as partitions } from "../../servers/cluster/partitions.ts";
+import { siteAccidents } from "../../servers/site/accidents.ts";
+import { faultNames } from "../../servers/site/faults.ts";
+import { deckOf, shareOf } from "../../support/run/deck.ts";
 
 const parts = releaseParts();
 const textOf = (path: string) => readFileSync(join(root, path), "utf8");
@@ -27,24 +32,43 @@ test("an unknown name is refused", () => {
   expect(() => partsNamed(["soak/jso"], parts)).toThrow('"soak/jso"');
 });
 
-test("each file of tests runs exactly once", () => {
+test("each soak runs exactly once", () => {
   const named = parts.flatMap(({ args }) => args.slice(1).filter((arg) => arg.endsWith(".ts")));
-  expect(named.map((path) => path.replace("./", "")).sort()).toEqual(
-    filesOf("test/**/*.{test,soak,install}.ts"),
-  );
+  expect(named.map((path) => path.replace("./", "")).sort()).toEqual(filesOf("test/**/*.soak.ts"));
 });
 
 test("each mode of the simulator has a part", () => {
   const modes = textOf("test/simulator/main.ts").match(/(?<=--)[a-z-]+(?= {2}.*\.ts`\))/g);
-  const names = parts.map(({ name }) => name.replace(/-seeds$/, ""));
+  const names = parts.map(({ name }) => name);
   expect(modes.filter((mode) => !names.includes(`simulator/${mode}`))).toEqual([]);
 });
 
-test("each run of bad days is long enough for all kinds of faults", () => {
-  for (const { args } of partsNamed(["bad-days"], parts))
-    expect(Number(args[args.indexOf("--faults") + 1])).toBeGreaterThanOrEqual(
-      durableFaultNames.length,
-    );
+test("a soak is shortened only by variables that it reads", () => {
+  const unread = partsNamed(["soak"], parts).flatMap(({ args, env }) => {
+    const text = textOf(args.at(-1));
+    const isRead = (name) =>
+      text.includes(`"${name}"`) || (name === "ATOLL_SEEDS" && text.includes("scenario("));
+    return Object.keys(env).filter((name) => name !== "ATOLL_SOAK" && !isRead(name));
+  });
+  expect(unread).toEqual([]);
+});
+
+test("the runs of bad days have all kinds of faults between them", () => {
+  const shared = partsNamed(["bad-days"], parts).flatMap(({ args }) =>
+    shareOf(faultNames, args[args.indexOf("--share") + 1]),
+  );
+  expect(shared.sort()).toEqual(faultNames.toSorted());
+  expect(() => shareOf(faultNames, "4/3")).toThrow('"4/3"');
+});
+
+test.each([
+  ["accidents", accidents],
+  ["partitions", partitions],
+  ["site", Object.keys(siteAccidents)],
+])("the soak of %s is long enough for all kinds", (name, kinds) => {
+  const [{ env }] = partsNamed([`soak/${name}`], parts);
+  const drawn = Array.from({ length: Number(env.SOAK_ROUNDS) }, deckOf(kinds, new Prng(1)));
+  expect(new Set(drawn)).toEqual(new Set(kinds));
 });
 
 test("each benchmark behind the published figures runs", () => {
@@ -52,8 +76,9 @@ test("each benchmark behind the published figures runs", () => {
   expectAmongArguments("bench", lists.join().split(","));
 });
 
-test("the previous release is the second of the changelog, which dates each release", () => {
+test("the two earlier releases are those of the changelog, which dates each release", () => {
   const [, ...released] = textOf("CHANGELOG.md").match(/(?<=^## )\d.*/gm);
   expect(released[0]).toStartWith(`${PREVIOUS_RELEASE.version} `);
+  expect(released[1]).toStartWith(`${OLDER_RELEASE.version} `);
   for (const heading of released) expect(heading).toMatch(/ \(\d{4}-\d\d-\d\d\)$/);
 });

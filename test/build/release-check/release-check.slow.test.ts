@@ -4,7 +4,7 @@ import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { writeFiles } from "../../../build/release/contents.ts";
-import { PREVIOUS, SKIPPED_TESTS } from "../../../build/release-check/parts.ts";
+import { CURRENT, OLDER, PREVIOUS, SKIPPED_TESTS } from "../../../build/release-check/parts.ts";
 import { checkRelease } from "../../../build/release-check/release-check.ts";
 import { attempt } from "../../../src/base/attempt.ts";
 import { describeWith } from "../../support/run/needs.ts";
@@ -16,7 +16,11 @@ let firstCommit: string;
 
 const write = (files) => writeFiles(directory, 0o755, files);
 const read = (path: string) => readFileSync(join(directory, path), "utf8");
-const script = (name: string, code = "0") => ({ name, args: ["-e", code] });
+const part = (name: string, ...args: string[]) => ({ name, needs: "machine", minutes: 1, args });
+const script = (name: string, code = "0") => part(name, "-e", code);
+/** It runs until the file `build/out/end` exists. */
+const HELD = `Bun.spawnSync(["sh", "-c", "touch build/out/started; until [ -e build/out/end ]; do sleep 0.05; done"])`;
+const untilStarted = () => until(() => existsSync(join(directory, "build/out/started")));
 const release = (version: string) => `#!/bin/sh\necho 'Redis server (Atoll ${version})'\n`;
 
 async function check(parts, args = [], interruption = new AbortController().signal, lines = []) {
@@ -24,13 +28,15 @@ async function check(parts, args = [], interruption = new AbortController().sign
     directory,
     parts,
     previous: { version: "1.0.0", commit: firstCommit },
+    older: { version: "0.9.0", commit: firstCommit },
+    cores: 2,
     interruption,
     say: (line) => lines.push(line),
   });
   const text = lines.join("\n");
-  const ran = text.match(/(?<=^running +)\w[^,]*/gm) ?? [];
-  const logs = (text.match(/(?<=output in ).*/g) ?? []).map(read);
-  return { isChecked, text, ran, logs };
+  const [, ...ran] = text.match(/(?<= running +)\w[^,]*/g) ?? [];
+  const [buildLog, ...logs] = (text.match(/(?<=output in ).*/g) ?? []).map(read);
+  return { isChecked, text, ran, buildLog, logs };
 }
 
 describeWith({ programs: ["git", "tar", "setsid"] }, "the check of a release", () => {
@@ -38,7 +44,7 @@ describeWith({ programs: ["git", "tar", "setsid"] }, "the check of a release", (
     directory = mkdtempSync(join(tmpdir(), "atoll-check-"));
     write({
       ".gitignore": "build/out",
-      "build/executable.ts": "",
+      "build/executable.ts": `await Bun.write("build/out/atoll", process.env.RELEASE_CHECK_COMMIT);`,
       "build/run.mjs": `import { cpSync } from "node:fs"; cpSync("atoll", "build/out/atoll");`,
       atoll: release("1.0.0"),
     });
@@ -51,7 +57,8 @@ describeWith({ programs: ["git", "tar", "setsid"] }, "the check of a release", (
     const first = await check(parts, ["a"]);
     expect(first).toMatchObject({ isChecked: false, ran: ["a/1"] });
     expect(first.logs[0]).toEndWith("\n42\n");
-    write({ "README.md": "", "docs/page.txt": "" });
+    expect(first.text).toMatch(/^This run took \d+\.\d min\.$/m);
+    write({ "README.md": "", "docs/page.txt": "", "src/notes.md": "" });
     await commitAll(directory);
     write({ "docs/draft.txt": "" });
     expect(await check(parts)).toMatchObject({ isChecked: true, ran: ["ab/1"] });
@@ -112,31 +119,46 @@ describeWith({ programs: ["git", "tar", "setsid"] }, "the check of a release", (
     expect(await check(parts)).toMatchObject({ isChecked: true, ran: [] });
   });
 
-  test("two checks share the parts, with different ports, and take turns in a queue", async () => {
-    const shell = "touch build/out/started; until [ -e build/out/end ]; do sleep 0.05; done";
-    const held = `Bun.spawnSync(["sh", "-c", "${shell}"])`;
-    const parts = [
-      { ...script("a", held), queue: "q" },
-      script("b"),
-      { ...script("c"), queue: "q" },
-    ];
-    const first = check(parts, ["a"]);
-    await until(() => existsSync(join(directory, "build/out/started")));
-    const lines: string[] = [];
-    const second = check(parts, [], undefined, lines);
-    await until(() => lines.at(-1)?.startsWith("waiting")).finally(() =>
-      write({ "build/out/end": "" }),
-    );
-    const both = await Promise.all([first, second]);
-    expect(both).toMatchObject([{ ran: ["a"] }, { ran: ["b", "c"], isChecked: true }]);
-    expect(both.map(({ logs }) => /WORKER_ID=(\d+)/.exec(logs[0])[1])).toEqual(["8", "7"]);
+  test("runs parts side by side with different ports, and refuses a second check", async () => {
+    const parts = [script("a", HELD), script("b", "await Bun.write('build/out/b', '')")];
+    const first = check(parts.map((each) => ({ ...each, needs: "core" })));
+    await until(() => existsSync(join(directory, "build/out/b")));
+    const second = await check([script("c")]).catch(String);
+    write({ "build/out/end": "" });
+    const { isChecked, logs } = await first;
+    expect(second).toContain("another check is running");
+    expect(isChecked).toBe(true);
+    expect(logs.map((log) => /WORKER_ID=(\d+)/.exec(log)[1]).sort()).toEqual(["1", "2"]);
+  });
+
+  test("documents that change during a run affect neither the results nor the executable", async () => {
+    write({
+      "show.ts": `await import("./build/executable.ts");
+        for (const path of [process.argv[2], process.env.ATOLL_BINARY, "build/out/atoll"])
+          console.log(await Bun.file(path).text());`,
+    });
+    const commit = await commitAll(directory);
+    const run = check([script("a", HELD), part("b", "show.ts", CURRENT)]);
+    await untilStarted();
+    write({ "README.md": "committed" });
+    await commitAll(directory);
+    write({ "docs/page.txt": "", "build/out/atoll": "built by hand", "build/out/end": "" });
+    const { isChecked, logs } = await run;
+    expect(isChecked).toBe(true);
+    expect(logs[1]).toEndWith(`\n${commit}:${directory}`.repeat(3).concat("\n"));
+  });
+
+  test("stops and fails a part that exceeds its time limit", async () => {
+    // This makes the limit a fraction of a second.
+    const { text } = await check([{ ...script("a", HELD), minutes: -1.666 }]);
+    expect(text).toMatch(/^failed +a .*it did not end within 1 min/m);
   });
 
   test("fails a part that skips a test, or during which the code changes", async () => {
     write({ "a.soak.ts": `import { test } from "bun:test"; test.skip("a", () => {});` });
     await commitAll(directory);
     const { text } = await check([
-      { name: "skips", args: ["test", "./a.soak.ts"], failsOn: SKIPPED_TESTS },
+      { ...part("skips", "test", "./a.soak.ts"), failsOn: SKIPPED_TESTS },
       script("edits", "await Bun.write('atoll', '')"),
     ]);
     expect(text).toMatch(/^failed +skips .*"1 skip"/m);
@@ -154,13 +176,18 @@ describeWith({ programs: ["git", "tar", "setsid"] }, "the check of a release", (
   test("builds the previous release once from its commit, and refuses another release", async () => {
     write({ atoll: release("2.0.0"), "show.ts": "console.log(process.argv[2])" });
     await commitAll(directory);
-    const parts = ["a", "b"].map((name) => ({ name, args: ["show.ts", PREVIOUS] }));
+    const parts = [part("a", "show.ts", PREVIOUS)];
     await expect(check(parts, ["--previous", join(directory, "atoll")])).rejects.toThrow(
-      "is not the previous release",
+      "is not release 1.0.0",
     );
-    const { logs } = await check(parts);
-    expect(logs.map((log) => log.includes("git archive"))).toEqual([true, false]);
-    expect(logs[1]).toEndWith(`/atoll-${firstCommit}\n`);
+    const runs = [await check(parts), await check(parts, ["--again"])];
+    expect(runs.map(({ buildLog }) => buildLog.includes("git archive"))).toEqual([true, false]);
+    expect(runs[1].logs[0]).toEndWith(`/atoll-${firstCommit}\n`);
+
+    write({ "build/out/older": release("0.9.0") });
+    const older = join(directory, "build/out/older");
+    const { logs } = await check([part("b", "show.ts", OLDER)], ["--older", older]);
+    expect(logs[0]).toEndWith(`\n${older}\n`);
   });
 
   test("an interruption ends the part and its daemons, and records nothing", async () => {
