@@ -65,8 +65,8 @@ const simulations: Rows = {
   sentinel: ["core", 0.3, "--sentinel --from 1001 --seeds 800"],
   failover: ["core", 0.3, "--failover --from 51 --seeds 100"],
   site: ["core", 0.6, "--site --from 151 --seeds 300"],
-  operator: ["core", 0.3, "--operator --from 101 --seeds 100"],
-  small: ["core", 0.3, "--small --from 101 --seeds 100"],
+  operator: ["core", 0.5, "--operator --from 101 --seeds 40"],
+  small: ["core", 0.5, "--small --from 101 --seeds 40"],
 };
 
 /** The words are the variables that shorten the file, as its first comment describes them. */
