@@ -120,10 +120,9 @@ async function rowOf(
   const [ofServer, all] = ["server", "all"].map((name) =>
     Math.max(...runs.map((each) => each[name])),
   );
-  for (const each of runs) {
-    note(`backup of ${megabytes} MB: ms`, 1000 * each.seconds, FLOORS.waitMs);
-    note(`backup of ${megabytes} MB: the tool's MB`, each.tool, FLOORS.megabytes);
-  }
+  // The backup's time is not compared: it depends on how much processor time the load leaves for MinIO.
+  for (const { tool } of runs)
+    note(`backup of ${megabytes} MB: the tool's MB`, tool, FLOORS.megabytes);
   note(`restore of ${megabytes} MB: ms`, 1000 * restored.seconds, FLOORS.waitMs);
   const ratios = [found.Reading, found.Uploading].map((some) => median(some) / median(found.none));
   return [
