@@ -72,7 +72,7 @@ const simulations: Rows = {
 /** The words are the variables that shorten the file, as its first comment describes them. */
 const soaks: Rows = {
   accidents: ["core", 2, "SOAK_CLUSTERS=2 SOAK_ROUNDS=13"],
-  "aof-crash": ["little", 1, "SOAK_ROUNDS=20"],
+  "aof-crash": ["core", 1, "SOAK_ROUNDS=20"],
   "aof-damage": ["core", 0.3, "SOAK_ROUNDS=10000"],
   applications: ["core", 1, ""],
   bloom: ["core", 0.3, "SOAK_MINUTES=0.25"],
