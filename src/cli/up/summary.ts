@@ -1,4 +1,5 @@
 /** The status line of `atoll up`, which `atoll status` also prints. */
+import { splitAddress } from "../../base/net/address.ts";
 import { bytesText } from "../../base/text/format.ts";
 import { isOutOfSync } from "../../deployment/findings/conditions.ts";
 import { keyCountOf } from "../../deployment/fleet.ts";
@@ -24,7 +25,7 @@ type Readings = readonly (NodeReading | undefined)[];
 
 /** Returns true for a replica that is not in sync. Only the report knows whether a link that seems up is cut off. */
 export function isLagging(reading: NodeReading, port: number, report?: Report): boolean {
-  const node = report?.fleet?.nodes.find((each) => each.port === port);
+  const node = report?.fleet?.nodes.find(({ address }) => splitAddress(address).port === port);
   return !isLinked(reading) || (node !== undefined && isOutOfSync(node));
 }
 

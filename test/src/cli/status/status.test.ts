@@ -88,7 +88,8 @@ test("a box that is cut off advises no recovery while the tool sees the other bo
   const health = healthFrom("down", [usualCause("box-minority", {})]);
   const adviceWith = (state) => {
     const fleet = sampleFleet();
-    const nodes = fleet.nodes.map((node) => ({ ...node, view: { ...node.view, state } }));
+    const view = { state, openSlots: [], reachedIds: [], nodes: [] };
+    const nodes = fleet.nodes.map((node) => ({ ...node, view }));
     const cutOff = { ...fleet, nodes, cluster: { ...fleet.cluster, isDown: true } };
     const { verdict, findings } = judge(cutOff, health);
     const isAdvised = JSON.stringify(findings[0]).includes("recover");

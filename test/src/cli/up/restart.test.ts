@@ -37,7 +37,7 @@ test.each([
     const state = { version: previousRelease, boxes: [{ name: "b:7000", release }] };
     return { state, refusal: request && "the box has refused" };
   });
-  const child = Bun.spawn([...atollCommand, "restart", "--dir", directory], { stderr: "pipe" });
+  const child = Bun.spawn([...atollCommand(), "restart", "--dir", directory], { stderr: "pipe" });
   const [code, text] = await Promise.all([child.exited, child.stderr.text()]).finally(close);
   expect([code, text, requests]).toEqual([1, expect.stringContaining(reason), []]);
 });

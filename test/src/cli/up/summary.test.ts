@@ -32,7 +32,7 @@ test.each([
 test("a replica whose link seems up is not in sync if the report has found it cut off", () => {
   const report = {
     verdict: "at-risk",
-    fleet: { nodes: [{ port: 2, isCutOff: true, facts: null }] },
+    fleet: { nodes: [{ address: "[::1]:2", isCutOff: true, facts: null }] },
   };
   expect(summarize(layout, healthy, report).health).toContain("2 replicas (1 not in sync)");
 });
