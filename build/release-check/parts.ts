@@ -32,6 +32,7 @@ export const SKIPPED_TESTS = /^ *[1-9]\d* (?:skip|todo)$/;
 type Row = readonly [needs: Need, minutes: number, words: string];
 type Rows = Readonly<Record<string, Row>>;
 
+const BENCH = "test/bench/main.ts";
 const BAD_DAYS = "test/soak/bad-days.ts";
 const UPGRADE = `${BAD_DAYS} --upgrade-from ${PREVIOUS}`;
 
@@ -48,11 +49,11 @@ const upgrades: Rows = {
   older: ["little", 1, `test/soak/older-release.ts upgrade ${OLDER} ${PREVIOUS}`],
 };
 
-/** The runs divide the kinds of faults among them. The seed is fixed, so that a repeated part meets the same faults. */
+/** A durable site meets each kind of fault, and the other two divide them. The seed is fixed, for repeats. */
 const badDays: Rows = {
-  "one-shard": ["core", 3, "--shards 1 --share 1/3 --seed 1"],
-  "three-shards": ["core", 4, "--shards 3 --share 2/3 --seed 1"],
-  durable: ["core", 6, "--durable --share 3/3 --seed 1"],
+  "one-shard": ["core", 4, "--shards 1 --share 1/2 --seed 1"],
+  "three-shards": ["core", 5, "--shards 3 --share 2/2 --seed 1"],
+  durable: ["core", 11, "--durable --share 1/1 --seed 1"],
 };
 
 /** Further seeds, after those of the simulator's tests. With 500 seeds, `--recovery` must also reach all its cases. */
@@ -102,6 +103,16 @@ const soaks: Rows = {
   witness: ["little", 1, "SOAK_ROUNDS=10"],
 };
 
+/** Test files with variants that are too costly for CI, and run only at the size of the soak. */
+const soakVariants: Rows = {
+  "stale-copies": ["core", 2, "test/servers/site/stale-copies.slow.test.ts"],
+  changes: ["core", 3, "test/servers/site/changes.slow.test.ts"],
+  "stored-sites": ["core", 4, "test/servers/formats/boxes.slow.test.ts"],
+  "durable-mishaps": ["core", 3, "test/src/node/durable/durable.mishaps.slow.test.ts"],
+  box: ["core", 2, "test/src/box/box.slow.test.ts"],
+  "large-values": ["core", 2, "test/src/backup/large/large.slow.test.ts"],
+};
+
 /** The benchmarks of docs/reference/performance.md, at smaller sizes. Bytes can be counted on a busy machine. */
 const benchmarks: Rows = {
   "site-memory": ["little", 16, "site-memory --minutes 15"],
@@ -122,7 +133,6 @@ const benchmarks: Rows = {
   cost: ["machine", 9, "cost --rounds 1"],
   pauses: ["machine", 1, "stops,migration --rounds 2 --keys 50000"],
   durable: ["machine", 2, "durable --quick --rounds 2"],
-  "sync-latency": ["machine", 0.3, "wear --rounds 1 --only ^latency"],
   backup: ["machine", 0.5, "backup --quick --rounds 1"],
   json: ["machine", 1, "json --rounds 2"],
   series: ["machine", 2, "series --quick --rounds 2"],
@@ -134,14 +144,21 @@ const benchmarks: Rows = {
  * faults. Parts that run side by side begin with the longest, so that they end together.
  */
 export function releaseParts(): Part[] {
-  const bench = `test/bench/main.ts --release ${PREVIOUS} --tests `;
+  const bench = `${BENCH} --release ${PREVIOUS} --tests `;
   const others = [
     part("guests", ["core", 35, "test/guests/guests.ts"]),
     ...group("upgrade", "", upgrades),
     ...group("bad-days", `${BAD_DAYS} `, badDays),
     ...filesOf("test/**/*.soak.ts").map(soak),
+    ...group("soak-variants", "test --timeout=7200000 ./", soakVariants).map(atSoakSize),
     ...group("simulator", "test/simulator/main.ts ", simulations),
     ...group("bench", bench, benchmarks),
+    // These two only print their figures.
+    part("bench/sync-latency", [
+      "machine",
+      0.3,
+      `${BENCH} --tests wear --rounds 1 --only ^latency`,
+    ]),
     part("bench/job-queues", ["core", 1, "test/bench/job-queues.ts --jobs 1000"]),
     // Its goal is that sites work and the kernel kills no process. That is no matter of noise, and needs real limits.
     {
@@ -158,9 +175,9 @@ export function releaseParts(): Part[] {
   return [{ ...tests, env: { ATOLL_FULL: "1", ATOLL_BINARY: executablePath() } }, ...others];
 }
 
-/** A part that takes longer is stuck. There is room for a slow machine, or for a benchmark that measures again. */
+/** A part that takes longer is stuck. There is room for a slow machine, or for a benchmark that measures twice more. */
 export function minutesMaxOf({ minutes }: Part): number {
-  return 3 * minutes + 5;
+  return 5 * minutes + 5;
 }
 
 /** Returns the named parts and groups, or all without a name. Throws an error if a name is unknown. */
@@ -179,11 +196,12 @@ function soak(file: string): Part {
   if (row === undefined) throw new Error(`${file} needs a row in build/release-check/parts.ts`);
   const [needs, minutes, words] = row;
   const variables = words.match(/\S+/g)?.map((word) => word.split("=")) ?? [];
-  return {
-    ...part(`soak/${name}`, [needs, minutes, `test --timeout=7200000 ./${file}`]),
-    env: { ATOLL_SOAK: "1", ...Object.fromEntries(variables) },
-    failsOn: SKIPPED_TESTS,
-  };
+  const whole = part(`soak/${name}`, [needs, minutes, `test --timeout=7200000 ./${file}`]);
+  return atSoakSize({ ...whole, env: Object.fromEntries(variables) });
+}
+
+function atSoakSize(part: Part): Part {
+  return { ...part, env: { ATOLL_SOAK: "1", ...part.env }, failsOn: SKIPPED_TESTS };
 }
 
 function group(name: string, start: string, rows: Rows): Part[] {

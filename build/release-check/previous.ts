@@ -2,7 +2,7 @@
 import { appendFileSync, copyFileSync, existsSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { releaseIn } from "../../src/base/version.ts";
+import { previousRelease, releaseIn } from "../../src/base/version.ts";
 import { runProgram } from "../tools.ts";
 import { type RunSetting, runLogged } from "./logged-run.ts";
 import { CHECK_FOLDER } from "./results.ts";
@@ -14,7 +14,7 @@ export interface EarlierRelease {
   readonly path?: string | undefined;
 }
 
-export const PREVIOUS_RELEASE: EarlierRelease = { version: "0.5.0", commit: "af838990" };
+export const PREVIOUS_RELEASE: EarlierRelease = { version: previousRelease, commit: "af838990" };
 /** The release before the previous one. Its boxes must be refused. */
 export const OLDER_RELEASE: EarlierRelease = { version: "0.4.0", commit: "576804e8" };
 

@@ -391,7 +391,10 @@ async function main(argv: readonly string[]): Promise<number> {
       benchmark: requireTool("redis-benchmark"),
     };
     for (const measure of plan.named) await measure(plan, programs);
-    say(programs.comparison.report());
+    const report = programs.comparison.report();
+    if (plan.release !== undefined && report === "")
+      throw new Error("these benchmarks have no row to compare with --release");
+    say(report);
     return programs.comparison.hasFailed ? 1 : 0;
   } catch (error) {
     progress("");

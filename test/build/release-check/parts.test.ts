@@ -33,7 +33,7 @@ test("an unknown name is refused", () => {
 });
 
 test("each soak runs exactly once", () => {
-  const named = parts.flatMap(({ args }) => args.slice(1).filter((arg) => arg.endsWith(".ts")));
+  const named = partsNamed(["soak"], parts).map(({ args }) => args.at(-1));
   expect(named.map((path) => path.replace("./", "")).sort()).toEqual(filesOf("test/**/*.soak.ts"));
 });
 
@@ -53,11 +53,13 @@ test("a soak is shortened only by variables that it reads", () => {
   expect(unread).toEqual([]);
 });
 
-test("the runs of bad days have all kinds of faults between them", () => {
-  const shared = partsNamed(["bad-days"], parts).flatMap(({ args }) =>
-    shareOf(faultNames, args[args.indexOf("--share") + 1]),
-  );
-  expect(shared.sort()).toEqual(faultNames.toSorted());
+test("bad days have all kinds of faults with durable writes, and all without", () => {
+  for (const names of [["bad-days/durable"], ["bad-days/one-shard", "bad-days/three-shards"]]) {
+    const shared = partsNamed(names, parts).flatMap(({ args }) =>
+      shareOf(faultNames, args[args.indexOf("--share") + 1]),
+    );
+    expect(shared.sort()).toEqual(faultNames.toSorted());
+  }
   expect(() => shareOf(faultNames, "4/3")).toThrow('"4/3"');
 });
 

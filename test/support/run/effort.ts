@@ -1,7 +1,7 @@
 /** Benchmarks and `npm run bad-days` use the helpers of the tests, too. */
 export const isTestRun = /\.(?:test|install|soak)\.ts$/.test(Bun.main);
 
-/** `npm run soak` sets `ATOLL_SOAK=1`. It adds repetitions, seeds and sizes to the full run, but no behaviour. */
+/** `npm run soak` sets `ATOLL_SOAK=1`. It adds repetitions, seeds, sizes and costly variants to the full run. */
 export const isSoak = process.env["ATOLL_SOAK"] === "1";
 
 /** `ATOLL_FULL=1` gives tests their full size, and adds the files `*.slow.test.ts`. `.ci/run` sets it. */
