@@ -8,8 +8,10 @@ import { dirname, join } from "node:path";
 
 const root = join(import.meta.dir, "..", "..");
 
+/** The executable contains only one small function of it, which reads a byte order mark. */
+const marks = "@exodus/bytes/encoding-lite.js";
 /** Small modules, and modules that the first reply needs. */
-const expected = ["bun:ffi", "bun:jsc", "node:fs", "node:os", "node:path"];
+const expected = [marks, "bun:ffi", "bun:jsc", "node:fs", "node:os", "node:path"];
 
 /**
  * Returns all runtime modules and packages that `path` imports, directly or indirectly. Dynamic imports do not count.
@@ -43,6 +45,6 @@ test("a server starts without the runtime's large modules", () => {
 });
 
 test("health probes load neither the server nor TLS", () => {
-  expect(loadedWith("cli/client/client.ts")).toEqual(["node:fs"]);
+  expect(loadedWith("cli/client/client.ts")).toEqual([marks, "node:fs"]);
   expect(loadedWith("cli/ping.ts")).toEqual(["node:fs", "node:util"]);
 });

@@ -8,7 +8,7 @@ import type { NodeReport } from "../../../src/keeper/report.ts";
 import { boxOptions, boxRecord } from "../../support/site/box-folder.ts";
 
 const node = (id: string, port: number, more: Partial<NodeReport> = {}) =>
-  ({ id, port, slots: [], isOk: true, usedBytes: 2 ** 20, ...more }) as NodeReport;
+  ({ id, port, slots: [], isOk: true, usedBytes: 2 ** 20, site: {}, ...more }) as NodeReport;
 const box = (name: string, more: Partial<BoxLine>): BoxLine => ({
   name,
   isOwn: false,

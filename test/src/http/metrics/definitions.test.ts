@@ -21,7 +21,7 @@ addInfoMetrics(output, [
   `cluster_site_causes:${encodeCauses([fullDisk, fullDisk])}`,
   `cluster_site_notes:${encodeCauses([cause("one-box", { subject: "a" })])}`,
   "cluster_site_backup_state:failing",
-  "cluster_site_backup_note:a has failed%3A full",
+  "cluster_site_backup_failure:full",
   "uplink_state:offline",
   "uplink_reason:refused",
   `uplink_causes:${encodeCauses([cause("centre-silent", {})])}`,

@@ -59,7 +59,7 @@ test("backups have an age, and a reason without the name of a piece", () => {
   const fields = [
     "state:failing",
     "age_seconds:70",
-    'note:b has failed%3A Cannot write /"usb"/00000007-ab/1.000003%3A full',
+    'failure:Cannot write /"usb"/00000007-ab/1.000003%3A full',
   ];
   addInfoMetrics(
     output,
