@@ -45,7 +45,7 @@ const upgrades: Rows = {
   "wrong-clock": ["core", 1, `${UPGRADE} --in-1970`],
   "power-cuts": ["core", 1, `${UPGRADE} --durable`],
   "mixed-uplinks": ["core", 1, `test/soak/mixed-uplinks.ts ${PREVIOUS} ${CURRENT}`],
-  refused: ["little", 1, `test/soak/older-release.ts refused ${OLDER}`],
+  refused: ["little", 2, `test/soak/older-release.ts refused ${OLDER}`],
   older: ["little", 1, `test/soak/older-release.ts upgrade ${OLDER} ${PREVIOUS}`],
 };
 

@@ -9,7 +9,7 @@
 
 import { assert } from "../base/assert.ts";
 import { hasOtherRelease, silences } from "../health/box-phrases.ts";
-import { plainRemedyText, remedy } from "../health/remedy.ts";
+import { instruction } from "../health/remedy.ts";
 import { mayJoin } from "./admission.ts";
 import { durableJoinProblem } from "./durable.ts";
 import { boxesMax, boxesMin, membersMax } from "./limits.ts";
@@ -204,7 +204,7 @@ function absenceClauses(own: BoxReport, listed: readonly Answer[]): string[] {
   if (silent.some(({ silence }) => silence === silences.otherSecret))
     return [...clauses, "give all boxes the same secret file, which needs no restart"];
   if (silent.some(({ silence }) => hasOtherRelease(silence)))
-    return [...clauses, plainRemedyText(remedy("upgrade-box"))];
+    return [...clauses, instruction("upgrade-box")];
   // A list that is too short to found a site may name only boxes that the site has lost.
   if (own.list.length < boxesMin)
     return [...clauses, "if the site runs on other boxes, list a running box in --join"];

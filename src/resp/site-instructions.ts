@@ -83,7 +83,7 @@ export interface SiteInstructions extends ShardInstructions {
   readonly deaths?: readonly Death[] | undefined;
   /** In a durable site with the default timeout: the nodes whose boxes are silent. */
   readonly silentNodeIds?: readonly string[] | undefined;
-  /** The nodes of boxes whose release is too old. Their messages on the bus are ignored. */
+  /** The nodes of boxes whose release is too old. Their votes, claims and acknowledgements are ignored. */
   readonly refusedNodeIds?: readonly string[] | undefined;
 }
 

@@ -10,7 +10,7 @@ import { silences } from "../../src/health/box-phrases.ts";
 import { install, underLoad, untilMoreWrites, untilStatus } from "../servers/site/scenarios.ts";
 import { useExecutable } from "../support/cluster/cluster.ts";
 import { until } from "../support/servers/server.ts";
-import { ownersOf, TestSite } from "../support/site/site.ts";
+import { ownersOf, TestSite, type TestSiteOptions } from "../support/site/site.ts";
 import type { TestBox } from "../support/site/site-box.ts";
 import { ConfirmedWrites } from "../support/workloads/confirmed-writes.ts";
 
@@ -20,8 +20,8 @@ const current = await useExecutable();
 const ADVICE = "stop all boxes that have the older release, and start them with the newer one";
 const KEYS = 3000;
 
-async function foundedSite(executable: string, boxes = 3): Promise<TestSite> {
-  const site = await TestSite.create({ executable, boxes });
+async function foundedSite(executable: string, options: TestSiteOptions = {}): Promise<TestSite> {
+  const site = await TestSite.create({ executable, ...options });
   for (const box of site.boxes) {
     box.program = `${site.program}-${box.name}`;
     install(box, executable);
@@ -52,7 +52,7 @@ async function expectRefusal(box: TestBox, words: string[], reason: RegExp): Pro
 }
 
 async function refuseNewcomer(): Promise<void> {
-  await using site = await foundedSite(current, 4);
+  await using site = await foundedSite(current, { boxes: 4 });
   const [member, , , newcomer] = site.boxes;
   install(newcomer, older);
   newcomer.start();
@@ -75,8 +75,8 @@ async function refuseNewcomer(): Promise<void> {
 }
 
 /** The operator ignores the refusal of `atoll restart`, and upgrades the boxes one by one. */
-async function refuseMember(): Promise<void> {
-  await using site = await foundedSite(older);
+async function refuseMember(isDurable: boolean): Promise<void> {
+  await using site = await foundedSite(older, { args: isDurable ? ["--durable"] : [] });
   const [first, second, last] = site.boxes;
   const writes = await filled(site);
   install(first, current);
@@ -96,6 +96,7 @@ async function refuseMember(): Promise<void> {
     const isOldServing = ownersOf(states).some(({ node, isOk }) => node.box === last && isOk);
     return isShutOut && !isOldServing ? undefined : "the older nodes still have a part";
   });
+  if (isDurable) await untilStatus(first, /confirming, 2 of 3 copies are current/);
   await stopAndStart(site, [last], current);
   await site.untilHealthy();
   await writes.expectKept("the site");
@@ -132,7 +133,7 @@ async function upgradeWhileStopped(): Promise<void> {
 
 if (mode === "refused" && older !== undefined) {
   await refuseNewcomer();
-  await refuseMember();
+  for (const isDurable of [false, true]) await refuseMember(isDurable);
 } else if (mode === "upgrade" && previous !== undefined) {
   await upgradeThroughPrevious();
   await upgradeWhileStopped();

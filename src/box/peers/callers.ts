@@ -3,7 +3,7 @@
 import type { Socket } from "bun";
 import { SendQueue } from "../../base/bytes/send-queue.ts";
 import { type Silence, silences } from "../../health/box-phrases.ts";
-import { plainRemedyText, remedy } from "../../health/remedy.ts";
+import { instruction } from "../../health/remedy.ts";
 import { type Listening, listenOnAll } from "../../io/net/listen.ts";
 import { readWaiting, wakeAtBytes } from "../../io/net/low-water.ts";
 import { descriptorOf, isDisconnected, throwIfBug } from "../../io/net/socket.ts";
@@ -179,7 +179,7 @@ export class Callers {
     if (silence === silences.mute) return;
     const isOlder = silence === silences.olderRelease;
     if (isOlder) this.settings.onRefusedCall?.(caller.ip);
-    const advice = isOlder ? `; ${plainRemedyText(remedy("upgrade-box"))}` : "";
+    const advice = isOlder ? `; ${instruction("upgrade-box")}` : "";
     const text = `A call from ${caller.ip} is refused: it ${silence}${advice}`;
     this.refusals.note(caller.ip, silence, text);
   }

@@ -28,6 +28,7 @@ const AGAIN = instruction("recover-again");
 
 export const TRY_LATER = `${instruction("wait-minutes")} ${AGAIN}`;
 export const RUN_AGAIN = `Check the cause of that failure. ${AGAIN} It continues from the present state.`;
+export const UPGRADE = instruction("upgrade-box");
 export const USE_A_BOX = instruction("use-a-box");
 export const NO_MEMBER = `No box with data answers; ${instruction("start-members")}.`;
 export const CHECK_NETWORK = `${instruction("check-both-ports")} ${AGAIN}`;

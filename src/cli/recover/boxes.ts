@@ -1,5 +1,4 @@
 /** Decides which silent boxes `atoll recover` removes from a site, and whether enough others answer for that. */
-import { hasOtherRelease } from "../../health/box-phrases.ts";
 import { boxesMin } from "../../keeper/limits.ts";
 import { shapeAfterLoss, shapeFlaw } from "../../keeper/shape.ts";
 import { answeringBoxes, awaitedBoxes, type SiteState, silentBoxes } from "./situation.ts";
@@ -22,9 +21,7 @@ export function aloneProblem(site: SiteState): string | undefined {
   if (site.isDurable) return "a durable site never confirms a write with only one copy";
   if (hasMemberMajority(site) || (members.length > 1 && !isSmall(site)))
     return "more than one box answers";
-  if (members.every(({ isWitness }) => isWitness)) return "no box with data answers";
-  const running = site.boxes.find(({ silence }) => hasOtherRelease(silence));
-  return running && `${running.name} is not lost, but ${running.silence}`;
+  return members.every(({ isWitness }) => isWitness) ? "no box with data answers" : undefined;
 }
 
 /**

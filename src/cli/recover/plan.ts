@@ -15,6 +15,7 @@ import {
   slotCountOf,
   viewOf,
 } from "../../deployment/fleet.ts";
+import { hasOtherRelease } from "../../health/box-phrases.ts";
 import { adviceText } from "../../health/cause.ts";
 import { durableReplicasMin, steadyTimeouts, takeoverTimeouts } from "../../keeper/limits.ts";
 import { countOf } from "../../keeper/ranges.ts";
@@ -93,6 +94,10 @@ export function planOf(situation: Situation, choices: Choices = {}): Plan {
   const lacksOnlyBoxes = codes.length === 1 && codes[0] === "box-unreplaced";
   if (lacksOnlyBoxes && missingNodes(fleet).length === 0)
     return instruct(health.causes.map(adviceText).join(" "));
+  // Such a box is running and may be serving, so it must not be treated as lost.
+  const refused = site?.boxes.find(({ silence }) => hasOtherRelease(silence));
+  if (refused !== undefined)
+    return instruct(`${refused.name} is not lost, but ${refused.silence}; ${advice.UPGRADE}.`);
   if (fleet.kind !== "cluster") return instruct(advice.forServers(situation));
   if (site === undefined && fleet.nodes.some(({ facts }) => facts?.keeper))
     return instruct(advice.USE_A_BOX);

@@ -251,6 +251,7 @@ export class ClusterRuntime implements BusEvents {
       trouble: () => core.queries.durableTrouble,
       step: () => this.report.send(),
       isSettled: () => core.isSettled,
+      isRefused: (nodeId) => this.site.isRefused(nodeId),
     });
     return this.durable;
   }

@@ -207,10 +207,15 @@ export class SiteMember {
     if (hold.hasRunOut !== hasRunOut) this.shareMemory();
   }
 
-  /** Returns the messages that do not come from the node of a refused box. */
+  /** Returns true for the node of a box whose release is too old. */
+  isRefused(nodeId: string): boolean {
+    return this.instructions?.refusedNodeIds?.includes(nodeId) === true;
+  }
+
+  /** Returns the messages that do not come from such a node. */
   admit(messages: readonly BusMessage[]): readonly BusMessage[] {
-    const refusedIds = this.instructions?.refusedNodeIds;
-    return refusedIds ? messages.filter(({ sender }) => !refusedIds.includes(sender)) : messages;
+    if (this.instructions?.refusedNodeIds === undefined) return messages;
+    return messages.filter(({ sender }) => !this.isRefused(sender));
   }
 
   /** See `SiteInstructions`. */
@@ -358,22 +363,16 @@ export class SiteMember {
   }
 
   /**
-   * The site's health as the box last reported it. If the box has fallen silent, "healthy" becomes "at-risk", because
-   * it may no longer be true. A silent box cannot report an outage either, so the node then reports those that it sees.
+   * The site's health as the box last reported it. If the box has fallen silent, that is a risk of its own, because
+   * the report may be outdated. A silent box cannot report an outage either, so the node reports those that it sees.
    */
   private get health(): Health {
     const told = this.instructions?.health;
-    if (
-      told !== undefined &&
-      told.level !== "down" &&
-      this.isBoxSilent &&
-      this.core.queries.seesOutage
-    )
+    if (told !== undefined && (told.level === "down" || !this.isBoxSilent))
+      return { ...told, reason: shown(told.reason) };
+    if (told !== undefined && this.core.queries.seesOutage)
       return healthFrom("down", [usualCause("boxes-absent", {})]);
-    if (told === undefined || (this.isBoxSilent && told.level === "healthy")) {
-      return healthFrom("at-risk", [usualCause("own-box-silent", {})]);
-    }
-    return { ...told, reason: shown(told.reason) };
+    return healthFrom("at-risk", [usualCause("own-box-silent", {}), ...(told?.causes ?? [])]);
   }
 
   get refusal(): WriteRefusal | undefined {

@@ -21,6 +21,8 @@ export interface CopyHost {
   step(): void;
   /** Called when the commit offset may have advanced, so that more held replies can be sent. */
   onProgress(): void;
+  /** Returns true for the node of a box whose release is too old. Its disk does not count towards a majority. */
+  isRefused(nodeId: string): boolean;
 }
 
 /** This node's copy of the data: connects the durable core with replication and with the append-only file. */
@@ -61,7 +63,7 @@ export class DurableCopy implements PositionOwner {
       this.acknowledged = -1;
       this.onExecuted();
     } else if (effect.kind === "memberLost") host.core.onUnlinked(effect.nodeId);
-    else if (effect.kind === "memberSynced") {
+    else if (effect.kind === "memberSynced" && !host.isRefused(effect.nodeId)) {
       host.core.onAcknowledged(effect.nodeId, effect.term, effect.offset);
       host.onProgress();
     }

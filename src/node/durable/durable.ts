@@ -18,6 +18,7 @@ export interface DurableModules {
   readonly trouble: () => Cause | undefined;
   readonly step: () => void;
   readonly isSettled: () => boolean;
+  readonly isRefused: (nodeId: string) => boolean;
 }
 
 /** The counters at one point in time. Statistics for the last few seconds are computed against an older sample. */
@@ -62,6 +63,7 @@ export class DurableWrites {
       takeJournal: () => journal.take(),
       syncSoon: this.syncSoon,
       step: () => system.soon(modules.step),
+      isRefused: modules.isRefused,
       onProgress: this.onProgress,
     });
     replication.beginning.add(() => this.begin());

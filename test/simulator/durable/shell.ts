@@ -32,6 +32,7 @@ export class DurableShell {
       syncSoon: () => machine.soon(machine.sync),
       step: () => machine.soon(machine.step),
       onProgress: () => this.release(),
+      isRefused: () => false,
     });
   }
 

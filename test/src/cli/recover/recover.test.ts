@@ -6,6 +6,7 @@ import { planOf } from "../../../../src/cli/recover/plan.ts";
 import { RecoverySession } from "../../../../src/cli/recover/session.ts";
 import { hasMoved } from "../../../../src/cli/recover/target.ts";
 import { refusalOf } from "../../../../src/deployment/collect/source.ts";
+import { silences } from "../../../../src/health/box-phrases.ts";
 import { cause, causeText, usualCause } from "../../../../src/health/cause.ts";
 import { healthFrom } from "../../../../src/health/site.ts";
 import { changed, failedNode, sampleFleet } from "../../../support/dashboard/sample-fleets.ts";
@@ -549,4 +550,13 @@ test("a running box is repaired before another is replaced, and one with another
   expect(planFor("wrong-secret")).toMatch(
     /the same secret file[^.]*\. Then run atoll recover again\.$/,
   );
+});
+
+test("a box of an older release gets an upgrade, and no recovery", () => {
+  const situation = inSite("c a? b?", {}, { wantsAlone: true });
+  situation.site.boxes[1].silence = silences.olderRelease;
+  expect(planOf(situation)).toMatchObject({
+    kind: "instruct",
+    instruction: expect.stringMatching(/^a:7000 is not lost, .* start them with the newer one\.$/),
+  });
 });

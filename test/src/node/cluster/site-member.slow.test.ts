@@ -2,6 +2,8 @@
 import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { usualCause } from "../../../../src/health/cause.ts";
+import { healthFrom } from "../../../../src/health/site.ts";
 import { uptimeMs } from "../../../../src/io/process/uptime.ts";
 import { wordsOfInstructions } from "../../../../src/resp/site-instructions.ts";
 import { clientsPassword, nodesPassword, nodesUser } from "../../../../src/secret/derived.ts";
@@ -159,6 +161,19 @@ test("a node ignores the nodes of a refused box, until they are no longer named"
     } finally {
       await other.stop();
     }
+  } finally {
+    await node.server.stop();
+  }
+});
+
+test("an earlier risk does not hide that the node's box is silent", async () => {
+  const node = await startNode(newFolder());
+  try {
+    await node.client.must("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+    await node.tell({ health: healthFrom("at-risk", [usualCause("backup-overdue", {})]) });
+    const reason = "reason:the box of this node is silent; the backup is overdue";
+    await node.untilInfo(reason, "INFO", "cluster");
+    expect(String(await node.client.must("INFO", "cluster"))).toContain("site_health:at-risk");
   } finally {
     await node.server.stop();
   }

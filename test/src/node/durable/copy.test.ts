@@ -1,0 +1,14 @@
+import { expect, test } from "bun:test";
+import { DurableCopy } from "../../../../src/node/durable/copy.ts";
+
+test("the acknowledgement of a refused box's node does not count", () => {
+  const counted = [];
+  const copy = new DurableCopy({
+    core: { onAcknowledged: (nodeId) => counted.push(nodeId) },
+    isRefused: (nodeId) => nodeId === "older",
+    onProgress() {},
+  });
+  for (const nodeId of ["older", "newer"])
+    copy.onEffect({ kind: "memberSynced", nodeId, term: 1, offset: 10 });
+  expect(counted).toEqual(["newer"]);
+});
