@@ -176,7 +176,16 @@ const sabotages: readonly (readonly [string, story: string, breach: RegExp, Sabo
   ],
   ["leaves primaries where they are", "absence", /primaries are not spread/, dropping("failover")],
   ["moves no slots", "memory", /it has \d shards/, dropping("move")],
-  ["believes its own clock", "weather", /tells a time/, hearing(() => ({ clock: undefined }))],
+  [
+    "believes its own clock",
+    "weather",
+    /tells a time/,
+    ({ clock }) => {
+      clock.compare = () => {
+        clock.offsetMs = clock["wallOffsetMs"];
+      };
+    },
+  ],
   [
     "overlooks a bad disk",
     "weather",
