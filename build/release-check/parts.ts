@@ -103,10 +103,15 @@ const soaks: Rows = {
   witness: ["little", 1, "SOAK_ROUNDS=10"],
 };
 
-/** Test files with variants that are too costly for CI, and run only at the size of the soak. */
+/** Test files with kinds of faults that are too costly for CI, and run only at the size of the soak. */
 const soakVariants: Rows = {
   "stale-copies": ["core", 2, "test/servers/site/stale-copies.slow.test.ts"],
   changes: ["core", 3, "test/servers/site/changes.slow.test.ts"],
+  restarts: ["core", 3, "test/servers/site/restarts.slow.test.ts"],
+  lagging: ["core", 2, "test/servers/site/lagging.slow.test.ts"],
+  recover: ["core", 3, "test/servers/site/recover.slow.test.ts"],
+  failures: ["core", 3, "test/servers/site/failures.slow.test.ts"],
+  "box-memory": ["core", 1, "test/support/site/box-memory.slow.test.ts"],
   "stored-sites": ["core", 4, "test/servers/formats/boxes.slow.test.ts"],
   "durable-mishaps": ["core", 3, "test/src/node/durable/durable.mishaps.slow.test.ts"],
   box: ["core", 2, "test/src/box/box.slow.test.ts"],

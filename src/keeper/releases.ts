@@ -7,12 +7,10 @@ import type { Survey } from "./survey.ts";
 
 /**
  * Returns true if every member runs `release` or a later one, and so has its features. A box that does not answer may
- * have gone back to the previous release. A node that has outlived its box's process may still be of that release.
+ * have gone back to the previous release. A node that is silent or outdated may still be of that release.
  */
-export function allMembersRun(survey: Survey, release: string): boolean {
-  const { boxes, silent, emptySeats, nodes } = survey;
-  if (silent.length > 0 || emptySeats.length > 0) return false;
+export function allMembersRun({ isComplete, boxes, nodes }: Survey, release: string): boolean {
   const causes = nodes.flatMap((node) => node.causes ?? []);
-  if (causes.some(({ code }) => code === "node-outdated")) return false;
+  if (!isComplete || causes.some(({ code }) => code === "node-outdated")) return false;
   return boxes.every(({ report }) => isAtLeast(report.release, release));
 }

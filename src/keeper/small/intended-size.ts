@@ -5,6 +5,7 @@
 import { boxesMin } from "../limits.ts";
 import { staying } from "../membership.ts";
 import { allMembersRun } from "../releases.ts";
+import type { BoxReport } from "../report.ts";
 import type { Member, Site, Smallness } from "../site.ts";
 import { Survey } from "../survey.ts";
 
@@ -48,13 +49,16 @@ function withIntended(small: Smallness, boxCount: number): Smallness {
 export function withFormerSize(survey: Survey, next: Site): Site {
   const { small } = next;
   if (small === undefined || small.hasGrown) return next;
+  // Only the boxes read the size, so a node that is down must not keep the loss from being stored.
+  const ofBox = (report: BoxReport): BoxReport => ({ ...report, nodes: [], absent: [] });
   const answers = survey.boxes.map(({ member, report, ip = "" }) => ({
     contact: member.name,
-    report,
+    report: ofBox(report),
     ip,
     ownIp: "",
   }));
-  if (!allMembersRun(new Survey(next, survey.own, answers), INTENDED_SIZE_RELEASE)) return next;
+  if (!allMembersRun(new Survey(next, ofBox(survey.own), answers), INTENDED_SIZE_RELEASE))
+    return next;
   const earlier = survey.isSmall ? intendedBoxCount(survey.site) : boxesMin;
   return { ...next, small: withIntended(small, Math.max(earlier, presentBoxCount(survey))) };
 }

@@ -372,7 +372,8 @@ export class SiteMember {
       return { ...told, reason: shown(told.reason) };
     if (told !== undefined && this.core.queries.seesOutage)
       return healthFrom("down", [usualCause("boxes-absent", {})]);
-    return healthFrom("at-risk", [usualCause("own-box-silent", {}), ...(told?.causes ?? [])]);
+    const causes = [usualCause("own-box-silent", {}), ...(told?.causes ?? [])];
+    return { ...healthFrom("at-risk", causes), notes: told?.notes };
   }
 
   get refusal(): WriteRefusal | undefined {

@@ -63,8 +63,9 @@ export class DurableCopy implements PositionOwner {
       this.acknowledged = -1;
       this.onExecuted();
     } else if (effect.kind === "memberLost") host.core.onUnlinked(effect.nodeId);
-    else if (effect.kind === "memberSynced" && !host.isRefused(effect.nodeId)) {
-      host.core.onAcknowledged(effect.nodeId, effect.term, effect.offset);
+    else if (effect.kind === "memberSynced") {
+      if (host.isRefused(effect.nodeId)) host.core.onUnlinked(effect.nodeId);
+      else host.core.onAcknowledged(effect.nodeId, effect.term, effect.offset);
       host.onProgress();
     }
   }

@@ -17,7 +17,7 @@ test.each([
   ["one has a later release", usual, running("0.10.0"), true],
   ["one has the previous release", usual, running("0.5.0"), false],
   ["a box is silent", { ...usual, c: "Z y silent" }, {}, false],
-  ["a node is down, and will start with its box's release", { ...usual, c: "Z down" }, {}, true],
+  ["a node is silent", { ...usual, c: "Z down" }, {}, false],
   ["a node has outlived the upgrade", usual, { nodes: { "c:7001": outdated } }, false],
 ])("whether a feature of 0.6.0 may be used when %s", (_, boxes, details, isAllowed) => {
   expect(allMembersRun(surveyOf(boxes, details), "0.6.0")).toBe(isAllowed);

@@ -42,3 +42,9 @@ test("any box but the one that votes may leave a small site", () => {
   expect(removalProblem(pair, "a")).toContain("depends on that box");
   expect(removalProblem(pair, "b")).toBeUndefined();
 });
+
+test("the loss of a box is stored although a remaining node is down", () => {
+  const small = { boxId: "a", shards: 1 };
+  const { site } = dismissal(survey({ a: "X down", b: "silent x" }, { small }), "b", false, [], 0);
+  expect(site.small.intended.boxCount).toBe(2);
+});
