@@ -106,7 +106,7 @@ function labelsIn(text: string): string[] {
 
 test("Atoll serves each metric that the files name, with the labels that they use", async () => {
   const told = await startBoxed();
-  const backup = { state: "failing", ageSeconds: 5, note: "a has failed: full" };
+  const backup = { state: "failing", ageSeconds: 5, note: "a has failed: full", failure: "full" };
   const served = new Map<string, string[]>([["up", []]]);
   const durable = await HttpNode.start(
     ..."--cluster-enabled yes --cluster-durable yes --appendonly yes".split(" "),

@@ -150,7 +150,7 @@ describeWith({ programs: ["git", "tar", "setsid"] }, "the check of a release", (
 
   test("stops and fails a part that exceeds its time limit", async () => {
     // This makes the limit a fraction of a second.
-    const { text } = await check([{ ...script("a", HELD), minutes: -1.666 }]);
+    const { text } = await check([{ ...script("a", HELD), minutes: -0.9996 }]);
     expect(text).toMatch(/^failed +a .*it did not end within 1 min/m);
   });
 

@@ -3,6 +3,7 @@ import { encode } from "@msgpack/msgpack";
 import { apiPath } from "../../../../../src/base/net/http-messages.ts";
 import { apiType } from "../../../../../src/dashboard/protocol.ts";
 import { usualCause } from "../../../../../src/health/cause.ts";
+import { healthFrom } from "../../../../../src/health/site.ts";
 import { wordsOfUplink } from "../../../../../src/resp/uplink-info.ts";
 import {
   describeWithBrowser,
@@ -234,9 +235,10 @@ describeWithBrowser("the overview", () => {
     expect(await health.innerText()).toMatch(/Idle\s+nothing to do/);
     await tab.expectSound("site-at-risk");
 
-    fleet = judged(boxes, "at-risk", "<b>box</b> has a full disk");
-    for (const { facts } of fleet.nodes)
-      facts.keeper.health.notes = [usualCause("machine-shared", { subject: "a and b" })];
+    fleet = judged(boxes, "at-risk");
+    const fullDisk = healthFrom("at-risk", [usualCause("disk-full", { subject: "<b>box</b>" })]);
+    const notes = [usualCause("machine-shared", { subject: "a and b" })];
+    for (const { facts } of fleet.nodes) facts.keeper.health = { ...fullDisk, notes };
     await tab.untilText("<b>box</b> has a full disk: free some space there");
     expect(await health.innerText()).toMatch(/Note\s+a and b run on one machine/);
     await tab.expectSound("site-advice");
