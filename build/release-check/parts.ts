@@ -153,7 +153,8 @@ export function releaseParts(): Part[] {
   const others = [
     part("guests", ["core", 35, "test/guests/guests.ts"]),
     ...group("upgrade", "", upgrades),
-    ...group("bad-days", `${BAD_DAYS} `, badDays),
+    // Beside other parts, the rewrite and the copy of a full shard can each take most of a minute.
+    ...group("bad-days", `${BAD_DAYS} --wait 240 `, badDays),
     ...filesOf("test/**/*.soak.ts").map(soak),
     ...group("soak-variants", "test --timeout=7200000 ./", soakVariants).map(atSoakSize),
     ...group("simulator", "test/simulator/main.ts ", simulations),
