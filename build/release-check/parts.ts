@@ -127,9 +127,9 @@ const benchmarks: Rows = {
   uplink: ["little", 11, "uplink --quick --only ^(?!idle)"],
   wear: ["little", 10, "wear --quick --only ^(?!latency)"],
   items: ["core", 2, "items --keys 500000"],
-  "light-servers": ["quiet", 5, "light --rounds 1 --only ^(?!site|three|plain|durable)"],
+  "light-servers": ["machine", 5, "light --rounds 1 --only ^(?!site|three|plain|durable)"],
   "light-sites": ["quiet", 4, "light --rounds 1 --only ^(site|three)"],
-  "light-durable": ["quiet", 4, "light --rounds 1 --only ^(plain|durable)"],
+  "light-durable": ["machine", 4, "light --rounds 1 --only ^(plain|durable)"],
   crashes: ["quiet", 4, "outage --rounds 1 --only ^crash"],
   "power-cuts": ["quiet", 4, "outage --rounds 1 --only ^power"],
   sentinel: ["quiet", 3, "sentinel --quick --rounds 2"],
@@ -151,7 +151,7 @@ const benchmarks: Rows = {
 export function releaseParts(): Part[] {
   const bench = `${BENCH} --release ${PREVIOUS} --tests `;
   const others = [
-    part("guests", ["core", 35, "test/guests/guests.ts"]),
+    part("guests", ["core", 60, "test/guests/guests.ts"]),
     ...group("upgrade", "", upgrades),
     // Beside other parts, the rewrite and the copy of a full shard can each take most of a minute.
     ...group("bad-days", `${BAD_DAYS} --wait 240 `, badDays),
