@@ -107,9 +107,9 @@ const soaks: Rows = {
 const soakVariants: Rows = {
   "stale-copies": ["core", 2, "test/servers/site/stale-copies.slow.test.ts"],
   changes: ["core", 3, "test/servers/site/changes.slow.test.ts"],
-  restarts: ["core", 3, "test/servers/site/restarts.slow.test.ts"],
+  restarts: ["core", 8, "test/servers/site/restarts.slow.test.ts"],
   lagging: ["core", 2, "test/servers/site/lagging.slow.test.ts"],
-  recover: ["core", 3, "test/servers/site/recover.slow.test.ts"],
+  recover: ["core", 6, "test/servers/site/recover.slow.test.ts"],
   failures: ["core", 3, "test/servers/site/failures.slow.test.ts"],
   "box-memory": ["core", 1, "test/support/site/box-memory.slow.test.ts"],
   "stored-sites": ["core", 4, "test/servers/formats/boxes.slow.test.ts"],

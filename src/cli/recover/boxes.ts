@@ -1,4 +1,6 @@
 /** Decides which silent boxes `atoll recover` removes from a site, and whether enough others answer for that. */
+import { hasOtherRelease } from "../../health/box-phrases.ts";
+import type { BoxLine } from "../../keeper/effects.ts";
 import { boxesMin } from "../../keeper/limits.ts";
 import { shapeAfterLoss, shapeFlaw } from "../../keeper/shape.ts";
 import { answeringBoxes, awaitedBoxes, type SiteState, silentBoxes } from "./situation.ts";
@@ -9,6 +11,11 @@ export function hasMemberMajority(site: SiteState): boolean {
     ...site,
     boxes: site.boxes.filter(({ isApplicant }) => !isApplicant),
   });
+}
+
+/** Returns a box that is running with another release. It may be serving, so it must not be treated as lost. */
+export function refusedBox(site: SiteState | undefined): BoxLine | undefined {
+  return site?.boxes.find(({ silence }) => hasOtherRelease(silence));
 }
 
 export function isSmall({ boxes }: SiteState): boolean {

@@ -15,7 +15,6 @@ import {
   slotCountOf,
   viewOf,
 } from "../../deployment/fleet.ts";
-import { hasOtherRelease } from "../../health/box-phrases.ts";
 import { adviceText } from "../../health/cause.ts";
 import { durableReplicasMin, steadyTimeouts, takeoverTimeouts } from "../../keeper/limits.ts";
 import { countOf } from "../../keeper/ranges.ts";
@@ -26,6 +25,7 @@ import {
   canDoWithoutSilent,
   goesAlone,
   hasMemberMajority,
+  refusedBox,
 } from "./boxes.ts";
 import { expulsionAfter, withOutranking } from "./outrank.ts";
 import {
@@ -94,8 +94,7 @@ export function planOf(situation: Situation, choices: Choices = {}): Plan {
   const lacksOnlyBoxes = codes.length === 1 && codes[0] === "box-unreplaced";
   if (lacksOnlyBoxes && missingNodes(fleet).length === 0)
     return instruct(health.causes.map(adviceText).join(" "));
-  // Such a box is running and may be serving, so it must not be treated as lost.
-  const refused = site?.boxes.find(({ silence }) => hasOtherRelease(silence));
+  const refused = refusedBox(site);
   if (refused !== undefined)
     return instruct(`${refused.name} is not lost, but ${refused.silence}; ${advice.UPGRADE}.`);
   if (fleet.kind !== "cluster") return instruct(advice.forServers(situation));

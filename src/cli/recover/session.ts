@@ -15,7 +15,7 @@ import {
   RUN_AGAIN,
   TRY_LATER,
 } from "./advice.ts";
-import { aloneProblem, isSmall } from "./boxes.ts";
+import { aloneProblem, isSmall, refusedBox } from "./boxes.ts";
 import { isNamed, keptNamesProblem } from "./copies.ts";
 import { breachOf, type Consent, keepStep, type Plan, planOf } from "./plan.ts";
 import { differenceLines, lossLines, stepLines, stepText, verdictLine } from "./report.ts";
@@ -130,6 +130,8 @@ export class RecoverySession {
 
   private checkChoice(situation: Situation): void {
     const { site } = situation;
+    // The plan then advises an upgrade, whatever was chosen.
+    if (refusedBox(site) !== undefined) return;
     // An interrupted run may have made the site small already.
     const obstacle = site?.wantsAlone && !isSmall(site) && aloneProblem(site);
     if (obstacle)
