@@ -2,7 +2,7 @@
 import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
 import { assert } from "../../base/assert.ts";
 import { ByteQueue } from "../../base/bytes/byte-queue.ts";
-import { latin1Text } from "../../base/bytes/bytes.ts";
+import { freeBuffer, latin1Text } from "../../base/bytes/bytes.ts";
 import { inputSliceMs, streamAheadBytesMax, streamPieceBytes } from "../../base/limits.ts";
 import type { LinkSocket } from "../../resp/link.ts";
 import type { BareNode } from "../bare-node.ts";
@@ -46,6 +46,13 @@ export interface LazyReading {
  */
 const catchUpMsMax = 1000;
 
+/** Input that was received and waits for a later turn. */
+interface WaitingInput {
+  bytes: Uint8Array;
+  /** A copy is freed as soon as it has been executed. A replica that lags would otherwise leave its stream as garbage. */
+  readonly isCopy: boolean;
+}
+
 /** Callbacks through which `PrimaryStream` reports progress and failures. */
 export interface PrimaryStreamEvents {
   /** These bytes have been executed: whole commands and whole transactions. Valid only during the call. */
@@ -80,8 +87,7 @@ export class PrimaryStream {
   database = 0;
   private client: Client | undefined;
   private socket: PrimarySocket | undefined;
-  /** Input that was received and waits for a later turn. */
-  private waiting: Uint8Array[] = [];
+  private waiting: WaitingInput[] = [];
   private waitingBytes = 0;
   private readingPaused = false;
   /**
@@ -190,7 +196,10 @@ export class PrimaryStream {
     if (this.isLazy) this.idleSinceMs = clock.monotonicMs();
     if (this.client !== undefined) this.client.keepsTurnUntilMs = 0;
     if (at === chunk.length || this.client === undefined) return;
-    this.waiting.push(kept ? chunk.subarray(at) : chunk.slice(at));
+    this.waiting.push({
+      bytes: kept ? chunk.subarray(at) : new Uint8Array(chunk.subarray(at)),
+      isCopy: !kept,
+    });
     this.waitingBytes += chunk.length - at;
     if (this.waitingBytes > streamAheadBytesMax && !this.readingPaused) {
       this.readingPaused = true;
@@ -267,12 +276,16 @@ export class PrimaryStream {
     // Execute as many chunks as time allows. Each turn may read a new chunk, so executing only one per turn would never
     // drain the queue, and all later input would have to be copied into it.
     for (let oldest = this.waiting[0]; oldest !== undefined; oldest = this.waiting[0]) {
-      const taken = this.executeSlice(oldest);
+      const taken = this.executeSlice(oldest.bytes);
       if (this.client !== client) return;
       this.waitingBytes -= taken;
-      if (taken === oldest.length) this.waiting.shift();
-      else this.waiting[0] = oldest.subarray(taken);
-      if (taken < oldest.length || clock.monotonicMs() >= this.endMs) break;
+      if (taken < oldest.bytes.length) {
+        oldest.bytes = oldest.bytes.subarray(taken);
+        break;
+      }
+      this.waiting.shift();
+      if (oldest.isCopy) freeBuffer(oldest.bytes);
+      if (clock.monotonicMs() >= this.endMs) break;
     }
     if (this.readingPaused && this.waitingBytes <= streamAheadBytesMax / 2) {
       this.readingPaused = false;

@@ -1,4 +1,4 @@
-/** Tests the end of a primary's stream when the replica has no memory for a command's input. */
+/** Tests the memory that a replica takes for the stream of its primary, and what happens when it has none. */
 import { beforeAll, expect, test } from "bun:test";
 import {
   type PrimarySocket,
@@ -26,7 +26,7 @@ beforeAll(async () => {
   await loadBuilds();
 }, 120_000);
 
-test("it ends as damaged, because a partial resync would bring the same command again", async () => {
+test("without memory it ends as damaged, because a partial resync would bring the same command again", async () => {
   for (const { build, engine } of await startEngines()) {
     const events: string[] = [];
     const stream = new PrimaryStream(bareNode(engine), {
@@ -46,4 +46,25 @@ test("it ends as damaged, because a partial resync would bring the same command 
     }
     expect(events).toEqual(["broken"]);
   }
+});
+
+test("input that had to wait is freed when it has run, and not left to the garbage collector", async () => {
+  const [{ engine }] = await startEngines();
+  const buffers = new Set<ArrayBuffer>();
+  const stream = new PrimaryStream(bareNode(engine), {
+    onApplied: (bytes) => buffers.add(bytes.buffer),
+    onKilled: ignore,
+    onBroken: ignore,
+    onError: ignore,
+    onIdle: ignore,
+  });
+  stream.begin(socket);
+  const chunk = encode(["SET", "key", "v".repeat(20_000)]);
+  while (!stream.hasWaitingInput) stream.execute(chunk);
+  for (let count = 0; count < 10; count++) stream.execute(chunk);
+  while (stream.hasWaitingInput) await pace(0);
+
+  expect(chunk.buffer.detached).toBe(false);
+  buffers.delete(chunk.buffer);
+  expect([...buffers].filter((buffer) => buffer.detached).length).toBeGreaterThanOrEqual(10);
 });
