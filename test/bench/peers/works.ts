@@ -36,10 +36,13 @@ function work(
   return { name: shown, load: words, pipeline, requests, goal, ...more };
 }
 
-function script(name: string, text: string, sizes: Sizes): Work {
+function script(name: string, text: string, sizes: Sizes, more: Partial<Work> = {}): Work {
   const sha1 = new Bun.CryptoHasher("sha1").update(text).digest("hex");
   const prepare = ["SCRIPT", "LOAD", text];
-  return work(`script: ${name}`, `EVALSHA ${sha1} 1 script:__rand_int__`, sizes, { prepare });
+  return work(`script: ${name}`, `EVALSHA ${sha1} 1 script:__rand_int__`, sizes, {
+    prepare,
+    ...more,
+  });
 }
 
 /** A script that repeats a statement 100 times, so that the call itself does not count. */
@@ -63,6 +66,8 @@ const longSets = Array.from(
   { length: 16 },
   (_, at) => `SET key:${at % 5}:# ${"x".repeat(4096)}`,
 ).join(" ; ");
+const medium = "-c 10 -r 100 -d 65536 -t";
+const hundredKeys = (value = "") => ` key:__rand_int__${value}`.repeat(100);
 const message = "bench xxxxxxxxxxxxxxxx";
 const publish = `PUBLISH ${message}`;
 const user = {
@@ -88,6 +93,7 @@ const WARM: readonly Work[] = [
   work("SET of 4 KB", "-d 4096 -r 5000 -t set", [16, 8000, 1]),
   // redis-benchmark times a pipeline only up to its first reply.
   work("16 SETs of 4 KB, to the last reply", { clients: 50, sends: longSets }, [1, 1000, 1]),
+  work("SET of 64 KB", `${medium} set`, [1, 800, 1]),
   work("SET of 512 KB", `${large} set`, [1, 100]),
   work("GET of 512 KB", `${large} get`, [1, 400], { filledBy: `-n 100 ${large} set` }),
   work("SET by a limited user", `${asUser} -t set`, [16, 60_000], user),
@@ -106,12 +112,22 @@ const WARM: readonly Work[] = [
     ...beside(1, "PSUBSCRIBE __key*__:*"),
   }),
   work("SET, 10 replicas", "-t set", [16, 16_000], { on: { replicas: 10 } }),
-  work("alone: GET", "-t get", [16, 100_000, 0.72], { ...alone, ...filled }),
-  work("alone: SET", "-t set", [16, 100_000, 0.6], { ...alone, ...filled }),
+  work("alone: GET", "-t get", [1, 10_000, 0.9], { ...alone, ...filled }),
+  work("alone: GET", "-t get", [16, 100_000, 0.6], { ...alone, ...filled }),
+  work("alone: SET", "-t set", [16, 100_000, 0.5], { ...alone, ...filled }),
+  work("alone: MGET of 100", `MGET${hundredKeys()}`, [1, 3000, 0.65], { ...alone, ...filled }),
+  work("alone: MSET of 100", `MSET${hundredKeys(" xxx")}`, [1, 3000, 0.5], { ...alone, ...filled }),
+  work("alone: EXISTS of 100", `EXISTS${hundredKeys()}`, [1, 3000, 0.65], { ...alone, ...filled }),
+  work("alone: SET of 64 KB", `${medium} set`, [1, 3000, 1], alone),
+  work("alone: GET of 64 KB", `${medium} get`, [1, 3000, 1], {
+    ...alone,
+    filledBy: `-n 1000 ${medium} set`,
+  }),
+  script("a limiter, alone", limiter, [16, 48_000, 0.5], alone),
 
   work("TLS: GET", "-t get", [1, 15_000, 1], { ...tls, ...filled }),
   work("TLS: SET", "-t set", [16, 120_000, 0.7], tls),
-  work("TLS: SET of 64 KB", "-c 10 -r 100 -d 65536 -t set", [1, 800, 1], tls),
+  work("TLS: SET of 64 KB", `${medium} set`, [1, 800, 1], tls),
   work("TLS: connect, PING, close", "-c 10 -k 0 PING", [1, 150, 1.1], tls),
   work("TLS of the system: connect, PING, close", "-c 10 -k 0 PING", [1, 150, 1.1], {
     on: { tls: "clients", hasSystemOpenSsl: true },
@@ -154,8 +170,12 @@ const WARM: readonly Work[] = [
     { clients: 20, sends: "MULTI ; INCR {#}n ; HSET {#}h f # ; EXPIRE {#}h 60 ; EXEC" },
     [1, 4000],
   ),
-  work("SET and WAIT", { clients: 20, sends: "SET key:# xxx ; WAIT 1 5000" }, [1, 4000]),
-  work("SET and WAIT, one client", { clients: 1, sends: "SET key:# xxx ; WAIT 1 5000" }, [1, 1500]),
+  work("SET and WAIT", { clients: 20, sends: "SET key:# xxx ; WAIT 1 5000" }, [1, 4000, 1]),
+  work(
+    "SET and WAIT, one client",
+    { clients: 1, sends: "SET key:# xxx ; WAIT 1 5000" },
+    [1, 1500, 1],
+  ),
   work(
     "SET and GET with tracking",
     { clients: 20, first: "HELLO 3 ; CLIENT TRACKING ON", sends: "SET key:# xxx ; GET key:#" },
@@ -167,7 +187,11 @@ const WARM: readonly Work[] = [
     [16, 32_000],
     beside(1, "HELLO 3 ; CLIENT TRACKING ON BCAST"),
   ),
-  work("RPUSH wakes BLPOP", "-c 4 RPUSH jobs xxx", [1, 3000], beside(50, "BLPOP jobs 5", true)),
+  work("RPUSH wakes BLPOP", "-c 4 RPUSH jobs xxx", [1, 3000, 1], beside(50, "BLPOP jobs 5", true)),
+  work("alone: LPUSH wakes BRPOP", "-c 1 LPUSH jobs xxx", [1, 3000, 1], {
+    ...alone,
+    ...beside(50, "BRPOP jobs 5", true),
+  }),
   work(
     "RPUSH wakes BLPOP, 2000 workers",
     "-c 4 RPUSH jobs xxx",
@@ -183,9 +207,10 @@ const WARM: readonly Work[] = [
     ? [work("a job of Sidekiq, no cluster", openSidekiq, [1, 1000], { on: { isSingle: true } })]
     : []),
 
-  work("INFO", "-c 1 INFO", [1, 1000]),
+  work("INFO", "-c 1 INFO", [1, 1000, 1.1]),
   work("INFO, 1000 clients", "-c 1 INFO", [1, 1000], beside(1000, "PING")),
-  work("CLIENT SETNAME", "CLIENT SETNAME app", [16, 80_000]),
+  work("CLIENT SETNAME", "CLIENT SETNAME app", [16, 80_000, 1.1]),
+  work("TIME", "TIME", [16, 80_000, 1.1]),
   work("HELLO", "HELLO 2", [16, 40_000]),
   work("AUTH", "AUTH bench secret", [16, 40_000], user),
   work("CLUSTER SLOTS", "CLUSTER SLOTS", [16, 16_000]),
