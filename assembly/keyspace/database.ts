@@ -263,12 +263,17 @@ export function prefetchBucket(ptr: usize, hash: u32): usize {
   return buckets + <usize>KeyHash.home(hash, bucketCount) * BUCKET;
 }
 
+/** An entry with a key and a value of about 16 bytes each. */
+const USUAL_ENTRY_BYTES: usize = 48;
+
 /** Reads the entry that a search in the bucket examines first, so that it is in the cache. */
 export function prefetchEntry(bucket: usize, hash: u32): u32 {
   const wanted = <u8>KeyHash.tag(hash);
   const matches = Bucket.matching(bucket, wanted);
   if (matches == 0) return 0;
-  return load<u32>(load<usize>(bucket + 16 + ((<usize>ctz(matches)) << 2)));
+  const e = load<usize>(bucket + 16 + ((<usize>ctz(matches)) << 2));
+  // An entry often continues in the next cache line. The read stays in its page, because the next one may not exist.
+  return load<u32>(e) + load<u8>(min<usize>(e + USUAL_ENTRY_BYTES - 1, e | 4095));
 }
 
 /** Returns the entry of the key, or 0. The entry may have expired. */

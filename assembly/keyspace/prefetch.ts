@@ -93,11 +93,12 @@ export class Lookahead {
       pairs += (<usize>parsedArgumentCount) << 3;
       at = after;
     }
+    let sum: u32 = 0;
     for (let i: u32 = 0; i < queued; i++) {
       const ahead = PrefetchedCommand.at(i);
       if (ahead.line != 0) ahead.line = prefetchBucket(ahead.line, ahead.hash);
+      sum += load<u32>(ahead.line);
     }
-    let sum: u32 = 0;
     for (let i: u32 = 0; i < queued; i++) {
       const ahead = PrefetchedCommand.at(i);
       if (ahead.line != 0) sum += prefetchEntry(ahead.line, ahead.hash);

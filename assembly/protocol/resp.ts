@@ -75,6 +75,13 @@ export function parseInto(start: usize, end: usize, pairs: usize, pairsLimit: us
       length = ((word >> 8) & 0xff) - 48;
       if (length > 9) return 0;
       at += 4;
+    } else if ((word & 0xff0000ff) == 0x0d000024 && load<u8>(at, 4) == 10) {
+      // Most keys have a length of two digits.
+      const tens = ((word >> 8) & 0xff) - 48;
+      const ones = ((word >> 16) & 0xff) - 48;
+      if (tens - 1 > 8 || ones > 9) return 0;
+      length = tens * 10 + ones;
+      at += 5;
     } else {
       if ((word & 0xff) != 36) return 0;
       let digit = ((word >> 8) & 0xff) - 48;

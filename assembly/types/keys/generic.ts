@@ -16,6 +16,7 @@ import {
   lookupWrite,
   slotOf,
 } from "../../keyspace/keyspace";
+import { ManyKeys } from "../../keyspace/many-keys";
 import { notify } from "../../keyspace/notify";
 import {
   replyError,
@@ -33,10 +34,10 @@ import { hasOneDatabase, parseDatabase } from "./databases";
 export function del(): void {
   const database = currentDatabase();
   let count: u32 = 0;
-  for (let i: u32 = 1; i < argc; i++) {
-    const key = Arg.ptr(i);
-    const length = Arg.length(i);
-    const keySlot = i == 1 ? slot : slotOf(key, length);
+  for (ManyKeys.begin(database, 1, argc, 1); ManyKeys.next();) {
+    const key = ManyKeys.key;
+    const length = ManyKeys.length;
+    const keySlot = ManyKeys.slot;
     const e = lookupWrite(database, keySlot, key, length);
     if (e == 0) continue;
     deleteFound(database, keySlot, e);
@@ -54,10 +55,10 @@ export function del(): void {
 export function exists(stamps: bool): void {
   const database = currentDatabase();
   let count: u32 = 0;
-  for (let i: u32 = 1; i < argc; i++) {
-    const key = Arg.ptr(i);
-    const length = Arg.length(i);
-    const keySlot = i == 1 ? slot : slotOf(key, length);
+  for (ManyKeys.begin(database, 1, argc, 1); ManyKeys.next();) {
+    const key = ManyKeys.key;
+    const length = ManyKeys.length;
+    const keySlot = ManyKeys.slot;
     const e = stamps
       ? lookupRead(database, keySlot, key, length)
       : lookupNoTouch(database, keySlot, key, length);

@@ -1,6 +1,8 @@
 /** String commands with several keys: MGET, MSET, MSETNX and MSETEX. Behaviour: Redis 8.8 t_string.c. */
+
 import { Notify } from "../../abi";
-import { Arg, argc, journalOn, slot } from "../../base/frame";
+import { Arg, argc, journalOn } from "../../base/frame";
+import { Database } from "../../keyspace/database";
 import { Journal } from "../../keyspace/journal";
 import {
   currentDatabase,
@@ -9,8 +11,8 @@ import {
   lookupRead,
   lookupWrite,
   lookupWriteNoTouch,
-  slotOf,
 } from "../../keyspace/keyspace";
+import { ManyKeys } from "../../keyspace/many-keys";
 import { notify } from "../../keyspace/notify";
 import { setString } from "../../keyspace/string-value";
 import { parsedInt64, parseInt64 } from "../../protocol/number";
@@ -18,7 +20,6 @@ import { replyArray, replyError, replyInt, replyNull, replyOk } from "../../prot
 import { DirtyCount } from "../dirty";
 import { journalSet, replyValue } from "./common";
 import {
-  existenceForbids,
   expiryArgument,
   MSETEX_OPTIONS,
   Option,
@@ -30,10 +31,8 @@ import {
 export function mGet(): void {
   const database = currentDatabase();
   replyArray(argc - 1);
-  for (let i: u32 = 1; i < argc; i++) {
-    const key = Arg.ptr(i);
-    const length = Arg.length(i);
-    const e = lookupRead(database, i == 1 ? slot : slotOf(key, length), key, length);
+  for (ManyKeys.begin(database, 1, argc, 1); ManyKeys.next();) {
+    const e = lookupRead(database, ManyKeys.slot, ManyKeys.key, ManyKeys.length);
     if (e == 0 || !isString(e)) replyNull();
     else replyValue(e);
   }
@@ -49,27 +48,22 @@ export function mSet(onlyNew: bool): void {
     return;
   }
   const database = currentDatabase();
-  if (onlyNew) {
-    for (let i: u32 = 1; i < argc; i += 2) {
-      const key = Arg.ptr(i);
-      if (lookupWrite(database, slotOf(key, Arg.length(i)), key, Arg.length(i)) != 0) {
-        replyInt(0);
-        return;
-      }
-    }
-  } else if (journalOn) {
+  if (onlyNew && !allAre(database, 1, argc, false)) {
+    replyInt(0);
+    return;
+  }
+  if (!onlyNew && journalOn && database.expires != 0) {
     // The DEL of an expired key must precede the MSET in the journal.
-    for (let i: u32 = 1; i < argc; i += 2) {
-      const key = Arg.ptr(i);
-      lookupWriteNoTouch(database, slotOf(key, Arg.length(i)), key, Arg.length(i));
-    }
+    for (ManyKeys.begin(database, 1, argc, 2); ManyKeys.next();)
+      lookupWriteNoTouch(database, ManyKeys.slot, ManyKeys.key, ManyKeys.length);
   }
   // The command is journaled first, because running it takes over values that were received in their own allocations.
   Journal.verbatim(database.index);
-  for (let i: u32 = 1; i < argc; i += 2) {
-    const key = Arg.ptr(i);
-    const length = Arg.length(i);
-    const keySlot = slotOf(key, length);
+  for (ManyKeys.begin(database, 1, argc, 2); ManyKeys.next();) {
+    const i = ManyKeys.argument;
+    const key = ManyKeys.key;
+    const length = ManyKeys.length;
+    const keySlot = ManyKeys.slot;
     const e = lookupWrite(database, keySlot, key, length);
     setString(database, keySlot, key, length, e, Arg.ptr(i + 1), Arg.length(i + 1), -1);
     notify(Notify.String, "set", database.index, key, length);
@@ -88,14 +82,13 @@ function parsePairCount(): u32 {
   return 0;
 }
 
-/** Returns whether all keys of MSETEX before argument `end` are as NX or XX demands. */
-function allMeetCondition(end: u32): bool {
-  if ((options & (Option.IfMissing | Option.IfPresent)) == 0) return true;
-  for (let i: u32 = 2; i < end; i += 2) {
-    const key = Arg.ptr(i);
-    const length = Arg.length(i);
-    if (existenceForbids(lookupWrite(currentDatabase(), slotOf(key, length), key, length)))
-      return false;
+/** Returns whether the keys of all pairs from argument `first` to before `end` exist, or whether all are missing. */
+function allAre(database: Database, first: u32, end: u32, present: bool): bool {
+  for (ManyKeys.begin(database, first, end, 2); ManyKeys.next();) {
+    const e = lookupWrite(database, ManyKeys.slot, ManyKeys.key, ManyKeys.length);
+    if ((e != 0) == present) continue;
+    ManyKeys.end();
+    return false;
   }
   return true;
 }
@@ -108,16 +101,18 @@ export function mSetEx(): void {
     expireAt = parseExpiry(expiryArgument, options, "msetex");
     if (expireAt < 0) return;
   }
-  if (!allMeetCondition(end)) {
+  const database = currentDatabase();
+  const condition = options & (Option.IfMissing | Option.IfPresent);
+  if (condition != 0 && !allAre(database, 2, end, condition == Option.IfPresent)) {
     replyInt(0);
     return;
   }
-  const database = currentDatabase();
   const keepTtl = (options & Option.KeepTtl) != 0;
-  for (let i: u32 = 2; i < end; i += 2) {
-    const key = Arg.ptr(i);
-    const length = Arg.length(i);
-    const keySlot = slotOf(key, length);
+  for (ManyKeys.begin(database, 2, end, 2); ManyKeys.next();) {
+    const i = ManyKeys.argument;
+    const key = ManyKeys.key;
+    const length = ManyKeys.length;
+    const keySlot = ManyKeys.slot;
     const e = lookupWrite(database, keySlot, key, length);
     const stored = keepTtl && e != 0 ? expiryOf(e) : expireAt;
     journalSet(database, i, Arg.ptr(i + 1), Arg.length(i + 1), expireAt, keepTtl);
