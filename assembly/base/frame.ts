@@ -401,6 +401,11 @@ export function clearReplies(): void {
   publishFrame();
 }
 
+/** Returns whether the last reply refers to a value that was not copied. It must be sent before the next command. */
+export function hasUncopiedReply(): bool {
+  return load<u32>(framePointer, Frame.UncopiedLength << 2) != 0;
+}
+
 // Journal, key events and output: byte streams that the host reads.
 
 /** A byte buffer that grows. */

@@ -16,6 +16,7 @@ import {
   commandId,
   dropReply,
   gates,
+  hasUncopiedReply,
   journalOn,
   largeReplyBytes,
   markReply,
@@ -232,7 +233,7 @@ function loop(state: ClientState): i32 {
       // The host may stop the client after a flush, which must not happen once EXEC has begun.
       if (!isExecuting(state)) return Yield.Flush;
     }
-    if (receivesOwnEvents()) return Yield.Flush;
+    if (hasUncopiedReply() || receivesOwnEvents()) return Yield.Flush;
     if (!TimeSlice.countArguments(argc) || isExecuting(state)) continue;
     if (TimeSlice.isOver(inputLeft(state) != 0)) return Yield.Slice;
   }

@@ -1,6 +1,6 @@
 /** Writes RESP2 and RESP3 replies to the reply region. RESP specification: redis.io/docs/reference/protocol-spec. */
 
-import { ClientFlag, Frame, Region, Stat } from "../abi";
+import { ClientFlag, Frame, Stat } from "../abi";
 import { copyBytes, writeText } from "../base/bytes";
 import {
   clientFlags,
@@ -24,6 +24,23 @@ import { writeDouble } from "./double";
 import { digitCount, textOfEight, writeInt64 } from "./number";
 
 const CRLF: u16 = 0x0a0d;
+
+/** From this length on, a copy costs more than sending the reply in parts. */
+const IN_PLACE_BYTES_MIN: u32 = 32768;
+/** With these flags, nothing is added to a client's reply or dropped from it. Any other client gets a copy. */
+const IN_PLACE_FLAGS: u32 =
+  ClientFlag.ReadOnly |
+  ClientFlag.Restricted |
+  ClientFlag.NoTouch |
+  ClientFlag.NoEvict |
+  ClientFlag.Watching |
+  ClientFlag.Redirects |
+  ClientFlag.Plain |
+  ClientFlag.AnySlots |
+  ClientFlag.NeedsFresh |
+  ClientFlag.ExpectsFresh |
+  ClientFlag.Forwarded |
+  ClientFlag.UsesData;
 
 export const NO_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
 export const SYNTAX = "ERR syntax error";
@@ -88,18 +105,17 @@ export function replyBulk(ptr: usize, length: u32): void {
     store<u16>(at, CRLF);
     at += 2;
   }
-  if (length <= <u32>Region.FlushAt || !leaveInPlace(ptr, length)) copyBytes(at, ptr, length);
+  if (length < IN_PLACE_BYTES_MIN || !leaveInPlace(ptr, length)) copyBytes(at, ptr, length);
   store<u16>(at + length, CRLF);
   setReplyAt(at + length + 2);
 }
 
 /**
  * Lets the host send a long value from its own place, if that cannot change before it is sent: the engine yields after
- * a reply of this length, unless a script or a transaction goes on. Clients in any special state get a copy.
+ * such a reply, unless a script or a transaction goes on.
  */
 function leaveInPlace(ptr: usize, length: u32): bool {
-  const isSpecial = (clientFlags & ~ClientFlag.Forwarded) != 0;
-  if (commandId != Command.Get || isSpecial || isScripting) return false;
+  if (commandId != Command.Get || (clientFlags & ~IN_PLACE_FLAGS) != 0 || isScripting) return false;
   setFrame(Frame.UncopiedPtr, <u32>ptr);
   setFrame(Frame.UncopiedLength, length);
   return true;

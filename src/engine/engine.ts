@@ -21,7 +21,7 @@ import type { EngineInstance } from "./instantiate.ts";
 import { JournalRegion } from "./journal.ts";
 import { KeyTransfer } from "./key-transfer.ts";
 import { lend } from "./lend.ts";
-import type { EngineMemory, InputRegion } from "./memory.ts";
+import { type EngineMemory, headBytesMax, type InputRegion } from "./memory.ts";
 import { type CallObserver, observedExports } from "./observed.ts";
 import { OutputRegion } from "./output.ts";
 import { Permissions } from "./permissions.ts";
@@ -213,21 +213,28 @@ export class Engine {
     return words[at + Client.QueryPtr] !== 0 || words[at + Client.PendingBulkLength] !== 0;
   }
 
+  /** Returns true if the client is in the middle of an argument that has an allocation of its own. */
+  awaitsLargeArgument(client: ClientHandle): boolean {
+    return this.clientWord(client, Client.PendingBulkLength) >= Region.BigArgument;
+  }
+
   /**
    * Returns the region for the input of `executeDirect`: the shared one, or the rest of a large argument. Undefined if
-   * the client has another incomplete command.
+   * the client has another incomplete command. With `expectsLarge`, only the head of a new command is read into the
+   * shared region, because the part of a large argument that arrives there must be copied.
    */
-  directInput(client: ClientHandle): InputRegion | undefined {
-    return this.holdsInput(client) ? this.restOfArgument(client) : this.memory.input;
+  directInput(client: ClientHandle, expectsLarge = false): InputRegion | undefined {
+    if (this.holdsInput(client)) return this.restOfArgument(client);
+    return expectsLarge ? this.memory.inputHead : this.memory.input;
   }
 
   private restOfArgument(client: ClientHandle): InputRegion | undefined {
+    if (!this.awaitsLargeArgument(client)) return undefined;
     const announced = this.clientWord(client, Client.PendingBulkLength);
-    if (announced < Region.BigArgument) return undefined;
     // A line end follows the argument.
     const length = Math.min(announced + 2 - this.arrivedBytes(client), Region.Input);
     // A short rest is read together with the commands that follow it.
-    if (length < Region.BigArgument) return undefined;
+    if (length < headBytesMax) return undefined;
     const address = this.wasm.inputReserve(client, length) >>> 0;
     return address === 0
       ? undefined

@@ -6,6 +6,8 @@ import type { EngineExports } from "./exports.ts";
 
 /** Maximum number of bytes read from one client at a time, so that no client can starve the others. */
 const directBytesMax = 64 * 1024;
+/** Enough for the part of a command that precedes its large argument. */
+export const headBytesMax = 4096;
 
 /**
  * Views of the engine's linear memory. `memory.grow` detaches every view, so only this file creates them. Callers must
@@ -22,6 +24,8 @@ export class EngineMemory {
   stats!: Float64Array;
   /** For the input of clients that have no incomplete command. */
   input!: InputRegion;
+  /** The first `headBytesMax` of that region. */
+  inputHead!: InputRegion;
   private dataView!: DataView;
   private readonly recentTexts = new RecentTexts();
 
@@ -39,6 +43,7 @@ export class EngineMemory {
     this.frame = new Uint32Array(buffer, wasm.framePtr(), Frame.Size);
     this.stats = new Float64Array(buffer, wasm.statsPtr(), Stat.Size);
     this.input = { bytes: this.bytes, offset: wasm.inputPtr(), lengthMax: directBytesMax };
+    this.inputHead = { ...this.input, lengthMax: headBytesMax };
     this.dataView = new DataView(buffer);
   }
 

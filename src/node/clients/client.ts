@@ -171,6 +171,8 @@ export class Client {
   onCaughtUp: (() => void) | undefined;
   /** Until this monotonic time its input is executed without a break for other clients. */
   keepsTurnUntilMs = 0;
+  /** Its last command began a large argument, so the next one probably will: see `Engine.directInput`. */
+  sendsLargeArguments = false;
   /** Runs its CLIENT UNBLOCK for a client that waits at another node. Returns false if that one does not. */
   unblockForwarded: ((id: number, fails: boolean) => boolean) | undefined;
   /** Gets the events of the connection in the state `Diverted`. */

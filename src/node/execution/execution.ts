@@ -2,7 +2,7 @@ import { Frame, Region, Stat, Yield } from "../../../assembly/abi.ts";
 import { assert, unreachable } from "../../base/assert.ts";
 import type { ReplyValue } from "../../base/redis/reply.ts";
 import type { Engine } from "../../engine/engine.ts";
-import type { InputRegion } from "../../engine/memory.ts";
+import { headBytesMax, type InputRegion } from "../../engine/memory.ts";
 import { type Client, ClientState } from "../clients/client.ts";
 import type { CurrentCall } from "../clients/current-call.ts";
 import type { TurnShare } from "../clients/turn-share.ts";
@@ -108,15 +108,20 @@ export class Execution {
    */
   directInput(client: Client): InputRegion | undefined {
     if (client.state !== ClientState.Ready || this.call.client !== undefined) return undefined;
-    return this.engine.directInput(client.handle);
+    return this.engine.directInput(client.handle, client.sendsLargeArguments);
   }
 
   /** Does the same as `receive` with `length` bytes that were read into the region from `directInput`. */
   receiveDirect(client: Client, length: number): void {
+    const { engine } = this;
+    const isRest = engine.holdsInput(client.handle);
     // The shared region has the input of others then, which the slow log must not show.
-    if (this.engine.holdsInput(client.handle)) this.call.chunk = noCommands;
+    if (isRest) this.call.chunk = noCommands;
     this.beginRead(client, length);
-    this.run(client, this.engine.executeDirect(client.handle, length, this.call.nowMs));
+    this.run(client, engine.executeDirect(client.handle, length, this.call.nowMs));
+    if (!isRest)
+      client.sendsLargeArguments =
+        length >= headBytesMax && engine.awaitsLargeArgument(client.handle);
     this.endTurn();
   }
 

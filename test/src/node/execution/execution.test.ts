@@ -1,6 +1,8 @@
 /** A pipeline's way through the engine, the host and back. */
+
 import { expect, test } from "bun:test";
 import { latin1 } from "../../../../src/base/bytes/bytes.ts";
+import { encodeCommand } from "../../../../src/resp/command.ts";
 import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 
 test("replies of the engine, of host commands and of quick calls keep their order", () => {
@@ -78,4 +80,29 @@ test("the rest of a large argument is read directly into its place", () => {
   // The shared region still has the other client's command.
   expect(other.say("SLOWLOG GET 1")).toContain("*1\r\n$3\r\nset\r\n");
   expect(other.say("GET k")).toBe(`$${value.length}\r\n${value}\r\n`);
+});
+
+test("after a large argument, only the head of the next command is read into the shared region", () => {
+  const node = wholeNode();
+  const { client, say } = linkClient(node);
+  const lengthsOfReads = (...words: string[]): number[] => {
+    const lengths = [];
+    for (let rest = encodeCommand(words); rest.length > 0; rest = rest.subarray(lengths.at(-1))) {
+      const region = node.execution.directInput(client);
+      const part = rest.subarray(0, region?.lengthMax);
+      region?.bytes.set(part, region.offset);
+      if (region === undefined) node.execution.receive(client, part);
+      else node.execution.receiveDirect(client, part.length);
+      lengths.push(part.length);
+    }
+    return lengths;
+  };
+  const value = "0123456789".repeat(7000);
+  expect(lengthsOfReads("SET", "a", value)).toEqual([65_536, 70_030 - 65_536]);
+  expect(lengthsOfReads("SET", "b", value)).toEqual([4096, 70_030 - 4096]);
+  expect(lengthsOfReads("SET", "c", value.slice(0, 9000))).toEqual([4096, 9029 - 4096]);
+  expect(lengthsOfReads("SET", "d", value.slice(0, 9000))).toEqual([9029]);
+  expect(say()).toBe("+OK\r\n".repeat(4));
+  expect(say("GET b") === `$70000\r\n${value}\r\n`).toBe(true);
+  expect(say("GET c") === `$9000\r\n${value.slice(0, 9000)}\r\n`).toBe(true);
 });

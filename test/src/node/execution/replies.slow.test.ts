@@ -1,5 +1,7 @@
 /** Long values, which GET sends without a copy. */
+
 import { expect, test } from "bun:test";
+import { ClientFlag } from "../../../../assembly/abi.ts";
 import { latin1 } from "../../../../src/base/bytes/bytes.ts";
 import { encodeCommand } from "../../../../src/resp/command.ts";
 import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
@@ -43,6 +45,29 @@ test("only a plain GET is sent in parts; a link that cannot do that gets a copy"
     expect(say(input) === expected, input).toBe(true);
   }
   expect(lengths).toEqual([9, 300_000, 2]);
+});
+
+test.each([
+  ["an ordinary client", []],
+  ["a client of the plain port", [ClientFlag.Plain, ClientFlag.AnySlots]],
+  ["a client of a durable node", [ClientFlag.NeedsFresh, ClientFlag.UsesData]],
+])("%s gets each value of 32 KiB in parts, before the next command changes it", (_, flags) => {
+  const node = wholeNode();
+  const { client, say } = linkClient(node);
+  const value = "v".repeat(32_768);
+  node.execution.receive(client, encodeCommand(["MSET", "k", value, "short", value.slice(1)]));
+  say();
+  for (const flag of flags) node.engine.setClientFlag(client.handle, flag, true);
+  const lengths = [];
+  client.link.sendParts = (memory, parts) => {
+    lengths.push(parts[3]);
+    for (let at = 0; at < parts.length; at += 2) client.link.send(memory, parts[at], parts[at + 1]);
+  };
+  const replies = say("GET short\r\nGET k\r\nSETRANGE k 0 x\r\nGET k\r\nDEL k");
+  const rest = value.slice(1);
+  const expected = `$32767\r\n${rest}\r\n$32768\r\n${value}\r\n:32768\r\n$32768\r\nx${rest}\r\n:1\r\n`;
+  expect(replies === expected).toBe(true);
+  expect(lengths).toEqual([32_768, 32_768]);
 });
 
 test("what a full socket has not accepted stays as it was when the value changes", async () => {
