@@ -50,9 +50,9 @@ export class LazyLink implements LazyReading {
   }
 
   /**
-   * Fast path for the REPLCONF that the engine is executing, if it is an acknowledgement, a grant of lazy reading or a
-   * wake signal. A quiet link carries nothing else, so these bypass the general dispatch of host commands. Returns
-   * false for any other REPLCONF.
+   * Fast path for the REPLCONF that the engine is executing, if it is an acknowledgement or the request for one, a
+   * grant of lazy reading or a wake signal. These are frequent, so they bypass the general dispatch of host commands.
+   * Returns false for any other REPLCONF.
    */
   runReplconf(client: Client): boolean {
     const { replication } = this;
@@ -67,6 +67,10 @@ export class LazyLink implements LazyReading {
     }
     if (given.count < 3 || !replication.upstream.isStreamClient(client)) return false;
     const word = given.latin1(1);
+    if (word === "GETACK" && given.count === 3 && given.latin1(2) === "*") {
+      replication.upstream.acknowledge();
+      return true;
+    }
     if (word === "GETACK" && given.count === 5 && given.latin1(3) === LAZY_CAPABILITY) {
       replication.handle({ kind: "lazyGranted", tickets: given.latin1(4) });
       return true;
