@@ -43,8 +43,8 @@ export function nodeSystem(options: {
     sleepSync: (milliseconds) => Bun.sleepSync(milliseconds),
     abort: () => process.removeAllListeners("SIGABRT").kill(process.pid, "SIGABRT"),
     restart: () => runAgain(options.startDirectory),
-    usage: processUsage,
-    residentBytes: residentBytesReader(),
+    usage: keptForAMillisecond(processUsage),
+    residentBytes: keptForAMillisecond(process.memoryUsage.rss),
     totalMemoryBytes: totalmem(),
     loopCounts: loop.counts ?? { turns: 0, busyMs: 0 },
     replaceFile: (path, text) => replaceFile(path, latin1(text)),
@@ -80,15 +80,15 @@ function processUsage(): ProcessUsage {
   };
 }
 
-/** The runtime reads a file for this number, which takes as long as the rest of INFO. */
-function residentBytesReader(): () => number {
-  let bytes = 0;
+/** For figures of INFO that need system calls, which take as long as the rest of it. */
+function keptForAMillisecond<Value>(read: () => Value): () => Value {
+  let value: Value | undefined;
   let validUntilMs = 0;
   return () => {
-    if (performance.now() < validUntilMs) return bytes;
-    bytes = process.memoryUsage.rss();
+    if (value !== undefined && performance.now() < validUntilMs) return value;
+    value = read();
     validUntilMs = performance.now() + 1;
-    return bytes;
+    return value;
   };
 }
 
