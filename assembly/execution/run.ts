@@ -51,6 +51,7 @@ import {
   setRange,
   strLen,
 } from "../types/string/string";
+import { time } from "../types/time";
 import { keyCheckFor, mayReadAllKeys } from "./permissions";
 import { noteUsedKeys } from "./used-keys";
 
@@ -197,6 +198,8 @@ export function run(row: CommandRow): void {
       return ping();
     case Command.Echo:
       return echo();
+    case Command.Time:
+      return time();
     case Command.Asking:
       return asking();
     case Command.ReadOnly:

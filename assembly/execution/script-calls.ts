@@ -20,6 +20,7 @@ import {
 } from "../abi";
 import { bytesEqual } from "../base/bytes";
 import { ClientState } from "../base/client";
+import { FrozenTime } from "../base/clock";
 import {
   Arg,
   argc,
@@ -191,7 +192,10 @@ export function scriptBegin(callerPtr: usize, clientPtr: usize, flags: u32, nowM
   state.protocol = 2;
   memoryIsFull = (gates & Gate.MaxMemory) != 0 && evict() == EvictionResult.Nothing;
   ownsUnit = (from.flags & ClientFlag.Executing) == 0;
-  if (ownsUnit) beginUnit();
+  if (ownsUnit) {
+    beginUnit();
+    FrozenTime.microseconds = 0;
+  }
   setFrame(Frame.InsideExec, 1);
   return true;
 }

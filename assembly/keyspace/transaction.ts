@@ -3,9 +3,11 @@
  * of them, and the main loop then takes the commands from there instead of the input. So the replies of host commands
  * inside a transaction are in the right order.
  */
+
 import { ClientFlag } from "../abi";
 import { copyBytes } from "../base/bytes";
 import { ClientState } from "../base/client";
+import { FrozenTime } from "../base/clock";
 import {
   Arg,
   argc,
@@ -169,6 +171,7 @@ export function beginExec(): bool {
   state.execNext = state.queueFirst;
   keepReplySpace(state.queuedCount, (state.queuedFlagsAll & CommandFlag.ReadOnly) == 0);
   beginUnit();
+  FrozenTime.microseconds = 0;
   return true;
 }
 

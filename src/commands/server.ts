@@ -503,6 +503,7 @@ UNLOAD <name>
   },
   {
     name: "time",
+    host: false,
     arity: 1,
     flags: "loading stale fast",
     tips: "nondeterministic_output",

@@ -105,7 +105,7 @@ export class ServerProcess {
     const started = startEngine(
       engineModule,
       { databases: databaseCount(configuration), seed: [random[0] as number, random[1] as number] },
-      () => clock.wallMs(clock.monotonicMs()),
+      () => clock.nowMicroseconds() / 1000,
       configuration.mode !== "sentinel",
     );
     if (typeof started === "string") {

@@ -24,11 +24,10 @@ import { info } from "./info.ts";
 import { latencyHandler } from "./latency.ts";
 import { lolwut } from "./lolwut.ts";
 import { moduleHandler } from "./module.ts";
-import { timeHandler } from "./time.ts";
 import { uplinkHandler } from "./uplink.ts";
 
 /**
- * Handlers of the server administration commands: COMMAND, CONFIG, DEBUG, INFO, TIME, MONITOR, ROLE, LASTSAVE, LATENCY,
+ * Handlers of the server administration commands: COMMAND, CONFIG, DEBUG, INFO, MONITOR, ROLE, LASTSAVE, LATENCY,
  * LOLWUT, SHUTDOWN, SLOWLOG, COMMANDLOG, HOTKEYS, HISTORY, UPLINK and MODULE.
  */
 export const serverHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Handler>([
@@ -36,7 +35,6 @@ export const serverHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Ha
   [Command.Config, configHandler],
   [Command.Debug, debug],
   [Command.Info, (call) => info(call, call.client.plain ? plainSections(call.client) : sections)],
-  [Command.Time, timeHandler()],
   [Command.Monitor, monitor],
   [Command.Role, ({ node, client }) => (client.plain ? plainRole(node) : node.replication.role())],
   [Command.LastSave, (call) => integer(Math.floor(call.node.persistence.lastSaveMs / 1000))],

@@ -29,7 +29,6 @@ const leavesNoWork: ReadonlySet<string> = new Set([
   "client|setname",
   "client|setinfo",
   "info",
-  "time",
   "replconf",
   "cluster|info",
   "cluster|nodes",

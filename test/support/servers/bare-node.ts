@@ -25,9 +25,9 @@ if (isTestRun) await buildServerModules();
 
 let engineModule: WebAssembly.Module | undefined;
 
-function newEngine(): Engine {
+function newEngine(wallMs?: () => number): Engine {
   engineModule ??= new WebAssembly.Module(readFileSync(serverEnginePath()));
-  return new Engine({ databases: 16, seed: [1, 2] }, instantiate(engineModule));
+  return new Engine({ databases: 16, seed: [1, 2] }, instantiate(engineModule, { wallMs }));
 }
 
 /** Returns a node without ports, files and replication, whose log goes nowhere. */
@@ -55,7 +55,8 @@ export function bareNode(engine: Engine = newEngine(), loop: EventLoop = runtime
 
 /** Returns a node with all commands but without ports and save points. Its loop runs only what the test runs. */
 export function wholeNode(soon: (action: () => void) => void = () => undefined): Node {
-  const bare = bareNode(undefined, { ...runtimeLoop, soon, after: () => undefined });
+  const engine = newEngine(() => bare.clock.nowMicroseconds() / 1000);
+  const bare = bareNode(engine, { ...runtimeLoop, soon, after: () => undefined });
   // With a clock that stands still, no client uses up its share of a turn.
   const nowMs = bare.clock.monotonicMs();
   bare.clock.monotonicMs = () => nowMs;
