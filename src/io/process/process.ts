@@ -43,8 +43,8 @@ export function nodeSystem(options: {
     sleepSync: (milliseconds) => Bun.sleepSync(milliseconds),
     abort: () => process.removeAllListeners("SIGABRT").kill(process.pid, "SIGABRT"),
     restart: () => runAgain(options.startDirectory),
-    usage: keptForAMillisecond(processUsage),
-    residentBytes: keptForAMillisecond(process.memoryUsage.rss),
+    usage: processUsage,
+    residentBytes: residentBytesReader(),
     totalMemoryBytes: totalmem(),
     loopCounts: loop.counts ?? { turns: 0, busyMs: 0 },
     replaceFile: (path, text) => replaceFile(path, latin1(text)),
@@ -80,15 +80,15 @@ function processUsage(): ProcessUsage {
   };
 }
 
-/** For figures of INFO that need system calls, which take as long as the rest of it. */
-function keptForAMillisecond<Value>(read: () => Value): () => Value {
-  let value: Value | undefined;
+/** The runtime reads a file for this number, which takes as long as the rest of INFO. */
+function residentBytesReader(): () => number {
+  let bytes = 0;
   let validUntilMs = 0;
   return () => {
-    if (value !== undefined && performance.now() < validUntilMs) return value;
-    value = read();
+    if (performance.now() < validUntilMs) return bytes;
+    bytes = process.memoryUsage.rss();
     validUntilMs = performance.now() + 1;
-    return value;
+    return bytes;
   };
 }
 

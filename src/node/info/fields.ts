@@ -26,9 +26,8 @@ export function fields(literals: TemplateStringsArray, ...values: Value[]): stri
 const templateOf = memoize((literals: TemplateStringsArray) => new Template(literals));
 
 class Template {
-  /** The literal before the first value, and then each value with the literal that follows it. */
+  /** Literals, with the text of a value between each two. */
   private readonly pieces: string[] = [];
-  private readonly endings: string[] = [];
   private readonly formats: ((value: number) => string)[] = [];
   private values: readonly Value[] = [];
   private text = "";
@@ -40,8 +39,7 @@ class Template {
       if (this.pieces.length === 0) this.pieces.push(piece.trimStart());
       else {
         this.formats.push(formats[name] ?? String);
-        this.endings.push(piece);
-        this.pieces.push("");
+        this.pieces.push("", piece);
       }
     }
   }
@@ -51,8 +49,7 @@ class Template {
     for (let at = 0, count = values.length; at < count; at++) {
       const value = values[at] as Value;
       if (value === before[at]) continue;
-      const shown = typeof value === "string" ? printable(value) : this.formats[at]!(value);
-      pieces[at + 1] = shown + this.endings[at];
+      pieces[2 * at + 1] = typeof value === "string" ? printable(value) : this.formats[at]!(value);
       this.text = "";
     }
     this.values = values;

@@ -13,7 +13,6 @@ import type { Node } from "../node.ts";
 import { textOf } from "./fields.ts";
 
 export function uplink({ history, clock, replication }: Node): string {
-  if (history.uplinks.size === 0) return "";
   const statuses = [...history.uplinks.values()].flatMap(({ status, toldMs, wasReplica }) => {
     const elapsedMs = clock.steadyMs() - toldMs;
     // The tool reports to primaries, so its silence after a failover does not mean that it has stopped.
