@@ -468,6 +468,8 @@ export enum KeyEvent {
   SlotUsed = 16,
   /** The key is the destination of a rule whose source is here, but it belongs to another shard. */
   SplitRule = 17,
+  /** As `Command`, but after CLIENT REPLY SKIP: a client that monitors itself does not see it. */
+  SkippedCommand = 18,
 }
 
 /** Why samples of a time series are hidden. The numbers are those in files. */

@@ -345,7 +345,8 @@ export function yieldToHost(row: CommandRow): i32 {
  * follows the reply if the client is monitoring itself.
  */
 function runMonitored(state: ClientState, row: CommandRow): i32 {
-  beginRecord(row, KeyEvent.Command);
+  const isSkipped = (clientFlags & ClientFlag.ReplySkip) != 0;
+  beginRecord(row, isSkipped ? KeyEvent.SkippedCommand : KeyEvent.Command);
   const outcome = runCommand(state, row);
   endRecord();
   if (outcome == Yield.Slice || outcome == Yield.Gather) changeRecord(KeyEvent.None);

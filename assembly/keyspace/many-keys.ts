@@ -37,7 +37,7 @@ let nextArgument: u32 = 0;
 let endArgument: u32 = 0;
 let argumentStep: u32 = 0;
 
-/** The `PrefetchedKey` of the command or script. A walk uses that place for its own keys, and restores it afterwards. */
+/** The `PrefetchedKey` of the command or script. A walk uses that place for its own keys, and then restores it. */
 let outerKey: usize = 0;
 let outerSlot: u32 = 0;
 let outerHash: u32 = 0;

@@ -60,7 +60,8 @@ export class Monitors {
       const resolved = isScript ? this.node.commands.resolve(argv) : undefined;
       const shown =
         resolved !== undefined && "row" in resolved ? withoutSecrets(resolved.row, argv) : argv;
-      this.send(isScript ? "lua" : this.sourceOf(client), database, shown);
+      const excluded = kind === KeyEvent.SkippedCommand ? client : undefined;
+      this.send(isScript ? "lua" : this.sourceOf(client), database, shown, excluded);
     }
   }
 
@@ -76,14 +77,21 @@ export class Monitors {
     return link.unixSocket ? `unix:${link.localAddress.replace(/:0$/, "")}` : link.remoteAddress;
   }
 
-  private send(source: string, database: number, argv: readonly Uint8Array[]): void {
+  private send(
+    source: string,
+    database: number,
+    argv: readonly Uint8Array[],
+    excluded?: Client,
+  ): void {
     const { node } = this;
     if (!this.isActive || this.gates.has(Gate.Loading)) return;
     const time = String(node.clock.nowMicroseconds());
     const silent = ClientFlag.ReplyOff | ClientFlag.ReplySkip;
     const receivers = [...this.clients].filter(
       (client) =>
-        (node.engine.clientFlags(client.handle) & silent) === 0 && !client.closeAfterReply,
+        client !== excluded &&
+        (node.engine.clientFlags(client.handle) & silent) === 0 &&
+        !client.closeAfterReply,
     );
     const head = `+${time.slice(0, -6)}.${time.slice(-6)} [${database} ${source}]`;
     this.line ??= new MonitorLine();

@@ -49,7 +49,7 @@ const catchUpMsMax = 1000;
 /** Input that was received and waits for a later turn. */
 interface WaitingInput {
   bytes: Uint8Array;
-  /** A copy is freed as soon as it has been executed. A replica that lags would otherwise leave its stream as garbage. */
+  /** A copy is freed once it has been executed. A replica that lags would otherwise leave its stream as garbage. */
   readonly isCopy: boolean;
 }
 

@@ -44,8 +44,8 @@ import { WriteTimer } from "./write-timer.ts";
 type SnapshotPurpose = "save" | "rewrite" | "migration";
 
 /**
- * Frequent events, which occur every second, or with every WAIT or durable write. If one produces only acknowledgements, the
- * role, links and gates are unchanged and need not be refreshed.
+ * Frequent events, which occur every second, or with every WAIT or durable write. If one produces only
+ * acknowledgements, the role, links and gates are unchanged and need not be refreshed.
  */
 const routineEvents: ReadonlySet<ReplicationEvent["kind"]> = new Set([
   "tick",

@@ -84,8 +84,7 @@ export class Host implements Machine {
   private load() {
     const { runtime, process, storage } = this;
     const clock = {
-      // All servers of a process share the cache of TIME, which tells scripts apart by this reading.
-      monotonicMs: () => runtime.nowMs + (this.port % 16) / 16,
+      monotonicMs: () => runtime.nowMs,
       steadyMs: () => runtime.nowMs,
       get wallOffsetMs() {
         return process.machine.clockErrorMs;

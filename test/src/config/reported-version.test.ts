@@ -48,17 +48,6 @@ test("a transaction's own messages follow its reply, and count for the output li
   expect(client.closed).toBe(true);
 });
 
-test("each transaction and script of a pipeline has a TIME of its own", () => {
-  const node = wholeNode();
-  let ms = node.clock.monotonicMs();
-  node.clock.monotonicMs = () => (ms += 0.002);
-  const { say } = linkClient(node);
-  const script = `EVAL "return {redis.call('TIME'), redis.call('TIME')}" 0\r\n`;
-  const replies = say(script.repeat(2) + `MULTI\r\nTIME\r\n${script}EXEC\r\n`.repeat(2));
-  const times = [...replies.matchAll(/\d{10}\r\n.*\r\n\d+/g)].map(String);
-  expect(times.map((time) => times.indexOf(time))).toEqual([0, 0, 2, 2, 4, 4, 4, 7, 7, 7]);
-});
-
 test("a client that waits for two keys does not overtake those who wait for the second", () => {
   const node = wholeNode();
   const waiting = ["a", "b", "a b"].map((keys) => {

@@ -23,7 +23,7 @@ test("persistence learns of FLUSHALL before the reply, but in the middle of EXEC
   expect(say("FLUSHALL")).toBe("+OK\r\n");
   expect(repliesBefore).toEqual([""]);
   // A host command makes the node look at the events so far.
-  say("MULTI\r\nFLUSHALL\r\nTIME\r\nEXEC");
+  say("MULTI\r\nFLUSHALL\r\nLASTSAVE\r\nEXEC");
   expect(repliesBefore).toHaveLength(1);
   for (const action of due) action();
   expect(repliesBefore).toHaveLength(2);

@@ -244,7 +244,7 @@ function runScript({ engine, prng, nowMs }: PressedEngine): void {
           ["RPUSH", "{t}list1", value],
           ["LRANGE", "{t}list1", "0", "-1"],
           ["NOSUCH"],
-          ["TIME"],
+          ["LASTSAVE"],
         ])
         .map((word) => Buffer.from(word));
       const size = argv.reduce((sum, word) => sum + word.length, 0);

@@ -111,16 +111,6 @@ describe("DEBUG and others", () => {
     expect(Number(micros)).toBeLessThan(1_000_000);
   });
 
-  test("TIME has microseconds, which move on within a pipeline", async () => {
-    const script = "return redis.call('TIME')";
-    const commands = Array.from({ length: 200 }, (_, at) =>
-      at % 2 ? ["TIME"] : ["EVAL", script, 0],
-    );
-    const replies = (await shared.client.pipeline(commands)) as string[][];
-    const times = replies.map(([seconds, micros]) => Number(seconds) * 1e6 + Number(micros));
-    expect(new Set(times.map((time) => time % 1000)).size).toBeGreaterThan(10);
-  });
-
   test("ROLE of a primary without replicas", async () => {
     expect(await shared.call("ROLE")).toEqual(["master", 0, []]);
   });

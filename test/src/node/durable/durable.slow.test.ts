@@ -184,7 +184,7 @@ describe("output that could show a write waits for it", () => {
       ["MULTI"],
       ["SETRANGE", "d", 1 << 20, "x"],
       ["GET", "d"],
-      ["TIME"],
+      ["LASTSAVE"],
       ["GET", "d"],
     ]);
     await held(() => {

@@ -41,7 +41,7 @@ test("a client beyond its limit runs no further command, but its transaction is 
     "INCR n",
     `MGET${manyKeys}`,
     "SUBSCRIBE a",
-    "TIME",
+    "LASTSAVE",
     "UNSUBSCRIBE",
     "INCR n",
     "EXEC",
