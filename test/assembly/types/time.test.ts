@@ -1,5 +1,7 @@
 /** The TIME command. */
+
 import { expect, test } from "bun:test";
+import { encodeCommands } from "../../../src/resp/command.ts";
 import { linkClient, wholeNode } from "../../support/servers/bare-node.ts";
 import { Shared } from "../../support/servers/shared-server.ts";
 
@@ -24,4 +26,13 @@ test("TIME has microseconds, which move on within a pipeline", async () => {
   const replies = (await shared.client.pipeline(commands)) as string[][];
   const times = replies.map(([seconds, micros]) => Number(seconds) * 1e6 + Number(micros));
   expect(new Set(times.map((time) => time % 1000)).size).toBeGreaterThan(10);
+});
+
+test("no command sees an earlier time than the TIME before it", () => {
+  const node = wholeNode();
+  const { client, say } = linkClient(node);
+  const nowMs = node.clock.nowMs();
+  node.clock.nowMicroseconds = () => (nowMs + 5000) * 1000;
+  node.execution.receive(client, encodeCommands([["TIME"], ["XADD", "s", "*", "a", "b"]]));
+  expect(say()).toEndWith(`${nowMs + 5000}-0\r\n`);
 });
