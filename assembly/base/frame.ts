@@ -401,9 +401,16 @@ export function clearReplies(): void {
   publishFrame();
 }
 
-/** Returns whether the last reply refers to a value that was not copied. It must be sent before the next command. */
+/** Returns whether the last reply refers to a value that was not copied: see `Frame.UncopiedLength`. */
 export function hasUncopiedReply(): bool {
   return load<u32>(framePointer, Frame.UncopiedLength << 2) != 0;
+}
+
+/** Copies that value after all, so that further commands may run before the reply is sent. */
+export function copyUncopiedReply(): void {
+  const length = load<u32>(framePointer, Frame.UncopiedLength << 2);
+  memory.copy(replyAt - 2 - length, load<usize>(framePointer, Frame.UncopiedPtr << 2), length);
+  setFrame(Frame.UncopiedLength, 0);
 }
 
 // Journal, key events and output: byte streams that the host reads.

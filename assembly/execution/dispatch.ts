@@ -14,6 +14,7 @@ import {
   clusterEnabled,
   commandFailed,
   commandId,
+  copyUncopiedReply,
   dropReply,
   gates,
   hasUncopiedReply,
@@ -233,7 +234,12 @@ function loop(state: ClientState): i32 {
       // The host may stop the client after a flush, which must not happen once EXEC has begun.
       if (!isExecuting(state)) return Yield.Flush;
     }
-    if (hasUncopiedReply() || receivesOwnEvents()) return Yield.Flush;
+    if (hasUncopiedReply()) {
+      // In a pipeline, a flush of its own would cost more than the copy: a system call, and perhaps a sync.
+      if (inputLeft(state) == 0) return Yield.Flush;
+      copyUncopiedReply();
+    }
+    if (receivesOwnEvents()) return Yield.Flush;
     if (!TimeSlice.countArguments(argc) || isExecuting(state)) continue;
     if (TimeSlice.isOver(inputLeft(state) != 0)) return Yield.Slice;
   }

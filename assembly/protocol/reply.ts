@@ -111,8 +111,8 @@ export function replyBulk(ptr: usize, length: u32): void {
 }
 
 /**
- * Lets the host send a long value from its own place, if that cannot change before it is sent: the engine yields after
- * such a reply, unless a script or a transaction goes on.
+ * Lets the host send a long value from its own place, if that cannot change before it is sent. Outside of scripts and
+ * transactions, the main loop either yields after such a reply or copies the value after all.
  */
 function leaveInPlace(ptr: usize, length: u32): bool {
   if (commandId != Command.Get || (clientFlags & ~IN_PLACE_FLAGS) != 0 || isScripting) return false;

@@ -21,7 +21,7 @@ import type { EngineInstance } from "./instantiate.ts";
 import { JournalRegion } from "./journal.ts";
 import { KeyTransfer } from "./key-transfer.ts";
 import { lend } from "./lend.ts";
-import { type EngineMemory, headBytesMax, type InputRegion } from "./memory.ts";
+import { directBytesMax, type EngineMemory, headBytesMax, type InputRegion } from "./memory.ts";
 import { type CallObserver, observedExports } from "./observed.ts";
 import { OutputRegion } from "./output.ts";
 import { Permissions } from "./permissions.ts";
@@ -213,9 +213,9 @@ export class Engine {
     return words[at + Client.QueryPtr] !== 0 || words[at + Client.PendingBulkLength] !== 0;
   }
 
-  /** Returns true if the client is in the middle of an argument that has an allocation of its own. */
-  awaitsLargeArgument(client: ClientHandle): boolean {
-    return this.clientWord(client, Client.PendingBulkLength) >= Region.BigArgument;
+  /** Returns true if the client is in the middle of an argument that is longer than one read. */
+  awaitsLongArgument(client: ClientHandle): boolean {
+    return this.clientWord(client, Client.PendingBulkLength) >= directBytesMax;
   }
 
   /**
@@ -229,8 +229,8 @@ export class Engine {
   }
 
   private restOfArgument(client: ClientHandle): InputRegion | undefined {
-    if (!this.awaitsLargeArgument(client)) return undefined;
     const announced = this.clientWord(client, Client.PendingBulkLength);
+    if (announced < Region.BigArgument) return undefined;
     // A line end follows the argument.
     const length = Math.min(announced + 2 - this.arrivedBytes(client), Region.Input);
     // A short rest is read together with the commands that follow it.

@@ -5,7 +5,7 @@ import { RecentTexts } from "../base/text/recent-texts.ts";
 import type { EngineExports } from "./exports.ts";
 
 /** Maximum number of bytes read from one client at a time, so that no client can starve the others. */
-const directBytesMax = 64 * 1024;
+export const directBytesMax = 64 * 1024;
 /** Enough for the part of a command that precedes its large argument. */
 export const headBytesMax = 4096;
 

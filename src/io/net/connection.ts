@@ -54,6 +54,10 @@ export class Connection<Client> implements ClientLink, ClientSocketEvents {
     this.keep(memory, offset + taken, length - taken);
   }
 
+  get sendsPartsAtOnce(): boolean {
+    return this.socket.writeParts !== undefined;
+  }
+
   sendParts(memory: Uint8Array, parts: readonly number[]): void {
     if (this.socketClosed || this.ending) return;
     this.host.replyBarrier?.pass();

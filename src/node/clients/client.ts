@@ -36,6 +36,8 @@ export interface ClientLink {
   send(memory: Uint8Array, offset: number, length: number): void;
   /** Does the same with pairs of offset and length. */
   sendParts?(memory: Uint8Array, parts: readonly number[]): void;
+  /** True if `sendParts` needs only one system call. */
+  readonly sendsPartsAtOnce?: boolean;
   /** Sends what the transport accepts now and returns the number of bytes. Keeps nothing. */
   offer(memory: Uint8Array, offset: number, length: number): number;
   /** Its client has begun to wait for a key. */
@@ -171,7 +173,7 @@ export class Client {
   onCaughtUp: (() => void) | undefined;
   /** Until this monotonic time its input is executed without a break for other clients. */
   keepsTurnUntilMs = 0;
-  /** Its last command began a large argument, so the next one probably will: see `Engine.directInput`. */
+  /** Its last command did not fit into one read, so the next one probably will: see `Engine.directInput`. */
   sendsLargeArguments = false;
   /** Runs its CLIENT UNBLOCK for a client that waits at another node. Returns false if that one does not. */
   unblockForwarded: ((id: number, fails: boolean) => boolean) | undefined;

@@ -119,9 +119,10 @@ export class Execution {
     if (isRest) this.call.chunk = noCommands;
     this.beginRead(client, length);
     this.run(client, engine.executeDirect(client.handle, length, this.call.nowMs));
+    // TLS decrypts whole records, which would not fit into the head.
     if (!isRest)
       client.sendsLargeArguments =
-        length >= headBytesMax && engine.awaitsLargeArgument(client.handle);
+        length >= headBytesMax && !client.link.usesTls && engine.awaitsLongArgument(client.handle);
     this.endTurn();
   }
 

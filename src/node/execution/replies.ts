@@ -76,7 +76,8 @@ export class Replies {
     else if (!client.closed) {
       const { link } = client;
       const isInParts = memory.frame[Frame.UncopiedLength] !== 0;
-      if (isInParts && link.sendParts) link.sendParts(memory.bytes, replies.parts());
+      const avoidsCopy = isInParts && (length > Region.FlushAt || link.sendsPartsAtOnce === true);
+      if (avoidsCopy && link.sendParts) link.sendParts(memory.bytes, replies.parts());
       else if (length > 4 * pieceBytes) this.sendInPieces(client);
       else if (isInParts) link.send(replies.view(), 0, length);
       else link.send(memory.bytes, memory.frame[Frame.ReplyPtr]!, length);

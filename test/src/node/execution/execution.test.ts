@@ -100,9 +100,11 @@ test("after a large argument, only the head of the next command is read into the
   const value = "0123456789".repeat(7000);
   expect(lengthsOfReads("SET", "a", value)).toEqual([65_536, 70_030 - 65_536]);
   expect(lengthsOfReads("SET", "b", value)).toEqual([4096, 70_030 - 4096]);
-  expect(lengthsOfReads("SET", "c", value.slice(0, 9000))).toEqual([4096, 9029 - 4096]);
-  expect(lengthsOfReads("SET", "d", value.slice(0, 9000))).toEqual([9029]);
-  expect(say()).toBe("+OK\r\n".repeat(4));
+  expect(lengthsOfReads("SET", "c", value.slice(0, 40_000))).toEqual([4096, 40_030 - 4096]);
+  expect(lengthsOfReads("SET", "d", value.slice(0, 40_000))).toEqual([40_030]);
+  Object.assign(client.link, { usesTls: true });
+  for (const key of "ef") expect(lengthsOfReads("SET", key, value)[0]).toBe(65_536);
+  expect(say()).toBe("+OK\r\n".repeat(6));
   expect(say("GET b") === `$70000\r\n${value}\r\n`).toBe(true);
-  expect(say("GET c") === `$9000\r\n${value.slice(0, 9000)}\r\n`).toBe(true);
+  expect(say("GET c") === `$40000\r\n${value.slice(0, 40_000)}\r\n`).toBe(true);
 });

@@ -48,26 +48,30 @@ test("only a plain GET is sent in parts; a link that cannot do that gets a copy"
 });
 
 test.each([
-  ["an ordinary client", []],
-  ["a client of the plain port", [ClientFlag.Plain, ClientFlag.AnySlots]],
-  ["a client of a durable node", [ClientFlag.NeedsFresh, ClientFlag.UsesData]],
-])("%s gets each value of 32 KiB in parts, before the next command changes it", (_, flags) => {
+  ["an ordinary client", [], true, [32_768]],
+  ["a client of the plain port", [ClientFlag.Plain, ClientFlag.AnySlots], true, [32_768]],
+  ["a link that would need three system calls", [], false, []],
+])("which values of 32 KiB are sent in parts to %s", (_, flags, sendsPartsAtOnce, inParts) => {
   const node = wholeNode();
   const { client, say } = linkClient(node);
   const value = "v".repeat(32_768);
-  node.execution.receive(client, encodeCommand(["MSET", "k", value, "short", value.slice(1)]));
+  const rest = value.slice(1);
+  node.execution.receive(client, encodeCommand(["MSET", "k", value, "short", rest]));
   say();
   for (const flag of flags) node.engine.setClientFlag(client.handle, flag, true);
   const lengths = [];
-  client.link.sendParts = (memory, parts) => {
+  const sendParts = (memory, parts) => {
     lengths.push(parts[3]);
     for (let at = 0; at < parts.length; at += 2) client.link.send(memory, parts[at], parts[at + 1]);
   };
-  const replies = say("GET short\r\nGET k\r\nSETRANGE k 0 x\r\nGET k\r\nDEL k");
-  const rest = value.slice(1);
-  const expected = `$32767\r\n${rest}\r\n$32768\r\n${value}\r\n:32768\r\n$32768\r\nx${rest}\r\n:1\r\n`;
-  expect(replies === expected).toBe(true);
-  expect(lengths).toEqual([32_768, 32_768]);
+  Object.assign(client.link, { sendParts, sendsPartsAtOnce });
+  expect(say("GET short") === `$32767\r\n${rest}\r\n`).toBe(true);
+  const { stats } = node.diagnostics;
+  const writesBefore = stats.writes;
+  const replies = say("GET k\r\nSETRANGE k 0 x\r\nGET k");
+  expect(replies === `$32768\r\n${value}\r\n:32768\r\n$32768\r\nx${rest}\r\n`).toBe(true);
+  // Only the last value of a pipeline stays in place, so all replies leave together.
+  expect([lengths, stats.writes - writesBefore]).toEqual([inParts, 1]);
 });
 
 test("what a full socket has not accepted stays as it was when the value changes", async () => {
