@@ -76,6 +76,7 @@ export class Journal {
   stream = noStream;
   private file: FileReader | undefined;
   private slotReader: SlotReader | undefined;
+  private isSuspended = false;
   private readonly engine: Engine;
 
   constructor(
@@ -114,9 +115,16 @@ export class Journal {
     this.applyReaders();
   }
 
+  /** While the node replays its own files, the readers have those writes already and must not get them again. */
+  setSuspended(on: boolean): void {
+    this.take();
+    this.isSuspended = on;
+    this.applyReaders();
+  }
+
   private applyReaders(): void {
     const isRead = this.feedsReplicas || this.file !== undefined || this.slotReader !== undefined;
-    this.engine.setSetting(Setting.Journal, isRead ? 1 : 0);
+    this.engine.setSetting(Setting.Journal, isRead && !this.isSuspended ? 1 : 0);
   }
 
   // Bytes.

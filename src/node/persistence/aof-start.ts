@@ -62,11 +62,17 @@ export class AofStart {
       done(fault ?? { lines: ["There is no append-only file."] });
       return;
     }
+    node.journal.setSuspended(true);
     log.closeWriter();
     node.engine.flush(-1, false);
     node.gates.set(Gate.Loading, true);
     // Defer the load, because the engine executes one command at a time and the DEBUG command is still running.
-    node.system.soon(() => this.load(done));
+    node.system.soon(() =>
+      this.load((loadFault) => {
+        node.journal.setSuspended(false);
+        done(loadFault);
+      }),
+    );
   }
 
   /**
