@@ -147,11 +147,11 @@ export class Dispatch {
     if (refusal !== undefined) this.reply(errorBytes(refusal));
     else if (place === Place.Spanning || spansByArguments(rule, request)) {
       asker.parts.counts.forwarded++;
-      turns.await(span(asker, rule, request), row.name.startsWith("wait"));
+      turns.await(span(asker, rule, request), row.fullName.startsWith("wait"));
     } else if (place === Place.Subscription) this.subscribe(rule, request);
-    else if (row.name === "watch") turns.await(transaction.watchKeys(request), false);
+    else if (row.fullName === "watch") turns.await(transaction.watchKeys(request), false);
     else if (runsAtHome(rule)) {
-      if (row.name === "unwatch" || row.name === "reset") transaction.unwatch();
+      if (row.fullName === "unwatch" || row.fullName === "reset") transaction.unwatch();
       const elsewhere = row.fullName === "client|unblock" ? unblock(asker, request) : undefined;
       if (elsewhere === undefined) home.run(request);
       else turns.await(elsewhere, false);
@@ -170,7 +170,7 @@ export class Dispatch {
   /** Handles a command that arrives while the client is in a MULTI block. */
   private queue(rule: Rule, request: Request): void {
     const { home, transaction } = this;
-    const { name } = rule.row;
+    const name = rule.row.fullName;
     if (name === "watch") this.reply(errorBytes("ERR WATCH inside MULTI is not allowed"));
     else if (name === "exec" && transaction.isForwarded && !this.isDoomed) {
       // These flags make the local EXEC end the transaction without running it and without replying.
@@ -197,7 +197,7 @@ export class Dispatch {
       this.reply(errorBytes(refusal));
     } else if (!runsAtHome(rule)) this.reply(queued);
     else {
-      const kind = topicKinds[rule.row.name];
+      const kind = topicKinds[rule.row.fullName];
       if (kind !== undefined) this.addFeeds(kind, request);
       home.run(request);
     }
@@ -212,7 +212,7 @@ export class Dispatch {
     const { client } = this.home;
     const kept = request.kept();
     const names = kept.words().slice(1).map(latin1Text);
-    const kind = topicKinds[rule.row.name];
+    const kind = topicKinds[rule.row.fullName];
     const refusal = kind && publisher.refusalOf(client, kind, names);
     if (refusal !== undefined) {
       this.reply(errorBytes(refusal));

@@ -70,7 +70,7 @@ export function spansByArguments({ row }: Rule, request: Request): boolean {
   // A subscriber to keyspace notifications is subscribed on every primary, so a sum would count it several times.
   if (row.fullName === "pubsub|numsub")
     return !request.words().some((word) => notification.test(latin1Text(word)));
-  if (row.name === "info") return request.count === 2 && /^keyspace$/i.test(request.text(1));
+  if (row.fullName === "info") return request.count === 2 && /^keyspace$/i.test(request.text(1));
   return row.fullName === "config|set" && eventsAt(request.words()) > 0;
 }
 

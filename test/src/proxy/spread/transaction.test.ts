@@ -56,3 +56,14 @@ test("queued commands count for client-query-buffer-limit", async () => {
   for (let count = 0; count < 22; count++) client.say(`SET a ${"v".repeat(50_000)}`);
   expect([client.isClosed, rig.node.clients.memory.bytes]).toEqual([true, 0]);
 });
+
+test("a subcommand RESET is not taken for the command RESET", async () => {
+  await watch();
+  expect(await rig.say(client, "SLOWLOG RESET")).toBe("+OK\r\n");
+  await rig.say(client, "MULTI", "INCR a", "EXEC");
+  expect(await rig.answer("A", "+OK\r\n+QUEUED\r\n*-1\r\n")).toEqual(["MULTI", "INCR a", "EXEC"]);
+  expect(client.say()).toBe("*-1\r\n");
+  expect(await rig.say(client, "MULTI", "INCR a", "SLOWLOG RESET", "EXEC")).toContain(
+    "-EXECABORT Transaction discarded because of: 'slowlog|reset' cannot run",
+  );
+});
