@@ -173,7 +173,7 @@ export class Client {
   onCaughtUp: (() => void) | undefined;
   /** Until this monotonic time its input is executed without a break for other clients. */
   keepsTurnUntilMs = 0;
-  /** Its last command did not fit into one read, so the next one probably will: see `Engine.directInput`. */
+  /** Its last command had an argument longer than one read, as the next one may: see `Engine.directInput`. */
   sendsLargeArguments = false;
   /** Runs its CLIENT UNBLOCK for a client that waits at another node. Returns false if that one does not. */
   unblockForwarded: ((id: number, fails: boolean) => boolean) | undefined;

@@ -15,6 +15,7 @@ export type PausePurpose =
   | "extra-replica"
   | "lease"
   | "room"
+  | "reload"
   | "durable";
 export type PauseMode = "write" | "all";
 
@@ -74,7 +75,8 @@ export class Pauses {
       Gate.PauseFreshReads,
       handOvers.some((purpose) => this.has(purpose)),
     );
-    engine.setSetting(Setting.PausesPrimary, this.has("client") || this.has("room") ? 1 : 0);
+    const holdsPrimary = this.has("client") || this.has("room") || this.has("reload");
+    engine.setSetting(Setting.PausesPrimary, holdsPrimary ? 1 : 0);
     if (mode !== "all") this.release();
   }
 

@@ -63,6 +63,8 @@ export class AofStart {
       return;
     }
     node.journal.setSuspended(true);
+    // The writes of a primary would mix with the replayed ones, and be missing from the file.
+    node.pauses.begin("reload", "write", Number.MAX_SAFE_INTEGER);
     log.closeWriter();
     node.engine.flush(-1, false);
     node.gates.set(Gate.Loading, true);
@@ -70,6 +72,7 @@ export class AofStart {
     node.system.soon(() =>
       this.load((loadFault) => {
         node.journal.setSuspended(false);
+        node.pauses.end("reload");
         done(loadFault);
       }),
     );
