@@ -52,6 +52,7 @@ describe("no confirmed write is lost", () => {
     ["three boxes", { elections: 2, changes: 1 }],
     ["one box that grows", { changes: 3 }],
     ["two boxes that get a witness while the second leads", { changes: 3 }],
+    ["two boxes that get a witness while the second leads", { elections: 2, changes: 2 }],
   ];
   test.each([...quick, ...effort([], full), ...orSoak([], soak)])(
     "%s, with %j",

@@ -4,6 +4,7 @@
  * in their lists. Each of several shards is like two boxes with a witness that may become a member.
  *
  * 1. A write is confirmed when a majority of the members has it on disk, and has acknowledged it in the leader's term.
+ *    They must also have the entry with which that term begins.
  * 2. A candidate needs the votes of a majority of the voters, and adopts the newest list that any of them has.
  * 3. It must be a member of that list. Enough members to overlap each majority must have voted with copies that are
  *    whole and not ahead of its own. With one or two members, its own copy is enough.
@@ -12,6 +13,8 @@
  * 6. It changes the list only after that, by one member or one voter at a time. A majority of the new members must
  *    have all that may have been confirmed.
  * 7. Until the voters have stored a change, each write needs a majority of both the old and the new members.
+ * 8. A damaged copy counts again only when it has everything that the leader had after the damage. A whole copy is
+ *    never discarded before its replacement is complete.
  *
  * Any enabled step may come next, or never. That covers partitions, lost messages and boxes that do not return. A vote
  * or an acknowledgement keeps counting after its sender has moved on, which covers late messages.
@@ -79,7 +82,7 @@ export class ShardModel implements Model<State> {
     const { boxCount, voters, members } = shape;
     this.ids = Array.from({ length: boxCount }, (_, id) => id);
     this.holders = shape.holders ?? this.ids;
-    const confirmed = [{ term: 1, isWrite: false }];
+    const confirmed = [{ term: 1, leaderId: members[0], isWrite: false }];
     const acknowledged = this.ids.map((id) => Number(members.includes(id)));
     const leader: Leader = {
       kind: "leader",
@@ -96,11 +99,12 @@ export class ShardModel implements Model<State> {
       isWhole: true,
       role: id === members[0] ? leader : follower,
     }));
-    this.start = { boxes, left, confirmed, hasLostWrite: false };
+    this.start = { boxes, left, confirmed, hasParted: false, hasLostWrite: false };
   }
 
+  /** The rules must never let confirmed logs part. A shortcut must go further, and lose a write. */
   isFaulty(state: State): boolean {
-    return state.hasLostWrite;
+    return this.shortcut === undefined ? state.hasParted : state.hasLostWrite;
   }
 
   *steps(state: State): Steps {
@@ -194,7 +198,7 @@ export class ShardModel implements Model<State> {
     };
     const elected = withBox(state, id, {
       list: { ...list, term, version: 0 },
-      log: [...log, { term, isWrite: false }],
+      log: [...log, { term, leaderId: id, isWrite: false }],
     });
     yield { event: `box ${id} leads term ${term}`, state: withSaver(elected, id, role, id) };
   }
@@ -204,7 +208,7 @@ export class ShardModel implements Model<State> {
   private *write(state: State, id: number, role: Leader): Steps {
     const { term, log, syncedCount } = state.boxes[id];
     if (state.left.writes > 0) {
-      const change = { log: [...log, { term, isWrite: true }] };
+      const change = { log: [...log, { term, leaderId: id, isWrite: true }] };
       yield { event: `box ${id} runs a write`, state: withBox(spend(state, "writes"), id, change) };
     }
     if (syncedCount < log.length) {
@@ -345,5 +349,5 @@ function withConfirmed(state: State, log: Log): State {
     (left, right) => left.at(-1).term - right.at(-1).term,
   );
   const hasLostWrite = earlier.slice(sharedCount).some(({ isWrite }) => isWrite);
-  return { ...state, confirmed: later, hasLostWrite };
+  return { ...state, confirmed: later, hasParted: true, hasLostWrite };
 }

@@ -11,6 +11,8 @@ export interface List {
 /** Each term begins with an entry that is no write. It stands for the offset at which a leader's stream begins. */
 export interface Entry {
   readonly term: number;
+  /** Tells the entries of two leaders apart, should a term ever have two. */
+  readonly leaderId: number;
   readonly isWrite: boolean;
 }
 
@@ -59,6 +61,8 @@ export interface State {
   readonly left: Budget;
   /** What clients have been told. No box reads it. */
   readonly confirmed: Log;
+  /** Two confirmed logs have parted, and whether that has cost a write. */
+  readonly hasParted: boolean;
   readonly hasLostWrite: boolean;
 }
 
@@ -80,7 +84,9 @@ export function isNewer(list: List, other: List): boolean {
 
 /** Returns the number of entries with which both logs begin. */
 export function commonCount(left: Log, right: Log): number {
-  const differing = left.findIndex((entry, at) => entry.term !== right[at]?.term);
+  const differing = left.findIndex(
+    ({ term, leaderId }, at) => term !== right[at]?.term || leaderId !== right[at].leaderId,
+  );
   return differing < 0 ? left.length : differing;
 }
 
@@ -105,9 +111,10 @@ function roleKey(role: Box["role"]): string {
   return `L${bitsOf(savedBy)}${bitsOf(storedMembers)}${acknowledged.join("")}${confirmedCount}`;
 }
 
-/** A digit for the start of a term, and a letter for a write. */
+/** One character for each entry. */
 function logKey(log: Log): string {
-  return String.fromCharCode(...log.map(({ term, isWrite }) => term + (isWrite ? 0x60 : 0x30)));
+  const codes = log.map(({ term, leaderId, isWrite }) => 8 * term + 2 * leaderId + Number(isWrite));
+  return String.fromCharCode(...codes.map((code) => 0x80 + code));
 }
 
 function bitsOf(ids: readonly number[]): number {
