@@ -132,8 +132,10 @@ class BuiltInSession implements TlsSession {
     this.socket = socket;
     socket.once(side === "server" ? "secure" : "secureConnect", () => this.onHandshake(socket));
     socket.on("error", ({ code, message }: NodeJS.ErrnoException) => {
-      // The library refuses to write when the peer has ended the session, which is no fault.
-      this.events?.onSessionEnd(code === "ERR_SOCKET_CLOSED" ? undefined : message);
+      // The library refuses to write when the peer has ended the session, which is no fault. The commands that
+      // came before that end must still run.
+      const isPeersEnd = code === "ERR_SOCKET_CLOSED" || code === "EBADF";
+      this.events?.onSessionEnd(isPeersEnd ? undefined : message);
     });
     socket.on("end", () => this.events?.onSessionEnd());
     socket.on("close", () => {

@@ -2,6 +2,7 @@
 
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test";
 import { createPrivateKey, randomBytes } from "node:crypto";
+import { once } from "node:events";
 import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type ConnectionOptions, connect } from "node:tls";
@@ -250,6 +251,18 @@ describe.each(hasOpenSsl ? ["OpenSSL", "built-in"] : ["built-in"])("%s", (librar
     const socket = connect({ host: "127.0.0.1", port: server.port, ...tls }).resume();
     socket.on("error", () => socket.destroy()).end("INCR last\r\n".repeat(20_000));
     await until(async () => (await admin.must("GET", "last")) === "20000", 20_000);
+  });
+
+  test("so are those that must wait for a later turn, when their replies cannot be sent", async () => {
+    const socket = connect({ host: "127.0.0.1", port: server.port, ...tls }).resume();
+    socket.on("error", () => socket.destroy()).write("PING\r\n");
+    await once(socket, "data");
+    const slow = `EVAL "for i = 1, 1e6 do end return redis.call('INCR', 'slow')" 0\r\n`;
+    // The server must read the commands and the end of the session at once.
+    server.process.kill("SIGSTOP");
+    await once(socket.end(slow.repeat(5)), "finish");
+    server.process.kill("SIGCONT");
+    await until(async () => (await admin.must("GET", "slow")) === "5", 20_000);
   });
 
   test("a blocked client that disconnects is removed", async () => {
