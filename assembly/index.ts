@@ -4,6 +4,7 @@ export { clientArrivedBytes, clientCommandsRun, clientConsumed, clientNew } from
 export {
   clearEvents,
   clearReplies,
+  copyUncopiedReply,
   framePtr,
   inputPtr,
   memoryBesideReplies,

@@ -406,7 +406,7 @@ export function hasUncopiedReply(): bool {
   return load<u32>(framePointer, Frame.UncopiedLength << 2) != 0;
 }
 
-/** Copies that value after all, so that further commands may run before the reply is sent. */
+/** Copies that value after all: further commands run before the reply is sent, or the host needs it in one piece. */
 export function copyUncopiedReply(): void {
   const length = load<u32>(framePointer, Frame.UncopiedLength << 2);
   memory.copy(replyAt - 2 - length, load<usize>(framePointer, Frame.UncopiedPtr << 2), length);

@@ -109,6 +109,7 @@ export interface EngineExports {
   replyTrim(length: number): void;
   memoryBesideReplies(): number;
   clearReplies(): void;
+  copyUncopiedReply(): void;
   clearJournal(): void;
   clearEvents(): void;
   publishFrame(): void;

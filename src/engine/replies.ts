@@ -36,14 +36,7 @@ export class ReplyRegion {
 
   /** Returns a view of the replies to send, valid until the next call. */
   view(): Uint8Array {
-    const { uncopiedLength } = this;
-    if (uncopiedLength > 0) {
-      const end = this.address + this.length - 2;
-      this.modules.memory.write(
-        end - uncopiedLength,
-        this.modules.memory.view(this.modules.memory.frame[Frame.UncopiedPtr]!, uncopiedLength),
-      );
-    }
+    if (this.uncopiedLength > 0) this.modules.wasm.copyUncopiedReply();
     return this.modules.memory.view(this.address, this.length);
   }
 
