@@ -59,9 +59,14 @@ describeWithTools(["redis-server"], "replication with redis-server 7.0.15", () =
       await until(() => node.executed.includes("SET k v"));
       expect(await real.client.must("WAIT", 1, 2000)).toBe(1);
       expect(node.core.offset).toBe(Number(await field(real.client, "master_repl_offset")));
-      // Redis computes this lag from its own clocks, and on rare occasions reports -1.
-      expect(await field(real.client, "slave0")).toMatch(
-        new RegExp(`^ip=127.0.0.1,port=${node.port},state=online,offset=\\d+,lag=(?:-1|0|1)$`),
+      // Redis computes this lag from its own clocks, and on rare occasions reports -1 for a moment.
+      let line = "";
+      await until(async () => {
+        line = await field(real.client, "slave0");
+        return !line.endsWith("lag=-1");
+      });
+      expect(line).toMatch(
+        new RegExp(`^ip=127.0.0.1,port=${node.port},state=online,offset=\\d+,lag=[01]$`),
       );
 
       const executed = node.executed.length;
