@@ -147,12 +147,6 @@ export class Journal {
   /** Adds a command that changes no data to the replication stream, but not to the append-only file. */
   sendToReplicas(database: number, command: Uint8Array): void {
     const { engine } = this;
-    if (this.isSuspended) {
-      this.setSuspended(false);
-      this.sendToReplicas(database, command);
-      this.setSuspended(true);
-      return;
-    }
     if (this.file === undefined || engine.frameWord(Frame.InsideExec) !== 0) {
       engine.journal.append(database, command);
       return;

@@ -1,8 +1,6 @@
 /** DEBUG LOADAOF on a primary that has a replica, and on that replica. */
 import { afterAll, expect, test } from "bun:test";
-import { latin1Text } from "../../../../src/base/bytes/bytes.ts";
 import { follow, Peers, settled } from "../../../support/replication/pair.ts";
-import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
 import { until } from "../../../support/servers/server.ts";
 
 const peers = new Peers();
@@ -41,17 +39,29 @@ test("a replica applies its primary's writes only after the reload", async () =>
   expect(await replica.client.must("GET", "count")).toBe(await primary.client.must("GET", "count"));
 });
 
-test("messages that are published during the reload reach the replicas", () => {
-  const node = wholeNode();
-  const { say } = linkClient(node);
-  let stream = "";
-  node.replication.onJournal = (bytes) => {
-    stream += latin1Text(bytes);
-  };
-  node.journal.setFeedsReplicas(true);
-  node.journal.setSuspended(true);
-  say("SET replayed 1\r\nPUBLISH news hello\r\nSET replayed 2");
-  node.journal.setSuspended(false);
-  expect(stream).toContain("hello");
-  expect(stream).not.toContain("replayed");
+test("the replicas get a message that is published during the reload, but no replayed one", async () => {
+  const primary = await peers.start("atoll", ["--appendonly", "yes"]);
+  const replica = await peers.start("atoll");
+  await follow(replica, primary);
+  await settled(primary, replica);
+  const publisher = await primary.server.connect();
+  const subscriber = await replica.server.connect();
+  await subscriber.must("SUBSCRIBE", "news");
+  // Only a message inside a transaction is written to the append-only file.
+  await publisher.pipeline([["MULTI"], ["SET", "k", "v"], ["PUBLISH", "news", "old"], ["EXEC"]]);
+  await publisher.pipeline(Array.from({ length: 50 }, () => ["INCR", "count"]));
+  await publisher.must("CONFIG", "SET", "key-load-delay", 2000);
+  let isReloading = true;
+  const reloaded = primary.client.must("DEBUG", "LOADAOF").finally(() => (isReloading = false));
+  const published = ["old"];
+  while (isReloading) {
+    published.push(`new ${published.length}`);
+    await publisher.must("PUBLISH", "news", published.at(-1));
+  }
+  await reloaded;
+  published.push("last");
+  await publisher.must("PUBLISH", "news", "last");
+  for (const text of published) expect(await subscriber.next()).toEqual(["message", "news", text]);
+  publisher.close();
+  subscriber.close();
 });
