@@ -65,6 +65,8 @@ export const hostCalls: readonly HostCall[] = [
   runScript,
   waitForKey,
   waitForKey,
+  // The engine leaves a long value in its place, and copies it when the host asks for the reply in one piece.
+  (pressed) => pressed.run(2, ["GET", "{t}bits1"]),
   ({ engine, prng }) => {
     engine.lazyFree(1 + prng.below(10_000));
     engine.resizeTables(1 + prng.below(1000));
