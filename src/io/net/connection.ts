@@ -3,6 +3,7 @@ import type { InputRegion } from "../../engine/memory.ts";
 import type { ClientLink } from "../../node/clients/client.ts";
 import type { ClientHost } from "./client-host.ts";
 import type { ClientSocket, ClientSocketEvents } from "./client-socket.ts";
+import { closeSendingHalf } from "./half-close.ts";
 
 /**
  * A client's connection over one socket. Bytes that the socket does not accept at once are copied, and sent when it
@@ -23,6 +24,8 @@ export class Connection<Client> implements ClientLink, ClientSocketEvents {
   private inputEnded = false;
   /** The peer has closed the socket, but the host still works on its input. */
   private isOrphan = false;
+  private postponeClose: ((close: () => void) => void) | undefined;
+  private isLingering = false;
 
   constructor(
     /** TLS may take its place before the first input. */
@@ -119,7 +122,24 @@ export class Connection<Client> implements ClientLink, ClientSocketEvents {
     this.socket.sendNow?.();
     this.ending = true;
     if (this.isOrphan) this.onClose();
-    else if (this.pendingBytes === 0 && !this.socketClosed) this.socket.end();
+    else if (this.pendingBytes === 0 && !this.socketClosed) this.endSocket();
+  }
+
+  lingerAtClose(postpone: (close: () => void) => void): void {
+    this.postponeClose = postpone;
+  }
+
+  private endSocket(): void {
+    const { socket, postponeClose } = this;
+    if (postponeClose === undefined || this.inputEnded) socket.end();
+    else if (!this.isLingering) {
+      this.isLingering = true;
+      // Only a socket with TLS has `abort`. It may still have records to send, so its peer must wait for the close.
+      if (socket.abort === undefined) closeSendingHalf(socket.fd);
+      postponeClose(() => {
+        if (!this.socketClosed) socket.end();
+      });
+    }
   }
 
   destroy(): void {
@@ -162,7 +182,7 @@ export class Connection<Client> implements ClientLink, ClientSocketEvents {
     this.unsent.flush(this.socket);
     this.countPending();
     if (this.socketClosed || this.pendingBytes > 0) return;
-    if (this.ending) this.socket.end();
+    if (this.ending) this.endSocket();
     else if (this.client !== undefined) this.host.onDrained?.(this.client);
   }
 
@@ -180,7 +200,7 @@ export class Connection<Client> implements ClientLink, ClientSocketEvents {
 
   onInputEnd(): boolean {
     const { client, host } = this;
-    if (client === undefined) return false;
+    if (client === undefined || this.isLingering) return false;
     if (host.onInputEnd === undefined) return this.endsLater(client);
     const isFirst = !this.inputEnded;
     this.inputEnded = true;

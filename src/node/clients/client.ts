@@ -30,6 +30,11 @@ export interface ClientLink {
   readonly replyRoom?: number | undefined;
   /** When the primary changes, the link waits a moment to learn from the former one which commands have run. */
   readonly awaitsFate?: boolean;
+  /**
+   * Makes `closeAfterSending` discard input until the peer closes, or until `postpone` calls its argument. Input on a
+   * closed socket resets the connection, and a peer whose write then fails may never read its last replies.
+   */
+  lingerAtClose?(postpone: (close: () => void) => void): void;
   /** Called when a reply has exceeded a limit, before the client is closed. Its command has run. */
   onReplyTooLarge?(): void;
   /** Sends `length` bytes at `offset` of `memory`. Bytes that cannot be sent at once are copied. */
