@@ -169,6 +169,15 @@ export const plainWaitingBytesMax = 64 * 1024;
 export const plainGiveUpMs = 250;
 /** A plain client whose input or whose way has ended has this long to get its last replies. */
 export const plainEndingMsMax = 30_000;
+/** A node that stops waits at most this long until its plain clients and REST requests have their last replies. */
+export const drainMsMax = 3000;
+export const drainPollMs = 10;
+/** A former primary stops only when other nodes have forwarded no command to it for this long. */
+export const drainQuietMs = 100;
+/** When a node sends a plain client away, it discards that client's input for at most this long before it closes. */
+export const plainLingerMs = 100;
+/** How long a plain client in a tunnel waits for the last replies of a former primary. */
+export const plainFateWaitMs = 500;
 /**
  * A cluster must have had a single shard for this long before its spread clients are made to reconnect. So they are not
  * closed between two attempts to move the first slots away.
@@ -309,6 +318,8 @@ export const streamFilesBytesMax = 16 * 1024 * 1024 * 1024;
 
 /** Files are read in chunks of this many bytes. */
 export const loadChunkBytes = 256 * 1024;
+/** A longer rollback is set aside without a check of whether it has only undone the deletion of expired keys. */
+export const undoneDeletionsBytesMax = 1024 * 1024;
 /**
  * Milliseconds of loading between two turns for clients. At the start of the process the slices are longer, because no
  * client has waited yet.

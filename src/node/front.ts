@@ -27,11 +27,22 @@ export interface Front {
   /** The time since the last plain client left this node: 0 while there is one, and Infinity before the first. */
   readonly unusedMs: number;
   readonly spreadCounts: SpreadCounts;
+  /** True from `drain` until `resume`. No new client is served meanwhile. */
+  readonly isStopping: boolean;
   /** The direct clients include those that come through the tunnels of other nodes. */
   countClients(): Record<RoutingStrategy, number>;
   /** Returns undefined if there is no memory for the client, or its user is gone. */
   open(link: ClientLink, login?: Login): PlainClient | undefined;
   /** Passes `notify-keyspace-events` on to the other nodes, after a direct client has set it. */
   shareEvents(): void;
+  /**
+   * Starts no further commands, and closes each client after the replies to those that have run. It must be called
+   * again until it returns true, which means that the process may end.
+   */
+  drain(): boolean;
+  /** Serves clients again, because the shutdown does not take place. */
+  resume(): void;
+  /** Makes `drain` also wait while this function returns true. */
+  awaitAtStop(isBusy: () => boolean): void;
   cron(nowMs: number): void;
 }

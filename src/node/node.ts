@@ -29,7 +29,8 @@ export function createNode(
   ending: ShutdownSystem,
 ): Node {
   const { replication, persistence, appendOnly, cron, clients, clock, system } = node;
-  const shutdown = new Shutdown(node, cluster, ending, cluster && new Lingering(cluster, plain));
+  const lingering = cluster && new Lingering(cluster, plain);
+  const shutdown = new Shutdown(node, cluster, ending, lingering, plain);
   for (const task of [replication, persistence, appendOnly, cluster]) if (task) cron.add(task);
   cron.add({ cron: (nowMs) => clients.waits.check(nowMs) });
   cron.add(shutdown);

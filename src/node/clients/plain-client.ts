@@ -14,6 +14,11 @@ export interface PlainClient {
   renewLogin?(): void;
   /** Closes the link between two commands, after the replies to all that have run, so that the peer connects again. */
   retire?(): void;
+  /**
+   * Like `retire`, but it also ends a transaction, a subscription or a wait for a key, because this node stops. It is
+   * called repeatedly until the client is closed.
+   */
+  finish?(): void;
   /** Called when the link has sent all pending bytes. */
   onDrained(): void;
   /** Called while reading is paused: the peer has stopped sending. */
