@@ -6,7 +6,7 @@ import type { HttpModules } from "./context.ts";
 /** Returns why clients should not be sent to this node; undefined if it is ready. */
 export function whyNotReady({ node }: HttpModules): string | undefined {
   if (node.gates.has(Gate.Loading)) return "loading the data set";
-  if (node.shutdown.isWaiting) return "shutting down";
+  if (node.shutdown.isWaiting || node.plain.isStopping) return "shutting down";
   const { missingData } = node.replication;
   // Everybody may ask, so the name of a key is left to INFO and the log.
   if (missingData !== undefined) return `lacks data: ${missingData.replace(/key ".*", /, "")}`;

@@ -1,9 +1,11 @@
 /** The orderly end of the process, started by SHUTDOWN or by a signal. */
 
+import { drainMsMax, drainPollMs } from "../base/limits.ts";
 import { refusalLine } from "../resp/shutdown-refusal.ts";
 import type { ClusterRuntime } from "./cluster/cluster.ts";
 import type { Lingering } from "./cluster/lingering.ts";
 import type { DataNode } from "./data-node.ts";
+import type { Front } from "./front.ts";
 import type { FinalSave } from "./persistence/persistence.ts";
 
 /** The options of SHUTDOWN, or of the signal that ends the process. */
@@ -39,7 +41,8 @@ export type ShutdownStart =
 
 /**
  * Ends the process in the order of Redis's prepareForShutdown and finishShutdown (server.c): pause writes, wait up to
- * `shutdown-timeout` until the replicas have everything, save, close, exit with code 0.
+ * `shutdown-timeout` until the replicas have everything, save, close, exit with code 0. Before that, plain
+ * clients and REST requests get the replies to all their commands that have run.
  */
 export class Shutdown {
   /** Set while a child process works on the cluster. It stops that, and calls `onEnd` within seconds. */
@@ -49,6 +52,9 @@ export class Shutdown {
   private afterStepDown: ShutdownRequest | undefined;
   /** A shutdown waits only once for clients to move, even if the role comes back meanwhile. */
   private hasLingered = false;
+  /** True once this shutdown no longer has to wait for the last replies of plain clients. */
+  private hasDrained = false;
+  private drain: Drain | undefined;
   /** Asked for by a signal, and not ended by SHUTDOWN ABORT or an error. */
   private signalled: ShutdownRequest | undefined;
   /** Called when the shutdown does not take place: clients in SHUTDOWN get an error. */
@@ -59,6 +65,7 @@ export class Shutdown {
     private readonly cluster: ClusterRuntime | undefined,
     private readonly system: ShutdownSystem,
     private readonly lingering?: Lingering,
+    private readonly front?: Pick<Front, "drain" | "resume">,
   ) {}
 
   /** True while it waits for replicas. */
@@ -79,9 +86,10 @@ export class Shutdown {
     return this.signalled?.force === false && this.node.appendOnly.isWritingFirstBase;
   }
 
-  /** Milliseconds until the process ends without its replicas; undefined when no shutdown is in progress. */
+  /** Milliseconds until the wait for plain clients or for replicas ends; undefined if there is no such wait. */
   leftMs(nowMs: number): number | undefined {
-    return this.waiting && Math.max(0, this.waiting.untilMs - nowMs);
+    const wait = this.waiting ?? this.drain;
+    return wait && Math.max(0, wait.untilMs - nowMs);
   }
 
   /** Handles a signal. As in Redis, SHUTDOWN ABORT can still stop it while DEBUG PAUSE-CRON is on. */
@@ -97,6 +105,11 @@ export class Shutdown {
       if (onAborted !== undefined) this.abortListeners.push(onAborted);
       return { kind: "waiting" };
     }
+    // The sender of SHUTDOWN must stay connected, because it gets an error if the shutdown fails. Without cluster mode,
+    // a plain client cannot be told from the others.
+    const sender = node.clients.call.client;
+    if (sender !== undefined && (sender.plain !== undefined || this.cluster === undefined))
+      this.hasDrained = true;
     if (this.endWork !== undefined && !request.now) {
       node.log.notice("Stopping the dashboard's action before shutting down.");
       this.afterStepDown = request;
@@ -112,6 +125,29 @@ export class Shutdown {
       return { kind: "waiting" };
     }
     return this.stop(request, onAborted);
+  }
+
+  /**
+   * Calls `onEnd` when the plain clients have their last replies, or the time is up. It stops without that call if the
+   * shutdown has been aborted.
+   */
+  private awaitDrain(drain: Drain, onEnd: () => void): void {
+    const { clock, log, system } = this.node;
+    system.after(drainPollMs, () => {
+      if (this.drain !== drain) return;
+      if (this.front?.drain() === false) {
+        if (clock.steadyMs() < drain.untilMs) {
+          this.awaitDrain(drain, onEnd);
+          return;
+        }
+        log.warning(
+          `Some plain clients or REST requests have not got their last replies within ${drainMsMax} ms. ` +
+            "Closing them anyway, so a command without a reply may have run.",
+        );
+      }
+      this.drain = undefined;
+      onEnd();
+    });
   }
 
   private resume(request: ShutdownRequest, next: () => ShutdownStart): void {
@@ -138,14 +174,29 @@ export class Shutdown {
       node.log.warning(
         `${verdict}: this primary has slots, so the cluster may go down without it.`,
       );
-      if (!request.force) return { kind: "failed" };
+      if (!request.force) return this.fail();
+    }
+    const mustDrain = !request.now && !this.hasDrained;
+    this.hasDrained = true;
+    if (mustDrain && this.front?.drain() === false) {
+      node.log.notice("Sending plain clients their last replies before shutting down.");
+      this.afterStepDown = request;
+      if (onAborted !== undefined) this.abortListeners.push(onAborted);
+      const hasSlots = (): boolean => this.cluster?.hasSlots === true;
+      const hadSlots = hasSlots();
+      // A replica that has been elected meanwhile must hand its slots over first.
+      const next = (): ShutdownStart =>
+        hasSlots() && !hadSlots ? this.begin(request) : this.stop(request);
+      this.drain = { untilMs: node.clock.steadyMs() + drainMsMax };
+      this.awaitDrain(this.drain, () => this.resume(request, next));
+      return { kind: "waiting" };
     }
     // Only now, because systemd would end a server that has reported this.
     this.system.reportStopping?.();
     const timeoutMs = node.configuration.get("shutdown-timeout") * 1000;
     const offset = node.replication.updateOffset();
     if (request.now || timeoutMs === 0 || this.isInSync(offset)) {
-      return this.finish(request, offset) ? { kind: "ending" } : { kind: "failed" };
+      return this.finish(request, offset) ? { kind: "ending" } : this.fail();
     }
     // Asked for now, because a pause holds back requests for acknowledgements.
     node.replication.requestAcknowledgements();
@@ -182,7 +233,19 @@ export class Shutdown {
     return true;
   }
 
+  private fail(): ShutdownStart {
+    this.resumeFront();
+    return { kind: "failed" };
+  }
+
+  private resumeFront(): void {
+    this.hasDrained = false;
+    this.drain = undefined;
+    this.front?.resume();
+  }
+
   private release(): void {
+    this.resumeFront();
     this.waiting = undefined;
     this.signalled = undefined;
     this.hasLingered = false;
@@ -251,5 +314,10 @@ interface Waiting {
   readonly request: ShutdownRequest;
   /** The replication offset that the replicas must reach. */
   readonly offset: number;
+  readonly untilMs: number;
+}
+
+/** A shutdown that waits until plain clients have their last replies. */
+interface Drain {
   readonly untilMs: number;
 }

@@ -1,5 +1,10 @@
 import { latin1 } from "../base/bytes/bytes.ts";
-import { plainEndingMsMax, plainGiveUpMs, plainWaitingBytesMax } from "../base/limits.ts";
+import {
+  plainEndingMsMax,
+  plainGiveUpMs,
+  plainLingerMs,
+  plainWaitingBytesMax,
+} from "../base/limits.ts";
 import type { BareNode } from "../node/bare-node.ts";
 import type { ClientLink } from "../node/clients/client.ts";
 import type { Login, PlainClient } from "../node/clients/plain-client.ts";
@@ -76,6 +81,16 @@ export class FrontClient implements PlainClient {
 
   retire(): void {
     this.served?.retire?.();
+  }
+
+  finish(): void {
+    this.lingerAtClose();
+    this.served?.finish?.();
+  }
+
+  /** Must be called before the node sends a client away that may still be writing. */
+  lingerAtClose(): void {
+    this.link.lingerAtClose?.((close) => this.node.system.after(plainLingerMs, close));
   }
 
   onDrained(): void {

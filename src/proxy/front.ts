@@ -3,11 +3,11 @@
  * strategy: served locally, tunnelled to the only primary, or spread over several shards command by command.
  */
 import { latin1 } from "../base/bytes/bytes.ts";
-import { plainOneShardMs, plainWaitExtraMs, tunnelProbeMs } from "../base/limits.ts";
+import { drainQuietMs, plainOneShardMs, plainWaitExtraMs, tunnelProbeMs } from "../base/limits.ts";
 import { takesPlainClients } from "../config/local-access.ts";
 import type { BareNode } from "../node/bare-node.ts";
 import type { ClientLink } from "../node/clients/client.ts";
-import type { Login, PlainClient } from "../node/clients/plain-client.ts";
+import { forwarderPrefix, type Login, type PlainClient } from "../node/clients/plain-client.ts";
 import type { Front, RoutingStrategy, SpreadCounts } from "../node/front.ts";
 import { FrontClient, noPrimary } from "./front-client.ts";
 import type { Layout, Route } from "./layout.ts";
@@ -35,6 +35,8 @@ export interface RemoteStrategies {
  */
 export class PlainFront implements Front {
   timeoutCount = 0;
+  isStopping = false;
+  private readonly awaitedAtStop: (() => boolean)[] = [];
   private readonly clients = new Set<FrontClient>();
   private readonly waiting = new Set<FrontClient>();
   private tunnelledCount = 0;
@@ -113,7 +115,7 @@ export class PlainFront implements Front {
    * Opens a client whose commands run on this node. Returns undefined unless this node is currently the only primary.
    */
   openDirect(link: ClientLink, login?: Login): DirectClient | undefined {
-    return this.follow().strategy === "direct"
+    return this.follow().strategy === "direct" && !this.isStopping
       ? DirectClient.open(this.node, link, login)
       : undefined;
   }
@@ -129,6 +131,50 @@ export class PlainFront implements Front {
     if (client.strategy === "tunnel") this.tunnelledCount--;
   };
 
+  // The end of the process.
+
+  drain(): boolean {
+    const { node } = this;
+    if (!this.isStopping && this.route?.strategy === "direct") dismissDirectClients(node);
+    this.isStopping = true;
+    let hasClients = false;
+    for (const client of [...this.clients]) {
+      // A waiting connection has run nothing, and ends with the process. A REST request needs a response that says so.
+      if (client.strategy === "waiting") {
+        if (client.link.awaitsFate && !client.isRefused) client.refuse(noPrimary(stopping.reason));
+      } else if (!client.link.awaitsFate) {
+        client.finish();
+        hasClients ||= this.clients.has(client);
+      }
+    }
+    return !hasClients && !this.awaitedAtStop.some((isBusy) => isBusy()) && !this.servesOtherNodes;
+  }
+
+  /**
+   * True while a tunnel from another node is open, or other nodes still forward commands to this former primary. If it
+   * refuses such a command, the sender repeats it at the successor. Without any reply, the sender must close its
+   * client, although later commands of that client may have run on other shards.
+   */
+  private get servesOtherNodes(): boolean {
+    const { clients, clock, journal } = this.node;
+    const quietSinceMs = clock.monotonicMs() - drainQuietMs;
+    for (const { diversion, name, lastActiveMs } of clients) {
+      if (diversion !== undefined) return true;
+      const isForwarding = lastActiveMs > quietSinceMs && name.startsWith(forwarderPrefix);
+      if (isForwarding && journal.stream.isReplica) return true;
+    }
+    return false;
+  }
+
+  resume(): void {
+    this.isStopping = false;
+    this.admitSoon();
+  }
+
+  awaitAtStop(isBusy: () => boolean): void {
+    this.awaitedAtStop.push(isBusy);
+  }
+
   // Choosing the route.
 
   /** Recomputes and returns the route. If it has changed, closes the tunnel or the direct clients of the old route. */
@@ -141,11 +187,18 @@ export class PlainFront implements Front {
     const { dialer } = this;
     if (dialer !== undefined && (route.strategy !== "tunnel" || !isSameOwner(route, dialer))) {
       this.dialer = undefined;
+      this.lingerAtClose("tunnel");
       dialer.close(this.layout?.isGone(dialer.owner));
     }
-    if (before?.strategy === "direct" && route.strategy !== "direct")
+    if (before?.strategy === "direct" && route.strategy !== "direct") {
+      this.lingerAtClose("direct");
       dismissDirectClients(this.node);
+    }
     return route;
+  }
+
+  private lingerAtClose(strategy: RoutingStrategy): void {
+    for (const client of this.clients) if (client.strategy === strategy) client.lingerAtClose();
   }
 
   private onFailover(): void {
@@ -158,6 +211,7 @@ export class PlainFront implements Front {
    * Returns the route to report, taking into account whether the last tunnel was refused by the primary or was lost.
    */
   private shown(route: Route): Route {
+    if (this.isStopping) return stopping;
     const outcome = this.dialer?.outcome;
     if (outcome === "unsupported") return { strategy: "spread", reason: this.dialer?.reason ?? "" };
     if (outcome !== "lost") return route;
@@ -168,6 +222,7 @@ export class PlainFront implements Front {
   }
 
   private admit(client: FrontClient): "served" | "waits" | "failed" {
+    if (this.isStopping) return "waits";
     const route = this.follow();
     const tunnel = route.strategy === "tunnel" ? this.dialerOf(route)?.demand() : undefined;
     const strategy = tunnel === "unsupported" ? "spread" : route.strategy;
@@ -278,6 +333,7 @@ export class PlainFront implements Front {
 }
 
 const alone: Route = { strategy: "direct" };
+const stopping = { strategy: "waiting", reason: "this node is shutting down" } as const;
 const sweepEveryMs = 1000;
 export const cannotOpen: Uint8Array = latin1(`-${turningAway.cannotOpen}\r\n`);
 

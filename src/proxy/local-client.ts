@@ -64,6 +64,10 @@ export class DirectClient implements PlainClient {
     this.node.execution.receive(this.client, chunk);
   }
 
+  finish(): void {
+    if (!this.client.closed) dismiss(this.node, this.client);
+  }
+
   onDrained(): void {
     this.node.lifecycle.onDrained(this.client);
   }

@@ -3,8 +3,10 @@ import type { HttpPeer } from "../../base/net/http-peer.ts";
 import type { Node } from "../../node/node.ts";
 import { freePlaces } from "../http-link.ts";
 import type { Caller } from "./admission.ts";
-import type { RestRefusal } from "./refusal.ts";
+import { RestRefusal } from "./refusal.ts";
 import { RequestLink } from "./request-link.ts";
+
+const stopping = new RestRefusal(503, "LOADING this node is shutting down. No command has run.");
 
 /**
  * Keeps the internal clients of finished REST requests for reuse. A client is reused only for the same caller from the
@@ -19,6 +21,7 @@ export class LinkPool {
   constructor(private readonly node: Node) {}
 
   take(caller: Caller, peer: HttpPeer): RequestLink | RestRefusal {
+    if (this.node.plain.isStopping) return stopping;
     let link = this.takeIdle(caller, peer);
     if (link === undefined) {
       link = new RequestLink(this.node, peer);

@@ -1,6 +1,7 @@
 /** Runs the commands of REST requests, either independently or as a transaction. */
 import { restFirstResendMs, restResendMs, restResendsMax } from "../../base/limits.ts";
 import type { HttpPeer } from "../../base/net/http-peer.ts";
+import { httpMemoryOf } from "../../node/clients/http-memory.ts";
 import type { Node } from "../../node/node.ts";
 import { ReplyMark } from "../../resp/reply-ends.ts";
 import type { Allowance } from "../allowance.ts";
@@ -30,13 +31,24 @@ const dismissed = new RestRefusal(
 /** Runs the commands of requests. */
 export class Runner {
   private readonly pool: LinkPool;
+  /** The requests that wait for replies. */
+  private waitingCount = 0;
 
   constructor(private readonly node: Node) {
     this.pool = new LinkPool(node);
+    // The memory of the HTTP port includes the responses that their sockets have not accepted yet.
+    node.plain.awaitAtStop(() => this.waitingCount > 0 || httpMemoryOf(node).heldBytes > 0);
   }
 
   /** Returns one reply for each command. */
   run(commands: readonly Words[], options: RunOptions): Answer | Promise<Answer> {
+    const answer = this.start(commands, options);
+    if (!(answer instanceof Promise)) return answer;
+    this.waitingCount++;
+    return answer.finally(() => this.waitingCount--);
+  }
+
+  private start(commands: readonly Words[], options: RunOptions): Answer | Promise<Answer> {
     if (!commands.some(isTypedScan)) return this.judgeAndSend(commands, options);
     if (options.isAtomic) return badRequest("SCAN with WITHTYPE cannot be part of a transaction");
     return runWithTypedScans(commands, (some) => this.judgeAndSend(some, options));

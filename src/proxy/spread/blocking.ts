@@ -1,6 +1,6 @@
 /** Handles the forwarding of blocking commands, such as BLPOP. */
 
-import { latin1 } from "../../base/bytes/bytes.ts";
+import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import type { Clock } from "../../node/clock.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import type { Asker } from "./asker.ts";
@@ -24,6 +24,11 @@ function timeoutAt({ row }: Rule, request: Request): number {
 
 export function mayBlock(rule: Rule, request: Request): boolean {
   return timeoutAt(rule, request) > 0;
+}
+
+/** Returns true for the null with which a blocking command says that it has taken nothing. */
+export function isTimeoutReply(reply: Uint8Array): boolean {
+  return /^(?:[*$]-1|_)\r/.test(latin1Text(reply.subarray(0, 4)));
 }
 
 /**

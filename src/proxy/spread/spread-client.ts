@@ -15,7 +15,7 @@ import type { Login, PlainClient } from "../../node/clients/plain-client.ts";
 import type { Connect } from "../../resp/link.ts";
 import { openLocal } from "../local-client.ts";
 import { Asker, type SpreadParts } from "./asker.ts";
-import { unblockAtOnce } from "./blocking.ts";
+import { isTimeoutReply, unblockAtOnce } from "./blocking.ts";
 import type { Call } from "./call.ts";
 import { ClientLinks } from "./client-links.ts";
 import { Dispatch, type Turns } from "./dispatch.ts";
@@ -70,6 +70,8 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
    */
   private mustLogInAgain = false;
   private isRetired = false;
+  /** True once this node stops. The client then starts no more commands, whatever its state. */
+  private isFinishing = false;
   private isClosed = false;
   /** Number of bytes that this client has added to the node's count of client memory. */
   private countedBytes = 0;
@@ -132,6 +134,16 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
   retire(): void {
     if (this.isRetired) return;
     this.isRetired = true;
+    this.resumeSoon();
+  }
+
+  finish(): void {
+    if (this.isClosed) return;
+    this.isFinishing = true;
+    // Closing the link could lose an element that is on its way, so the owner must end the wait. This is repeated at
+    // each call, because the request can overtake the blocking command.
+    const waitsForKey = this.isBlocked && this.asker.wait === undefined;
+    if (waitsForKey) unblockAtOnce(this.asker, this.home.client.id, false);
     this.resumeSoon();
   }
 
@@ -209,6 +221,8 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
 
   output(bytes: Uint8Array, start: number, end: number): void {
     if (this.silence !== 0 || this.isClosed) return;
+    // A wait that `finish` has ended gets no reply, because its own timeout has not passed.
+    if (this.isFinishing && this.isBlocked && isTimeoutReply(bytes.subarray(start, end))) return;
     this.home.client.replyBytes += end - start;
     this.out.add(bytes, start, end);
   }
@@ -314,7 +328,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
         continue;
       }
       if (this.isAlone && !this.endAlone()) return false;
-      if (this.mustLogInAgain || (this.isRetired && !this.mustStayOpen)) {
+      if (this.mustLogInAgain || this.isFinishing || (this.isRetired && !this.mustStayOpen)) {
         if (pipeline.isEmpty) this.out.closeAfterSending();
         return false;
       }

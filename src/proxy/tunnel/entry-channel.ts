@@ -56,6 +56,13 @@ export class EntryChannel extends TunnelChannel implements PlainClient {
     else this.wire.send(FrameType.End, this.id);
   }
 
+  /** The primary runs what it has received, and ends the channel after the replies. Other input is dropped. */
+  finish(): void {
+    if (this.isInputOver) return;
+    this.unsent.clear();
+    this.onInputEnd();
+  }
+
   close(): void {
     if (this.isGone || this.isRemoved) return;
     this.isGone = true;
@@ -95,13 +102,14 @@ export class EntryChannel extends TunnelChannel implements PlainClient {
     if (!this.isGone) this.link.destroy();
   }
 
-  /**
-   * Stops forwarding commands. Closes the client immediately, unless it is waiting to learn from the former primary
-   * which of its commands have run.
-   */
+  /** Stops forwarding commands. The former primary still sends the replies to those that have run. */
   retire(): void {
     this.isRetired = true;
-    if (this.link.awaitsFate) return;
+    if (!this.awaitsFate) this.finish();
+  }
+
+  /** Closes the client, because the former primary has not ended the channel in time. */
+  giveUp(): void {
     this.close();
     this.link.destroy();
   }

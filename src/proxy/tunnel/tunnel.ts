@@ -6,7 +6,7 @@
 
 import { isOpen } from "../../acl/user.ts";
 import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
-import { restFateWaitMs, tunnelGreetingBytesMax } from "../../base/limits.ts";
+import { plainFateWaitMs, restFateWaitMs, tunnelGreetingBytesMax } from "../../base/limits.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import type { ClientLink } from "../../node/clients/client.ts";
 import type { Login } from "../../node/clients/plain-client.ts";
@@ -120,17 +120,21 @@ export class Tunnel extends Wire<EntryChannel> {
   }
 
   /**
-   * Closes the connection and all its clients. Clients that need to learn whether their commands have run
-   * (`awaitsFate`) get up to `restFateWaitMs` to do so, unless the primary is gone and cannot tell them.
+   * Closes the connection and all its clients. Unless the primary is gone, they first get the replies to the commands
+   * that have run. REST requests (`awaitsFate`) wait longer for those than connections, which can simply reconnect.
    */
   close(isOwnerGone = false): void {
     const channels = [...this.channels.values()];
-    if (this.isClosed || isOwnerGone || !channels.some((channel) => channel.awaitsFate)) {
+    if (this.isClosed || isOwnerGone || channels.length === 0) {
       this.end();
       return;
     }
     this.isRetired = true;
     for (const channel of channels) channel.retire();
+    this.node.system.after(plainFateWaitMs, () => {
+      for (const channel of [...this.channels.values()]) if (!channel.awaitsFate) channel.giveUp();
+      if (this.channels.size === 0) this.end();
+    });
     this.node.system.after(restFateWaitMs, () => this.end());
   }
 

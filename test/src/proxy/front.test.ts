@@ -1,5 +1,6 @@
 import { expect, spyOn, test } from "bun:test";
 import {
+  drainQuietMs,
   plainEndingMsMax,
   plainGiveUpMs,
   plainOneShardMs,
@@ -9,10 +10,10 @@ import {
   tunnelRefusedMs,
 } from "../../../src/base/limits.ts";
 import type { ClientLink } from "../../../src/node/clients/client.ts";
-import type { PlainClient } from "../../../src/node/clients/plain-client.ts";
+import { forwarderPrefix, type PlainClient } from "../../../src/node/clients/plain-client.ts";
 import type { Route } from "../../../src/proxy/layout.ts";
 import type { OpenTunnel } from "../../../src/proxy/tunnel-dialer.ts";
-import { FrontRig } from "../../support/plain/plain-front.ts";
+import { FrontRig, TestLink } from "../../support/plain/plain-front.ts";
 
 const down: Route = { strategy: "waiting", reason: "the cluster is down" };
 const tunnelTo = (id: string): Route => ({
@@ -224,4 +225,32 @@ test("the cron comes on time as soon as a client's commands are spread", () => {
   const hurry = spyOn(rig.node.system, "hurryCron");
   rig.open();
   expect([hurry.mock.calls.length, rig.front.slackMs]).toEqual([1, 0]);
+});
+
+test("a stopping node closes its clients, and serves new ones only if it continues", () => {
+  const rig = new FrontRig();
+  const served = rig.open();
+  served.say("BRPOP jobs 0");
+  expect([rig.front.drain(), served.isClosed, served.say()]).toEqual([true, true, ""]);
+  const late = rig.open();
+  expect([late.say("INCR n"), rig.front.drain(), rig.front.strategy]).toEqual([
+    "",
+    true,
+    "waiting",
+  ]);
+  rig.front.resume();
+  rig.runSoon();
+  expect(late.say()).toBe(":1\r\n");
+});
+
+test("a former primary stops only when other nodes have ceased to forward to it", () => {
+  const { node, front } = new FrontRig(tunnelTo("a"));
+  const forwarder = node.lifecycle.open(new TestLink());
+  forwarder.name = `${forwarderPrefix}other`;
+  node.clock.monotonicMs = () => forwarder.lastActiveMs + drainQuietMs - 1;
+  expect(front.drain()).toBe(true);
+  Object.defineProperty(node.journal.stream, "isReplica", { value: true });
+  expect(front.drain()).toBe(false);
+  node.clock.monotonicMs = () => forwarder.lastActiveMs + drainQuietMs + 1;
+  expect(front.drain()).toBe(true);
 });

@@ -129,11 +129,23 @@ describe("the end of the tunnel", () => {
     expect(pair.admin.say("INCR n")).toBe(":2\r\n");
   });
 
+  test("a living primary still answers the commands that are on their way, and ends a wait", () => {
+    const pair = Pair.ready();
+    const writer = pair.open();
+    const waiting = pair.open();
+    waiting.say("BRPOP jobs 0");
+    writer.write("INCR n\r\n");
+    pair.tunnel.close();
+    expect(writer.say("INCR n")).toBe(":1\r\n");
+    expect([writer.link.end, waiting.link.end]).toEqual(["closed", "closed"]);
+    expect(pair.admin.say("RPUSH jobs a\r\nLLEN jobs\r\nINCR n")).toBe(":1\r\n:1\r\n:2\r\n");
+  });
+
   test.each(["entry", "primary"])("at the %s closes all clients at both ends", (side) => {
     const pair = Pair.ready();
     const client = pair.open();
     client.say("BRPOP jobs 0");
-    if (side === "entry") pair.tunnel.close();
+    if (side === "entry") pair.tunnel.close(true);
     else expect(pair.admin.say("CLIENT KILL TYPE tunnel")).toBe(":1\r\n");
     pair.settle();
     expect(client.link.end).toBe("destroyed");
