@@ -3,6 +3,7 @@
 import { attempt } from "../../base/attempt.ts";
 import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import { withChecksum } from "../../base/hashes/checksums.ts";
+import { undoneDeletionsBytesMax } from "../../base/limits.ts";
 import type { Logger } from "../../base/log.ts";
 import { slipWarnings } from "../../base/text/typing-slips.ts";
 import type { Configuration } from "../../config/configuration.ts";
@@ -23,6 +24,7 @@ import {
 } from "../../persistence/manifest.ts";
 import type { AppendFile, AppendFiles } from "./append-files.ts";
 import type { SnapshotFiles, SnapshotSource } from "./files.ts";
+import { type Deletion, deletionsIn } from "./undone-deletions.ts";
 
 /**
  * Returns true if the append-only files carry checksums and also serve as a copy of the replication stream (see
@@ -36,6 +38,20 @@ export function hasCheckedLog(configuration: Configuration): boolean {
 /** Takes the writes that a node of a site rolls back. It is implemented in `src/io/files/set-aside.ts`. */
 export interface WriteKeeper {
   keepWrites(why: string, bytes: number, commands: Iterable<Uint8Array>): void;
+}
+
+const lacksWrites = "The primary lacks the last writes of this node";
+
+/** Returns the commands between two positions of a file, or undefined if they exceed `undoneDeletionsBytesMax`. */
+function shortCommands(source: SnapshotSource, start: number, end: number): string | undefined {
+  let text = "";
+  for (const item of itemsOf(source, start)) {
+    if (item.kind !== "commands") continue;
+    if (item.position >= end) break;
+    text += latin1Text(item.bytes.subarray(0, end - item.position));
+    if (text.length > undoneDeletionsBytesMax) return undefined;
+  }
+  return text;
 }
 
 /** The directory of the append-only file (`appenddirname`), and its manifest. */
@@ -54,6 +70,7 @@ export class AofDirectory {
    * reload never reuses the checksum of a file that has since been truncated.
    */
   private readonly sums = new WeakMap<AofFileEntry, FileSum>();
+  private undone: { readonly deletions: Deletion[]; readonly commands: Uint8Array } | undefined;
   private manifestSum = new FileSum();
   private seen: { manifest?: AofManifest; sizes: Map<string, number> } = { sizes: new Map() };
 
@@ -293,20 +310,37 @@ export class AofDirectory {
     else action();
   }
 
-  /** In a site, sets aside the commands of an incremental file from position `start` onward. */
-  keepEnd(name: string, start: number): void {
+  /**
+   * In a site, sets aside the commands of an incremental file from position `start` onward. The file is about to be
+   * truncated at `cut`. If the commands only delete, they wait in memory for `judgeDeletions`.
+   */
+  keepEnd(name: string, cut: number, start: number): void {
     const { aside } = this.modules;
     const source = aside && this.open(name);
     if (aside === undefined || source === undefined) return;
-    const commands = itemsOf(source, start).flatMap((item) =>
-      item.kind === "commands" ? [item.bytes] : [],
-    );
-    aside.keepWrites(
-      "The primary lacks the last writes of this node",
-      source.length - start,
-      commands,
-    );
+    const returning = shortCommands(source, cut, start);
+    const lost = shortCommands(source, start, source.length);
+    const deletions = returning !== undefined && lost !== undefined && deletionsIn(returning, lost);
+    if (deletions) this.undone = { deletions, commands: latin1(lost) };
+    else {
+      const commands = itemsOf(source, start).flatMap((item) =>
+        item.kind === "commands" ? [item.bytes] : [],
+      );
+      aside.keepWrites(lacksWrites, source.length - start, commands);
+    }
     source.close();
+  }
+
+  /** Sets aside the deletions that `keepEnd` has held back, unless they have only removed what has expired anyway. */
+  judgeDeletions(haveExpired: (deletions: readonly Deletion[]) => boolean): void {
+    const { undone, modules } = this;
+    if (undone === undefined) return;
+    this.undone = undefined;
+    if (haveExpired(undone.deletions))
+      modules.log.notice(
+        "The rollback has undone only the deletion of expired data. No write is lost.",
+      );
+    else modules.aside?.keepWrites(lacksWrites, undone.commands.length, [undone.commands]);
   }
 
   /** Truncates an incremental file to `length` and appends `line`. On failure, logs the reason and returns false. */

@@ -18,6 +18,7 @@ import { ReservedSpace } from "./reserved-space.ts";
 import type { Snapshots } from "./snapshots.ts";
 import { StreamMarkers } from "./stream-markers.ts";
 import { SyncTimer } from "./sync-timer.ts";
+import { haveAllExpired } from "./undone-deletions.ts";
 
 /**
  * The minimum interval between checks that the files still exist, in durable mode and on other nodes of a site. The
@@ -549,16 +550,25 @@ export class AppendOnly implements StartedLog {
     const line = (hasLine && positions?.lineAt(length)) || new Uint8Array();
     const lostStart = lostFrom === undefined ? undefined : this.stream.lengthAt(lostFrom);
     this.closeWriter();
-    if (length !== undefined && lostStart !== undefined) directory.keepEnd(markers.name, lostStart);
+    if (length !== undefined && lostStart !== undefined)
+      directory.keepEnd(markers.name, length, lostStart);
     const isCut =
       writer !== undefined &&
       length !== undefined &&
       directory.replaceEnd(markers.name, length, line);
     markers.isCutVerified = isCut;
+    // Without the cut, the reloaded data cannot show what the deletions have removed.
+    if (!isCut) directory.judgeDeletions(() => false);
     if (writer !== undefined && !isCut && after === "lastPosition") directory.markVoid();
     this.rewriter.stop();
     this.isOutdated = false;
     directory.whenSaved(() => done(isCut));
+  }
+
+  /** Completes `takeBack` when the files have been loaded again. The primary's stream must not have continued yet. */
+  onTakenBack(): void {
+    const { node, markers } = this;
+    this.directory.judgeDeletions((deletions) => haveAllExpired(node, deletions, markers.database));
   }
 
   /**

@@ -192,6 +192,7 @@ export class NodeReplication implements ReplicationStream {
       this.core.endLoading(null, { replid: "", offset: 0 });
     } else this.core.endLoading(this.dataMatchesHistory ? restored : null, reached);
     if (this.modules.appendOnly.markers.hasLoadedClientWrites) this.core.noteClientWrite();
+    this.modules.appendOnly.onTakenBack();
     const copyNeed = this.restart.end();
     if (copyNeed !== undefined) this.handle(copyNeed);
     this.upstream.database = restored?.database ?? this.modules.appendOnly.markers.database;

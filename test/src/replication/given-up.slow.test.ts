@@ -94,6 +94,38 @@ test("a replaced primary keeps its last writes, or all data if it cannot undo th
   expect(await (await serveData(second)).ask("MGET lost shared")).toEqual(["precious", "1"]);
 }, 120_000);
 
+test("the deletion of expired keys and fields is no lost write, but a deletion by a client is", async () => {
+  await cluster.form(1);
+  const [first, second] = cluster.members;
+  const loseDeletions = async (primary, replica, remove) => {
+    await untilCopied(primary);
+    await replica.kill();
+    await remove();
+    await primary.must("WAITAOF", 1, 0, 0);
+    await primary.kill();
+    await replica.start();
+    await replica.must("CLUSTER", "FAILOVER", "TAKEOVER");
+    await set(replica, "later");
+    await primary.start();
+    await untilCopied(replica);
+    expect(primary.log).toContain("rolling them back");
+  };
+  await untilCopied(first);
+  await first.must("SET", "lasting", "1", "EX", 3600);
+  await first.must("HSET", "hash", "brief", "1", "lasting", "1");
+  await first.must("HPEXPIRE", "hash", scaled(700), "FIELDS", 1, "brief");
+  await first.must("SET", "brief", "1", "PX", scaled(700));
+  await loseDeletions(first, second, async () => {
+    await until(async () => (await first.must("EXISTS", "brief")) === 0);
+    await until(async () => (await first.must("HEXISTS", "hash", "brief")) === 0);
+  });
+  expect(entries()).toEqual([]);
+
+  await loseDeletions(second, first, () => second.must("DEL", "lasting"));
+  expect(entries()).toEqual([`${second.port}-writes-1`]);
+  expect(followManual("grep -av", second)).toEndWith("DEL\r\nlasting\r\n");
+}, 120_000);
+
 test("a replica keeps nothing if it is only behind, or is released", async () => {
   await cluster.form(1);
   const [primary, replica] = cluster.members;
