@@ -122,6 +122,7 @@ export class Box {
     this.keeper = new Keeper(
       {
         ...options,
+        hasPlainClients,
         databases: wantedDatabases(own) ?? (hasPlainClients ? plainDatabases : 1),
         hasOwnPassword: hasOwnPassword(options),
         ownSettings: reportedSettings(settings, options),

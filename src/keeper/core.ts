@@ -236,6 +236,7 @@ export class Keeper {
       isWitness,
       list,
       shape,
+      hasPlainClients: this.settings.hasPlainClients,
       databases: this.settings.databases,
       wantsDurable: this.settings.wantsDurable === true,
       lacksLog: this.settings.lacksLog,

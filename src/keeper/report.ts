@@ -30,6 +30,8 @@ export interface BoxSettings {
   readonly port: number;
   readonly isWitness: boolean;
   readonly shape: Shape;
+  /** True with `--plain-port` or `--plain-socket`. */
+  readonly hasPlainClients?: boolean | undefined;
   /** The number of databases that this box asks for when it founds a site. */
   readonly databases: number;
   /** The cluster's node timeout. The keeper's delays before its steps are multiples of it. */
@@ -253,6 +255,8 @@ export interface BoxReport {
   readonly isWitness: boolean;
   readonly list: readonly string[];
   readonly shape: Shape;
+  /** True with `--plain-port` or `--plain-socket`. Release 0.5.0 does not report it. */
+  readonly hasPlainClients?: boolean | undefined;
   /** The number of databases that the box asks for when it founds a site. */
   readonly databases: number;
   /** Whether the box was started with `--durable`. */

@@ -301,6 +301,7 @@ export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
   isWitness: flag,
   list: listOf(word),
   shape,
+  hasPlainClients: z.optional(flag),
   databases: count,
   wantsDurable: flag,
   lacksLog: z.optional(flag),
