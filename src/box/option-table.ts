@@ -54,7 +54,8 @@ export const commonOptions = {
   shards: {
     ...count(
       "N",
-      "the number of primaries, which share the slots (default 3; with --join, one for each box)",
+      "the number of primaries, which share the slots (default 3; with --join, one for each box, " +
+        "or 1 if a box has a plain port or socket)",
       1,
       NODES_MAX,
     ),

@@ -8,6 +8,7 @@
  */
 
 import { assert } from "../base/assert.ts";
+import { isAtLeast } from "../base/version.ts";
 import { hasOtherRelease, silences } from "../health/box-phrases.ts";
 import { instruction } from "../health/remedy.ts";
 import { mayJoin } from "./admission.ts";
@@ -15,13 +16,14 @@ import { durableJoinProblem } from "./durable.ts";
 import { boxesMax, boxesMin, membersMax } from "./limits.ts";
 import { nextGeneration } from "./membership.ts";
 import type { Answer, BoxReport, FormerBox } from "./report.ts";
-import { shapeProblem, shapeText, sizeOf } from "./shape.ts";
+import { shapeFlaw, shapeProblem, shapeText, sizeOf } from "./shape.ts";
 import {
   type BoxRecord,
   mergeSites,
   presentShape,
   recoveryRankOf,
   type Seat,
+  type Shape,
   type Site,
   shortName,
   withMember,
@@ -170,8 +172,14 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
     const text = `${odd.shown} has ${shapeText(odd.shape)}, but this box has ${shapeText(own.shape)}`;
     return { kind: "wait", text };
   }
-  const problem = shapeProblem(own.shape, founders);
-  if (problem !== undefined) return { kind: "wait", text: `${count}; ${problem}` };
+  const shape = foundingShape(own.shape, founders);
+  const problem = shapeProblem(shape, founders);
+  if (problem !== undefined) {
+    // Options that suit several shards may not suit one, and the operator has not asked for that number.
+    const isDefaultToBlame = shapeFlaw(own.shape, founders) === undefined;
+    const clauses = [count, ...(isDefaultToBlame ? [plainDefault] : []), problem];
+    return { kind: "wait", text: clauses.join("; ") };
+  }
 
   const stranger = founders.find(({ id }) => !/^[0-9a-f]+$/i.test(id));
   if (stranger !== undefined) {
@@ -192,7 +200,28 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
     }
     seats.push({ name, isWitness });
   }
-  return { kind: "found", site: newSite(proposal, own, founders, seats), isNew: true };
+  const site = { ...newSite(proposal, own, founders, seats), shape };
+  return { kind: "found", site, isNew: true };
+}
+
+const plainDefault =
+  "a site with a plain port or socket has one shard, unless --shards sets another number";
+
+/**
+ * Returns the shape of a new site whose founders all have the options `given`. Plain clients get one shard by default,
+ * because their transactions and scripts may use keys of any slots. One such founder is enough, since a witness needs
+ * no plain port.
+ *
+ * Each founder must compute the same result. It does, because a box without a site gets a new ID at each start, so
+ * equal proposals also prove equal options and releases. A box of release 0.5.0 does not know this default, so no
+ * founder applies it beside such a box.
+ */
+function foundingShape(given: Shape, founders: readonly BoxReport[]): Shape {
+  const wantsOneShard =
+    given.shards === undefined &&
+    founders.some(({ hasPlainClients }) => hasPlainClients) &&
+    founders.every(({ release }) => isAtLeast(release, "0.6.0"));
+  return wantsOneShard ? { ...given, shards: 1 } : given;
 }
 
 /** Says which of the listed boxes do not answer, and what to do unless they only need to be started. */

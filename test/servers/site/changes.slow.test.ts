@@ -32,7 +32,8 @@ test(
   async () => {
     await using site = await TestSite.create({ boxes: 4 });
     const plainPort = site.port + 10;
-    for (const box of site.boxes) box.args = [...box.args, "--plain-port", String(plainPort)];
+    // Founders with a plain port would choose one shard, and the fourth box would then get no slots.
+    site.box(3).args = [...site.box(3).args, "--plain-port", String(plainPort)];
     await site.found();
     const steps = site.steps;
     const before = await site.poll();

@@ -229,7 +229,16 @@ testSite(
   "--require-tls refuses other machines without it, and the tools need only the secret",
   async () => {
     await using site = await TestSite.create({
-      args: ["--require-tls", "--plain-port", "6379", ...http, "--requirepass", "own"],
+      args: [
+        "--shards",
+        "3",
+        "--require-tls",
+        "--plain-port",
+        "6379",
+        ...http,
+        "--requirepass",
+        "own",
+      ],
     });
     for (const box of site.boxes) box.start();
     const box = site.box(0);

@@ -23,14 +23,15 @@ test(
 );
 
 test(
-  "a site of one shard is one server on each plain port, also after its primary has died",
+  "a site with plain ports has one shard, and is one server on each, also after its primary has died",
   async () => {
     const port = freePorts(10);
     await using site = await TestSite.create({
-      args: ["--shards", "1", "--plain-port", `${port}`],
+      args: ["--plain-port", `${port}`],
     });
     await site.found();
-    const [primary] = ownersOf(await site.poll());
+    const [primary, ...otherPrimaries] = ownersOf(await site.poll());
+    expect(otherPrimaries.length).toBe(0);
     const other = site.boxes.find((box) => box !== primary.node.box);
     const ask = async (...commands) => {
       const client = await RespClient.connect({ host: other.host, port });

@@ -79,6 +79,25 @@ test("the founders need the same options, and must make a site", () => {
   });
 });
 
+const plain = { hasPlainClients: true };
+
+test.each([
+  ["all boxes have a plain port", { a: plain, b: plain, c: plain }, { shards: 1 }],
+  ["only one box has it", { b: plain }, { shards: 1 }],
+  ["a witness lacks it", { a: plain, b: plain, c: { isWitness: true } }, { shards: 1 }],
+  ["a box runs 0.5.0", { a: plain, b: plain, c: { release: "0.5.0, commit 1a2b3c4d" } }, {}],
+])("without --shards, all founders choose the same shape if %s", (_, changes, shape) => {
+  for (const own of "abc") expect(search(changes, own).site.shape).toEqual(shape);
+});
+
+test("a plain port changes neither given options nor an existing site", () => {
+  const all = (shape) => ({ a: { ...plain, shape }, b: { shape }, c: { shape } });
+  expect(search(all({ shards: 3 })).site.shape).toEqual({ shards: 3 });
+  expect(search(all({ replicas: 1 })).text).toMatch(/has one shard, unless .*; use --replicas 2$/);
+  const site = siteOf(usual);
+  expect(search({ a: plain, c: { site } })).toEqual({ kind: "found", site, isNew: false });
+});
+
 test("one box with a site prevents a second founding", () => {
   const site = siteOf(usual);
   expect(search({ c: { site } })).toEqual({ kind: "found", site, isNew: false });
