@@ -224,6 +224,7 @@ export class ClusterContext {
     hasOldFile: false,
     hasLostData: false,
     syncCount: 0,
+    wasReplicaAhead: false,
     countedAddresses: new Set<string>(),
     refusedAddresses: new Set<string>(),
   };

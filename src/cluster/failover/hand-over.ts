@@ -39,6 +39,7 @@ import { isReachable } from "./voters.ts";
  */
 export function onReplicaAhead(context: ClusterContext, leadBytes: number | undefined): void {
   const { handOver, nowMs } = context;
+  handOver.wasReplicaAhead = true;
   if (!context.electorate.yieldsToReplicaAhead) return;
   const isCrashLoss = leadBytes !== undefined && leadBytes <= crashLossBytesMax;
   if (isCrashLoss && continuesAsSingleBox(context)) return;
