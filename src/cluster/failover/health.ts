@@ -4,13 +4,15 @@
  * time to learn whether it was replaced, before it accepts writes that would be lost.
  */
 
+import { addressText } from "../../base/net/address.ts";
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import type { ClusterContext } from "../context.ts";
 import { chooseElectorate } from "../electorate/choose.ts";
 import { rejoinDelayMaxMs, rejoinDelayMinMs, writableDelayMs } from "../limits.ts";
 import { forgetAnswers } from "../membership/unanswered.ts";
+import type { ClusterNode } from "../state.ts";
 import { awaitsReplicas, endReturn, isHandingOver } from "./hand-over.ts";
-import { mayBeOutvoted, reachableVoters } from "./voters.ts";
+import { isReachable, mayBeOutvoted, reachableVoters } from "./voters.ts";
 
 export function updateHealth(context: ClusterContext): void {
   context.due.updateHealth = false;
@@ -19,7 +21,8 @@ export function updateHealth(context: ClusterContext): void {
   health.wasPrimary = myself.isPrimary;
   // The delay after a start is counted from when the data is loaded.
   if (health.firstCheckMs === 0 || (myself.isPrimary && facts.loading)) health.firstCheckMs = nowMs;
-  if (myself.isPrimary && state.state === "fail" && isStarting(context)) return;
+  const isDelayed = myself.isPrimary && state.state === "fail" && isStarting(context);
+  if (isDelayed && !hasNothingToLearn(context)) return;
 
   chooseElectorate(context);
   const inMajority =
@@ -44,6 +47,27 @@ export function updateHealth(context: ClusterContext): void {
 
 function isStarting({ health, nowMs }: ClusterContext): boolean {
   return health.firstCheckMs === 0 || nowMs - health.firstCheckMs < writableDelayMs;
+}
+
+/**
+ * Returns true if the only voter of a small site need not wait for the end of the delay after its start. The delay
+ * gives other nodes time to report that they have been elected, or that they have writes which our files lack. Neither
+ * can happen once every node has sent a message, and every replica has asked to synchronize without being ahead.
+ *
+ * An orderly stop would be no such proof, because an old image of the disk may have been taken after one.
+ */
+function hasNothingToLearn(context: ClusterContext): boolean {
+  const { site, state, myself, handOver, facts } = context;
+  if (site?.isSoleVoter !== true || !isOnlyVoter(context)) return false;
+  if (facts.loading || !context.hasIntactFiles || handOver.wasReplicaAhead) return false;
+  // Files that know of no replica may be older than the second box.
+  if (myself.replicas.length === 0) return false;
+  // A count would not do, because a backup also synchronizes.
+  const hasAsked = ({ ip, port }: ClusterNode): boolean =>
+    handOver.countedAddresses.has(addressText(ip, port));
+  return (
+    myself.replicas.every(hasAsked) && state.nodeList.every((node) => isReachable(state, node))
+  );
 }
 
 function isRejoining({ health, options, nowMs }: ClusterContext): boolean {

@@ -115,6 +115,30 @@ test.each([
   expect(teller.core.queries.state).toBe(state);
 });
 
+const synchronizes = (address?: string) =>
+  ({ kind: "historyShared", replid: "a".repeat(40), replica: address }) as const;
+const second = synchronizes("10.0.0.1:7000");
+
+test.each([
+  ["serves as soon as its replica has synchronized", {}, [second], "ok"],
+  ["keeps its delay until then", {}, [synchronizes()], "fail"],
+  ["keeps its delay if only a tool has synchronized", {}, [synchronizes("10.0.0.5:1")], "fail"],
+  ["keeps its delay with damaged files", { hasLostData: true }, [second], "fail"],
+  ["keeps its delay once the site has grown", { isSoleVoter: false }, [second], "fail"],
+  [
+    "keeps its delay if the replica was ahead",
+    {},
+    [{ kind: "replicaAhead", leadBytes: 1 } as const, second],
+    "fail",
+  ],
+])("after a start, the first of two boxes %s", (_, start, events, state) => {
+  const teller = firstOfTwo(start);
+  teller.pong(replica);
+  for (const event of events) teller.handle(event);
+  teller.wait(200);
+  expect(teller.core.queries.state).toBe(state);
+});
+
 test.each([
   ["keeps its slots after a crash", {}, crashLossBytesMax, false],
   ["hands over if it lacks more than a crash takes", {}, crashLossBytesMax + 1, true],
