@@ -113,8 +113,8 @@ test("the deletion of expired keys and fields is no lost write, but a deletion b
   await untilCopied(first);
   await first.must("SET", "lasting", "1", "EX", 3600);
   await first.must("HSET", "hash", "brief", "1", "lasting", "1");
-  await first.must("HPEXPIRE", "hash", scaled(700), "FIELDS", 1, "brief");
-  await first.must("SET", "brief", "1", "PX", scaled(700));
+  await first.must("HPEXPIRE", "hash", scaled(1500), "FIELDS", 1, "brief");
+  await first.must("SET", "brief", "1", "PX", scaled(1500));
   await loseDeletions(first, second, async () => {
     await until(async () => (await first.must("EXISTS", "brief")) === 0);
     await until(async () => (await first.must("HEXISTS", "hash", "brief")) === 0);
