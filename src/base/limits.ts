@@ -176,6 +176,8 @@ export const drainPollMs = 10;
 export const drainQuietMs = 100;
 /** When a node sends a plain client away, it discards that client's input for at most this long before it closes. */
 export const plainLingerMs = 100;
+/** The same for a client that has recently sent commands, if it can see the end of its connection meanwhile. */
+export const plainBusyLingerMs = 500;
 /** How long a plain client in a tunnel waits for the last replies of a former primary. */
 export const plainFateWaitMs = 500;
 /**

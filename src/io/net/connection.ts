@@ -24,7 +24,7 @@ export class Connection<Client> implements ClientLink, ClientSocketEvents {
   private inputEnded = false;
   /** The peer has closed the socket, but the host still works on its input. */
   private isOrphan = false;
-  private postponeClose: ((close: () => void) => void) | undefined;
+  private postponeClose: ((close: () => void, isEndVisible: boolean) => void) | undefined;
   private isLingering = false;
 
   constructor(
@@ -125,7 +125,7 @@ export class Connection<Client> implements ClientLink, ClientSocketEvents {
     else if (this.pendingBytes === 0 && !this.socketClosed) this.endSocket();
   }
 
-  lingerAtClose(postpone: (close: () => void) => void): void {
+  lingerAtClose(postpone: (close: () => void, isEndVisible: boolean) => void): void {
     this.postponeClose = postpone;
   }
 
@@ -135,10 +135,12 @@ export class Connection<Client> implements ClientLink, ClientSocketEvents {
     else if (!this.isLingering) {
       this.isLingering = true;
       // Only a socket with TLS has `abort`. It may still have records to send, so its peer must wait for the close.
-      if (socket.abort === undefined) closeSendingHalf(socket.fd);
-      postponeClose(() => {
+      const isEndVisible = socket.abort === undefined;
+      if (isEndVisible) closeSendingHalf(socket.fd);
+      const close = (): void => {
         if (!this.socketClosed) socket.end();
-      });
+      };
+      postponeClose(close, isEndVisible);
     }
   }
 

@@ -33,8 +33,9 @@ export interface ClientLink {
   /**
    * Makes `closeAfterSending` discard input until the peer closes, or until `postpone` calls its argument. Input on a
    * closed socket resets the connection, and a peer whose write then fails may never read its last replies.
+   * `isEndVisible` says that the peer reads the end of the stream before the close.
    */
-  lingerAtClose?(postpone: (close: () => void) => void): void;
+  lingerAtClose?(postpone: (close: () => void, isEndVisible: boolean) => void): void;
   /** Called when a reply has exceeded a limit, before the client is closed. Its command has run. */
   onReplyTooLarge?(): void;
   /** Sends `length` bytes at `offset` of `memory`. Bytes that cannot be sent at once are copied. */
