@@ -1,5 +1,6 @@
 import { latin1 } from "../base/bytes/bytes.ts";
 import {
+  plainBusyLingerMs,
   plainEndingMsMax,
   plainGiveUpMs,
   plainLingerMs,
@@ -21,6 +22,8 @@ export class FrontClient implements PlainClient {
   deadlineMs = Number.POSITIVE_INFINITY;
   /** True once the client has been sent an error and its connection is being closed. */
   isRefused = false;
+  /** How many of the front's sweeps, one a second, have passed since the last input. */
+  quietSweeps = 0;
   private served: PlainClient | undefined;
   private held: Uint8Array[] = [];
   private heldBytes = 0;
@@ -64,6 +67,7 @@ export class FrontClient implements PlainClient {
   }
 
   receive(chunk: Uint8Array): void {
+    this.quietSweeps = 0;
     if (this.served !== undefined) this.served.receive(chunk);
     else if (!this.isRefused && !this.isClosed) {
       this.held.push(new Uint8Array(chunk));
@@ -90,7 +94,11 @@ export class FrontClient implements PlainClient {
 
   /** Must be called before the node sends a client away that may still be writing. */
   lingerAtClose(): void {
-    this.link.lingerAtClose?.((close) => this.node.system.after(plainLingerMs, close));
+    this.link.lingerAtClose?.((close, isEndVisible) => {
+      // An idle connection in a pool does not notice its end, and must not delay the stop for long.
+      const isBusy = isEndVisible && this.quietSweeps < 2;
+      this.node.system.after(isBusy ? plainBusyLingerMs : plainLingerMs, close);
+    });
   }
 
   onDrained(): void {

@@ -134,8 +134,7 @@ export class PlainFront implements Front {
   // The end of the process.
 
   drain(): boolean {
-    const { node } = this;
-    if (!this.isStopping && this.route?.strategy === "direct") dismissDirectClients(node);
+    if (!this.isStopping && this.route?.strategy === "direct") this.dismissDirect();
     this.isStopping = true;
     let hasClients = false;
     for (const client of [...this.clients]) {
@@ -190,11 +189,13 @@ export class PlainFront implements Front {
       this.lingerAtClose("tunnel");
       dialer.close(this.layout?.isGone(dialer.owner));
     }
-    if (before?.strategy === "direct" && route.strategy !== "direct") {
-      this.lingerAtClose("direct");
-      dismissDirectClients(this.node);
-    }
+    if (before?.strategy === "direct" && route.strategy !== "direct") this.dismissDirect();
     return route;
+  }
+
+  private dismissDirect(): void {
+    this.lingerAtClose("direct");
+    dismissDirectClients(this.node);
   }
 
   private lingerAtClose(strategy: RoutingStrategy): void {
@@ -281,7 +282,10 @@ export class PlainFront implements Front {
       this.retireSpreadClients(nowMs);
     }
     for (const client of sweeps ? this.clients : this.waiting) {
-      if (sweeps) client.link.noteLasting?.();
+      if (sweeps) {
+        client.link.noteLasting?.();
+        client.quietSweeps++;
+      }
       if (nowMs < client.deadlineMs) continue;
       if (client.strategy === "waiting" && !client.isRefused) this.giveUp(client, route);
       else client.destroy();

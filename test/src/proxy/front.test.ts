@@ -1,8 +1,10 @@
 import { expect, spyOn, test } from "bun:test";
 import {
   drainQuietMs,
+  plainBusyLingerMs,
   plainEndingMsMax,
   plainGiveUpMs,
+  plainLingerMs,
   plainOneShardMs,
   plainWaitExtraMs,
   plainWaitingBytesMax,
@@ -253,4 +255,19 @@ test("a former primary stops only when other nodes have ceased to forward to it"
   expect(front.drain()).toBe(false);
   node.clock.monotonicMs = () => forwarder.lastActiveMs + drainQuietMs + 1;
   expect(front.drain()).toBe(true);
+});
+
+test("a stopping node gives a busy client more time to read its replies than an idle one", () => {
+  const rig = new FrontRig();
+  const after = spyOn(rig.node.system, "after");
+  const clients = [rig.open(), rig.open()];
+  for (const link of clients)
+    Object.assign(link, { lingerAtClose: (postpone) => postpone(() => {}, true) });
+  rig.pass(1000);
+  rig.pass(1000);
+  clients[1].say("PING");
+  after.mockClear();
+  rig.front.drain();
+  expect(after.mock.calls.map(([ms]) => ms)).toEqual([plainLingerMs, plainBusyLingerMs]);
+  after.mockRestore();
 });
