@@ -231,6 +231,8 @@ export enum ClientFlag {
   Forwarded = 536870912,
   /** In the durable mode: it has sent a command with that flag, so its replies wait for the writes before them. */
   UsesData = 1073741824,
+  /** It has run a command without a reply. In the durable mode, each later reply then confirms all its writes. */
+  SkippedReplies = -2147483648,
 }
 
 /** What a script declares in its first line, and how it was called. */

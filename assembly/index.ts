@@ -29,6 +29,7 @@ export {
   permissionsNew,
 } from "./execution/permissions";
 export { repeat } from "./execution/repeat";
+export { revealedOffset } from "./execution/reply-slots";
 export {
   scriptBegin,
   scriptCall,
@@ -75,6 +76,7 @@ export {
 export { journalOfSlots } from "./keyspace/journal-slots";
 export { clientSetRestoring, restoringClient } from "./keyspace/restore-session";
 export { slotStatesPtr } from "./keyspace/slot-states";
+export { forgetWrites, markWrites } from "./keyspace/slot-writes";
 export { trackingSweep, trackingSwitch, trackingTrim } from "./keyspace/tracking";
 export { keySlot } from "./protocol/crc16";
 export { inputLackedMemory, inputReserve } from "./protocol/query";

@@ -381,9 +381,17 @@ export function replyReserve(bytes: usize): usize {
   return target;
 }
 
+/** How many bytes at the start of the replies depend only on known slots: see `execution/reply-slots.ts`. */
+export let coveredReplyLength: usize = 0;
+
+export function setCoveredReplyLength(length: usize): void {
+  coveredReplyLength = length;
+}
+
 /** Removes `bytes` from the end of the replies: the host borrows the region for the arguments of its calls. */
 export function replyTrim(bytes: usize): void {
   replyAt -= bytes;
+  coveredReplyLength = 0;
   publishFrame();
 }
 
@@ -398,6 +406,7 @@ export function clearReplies(): void {
   replyEnd = regionEnd;
   replyAt = replyBase;
   replyMark = replyBase;
+  coveredReplyLength = 0;
   publishFrame();
 }
 

@@ -151,12 +151,13 @@ function afterSpecial(state: ClientState, id: u32): bool {
   if ((flags & ClientFlag.Executing) != 0) return true;
   let clear: u32 = 0;
   let set: u32 = 0;
+  if ((flags & (ClientFlag.ReplyOff | ClientFlag.ReplySkip)) != 0) set = ClientFlag.SkippedReplies;
   if ((flags & ClientFlag.Multi) == 0 && id != Command.Asking) clear |= ClientFlag.Asking;
   if ((flags & ClientFlag.Multi) == 0 && id != Command.Client) clear |= ClientFlag.Caching;
   clear |= ClientFlag.ReplySkip;
   if ((flags & ClientFlag.ReplySkipNext) != 0) {
     clear |= ClientFlag.ReplySkipNext;
-    set = ClientFlag.ReplySkip;
+    set |= ClientFlag.ReplySkip;
   }
   changeFlags(clear, set);
   return (flags & ClientFlag.Closing) == 0;

@@ -96,6 +96,7 @@ import {
   replyUnknownSubcommand,
   Verdict,
 } from "./refusals";
+import { coverReply } from "./reply-slots";
 import { run } from "./run";
 
 /** Adds `length` bytes of input for the client and runs all complete commands. */
@@ -390,6 +391,7 @@ function runCommand(state: ClientState, row: CommandRow): i32 {
     return Yield.Gather;
   }
   if (blocked) return block(state);
+  if ((gates & Gate.Durable) != 0) coverReply(row);
   return endCommand(state, row);
 }
 

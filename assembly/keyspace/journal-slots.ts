@@ -8,32 +8,14 @@ import { ByteStream, publishFrame, Streams, setFrame } from "../base/frame";
 import { CommandRow, findCommand, findSubcommand } from "../command-table";
 import { keySlot } from "../protocol/crc16";
 import { completeLength } from "./journal";
+import { JournalReader } from "./journal-reader";
 
 const outputPointer: usize = memory.data(16, 16);
 
-/** The parser's position in the journal, followed by the address and length of the argument that it read last. */
-let at: usize = 0;
-let argument: usize = 0;
-let argumentLength: u32 = 0;
-
-/** Reads the number of a line such as `*3` or `$12`, and moves to the next line. */
-function readCount(): u32 {
-  let value: u32 = 0;
-  for (at++; load<u8>(at) != 13; at++) value = value * 10 + <u32>load<u8>(at) - 48;
-  at += 2;
-  return value;
-}
-
 /** Returns the end of the command that the engine has written at `start`. */
 export function commandEnd(start: usize): usize {
-  at = start;
-  return skip(readCount());
-}
-
-function readArgument(): void {
-  argumentLength = readCount();
-  argument = at;
-  at += <usize>argumentLength + 2;
+  JournalReader.at = start;
+  return JournalReader.skip(JournalReader.readCount());
 }
 
 /**
@@ -46,26 +28,26 @@ export function journalOfSlots(slots: usize): i32 {
   const journal = Streams.journal;
   if (!output.reserve(journal.length + 1)) return -1;
   const end = journal.base + completeLength();
-  at = journal.base;
+  JournalReader.at = journal.base;
   let unitStart: usize = 0;
   let unitBody: usize = 0;
-  while (at < end) {
-    // Skip a `:<targets>` line (see `setJournalTargets`), because the slots' new owner needs every write.
-    if (load<u8>(at) == 58) readCount();
-    const start = at;
-    const count = readCount();
-    readArgument();
+  while (JournalReader.at < end) {
+    // The targets are left out, because the slots' new owner needs every write.
+    JournalReader.skipTargets();
+    const start = JournalReader.at;
+    const count = JournalReader.beginCommand();
+    if (count == 0) continue;
     if (is("multi")) {
       unitStart = output.length;
-      append(output, start, skip(count - 1));
+      append(output, start, JournalReader.skip(count - 1));
       unitBody = output.length;
     } else if (is("exec")) {
-      const after = skip(count - 1);
+      const after = JournalReader.skip(count - 1);
       if (output.length == unitBody) output.length = unitStart;
       else append(output, start, after);
     } else if (is("flushall") || is("flushdb")) return -2;
-    else if (is("select")) append(output, start, skip(count - 1));
-    else if (isOfSlots(slots, count)) append(output, start, at);
+    else if (is("select")) append(output, start, JournalReader.skip(count - 1));
+    else if (isOfSlots(slots, count)) append(output, start, JournalReader.at);
   }
   publishFrame();
   setFrame(Frame.OutputPtr, <u32>output.base);
@@ -74,7 +56,7 @@ export function journalOfSlots(slots: usize): i32 {
 }
 
 function is(name: string): bool {
-  return equalsWord(argument, argumentLength, name);
+  return equalsWord(JournalReader.argument, JournalReader.argumentLength, name);
 }
 
 function append(output: ByteStream, start: usize, end: usize): void {
@@ -82,31 +64,27 @@ function append(output: ByteStream, start: usize, end: usize): void {
   output.length += end - start;
 }
 
-/** Reads `count` more arguments. Returns the end of the last one. */
-function skip(count: u32): usize {
-  for (; count > 0; count--) readArgument();
-  return at;
-}
-
 /** Reads the rest of a command whose name was read. All its keys are in one slot, so the first one decides. */
 function isOfSlots(slots: usize, count: u32): bool {
-  const found = findCommand(argument, argumentLength);
+  const found = findCommand(JournalReader.argument, JournalReader.argumentLength);
   let row = changetype<CommandRow>(found);
   let left = count - 1;
   let index: u32 = 0;
   if (found != 0 && row.firstChild != 0 && left > 0) {
-    readArgument();
+    JournalReader.readArgument();
     left--;
     index++;
-    row = changetype<CommandRow>(findSubcommand(row, argument, argumentLength));
+    row = changetype<CommandRow>(
+      findSubcommand(row, JournalReader.argument, JournalReader.argumentLength),
+    );
   }
   const keyIndex: u32 = changetype<usize>(row) == 0 ? 0 : <u32>row.firstKey;
   let belongs = false;
   for (; left > 0; left--) {
-    readArgument();
+    JournalReader.readArgument();
     index++;
     if (index == keyIndex) {
-      const slot = keySlot(argument, <i32>argumentLength);
+      const slot = keySlot(JournalReader.argument, <i32>JournalReader.argumentLength);
       belongs = (load<u8>(slots + (slot >> 3)) & (1 << (slot & 7))) != 0;
     }
   }

@@ -23,6 +23,13 @@ export let journaledCount: u32 = 0;
 /** Sum of `JournalTarget` bits. */
 export let journalTargets: u32 = JournalTarget.All;
 
+/** How many bytes of the journal `slot-writes.ts` has recorded. */
+export let markedLength: usize = 0;
+
+export function setMarkedLength(length: usize): void {
+  markedLength = length;
+}
+
 /**
  * Sets whether the following commands go to replicas, the append-only file, or both. Unless a command goes to both, it
  * is preceded by a line `:<targets>`, which the host removes in `src/node/journal/targets.ts`.
@@ -46,6 +53,11 @@ export function endUnit(): void {
   inUnit = false;
   holdJournal(false);
   if (unitCount > 1) Journal.literal("*1\r\n$4\r\nEXEC\r\n");
+}
+
+/** Returns whether the current or last unit has a command. */
+export function hasUnitWritten(): bool {
+  return unitCount != 0;
 }
 
 /** Inserts MULTI before the first command of the unit. Called when the second one begins. */
@@ -92,6 +104,7 @@ export function clearJournal(): void {
     memory.copy(stream.base, stream.base + unitStart, stream.length);
     unitStart = 0;
   } else stream.clear();
+  markedLength = 0;
   publishFrame();
 }
 

@@ -181,6 +181,10 @@ export interface EngineExports {
   setJournalTargets(targets: number): void;
   journalShowComplete(): void;
   journalWholeLength(): number;
+  /** See `JournalRegion` for these three. */
+  markWrites(journalOffset: number): number;
+  forgetWrites(): void;
+  revealedOffset(client: number, journalOffset: number): number;
   scriptContinue(): void;
   scriptShowCaller(): void;
   scriptEnd(): void;

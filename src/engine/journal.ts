@@ -27,6 +27,26 @@ export class JournalRegion {
     this.modules.wasm.clearJournal();
   }
 
+  /**
+   * Records for each slot where its last write ends in the replication stream. `journalOffset` is the offset of the
+   * journal's first byte. A durable primary must call this before each `clear`.
+   */
+  markWrites(journalOffset: number): void {
+    this.modules.wasm.markWrites(journalOffset);
+  }
+
+  forgetWrites(): void {
+    this.modules.wasm.forgetWrites();
+  }
+
+  /**
+   * Returns the offset after the last write that the client's replies in the reply region could reveal, or -1 if they
+   * could reveal any write.
+   */
+  revealedOffset(client: number, journalOffset: number): number {
+    return this.modules.wasm.revealedOffset(client, journalOffset);
+  }
+
   /** The database that the stream has selected; -1 if the next write selects one first. */
   get database(): number {
     return this.modules.wasm.journalDatabase();

@@ -45,6 +45,13 @@ export class HeldReplies implements Holder {
     private readonly node: BareNode,
     private readonly confirmLead: () => number,
   ) {
+    const { engine, journal } = node;
+    journal.beforeTaken = () => {
+      const { isReplica, streamOffset } = journal.stream;
+      // The offsets from a time as primary may be far beyond those of the stream that this node leads next.
+      if (isReplica) engine.journal.forgetWrites();
+      else engine.journal.markWrites(streamOffset);
+    };
     const guard = (client: Client): void => {
       client.link = new HeldLink(client, client.link, this);
     };
@@ -53,7 +60,7 @@ export class HeldReplies implements Holder {
     // Flag the clients that are already blocked as using data. The engine flags all other clients at their next
     // command.
     for (const { client } of node.clients.blocked)
-      node.engine.setClientFlag(client.handle, ClientFlag.UsesData, true);
+      engine.setClientFlag(client.handle, ClientFlag.UsesData, true);
   }
 
   get clientCount(): number {
@@ -70,9 +77,28 @@ export class HeldReplies implements Holder {
     const { engine, journal } = this.node;
     const untaken = engine.journal.wholeLength;
     const written = untaken > 0 ? journal.stream.streamOffset + untaken : this.writtenOffset;
-    const offset = Math.max(written, link.readOffset);
+    const isCovered = written <= Math.max(this.commitOffset, link.readOffset);
+    const revealed = isCovered ? written : this.revealedOffset(link.client, written);
+    const offset = Math.max(revealed, link.readOffset);
     const mustWait = offset > this.commitOffset && this.seesData(link.client);
     return mustWait || link.heldBytes > 0 ? offset : -1;
+  }
+
+  /**
+   * Returns the offset after the last write that the client's output could reveal. That is `written`, the end of all
+   * writes, unless the output consists of replies that depend only on their keys (`assembly/execution/reply-slots.ts`).
+   *
+   * The result is at least 0, so that even a slot without writes waits for the first commit of a term. Until then, the
+   * data with which the term began may still be replaced.
+   */
+  private revealedOffset(client: Client, written: number): number {
+    // The engine knows only the replies, but these clients may also be sent a message in the middle of their commands.
+    const getsPushes =
+      client.kind !== "normal" || client.pushedBytes > 0 || client.tracking !== undefined;
+    if (getsPushes || client.closed) return written;
+    const { engine, journal } = this.node;
+    const offset = engine.journal.revealedOffset(client.handle, journal.stream.streamOffset);
+    return offset < 0 ? written : Math.min(offset, written);
   }
 
   noteCommands(link: HeldLink): void {

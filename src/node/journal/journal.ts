@@ -70,6 +70,8 @@ export class Journal {
   feedsReplicas = false;
   /** Only in the durable mode: called when writes have been passed to the readers. */
   onTaken: (() => void) | undefined;
+  /** Only in the durable mode: called before the journal is passed on, while `streamOffset` is that of its start. */
+  beforeTaken: (() => void) | undefined;
   /** Only while replicas are lazy: called after commands of a client have run, whether or not they wrote. */
   onCommandsRun: (() => void) | undefined;
   /** Only `streamTo` changes it. */
@@ -168,6 +170,7 @@ export class Journal {
     const { engine } = this;
     const { hasTargets } = engine.scripts;
     engine.scripts.hasTargets = false;
+    this.beforeTaken?.();
     const bytes = engine.journal.view();
     this.stream.onJournal(hasTargets ? journalFor(JournalTarget.Replicas, bytes) : bytes);
     if (toFile)

@@ -117,6 +117,9 @@ export const hostCalls: readonly HostCall[] = [
     if (prng.chance(0.3)) engine.journal.forgetDatabase();
     engine.journal.database;
     engine.journal.wholeLength;
+    engine.journal.markWrites(0);
+    engine.journal.revealedOffset(0, 0);
+    engine.journal.forgetWrites();
   },
   ({ engine, prng }) => {
     const database = prng.below(databases);
