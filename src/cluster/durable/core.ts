@@ -35,6 +35,7 @@ import {
   compareMembers,
   type HardState,
   isStarting,
+  type LeaseStatus,
   noPosition,
   type Position,
   type Status,
@@ -65,6 +66,8 @@ export interface View {
    * the votes of all members that are up, not just a majority.
    */
   readonly isPatient: boolean;
+  /** True while this node has promised its leader to take no part in a later term (`read-lease.ts`). */
+  readonly isBound?: boolean;
   isDown(id: string): boolean;
 }
 
@@ -92,6 +95,8 @@ export class DurableCore {
   position: Position | null = null;
   /** False if the data up to `position` is only in this node's files, and not in its memory. */
   hasData = true;
+  /** Set by `read-lease.ts`, for the status. */
+  lease: LeaseStatus | undefined;
   private synced = noPosition;
   /** On a leader: what each follower has acknowledged in this term, and which of them are still connected. */
   private readonly matchOffsets = new Map<string, number>();
@@ -129,6 +134,7 @@ export class DurableCore {
       primaryId: view?.primaryId ?? "",
       start: this.isLeader ? (this.stream?.start ?? null) : null,
       wantsToLeave: view?.wantsToLeave === true,
+      lease: this.lease,
     };
   }
 
@@ -257,14 +263,14 @@ export class DurableCore {
   }
 
   /** A follower votes only for its own primary, and only after that primary has voted for itself. */
-  private stepFollower({ primaryId, isLoading }: View): void {
+  private stepFollower({ primaryId, isLoading, isBound }: View): void {
     this.stepDown("follower");
     this.acceptsLoss = false;
     const primary = this.peers.get(primaryId);
     // Do not vote while loading. A vote closes the old leader's stream, which would abort a load from that stream.
     if (primary?.votedFor !== primaryId || isLoading) return;
     const { term, start } = primary;
-    if (term > this.hardState.term) {
+    if (term > this.hardState.term && !isBound) {
       this.save({ term, votedFor: primaryId });
       this.stream = null;
     }
@@ -310,7 +316,7 @@ export class DurableCore {
   /** Raft's pre-vote: a primary that was replaced, and cannot win, must not disturb the leader with a higher term. */
   private stepPreCandidate(view: View, followers: Peers, seenTerm: number): void {
     const willing = followers.filter(([id]) => !view.isDown(id));
-    if (this.tally(new Map(willing), view) === null) return;
+    if (view.isBound || this.tally(new Map(willing), view) === null) return;
     this.role = "candidate";
     const term = Math.max(seenTerm + 1, this.hardState.term + 1, this.termMin);
     this.save({ term, votedFor: this.id });

@@ -36,6 +36,12 @@ export interface HardState {
   readonly members: Members;
 }
 
+/** Who leads the node's term, and that leader's round of read leases (`read-lease.ts`). */
+export interface LeaseStatus {
+  readonly leaderId: string;
+  readonly round: number;
+}
+
 /** The durable-mode state that a node includes in each of its pings. */
 export interface Status extends HardState {
   /** How far the node's data has advanced. Null while the node loads its files, and if the files have lost data. */
@@ -52,6 +58,8 @@ export interface Status extends HardState {
   /** The offset at which the node's term as leader began. Null unless it is the leader. */
   readonly start: number | null;
   readonly wantsToLeave: boolean;
+  /** Only in a site, once the node has heard the leader of its term. */
+  readonly lease?: LeaseStatus | undefined;
 }
 
 export const noPosition: Position = { term: 0, offset: 0 };
@@ -87,12 +95,14 @@ export function hardStateText({ term, votedFor, heldTerm, members }: HardState):
 
 /**
  * Formats a status: the hard state, then `;term,offset,hasData,primary,start,wantsToLeave`, then `;quietFrom` if that
- * is set. Parsers ignore further parts that they do not know.
+ * is set, then `;leaderId,round` if `lease` is set. Parsers ignore further parts that they do not know.
  */
 export function statusText(status: Status): string {
-  const { position, hasData, primaryId, start, wantsToLeave, quietFrom } = status;
+  const { position, hasData, primaryId, start, wantsToLeave, quietFrom, lease } = status;
   const rest = [position?.term, position?.offset, +hasData, primaryId, start, +wantsToLeave];
-  return `${hardStateText(status)};${rest.join()}${quietFrom === undefined ? "" : `;${quietFrom}`}`;
+  const text = `${hardStateText(status)};${rest.join()}`;
+  if (lease !== undefined) return `${text};${quietFrom ?? ""};${lease.leaderId},${lease.round}`;
+  return quietFrom === undefined ? text : `${text};${quietFrom}`;
 }
 
 const count = "\\d{1,15}";
@@ -103,6 +113,7 @@ const hardStatePattern = new RegExp(
 );
 const restPattern = new RegExp(`^(?:(${count}),(${count})|,),([01]),(${id})?,(${count})?,([01])$`);
 const countPattern = new RegExp(`^${count}$`);
+const leasePattern = new RegExp(`^(${id}),(${count})$`);
 
 /** Returns undefined if the text is not a valid hard state. */
 export function parseHardState(text: string): HardState | undefined {
@@ -115,7 +126,8 @@ export function parseHardState(text: string): HardState | undefined {
 }
 
 export function parseStatus(text: string): Status | undefined {
-  const [first = "", second = "", third = ""] = text.split(";");
+  const [first = "", second = "", third = "", fourth = ""] = text.split(";");
+  const [, leaderId, round] = leasePattern.exec(fourth) ?? [];
   const hardState = parseHardState(first);
   const [, term, offset, hasData, primaryId = "", start, leaves] = restPattern.exec(second) ?? [];
   if (hardState === undefined || hasData === undefined) return undefined;
@@ -127,5 +139,6 @@ export function parseStatus(text: string): Status | undefined {
     primaryId,
     start: start === undefined ? null : Number(start),
     wantsToLeave: leaves === "1",
+    lease: leaderId === undefined ? undefined : { leaderId, round: Number(round) },
   };
 }
