@@ -14,6 +14,7 @@ export const ownDirectives: ReadonlySet<string> = new Set([
   "cluster-keeper-paused",
   "cluster-compare-data",
   "cluster-durable",
+  "cluster-durable-reads",
   "cluster-durable-stale-reads",
   "cluster-plain-loopback-user",
   "cluster-plain-port",

@@ -232,6 +232,16 @@ export const leasePingPeriodMs = 500;
 export const leaseSilenceMsMax = settledTickMsMax;
 
 /**
+ * A durable leader answers reads for `readLeaseMs` after a round trip began, and a member supports no successor for
+ * `readPromiseMs` after its acknowledgement (`durable/read-lease.ts`). The difference allows for a suspend that stays
+ * below `readLeaseClockErrorMsMax`, and for clocks whose rates differ by up to 4%. A promise is over long before a
+ * silent primary is suspected.
+ */
+export const readLeaseMs = 1000;
+export const readPromiseMs = 1100;
+export const readLeaseClockErrorMsMax = 50;
+
+/**
  * In a site, a replica no longer counts as current if it lacks writes older than `lagMsMax`. To measure that, each
  * primary's offset is sampled every `offsetSamplePeriodMs`.
  */

@@ -52,6 +52,8 @@ export interface ClusterOptions {
   readonly asksForVotes: boolean;
   /** `cluster-durable`. Once on, the mode stays on. */
   readonly isDurable?: boolean;
+  /** `cluster-durable-reads lease`. It has an effect only on a durable leader in a site. */
+  readonly hasLeaseReads?: boolean;
   /**
    * `repl-ping-replica-period`. It is added to the maximum age that a replica's data may have for the replica to be
    * promoted.

@@ -47,6 +47,10 @@ export class SystemClock implements Clock {
     return Math.floor((this.monotonicMs() + this.offsetMs) * 1000);
   }
 
+  systemMs(): number {
+    return Date.now();
+  }
+
   follow(bootMs: number): number | undefined {
     const startedMs = this.monotonicMs();
     const upMs = uptimeMs();

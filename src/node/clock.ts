@@ -12,6 +12,8 @@ export interface Clock {
   nowMs(): number;
   /** Returns the wall clock time: whole microseconds since 1970. */
   nowMicroseconds(): number;
+  /** Returns the system's wall clock as it is, with all its jumps. Unlike `steadyMs`, it runs on during a suspend. */
+  systemMs(): number;
   /** Adjusts to a system clock that was changed. Called by the cron. */
   resync(): void;
   /**

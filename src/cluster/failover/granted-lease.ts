@@ -12,7 +12,8 @@
  * `leaseMs`, the attempt may expire first, and the next one succeeds. Votes must not count longer instead, because they
  * would then outlast the pause in which their voters support no rival.
  *
- * The durable mode needs none of these rules, because a replaced primary cannot confirm a write there.
+ * The durable mode needs none of these rules, because a replaced primary cannot confirm a write there. Its reads have
+ * a lease of their own (`durable/read-lease.ts`).
  */
 import type { ClusterContext } from "../context.ts";
 import { leaseMs } from "../limits.ts";

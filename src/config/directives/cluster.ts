@@ -106,6 +106,11 @@ export const clusterDirectives = {
    * removing the directive does not end it.
    */
   "cluster-durable": yesOrNo(false),
+  /**
+   * How a durable primary makes sure that a read is fresh: by a round trip to a `quorum`, which relies on no clock, or,
+   * only in a site, under a `lease`, which saves the round trip and can delay a failover by about a second.
+   */
+  "cluster-durable-reads": enumeration("quorum", ["quorum", "lease"]),
   /** Lets a durable primary answer reads while it is cut off from the majority, so they may return old data. */
   "cluster-durable-stale-reads": yesOrNo(false),
   /**

@@ -37,6 +37,7 @@ export function clusterOptions(configuration: Configuration): ClusterOptions {
     isWitness: configuration.get("cluster-witness"),
     asksForVotes: asksForVotes(configuration),
     isDurable: configuration.get("cluster-durable"),
+    hasLeaseReads: configuration.get("cluster-durable-reads") === "lease",
     replicaPingPeriodMs: configuration.get("repl-ping-replica-period") * 1000,
   };
 }
@@ -98,6 +99,7 @@ export const clusterDirectives = [
   "cluster-allow-reads-when-down",
   "cluster-replica-no-failover",
   "cluster-replicas-vote",
+  "cluster-durable-reads",
   "cluster-plain-port",
   "cluster-plain-tls-port",
   "repl-ping-replica-period",

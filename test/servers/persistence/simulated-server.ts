@@ -62,6 +62,7 @@ export class SimulatedTime {
     wallMs: Math.floor,
     nowMs: () => Math.floor(this.nowMs),
     nowMicroseconds: () => Math.floor(this.nowMs * 1000),
+    systemMs: () => Math.floor(this.nowMs),
     resync: () => undefined,
   };
 }
