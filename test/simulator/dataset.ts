@@ -73,6 +73,7 @@ export interface Owner {
   readonly port: number;
   readonly up: boolean;
   readonly clockMs: number;
+  readonly clockErrorMs: number;
   readonly diskMs: number;
   readonly luck: Prng;
   readonly asleepUntilMs: number;
@@ -335,6 +336,8 @@ export class Dataset implements Host {
       replicate: (event) => this.handle(event),
       step: () => owner.onReplicationChanged(true),
       sync: () => this.log?.syncPosition(),
+      steadyMs: () => owner.clockMs,
+      systemMs: () => world.nowMs + owner.clockErrorMs,
       ping: () => {
         if (world.sabotage.skipsReadBarrier) return owner.core.durable!.writtenOffset;
         if (this.core?.ping() !== true) return undefined;

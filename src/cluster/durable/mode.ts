@@ -26,8 +26,10 @@ export function keepDurable(context: ClusterContext, durable: Durable): void {
   const { core } = durable;
   const { hardState, stream, isLeader } = core;
   for (const id of core.peers.keys()) if (context.state.find(id) === null) core.peers.delete(id);
-  const view = viewOf(context, durable);
+  durable.readLease.update(context);
+  const view = { ...viewOf(context, durable), isBound: durable.readLease.isBound(context) };
   core.step(view);
+  durable.readLease.update(context);
   if (core.hardState !== hardState) context.due.save = context.due.durable = true;
   if (String(core.memberIds) !== String(hardState.members.ids)) {
     context.log(

@@ -3,6 +3,7 @@
  * for. `mode.ts` updates it.
  */
 import { DurableCore } from "./core.ts";
+import { ReadLease } from "./read-lease.ts";
 import type { HardState } from "./status.ts";
 
 /**
@@ -13,6 +14,7 @@ export type Service = "none" | "confirming" | "waiting" | "refusing";
 
 export class Durable {
   readonly core: DurableCore;
+  readonly readLease: ReadLease;
   service: Service = "none";
   /**
    * On a primary: the replication offset just after its last write, not counting later pings in the stream. The shell
@@ -36,6 +38,7 @@ export class Durable {
 
   constructor(id: string, hardState: HardState) {
     this.core = new DurableCore(id, hardState);
+    this.readLease = new ReadLease(this.core);
   }
 
   /**

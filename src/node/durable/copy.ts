@@ -14,6 +14,8 @@ export interface CopyHost {
   readonly core: DurableCore;
   readonly replication: Pick<ReplicationCore, "isReplica" | "linkUp" | "offset" | "missingData">;
   replicate(event: ReplicationEvent): void;
+  /** Called before an acknowledgement is sent, which may give the leader a read lease. */
+  onAcknowledging(): void;
   takeJournal(): void;
   /** Schedules a sync of the append-only file (`PositionLog.sync`) for the end of this event loop turn. */
   syncSoon(): void;
@@ -106,6 +108,7 @@ export class DurableCopy implements PositionOwner {
     const offset = host.core.acknowledged(stream.term);
     if (offset <= this.acknowledged) return;
     this.acknowledged = offset;
+    host.onAcknowledging();
     host.replicate({ kind: "held", offset });
   }
 }

@@ -51,7 +51,11 @@ export class DurableWrites {
     private readonly modules: DurableModules,
   ) {
     const { replication, journal, system } = node;
-    this.held = new HeldReplies(node, () => this.confirmLead());
+    this.held = new HeldReplies(
+      node,
+      () => this.confirmLead(),
+      () => modules.state().readLease,
+    );
     this.copy = new DurableCopy({
       get core() {
         return modules.state().core;
@@ -60,6 +64,7 @@ export class DurableWrites {
         return replication.core;
       },
       replicate: (event) => replication.handle(event),
+      onAcknowledging: () => modules.state().readLease.noteAcknowledged(node.clock.steadyMs()),
       takeJournal: () => journal.take(),
       syncSoon: this.syncSoon,
       step: () => system.soon(modules.step),

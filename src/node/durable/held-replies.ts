@@ -2,6 +2,7 @@
 import { ClientFlag } from "../../../assembly/abi.ts";
 import { Gate } from "../../../assembly/settings.ts";
 import { modestClientBytes } from "../../base/limits.ts";
+import type { ReadLease } from "../../cluster/durable/read-lease.ts";
 import type { BareNode } from "../bare-node.ts";
 import { type Client, ClientState } from "../clients/client.ts";
 import { HeldLink, type Holder } from "./held-link.ts";
@@ -39,11 +40,12 @@ export class HeldReplies implements Holder {
 
   /**
    * `confirmLead` returns a replication offset. Once that offset is committed, it proves that this node was still the
-   * leader at the time of the call.
+   * leader at the time of the call. With a lease from `readLease`, that proof is not needed.
    */
   constructor(
     private readonly node: BareNode,
     private readonly confirmLead: () => number,
+    private readonly readLease: () => ReadLease,
   ) {
     const { engine, journal } = node;
     journal.beforeTaken = () => {
@@ -111,7 +113,15 @@ export class HeldReplies implements Holder {
     if (needsFresh && !client.closed)
       engine.setClientFlag(client.handle, ClientFlag.NeedsFresh, false);
     if (!this.isHolding) link.readOffset = -1;
-    else if (needsFresh) link.readOffset = this.confirmLead();
+    else if (needsFresh) link.readOffset = this.freshOffset();
+  }
+
+  /** Returns the offset whose commit proves that the commands that have run so far saw fresh data, or -1 for none. */
+  private freshOffset(): number {
+    const lease = this.readLease();
+    if (!lease.isInUse) return this.confirmLead();
+    const { clock } = this.node;
+    return lease.readOffset(clock.steadyMs(), clock.systemMs(), this.confirmLead);
   }
 
   /**

@@ -64,7 +64,7 @@ export function join(node: SimNode, primary: SimNode): void {
   else node.admin({ kind: "replicate", nodeId: primary.id, dbEmpty: true });
 }
 
-function runSchedule(simulation: Simulation): void {
+export function runSchedule(simulation: Simulation): void {
   const { prng, nodes } = simulation;
   formDurable(simulation, prng.pick([3, 3, 4]));
   const lossAt = prng.below(12);

@@ -9,12 +9,16 @@ interface Machine extends Pick<CopyHost, "replicate" | "step"> {
   /** Runs the action in the next turn of this process. */
   soon(action: () => void): void;
   sync(): void;
+  steadyMs(): number;
+  systemMs(): number;
   /** Sends a PING, and returns the offset after it. Undefined while pings are paused. */
   ping(): number | undefined;
 }
 
 export class DurableShell {
   readonly copy: DurableCopy;
+  /** The number of reads that needed no round trip. */
+  leaseReads = 0;
   private held: { value: Write | null; offset: number; floor: Write | null }[] = [];
 
   constructor(
@@ -28,6 +32,7 @@ export class DurableShell {
       get replication() {
         return machine.replication()!;
       },
+      onAcknowledging: () => state.readLease.noteAcknowledged(machine.steadyMs()),
       takeJournal: () => {},
       syncSoon: () => machine.soon(machine.sync),
       step: () => machine.soon(machine.step),
@@ -59,13 +64,26 @@ export class DurableShell {
   /** A client reads this value, and must see all that any client has seen so far. */
   readFresh(value: Write | null): void {
     const { state, machine } = this;
-    const offset = state.service === "confirming" ? machine.ping() : undefined;
-    if (offset === undefined) return;
-    state.readOffset = offset;
-    machine.soon(machine.sync);
+    if (state.service !== "confirming") return;
+    const readOffset = state.readLease.isInUse
+      ? state.readLease.readOffset(machine.steadyMs(), machine.systemMs(), this.beginRoundTrip)
+      : this.beginRoundTrip();
+    if (readOffset === Number.POSITIVE_INFINITY) return;
+    if (readOffset < 0) this.leaseReads++;
+    const offset = readOffset < 0 ? state.writtenOffset : readOffset;
     this.held.push({ value, offset, floor: this.writes.lastSeen });
     this.release();
   }
+
+  /** Returns infinity while pings are paused. */
+  private readonly beginRoundTrip = (): number => {
+    const { state, machine } = this;
+    const offset = machine.ping();
+    if (offset === undefined) return Number.POSITIVE_INFINITY;
+    state.readOffset = offset;
+    machine.soon(machine.sync);
+    return offset;
+  };
 
   private release(): void {
     const { commitOffset, hardState } = this.state.core;
