@@ -1,0 +1,155 @@
+/** Reads of a durable site with each value of `cluster-durable-reads`: their cost, and their wait beside writers. */
+import { hashSlot } from "../../support/clients/hash-slot.ts";
+import { otherKernel } from "../../support/faults/other-kernel.ts";
+import { freePorts } from "../../support/run/ports.ts";
+import { pace } from "../../support/run/time.ts";
+import { ownersOf, TestSite } from "../../support/site/site.ts";
+import { connect } from "../../support/workloads/confirmed-writes.ts";
+import { CLIENTS, runLoad, type Target } from "../load.ts";
+import type { Programs } from "../pair.ts";
+import { median, percentile, table, times, verdict } from "../report.ts";
+import { cpuMsOf } from "../server.ts";
+import { startShard } from "./stores.ts";
+
+interface Plan {
+  readonly rounds: number;
+  readonly scale: number;
+}
+
+/** The goals are for the processor time with a lease, divided by that of Redis. */
+const LOADS = [
+  { name: `${CLIENTS} clients`, clients: CLIENTS, pipeline: 1, requests: 40_000, goal: 1 },
+  { name: "one client", clients: 1, pipeline: 1, requests: 5000, goal: 1.1 },
+  { name: `${CLIENTS} clients, x16`, clients: CLIENTS, pipeline: 16, requests: 400_000, goal: 0.7 },
+];
+const READS = ["lease", "quorum"];
+/** Until the runtime has compiled the code. */
+const WARM_ROUNDS = 2;
+const WRITERS = 10;
+const QUIET_MS = 2000;
+const QUIET_GET_MS_MAX = 1;
+
+async function startSite(stack: AsyncDisposableStack, { atoll }: Programs, wrapper: string[] = []) {
+  const plainPort = freePorts(10);
+  const site = stack.use(
+    await TestSite.create({
+      executable: atoll[0],
+      args: ["--durable", "--plain-port", `${plainPort}`],
+      nodeTimeoutMs: "default",
+      isOnLoopback: true,
+    }),
+  );
+  for (const box of site.boxes) box.wrapper = wrapper;
+  await site.found();
+  const [{ node: primary }] = ownersOf(await site.poll());
+  const setReads = (value: string) => primary.must("CONFIG", "SET", "cluster-durable-reads", value);
+  return { site, primary, plainPort, setReads };
+}
+
+function targetOf(name: string, port: number, pids: readonly number[]): Target {
+  return {
+    name,
+    port,
+    get cpuMs() {
+      return pids.reduce((sum, pid) => sum + cpuMsOf(pid), 0);
+    },
+  };
+}
+
+export async function leaseCost({ rounds, scale }: Plan, programs: Programs): Promise<string> {
+  await using stack = new AsyncDisposableStack();
+  const { site, primary, setReads } = await startSite(stack, programs);
+  const nodePids = await Promise.all(site.members.map((node) => node.pid()));
+  const atoll = targetOf("atoll", primary.port, [...nodePids, ...site.boxes.map(({ pid }) => pid)]);
+  const login = ["-h", primary.host, "-a", primary.clientsPassword];
+  const shard = await startShard(stack, "redis", programs.redis);
+  const redis = targetOf("redis", shard.servers[0].port, shard.pids);
+  await primary.must("SET", "key", "x".repeat(16));
+  await shard.puts[0]("key", "x".repeat(16));
+  const rows = [["GET", "redis, µs", ...READS.flatMap((reads) => [reads, "range"]), "goal"]];
+  for (const { name, clients, pipeline, requests, goal } of LOADS) {
+    const microsOf = async (target: Target, first: readonly string[]): Promise<number> => {
+      const args = [...first, "-c", `${clients}`, "GET", "key"];
+      const load = { args, pipeline, requests: Math.ceil(requests * scale) };
+      return (await runLoad(programs.benchmark, target, load)).cpuMicros;
+    };
+    const redisMicros: number[] = [];
+    const ratios = READS.map((): number[] => []);
+    for (let round = -WARM_ROUNDS; round < rounds; round++) {
+      const theirs = await microsOf(redis, []);
+      if (round >= 0) redisMicros.push(theirs);
+      for (const [at, reads] of READS.entries()) {
+        await setReads(reads);
+        const ours = await microsOf(atoll, login);
+        if (round >= 0) ratios[at].push(ours / theirs);
+      }
+    }
+    rows.push([
+      name,
+      median(redisMicros).toFixed(2),
+      ...ratios.flatMap((all) => [
+        times(median(all)),
+        `${times(Math.min(...all))} to ${times(Math.max(...all))}`,
+      ]),
+      verdict(median(ratios[0]) <= goal, `<= ${goal}`),
+    ]);
+  }
+  const title = "Processor time of three boxes, divided by that of Redis with two replicas";
+  return `${title}; the median of ${rounds} rounds\n\n${table(rows)}`;
+}
+
+export async function quietReads({ rounds, scale }: Plan, programs: Programs): Promise<string> {
+  await using stack = new AsyncDisposableStack();
+  const wrapper = ["env", `LD_PRELOAD=${otherKernel("memory-card").LD_PRELOAD}`];
+  const { site, primary, plainPort, setReads } = await startSite(stack, programs, wrapper);
+  const open = async (host: string, port: number) => {
+    const client = await connect({ host, port, clientsPassword: primary.clientsPassword });
+    return stack.adopt(client, () => client.close());
+  };
+  const other = site.members.find((node) => node !== primary)!;
+  const readers = {
+    "the primary": await open(primary.host, primary.port),
+    "a replica's plain port": await open(other.host, plainPort),
+  };
+  await primary.must("SET", "quiet", "x");
+  const writesMs: number[] = [];
+  let isWriting = true;
+  const writing = Array.from({ length: WRITERS }, async (_, at) => {
+    const key = `busy:${at}`;
+    if (hashSlot(key) === hashSlot("quiet")) throw new Error(`${key} is in the quiet key's slot`);
+    const writer = await open(primary.host, primary.port);
+    while (isWriting) {
+      const sentMs = performance.now();
+      await writer.must("INCR", key);
+      writesMs.push(performance.now() - sentMs);
+    }
+  });
+  const cases = READS.flatMap((reads) =>
+    Object.entries(readers).map(([way, reader]) => ({ reads, way, reader, waitsMs: [] })),
+  );
+  for (let round = -1; round < rounds; round++) {
+    for (const { reads, reader, waitsMs } of cases) {
+      await setReads(reads);
+      // The pause spreads the reads over all phases of a sync.
+      const endMs = performance.now() + QUIET_MS * scale;
+      for (; performance.now() < endMs; await pace(1)) {
+        const sentMs = performance.now();
+        await reader.must("GET", "quiet");
+        if (round >= 0) waitsMs.push(performance.now() - sentMs);
+      }
+    }
+  }
+  isWriting = false;
+  await Promise.all(writing);
+  const writeMs = median(writesMs);
+  const rows = cases.map(({ reads, way, waitsMs }) => [
+    `${reads}, at ${way}`,
+    ...[50, 90, 99].map((percent) => percentile(waitsMs, percent).toFixed(2)),
+    (median(waitsMs) / writeMs).toFixed(3),
+    reads === "lease" ? verdict(median(waitsMs) < QUIET_GET_MS_MAX, `< ${QUIET_GET_MS_MAX}`) : "",
+  ]);
+  return (
+    `GET of a quiet key beside ${WRITERS} writers, with syncs of 20 ms; a write takes ${writeMs.toFixed(1)} ms\n\n` +
+    table([["", "p50 ms", "p90 ms", "p99 ms", "p50 of a write's", "goal"], ...rows])
+  );
+}
