@@ -23,10 +23,18 @@
  * 5. The steady clock stands still during a suspend, but the wall clock does not. So a lease ends when they disagree.
  */
 import { isMajority } from "../../base/redis/votes.ts";
-import type { ClusterContext } from "../context.ts";
 import { readLeaseClockErrorMsMax, readLeaseMs, readPromiseMs } from "../limits.ts";
+import type { ClusterOptions } from "../options.ts";
 import type { DurableCore } from "./core.ts";
 import type { HardState } from "./status.ts";
+
+/** The part of the cluster's context that the lease uses. */
+interface LeaseContext {
+  readonly nowMs: number;
+  /** Null outside of a site. */
+  readonly site: object | null;
+  readonly options: ClusterOptions;
+}
 
 /** A round trip to the members: the offset that completes it, and both clocks just before it began. */
 interface RoundTrip {
@@ -51,8 +59,8 @@ export class ReadLease {
 
   constructor(private readonly core: DurableCore) {}
 
-  /** Must be called before and after each step of the core, so that its status never shows the round of another term. */
-  update({ site, options, nowMs }: ClusterContext): void {
+  /** Must be called before and after each step of the core, so that its status never shows another term's round. */
+  update({ site, options, nowMs }: LeaseContext): void {
     const { core, hardState: before, round } = this;
     const { hardState } = core;
     this.hardState = hardState;
@@ -102,7 +110,7 @@ export class ReadLease {
   }
 
   /** Returns true while this node must neither vote nor campaign in a later term. */
-  isBound({ site, nowMs }: ClusterContext): boolean {
+  isBound({ site, nowMs }: LeaseContext): boolean {
     if (nowMs - this.acknowledgedMs >= readPromiseMs || this.hasLeaderLeft) return false;
     return this.round === undefined ? site !== null : usesLeases(this.round);
   }
