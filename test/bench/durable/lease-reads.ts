@@ -19,12 +19,14 @@ interface Plan {
 /** The goals are for the processor time with a lease, divided by that of Redis. */
 const LOADS = [
   { name: `${CLIENTS} clients`, clients: CLIENTS, pipeline: 1, requests: 40_000, goal: 1 },
-  { name: "one client", clients: 1, pipeline: 1, requests: 5000, goal: 1.1 },
+  { name: "one client", clients: 1, pipeline: 1, requests: 10_000, goal: 1.1 },
   { name: `${CLIENTS} clients, x16`, clients: CLIENTS, pipeline: 16, requests: 400_000, goal: 0.7 },
 ];
 const READS = ["lease", "quorum"];
+/** Stale reads need no proof at all, so they show what a lease could save at most. */
+const COMPARED = [...READS, "stale"];
 /** Until the runtime has compiled the code. */
-const WARM_ROUNDS = 2;
+const WARM_ROUNDS = 4;
 const WRITERS = 10;
 const QUIET_MS = 2000;
 const QUIET_GET_MS_MAX = 1;
@@ -42,7 +44,11 @@ async function startSite(stack: AsyncDisposableStack, { atoll }: Programs, wrapp
   for (const box of site.boxes) box.wrapper = wrapper;
   await site.found();
   const [{ node: primary }] = ownersOf(await site.poll());
-  const setReads = (value: string) => primary.must("CONFIG", "SET", "cluster-durable-reads", value);
+  const setReads = (value: string) =>
+    primary.mustAll([
+      ["CONFIG", "SET", "cluster-durable-reads", value === "lease" ? "lease" : "quorum"],
+      ["CONFIG", "SET", "cluster-durable-stale-reads", value === "stale" ? "yes" : "no"],
+    ]);
   return { site, primary, plainPort, setReads };
 }
 
@@ -66,7 +72,7 @@ export async function leaseCost({ rounds, scale }: Plan, programs: Programs): Pr
   const redis = targetOf("redis", shard.servers[0].port, shard.pids);
   await primary.must("SET", "key", "x".repeat(16));
   await shard.puts[0]("key", "x".repeat(16));
-  const rows = [["GET", "redis, µs", ...READS.flatMap((reads) => [reads, "range"]), "goal"]];
+  const rows = [["GET", "redis, µs", ...COMPARED.flatMap((reads) => [reads, "range"]), "goal"]];
   for (const { name, clients, pipeline, requests, goal } of LOADS) {
     const microsOf = async (target: Target, first: readonly string[]): Promise<number> => {
       const args = [...first, "-c", `${clients}`, "GET", "key"];
@@ -74,11 +80,11 @@ export async function leaseCost({ rounds, scale }: Plan, programs: Programs): Pr
       return (await runLoad(programs.benchmark, target, load)).cpuMicros;
     };
     const redisMicros: number[] = [];
-    const ratios = READS.map((): number[] => []);
+    const ratios = COMPARED.map((): number[] => []);
     for (let round = -WARM_ROUNDS; round < rounds; round++) {
       const theirs = await microsOf(redis, []);
       if (round >= 0) redisMicros.push(theirs);
-      for (const [at, reads] of READS.entries()) {
+      for (const [at, reads] of COMPARED.entries()) {
         await setReads(reads);
         const ours = await microsOf(atoll, login);
         if (round >= 0) ratios[at].push(ours / theirs);
