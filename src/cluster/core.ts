@@ -227,6 +227,12 @@ export class ClusterCore {
         // The first check starts that delay, which must not begin before the data is loaded.
         if (context.health.firstCheckMs !== 0) context.due.updateHealth = true;
         return;
+      case "durablePlan":
+        if (this.durable !== null) this.durable.plan = event.plan;
+        return;
+      case "durableEnded":
+        this.endDurable();
+        return;
       case "absences":
         noteDeaths(context, event.deaths);
         context.silentBoxes.nodeIds = event.silentNodeIds;
@@ -322,8 +328,22 @@ export class ClusterCore {
   private turnDurable(): void {
     const { state, options, due } = this.context;
     if (!options.isDurable || state.durable !== null) return;
-    state.durable = new Durable(state.myself.id, newHardState);
+    state.durable = new Durable(state.myself.id, { ...newHardState, term: state.formerTerm });
     due.save = due.durable = true;
+  }
+
+  /** Only a site leaves the durable mode, and only because an operator has given its promise up. */
+  private endDurable(): void {
+    const { context } = this;
+    const { state, due } = context;
+    if (state.durable === null) return;
+    context.log("warning", "Writes are no longer durable: the site has been switched.");
+    context.options = { ...context.options, isDurable: false };
+    state.formerTerm = state.durable.core.hardState.term;
+    state.durable = null;
+    chooseElectorate(context);
+    due.save = due.durable = due.updateHealth = true;
+    context.addLocalEffect({ kind: "durableChanged" });
   }
 
   /**

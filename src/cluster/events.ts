@@ -7,6 +7,7 @@
  */
 
 import type { Death } from "../base/redis/deaths.ts";
+import type { DurablePlan } from "../base/redis/durable-plan.ts";
 import { type BusMessage, isPublish, type PublishBody } from "./bus/message.ts";
 import type { ShortPing } from "./bus/short-ping.ts";
 import type { Position } from "./durable/status.ts";
@@ -177,6 +178,10 @@ export type ClusterEvent =
       /** True if our box has the only vote, and no other box with data answers. */
       readonly isAlone?: boolean | undefined;
     }
+  /** What the boxes of a site want the member list of the durable mode to become. */
+  | { readonly kind: "durablePlan"; readonly plan: DurablePlan }
+  /** The site has been switched to asynchronous writes. */
+  | { readonly kind: "durableEnded" }
   /**
    * What the boxes of a site know about missing nodes: the primaries whose processes have ended (`failover/death.ts`),
    * and the nodes whose boxes are silent (`failover/silence.ts`).

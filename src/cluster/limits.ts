@@ -254,6 +254,9 @@ export const unfitEarlyDelayMs = 600;
 /** In durable mode, new writes are held back once an earlier write has been waiting this long for its commit. */
 export const durableLagMsMax = 1000;
 
+/** A follower becomes a member of a durable shard only if it is at most about this far behind the commit. */
+export const newcomerLagMsMax = 500;
+
 /**
  * The link or disk speed that durable mode assumes for its timeout. A large write may exceed the node timeout by the
  * time that its transfer takes at this speed.

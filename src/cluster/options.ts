@@ -50,7 +50,7 @@ export interface ClusterOptions {
   readonly isWitness: boolean;
   /** `cluster-replicas-vote`: this node asks that the replicas of a single primary vote. */
   readonly asksForVotes: boolean;
-  /** `cluster-durable`. Once on, the mode stays on. */
+  /** `cluster-durable`. Once on, the mode stays on until the event `durableEnded`. */
   readonly isDurable?: boolean;
   /**
    * `repl-ping-replica-period`. It is added to the maximum age that a replica's data may have for the replica to be

@@ -16,6 +16,7 @@ import {
   type PingExtensions,
 } from "./bus/message.ts";
 import type { ClusterContext } from "./context.ts";
+import { noteStranger } from "./durable/mode.ts";
 import { hasWonTerm } from "./durable/status.ts";
 import type { LinkId } from "./effects.ts";
 import { onVoteRequest } from "./failover/ballot.ts";
@@ -166,6 +167,7 @@ function onPing(
     if (!completeHandshake(context, link, target, sender, message)) return;
   }
   if (target !== null && body.type === "pong") notePong(context, target);
+  if (sender === null) noteStranger(context, body.extensions.status);
   if (sender === null || sender === context.myself) {
     if (target !== null && body.type === "pong") onNodeReachable(context, target);
     return;

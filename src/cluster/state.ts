@@ -293,6 +293,11 @@ export class ClusterState {
   voterList: VoterList | null = null;
   /** The durable-mode state, or null if the mode is off. Its member list takes the place of `voterList`. */
   durable: Durable | null = null;
+  /**
+   * The last term before the durable mode was turned off. The terms continue from it when the mode is turned on again,
+   * so that positions from the earlier time, which old files may still have, rank below the new ones.
+   */
+  formerTerm = 0;
   /** In a site with several shards: the IDs of the voters, one node per box. */
   boxVoterIds: readonly string[] | null = null;
   /**

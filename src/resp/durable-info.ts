@@ -1,6 +1,6 @@
 /** The fields of INFO CLUSTER about the durable mode. docs/reference/durable.md explains each. */
 
-import { majorityOf } from "../base/redis/votes.ts";
+import { isMajority, VOTERS_MIN } from "../base/redis/votes.ts";
 import type { Cause } from "../health/cause.ts";
 import { causesOrQuote, decodeCauses } from "../health/wire.ts";
 import { infoNumber, infoText } from "./info-fields.ts";
@@ -58,10 +58,15 @@ export function readDurableFacts(info: string): DurableFacts | undefined {
   };
 }
 
-/** Returns true if a primary claims to confirm writes, although the members that pass this test are no majority. */
+/**
+ * Returns true if a primary claims to confirm writes, although the members that pass this test are no majority. That
+ * does not apply to two members, because the primary then drops the other one.
+ */
 export function lacksMajority(
   { state, memberIds }: Pick<DurableFacts, "state" | "memberIds">,
   answers: (id: string) => boolean,
 ): boolean {
-  return state === "confirming" && memberIds.filter(answers).length < majorityOf(memberIds.length);
+  return (
+    state === "confirming" && memberIds.length >= VOTERS_MIN && !isMajority(memberIds, answers)
+  );
 }

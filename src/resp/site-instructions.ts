@@ -4,6 +4,7 @@
  */
 
 import { type Death, readDeaths, textOfDeaths } from "../base/redis/deaths.ts";
+import type { DurablePlan } from "../base/redis/durable-plan.ts";
 import { type BackupStatus, type Health, healthLevels } from "../health/site.ts";
 import { encodeCauses } from "../health/wire.ts";
 import { infoNumber, infoText } from "./info-fields.ts";
@@ -70,7 +71,10 @@ export interface SiteInstructions extends ShardInstructions {
   readonly shares?: number | undefined;
   /** What the engine of each of those nodes may allocate. */
   readonly budgetBytes?: number | undefined;
+  /** Whether the node is to be in the durable mode. Undefined: it stays as it is. */
   readonly isDurable?: boolean | undefined;
+  /** Undefined: the node keeps the last plan. */
+  readonly durablePlan?: DurablePlan | undefined;
   /** How many databases all nodes of the site have. */
   readonly databases?: number | undefined;
   readonly backup?: BackupStatus | undefined;
@@ -98,6 +102,7 @@ export function wordsOfInstructions({
   backup,
   nodePorts,
   deaths,
+  durablePlan,
   ...rest
 }: SiteInstructions): string[] {
   const values = {
@@ -110,6 +115,8 @@ export function wordsOfInstructions({
     ...rest,
     nodePorts: nodePorts && textOfNodePorts(nodePorts),
     deaths: deaths && textOfDeaths(deaths),
+    durableVoterIds: durablePlan?.voterIds?.join(),
+    durableMembersMin: durablePlan?.membersMin,
     backup_state: backup?.state,
     backup_age_seconds: backup?.ageSeconds,
     backup_number: backup?.number,
@@ -142,6 +149,8 @@ export function instructionsOfWords(words: readonly string[]): SiteInstructions 
   );
   const nodePorts = values.get("nodePorts");
   const deaths = values.get("deaths");
+  const membersMin = Number(values.get("durableMembersMin"));
+  const durablePlan = { voterIds: values.get("durableVoterIds")?.split(","), membersMin };
   const level = healthLevels.find((each) => each === values.get("level"));
   const areNumbers = Object.entries(numbers).every(
     ([name, value]) => Number.isSafeInteger(value) && (value >= 1 || name === "bootMs"),
@@ -155,7 +164,8 @@ export function instructionsOfWords(words: readonly string[]): SiteInstructions 
     ip: values.get("ip"),
     isSoleVoter: values.get("isSoleVoter") === "true" || undefined,
     isAlone: values.get("isAlone") === "true" || undefined,
-    isDurable: values.get("isDurable") === "true" || undefined,
+    isDurable: values.has("isDurable") ? values.get("isDurable") === "true" : undefined,
+    durablePlan: Number.isSafeInteger(membersMin) && membersMin >= 1 ? durablePlan : undefined,
     backup: readBackup((word) => values.get(`backup_${word}`)),
     share: values.get("share"),
     nodePorts: nodePorts === undefined ? undefined : readNodePorts(nodePorts),

@@ -239,7 +239,7 @@ function acceptLoss(context: ClusterContext): AdminReply {
   const core = state.activeDurableCore;
   if (core === null) return refuse("LOSE-DATA applies only to a shard with durable writes");
   if ((myself.primary ?? myself).slotCount === 0) return refuse("This node belongs to no shard");
-  if (core.hasWholeMajority)
+  if (core.mayElect)
     return refuse("LOSE-DATA is not needed: a majority of the durable nodes is up with its data");
   if (core.needsReload) return refuse(reloadText);
   const better = betterCopy(state, core);

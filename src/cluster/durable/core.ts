@@ -15,20 +15,21 @@
  * when the majority is lost.
  *
  * An election:
- *   1. The primary is a *pre-candidate* until a majority of the members follows it and could vote for it.
+ *   1. The primary is a *pre-candidate* until enough nodes support it and could vote for it.
  *   2. As a *candidate* it starts a new term, and votes for itself.
  *   3. Each *follower* that sees this term saves its vote, and stops acknowledging the old leader's stream.
- *   4. With a majority of the votes the candidate becomes the *leader*. Its term begins at its current offset.
+ *   4. With enough votes the candidate becomes the *leader*. Its term begins at its current offset.
  *   5. The followers see that offset, replicate the stream, and acknowledge it. The commit offset follows their
- *      majority.
+ *      majority, as soon as the voters have stored the member list of this term.
  *
  * The caller must save `hardState` after `step`, before it sends `status` or uses `acknowledged`.
  */
 
 import { assert } from "../../base/assert.ts";
+import type { DurablePlan } from "../../base/redis/durable-plan.ts";
 import { isMajority, majorityOf } from "../../base/redis/votes.ts";
-import { changeMembers, without } from "../electorate/member-change.ts";
-import { listedVotersMax, listedVotersMin } from "../limits.ts";
+import { listedVotersMax } from "../limits.ts";
+import { nextRoster, type Roster, rosterOf, votersOf } from "./members.ts";
 import { hasMoreData, type LeaderStream, rules } from "./rules.ts";
 import {
   canLead,
@@ -49,7 +50,7 @@ export type Role = "follower" | "preCandidate" | "candidate" | "leader";
 export interface View {
   /** This node is the primary of the only shard. */
   readonly isPrimary: boolean;
-  /** The ID of this node's primary, or "" if this node is not a replica. */
+  /** See `Status.primaryId`. */
   readonly primaryId: string;
   /** This node's replication offset. */
   readonly offset: number;
@@ -65,6 +66,11 @@ export interface View {
    * the votes of all members that are up, not just a majority.
    */
   readonly isPatient: boolean;
+  readonly plan: DurablePlan;
+  /** On a leader: true if the commit has been waiting for so long that a member which holds it up should be dropped. */
+  readonly isStalled: boolean;
+  /** On a leader: the commit offset of a moment ago. A follower that has reached it may become a member. */
+  readonly recentOffset: number;
   isDown(id: string): boolean;
 }
 
@@ -80,7 +86,7 @@ export class DurableCore {
   commitOffset = -1;
   /**
    * Set by CLUSTER FAILOVER LOSE-DATA, which lets this node be elected without comparing data. It is cleared when the
-   * node wins, or when a majority of the members is back with its data.
+   * node wins, or when enough nodes are back for an election without a loss.
    */
   acceptsLoss = false;
   /**
@@ -96,6 +102,16 @@ export class DurableCore {
   /** On a leader: what each follower has acknowledged in this term, and which of them are still connected. */
   private readonly matchOffsets = new Map<string, number>();
   private readonly linked = new Set<string>();
+  /**
+   * On a leader: the members of its last list that the voters have stored. Undefined until they have stored the first
+   * list of this term.
+   */
+  private storedIds: readonly string[] | undefined;
+  /**
+   * On a leader: the members of the list that it wants to make next. Writes already wait for their majority, too.
+   * Otherwise a follower that is always one write behind would never have all committed data, as rule 7 demands.
+   */
+  private nextIds: readonly string[] | undefined;
   private view: View | undefined;
   private readonly matchOffset = (id: string): number =>
     id === this.id ? this.acknowledged(this.hardState.term) : (this.matchOffsets.get(id) ?? -1);
@@ -109,9 +125,20 @@ export class DurableCore {
     return this.role === "leader";
   }
 
-  /** The IDs of the voting members. Empty until the first leader has created a member list. */
+  /** The IDs of the nodes whose copies count. Empty until the first leader has created a member list. */
   get memberIds(): readonly string[] {
     return this.hardState.members.ids;
+  }
+
+  get voterIds(): readonly string[] {
+    return votersOf(this.hardState.members);
+  }
+
+  /** True on a leader whose list is about to change, which happens only in `step`. */
+  get isChanging(): boolean {
+    if (!this.isLeader) return false;
+    const hasNewcomer = this.linked.values().some((id) => !this.memberIds.includes(id));
+    return hasNewcomer || this.storedIds !== this.memberIds || this.nextIds !== undefined;
   }
 
   get status(): Status {
@@ -194,22 +221,41 @@ export class DurableCore {
   }
 
   get hasMajority(): boolean {
+    if (this.storedIds === undefined) return false;
     return this.holders(0).length >= majorityOf(this.memberIds.length);
   }
 
-  /**
-   * True if a majority of the members is reachable and has not lost its data. At least one of them then has all
-   * committed writes.
-   */
-  get hasWholeMajority(): boolean {
-    const statusOf = (id: string): Status | undefined =>
-      id === this.id ? this.status : this.view?.isDown(id) ? undefined : this.peers.get(id);
-    return isMajority(this.memberIds, (id) => statusOf(id)?.position != null);
+  /** True if this node, or one that it reaches, can be elected without the loss of a committed write. */
+  get mayElect(): boolean {
+    const isWhole = (id: string): boolean => this.statusOf(id)?.position != null;
+    return this.hasVoters && this.isOverlap(isWhole);
+  }
+
+  get hasVoters(): boolean {
+    return isMajority(this.voterIds, (id) => this.statusOf(id) !== undefined);
+  }
+
+  /** Returns true if the members that this node reaches would vouch for a candidate's data, by rules 1 and 6. */
+  wouldVouchFor(candidate: Status): boolean {
+    return this.isOverlap((id) => vouches(this.statusOf(id), candidate));
+  }
+
+  private isOverlap(counts: (id: string) => boolean): boolean {
+    return this.memberIds.filter(counts).length >= rules.overlapOf(this.memberIds.length);
+  }
+
+  /** Returns undefined for a node that is down. */
+  private statusOf(id: string): Status | undefined {
+    if (id === this.id) return this.status;
+    return this.view?.isDown(id) ? undefined : this.peers.get(id);
   }
 
   private advanceCommit(): void {
-    if (!this.isLeader) return;
-    const offset = rules.commitOffset(this.memberIds, this.matchOffset);
+    const { storedIds, nextIds, matchOffset } = this;
+    if (storedIds === undefined) return;
+    let offset = nextIds ? rules.commitOffset(nextIds, matchOffset) : Number.POSITIVE_INFINITY;
+    for (const ids of rules.countedLists(storedIds, this.memberIds))
+      offset = Math.min(offset, rules.commitOffset(ids, matchOffset));
     this.commitOffset = Math.max(this.commitOffset, offset);
   }
 
@@ -254,6 +300,7 @@ export class DurableCore {
     this.commitOffset = -1;
     this.matchOffsets.clear();
     this.linked.clear();
+    this.storedIds = this.nextIds = undefined;
   }
 
   /** A follower votes only for its own primary, and only after that primary has voted for itself. */
@@ -274,15 +321,16 @@ export class DurableCore {
 
   private stepPrimary(view: View): void {
     if (this.isLeader && this.stream !== null) this.reach(this.stream, view.offset);
-    if (this.acceptsLoss && this.hasWholeMajority) this.acceptsLoss = false;
+    if (this.acceptsLoss && this.mayElect) this.acceptsLoss = false;
     const followers = [...this.peers].filter(([, { primaryId }]) => primaryId === this.id);
     const { members } = this.hardState;
     const seenTerm = Math.max(members.term, ...followers.map(([, { term }]) => term));
     if (this.needsNewTerm(followers, seenTerm)) this.stepDown("preCandidate");
-    if (this.isLeader) this.reviseMembers(view);
-    if (view.isLoading || this.position === null) return;
-    if (this.role === "preCandidate") this.stepPreCandidate(view, followers, seenTerm);
-    if (this.role === "candidate") this.stepCandidate(view, followers);
+    if (!view.isLoading && this.position !== null) {
+      if (this.role === "preCandidate") this.stepPreCandidate(view, followers, seenTerm);
+      if (this.role === "candidate") this.stepCandidate(view, followers);
+    }
+    if (this.isLeader && this.stream !== null) this.reviseMembers(view, this.stream);
   }
 
   /**
@@ -320,8 +368,8 @@ export class DurableCore {
   private stepCandidate(view: View, followers: Peers): void {
     const { term } = this.hardState;
     const votes = followers.filter(([, it]) => it.term === term && it.votedFor === this.id);
-    const ids = this.tally(new Map(votes), view);
-    if (ids === null) return;
+    const roster = this.tally(new Map(votes), view);
+    if (roster === null) return;
     this.role = "leader";
     this.stream = { term, start: view.offset };
     this.position = { term, offset: view.offset };
@@ -329,77 +377,110 @@ export class DurableCore {
     this.acceptsLoss = false;
     // Reissue the member list under the new term, so that it supersedes any list that an earlier leader sent to only a
     // minority.
-    this.setMembers(ids);
+    this.setMembers(roster);
   }
 
-  /** Counts the given votes and our own. Returns the member IDs for our term if we are elected, otherwise null. */
-  private tally(votes: ReadonlyMap<string, Status>, view: View): readonly string[] | null {
-    const { memberIds: ids } = this;
+  /** Counts the given votes and our own. Returns the list for our term if we are elected, otherwise null. */
+  private tally(votes: ReadonlyMap<string, Status>, view: View): Roster | null {
+    const { memberIds: ids, status: own } = this;
     if (ids.length === 0 || this.acceptsLoss) return this.tallyWithoutData(votes, view);
-    const own = this.status;
     if (!canLead(own)) return null;
-    const isFor = (id: string): boolean => {
-      const voter = votes.get(id);
-      return id === this.id || (voter?.position != null && !hasMoreData(voter, own));
-    };
-    if (view.isPatient && !ids.every((id) => isFor(id) || view.isDown(id))) return null;
-    return isMajority(ids, isFor) ? ids : null;
+    const hasVoted = (id: string): boolean => id === this.id || votes.has(id);
+    const isFor = (id: string): boolean => id === this.id || vouches(votes.get(id), own);
+    if (view.isPatient && !ids.every((id) => hasVoted(id) || view.isDown(id))) return null;
+    // The rules trust our disk. If it was set back, a follower may have confirmed writes that we would overwrite. So
+    // one that has more data goes first, unless a second member vouches for ours.
+    const isTrusted = !view.isPatient && ids.filter(isFor).length > 1;
+    if (!isTrusted && votes.values().some((voter) => hasMoreData(voter, own))) return null;
+    const isElected = isMajority(this.voterIds, hasVoted) && this.isOverlap(isFor);
+    return isElected ? this.hardState.members : null;
   }
 
   /**
-   * Counts votes without comparing data, for the first election and for one after LOSE-DATA. The member list is kept if
-   * a majority of it votes for us. Otherwise the first nodes that vote become the members.
+   * Counts votes without comparing data, for the first election and for one after LOSE-DATA. The voters of the plan
+   * must agree. If one member is enough, this node becomes the only one, because the others lack its data. Otherwise
+   * the members stay if a majority of them votes for us, or the first copies that vote replace them.
    */
-  private tallyWithoutData(
-    votes: ReadonlyMap<string, Status>,
-    view: View,
-  ): readonly string[] | null {
+  private tallyWithoutData(votes: ReadonlyMap<string, Status>, view: View): Roster | null {
     const { memberIds: ids } = this;
+    const { membersMin } = view.plan;
+    const voterIds = view.plan.voterIds?.slice(0, listedVotersMax);
     // Wait for members that are still loading their files. With their data, it may not be necessary to lose any writes.
     const members = [...this.peers].filter(([id]) => ids.includes(id) && !view.isDown(id));
     if (members.some(([, peer]) => isStarting(peer))) return null;
-    if (isMajority(ids, (id) => id === this.id || votes.has(id))) return ids;
-    const first = [this.id, ...votes.keys()].slice(0, listedVotersMin);
-    return first.length === listedVotersMin ? first : null;
+    if (voterIds && !isMajority(voterIds, (id) => id === this.id || votes.has(id))) return null;
+    const copyIds = [this.id, ...votes.keys().filter((id) => !votes.get(id)?.wantsToLeave)];
+    const mayStay = membersMin > 1 && ids.length >= membersMin;
+    if (mayStay && isMajority(ids, (id) => copyIds.includes(id))) return rosterOf(ids, voterIds);
+    return copyIds.length < membersMin ? null : rosterOf(copyIds.slice(0, membersMin), voterIds);
   }
 
   // Membership changes.
 
-  private setMembers(ids: readonly string[]): void {
-    assert(ids.length >= listedVotersMin, "a majority survives the loss of any one member");
+  private setMembers({ ids, voterIds }: Roster): void {
+    assert(ids.length > 0, "a shard has a member");
     const { term, members } = this.hardState;
-    this.save({ members: { term, version: members.version + 1, ids } });
+    const order = { term, version: members.version + 1 };
+    this.save({ members: { ...order, ids, ...(voterIds && { voterIds }) } });
   }
 
-  private reviseMembers(view: View): void {
-    const { memberIds: ids, commitOffset, hardState } = this;
-    const hasCommitted = (id: string): boolean =>
-      commitOffset >= 0 && this.matchOffset(id) >= commitOffset;
-    if (!rules.mayChangeMembers(isMajority(ids, hasCommitted))) return;
+  private reviseMembers(view: View, stream: LeaderStream): void {
+    this.nextIds = undefined;
+    if (!this.noteStored()) return;
+    const next = this.proposeMembers(view);
+    if (next === null) return;
+    const heldOffset = rules.commitOffset(next.ids, this.matchOffset);
+    // A member that also votes changes both majorities at once, so the present members must have committed first.
+    const mustCommit = this.hardState.members.voterIds === undefined && this.commitOffset < 0;
+    if (mustCommit || !rules.mayChangeMembers(heldOffset, this.commitOffset, stream)) {
+      this.nextIds = next.ids;
+      return;
+    }
+    this.setMembers(next);
+    this.noteStored();
+  }
+
+  /** Returns true if a majority of the voters has saved our latest list in this term. Its members then count alone. */
+  private noteStored(): boolean {
+    const { hardState } = this;
     const hasSaved = (id: string): boolean => {
       const it = id === this.id ? hardState : this.peers.get(id);
       return it?.term === hardState.term && compareMembers(it.members, hardState.members) === 0;
     };
-    const next = changeMembers(ids, hasSaved, () => this.proposeMembers(view));
-    if (next !== null) this.setMembers(next);
+    const isStored = isMajority(this.voterIds, hasSaved);
+    if (isStored) this.storedIds = this.memberIds;
+    return isStored;
   }
 
-  /**
-   * Proposes the next member list, or null for no change. It adds a connected follower if possible, and otherwise
-   * removes a member that is down or has left.
-   */
-  private proposeMembers(view: View): readonly string[] | null {
-    const { memberIds: ids } = this;
+  private proposeMembers(view: View): Roster | null {
+    const { matchOffset, linked } = this;
     const stays = (id: string): boolean => {
       const peer = this.peers.get(id);
-      const hasLeft = peer !== undefined && (peer.wantsToLeave || peer.primaryId === "");
-      return id === this.id || !(view.isDown(id) || hasLeft);
+      // A former primary that still has its data is about to follow us.
+      const isEmptied = peer?.primaryId === "" && !peer.position?.term;
+      return id === this.id || !(view.isDown(id) || peer?.wantsToLeave || isEmptied);
     };
-    const newcomer = [this.id, ...this.linked].find((id) => !ids.includes(id) && stays(id));
-    // Add no member while we lack a majority, because that would only raise the number of nodes that we need.
-    const mayGrow = ids.length < listedVotersMax && this.hasMajority;
-    if (newcomer !== undefined && mayGrow) return [...ids, newcomer];
-    const leaver = ids.find((id) => view.isDown(id) && !stays(id)) ?? ids.find((id) => !stays(id));
-    return leaver !== undefined && ids.length > listedVotersMin ? without(ids, leaver) : null;
+    // A member is not late if our own disk is no further. One whose link has closed is not waited for.
+    const isLate = (id: string): boolean =>
+      (view.isStalled && matchOffset(id) < matchOffset(this.id)) ||
+      (!this.hasMajority && this.matchOffsets.has(id) && !linked.has(id));
+    const followerIds = [...linked].filter((id) => matchOffset(id) >= view.recentOffset);
+    return nextRoster(this.hardState.members, view.plan, {
+      leaderId: this.id,
+      currentIds: [this.id, ...followerIds].filter((id) => stays(id) && !isLate(id)),
+      failingIds: this.memberIds
+        .filter((id) => !stays(id) || isLate(id))
+        .sort(
+          (left, right) =>
+            Number(view.isDown(right)) - Number(view.isDown(left)) ||
+            matchOffset(left) - matchOffset(right),
+        ),
+      answers: (id) => this.statusOf(id) !== undefined,
+    });
   }
+}
+
+/** Returns true if this voter's data is whole, and the candidate has all of it. */
+function vouches(voter: Status | undefined, candidate: Status): boolean {
+  return voter?.position != null && !hasMoreData(voter, candidate);
 }

@@ -11,37 +11,45 @@ import { awaitsReplicas, isHandingOver } from "../failover/hand-over.ts";
 import {
   durableBytesPerMs,
   durableLagMsMax,
-  listedVotersMin,
+  newcomerLagMsMax,
   replicaWaitMsMax,
   tickMs,
+  writableDelayMs,
 } from "../limits.ts";
 import { broadcastPong } from "../membership/gossip.ts";
 import type { View } from "./core.ts";
+import { usualPlan } from "./members.ts";
 import { hasMoreData } from "./rules.ts";
 import type { Durable, Service } from "./state.ts";
-import { canLead, statusText } from "./status.ts";
+import { canLead, type Status, statusText } from "./status.ts";
 
 /** Steps the durable core and applies the results to the cluster. Called at the end of each event. */
 export function keepDurable(context: ClusterContext, durable: Durable): void {
   const { core } = durable;
-  const { hardState, stream, isLeader } = core;
+  const { hardState, stream, isLeader, commitOffset, voterIds } = core;
   for (const id of core.peers.keys()) if (context.state.find(id) === null) core.peers.delete(id);
   const view = viewOf(context, durable);
   core.step(view);
   if (core.hardState !== hardState) context.due.save = context.due.durable = true;
-  if (String(core.memberIds) !== String(hardState.members.ids)) {
+  const hasOtherMembers = String(core.memberIds) !== String(hardState.members.ids);
+  if (hasOtherMembers)
     context.log(
       "notice",
       `Durable writes need ${majorityOf(core.memberIds.length)} of these nodes: ${core.memberIds}.`,
     );
+  if (hasOtherMembers || String(core.voterIds) !== String(voterIds)) {
     chooseElectorate(context);
     context.due.updateHealth = true;
   }
-  if (core.isLeader && !isLeader)
+  if (core.isLeader && !isLeader) {
+    durable.ledSinceMs = context.nowMs;
     context.log(
       "notice",
       `Leading term ${core.hardState.term}: this node was elected to confirm the shard's durable writes.`,
     );
+  }
+  if (context.nowMs - durable.sample.atMs >= newcomerLagMsMax / 2)
+    durable.sample = { offset: core.commitOffset, atMs: context.nowMs };
   durable.isNew &&= core.stream === null;
   const stepsAside = view.isPrimary && shouldStepAside(context, durable);
   if (stepsAside && !durable.stepsAside)
@@ -54,28 +62,63 @@ export function keepDurable(context: ClusterContext, durable: Durable): void {
   durable.stepsAside = stepsAside;
   durable.service = service;
   if (isChanged) context.due.updateHealth = true;
-  if (isChanged || core.hardState !== hardState || core.stream !== stream)
+  const hasMoved = core.stream !== stream || core.commitOffset !== commitOffset;
+  if (isChanged || hasMoved || core.hardState !== hardState)
     context.addLocalEffect({ kind: "durableChanged" });
   announce(context, durable);
 }
 
-function viewOf(context: ClusterContext, { core, isNew, leavesUntilMs }: Durable): View {
-  const { state, myself, facts, health, nowMs } = context;
-  // Until a member list exists, a restarted primary uses `hand-over.ts` to find out whether a replica has more data,
-  // and does not campaign meanwhile.
-  const isInDoubt =
-    core.memberIds.length === 0 && (awaitsReplicas(context) || isHandingOver(context));
-  const isAlone = state.nodeList.every((node) => node === myself || node.slotCount === 0);
+function viewOf(context: ClusterContext, durable: Durable): View {
+  const { state, myself, facts, health, site, nowMs } = context;
+  const { core, isNew, leavesUntilMs, sample } = durable;
+  const owners = state.nodeList.filter((node) => node.slotCount > 0);
+  const owner = owners.length === 1 ? owners[0] : undefined;
+  // In a site, a witness or an unused node may be a voter. It supports the primary that it knows to have the slots.
+  const isBystander = site !== null && myself.isPrimary && myself.slotCount === 0;
+  const uptimeMs = nowMs - (health.firstCheckMs || nowMs);
+  const stalledMs = Math.min(durable.waitedMs, nowMs - durable.ledSinceMs);
   return {
-    isPrimary: myself.slotCount > 0 && isAlone && !isInDoubt,
-    primaryId: myself.primary?.id ?? "",
+    isPrimary: owner === myself && !isInDoubt(context, durable, uptimeMs),
+    primaryId: (isBystander ? owner : myself.primary)?.id ?? "",
     offset: facts.fileOffset ?? facts.offset,
     lastMarker: facts.lastMarker,
     isLoading: facts.loading || core.position === null,
-    wantsToLeave: nowMs < leavesUntilMs,
-    isPatient: isNew && nowMs - (health.firstCheckMs || nowMs) < replicaWaitMsMax,
+    wantsToLeave: isBystander || nowMs < leavesUntilMs,
+    isPatient: isNew && uptimeMs < replicaWaitMsMax,
+    plan: durable.plan ?? usualPlan,
+    isStalled: stalledMs > durableLagMsMax + transferMsOf(durable),
+    recentOffset: nowMs - sample.atMs <= newcomerLagMsMax ? sample.offset : core.commitOffset,
     isDown: (id) => state.find(id)?.is(NodeFlag.fail | NodeFlag.pfail) ?? true,
   };
+}
+
+/** Returns true while a primary must not campaign, because it may be about to learn of a better copy. */
+function isInDoubt(context: ClusterContext, durable: Durable, uptimeMs: number): boolean {
+  const { myself, options, site, nowMs } = context;
+  const { core, stranger } = durable;
+  // Until a member list exists, a restarted primary uses `hand-over.ts` to find out whether a replica has more data.
+  // In a site, the first list also needs the box's plan.
+  if (core.memberIds.length === 0) {
+    const lacksPlan = site !== null && durable.plan === undefined;
+    return lacksPlan || awaitsReplicas(context) || isHandingOver(context);
+  }
+  if (!durable.isNew || core.acceptsLoss) return false;
+  // The whole folder may be an old copy, from before the other boxes joined. Their nodes then call us within moments,
+  // and the boxes introduce them. The only voter waits for such calls, because it would otherwise elect itself.
+  const isCalled = stranger !== undefined && nowMs - stranger.heardMs < options.nodeTimeoutMs;
+  if (isCalled && hasMoreData(stranger.status, core.status)) return true;
+  const hasHeard = myself.replicas.some(({ id }) => core.peers.has(id));
+  return String(core.voterIds) === myself.id && !hasHeard && uptimeMs < writableDelayMs;
+}
+
+/** Remembers the status of a node that we do not know. In a site, the bus admits only the site's own nodes. */
+export function noteStranger(context: ClusterContext, status: Status | undefined): void {
+  const { durable } = context.state;
+  if (context.site === null || durable?.isNew !== true || !status?.position?.term) return;
+  const { stranger } = durable;
+  const isRecent = stranger && context.nowMs - stranger.heardMs < context.options.nodeTimeoutMs / 2;
+  if (!isRecent || !hasMoreData(stranger.status, status))
+    durable.stranger = { status, heardMs: context.nowMs };
 }
 
 /**
@@ -107,7 +150,7 @@ function shouldStepAside({ myself, facts }: ClusterContext, { core }: Durable): 
 function serviceOf(context: ClusterContext, durable: Durable): Service {
   const { myself, state, options, nowMs } = context;
   const { core } = durable;
-  const { hasMajority } = core;
+  const hasMajority = core.hasMajority && core.hasVoters;
   // Cap the time that one step adds to the wait: if this process was stalled, acknowledgements may be unread in its
   // sockets. Only a planned sleep between ticks counts in full.
   const hasSlept = context.wasSettled && durable.waitedMs === 0;
@@ -119,13 +162,16 @@ function serviceOf(context: ClusterContext, durable: Durable): Service {
     durable.awaitedOffset = myself.slotCount === 0 ? 0 : durable.neededOffset;
   }
   if (myself.slotCount === 0) return "none";
-  const transferMs = hasMajority
-    ? (durable.writtenOffset - core.commitOffset) / durableBytesPerMs
-    : 0;
-  const isOverdue = durable.waitedMs > options.nodeTimeoutMs + Math.max(0, transferMs);
+  const isOverdue = durable.waitedMs > options.nodeTimeoutMs + transferMsOf(durable);
   if (hasMajority && durable.waitedMs <= durableLagMsMax && !isOverdue) return "confirming";
-  const isHopeless = core.memberIds.length === 0 && myself.replicas.length + 1 < listedVotersMin;
+  const { membersMin } = durable.plan ?? usualPlan;
+  const isHopeless = core.memberIds.length === 0 && myself.replicas.length + 1 < membersMin;
   return isOverdue || isHopeless || state.state === "fail" ? "refusing" : "waiting";
+}
+
+/** Returns how much longer than usual the commit may take, because the writes that it waits for are large. */
+function transferMsOf({ core, writtenOffset }: Durable): number {
+  return core.hasMajority ? Math.max(0, writtenOffset - core.commitOffset) / durableBytesPerMs : 0;
 }
 
 /** Broadcasts our status when it changes, because elections wait for that. A new offset alone is not broadcast. */

@@ -4,9 +4,13 @@
  * in any of its usual ways. But that primary commits nothing, and sends its data to no member, until it has won a term.
  * So safety does not depend on roles, config epochs or clocks.
  *
- * A write is committed when a majority has it on disk, and a leader needs the votes of a majority. The two majorities
- * share a node. That node acknowledged the write before it voted (rule 3), so its position covers the write (rules 2
- * and 4), and so does the leader's (rule 1).
+ * A write is committed when a majority of the members has it on disk. A leader needs the votes of enough members to
+ * share a node with each such majority (rule 6). That node acknowledged the write before it voted (rule 3), so its
+ * position covers the write (rules 2 and 4), and so does the leader's (rule 1).
+ *
+ * The member list is stored by a majority of the voters, which need not be the members (`members.ts`). A leader also
+ * needs the votes of such a majority, so it knows the last list that was stored, or a newer one (rules 7 and 8).
+ * `test/simulator/model` explores these rules completely within small bounds.
  *
  * Why reads are fresh (Raft's ReadIndex): a reply that depends on data waits for the commit of an offset that had not
  * been sent to any follower when the request arrived. So a majority was still in the leader's term after that moment
@@ -15,7 +19,8 @@
  *
  * A leader's term ends with its process, because a primary that restarts may have lost the end of its stream.
  *
- * Sources: Ongaro, "Consensus: Bridging Theory and Practice", 3.6 and 6.4; for membership changes, arXiv 2102.11960.
+ * Sources: Ongaro, "Consensus: Bridging Theory and Practice", 3.6 and 6.4; for membership changes, arXiv 2102.11960;
+ * for voters that hold no copy, "PacificA" (Microsoft Research, TR-2008-25).
  */
 import { majorityOf } from "../../base/redis/votes.ts";
 import type { Position, Status } from "./status.ts";
@@ -66,9 +71,9 @@ export const rules = {
   },
 
   /**
-   * Rule 5: the commit offset is the highest offset that a majority has acknowledged in this term; the leader need not
-   * be part of that majority. Until then, even the data with which the leader began is uncommitted, because a node with
-   * data from an intermediate term could still replace it. Returns -1 if nothing is committed.
+   * Rule 5: the commit offset is the highest offset that a majority of the members has acknowledged in this term; the
+   * leader need not be part of that majority. Until then, even the data with which the leader began is uncommitted,
+   * because a node with data from an intermediate term could still replace it. Returns -1 if nothing is committed.
    */
   commitOffset(ids: readonly string[], matchOffset: (id: string) => number): number {
     const offsets = ids.map(matchOffset).sort((left, right) => right - left);
@@ -76,11 +81,33 @@ export const rules = {
   },
 
   /**
-   * Rule 6: membership changes follow `electorate/member-change.ts`. The member list is not part of the replication
-   * stream, so a change must also wait until a majority of the current members has all committed data.
+   * Rule 6: a candidate needs the votes of this many members whose data is whole and not ahead of its own. Every
+   * majority of the members then includes one of them. With one or two members, its own vote is enough if it is one.
    */
-  mayChangeMembers(hasCommittedData: boolean): boolean {
-    return hasCommittedData;
+  overlapOf(memberCount: number): number {
+    return memberCount - majorityOf(memberCount) + 1;
+  },
+
+  /**
+   * Rule 7: a leader changes the list only after a majority of the voters has stored the present one in this term. It
+   * changes one member or one voter at a time, so that the majorities of the two lists overlap. A leader that is the
+   * only voter may replace the voters at once, because nobody can be elected by the old list without learning of the
+   * new one. The list is not part of the replication stream, so a majority of the new members must already have all
+   * that may have been committed: by this leader, or by an earlier one.
+   */
+  mayChangeMembers(heldOffset: number, commitOffset: number, { start }: LeaderStream): boolean {
+    return heldOffset >= Math.max(commitOffset, start);
+  },
+
+  /**
+   * Rule 8: until the voters have stored a change, the next leader may be elected by either list. So a write needs a
+   * majority of the members of both.
+   */
+  countedLists(
+    storedIds: readonly string[],
+    latestIds: readonly string[],
+  ): readonly (readonly string[])[] {
+    return storedIds === latestIds ? [latestIds] : [storedIds, latestIds];
   },
 };
 

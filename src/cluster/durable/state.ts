@@ -2,8 +2,10 @@
  * The state that the cluster core keeps in durable mode: the `DurableCore`, and the offsets that clients are waiting
  * for. `mode.ts` updates it.
  */
+
+import type { DurablePlan } from "../../base/redis/durable-plan.ts";
 import { DurableCore } from "./core.ts";
-import type { HardState } from "./status.ts";
+import type { HardState, Status } from "./status.ts";
 
 /**
  * Whether a primary currently confirms writes, makes them wait, or refuses them. "none" means that this node has no
@@ -30,6 +32,14 @@ export class Durable {
   polledMs = 0;
   /** True until this process first becomes a leader or follows one. */
   isNew = true;
+  /** When this node last became the leader. */
+  ledSinceMs = 0;
+  /** The commit offset at a recent time, against which followers are measured before they become members. */
+  sample = { offset: 0, atMs: 0 };
+  /** The last plan from the node's box. Undefined outside a site, and until the box has sent one. */
+  plan: DurablePlan | undefined;
+  /** The best copy among the nodes that ping this one without being known to it, and when it did so last. */
+  stranger: { readonly status: Status; readonly heardMs: number } | undefined;
   stepsAside = false;
   leavesUntilMs = 0;
   announced = "";

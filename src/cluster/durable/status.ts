@@ -14,13 +14,15 @@ export interface Position {
 }
 
 /**
- * The list of nodes whose majority elects leaders and commits writes. `term` is the term of the leader that created the
- * list. `ids` is empty until there is a first list.
+ * The member list. A write is committed when a majority of `ids` has it on disk. `term` is the term of the leader that
+ * created the list. `ids` is empty until there is a first list.
  */
 export interface Members {
   readonly term: number;
   readonly version: number;
   readonly ids: readonly string[];
+  /** The nodes whose majority elects leaders and stores this list. Undefined if the members do that. */
+  readonly voterIds?: readonly string[];
 }
 
 /** Raft's persistent state. A change must be on disk before any other node learns of it. */
@@ -47,10 +49,11 @@ export interface Status extends HardState {
   readonly quietFrom?: number | undefined;
   /** True if the node is not loading, and holds the data up to `position` in memory (if it has a position). */
   readonly hasData: boolean;
-  /** The ID of the node's primary in the cluster, or "" if it has none. */
+  /** The ID of the primary that the node supports, or "" if there is none. A witness supports one, too. */
   readonly primaryId: string;
   /** The offset at which the node's term as leader began. Null unless it is the leader. */
   readonly start: number | null;
+  /** True if the node holds no copy of the shard, or has been told to give its copy up. */
   readonly wantsToLeave: boolean;
 }
 
@@ -80,9 +83,14 @@ export function compareMembers(left: Members, right: Members): number {
   return left.term - right.term || left.version - right.version;
 }
 
-/** Formats the hard state as `term,votedFor,heldTerm,members.term,members.version,id:id:...`. */
+/**
+ * Formats the hard state as `term,votedFor,heldTerm,members.term,members.version,id:id:...`. If the list has voters of
+ * its own, their IDs follow after another comma.
+ */
 export function hardStateText({ term, votedFor, heldTerm, members }: HardState): string {
-  return [term, votedFor, heldTerm, members.term, members.version, members.ids.join(":")].join();
+  const fields = [term, votedFor, heldTerm, members.term, members.version, members.ids.join(":")];
+  if (members.voterIds !== undefined) fields.push(members.voterIds.join(":"));
+  return fields.join();
 }
 
 /**
@@ -97,20 +105,23 @@ export function statusText(status: Status): string {
 
 const count = "\\d{1,15}";
 const id = "[0-9a-z]{40}";
-const idList = `${id}(?::${id}){2,${listedVotersMax - 1}}`;
+const idList = `${id}(?::${id}){0,${listedVotersMax - 1}}`;
 const hardStatePattern = new RegExp(
-  `^(${count}),(${id})?,(${count}),(${count}),(${count}),(${idList})?$`,
+  `^(${count}),(${id})?,(${count}),(${count}),(${count}),(?:(${idList})(?:,(${idList}))?)?$`,
 );
 const restPattern = new RegExp(`^(?:(${count}),(${count})|,),([01]),(${id})?,(${count})?,([01])$`);
 const countPattern = new RegExp(`^${count}$`);
 
 /** Returns undefined if the text is not a valid hard state. */
 export function parseHardState(text: string): HardState | undefined {
-  const [, term, votedFor = "", heldTerm, listTerm, version, list] =
+  const [, term, votedFor = "", heldTerm, listTerm, version, list, voters] =
     hardStatePattern.exec(text) ?? [];
   const ids = list?.split(":") ?? [];
-  if (term === undefined || new Set(ids).size < ids.length) return undefined;
-  const members = { term: Number(listTerm), version: Number(version), ids };
+  const voterIds = voters?.split(":");
+  const hasTwins = [ids, voterIds ?? []].some((each) => new Set(each).size < each.length);
+  if (term === undefined || hasTwins) return undefined;
+  const order = { term: Number(listTerm), version: Number(version) };
+  const members = { ...order, ids, ...(voterIds && { voterIds }) };
   return { term: Number(term), votedFor, heldTerm: Number(heldTerm), members };
 }
 

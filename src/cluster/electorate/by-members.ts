@@ -1,6 +1,6 @@
 /**
- * The election rules in durable mode. The members vote, and they compare positions (term and offset) instead of plain
- * offsets and the age of the data. So the cluster elects a primary that can then also win a Raft term
+ * The election rules in durable mode. The voters of the member list vote, and they compare positions (term and offset)
+ * instead of plain offsets and the age of the data. So the cluster elects a primary that can then also win a Raft term
  * (`durable/core.ts`).
  */
 import { type BusMessage, isForced, NodeFlag } from "../bus/message.ts";
@@ -30,12 +30,14 @@ export class MemberElectorate extends RoleElectorate {
     private readonly core: DurableCore,
   ) {
     super(context, voters);
-    this.listedIds = core.memberIds;
+    this.listedIds = core.voterIds;
   }
 
   override obstacle(): Obstacle | null {
     const { core } = this;
     if (!canLead(core.status)) return "noData";
+    // A replica that was dropped from the members may lack confirmed writes, unless one of them vouches for it.
+    if (!core.memberIds.includes(core.id) && !core.wouldVouchFor(core.status)) return "lag";
     // A node at term 0 has never followed a leader and may be empty, so the ordinary check for missing data applies.
     return !core.position?.term && lacksData(this.context) ? "noData" : null;
   }
@@ -52,8 +54,8 @@ export class MemberElectorate extends RoleElectorate {
     const own = this.core.status;
     const other = this.core.peers.get(candidate.id);
     if (!canLead(other)) return "it has no durable data";
-    if (own.position === null) return "I cannot compare its data with mine";
     if (hasMoreData(own, other)) return "it lacks data that I have";
+    if (!this.core.wouldVouchFor(other)) return "too few members can vouch for its data";
     // Refuse if another replica has more data. That replica never votes for this candidate, and it needs our vote to
     // win.
     const hasBetter = this.rivalsOf(candidate).some(([, rival]) => hasMoreData(rival, other));

@@ -1,7 +1,7 @@
 /**
  * Chooses the `Electorate`, the set of election rules that the cluster core uses. The first case that applies is taken:
  *
- *   1. In durable mode, once there is a member list, the members vote.
+ *   1. In durable mode, once there is a member list, the voters of that list vote (`durable/members.ts`).
  *   2. In a single shard without a witness, once the primary has created a voter list, the listed nodes vote.
  *   3. Otherwise the nodes' roles decide who votes.
  *
@@ -34,9 +34,9 @@ export function chooseElectorate(context: ClusterContext): void {
   const ownsAll = shards === 1 && (myself.primary ?? myself).slotCount > 0;
   const list = ownsAll && !hasWitness ? shardList(state) : null;
   const core = state.activeDurableCore;
-  const listedIds = core?.memberIds ?? list?.ids;
+  const listedIds = core?.voterIds ?? list?.ids;
   const voters = {
-    ids: core !== null && state.keepsBoxVoters ? listedIds : (state.boxVoterIds ?? listedIds),
+    ids: core?.voterIds ?? state.boxVoterIds ?? listedIds,
     replicasVote: doReplicasVote(shards, hasWitness, listedIds !== undefined),
   };
   if (core !== null) context.electorate = new MemberElectorate(context, voters, core);

@@ -1,5 +1,5 @@
 /**
- * Raft's single-server membership change, used for a shard's voter list and for the member list of durable mode.
+ * Raft's single-server membership change, used for a shard's voter list.
  *
  * A new list differs from the current one by one node, so any majorities of the two lists overlap. A new list is
  * created only after a majority of the current list has saved the current list, so at most two lists are in use at a

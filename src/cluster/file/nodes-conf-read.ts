@@ -68,6 +68,7 @@ class ConfigParser {
   private shardId = "";
   private sharedOffset = 0;
   private wonEpoch = 0;
+  private formerTerm = 0;
   private isDisputed = false;
   private repairedMs = 0;
   private sharedHistory = "";
@@ -120,6 +121,7 @@ class ConfigParser {
     if (this.voterList !== undefined) config.voterList = this.voterList;
     if (this.boxVoterIds !== undefined) config.boxVoterIds = this.boxVoterIds;
     if (this.copiedSlots.length > 0) config.copiedSlots = this.copiedSlots;
+    if (this.formerTerm !== 0) config.formerTerm = this.formerTerm;
     if (this.hardState !== undefined) config.hardState = this.hardState;
     if (this.fileVariables !== undefined) config.fileVariables = this.fileVariables;
     return config;
@@ -214,6 +216,7 @@ class ConfigParser {
       if (name === "repairedat") this.repairedMs = Number(text) || 0;
       if (name === "currentat") this.currentMs = Number(text) || 0;
       if (name === "wonepoch" && isEpoch(Number(text))) this.wonEpoch = Number(text);
+      if (name === "formerterm" && isEpoch(Number(text))) this.formerTerm = Number(text);
       if (name === "copiedslots") this.copiedSlots = rangesOf(text);
       if (fileVariablePattern.test(written))
         this.fileVariables = { ...this.fileVariables, [written]: text };

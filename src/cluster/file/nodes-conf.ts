@@ -48,6 +48,8 @@ export interface ClusterConfig {
   voterList?: VoterList;
   /** Who votes in a site that has been reshaped. */
   boxVoterIds?: readonly string[];
+  /** See `ClusterState.formerTerm`. */
+  formerTerm?: number;
   /** The node's Raft term, vote and member list. Present only in durable mode. */
   hardState?: HardState;
   /**
@@ -92,6 +94,7 @@ export function serializeClusterConfig(config: ClusterConfig): Uint8Array {
   if (config.voterList) text += ` voters ${voterListText(config.voterList)}`;
   if (config.boxVoterIds) text += ` boxVoters ${config.boxVoterIds.join(",")}`;
   if (config.hardState) text += ` durable ${hardStateText(config.hardState)}`;
+  if (config.formerTerm) text += ` formerTerm ${config.formerTerm}`;
   if (config.copiedSlots?.length) {
     text += ` copiedSlots ${config.copiedSlots.map((range) => range.join("-")).join(",")}`;
   }

@@ -37,6 +37,7 @@ export function toConfig(source: Source): ClusterConfig {
   if (state.voterList !== null) config.voterList = state.voterList;
   if (state.keepsBoxVoters && state.boxVoterIds !== null) config.boxVoterIds = state.boxVoterIds;
   if (state.durable !== null) config.hardState = state.durable.core.hardState;
+  else if (state.formerTerm > 0) config.formerTerm = state.formerTerm;
   return config;
 }
 
@@ -93,6 +94,7 @@ export function fromConfig(config: ClusterConfig, nowMs: number): ClusterState {
   state.voterList = config.voterList ?? null;
   state.boxVoterIds = config.boxVoterIds ?? null;
   state.keepsBoxVoters = config.boxVoterIds !== undefined;
+  state.formerTerm = config.formerTerm ?? 0;
   if (config.hardState !== undefined) state.durable = new Durable(own.id, config.hardState);
   // Assume that the nodes on the saved voter list still want to vote, until their messages say otherwise.
   const { primaryId = "", ids = [] } = config.voterList ?? {};

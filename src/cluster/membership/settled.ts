@@ -73,6 +73,7 @@ function isHealthy({ state, myself, manual, facts, site, nowMs }: ClusterContext
   if (state.state !== "ok" || state.heldData !== "current" || manual.endMs !== 0) return false;
   if (facts.loading || (!facts.linkUp && myself.isReplica)) return false;
   if (durable?.service === "waiting" || durable?.service === "refusing") return false;
+  if (durable?.core.isChanging) return false;
   for (const node of nodeList) if (node !== myself && !isPeerHealthy(node, nowMs)) return false;
   return true;
 }

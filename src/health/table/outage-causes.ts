@@ -174,6 +174,12 @@ export const outageCauses = {
     remedies: ["recover-durable"],
     group: "durable-stalled",
   },
+  "durable-voteless": {
+    summary: "too few voters of a durable shard answer",
+    text: "the voters that could elect {subject} do not answer",
+    remedies: ["recover-durable"],
+    group: "durable-stalled",
+  },
   "durable-barred": {
     summary: "the node with the last writes is not allowed to take over",
     text: "{subject} has the last writes, but cluster-replica-no-failover keeps it from taking over",

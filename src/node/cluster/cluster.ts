@@ -207,7 +207,10 @@ export class ClusterRuntime implements BusEvents {
     const isWanted = configuration.get("cluster-durable");
     if (this.durable !== undefined) {
       configuration.overwrite("cluster-durable", true);
-      return isWanted ? undefined : "the durable mode cannot be turned off";
+      if (isWanted) return undefined;
+      return this.isInSite
+        ? "in a site, use 'atoll durable --off' to turn durable mode off"
+        : "the durable mode cannot be turned off";
     }
     if (!isWanted) return undefined;
     if (persistence.isLoading) return "the data is being loaded";
@@ -247,13 +250,20 @@ export class ClusterRuntime implements BusEvents {
   private openDurable(): DurableWrites {
     const { core } = this;
     this.durable = new DurableWrites(this.node, {
-      state: () => core.durable!,
+      state: () => core.durable,
       trouble: () => core.queries.durableTrouble,
       step: () => this.report.send(),
       isSettled: () => core.isSettled,
       isRefused: (nodeId) => this.site.isRefused(nodeId),
     });
     return this.durable;
+  }
+
+  private closeDurable(): void {
+    const { durable } = this;
+    this.durable = undefined;
+    this.node.configuration.overwrite("cluster-durable", false);
+    durable?.end();
   }
 
   /** Called when the data files are loaded, before replication begins. */
@@ -484,7 +494,8 @@ export class ClusterRuntime implements BusEvents {
         else node.pauses.end("lease");
         return;
       case "durableChanged":
-        this.durable?.apply();
+        if (this.core.durable !== null) this.durable?.apply();
+        else this.closeDurable();
         return;
       case "replicate":
         if (this.core.queries.isReturning) this.startFiles.onReplaced();

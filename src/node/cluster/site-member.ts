@@ -91,7 +91,7 @@ export class SiteMember {
     this.config = new SiteConfig(node);
     this.hold = new WriteHold(node.pauses);
     if (!modules.isStartedByBox) return;
-    // Register this check before the listener that turns durable mode on, because turning it on cannot be undone.
+    // Register this check before the listener that turns durable mode on, because no client can turn it off again.
     node.configuration.onChange(["cluster-durable"], () =>
       node.configuration.get("cluster-durable") &&
       core.durable === null &&
@@ -143,10 +143,7 @@ export class SiteMember {
       });
     }
     if (hasAbsences(instructions) || hasAbsences(before)) this.reportAbsences(instructions, before);
-    // Turning durable mode on fails while data is being loaded. It is tried again when the box repeats its
-    // instructions.
-    if (instructions.isDurable && !node.configuration.get("cluster-durable"))
-      node.configuration.set(["cluster-durable", "yes"]);
+    this.followMode(instructions);
     // Apply the shared configuration before setting the site's time below, because the node starts to serve keys once
     // it has the time.
     if (instructions.share !== undefined) this.config.follow(instructions.share);
@@ -160,6 +157,18 @@ export class SiteMember {
     if (errorMs !== this.loggedErrorMs) node.log.warning(clockText(errorMs));
     this.loggedErrorMs = errorMs;
     if (this.awaitsTime) this.setAwaitsTime(false);
+  }
+
+  /** The mode cannot change while data is being loaded. That is tried again when the box repeats its instructions. */
+  private followMode({ isDurable, durablePlan: plan }: SiteInstructions): void {
+    const { node, core, modules } = this;
+    if (isDurable && core.durable === null) node.configuration.set(["cluster-durable", "yes"]);
+    if (core.durable === null) return;
+    if (isDurable === false && !node.persistence.isLoading) {
+      modules.dispatch({ kind: "durableEnded" });
+    } else if (plan !== undefined && JSON.stringify(plan) !== JSON.stringify(core.durable.plan)) {
+      modules.dispatch({ kind: "durablePlan", plan });
+    }
   }
 
   private reportAbsences(

@@ -55,6 +55,13 @@ export class DurableCopy implements PositionOwner {
     host.syncSoon();
   }
 
+  /** Lets replication continue without terms. */
+  end(): void {
+    this.stream = null;
+    this.leads = false;
+    this.host.replicate({ kind: "termState", termState: null });
+  }
+
   /** Updates the durable core from a replication effect. Called just before the effect is performed. */
   onEffect(effect: ReplicationEffect): void {
     const { host } = this;
@@ -62,8 +69,11 @@ export class DurableCopy implements PositionOwner {
       if (!effect.resumed) host.core.hasData = host.replication.missingData === undefined;
       this.acknowledged = -1;
       this.onExecuted();
-    } else if (effect.kind === "memberLost") host.core.onUnlinked(effect.nodeId);
-    else if (effect.kind === "memberSynced") {
+    } else if (effect.kind === "memberLost") {
+      host.core.onUnlinked(effect.nodeId);
+      // A shard of two members confirms nothing until it has dropped this one.
+      if (!host.core.hasMajority) host.step();
+    } else if (effect.kind === "memberSynced") {
       if (host.isRefused(effect.nodeId)) host.core.onUnlinked(effect.nodeId);
       else host.core.onAcknowledged(effect.nodeId, effect.term, effect.offset);
       host.onProgress();

@@ -4,17 +4,19 @@
  */
 
 import { Gate } from "../../../assembly/settings.ts";
+import { assert } from "../../base/assert.ts";
 import type { Durable, Service } from "../../cluster/durable/state.ts";
 import { lagMsMax } from "../../cluster/limits.ts";
 import { type Cause, clausesOf, usualCause } from "../../health/cause.ts";
 import type { DurableFacts } from "../../resp/durable-info.ts";
 import type { DataNode } from "../data-node.ts";
+import type { Observers } from "../observers.ts";
 import { DurableCopy } from "./copy.ts";
 import { HeldReplies } from "./held-replies.ts";
 
 export interface DurableModules {
-  /** Returns the cluster's durable state. This is a function because CLUSTER RESET replaces the object. */
-  readonly state: () => Durable;
+  /** Returns the cluster's durable state. CLUSTER RESET replaces the object, and the end of the mode removes it. */
+  readonly state: () => Durable | null;
   readonly trouble: () => Cause | undefined;
   readonly step: () => void;
   readonly isSettled: () => boolean;
@@ -37,7 +39,10 @@ export class DurableWrites {
   private readonly copy: DurableCopy;
   private readonly held: HeldReplies;
   private service: Service = "none";
+  private lastState: Durable | null = null;
   private hasBegun = false;
+  private hasEnded = false;
+  private readonly removals: (() => void)[] = [];
   private isSyncDue = false;
   private isProgressDue = false;
   private readonly samples: Sample[] = [];
@@ -52,9 +57,10 @@ export class DurableWrites {
   ) {
     const { replication, journal, system } = node;
     this.held = new HeldReplies(node, () => this.confirmLead());
+    const state = (): Durable => this.state;
     this.copy = new DurableCopy({
       get core() {
-        return modules.state().core;
+        return state().core;
       },
       get replication() {
         return replication.core;
@@ -66,24 +72,23 @@ export class DurableWrites {
       isRefused: modules.isRefused,
       onProgress: this.onProgress,
     });
-    replication.beginning.add(() => this.begin());
-    replication.performing.add((effect) => this.copy.onEffect(effect));
-    replication.upstream.executed.add(() => this.copy.onExecuted());
-    replication.upstream.dataLost.add(() => {
-      modules.state().core.hasData = false;
+    this.observe(replication.beginning, () => this.begin());
+    this.observe(replication.performing, (effect) => this.copy.onEffect(effect));
+    this.observe(replication.upstream.executed, () => this.copy.onExecuted());
+    this.observe(replication.upstream.dataLost, () => {
+      this.state.core.hasData = false;
     });
     // The data in memory has diverged, but the files are still a valid copy up to their last position marker. Truncate
     // them there and reload.
-    replication.upstream.diverged.add(() => {
-      modules.state().core.hasData = false;
+    this.observe(replication.upstream.diverged, () => {
+      this.state.core.hasData = false;
       replication.restart.takeBack("lastPosition");
     });
-    replication.restart.suspended.add(() => {
+    this.observe(replication.restart.suspended, () => {
       this.hasBegun = false;
     });
-    node.configuration.onChange(
-      ["dir"],
-      () => "the files of a durable copy must stay with its nodes.conf",
+    node.configuration.onChange(["dir"], () =>
+      this.hasEnded ? undefined : "the files of a durable copy must stay with its nodes.conf",
     );
     journal.onTaken = () => {
       // Only the cluster tick notices a write that stays uncommitted, so bring that tick forward. On a settled node,
@@ -91,7 +96,7 @@ export class DurableWrites {
       if (!modules.isSettled()) system.hurryCron();
       if (replication.isReplica) return;
       this.held.writtenOffset = replication.streamOffset;
-      modules.state().noteWrite(replication.streamOffset, node.clock.steadyMs());
+      this.state.noteWrite(replication.streamOffset, node.clock.steadyMs());
       if (this.service === "refusing") node.gates.set(Gate.Unconfirmed, true);
       this.syncSoon();
     };
@@ -108,12 +113,37 @@ export class DurableWrites {
     node.appendOnly.keepPositions(this.copy);
   }
 
+  /** A sync that ends after the mode must not touch the state of a later time in the mode. */
+  private get state(): Durable {
+    if (!this.hasEnded) this.lastState = this.modules.state() ?? this.lastState;
+    assert(this.lastState !== null, "this object is created only in durable mode");
+    return this.lastState;
+  }
+
+  private observe<Value>(observers: Observers<Value>, observer: (value: Value) => void): void {
+    observers.add(observer);
+    this.removals.push(() => observers.remove(observer));
+  }
+
+  /** Leaves the mode while the node serves. The replies that were waiting for other nodes are sent now. */
+  end(): void {
+    const { node } = this;
+    this.hasEnded = true;
+    node.appendOnly.dropPositions();
+    for (const remove of this.removals) remove();
+    node.journal.onTaken = undefined;
+    this.copy.end();
+    node.gates.set(Gate.Durable | Gate.NoMajority | Gate.Unconfirmed | Gate.FreshReads, false);
+    node.execution.asTurn(() => this.held.end());
+    node.pauses.end("durable");
+  }
+
   /**
    * Called once the data is loaded, before replication starts. Earlier replication offsets are discarded, because they
    * cannot be compared with those that follow.
    */
   begin(): void {
-    const state = this.modules.state();
+    const { state } = this;
     if (state.core.position === null) this.copy.onLoaded(undefined);
     this.node.journal.take();
     this.forgetOffsets();
@@ -127,7 +157,7 @@ export class DurableWrites {
    */
   apply(): void {
     const { node, held } = this;
-    const state = this.modules.state();
+    const { state } = this;
     const { service } = state;
     // Replication must not connect while the files are being loaded.
     if (this.hasBegun) this.copy.follow(service);
@@ -158,11 +188,11 @@ export class DurableWrites {
     const mayBeStale =
       configuration.get("cluster-durable-stale-reads") ||
       (service === "refusing" && configuration.get("cluster-allow-reads-when-down"));
-    gates.set(Gate.FreshReads, !mayBeStale);
+    gates.set(Gate.FreshReads, !mayBeStale && !this.hasEnded);
   }
 
   private forgetOffsets(): void {
-    const state = this.modules.state();
+    const { state } = this;
     const held = this.held;
     state.writtenOffset = state.readOffset = held.writtenOffset = held.readOffset = 0;
   }
@@ -173,7 +203,7 @@ export class DurableWrites {
     // Writes that are still in the journal will advance the offset and trigger a sync anyway, so the read needs its own
     // sync only if there are none.
     if (this.node.engine.journal.wholeLength === 0) {
-      this.modules.state().readOffset = this.held.readOffset = offset;
+      this.state.readOffset = this.held.readOffset = offset;
       this.syncSoon();
     }
     return offset;
@@ -202,7 +232,7 @@ export class DurableWrites {
   }
 
   describe(): DurableFacts {
-    const { core, service } = this.modules.state();
+    const { core, service } = this.state;
     const { stats, clientCount, bytes } = this.held;
     const [then = { ...stats, commitOffset: 0 }] = this.samples;
     const recentMs = (stats.waitedMs - then.waitedMs) / Math.max(1, stats.waits - then.waits);
@@ -247,12 +277,13 @@ export class DurableWrites {
 
   private readonly progress = (): void => {
     this.isProgressDue = false;
+    if (this.hasEnded) return;
     this.release();
     if (this.service !== "confirming") this.modules.step();
   };
 
   private release(): void {
-    this.held.commitOffset = this.modules.state().core.commitOffset;
+    this.held.commitOffset = this.state.core.commitOffset;
     // Sending held replies can resume clients. They must not run new writes until the release has finished.
     this.node.execution.asTurn(() => this.held.release());
   }

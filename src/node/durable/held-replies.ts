@@ -45,15 +45,27 @@ export class HeldReplies implements Holder {
     private readonly node: BareNode,
     private readonly confirmLead: () => number,
   ) {
-    const guard = (client: Client): void => {
-      client.link = new HeldLink(client, client.link, this);
-    };
-    for (const client of node.clients) guard(client);
-    node.lifecycle.opened.add(guard);
+    for (const client of node.clients) this.guard(client);
+    node.lifecycle.opened.add(this.guard);
     // Flag the clients that are already blocked as using data. The engine flags all other clients at their next
     // command.
     for (const { client } of node.clients.blocked)
       node.engine.setClientFlag(client.handle, ClientFlag.UsesData, true);
+  }
+
+  private readonly guard = (client: Client): void => {
+    client.link = new HeldLink(client, client.link, this);
+  };
+
+  /** Sends all output that is held, and gives the clients their own transports back. */
+  end(): void {
+    const { clients, lifecycle } = this.node;
+    lifecycle.opened.remove(this.guard);
+    this.isHolding = false;
+    this.commitOffset = Number.POSITIVE_INFINITY;
+    this.release();
+    for (const client of clients)
+      if (client.link instanceof HeldLink) client.link = client.link.inner;
   }
 
   get clientCount(): number {

@@ -221,6 +221,14 @@ export class AppendOnly implements StartedLog {
     this.applyPolicy();
   }
 
+  /** Turns durable mode off. The writes so far get their last position marker, whose checksum covers them. */
+  dropPositions(): void {
+    this.node.journal.barrier.pass();
+    this.positions?.close();
+    this.positions = undefined;
+    this.applyPolicy();
+  }
+
   /** Writes a marker with the current replication ID, so that the file records that ID even if no write follows. */
   markHistory(): void {
     this.node.journal.take();

@@ -99,6 +99,15 @@ export class PositionLog {
     return writer.syncNow();
   }
 
+  /** Appends the last marker, and stops computing checksums. */
+  close(): void {
+    const { writer } = this.log;
+    if (writer === undefined) return;
+    this.writeMarker(writer);
+    writer.syncNow();
+    writer.sum = undefined;
+  }
+
   /**
    * The last position marker, or undefined if a write follows it in the file. The journal must be flushed to the writer
    * first.

@@ -5,6 +5,7 @@
  */
 import { Prng } from "../../../src/base/prng.ts";
 import { DurableCore } from "../../../src/cluster/durable/core.ts";
+import { usualPlan } from "../../../src/cluster/durable/members.ts";
 import { type LeaderStream, rules } from "../../../src/cluster/durable/rules.ts";
 import { newHardState, noPosition, type Position } from "../../../src/cluster/durable/status.ts";
 import { BrokenInvariant } from "../checks.ts";
@@ -16,6 +17,18 @@ interface Shortcut {
   readonly skipsSync?: true;
   readonly servesEarly?: true;
 }
+
+/** Shortcuts that lose a write only where the voters are not the members. */
+export const siteShortcuts: Readonly<Record<string, Shortcut>> = {
+  "electing a copy for which no member vouches": { rules: { overlapOf: () => 0 } },
+  "dropping a member before the voters have stored that": {
+    rules: { countedLists: (_, latest) => [latest] },
+  },
+  "not waiting for a new member before the voters have stored it": {
+    rules: { countedLists: (stored) => [stored] },
+  },
+  "counting a new member before it has caught up": { rules: { mayChangeMembers: () => true } },
+};
 
 export const shortcuts: Readonly<Record<string, Shortcut>> = {
   "a voter that does not compare": { rules: { isUpToDate: () => true } },
@@ -51,6 +64,8 @@ class Copy {
   pace = 99;
   isResumable = false;
   missed: readonly Copy[] = [];
+  plan = usualPlan;
+  isStalled = false;
 
   constructor(id: string) {
     this.core = new DurableCore(id, newHardState);
@@ -66,6 +81,9 @@ class Copy {
       isLoading: false,
       wantsToLeave: false,
       isPatient: false,
+      plan: this.plan,
+      isStalled: this.isStalled,
+      recentOffset: 0,
       isDown: (id) => !core.peers.has(id) || this.missed.some((copy) => copy.core.id === id),
     });
   }
@@ -96,8 +114,16 @@ class World {
   constructor(
     private readonly prng: Prng,
     private readonly shortcut: Shortcut,
+    private readonly isSite: boolean,
   ) {
     this.copies = [..."ABCDE".slice(0, prng.pick([3, 3, 4, 4, 5]))].map((id) => new Copy(id));
+    // The first list needs one plan for all. Afterwards, each node may have any.
+    if (isSite) this.tell(this.copies, this.copies.slice(0, prng.pick([1, 3, 3, 5])));
+  }
+
+  private tell(copies: readonly Copy[], voters: readonly Copy[]): void {
+    const plan = { voterIds: voters.map(({ core }) => core.id), membersMin: 1 };
+    for (const copy of copies) copy.plan = plan;
   }
 
   run(): void {
@@ -114,6 +140,13 @@ class World {
       for (const copy of copies) {
         copy.pace = prng.pick([0, 1, 99, 99]);
         copy.keepsLink = prng.chance(0.15);
+        if (!this.isSite) continue;
+        copy.isStalled = prng.chance(0.5);
+        if (prng.chance(0.1))
+          this.tell(
+            [copy],
+            [primary, ...copies.filter((each) => each !== primary && prng.chance(0.6))],
+          );
       }
       for (let round = prng.pick([1, 4, 4]); round > 0; round--) this.round(side, []);
       const fed = copies.filter(() => prng.chance(0.8));
@@ -122,7 +155,7 @@ class World {
       this.note();
     }
     // With more, the shard may rightly stay down.
-    if (this.lostDisks > 1) return;
+    if (this.lostDisks > (this.isSite ? 0 : 1)) return;
     const positionOf = ({ core }: Copy): Position => core.status.position ?? noPosition;
     for (const copy of copies) {
       copy.step();
@@ -149,7 +182,7 @@ class World {
     this.faults = this.late.length = 0;
     for (const copy of copies) {
       copy.pace = 99;
-      copy.keepsLink = false;
+      copy.keepsLink = copy.isStalled = false;
     }
     this.elect(primary, copies);
     for (let round = 0; (this.seen.at(-1) ?? 0) <= lastWrite; round++) {
@@ -260,8 +293,8 @@ class World {
   }
 }
 
-export function runTermsSeed(seed: number, shortcut: Shortcut = {}): SeedResult {
-  const world = new World(new Prng(seed), shortcut);
+export function runTermsSeed(seed: number, shortcut: Shortcut = {}, isSite = false): SeedResult {
+  const world = new World(new Prng(seed), shortcut, isSite);
   const kept = { ...rules };
   let error: unknown;
   Object.assign(rules, shortcut.rules);

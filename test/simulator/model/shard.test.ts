@@ -15,6 +15,7 @@ const shapes = {
   "two boxes and a witness": { boxCount: 3, voters: all, members: [0, 1], holders: [0, 1] },
   "one of several shards": { boxCount: 3, voters: all, members: [0, 1] },
   "three boxes": { boxCount: 3, voters: all, members: all },
+  "a cluster by hand": { boxCount: 3, voters: all, members: all, doMembersVote: true },
   "one box that grows": { boxCount: 3, voters: [0], members: [0], isGrowing: true },
   "two boxes that get a witness while the second leads": {
     boxCount: 3,
@@ -43,6 +44,7 @@ describe("no confirmed write is lost", () => {
     ["one of several shards", { changes: 1, damages: 1 }],
     ["three boxes", { changes: 1 }],
     ["one box that grows", { changes: 2 }],
+    ["a cluster by hand", { changes: 1 }],
   ];
   const soak: typeof quick = [
     ["two boxes", { elections: 2, writes: 2, changes: 2, damages: 1 }],
@@ -51,6 +53,7 @@ describe("no confirmed write is lost", () => {
     ["three boxes", { changes: 2, damages: 1 }],
     ["three boxes", { elections: 2, changes: 1 }],
     ["one box that grows", { changes: 3 }],
+    ["a cluster by hand", { changes: 2, damages: 1 }],
     ["two boxes that get a witness while the second leads", { changes: 3 }],
     ["two boxes that get a witness while the second leads", { elections: 2, changes: 2 }],
   ];

@@ -6,12 +6,13 @@
  * 1. A write is confirmed when a majority of the members has it on disk, and has acknowledged it in the leader's term.
  *    They must also have the entry with which that term begins.
  * 2. A candidate needs the votes of a majority of the voters, and adopts the newest list that any of them has.
- * 3. It must be a member of that list. Enough members to overlap each majority must have voted with copies that are
- *    whole and not ahead of its own. With one or two members, its own copy is enough.
+ * 3. Enough members of that list to overlap each majority must have voted with copies that are whole and not ahead of
+ *    its own. With one or two members, its own copy is enough if it is one of them.
  * 4. A box that has voted acknowledges nothing to an earlier leader, and saves none of its lists.
  * 5. A new leader issues the list again under its own term, and confirms nothing until the voters have stored that.
  * 6. It changes the list only after that, by one member or one voter at a time. A majority of the new members must
- *    have all that may have been confirmed.
+ *    have all that may have been confirmed. A leader that is the only voter may replace the voters at once. Where the
+ *    members are the voters, both change together, after the first confirmation of the term.
  * 7. Until the voters have stored a change, each write needs a majority of both the old and the new members.
  * 8. A damaged copy counts again only when it has everything that the leader had after the damage. A whole copy is
  *    never discarded before its replacement is complete.
@@ -62,6 +63,8 @@ export interface Shape {
   readonly holders?: readonly number[];
   /** Whether the voters can change, too. */
   readonly isGrowing?: boolean;
+  /** Whether each change of the members is also one of the voters, as in a cluster by hand. */
+  readonly doMembersVote?: boolean;
 }
 
 type Steps = Iterable<Step<State>>;
@@ -184,10 +187,8 @@ export class ShardModel implements Model<State> {
     if (!isMajority(voters, (each) => votes.includes(each))) return;
     const overlapCount = members.length - majorityOf(members.length) + 1;
     const hasOverlap = members.filter((each) => covered.includes(each)).length >= overlapCount;
-    const isEligible = members.includes(id)
-      ? hasOverlap
-      : this.shortcut === "a candidate need not be a member";
-    if (!isEligible) return;
+    const isExcused = !members.includes(id) && this.shortcut === "a candidate need not be a member";
+    if (!hasOverlap && !isExcused) return;
     const isHasty = this.shortcut === "a leader confirms before its first list is stored";
     const role: Leader = {
       kind: "leader",
@@ -275,6 +276,7 @@ export class ShardModel implements Model<State> {
   private *changeList(state: State, id: number, role: Leader): Steps {
     const box = state.boxes[id];
     if (state.left.changes === 0 || !isStored(box.list, role.savedBy)) return;
+    if (this.shape.doMembersVote && role.confirmedCount === 0) return;
     // An earlier leader may have confirmed any entry with which this one began.
     const neededCount = Math.max(role.confirmedCount, startCount(box));
     for (const list of this.listsAfter(box.list, id)) {
@@ -290,14 +292,20 @@ export class ShardModel implements Model<State> {
 
   private *listsAfter(list: List, leaderId: number): Iterable<List> {
     const next = { ...list, version: list.version + 1 };
-    for (const id of this.holders)
-      if (id !== leaderId) yield { ...next, members: toggled(list.members, id) };
+    for (const id of this.holders) {
+      if (id === leaderId && list.members.includes(id)) continue;
+      const members = toggled(list.members, id);
+      if (members.length === 0) continue;
+      yield { ...next, members, voters: this.shape.doMembersVote ? members : list.voters };
+    }
     if (!this.shape.isGrowing) return;
     for (const id of this.ids) {
       const voters = toggled(list.voters, id);
       if (voters.length > 0) yield { ...next, voters };
     }
-    if (this.shortcut === "two voters are added at once") yield { ...next, voters: this.ids };
+    const isOnlyVoter = String(list.voters) === String(leaderId);
+    if (isOnlyVoter || this.shortcut === "two voters are added at once")
+      yield { ...next, voters: this.ids };
   }
 
   private *saveList(state: State, id: number, role: Leader): Steps {

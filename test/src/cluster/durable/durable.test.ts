@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import { MessageFlag } from "../../../../src/cluster/bus/message.ts";
 import { DurableCore, type View } from "../../../../src/cluster/durable/core.ts";
+import { usualPlan } from "../../../../src/cluster/durable/members.ts";
 import { hasMoreData } from "../../../../src/cluster/durable/rules.ts";
 import { Durable } from "../../../../src/cluster/durable/state.ts";
 import {
@@ -37,6 +38,9 @@ const view: View = {
   isLoading: false,
   wantsToLeave: false,
   isPatient: false,
+  plan: usualPlan,
+  isStalled: false,
+  recentOffset: 0,
   isDown: () => false,
 };
 
@@ -48,6 +52,12 @@ test("the texts of nodes.conf and of the bus stay as released", () => {
   expect(parseStatus(`${text};7,100,1,${a},,0;later`)).toEqual(status);
   const other = { ...status, position: null, primaryId: "", start: 0, wantsToLeave: true };
   expect(parseStatus(statusText(other))).toEqual(other);
+});
+
+test("voters that are not the members follow them in both texts", () => {
+  const members = { term: 7, version: 9, ids: [a], voterIds: [a, b, c] };
+  expect(hardStateText({ ...hardState, members })).toBe(`7,${a},6,7,9,${a},${a}:${b}:${c}`);
+  expect(parseStatus(statusText({ ...status, members })).members).toEqual(members);
 });
 
 test("pings after a voter's last write do not count against a candidate", () => {
@@ -79,7 +89,14 @@ test("a hand-over waits for held writes, and for reads whose PING has left", () 
 });
 
 test("a cut or malformed text is none", () => {
-  for (const list of [`${a}:${b}`, `${a}:${b}:${b}`, `${a}:${b}:cc`])
+  for (const list of [
+    `${a}:`,
+    `${a}:${b}:${b}`,
+    `${a}:${b}:cc`,
+    `${a},`,
+    `${a},${b}:${b}`,
+    `,${a}`,
+  ])
     expect(parseHardState(`7,${a},6,7,9,${list}`)).toBeUndefined();
   expect(parseStatus(hardStateText(hardState))).toBeUndefined();
 });

@@ -40,7 +40,7 @@ function electorateOf(state) {
   return context.electorate;
 }
 
-test("members come before a list, and the boxes name only the voters", () => {
+test("the voters of a member list come before a voter list, and before those that the boxes name", () => {
   const state = fromConfig(threePrimaries(), 1);
   state.give(slotsOf([0, 16_383]), state.myself);
   const poll = () => {
@@ -55,10 +55,9 @@ test("members come before a list, and the boxes name only the voters", () => {
   state.durable = new Durable(me, { ...newHardState, members });
   expect(poll()).toEqual([members.ids, true, 4, 3]);
   state.boxVoterIds = [a];
-  expect(poll()).toEqual([members.ids, true, 1, 1]);
-  // The boxes of a reshaped site keep naming voters after it has become durable.
-  state.keepsBoxVoters = true;
   expect(poll()).toEqual([members.ids, true, 4, 3]);
+  state.durable = new Durable(me, { ...newHardState, members: { ...members, voterIds: [b] } });
+  expect(poll()).toEqual([[b], true, 1, 1]);
 });
 
 test("members change one at a time, after their majority has saved the list", () => {
