@@ -21,6 +21,9 @@ export const atollVersion = "0.6.0";
 /** The release before this one. It is the only earlier release that runs beside this one, for a rolling upgrade. */
 export const previousRelease = "0.5.0";
 
+/** The first release whose sites can be durable with any number of boxes, and can leave that mode again. */
+export const modeSwitchRelease = "0.6.0";
+
 /** Returns true if `release` is `wanted` or a later one. It may have a suffix, as in "0.6.0, commit 1a2b3c4d". */
 export function isAtLeast(release: string, wanted: string): boolean {
   const [number = ""] = release.split(",");

@@ -118,7 +118,11 @@ const requestSchema = z.object({
   wish: z.optional(
     z.union([
       z.object({ kind: z.enum(["leave", "stay", "restart", "found"]) }),
-      z.object({ kind: z.literal("durable"), isTrial: z.boolean() }),
+      z.object({
+        kind: z.literal("durable"),
+        isOff: z.optional(z.boolean()),
+        isTrial: z.boolean(),
+      }),
       z.object({ kind: z.literal("acceptSize"), boxCount: z.int(), isTrial: z.boolean() }),
       z.object({
         kind: z.literal("reshape"),

@@ -21,7 +21,7 @@ import { PORT_MAX } from "../base/net/ip.ts";
 import { failureOf } from "../io/files/disk.ts";
 import { withUmask } from "../io/files/umask.ts";
 import { codeOf } from "../io/system-error.ts";
-import { notDurableText } from "../keeper/durable.ts";
+import { lacksWantedMode, notDurableText } from "../keeper/durable.ts";
 import { type BoxRecord, soleVoterOf } from "../keeper/site.ts";
 import { writeIfChanged } from "../supervisor/config-file.ts";
 import { NODES_MAX, RECORD } from "../supervisor/directory.ts";
@@ -212,7 +212,8 @@ export function matchFolder(
     return traces ? mismatch(directory, options, traces) : foreignData(directory, "a damaged");
   }
   if (typeof file === "string") return file;
-  if (options.wantsDurable && !file.record.site.isDurable) return notDurableText(file.record.site);
+  if (lacksWantedMode(file.record.site, options.wantsDurable))
+    return notDurableText(file.record.site);
   return mismatch(directory, options, file, file.record) ?? file.record;
 }
 

@@ -84,7 +84,6 @@ export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply
     hiddenSamples: hiddenSamplesText(info),
     site,
     durable,
-    mayBeDurable: true,
     lacksLog: infoNumber(info, "aof_enabled") === 0 || undefined,
   };
 }

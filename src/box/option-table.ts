@@ -70,9 +70,7 @@ export const commonOptions = {
     valueIn: (box) => box.shape.replicas,
   },
   durable: {
-    ...flag(
-      "start one shard that confirms a write only when the majority of its nodes has it on disk",
-    ),
+    ...flag("start one shard that confirms a write only when it is on enough disks"),
     valueIn: (box) => box.wantsDurable,
     directive: {
       name: "cluster-durable",

@@ -11,7 +11,6 @@ const LEAVE_FIRST =
 
 /** Returns a sentence without its full stop. */
 export function roleChangeAdvice({ id, site }: BoxRecord, isWitness: boolean): string {
-  if (site.isDurable) return "A durable site cannot have a witness";
   const voter = soleVoterOf(site);
   if (voter?.id === id) return "This small site needs the box in its present role";
   if (voter !== undefined) return LEAVE_FIRST;

@@ -223,7 +223,7 @@ export function settingsProblem(
   options: BoxOptions,
   site?: Site,
 ): string | undefined {
-  const wantsDurable = site?.isDurable ?? options.wantsDurable;
+  const wantsDurable = site === undefined ? options.wantsDurable : site.isDurable;
   const read = readSettings(directory, { ...options, wantsDurable });
   return typeof read === "string"
     ? read
@@ -319,7 +319,7 @@ export function settingsWarnings(
   const read = readSettings(directory, options);
   if (typeof read === "string") return [];
   return ignoredSettings(read.settings, read.names, {
-    isDurable: (record?.site.isDurable ?? options.wantsDurable) === true,
+    isDurable: (record === undefined ? options.wantsDurable : record.site.isDurable) === true,
     sharedUsers: [...parseSiteConfig(record?.shared?.text ?? "").users.keys()],
   });
 }

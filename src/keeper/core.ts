@@ -24,7 +24,7 @@ import { Contacts, loneIpOf } from "./contacts.ts";
 import { commonDatabases } from "./databases.ts";
 import { isWhole } from "./decide.ts";
 import { dismissal } from "./dismissal.ts";
-import { mayTellMode, switchProblem } from "./durable.ts";
+import { durablePlanOf } from "./durable.ts";
 import type { BoxLine, KeeperEffect, OperatorRequest, Outlook } from "./effects.ts";
 import { Founding, firstRecord, isSameList, loneRecord } from "./founding.ts";
 import { healthOf } from "./health.ts";
@@ -39,6 +39,7 @@ import {
 } from "./limits.ts";
 import { Membership, removalProblem } from "./membership.ts";
 import { type MemoryPlan, planMemory } from "./memory-plan.ts";
+import { modeToTell, requestMode, withModeVersion } from "./mode-switch.ts";
 import { type Opinions, opinionsOf } from "./opinions.ts";
 import { Outranking } from "./outranking.ts";
 import { OwnSteps } from "./own-steps.ts";
@@ -57,7 +58,6 @@ import {
 } from "./report.ts";
 import { ownHeldSlots } from "./reshape/pooled-memory.ts";
 import type { ReshapePreview } from "./reshape/preview.ts";
-import { isReshaping } from "./reshape/record.ts";
 import { requestReshape, shapeStatus } from "./reshape/request.ts";
 import { advanceReshaping } from "./reshape/stages.ts";
 import { type QuietRound, Rest } from "./rest.ts";
@@ -340,16 +340,18 @@ export class Keeper {
   /** Returns the keeper's part of the instructions that the box sends to its nodes with CLUSTER KEEPER. */
   instructions(nowMs: number): SiteInstructions {
     const { survey, seen, calledIp, record } = this;
+    const soleVoterIds = record && this.growth.voterIds(record.site);
     return {
       health: this.healthAt(nowMs),
-      voterIds: (record && this.growth.voterIds(record.site)) ?? (survey && voterIdsOf(survey)),
+      voterIds: soleVoterIds ?? (survey && voterIdsOf(survey)),
       isSoleVoter: (record && isSoleVoter(record)) || undefined,
       isAlone: survey?.servesAlone || undefined,
       keepsVoters: survey?.site.reshaping && true,
       isUnfit: (seen.diskTrouble ?? this.clock.trouble(nowMs)) !== undefined,
       ip: calledIp,
       backup: this.backups.status,
-      isDurable: survey?.site.isDurable && mayTellMode(survey),
+      isDurable: survey && modeToTell(survey),
+      durablePlan: survey && durablePlanOf(survey, soleVoterIds),
       deaths: survey?.deaths.length ? survey.deaths : undefined,
       silentNodeIds: this.silentBoxes.nodeIdsAt(nowMs),
       refusedNodeIds: survey?.refusedNodeIds.length ? survey.refusedNodeIds : undefined,
@@ -447,12 +449,10 @@ export class Keeper {
       if (request.isTrial) return { effects: [] };
       stage.merge(result.site);
     } else if (request.kind === "durable") {
-      if (isReshaping(stage.site) && !stage.site.isDurable)
-        return { refusal: "the site is changing its shape; wait until that has finished" };
-      const refusal = stage.site.isDurable ? undefined : switchProblem(survey);
-      if (refusal !== undefined) return { refusal };
+      const result = requestMode(survey, stage.site, request.isOff !== true);
+      if (result.kind === "refused") return { refusal: result.reason };
       if (request.isTrial) return { effects: [] };
-      stage.merge({ ...stage.site, isDurable: true });
+      stage.merge(result.site);
     } else if (request.kind === "leave") {
       const refusal = removalProblem(survey, id);
       if (refusal !== undefined) return { refusal };
@@ -612,8 +612,8 @@ export class Keeper {
       membership.setMemory(survey.own);
       membership.setHeldSlots(ownHeldSlots(survey, membership.own));
     }
-    const reshaped = advanceReshaping(survey);
-    if (reshaped !== undefined) membership.merge(reshaped);
+    for (const next of [advanceReshaping(survey), withModeVersion(survey)])
+      if (next !== undefined) membership.merge(next);
     if (!site.wasWhole && isWhole(survey)) membership.merge({ ...membership.site, wasWhole: true });
     effects.push(...this.share(membership, survey, nowMs));
     const { outlook, due } = this.judge.judge(survey, this.health, nowMs);
@@ -632,6 +632,7 @@ export class Keeper {
       this.steps.isAsking ||
       isFounding ||
       membership.site.reshaping !== site.reshaping ||
+      membership.site.modeVersion !== site.modeVersion ||
       this.health.level !== before ||
       this.editor.isBusy ||
       membership.shared.version !== version;

@@ -81,8 +81,8 @@ export type OperatorRequest =
   /** Cancels a pending "leave" or "restart" request. */
   | { readonly kind: "stay" }
   | { readonly kind: "restart" }
-  /** Switches the site to durable mode. With `isTrial`, it only checks whether the switch would be refused. */
-  | { readonly kind: "durable"; readonly isTrial: boolean }
+  /** Switches durable mode on, or with `isOff` off. With `isTrial`, it only checks whether that would be refused. */
+  | { readonly kind: "durable"; readonly isOff?: boolean | undefined; readonly isTrial: boolean }
   /**
    * Changes the numbers of shards and replicas. Without `shards`, that number stays. Without `replicas`, that number
    * stays if it was ever chosen, and is otherwise the default for the shards. With `isTrial`, nothing is changed.

@@ -198,8 +198,8 @@ export const sharedStoreMsMax = 18_000;
 export const ownUsersBytesMax = 8192;
 
 /**
- * The allowed number of replicas in durable mode. A durable shard has at most 15 members: one is the primary, and one
- * place is kept free for relocating a replica.
+ * The allowed number of replicas in durable mode. The minimum applies only outside a site. A durable shard has at most
+ * 15 members: one is the primary, and one place is kept free for relocating a replica.
  */
 export const durableReplicasMin = 2;
 export const durableReplicasMax = 13;

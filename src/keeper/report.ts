@@ -103,8 +103,6 @@ export interface NodeFigures {
   readonly site: SiteFacts;
   /** The node's state in durable mode. Undefined if it is not in that mode. */
   readonly durable?: DurableReport | undefined;
-  /** Always true. Without it, a box of release 0.5.0 refuses `atoll durable`. */
-  readonly mayBeDurable?: boolean | undefined;
   /** True if the node runs with `appendonly no`. */
   readonly lacksLog?: boolean | undefined;
   /**

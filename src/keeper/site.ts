@@ -65,8 +65,13 @@ export interface Site {
   readonly databases?: number | undefined;
   /** Every site is encrypted. A box of release 0.5.0 needs this field in the record to know that. */
   readonly isEncrypted: true;
-  /** True if the site's nodes run with `cluster-durable`. This cannot be undone. */
+  /** True if the site's nodes run with `cluster-durable`. */
   readonly isDurable?: boolean | undefined;
+  /**
+   * Each switch of `isDurable` increments this. It is first set when all members have release 0.6.0, and only then
+   * may the durable shard have fewer than three copies, or voters without a copy (`durable.ts`).
+   */
+  readonly modeVersion?: number | undefined;
   /** The default of `cluster-shared-users`, which the founders have chosen. */
   readonly sharesUsers?: boolean | undefined;
   /**
@@ -215,7 +220,11 @@ export interface BoxRecord {
 export function mergeSites(own: Site, other: Site): Site {
   const { databases = 1 } = other;
   let base = databases > (own.databases ?? 1) ? { ...own, databases } : own;
-  if (other.isDurable && !own.isDurable) base = { ...base, isDurable: true };
+  const { isDurable, modeVersion } = other;
+  // Of two switches with the same version, the one to durable writes wins.
+  const modeLead =
+    (modeVersion ?? 0) - (own.modeVersion ?? 0) || Number(!!isDurable) - Number(!!own.isDurable);
+  if (modeLead > 0) base = { ...base, isDurable, modeVersion };
   if (other.preallocates && !own.preallocates) base = { ...base, preallocates: true };
   const { backsUpConfiguration = own.backsUpConfiguration } = other;
   if (own.backsUpConfiguration !== false && backsUpConfiguration !== own.backsUpConfiguration)

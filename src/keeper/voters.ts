@@ -6,7 +6,6 @@
  * Only one entry changes when a box joins, leaves or gets a new first node. So any majority before the change overlaps
  * with any majority after it.
  */
-import { mustDeferVote } from "./durable.ts";
 import type { OwnNode } from "./report.ts";
 import { type Member, type Site, succeeds } from "./site.ts";
 import type { Survey } from "./survey.ts";
@@ -18,15 +17,19 @@ import type { Survey } from "./survey.ts";
 export function voterIdsOf({ site }: Survey): string[] | undefined {
   const { reshaping } = site;
   if (!site.wasWhole || (site.shape.shards === 1 && reshaping === undefined)) return undefined;
+  const ids = boxVoterIdsOf(site, reshaping?.voterlessIds) ?? [];
+  return ids.length > (reshaping === undefined ? 1 : 0) ? ids : undefined;
+}
+
+/** Returns the node that votes for each box except the given ones, or undefined until each box has recorded it. */
+export function boxVoterIdsOf(site: Site, exceptIds: readonly string[] = []): string[] | undefined {
   const members = site.members.filter(
-    ({ id, state }) => state !== "gone" && !reshaping?.voterlessIds.includes(id),
+    ({ id, state }) => state !== "gone" && !exceptIds.includes(id),
   );
   const ids = members
     .filter((old) => !members.some((next) => next.voterId && succeeds(next, old)))
     .map(({ voterId }) => voterId);
-  if (ids.includes(undefined)) return undefined;
-  const known = [...new Set(ids.flatMap((id) => id || []))];
-  return known.length > (reshaping === undefined ? 1 : 0) ? known : undefined;
+  return ids.includes(undefined) ? undefined : [...new Set(ids.flatMap((id) => id || []))];
 }
 
 /**
@@ -44,7 +47,7 @@ export function firstVoterId({ members, wasWhole }: Site, own: Member): string |
  */
 export function ownVoterId(survey: Survey, own: readonly OwnNode[]): string | undefined {
   const first = own.find(({ port }) => port === survey.own.port);
-  if (first === undefined || mustDeferVote(survey)) return undefined;
+  if (first === undefined) return undefined;
   const knowsAll = survey.nodes.every((node) => first.view.some(({ id }) => id === node.id));
   return knowsAll ? first.view.find(({ flags }) => flags.includes("myself"))?.id : undefined;
 }

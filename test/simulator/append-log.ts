@@ -132,6 +132,14 @@ export class AppendLog {
     return this.log?.positions?.endMarker;
   }
 
+  keepPositions(copy: PositionOwner): void {
+    this.log.keepPositions(copy);
+  }
+
+  dropPositions(): void {
+    this.log.dropPositions();
+  }
+
   syncPosition(): void {
     this.log?.positions?.sync();
   }

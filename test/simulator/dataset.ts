@@ -247,6 +247,23 @@ export class Dataset implements Host {
     this.tick();
   }
 
+  /** What the server does when its cluster core has entered or left the durable mode while the node runs. */
+  followMode(): void {
+    const { durable, log } = this;
+    if (this.core === null || (durable === undefined) === (this.owner.core.durable === null))
+      return;
+    if (durable === undefined) {
+      const { copy } = this.openDurable();
+      log.keepPositions(copy);
+      copy.onLoaded(undefined);
+      this.durable.apply();
+      return;
+    }
+    this.durable = undefined;
+    log.dropPositions();
+    durable.copy.end();
+  }
+
   private newLazyHost(): LazyHost {
     return {
       name: this.world.prng.hex(12),

@@ -8,6 +8,8 @@
  *   --nodes N    with this number of nodes, 4 to 26 (default: 4 to 6)
  *   --one-shard  one primary whose replicas vote (`one-shard.ts`)
  *   --durable    the same in the durable mode (`durable/schedules.ts`)
+ *   --modes      sites of one shard that become durable, grow, and are switched back (`modes/schedules.ts`)
+ *   --small-durable, --operator-durable   the schedules of --small and --operator with durable sites
  *   --terms      only the core of that mode, with any node as the primary (`durable/terms.ts`)
  *   --recovery   a shard whose files are damaged and restored (`recovery/schedules.ts`)
  *   --sentinel   sentinels and their servers instead of a cluster (`sentinel/schedules.ts`)
@@ -25,7 +27,8 @@ import { parseArgs } from "node:util";
 import { runDurableSeed } from "./durable/schedules.ts";
 import { runTermsSeed } from "./durable/terms.ts";
 import { runFailoverSeed } from "./failover/schedules.ts";
-import { runOperatorSeed } from "./operator/schedules.ts";
+import { runModesSeed } from "./modes/schedules.ts";
+import { durableLayouts, runOperatorSeed } from "./operator/schedules.ts";
 import { runSeed, runShardSeed, type SeedResult } from "./random.ts";
 import { CaseCounts } from "./recovery/case-counts.ts";
 import { runRecoverySeed } from "./recovery/schedules.ts";
@@ -41,7 +44,11 @@ const modeRuns = {
   terms: runTermsSeed,
   recovery: runRecoverySeed,
   operator: runOperatorSeed,
+  "operator-durable": (seed: number) =>
+    runOperatorSeed(seed, { layout: durableLayouts[seed % durableLayouts.length] }),
   small: runSmallSeed,
+  "small-durable": (seed: number) => runSmallSeed(seed, undefined, true),
+  modes: runModesSeed,
   failover: runFailoverSeed,
 };
 const seedMax = 2 ** 32 - 1;
@@ -76,7 +83,10 @@ function readOptions(args: readonly string[]): Options {
       terms: { type: "boolean" },
       recovery: { type: "boolean" },
       operator: { type: "boolean" },
+      "operator-durable": { type: "boolean" },
       small: { type: "boolean" },
+      "small-durable": { type: "boolean" },
+      modes: { type: "boolean" },
       failover: { type: "boolean" },
       site: { type: "boolean" },
       story: text,

@@ -588,6 +588,7 @@ export class SimNode implements Host, Owner {
         this.lacksLease = effect.isLacking;
         return;
       case "durableChanged":
+        this.data.followMode();
         this.data.durable?.apply();
         return;
       case "deleteSlotKeys":

@@ -118,6 +118,7 @@ export const siteSchema: z.ZodMiniType<Site> = fields<Site>({
   // A site that release 0.1.0 has stored lacks this field, and is encrypted from its next start on.
   isEncrypted: z.catch(z.literal(true), true),
   isDurable: z.optional(flag),
+  modeVersion: z.optional(count),
   sharesUsers: z.optional(flag),
   backsUpConfiguration: z.optional(flag),
   preallocates: z.optional(flag),
@@ -219,7 +220,6 @@ const node = fields<NodeReport>({
   isBarred: z.optional(flag),
   site: siteFacts,
   durable: z.optional(durable),
-  mayBeDurable: z.optional(flag),
   lacksLog: z.optional(flag),
   digests: z.optional(z.record(sentence, word)),
 });

@@ -116,13 +116,8 @@ export function forLostBoxes(site: SiteState, { causes }: Health): string {
   );
 }
 
-/** Returns what to do when `--alone` is refused. */
-export function insteadOfAlone(site: SiteState): string {
-  const again = "`atoll recover` without --alone.";
-  if (!site.isDurable || answersInMajority(site)) return `For other ways, run ${again}`;
-  const boxes = boxNames(awaitedBoxes(site));
-  return `${instruction("replace-lost-boxes", { boxes })} Then run ${again}`;
-}
+/** What to do when `--alone` is refused. */
+export const INSTEAD_OF_ALONE = "For other ways, run `atoll recover` without --alone.";
 
 function spareNote(site: SiteState): string {
   const waiting = site.boxes.filter(({ isApplicant }) => isApplicant);

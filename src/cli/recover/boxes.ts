@@ -25,7 +25,6 @@ export function isSmall({ boxes }: SiteState): boolean {
 /** Returns why no box can become the only voter of this site, or undefined if one can. */
 export function aloneProblem(site: SiteState): string | undefined {
   const members = answeringBoxes(site).filter(({ isApplicant }) => !isApplicant);
-  if (site.isDurable) return "a durable site never confirms a write with only one copy";
   if (hasMemberMajority(site) || (members.length > 1 && !isSmall(site)))
     return "more than one box answers";
   return members.every(({ isWitness }) => isWitness) ? "no box with data answers" : undefined;

@@ -16,7 +16,7 @@ import {
   viewOf,
 } from "../../deployment/fleet.ts";
 import { adviceText } from "../../health/cause.ts";
-import { durableReplicasMin, steadyTimeouts, takeoverTimeouts } from "../../keeper/limits.ts";
+import { boxesMin, steadyTimeouts, takeoverTimeouts } from "../../keeper/limits.ts";
 import { countOf } from "../../keeper/ranges.ts";
 import * as advice from "./advice.ts";
 import {
@@ -25,6 +25,7 @@ import {
   canDoWithoutSilent,
   goesAlone,
   hasMemberMajority,
+  isSmall,
   refusedBox,
 } from "./boxes.ts";
 import { expulsionAfter, withOutranking } from "./outrank.ts";
@@ -163,7 +164,8 @@ function needsMoreBoxes(site: SiteState, steps: readonly Step[]): boolean {
   const isRemoved = (step: Step): boolean =>
     step.kind === "abandon" && awaited.some(({ name }) => step.boxes.includes(name));
   if (steps.some(isRemoved)) return !canDoWithoutSilent(site);
-  return steps.some(({ kind }) => kind === "loseData") && answering.length <= durableReplicasMin;
+  const losesData = steps.some(({ kind }) => kind === "loseData");
+  return losesData && !isSmall(site) && answering.length < boxesMin;
 }
 
 /** A promotion may end the outage before the lost boxes have been removed, and the new ones admitted. */

@@ -232,7 +232,11 @@ export function stepText(situation: Situation, step: Step): string {
     case "takeOver":
       return `Make ${nodeName(situation, step.heir)} the primary in place of ${nodeName(situation, step.lost)}.`;
     case "loseData":
-      return `Continue with the data of ${nodeName(situation, step.heir)}, which then needs two replicas.`;
+      // In a site, the boxes provide the copies that its shape needs.
+      return (
+        `Continue with the data of ${nodeName(situation, step.heir)}` +
+        (situation.site === undefined ? ", which then needs two replicas." : ".")
+      );
     case "claim":
       return `Give ${slotsText(step.lost)} to ${nodeName(situation, step.heir)}, without keys.`;
     case "abandon": {

@@ -9,7 +9,7 @@ import { absenceTimeouts } from "../../keeper/limits.ts";
 import {
   CHOOSE_COPY,
   forRemainder,
-  insteadOfAlone,
+  INSTEAD_OF_ALONE,
   KEEP_VERSION,
   notesFor,
   RUN_AGAIN,
@@ -135,7 +135,7 @@ export class RecoverySession {
     // An interrupted run may have made the site small already.
     const obstacle = site?.wantsAlone && !isSmall(site) && aloneProblem(site);
     if (obstacle)
-      throw new Error(`--alone is not possible, because ${obstacle}.\n${insteadOfAlone(site)}`);
+      throw new Error(`--alone is not possible, because ${obstacle}.\n${INSTEAD_OF_ALONE}`);
     if (this.keep === undefined) return;
     if (situation.health.level === "down") {
       this.keptNames = this.keep.split(",");

@@ -45,7 +45,6 @@ export interface SiteState {
   readonly isSettling: boolean;
   /** True if the box is named by an IP address at which it does not listen. */
   readonly hasMoved: boolean;
-  readonly isDurable?: boolean | undefined;
   /** True with `--alone`. */
   readonly wantsAlone?: boolean | undefined;
 }

@@ -14,6 +14,8 @@ import {
   replicasOf,
   slotCountOf,
 } from "../../deployment/fleet.ts";
+import type { Cause } from "../../health/cause.ts";
+import { lacksMajority } from "../../resp/durable-info.ts";
 import { boxesToRemove, canDoWithoutSilent, hasMemberMajority, isSmall } from "./boxes.ts";
 import { copiesOf, missingDataOf, type Succession, successionOf } from "./copies.ts";
 import {
@@ -61,12 +63,14 @@ export type Step =
 /** Takeovers come first, because the keeper abandons no slots while a lost primary still has a replica. */
 export function stepsOf(situation: Situation, keptNames: readonly string[] = []): Step[] {
   const { fleet, site } = situation;
-  const members = fleet.nodes.filter(
-    (node) => isPresent(node) && node.facts?.durable?.memberIds.includes(node.id),
-  );
-  if (members.length > 0) {
-    const steps = durableSteps(situation, members, keptNames);
-    return site && steps.length > 0 ? withRemoval(site, fleet, steps, []) : steps;
+  const copies = fleet.nodes.filter((node) => isPresent(node) && isDurableCopy(node));
+  if (copies.length > 0) {
+    const steps = durableSteps(situation, copies, keptNames);
+    // After LOSE-DATA, the primary waits for as many copies as the site should have, and silent boxes count for that.
+    const awaitsCopies = fleet.nodes.some(({ facts }) =>
+      facts?.durable?.causes.some(({ code }) => code === "durable-joining"),
+    );
+    return site && (steps.length > 0 || awaitsCopies) ? withRemoval(site, fleet, steps, []) : steps;
   }
   const takeovers = lostPrimaries(fleet).flatMap((lost) => {
     const succession = successionOf(situation, copiesOf(fleet, lost), keptNames);
@@ -110,24 +114,35 @@ function moveSteps(
   });
 }
 
-/** Only the members know whether a loss is needed, and whose files are the best. */
+/** A replica that the members have dropped may be all that is left of a durable shard. */
+function isDurableCopy({ id, role, slots, facts }: FleetNode): boolean {
+  const { memberIds = [] } = facts?.durable ?? {};
+  return (
+    memberIds.includes(id) || (memberIds.length > 0 && (role === "replica" || slots.length > 0))
+  );
+}
+
+/** Only the copies know whether a loss is needed, and whose files are the best. */
 function durableSteps(
   situation: Situation,
-  members: readonly FleetNode[],
+  copies: readonly FleetNode[],
   keptNames: readonly string[],
 ): Step[] {
-  const primary = members.find(({ slots }) => slots.length > 0);
-  const named = (primary ? [primary] : members).map(
-    ({ facts }) => facts?.durable?.causes.find(({ code }) => code === "durable-minority")?.subject,
+  const primary = copies.find(({ slots }) => slots.length > 0);
+  const needsLoss = ({ code }: Cause): boolean =>
+    code === "durable-minority" || code === "durable-voteless";
+  const named = (primary ? [primary] : copies).map(
+    ({ facts }) => facts?.durable?.causes.find(needsLoss)?.subject,
   );
   // An idle primary reports no trouble until its replication links time out.
   const own = primary?.facts?.durable;
-  const isAlone = own?.trouble === "" && members.length < majorityOf(own.memberIds.length);
+  const isAlone =
+    own?.trouble === "" && lacksMajority(own, (id) => copies.some((node) => node.id === id));
   if (primary !== undefined && isAlone)
     return [{ kind: "loseData", lost: undefined, heir: primary }];
   if (named.includes(undefined)) return [];
-  const heir = members.find((node) => announcedAddress(node) === named[0]);
-  const succession = heir ? { heir } : successionOf(situation, members, keptNames);
+  const heir = copies.find((node) => announcedAddress(node) === named[0]);
+  const succession = heir ? { heir } : successionOf(situation, copies, keptNames);
   const [lost] = lostPrimaries(situation.fleet);
   return succession ? [{ kind: "loseData", lost, ...succession }] : [];
 }

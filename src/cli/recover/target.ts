@@ -82,7 +82,6 @@ async function readBox(
     );
   }
   const { boxes, outlook, health, settlesInMs } = reply.state;
-  const { isDurable } = file.record.site;
   const shape = targetShape(file.record.site);
   const isReshaped = file.record.site.reshaping !== undefined;
   return {
@@ -92,7 +91,6 @@ async function readBox(
       outlook,
       shape,
       isReshaped,
-      isDurable,
       isSettling: settlesInMs > 0,
       hasMoved: boxes.some(
         ({ isOwn, name }) => isOwn && hasMoved(splitAddress(name).host, ownHost),

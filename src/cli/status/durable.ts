@@ -11,7 +11,7 @@ export function durableText(
   if (all.length === 0) return undefined;
   const leader = all.find(({ state }) => state === "confirming");
   if (all.every(({ state, memberIds }) => state === "none" && memberIds.length === 0))
-    return "not in force yet: the primary and two replicas must be in durable mode";
+    return "not in force yet: the primary and its replicas must be in durable mode";
   if (leader === undefined)
     return `not confirming: ${all.find(({ trouble }) => trouble)?.trouble ?? "no primary in durable mode answers"}`;
   // The copies can be current while the primary refuses all clients, as without its bus.

@@ -1,7 +1,7 @@
-/** `atoll durable`: switches a running site of one shard to durable writes. */
-import { VOTERS_MIN } from "../../base/redis/votes.ts";
+/** `atoll durable`: switches a running site of one shard to durable writes, or back to asynchronous ones. */
 import { type CommandTable, flag } from "../../base/tools/option-rows.ts";
 import { askBox, type BoxState } from "../../box/control-socket.ts";
+import { NEEDS_UPGRADE } from "../../keeper/durable.ts";
 import { suggest } from "../../supervisor/texts.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { readLine } from "../client/input.ts";
@@ -17,46 +17,64 @@ import {
 
 export const durableTable = {
   name: "durable",
-  usage: ["[--yes] [--dir PATH]"],
-  about: `Switches a running site of one shard to durable writes: a write is confirmed when the majority of
-the copies has it on disk. This cannot be undone. Run it on one box, while all boxes answer. Clients
-keep working. The command returns when the primary confirms writes in this way.`,
-  options: { yes: flag("do not ask for confirmation"), ...directoryOption },
+  usage: ["[--off] [--yes] [--dir PATH]"],
+  about: `Switches a running site of one shard to durable writes: a write is confirmed only when it is on
+enough disks. With --off, switches it back. Run it on one box, while all boxes answer. Clients keep
+working. The command returns when all nodes have changed.`,
+  options: {
+    off: flag("give the promise up: confirm writes before they are on disk"),
+    yes: flag("do not ask for confirmation"),
+    ...directoryOption,
+  },
 } satisfies CommandTable;
 
-const QUESTION = `Each write will wait for the disks of the majority.
-The site will always have one shard, so all of its data must fit into one box.
-This cannot be undone. Switch to durable writes? (type 'yes' to accept): `;
+const QUESTION_ON = `Each write will wait until it is on disk, which takes time and wears SD cards.
+The site must keep one shard, so all of its data must fit into one box.
+Switch to durable writes? (type 'yes' to accept): `;
 
-/** Returns the exit code: 0 when writes are durable. */
+const QUESTION_OFF = `Writes will be confirmed before they are on disk, or on another box.
+A power failure or a failover can then lose the confirmed writes of the last seconds.
+Give up durable writes? (type 'yes' to accept): `;
+
+/** Returns the exit code: 0 when the site is in the mode that was asked for. */
 export async function durable(argv: readonly string[]): Promise<number> {
   const command = readDirectoryCommand(durableTable, argv);
   if (typeof command === "number") return command;
   const { directory, values } = command;
-  const trial = await makeRequest("durable", directory, { kind: "durable", isTrial: true });
+  const isOff = values.off === true;
+  const request = { kind: "durable", isOff } as const;
+  const trial = await makeRequest("durable", directory, { ...request, isTrial: true });
   if (typeof trial === "number") return trial;
-  if (!trial.isDurable && !values.yes) {
-    writeText(1, QUESTION);
+  if (isOff && !trial.isDurable) return follow(directory, isOff);
+  if (trial.isDurable === isOff && !values.yes) {
+    writeText(1, isOff ? QUESTION_OFF : QUESTION_ON);
     if ((await readLine()).trim() !== "yes")
       return reportError("durable", "the switch was not confirmed. Nothing was changed");
   }
-  const state = await makeRequest("durable", directory, { kind: "durable", isTrial: false });
-  return typeof state === "number" ? state : follow(directory);
+  const state = await makeRequest("durable", directory, { ...request, isTrial: false });
+  if (typeof state === "number") return state;
+  // A box of the previous release ignores `isOff`.
+  if (state.isDurable === isOff) return reportError("durable", NEEDS_UPGRADE);
+  return follow(directory, isOff);
 }
 
-async function follow(directory: string): Promise<number> {
+async function follow(directory: string, isOff: boolean): Promise<number> {
   const isInterrupted = watchInterrupt();
   const progress = newProgress();
   const goesOn = `The switch continues; ${suggest("status", directory)} shows its progress.`;
   while (!isInterrupted()) {
     const reply = await askBox(directory);
     if ("state" in reply) {
-      if (isConfirming(reply.state)) {
-        progress.print("Writes are durable now.");
+      if (reply.state.isDurable === isOff) {
+        progress.clear();
+        return reportError("durable", "another command has switched the site back");
+      }
+      if (isOff ? hasLeftMode(reply.state) : isConfirming(reply.state)) {
+        progress.print(isOff ? "Writes are no longer durable." : "Writes are durable now.");
         return 0;
       }
       progress.show(
-        `switching: ${reply.state.health?.reason || "waiting for the nodes to enter durable mode"}`,
+        `switching: ${reply.state.health?.reason || "waiting for the nodes to change their mode"}`,
       );
     } else if (reply.isDown) {
       progress.clear();
@@ -68,10 +86,17 @@ async function follow(directory: string): Promise<number> {
   return INTERRUPTED;
 }
 
+/** Returns true once the primary confirms writes, and counts the disks of all its replicas that answer. */
 function isConfirming({ boxes }: BoxState): boolean {
-  return boxes.some(({ nodes }) =>
-    nodes.some(
-      ({ durable }) => durable?.state === "confirming" && durable.currentIds.length >= VOTERS_MIN,
-    ),
+  const nodes = boxes.flatMap((box) => box.nodes);
+  const leader = nodes.find(({ durable }) => durable?.state === "confirming")?.durable;
+  const replicas = nodes.filter(({ primaryId }) => primaryId !== undefined);
+  return leader !== undefined && replicas.every(({ id }) => leader.currentIds.includes(id));
+}
+
+function hasLeftMode({ boxes }: BoxState): boolean {
+  return boxes.every(
+    ({ silence, absent, nodes }) =>
+      silence === undefined && absent.length === 0 && nodes.every(({ durable }) => !durable),
   );
 }

@@ -70,8 +70,8 @@ export function parseShared(values: OptionValues) {
   };
 }
 
-export function checkDurable({ durable, witness }: OptionValues, shape: Shape): void {
-  const problem = durable ? durableShapeProblem(shape, witness) : undefined;
+export function checkDurable({ durable }: OptionValues, shape: Shape): void {
+  const problem = durable ? durableShapeProblem(shape) : undefined;
   if (problem !== undefined) throw new BadArgument(problem);
 }
 

@@ -4,6 +4,7 @@ import { BadArgument } from "../../base/tools/option-rows.ts";
 import { siteOptions } from "../../box/option-table.ts";
 import { type BoxOptions, DEFAULT_PORT } from "../../box/options.ts";
 import { busPortIncrement } from "../../cluster/limits.ts";
+import { durableReplicasMin } from "../../keeper/limits.ts";
 import { NODES_MAX } from "../../supervisor/directory.ts";
 import { PRIMARIES_MIN } from "../cluster/members/formation.ts";
 import { type BadArguments, parseArguments } from "../shared/option-table.ts";
@@ -122,6 +123,11 @@ function localOptionsOf(
       ? { nodes: nodes ?? preset.nodes, replicas: replicas ?? preset.replicas }
       : { shards, ...sizeForShards(shards, nodes, replicas) };
   checkDurable(values, size);
+  // Without boxes, nobody names voters apart from the copies.
+  if (values.durable && size.replicas < durableReplicasMin)
+    return failure(
+      `durable writes need --replicas ${durableReplicasMin} or more, not ${size.replicas}`,
+    );
   return check({
     ...shared,
     ...size,

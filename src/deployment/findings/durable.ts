@@ -3,7 +3,7 @@
  * failure.
  */
 
-import { majorityOf } from "../../base/redis/votes.ts";
+import { majorityOf, VOTERS_MIN } from "../../base/redis/votes.ts";
 import { clausesOf } from "../../health/cause.ts";
 import { remedy } from "../../health/remedy.ts";
 import { withoutRecovery } from "../../health/site.ts";
@@ -61,7 +61,8 @@ export function durability(fleet: Fleet): Finding[] {
   const leader = confirmingOf(fleet);
   const troubled = leader ? [] : nodes.filter(({ facts }) => facts?.durable?.trouble);
   const { currentIds = [], memberIds = [] } = leader ?? {};
-  const isTight = leader !== undefined && currentIds.length <= majorityOf(memberIds.length);
+  const isTight =
+    memberIds.length >= VOTERS_MIN && currentIds.length <= majorityOf(memberIds.length);
   const tight = isTight ? nodes.filter(({ facts }) => facts?.durable === leader) : [];
   const lacking = nodes.filter(({ facts }) => facts !== null && facts.durable === undefined);
   const cramped = nodes.filter(({ facts }) => facts?.durable?.missingDiskBytes);

@@ -8,7 +8,8 @@
  */
 import { isArranged } from "../decide.ts";
 import { durableShapeProblem } from "../durable.ts";
-import { durableReplicasMin } from "../limits.ts";
+import { staying } from "../membership.ts";
+import { sizeOf } from "../shape.ts";
 import { compareReshapings, type Reshaping, type Site } from "../site.ts";
 import type { Survey } from "../survey.ts";
 import { voterIdsOf } from "../voters.ts";
@@ -44,17 +45,17 @@ function prepare(survey: Survey, reshaping: Reshaping): Site | undefined {
   const { site } = survey;
   const { target, voterlessIds, version } = reshaping;
   // A box that has the proposal refuses the durable mode. So if any box has granted that mode, we know it by now.
-  const isBarred = site.isDurable && durableShapeProblem(target, false) !== undefined;
+  const isBarred = site.isDurable && durableShapeProblem(target) !== undefined;
   if (isBarred) {
-    const { replicas = durableReplicasMin } = site.shape;
+    const { replicas } = sizeOf(site.shape, staying(survey));
     const back = { version: version + 1, target: site.shape, replicasMin: replicas };
     return { ...site, reshaping: { ...reshaping, ...back } };
   }
-  // The votes of the boxes do not count in a small or a durable site, so they may all be given at once.
+  // These voters do not count in a small or a durable site, so they may all be given at once.
   if (survey.isSmall || survey.owners.some(({ durable }) => durable?.state === "confirming"))
     return withNextStage(site, { ...reshaping, voterlessIds: [] });
-  // While the durable mode begins, further voters could outvote its first members.
-  if (site.isDurable && voterlessIds.length > 0) return undefined;
+  // The nodes of a durable site count the voters of their member list, so those of the boxes cannot be checked.
+  if (site.isDurable) return undefined;
   if (!areVotersStored(survey)) return undefined;
   if (voterlessIds.length === 0) return withNextStage(site, reshaping);
   // A new voter has no record of which replicas lag, so none may lag when it gets its vote.

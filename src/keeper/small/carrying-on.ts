@@ -9,7 +9,6 @@ export function carryingOnProblem(
   removedIds: readonly string[],
 ): string | undefined {
   const { site, boxes, silent } = survey;
-  if (site.isDurable) return "a durable site needs three copies, so one box cannot carry on alone";
   if (survey.isMajority()) return "the missing boxes answer again";
   if (boxes.length > 1 && soleVoterOf(site) === undefined) return "this is not the last box";
   if (silent.some(({ member }) => !removedIds.includes(member.id)))

@@ -65,11 +65,6 @@ export class LoneFounding {
 
   private misfit(own: BoxReport): string | undefined {
     if (own.isWitness) return "a witness holds no data; run this command on a box that does";
-    if (own.wantsDurable)
-      return (
-        "durable writes need three boxes; start this box without --durable, " +
-        "and run atoll durable when the site has grown"
-      );
     if ((own.shape.shards ?? 1) > 1)
       return (
         "a site of one box has one shard; start this box without --shards, " +

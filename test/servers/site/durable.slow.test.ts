@@ -60,7 +60,7 @@ test(
     );
     expect(await box.run("durable")).toEqual({
       code: 1,
-      text: expect.stringContaining("cannot be undone"),
+      text: expect.stringContaining("wears SD cards"),
     });
     expect(await state()).toBeUndefined();
 

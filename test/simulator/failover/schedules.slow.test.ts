@@ -3,9 +3,9 @@ import { expect, spyOn, test } from "bun:test";
 import { deathRules } from "../../../src/cluster/failover/death.ts";
 import * as unheardWinner from "../../../src/cluster/failover/unheard-winner.ts";
 import { orSoak } from "../../support/run/effort.ts";
-import { durable, oneShard, runFailoverSeed, threeShards } from "./schedules.ts";
+import { durable, durableWitness, oneShard, runFailoverSeed, threeShards } from "./schedules.ts";
 
-const layouts = { oneShard, threeShards, durable };
+const layouts = { oneShard, threeShards, durable, durableWitness };
 const SEEDS_MAX = 20;
 
 test.each([
@@ -14,6 +14,8 @@ test.each([
   ["death", "durable"],
   ["powerCut", "oneShard"],
   ["powerCut", "durable"],
+  ["powerCut", "durableWitness"],
+  ["death", "durableWitness"],
   ["repeatedCuts", "durable"],
   ["shortCut", "oneShard"],
   ["partialSilence", "durable"],

@@ -8,6 +8,7 @@ import { Trial } from "./trial.ts";
 export const oneShard = { hosts: 3, witnesses: 0, shape: { shards: 1 } };
 export const threeShards = { ...oneShard, shape: {} };
 export const durable = { ...oneShard, isDurable: true };
+export const durableWitness = { ...durable, hosts: 2, witnesses: 1 };
 const layouts = [
   ...Array(3).fill(oneShard),
   ...Array(4).fill(durable),

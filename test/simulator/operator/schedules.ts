@@ -26,6 +26,13 @@ const layouts = [
   { ...oneShard, witnesses: 1 },
   { hosts: 4, witnesses: 0, shape: { shards: 1, replicas: 3 } },
 ];
+/** Durable sites whose voters are not their members. */
+export const durableLayouts = [
+  ...Array(4).fill({ ...oneShard, hosts: 2, witnesses: 1, isDurable: true }),
+  { ...oneShard, hosts: 4, isDurable: true },
+  { ...oneShard, hosts: 5, isDurable: true },
+  { ...oneShard, witnesses: 1, isDurable: true },
+];
 const encodedSeedPeriod = 97;
 
 /** Fixes some of the choices that the seed would make, so that a test reaches a rare case within a few seeds. */

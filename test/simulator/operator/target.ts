@@ -71,7 +71,6 @@ function stateOf({ keeper, clockMs }: SimBox) {
       isReshaped: keeper.record.site.reshaping !== undefined,
       isSettling: keeper.settlesInMs > 0,
       hasMoved: false,
-      isDurable: keeper.record.site.isDurable,
     },
   };
 }

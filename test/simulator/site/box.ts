@@ -205,6 +205,7 @@ export class SimBox implements Box {
         const node = known ?? world.newNode(this, port);
         if (known === undefined) nodes.push(node);
         if (node.isDamaged) return;
+        node.options = { ...node.options, isDurable: this.record.site.isDurable };
         node.start();
         const voterId = startingVoterOf(this.record);
         if (voterId !== undefined) node.tell({ voterIds: [voterId], isUnfit: false });

@@ -187,6 +187,7 @@ export class BoxNode extends SimNode {
     if ([instructions, this.lastInstructions].some(hasAbsences))
       this.handle({ kind: "absences", deaths, silentNodeIds });
     this.lastInstructions = instructions;
+    this.followMode(instructions);
     this.holdBytes = holdBytes;
     this.ceiling = siteCeiling({
       plannedBytes: limitBytes,
@@ -205,6 +206,20 @@ export class BoxNode extends SimNode {
       isAlone: instructions.isAlone,
       isUnfit,
     });
+  }
+
+  private followMode({ isDurable, durablePlan: plan }: SiteInstructions): void {
+    if (!this.up || this.isAsleep || this.data.facts.loading) return;
+    if (isDurable && this.core.durable === null) {
+      this.configure({ isDurable });
+      this.data.followMode();
+    }
+    if (this.core.durable === null) return;
+    if (isDurable === false) {
+      this.options = { ...this.options, isDurable };
+      this.handle({ kind: "durableEnded" });
+    } else if (plan !== undefined && !Bun.deepEquals(plan, this.core.durable.plan))
+      this.handle({ kind: "durablePlan", plan });
   }
 
   enterSite(isSoleVoter: boolean): void {

@@ -39,7 +39,7 @@ test(
 test("a default site can become durable", () => againstDurable(halfFull(3, {})), TIMEOUT_MS);
 
 test(
-  "a fifth box does not vote while a site becomes durable",
+  "a fifth box may join while a site becomes durable",
   () => {
     // The change is refused if the fifth box has joined first, which depends on the seed.
     const becomesDurable = (seed) => {

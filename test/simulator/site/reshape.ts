@@ -188,10 +188,6 @@ export function againstDurable(reshaper: Reshaper): void {
   reshaper.insist(oneShard);
   reshaper.finish(oneShard);
   const refusal = reshaper.anyBox.submit({ kind: "durable", isTrial: true });
-  if (members.length > 4 && members[0]?.record?.site.reshaping) {
-    demand(refusal !== undefined, () => "five voting boxes may become durable");
-    return;
-  }
   demand(refusal === undefined, () => `the site cannot become durable: ${refusal}`);
   reshaper.insist(threeShards);
   world.run(world.prng.below(150));
@@ -206,7 +202,7 @@ export function againstDurable(reshaper: Reshaper): void {
   enterDurableMode(reshaper);
 }
 
-/** A fifth box joins at about the moment of `atoll durable`. It must not vote before the nodes are in that mode. */
+/** A fifth box joins at about the moment of `atoll durable`. */
 export function joinedWhileSwitching(reshaper: Reshaper): void {
   const { site } = reshaper;
   const { world } = site;
@@ -223,9 +219,6 @@ export function joinedWhileSwitching(reshaper: Reshaper): void {
     settle(site.members, 0);
     return;
   }
-  world.run(6000);
-  const hasFiveVoters = site.nodes.some(({ state }) => state.boxVoterIds?.length === 5);
-  demand(!hasFiveVoters, () => "five boxes vote while the durable mode begins");
   enterDurableMode(reshaper);
 }
 
@@ -233,13 +226,11 @@ function enterDurableMode(reshaper: Reshaper): void {
   const { site } = reshaper;
   const { world, members } = site;
   reshaper.checks.stop();
-  // A simulated node enters the durable mode only when it starts.
-  members.forEach(switchOff);
-  for (const node of site.nodes) node.options = { ...node.options, isDurable: true };
-  for (const box of members) box.start();
   world.until("the change has ended", settlingMaxMs, () => reshaper.isDone);
   demand(reshaper.target.shards === 1, () => "a durable site has several shards");
   settle(members, 0);
+  const hasAllVotes = ({ core }) => core.durable?.core.voterIds.length === members.length;
+  world.until("each box has a vote", 15_000, () => site.nodes.every(hasAllVotes));
   switchOff(members.find(({ nodes }) => nodes.some(({ slotCount }) => slotCount > 0))!);
   world.until("a replica takes over", 15_000, () => site.nodes.some((node) => node.serves(100)));
 }

@@ -20,6 +20,8 @@ export interface SiteOptions {
   /** Replaces the usual checks of confirmed writes. */
   readonly writes?: Writes;
   readonly losesUnsynced?: boolean;
+  /** In the durable mode, clients also make fresh reads. */
+  readonly readsFresh?: boolean;
   /** True for the timing of a real site: the default node timeout, and rounds that begin as soon as there is news. */
   readonly hasRealTiming?: boolean;
 }
@@ -153,6 +155,7 @@ export class SiteWorld extends Timeline {
       catchUps: this.catchUps,
       appendOnly: true,
       losesUnsynced: this.options.losesUnsynced ?? false,
+      readsFresh: this.options.readsFresh,
       clocksJump: false,
       isQuick: this.isQuick,
       crashBetweenEffects: 0,

@@ -1,4 +1,5 @@
 /** The promises of a site of one or two boxes. They are checked against the actual nodes, not the keeper's view. */
+import { durableLagMsMax } from "../../../src/cluster/limits.ts";
 import { historyOf, type Ledger } from "../operator/ledger.ts";
 import type { SimBox } from "../site/box.ts";
 import { switchOff } from "../site/faults.ts";
@@ -25,6 +26,8 @@ export function checkServesAlone(first: SimBox, others: readonly SimBox[], ledge
   const { world } = first;
   awaitWrites(world, ledger, "the small site serves");
   others.forEach(switchOff);
+  // A durable site first waits for the disk of the second box.
+  if (first.record.site.isDurable) world.run(durableLagMsMax + 200);
   for (let count = 0; count < 6; count++) {
     world.run(500);
     const isServing = ledger.lastWrites.every(({ atMs }) => world.nowMs - atMs < 300);
@@ -60,6 +63,8 @@ export function checkOutlivesCrash(first: SimBox, second: SimBox, ledger: Ledger
 export function checkOverlap(boxes: readonly SimBox[]): void {
   const nodes = boxes.flatMap((box) => box.nodes).filter(({ up }) => up);
   for (const primary of nodes) {
+    // The voters of a durable shard change by its member list, on which an outdated view wins no election.
+    if (primary.state.durable !== null) continue;
     const ids = primary.state.boxVoterIds;
     if (primary.slotCount === 0 || ids?.length !== 1) continue;
     if (!primary.box.nodes.some(({ id }) => id === ids[0])) continue;

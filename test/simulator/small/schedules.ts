@@ -37,9 +37,11 @@ const encodedSeedPeriod = 97;
 export async function runSmallSeed(
   seed: number,
   sabotage?: SiteOptions["sabotage"],
+  isDurable = false,
 ): Promise<SeedResult> {
-  const [story, layout] = starts[seed % starts.length];
-  const ledger = new Ledger(false);
+  const [story, usual] = starts[seed % starts.length];
+  const layout = isDurable ? { ...usual, shape: { shards: 1 }, isDurable } : usual;
+  const ledger = new Ledger(isDurable);
   const isQuick = seed % encodedSeedPeriod !== 0;
   const world = new SiteWorld({ seed, isQuick, sabotage, writes: ledger, losesUnsynced: true });
   const startMs = world.nowMs;

@@ -222,9 +222,10 @@ test("only a durable site takes --durable", () => {
 test("a refusal advises no command that this box's site would refuse", () => {
   const refusal = (record, option) => matchFolder(member(record), boxOptions(option));
   const record = boxRecord({ shards: 1 });
-  const durable = { ...record, site: { ...record.site, isDurable: true } };
+  const switchedOff = { ...record, site: { ...record.site, modeVersion: 2 } };
   expect(refusal(record, "--durable")).toEndWith("switch the site with atoll durable");
-  expect(refusal(boxRecord(), "--durable")).toEndWith("--replicas 2, and then atoll durable");
-  expect(refusal(durable, "--witness")).toEndWith("A durable site cannot have a witness");
+  expect(refusal(boxRecord(), "--durable")).toEndWith("--shards 1, and then atoll durable");
+  // The flag stays in the unit of a box whose site has been switched off.
+  expect(refusal(switchedOff, "--durable")).toEqual(switchedOff);
   expect(refusal({ ...record, hasEnded: true }, "--witness")).toContain("To join as a new box");
 });

@@ -1,12 +1,11 @@
 import { expect, test } from "bun:test";
 import { usualCause } from "../../../src/health/cause.ts";
 import { dismissal } from "../../../src/keeper/dismissal.ts";
-import { mayTellMode, switchProblem } from "../../../src/keeper/durable.ts";
+import { durablePlanOf } from "../../../src/keeper/durable.ts";
 import { searchSite } from "../../../src/keeper/founding.ts";
 import { healthOf } from "../../../src/keeper/health.ts";
-import { mergeSites } from "../../../src/keeper/site.ts";
 import { Watch } from "../../../src/keeper/watch.ts";
-import { answer, answersOf, emptyReport, next, siteOf, surveyOf } from "./sites.ts";
+import { answer, answersOf, emptyReport, member, next, surveyOf } from "./sites.ts";
 
 const three = { a: "X", b: "x", c: "x" };
 const ids = ["X", "b0", "c0"];
@@ -25,12 +24,6 @@ function durable(facts = {}, nodes = {}) {
   return { site, nodes: { all: { durable: none }, "a:7000": { durable: primary }, ...nodes } };
 }
 
-test("the mode only turns on", () => {
-  const off = siteOf(three);
-  const on = siteOf(three, site);
-  expect([mergeSites(off, on).isDurable, mergeSites(on, off).isDurable]).toEqual([true, true]);
-});
-
 test("founders must agree", () => {
   const reports = [..."abc"].map((id) => emptyReport(id, { wantsDurable: id !== "c" }));
   const answers = reports.map((report) => answer(report));
@@ -38,7 +31,7 @@ test("founders must agree", () => {
 });
 
 test.each([
-  [{ isWitness: true }, site, "a witness cannot join"],
+  [{ isWitness: true }, site, "must run release 0.6.0"],
   [{ lacksLog: true }, site, "appendonly"],
   [{ wantsDurable: true }, { shape: { shards: 1 } }, "atoll durable"],
   [{ wantsDurable: true }, {}, "without --durable. To switch the site, run atoll reshape"],
@@ -46,33 +39,31 @@ test.each([
   expect(searchSite(emptyReport("d", own), answersOf(three, { site })).text).toContain(text);
 });
 
-const ready = { site };
-test.each([
-  ["granted", {}, {}],
-  ["--shards 1. Run atoll reshape --shards 1 --replicas 2 first", {}, { site: {} }],
-  ["a witness", { c: "- witness" }, {}],
-  ["c does not answer", { c: "x silent" }, {}],
-  ["b has appendonly no", {}, { nodes: { "b:7000": { lacksLog: true } } }],
-  ["two current replicas", { c: "x?" }, {}],
-])("the switch: %s", (text, boxes, details) => {
-  expect(
-    switchProblem(surveyOf({ ...three, ...boxes }, { ...ready, ...details })) ?? "granted",
-  ).toContain(text);
+function planOf(boxes, more, soleVoterIds) {
+  const members = Object.entries(boxes).map(([id, text]) =>
+    member(id, { voterId: `${id}0`, isWitness: text.includes("witness") }),
+  );
+  const details = { site: { ...site, members, modeVersion: 1, ...more } };
+  return durablePlanOf(surveyOf(boxes, details), soleVoterIds);
+}
+
+test("each box votes, and only a site with fewer than three copies may confirm on one disk", () => {
+  const voterIds = ["a0", "b0", "c0"];
+  expect(planOf(three)).toEqual({ voterIds, membersMin: 3 });
+  expect(planOf({ ...three, c: "x silent" })).toEqual({ voterIds, membersMin: 3 });
+  expect(planOf({ ...three, c: "- witness" })).toEqual({ voterIds, membersMin: 1 });
+  expect(planOf(three, { shape: { shards: 1, replicas: 1 } }).membersMin).toBe(1);
+  expect(planOf({ a: "X", b: "x" }, {}, ["a0"])).toEqual({ voterIds: ["a0"], membersMin: 1 });
 });
 
-test("a reshaped site is switched only while it has at most four boxes", () => {
-  const problem = (more, site) => switchProblem(surveyOf({ ...three, ...more }, { site }));
-  const reshaped = { ...site, reshaping: { stage: "done", voterlessIds: [] } };
-  const five = { d: "-", e: "-" };
-  expect(problem(five, reshaped)).toContain("at most 4 boxes");
-  expect(problem(five, {})).toContain("at most 4 boxes");
-  expect(problem(five, site)).toBeUndefined();
-  expect(problem({ d: "-" }, reshaped)).toBeUndefined();
+test("the survivors of a recovery get no plan, and a site in an upgrade no voters", () => {
+  expect(planOf({ a: "X", b: "x" })).toBeUndefined();
+  expect(planOf(three, { modeVersion: undefined })).toEqual({ membersMin: 3 });
 });
 
-test("the primary is switched after two replicas", () => {
-  const late = durable({}, { "c:7000": { durable: undefined } });
-  expect([late, durable()].map((it) => mayTellMode(surveyOf(three, it)))).toEqual([false, true]);
+test("one of two members may restart", () => {
+  const two = { memberIds: ["X", "b0"], currentIds: ["X", "b0"] };
+  expect(next({ a: "X", b: "x restart", c: "- witness" }, durable(two))).toBe("restart b");
 });
 
 test.each([

@@ -42,31 +42,3 @@ test("a voter that the first release has dropped from an entry comes back", () =
   const dropped = siteOf(usual);
   expect([mergeSites(dropped, whole), mergeSites(whole, dropped)]).toEqual([whole, whole]);
 });
-
-const four = { a: "X", b: "x", c: "x", d: "-" };
-const listed = { durable: { memberIds: ["X", "b0", "c0"], currentIds: [] } };
-test.each([
-  ["votes once all have recorded it", true, {}],
-  ["waits for a box that has not", false, { boxes: { d: { site: siteOf(four) } } }],
-  ["waits for a silent box", false, { d: "silent -" }],
-  ["need not wait with several shards", true, { d: "silent -", shards: 3 }],
-  ["waits while several are only proposed", false, { d: "silent -", stage: "proposed" }],
-  ["waits while the durable mode begins", false, { isDurable: true, nodes: { "a:7000": listed } }],
-  ["votes when that has begun", true, { isDurable: true, nodes: { all: listed } }],
-])(
-  "the fifth box of a reshaped site %s",
-  (_, votes, { d = "-", shards = 1, stage = "done", isDurable, ...details }) => {
-    const boxes = { e: "-", ...four, d };
-    const site = {
-      members: members({ a: "X", b: "b0", c: "c0", d: "d0", e: "" }),
-      shape: { shards },
-      reshaping: { stage, target: { shards: 3 }, voterlessIds: [] },
-      isDurable,
-    };
-    const reports = reportsOf(boxes);
-    const first = { ...reports[0].nodes[0], ...facts, view: viewOf(reports, "e0") };
-    expect(ownVoterId(surveyOf(boxes, { ...details, site }), [first])).toBe(
-      votes ? "e0" : undefined,
-    );
-  },
-);

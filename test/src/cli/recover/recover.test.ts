@@ -354,15 +354,10 @@ describe("a session", () => {
     return { code: await session.run(), steps, text: lines.join("\n") };
   }
 
-  test("names the way out when a durable site refuses --alone", async () => {
-    const boxes = [
-      { name: "a", silence: "is off" },
-      { name: "b", silence: "is off" },
-      { name: "c" },
-    ];
-    const site = { boxes, isDurable: true, wantsAlone: true };
-    await expect(run([{ ...outage(), site }])).rejects.toThrow(
-      /only one copy.*a, b.*empty box.*without --alone/s,
+  test("names the way out when --alone is refused", async () => {
+    const boxes = [{ name: "a", silence: "is off" }, { name: "b" }, { name: "c" }];
+    await expect(run([{ ...outage(), site: { boxes, wantsAlone: true } }])).rejects.toThrow(
+      /more than one box answers.*without --alone/s,
     );
   });
 
@@ -504,7 +499,7 @@ describe("a session", () => {
   });
 
   test("warns of durable copies that the cluster has already forgotten", async () => {
-    const durable = { memberIds: ["a", "b", "c"], causes: [], trouble: "" };
+    const durable = { state: "confirming", memberIds: ["a", "b", "c"], causes: [], trouble: "" };
     const fleet = { kind: "cluster", nodes: [running("a", { slots: low, facts: { durable } })] };
     expect((await run([outage({}, { fleet })], {})).text).toMatch(
       /cannot reach the lost copies.*Never start/s,

@@ -81,8 +81,8 @@ test.each([
     { box: { memory: { totalBytes: 1e8, swapBytes: 0 } } },
   ],
   ["needs 4 boxes", single, 10, { replicas: 3 }, {}],
-  ["need --shards 1", single, 10, { shards: 3 }, { site: { isDurable: true } }],
-  ["need --replicas 2", single, 10, { replicas: 1 }, { site: { isDurable: true } }],
+  ["need --shards 1", single, 10, { shards: 3 }, { site: { isDurable: true, modeVersion: 1 } }],
+  ["must run release 0.6.0", single, 10, { replicas: 1 }, { site: { isDurable: true } }],
 ])("a refusal says: %s", (text, boxes, size, wanted, details) => {
   expect(ask(survey(boxes, size, details), wanted).reason).toContain(text);
 });

@@ -27,7 +27,6 @@ test("the last box gets the only vote, whatever older records say", () => {
 });
 
 test.each([
-  ["a durable site", last, { isDurable: true }],
   ["a witness", { a: "witness -", b: "silent X", c: "silent x" }, {}],
   ["a majority", { a: "X", b: "silent x", c: "x" }, {}],
   ["half of the boxes", { ...last, d: "-" }, {}],
@@ -35,6 +34,12 @@ test.each([
   const from = survey(boxes, site);
   expect(aloneProblem({ ...site, boxes: from.lines() })).toBeString();
   expect(carryOn(from).kind).toBe("refused");
+});
+
+test("the last box of a durable site may carry on, too", () => {
+  const from = survey(last, { isDurable: true });
+  expect(aloneProblem({ boxes: from.lines() })).toBeUndefined();
+  expect(soleVoterOf(carryOn(from).site).id).toBe("a");
 });
 
 test("any box but the one that votes may leave a small site", () => {

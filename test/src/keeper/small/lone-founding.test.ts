@@ -30,11 +30,16 @@ test.each([
   ["must come first", pair, [answer(emptyReport("b", { list: ["b:7000"] }))], listeningMs],
   ["hold the data of a site", { former: { siteId: "site", nodeCount: 1 } }, [], listeningMs],
   ["a witness", { isWitness: true }, [], listeningMs],
-  ["without --durable", { wantsDurable: true }, [], listeningMs],
   ["without --replicas", { shape: { replicas: 1 } }, [], listeningMs],
   ["without --shards", { shape: { shards: 3 } }, [], listeningMs],
 ])("it is refused: %s", (reason, changes, answers, forMs) => {
   expect(waiting(changes, answers, forMs).submit(found).refusal).toContain(reason);
+});
+
+test("a box with --durable founds a durable site", () => {
+  const keeper = waiting({ wantsDurable: true });
+  expect(keeper.submit(found).refusal).toBeUndefined();
+  expect(keeper.record.site.isDurable).toBe(true);
 });
 
 test("a box that lists only itself calls its old site back, and founds no other", () => {

@@ -1,0 +1,234 @@
+/**
+ * One life of a site of one shard for each seed, in any shape: it becomes durable, grows, loses boxes, and is switched
+ * off and on again, with faults in every phase. While it is durable, clients must see one history without a gap.
+ */
+import type { SeedResult } from "../random.ts";
+import type { SimBox } from "../site/box.ts";
+import { befall, outages, switchOff } from "../site/faults.ts";
+import { demand } from "../site/rules.ts";
+import { isHealthy, running, settlingMaxMs } from "../site/settling.ts";
+import { type Layout, Site } from "../site/site.ts";
+import { nameOfBox, SiteWorld } from "../site/world.ts";
+import { type Write, Writes } from "../writes.ts";
+
+const shape = { shards: 1 };
+export const shapes = {
+  oneBox: { hosts: 1, witnesses: 0, shape },
+  witness: { hosts: 2, witnesses: 1, shape },
+  threeBoxes: { hosts: 3, witnesses: 0, shape },
+  fiveBoxes: { hosts: 5, witnesses: 0, shape },
+} satisfies Record<string, Layout>;
+const layouts = [
+  ...Array(5).fill(shapes.oneBox),
+  ...Array(4).fill(shapes.witness),
+  ...Array(3).fill(shapes.threeBoxes),
+  shapes.fiveBoxes,
+];
+const encodedSeedPeriod = 97;
+
+/** Checks what clients see only while the site's promise is in force. */
+class History extends Writes {
+  isPromised = false;
+
+  constructor() {
+    super({ sideBySideMs: Infinity, lostMs: Infinity }, () => Infinity);
+  }
+
+  override see(value: Write | null, term: number, floor: Write | null): void {
+    if (this.isPromised) super.see(value, term, floor);
+  }
+
+  override note(write: Write): void {
+    demand(!this.isPromised, () => `${write.writer} confirms a write outside the durable mode`);
+  }
+}
+
+export function runModesSeed(seed: number): SeedResult {
+  const layout = { ...layouts[seed % layouts.length], isDurable: seed % 3 === 0 };
+  const life = new Life(seed, layout);
+  const startMs = life.world.nowMs;
+  let error: unknown;
+  try {
+    life.run();
+  } catch (thrown) {
+    error = thrown;
+  }
+  life.world.note(`--- this was: ${JSON.stringify(layout)}`);
+  return { simulation: life.world, simulatedMs: life.world.nowMs - startMs, error };
+}
+
+export class Life {
+  readonly history = new History();
+  readonly world: SiteWorld;
+  readonly site: Site;
+
+  constructor(seed: number, layout: Layout, hasRealTiming = false) {
+    this.world = new SiteWorld({
+      seed,
+      hasRealTiming,
+      isQuick: seed % encodedSeedPeriod !== 0,
+      writes: this.history,
+      losesUnsynced: true,
+      readsFresh: !hasRealTiming && seed % 2 === 0,
+    });
+    this.site = new Site(this.world, layout);
+  }
+
+  run(): void {
+    const { world, site } = this;
+    this.found();
+    for (let count = 0; count < 4; count++) {
+      const events = [this.disturb, this.disturb, this.cutPower, this.switchOffAndOn];
+      if (site.members.length < 3) events.push(this.grow, this.grow, this.grow);
+      else events.push(this.loseBox, this.loseDisk, this.changeReplicas);
+      if (site.members.length === 2) events.push(this.loseSecond);
+      const event = world.prng.pick(events);
+      world.note(`--- ${event.name}`);
+      event.call(this);
+      this.settle();
+    }
+  }
+
+  found(): void {
+    const { world, site } = this;
+    const [first] = site.boxes;
+    if (site.boxes.length > 1) site.found();
+    else {
+      first.start();
+      world.until("the box founds a site", 20_000, () => !first.submit({ kind: "found" }));
+    }
+    this.switchOn();
+    this.settle();
+  }
+
+  /** Ends all faults, and waits until the site is healthy and confirms a write. */
+  settle(): void {
+    const { world, site } = this;
+    world.heal();
+    for (const box of site.members) box.start();
+    world.run(400);
+    world.until("the site is healthy", settlingMaxMs, () => isHealthy(site.members));
+    this.awaitWrite();
+  }
+
+  awaitWrite(limitMs = 30_000): void {
+    const { world, history } = this;
+    const { nowMs } = world;
+    world.until("a write is confirmed", limitMs, () => history.lastSeen?.atMs > nowMs);
+  }
+
+  get primaryBox(): SimBox {
+    return running(this.site.members).find(({ nodes }) => nodes.some((node) => node.owns(100)));
+  }
+
+  join(isWitness = false): SimBox {
+    const { site } = this;
+    const [first] = site.boxes;
+    const box = site.add(isWitness);
+    box.settings.list = [nameOfBox(site.hasNames ? first.name : first.ip)];
+    box.start();
+    return box;
+  }
+
+  /** Repeats the request on any box, as an operator would, until all boxes have it. */
+  private insist(request, isKnown: (box: SimBox) => boolean): void {
+    const { world, site } = this;
+    world.until(`the site takes ${JSON.stringify(request)}`, settlingMaxMs, () => {
+      const box = world.prng.pick(running(site.members));
+      return box.record !== undefined && box.submit(request) === undefined;
+    });
+    this.disturbSometimes();
+    world.until("all boxes know of it", settlingMaxMs, () => {
+      const knows = (box: SimBox) => box.record !== undefined && isKnown(box);
+      // A box that crashes before it has saved the request forgets it.
+      if (!site.members.some(knows)) world.prng.pick(site.members).submit(request);
+      return site.members.every(knows);
+    });
+  }
+
+  /** The promise begins when `atoll durable` would return. */
+  private switchOn(): void {
+    const { world, site, history } = this;
+    this.insist({ kind: "durable", isTrial: false }, ({ record }) => record.site.isDurable);
+    world.until("the primary confirms durable writes", settlingMaxMs, () => {
+      const facts = site.nodes.filter(({ up }) => up).map((node) => node.durableFacts);
+      return !facts.includes(undefined) && facts.some(({ state }) => state === "confirming");
+    });
+    history.isPromised = true;
+  }
+
+  switchOffAndOn(): void {
+    const { world, site, history } = this;
+    history.isPromised = false;
+    history.lastSeen = null;
+    const request = { kind: "durable", isOff: true, isTrial: false };
+    this.insist(request, ({ record }) => !record.site.isDurable);
+    world.until("the site serves without the mode", settlingMaxMs, () => {
+      const hasLeft = site.nodes.every(({ up, core }) => up && core.durable === null);
+      return hasLeft && site.nodes.some((node) => node.serves(100));
+    });
+    this.disturbSometimes();
+    this.switchOn();
+  }
+
+  private disturbSometimes(): void {
+    const { world, site } = this;
+    if (world.prng.chance(0.6)) return;
+    world.run(world.prng.below(400));
+    befall(site, outages, 1, 2500);
+    world.heal();
+    for (const box of site.members) box.start();
+  }
+
+  private disturb(): void {
+    befall(this.site, outages, 1 + this.world.prng.below(4), 3000);
+  }
+
+  /** One box may have been away before, so that the others have dropped it. */
+  private cutPower(): void {
+    const { world, site } = this;
+    befall(site, outages, world.prng.below(2), 3000);
+    site.members.forEach(switchOff);
+    world.heal();
+    for (const box of site.members) {
+      if (world.prng.chance(0.7)) box.start();
+      world.run(world.prng.below(6000));
+    }
+  }
+
+  private grow(): void {
+    const { world, site } = this;
+    this.join(site.members.length === 2 && world.prng.chance(0.5));
+    world.run(world.prng.below(3000));
+    befall(site, outages, world.prng.below(3), 2500);
+  }
+
+  private loseSecond(): void {
+    switchOff(this.site.members[1]);
+    this.awaitWrite(8000);
+  }
+
+  private loseBox(): void {
+    const { world, site } = this;
+    switchOff(world.prng.chance(0.6) ? this.primaryBox : world.prng.pick(site.members));
+    this.awaitWrite();
+  }
+
+  /** The box returns empty. The others have its name from an earlier call, or it has theirs in its list. */
+  private loseDisk(): void {
+    const { world, site } = this;
+    const box = world.prng.pick(site.members.slice(1));
+    box.emptyDisk();
+    site.noteLoss();
+    if (world.prng.chance(0.5)) this.awaitWrite();
+  }
+
+  private changeReplicas(): void {
+    const { world, site } = this;
+    const hostCount = site.members.filter(({ settings }) => !settings.isWitness).length;
+    const replicas = 1 + world.prng.below(Math.min(hostCount - 1, 3));
+    const request = { kind: "reshape", shards: 1, replicas, isTrial: false };
+    if (world.prng.pick(site.members).submit(request) !== undefined) return;
+    befall(site, outages, world.prng.below(3), 2500);
+  }
+}

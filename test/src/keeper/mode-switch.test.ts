@@ -1,0 +1,71 @@
+import { expect, test } from "bun:test";
+import { modeToTell, requestMode, withModeVersion } from "../../../src/keeper/mode-switch.ts";
+import { mergeSites } from "../../../src/keeper/site.ts";
+import { siteOf, surveyOf } from "./sites.ts";
+
+const three = { a: "X", b: "x", c: "x" };
+const oneShard = { shape: { shards: 1 } };
+const on = { ...oneShard, isDurable: true, modeVersion: 2 };
+const off = { ...oneShard, modeVersion: 3 };
+const durable = { state: "none", memberIds: [], currentIds: ["X", "b0", "c0"] };
+const older = { boxes: { c: { release: "0.5.0" } } };
+
+function ask(isDurable, boxes, details) {
+  const survey = surveyOf({ ...three, ...boxes }, { site: oneShard, ...details });
+  return requestMode(survey, survey.site, isDurable);
+}
+
+test("the later switch wins, and of two with one version that to durable writes", () => {
+  const merged = (left, right) =>
+    [
+      mergeSites(siteOf(three, left), siteOf(three, right)),
+      mergeSites(siteOf(three, right), siteOf(three, left)),
+    ].map(({ isDurable }) => isDurable === true);
+  expect(merged({}, { isDurable: true })).toEqual([true, true]);
+  expect(merged(on, off)).toEqual([false, false]);
+  expect(merged({ isDurable: true }, off)).toEqual([false, false]);
+  expect(merged({ ...on, modeVersion: 3 }, off)).toEqual([true, true]);
+});
+
+test.each([
+  ["granted", {}, {}],
+  ["granted", { c: "- witness" }, {}],
+  ["granted", { d: "-", e: "-" }, { site: { ...oneShard, reshaping: { stage: "done" } } }],
+  ["--shards 1. Run atoll reshape --shards 1 first", {}, { site: {} }],
+  ["c does not answer", { c: "x silent" }, {}],
+  ["b has appendonly no", {}, { nodes: { "b:7000": { lacksLog: true } } }],
+  ["all its replicas current", { c: "x?" }, {}],
+  ["must run release 0.6.0", {}, older],
+  ["c:7000 has not finished the previous switch", {}, { nodes: { "c:7000": { durable } } }],
+])("the switch to durable writes: %s", (text, boxes, details) => {
+  expect(ask(true, boxes, details).reason ?? "granted").toContain(text);
+});
+
+test("the switch back raises the version, and a repeated request changes nothing", () => {
+  const details = { site: on, nodes: { all: { durable } } };
+  expect(ask(false, {}, details).site).toMatchObject({ isDurable: undefined, modeVersion: 3 });
+  expect(ask(true, { c: "x silent" }, details).site).toMatchObject(on);
+  expect(ask(false, { c: "x silent" }, details).reason).toContain("must answer");
+});
+
+test("a durable site of the previous release gets its version when all boxes are upgraded", () => {
+  const site = { ...oneShard, isDurable: true };
+  expect(withModeVersion(surveyOf(three, { site, ...older }))).toBeUndefined();
+  expect(withModeVersion(surveyOf(three, { site })).modeVersion).toBe(1);
+  expect(withModeVersion(surveyOf(three, { site: oneShard }))).toBeUndefined();
+});
+
+test("the primary is switched last, in both directions", () => {
+  const told = (site, nodes, boxes = three) => modeToTell(surveyOf(boxes, { site, nodes }));
+  const halfway = { "b:7000": { durable } };
+  expect([on, off].map((site) => told(site, halfway))).toEqual([undefined, undefined]);
+  expect(told(on, { ...halfway, "c:7000": { durable } })).toBe(true);
+  expect(told(off, { "a:7000": { durable } })).toBe(false);
+  const fromReplica = { b: "x", a: "X", c: "x" };
+  expect([on, off].map((site) => told(site, {}, fromReplica))).toEqual([true, false]);
+});
+
+test("a box without the majority takes no node out of the mode", () => {
+  const alone = { b: "x", a: "X silent", c: "x silent" };
+  expect(modeToTell(surveyOf(alone, { site: off }))).toBeUndefined();
+});
