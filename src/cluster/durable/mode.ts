@@ -7,6 +7,7 @@ import { isMajority, majorityOf } from "../../base/redis/votes.ts";
 import { NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
 import { chooseElectorate } from "../electorate/choose.ts";
+import { believedDeath } from "../failover/death.ts";
 import { awaitsReplicas, isHandingOver } from "../failover/hand-over.ts";
 import {
   durableBytesPerMs,
@@ -17,6 +18,7 @@ import {
   writableDelayMs,
 } from "../limits.ts";
 import { broadcastPong } from "../membership/gossip.ts";
+import type { ClusterNode } from "../state.ts";
 import type { View } from "./core.ts";
 import { usualPlan } from "./members.ts";
 import { hasMoreData } from "./rules.ts";
@@ -88,8 +90,13 @@ function viewOf(context: ClusterContext, durable: Durable): View {
     plan: durable.plan ?? usualPlan,
     isStalled: stalledMs > durableLagMsMax + transferMsOf(durable),
     recentOffset: nowMs - sample.atMs <= newcomerLagMsMax ? sample.offset : core.commitOffset,
-    isDown: (id) => state.find(id)?.is(NodeFlag.fail | NodeFlag.pfail) ?? true,
+    isDown: (id) => isDown(state.find(id)),
   };
+}
+
+function isDown(node: ClusterNode | null): boolean {
+  if (node === null || node.is(NodeFlag.fail | NodeFlag.pfail)) return true;
+  return believedDeath(node) !== undefined;
 }
 
 /** Returns true while a primary must not campaign, because it may be about to learn of a better copy. */

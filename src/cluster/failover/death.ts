@@ -48,7 +48,7 @@ export function noteDeaths({ state }: ClusterContext, deaths: readonly Death[]):
   }
 }
 
-function believedDeath(primary: ClusterNode): Death | undefined {
+export function believedDeath(primary: ClusterNode): Death | undefined {
   const { death } = primary;
   return death !== undefined && deathRules.isAboutLastRun(death, primary) ? death : undefined;
 }
