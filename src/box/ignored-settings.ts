@@ -20,7 +20,7 @@ interface Rule {
   readonly isOnlyDurable?: boolean;
 }
 
-const SYNCS = "a durable site syncs every write";
+const SYNCS = "a durable site syncs every write, until you run atoll durable --off";
 const RULES: Readonly<Record<string, Rule>> = {
   requirepass: { values: /^$/, reason: NEEDS_PASSWORD },
   "protected-mode": { values: /no/, reason: NEEDS_PASSWORD },

@@ -84,8 +84,19 @@ export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply
     hiddenSamples: hiddenSamplesText(info),
     site,
     durable,
+    dailyWrittenBytes: dailyWrittenBytesOf(info),
     lacksLog: infoNumber(info, "aof_enabled") === 0 || undefined,
   };
+}
+
+/** A disk writes whole pages, so each sync writes about one page more than the node has appended. */
+const PAGE_BYTES = 4096;
+
+/** Keeps two digits, so that a report does not change with each write. */
+function dailyWrittenBytesOf(info: string): number {
+  const lastDay = (name: string): number => infoNumber(info, `disk_${name}_last_day`) ?? 0;
+  const files = lastDay("written_aof") + lastDay("written_rdb") + lastDay("written_nodes_conf");
+  return Number((files + PAGE_BYTES * lastDay("synced_aof")).toPrecision(2));
 }
 
 export class NodeLink {

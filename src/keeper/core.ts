@@ -39,7 +39,7 @@ import {
 } from "./limits.ts";
 import { Membership, removalProblem } from "./membership.ts";
 import { type MemoryPlan, planMemory } from "./memory-plan.ts";
-import { modeToTell, requestMode, withModeVersion } from "./mode-switch.ts";
+import { BECOMES_DURABLE, modeToTell, requestMode, withFirstMode } from "./mode-switch.ts";
 import { type Opinions, opinionsOf } from "./opinions.ts";
 import { Outranking } from "./outranking.ts";
 import { OwnSteps } from "./own-steps.ts";
@@ -351,6 +351,7 @@ export class Keeper {
       ip: calledIp,
       backup: this.backups.status,
       isDurable: survey && modeToTell(survey),
+      isDurableByDefault: record?.site.isDurableByDefault,
       durablePlan: survey && durablePlanOf(survey, soleVoterIds),
       deaths: survey?.deaths.length ? survey.deaths : undefined,
       silentNodeIds: this.silentBoxes.nodeIdsAt(nowMs),
@@ -612,8 +613,10 @@ export class Keeper {
       membership.setMemory(survey.own);
       membership.setHeldSlots(ownHeldSlots(survey, membership.own));
     }
-    for (const next of [advanceReshaping(survey), withModeVersion(survey)])
-      if (next !== undefined) membership.merge(next);
+    const next = advanceReshaping(survey) ?? withFirstMode(survey, membership.shared.text);
+    if (next !== undefined) membership.merge(next);
+    if (membership.site.isDurableByDefault && !site.isDurable)
+      effects.push({ kind: "log", text: BECOMES_DURABLE });
     if (!site.wasWhole && isWhole(survey)) membership.merge({ ...membership.site, wasWhole: true });
     effects.push(...this.share(membership, survey, nowMs));
     const { outlook, due } = this.judge.judge(survey, this.health, nowMs);

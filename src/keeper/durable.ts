@@ -3,9 +3,10 @@
  * leaves them enough copies. `mode-switch.ts` turns the mode on and off.
  */
 
+import { choosesAsynchronous } from "../base/redis/asynchronous-settings.ts";
 import type { DurablePlan } from "../base/redis/durable-plan.ts";
 import { majorityOf, VOTERS_MIN } from "../base/redis/votes.ts";
-import { modeSwitchRelease } from "../base/version.ts";
+import { isAtLeast, modeSwitchRelease } from "../base/version.ts";
 import { type Cause, cause, usualCause } from "../health/cause.ts";
 import { causesOrQuote } from "../health/wire.ts";
 import { lacksMajority } from "../resp/durable-info.ts";
@@ -18,7 +19,7 @@ import type { Box, BoxNode, Survey } from "./survey.ts";
 import { repairOf } from "./survey.ts";
 import { boxVoterIdsOf } from "./voters.ts";
 
-export const NEEDS_LOG = "durable writes need appendonly yes";
+export const NEEDS_LOG = "durable writes need appendonly yes, and atoll durable --off ends them";
 export const NEEDS_UPGRADE = `all boxes must run release ${modeSwitchRelease} or later first`;
 export const TO_ONE_SHARD = "atoll reshape --shards 1";
 
@@ -29,6 +30,17 @@ export function durableShapeProblem({ shards, replicas = 0 }: Shape): string | u
   if (replicas > durableReplicasMax)
     return `durable writes allow at most ${durableReplicasMax + 1} nodes, not ${replicas + 1}`;
   return undefined;
+}
+
+/** The fields in the record of a site that is durable by default. */
+export const defaultMode = { isDurable: true, isDurableByDefault: true, modeVersion: 1 } as const;
+
+/** Returns true if neither the shape nor the releases or own settings of these boxes rule the default out. */
+export function allowsDefault(shape: Shape, reports: readonly BoxReport[]): boolean {
+  const allows = ({ release, ownSettings }: BoxReport): boolean =>
+    isAtLeast(release, modeSwitchRelease) &&
+    !ownSettings.some(({ name, value = "" }) => choosesAsynchronous(name, value));
+  return durableShapeProblem(shape) === undefined && reports.every(allows);
 }
 
 /** Returns the refusal for a box with `--durable` whose site is not durable. */

@@ -11,7 +11,7 @@ import { assert } from "../base/assert.ts";
 import { hasOtherRelease, silences } from "../health/box-phrases.ts";
 import { instruction } from "../health/remedy.ts";
 import { mayJoin } from "./admission.ts";
-import { durableJoinProblem } from "./durable.ts";
+import { allowsDefault, defaultMode, durableJoinProblem } from "./durable.ts";
 import { boxesMax, boxesMin, membersMax } from "./limits.ts";
 import { nextGeneration } from "./membership.ts";
 import type { Answer, BoxReport, FormerBox } from "./report.ts";
@@ -215,9 +215,9 @@ function absenceClauses(own: BoxReport, listed: readonly Answer[]): string[] {
 export function loneRecord(own: BoxReport): BoxRecord {
   const { id, name } = own;
   assert(name !== undefined, "a box that has reached itself has a name");
-  const site = newSite(id, own, [own], [{ name, isWitness: false }]);
   const shape = { ...own.shape, shards: 1 };
-  return firstRecord(own, name, { ...site, shape, small: { boxId: id, shards: 1 } });
+  const site = newSite(id, { ...own, shape }, [own], [{ name, isWitness: false }]);
+  return firstRecord(own, name, { ...site, small: { boxId: id, shards: 1 } });
 }
 
 function newSite(id: string, own: BoxReport, founders: readonly BoxReport[], seats: Seat[]): Site {
@@ -231,6 +231,7 @@ function newSite(id: string, own: BoxReport, founders: readonly BoxReport[], sea
     backsUpConfiguration: true,
     preallocates: true,
     ...(own.wantsDurable && { isDurable: true }),
+    ...(!own.wantsDurable && allowsDefault(own.shape, founders) && defaultMode),
     shape: own.shape,
     ...(databases > 1 && { databases }),
     seats,

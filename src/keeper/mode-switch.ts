@@ -1,32 +1,52 @@
 /**
- * Switches a site between durable and asynchronous writes while it serves, for `atoll durable`.
+ * Switches a site between durable and asynchronous writes while it serves. A site of one shard becomes durable by
+ * itself, unless the operator has chosen otherwise. `atoll durable` switches it in both directions.
  *
  * 1. A switch is granted only while all boxes and nodes answer, and have finished the previous one. So no node keeps
  *    the votes and positions of one time in durable mode into the next.
  * 2. The primary changes last. A durable primary needs voters that are in its mode, and a durable replica takes a
  *    primary without that mode for failed.
  */
+import { choosesAsynchronous } from "../base/redis/asynchronous-settings.ts";
 import { modeSwitchRelease } from "../base/version.ts";
-import { durableShapeProblem, NEEDS_LOG, NEEDS_UPGRADE, TO_ONE_SHARD } from "./durable.ts";
+import {
+  allowsDefault,
+  defaultMode,
+  durableShapeProblem,
+  NEEDS_LOG,
+  NEEDS_UPGRADE,
+  TO_ONE_SHARD,
+} from "./durable.ts";
 import { staying } from "./membership.ts";
 import { allMembersRun } from "./releases.ts";
 import { isReshaping } from "./reshape/record.ts";
 import { sizeOf } from "./shape.ts";
+import { isNewerConfig } from "./shared-state.ts";
 import type { Site } from "./site.ts";
 import type { BoxNode, Survey } from "./survey.ts";
+
+export const BECOMES_DURABLE =
+  "From now on, the site confirms a write only when it is on disk. atoll durable --off ends that.";
 
 export type ModeSwitch =
   | { readonly kind: "granted"; readonly site: Site }
   | { readonly kind: "refused"; readonly reason: string };
 
-/** A request for the mode that the site has already is granted, and changes nothing. */
+/**
+ * Handles an operator's request, after which the default no longer applies. A request that repeats an earlier one is
+ * granted, and changes nothing.
+ */
 export function requestMode(survey: Survey, site: Site, isDurable: boolean): ModeSwitch {
-  if (isDurable === (site.isDurable === true)) return { kind: "granted", site };
-  const reason = switchProblem(survey, site) ?? (isDurable ? misfit(survey) : undefined);
+  const isSwitch = isDurable !== (site.isDurable === true);
+  const wasChosen = site.isDurable ? !site.isDurableByDefault : site.modeVersion !== undefined;
+  if (!isSwitch && wasChosen) return { kind: "granted", site };
+  const reason =
+    switchProblem(survey, site) ?? (isSwitch && isDurable ? misfit(survey) : undefined);
   if (reason !== undefined) return { kind: "refused", reason };
-  // Version 1 is left to `withModeVersion`, which another box may apply at the same time.
+  // Version 1 is left to `withFirstMode`, which another box may apply at the same time.
   const modeVersion = (site.modeVersion ?? 1) + 1;
-  return { kind: "granted", site: { ...site, isDurable: isDurable || undefined, modeVersion } };
+  const mode = { isDurable: isDurable || undefined, isDurableByDefault: undefined, modeVersion };
+  return { kind: "granted", site: { ...site, ...mode } };
 }
 
 function switchProblem(survey: Survey, site: Site): string | undefined {
@@ -57,13 +77,32 @@ function hasMode({ durable }: BoxNode, { isDurable }: Site): boolean {
   return (durable !== undefined) === (isDurable === true);
 }
 
-/** Returns the record of a durable site that has just finished its upgrade, or undefined if nothing changes. */
-export function withModeVersion(survey: Survey): Site | undefined {
-  const { site } = survey;
-  const isDue = site.isDurable && site.modeVersion === undefined;
-  return isDue && allMembersRun(survey, modeSwitchRelease)
-    ? { ...site, modeVersion: 1 }
-    : undefined;
+/**
+ * Returns the record of a site that gets its first `modeVersion` now, or undefined if nothing changes. That happens
+ * when its upgrade is finished, when it has been reshaped to one shard, or when a setting that ruled it out is gone.
+ */
+export function withFirstMode(survey: Survey, sharedText: string): Site | undefined {
+  const { site, boxes, nodes } = survey;
+  if (site.modeVersion !== undefined || !allMembersRun(survey, modeSwitchRelease)) return undefined;
+  if (site.isDurable) return { ...site, modeVersion: 1 };
+  if (
+    !site.wasWhole ||
+    !allowsDefault(
+      site.shape,
+      boxes.map(({ report }) => report),
+    )
+  )
+    return undefined;
+  const isDeclined =
+    nodes.some((node) => node.site.isAsynchronous) ||
+    sharedText.split("\n").some((line) => {
+      const [name = "", value = ""] = line.split(" ");
+      return choosesAsynchronous(name, value);
+    });
+  // A box that has just restarted may not have the latest shared configuration yet.
+  const isCurrent = boxes.every(({ report }) => !isNewerConfig(report.shared, survey.own.shared));
+  if (isDeclined || !isCurrent || switchProblem(survey, site) || misfit(survey)) return undefined;
+  return { ...site, ...defaultMode };
 }
 
 /** Returns whether this box's nodes are to be in durable mode now, or undefined if they must stay as they are. */

@@ -103,6 +103,8 @@ export interface NodeFigures {
   readonly site: SiteFacts;
   /** The node's state in durable mode. Undefined if it is not in that mode. */
   readonly durable?: DurableReport | undefined;
+  /** An estimate of what the node has written to its disk in the last 24 hours, or since its start. */
+  readonly dailyWrittenBytes?: number | undefined;
   /** True if the node runs with `appendonly no`. */
   readonly lacksLog?: boolean | undefined;
   /**
@@ -374,6 +376,7 @@ const driftingFields: ReadonlySet<string> = new Set([
   "clock",
   "freeBytes",
   "diskFreeBytes",
+  "dailyWrittenBytes",
   "usedBytes",
   "limitBytes",
   "offset",

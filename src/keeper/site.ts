@@ -72,6 +72,8 @@ export interface Site {
    * may the durable shard have fewer than three copies, or voters without a copy (`durable.ts`).
    */
   readonly modeVersion?: number | undefined;
+  /** True if the site is durable without anybody having asked for that. Its reads may then rely on a lease. */
+  readonly isDurableByDefault?: boolean | undefined;
   /** The default of `cluster-shared-users`, which the founders have chosen. */
   readonly sharesUsers?: boolean | undefined;
   /**
@@ -220,11 +222,10 @@ export interface BoxRecord {
 export function mergeSites(own: Site, other: Site): Site {
   const { databases = 1 } = other;
   let base = databases > (own.databases ?? 1) ? { ...own, databases } : own;
-  const { isDurable, modeVersion } = other;
-  // Of two switches with the same version, the one to durable writes wins.
-  const modeLead =
-    (modeVersion ?? 0) - (own.modeVersion ?? 0) || Number(!!isDurable) - Number(!!own.isDurable);
-  if (modeLead > 0) base = { ...base, isDurable, modeVersion };
+  const { isDurable, isDurableByDefault, modeVersion } = other;
+  // Of two switches with the same version, the one that promises more wins.
+  const modeLead = (modeVersion ?? 0) - (own.modeVersion ?? 0) || promiseOf(other) - promiseOf(own);
+  if (modeLead > 0) base = { ...base, isDurable, isDurableByDefault, modeVersion };
   if (other.preallocates && !own.preallocates) base = { ...base, preallocates: true };
   const { backsUpConfiguration = own.backsUpConfiguration } = other;
   if (own.backsUpConfiguration !== false && backsUpConfiguration !== own.backsUpConfiguration)
@@ -237,6 +238,11 @@ export function mergeSites(own: Site, other: Site): Site {
   const added = other.abandoned.filter((id) => !own.abandoned.includes(id));
   if (wasWhole === own.wasWhole && added.length === 0) return site;
   return { ...site, wasWhole, abandoned: [...own.abandoned, ...added].sort() };
+}
+
+function promiseOf({ isDurable, isDurableByDefault }: Site): number {
+  if (!isDurable) return 0;
+  return isDurableByDefault ? 1 : 2;
 }
 
 /** Adds or replaces a member's entry, unless the site already has a newer entry for that box. */

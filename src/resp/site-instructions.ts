@@ -73,6 +73,8 @@ export interface SiteInstructions extends ShardInstructions {
   readonly budgetBytes?: number | undefined;
   /** Whether the node is to be in the durable mode. Undefined: it stays as it is. */
   readonly isDurable?: boolean | undefined;
+  /** True if the site is durable because that is the default. Its primary then answers reads under a lease. */
+  readonly isDurableByDefault?: boolean | undefined;
   /** Undefined: the node keeps the last plan. */
   readonly durablePlan?: DurablePlan | undefined;
   /** How many databases all nodes of the site have. */
@@ -165,6 +167,7 @@ export function instructionsOfWords(words: readonly string[]): SiteInstructions 
     isSoleVoter: values.get("isSoleVoter") === "true" || undefined,
     isAlone: values.get("isAlone") === "true" || undefined,
     isDurable: values.has("isDurable") ? values.get("isDurable") === "true" : undefined,
+    isDurableByDefault: values.get("isDurableByDefault") === "true" || undefined,
     durablePlan: Number.isSafeInteger(membersMin) && membersMin >= 1 ? durablePlan : undefined,
     backup: readBackup((word) => values.get(`backup_${word}`)),
     share: values.get("share"),
@@ -195,6 +198,8 @@ export interface SiteFacts extends LimitFacts {
   readonly forcedCount?: number | undefined;
   /** `min-replicas-to-write`, if that is in force. */
   readonly replicasMin?: number | undefined;
+  /** True if the node runs with a setting that keeps its site from becoming durable by itself. */
+  readonly isAsynchronous?: boolean | undefined;
   readonly configVersion?: string | undefined;
   /** The directives of the shared configuration that have another value here. */
   readonly oddSettings?: readonly string[] | undefined;
@@ -222,6 +227,7 @@ export function readSiteFacts(info: string): SiteFacts | undefined {
     oddSettings: infoText(info, "cluster_site_config_differs")?.match(/\S+/g) ?? undefined,
     databases: infoNumber(info, "cluster_site_databases"),
     replicasMin: infoNumber(info, "cluster_site_replicas_min"),
+    isAsynchronous: infoNumber(info, "cluster_site_prefers_asynchronous") === 1 || undefined,
     plainPort: infoNumber(info, "cluster_plain_port") || undefined,
     sentinelPort: infoNumber(info, "cluster_site_sentinel_port") || undefined,
     refusal: refusals.find((each) => each === infoText(info, "cluster_site_refusal")),

@@ -6,6 +6,7 @@ import { expect } from "bun:test";
 import { readlinkSync } from "node:fs";
 import { install, underLoad, untilMoreWrites } from "../servers/site/scenarios.ts";
 import { until } from "../support/servers/server.ts";
+import { untilAccepted } from "../support/site/advice.ts";
 import { TestSite, type TestSiteOptions } from "../support/site/site.ts";
 import type { TestBox } from "../support/site/site-box.ts";
 
@@ -45,6 +46,8 @@ export async function upgradeAndGoBack(
     };
     await changeEachBox(upgrade, "is upgraded");
     await share(site, "slowlog-max-len", "200");
+    if (!options.args?.includes("--durable"))
+      await untilAccepted(site.box(0), "durable", "--off", "--yes");
     await changeEachBox(goBack, "has gone back");
     await untilShared(site, "slowlog-max-len", "200");
     await share(site, "slowlog-max-len", "300");

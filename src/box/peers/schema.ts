@@ -119,6 +119,7 @@ export const siteSchema: z.ZodMiniType<Site> = fields<Site>({
   isEncrypted: z.catch(z.literal(true), true),
   isDurable: z.optional(flag),
   modeVersion: z.optional(count),
+  isDurableByDefault: z.optional(flag),
   sharesUsers: z.optional(flag),
   backsUpConfiguration: z.optional(flag),
   preallocates: z.optional(flag),
@@ -174,6 +175,7 @@ const siteFacts = fields<SiteFacts>({
   databases: z.optional(count),
   configuredBytes: z.optional(bytes),
   limitingBoxes: z.optional(listOf(word)),
+  isAsynchronous: z.optional(flag),
   replicasMin: z.optional(count),
   refusal: z.catch(z.optional(z.enum(refusals)), undefined),
 });
@@ -220,6 +222,7 @@ const node = fields<NodeReport>({
   isBarred: z.optional(flag),
   site: siteFacts,
   durable: z.optional(durable),
+  dailyWrittenBytes: z.optional(bytes),
   lacksLog: z.optional(flag),
   digests: z.optional(z.record(sentence, word)),
 });

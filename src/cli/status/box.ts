@@ -26,7 +26,7 @@ import { rangesText } from "../../resp/node-lines.ts";
 import { NodeProcess } from "../../supervisor/node.ts";
 import { reportError } from "../shared/report-error.ts";
 import { causeLines } from "./causes.ts";
-import { durableText } from "./durable.ts";
+import { durableText, NOT_DURABLE, wearText } from "./durable.ts";
 import { type NodeRow, statusJson } from "./json.ts";
 import type { DirectoryStatus } from "./report.ts";
 import { siteAccess, siteEntries } from "./site-nodes.ts";
@@ -69,13 +69,15 @@ export async function boxStatus(
     boxes.flatMap(({ nodes }) => nodes.map((node) => node.durable)),
     health.level === "down",
   );
-  const mode = durable === undefined ? [] : [`Durable writes   ${durable}`];
+  const mode = isFormed || durable ? [`Durable writes   ${durable ?? NOT_DURABLE}`] : [];
+  const wear = wearText(boxes);
   const isGood = strict ? health.level === "healthy" : health.level !== "down";
   const text = [
     ...lines,
     ...dashboard,
     ...protection,
     ...mode,
+    ...(wear === undefined ? [] : [`Disk writes      ${wear}`]),
     ...password,
     ...causeLines(judged?.causes, judged?.notes),
     summary,

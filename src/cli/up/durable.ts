@@ -1,5 +1,6 @@
 /** `atoll durable`: switches a running site of one shard to durable writes, or back to asynchronous ones. */
 import { type CommandTable, flag } from "../../base/tools/option-rows.ts";
+import { isAtLeast, modeSwitchRelease } from "../../base/version.ts";
 import { askBox, type BoxState } from "../../box/control-socket.ts";
 import { NEEDS_UPGRADE } from "../../keeper/durable.ts";
 import { suggest } from "../../supervisor/texts.ts";
@@ -19,7 +20,8 @@ export const durableTable = {
   name: "durable",
   usage: ["[--off] [--yes] [--dir PATH]"],
   about: `Switches a running site of one shard to durable writes: a write is confirmed only when it is on
-enough disks. With --off, switches it back. Run it on one box, while all boxes answer. Clients keep
+enough disks. That is also the default, but after this command, reads rely on no clock either.
+With --off, the site gives the promise up. Run it on one box, while all boxes answer. Clients keep
 working. The command returns when all nodes have changed.`,
   options: {
     off: flag("give the promise up: confirm writes before they are on disk"),
@@ -45,7 +47,9 @@ export async function durable(argv: readonly string[]): Promise<number> {
   const request = { kind: "durable", isOff } as const;
   const trial = await makeRequest("durable", directory, { ...request, isTrial: true });
   if (typeof trial === "number") return trial;
-  if (isOff && !trial.isDurable) return follow(directory, isOff);
+  // A box of the previous release would take this request for one to turn the mode on.
+  if (isOff && !isAtLeast(trial.version, modeSwitchRelease))
+    return reportError("durable", NEEDS_UPGRADE);
   if (trial.isDurable === isOff && !values.yes) {
     writeText(1, isOff ? QUESTION_OFF : QUESTION_ON);
     if ((await readLine()).trim() !== "yes")
@@ -53,8 +57,6 @@ export async function durable(argv: readonly string[]): Promise<number> {
   }
   const state = await makeRequest("durable", directory, { ...request, isTrial: false });
   if (typeof state === "number") return state;
-  // A box of the previous release ignores `isOff`.
-  if (state.isDurable === isOff) return reportError("durable", NEEDS_UPGRADE);
   return follow(directory, isOff);
 }
 

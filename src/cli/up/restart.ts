@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { attempt } from "../../base/attempt.ts";
 import { encodingProblem } from "../../base/text/saved-text.ts";
 import type { CommandTable } from "../../base/tools/option-rows.ts";
+import { isAtLeast, modeSwitchRelease } from "../../base/version.ts";
 import { askBox, type BoxState, releaseProblem } from "../../box/control-socket.ts";
 import { readBoxFile } from "../../box/folder.ts";
 import { healthLines, isWell, outlookText, type Progress } from "../../box/output.ts";
@@ -36,6 +37,10 @@ not begun.`,
   options: directoryOption,
 } satisfies CommandTable;
 
+const NEW_DEFAULT = `When all boxes run release ${modeSwitchRelease}, a site of one shard confirms a write only when it is on disk.
+That makes writes slower, and wears SD cards. To decline, run atoll config set appendfsync everysec
+before you restart the last box, or atoll durable --off afterwards.`;
+
 const SILENCE_MS_MAX = 30_000;
 
 /** Returns the exit code: 0 when the box is back, and the site is well. */
@@ -57,6 +62,8 @@ export async function restart(argv: readonly string[]): Promise<number> {
       ? "This box restarts now. The site is small, so it serves no clients until the box is back."
       : "This box restarts as soon as the others can do without it.",
   );
+  if (!before.isDurable && !isAtLeast(before.version, modeSwitchRelease))
+    progress.print(NEW_DEFAULT);
   const fail = (text: string): number => {
     progress.clear();
     return reportError("restart", text);

@@ -12,6 +12,10 @@ import {
   siteTimeWaitMsMax,
   upNodeTimeoutMs,
 } from "../../base/limits.ts";
+import {
+  asynchronousDirectives,
+  choosesAsynchronous,
+} from "../../base/redis/asynchronous-settings.ts";
 import { printable } from "../../base/text/printable.ts";
 import type { BusMessage } from "../../cluster/bus/message.ts";
 import type { ClusterCore } from "../../cluster/core.ts";
@@ -343,12 +347,21 @@ export class SiteMember {
         ? this.instructions?.limitingBoxes?.map((name) => printable(name))
         : undefined,
       replicasMin,
+      isAsynchronous: this.prefersAsynchronous,
       configVersion: this.config.version,
       oddSettings: this.config.oddSettings,
       refusal: this.refusal,
       health: this.health,
       doBoxesVote,
     };
+  }
+
+  /** A node cannot tell whether a default value was chosen, so only its box looks for `appendfsync everysec`. */
+  private get prefersAsynchronous(): boolean {
+    return asynchronousDirectives.some((name) => {
+      const value = this.node.configuration.text(name);
+      return value !== "everysec" && choosesAsynchronous(name, value);
+    });
   }
 
   /**

@@ -78,6 +78,7 @@ export function persistence(node: Node, nowMs: number): string {
     disk_written_rdb:${diskWrites.total("rdb")}
     disk_written_nodes_conf:${diskWrites.total("nodes_conf")}
     disk_written_aof_last_day:${diskWrites.lastDay("aof")}
+    disk_synced_aof_last_day:${diskWrites.lastDay("syncs")}
     disk_written_rdb_last_day:${diskWrites.lastDay("rdb")}
     disk_written_nodes_conf_last_day:${diskWrites.lastDay("nodes_conf")}
   `;

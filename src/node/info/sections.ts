@@ -290,6 +290,7 @@ function site(node: Node): string {
     cluster_site_unanswered_nodes:${facts.unansweredIds?.join(" ") ?? ""}
     cluster_site_forced_failovers:${facts.forcedCount ?? 0}
     cluster_site_replicas_min:${facts.replicasMin ?? 0}
+    cluster_site_prefers_asynchronous:${Number(facts.isAsynchronous === true)}
     cluster_site_sentinel_port:${node.configuration.get("cluster-sentinel-port")}
     cluster_site_refusal:${facts.refusal ?? ""}
     cluster_site_maxmemory:${node.configuration.get("maxmemory")}

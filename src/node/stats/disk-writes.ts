@@ -12,9 +12,12 @@ const hoursKept = 24;
 
 /** Counts bytes written to disk, because flash memory wears out. */
 export class DiskWrites {
-  /** For each use: all bytes, and those of each of the last 24 hours, at the index `hour % 24`. */
+  /** The bytes of each use, and the number of syncs: in total, and in each of the last 24 hours at `hour % 24`. */
   private readonly tallies = new Map(
-    diskUses.map((use) => [use, { total: 0, hourly: new Float64Array(hoursKept) }]),
+    [...diskUses, "syncs" as const].map((use) => [
+      use,
+      { total: 0, hourly: new Float64Array(hoursKept) },
+    ]),
   );
   private hour = 0;
   /** The total of "aof" when a sync last succeeded. It grows only while the disk accepts data. */
@@ -22,7 +25,7 @@ export class DiskWrites {
 
   constructor(private readonly clock: Clock) {}
 
-  add(use: DiskUse, bytes: number): void {
+  add(use: DiskUse | "syncs", bytes: number): void {
     this.forgetOldHours();
     const tally = this.tallies.get(use)!;
     tally.total += bytes;
@@ -30,6 +33,7 @@ export class DiskWrites {
   }
 
   noteAofSync(): void {
+    this.add("syncs", 1);
     this.syncedAofBytes = this.total("aof");
   }
 
@@ -39,7 +43,7 @@ export class DiskWrites {
   }
 
   /** Bytes in the current hour and the 23 hours before it. */
-  lastDay(use: DiskUse): number {
+  lastDay(use: DiskUse | "syncs"): number {
     const { total, hourly } = this.tallies.get(use)!;
     this.forgetOldHours();
     return total === 0 ? 0 : hourly.reduce((sum, bytes) => sum + bytes, 0);

@@ -22,7 +22,7 @@ function takeImage({ directory, setup }, name: string): () => void {
 }
 
 testWithWeather(
-  "a durable site keeps its confirmed writes from one box to a witness, and back to one box",
+  "a site without options keeps its confirmed writes from one box to a witness, and back to one box",
   async () => {
     await using site = await TestSite.create({ nodeTimeoutMs: scaled(1500) });
     const [first, second, witness] = site.boxes;
@@ -35,7 +35,6 @@ testWithWeather(
     first.start();
     await untilStatus(first, /run atoll found/);
     await first.must("found");
-    await untilAccepted(first, "durable", "--yes");
 
     await underLoad(site, 0, async (writes) => {
       await machine.losePower();

@@ -44,7 +44,11 @@ class History extends Writes {
 }
 
 export function runModesSeed(seed: number): SeedResult {
-  const layout = { ...layouts[seed % layouts.length], isDurable: seed % 3 === 0 };
+  const layout = {
+    ...layouts[seed % layouts.length],
+    isDurable: seed % 3 === 0,
+    hasNoSettings: seed % 3 === 1,
+  };
   const life = new Life(seed, layout);
   const startMs = life.world.nowMs;
   let error: unknown;
@@ -92,12 +96,14 @@ export class Life {
   found(): void {
     const { world, site } = this;
     const [first] = site.boxes;
+    // A site that is durable from its founding confirms not even its first write in another way.
+    this.history.isPromised = site.layout.isDurable || site.layout.hasNoSettings;
     if (site.boxes.length > 1) site.found();
     else {
       first.start();
       world.until("the box founds a site", 20_000, () => !first.submit({ kind: "found" }));
     }
-    this.switchOn();
+    if (!this.history.isPromised) this.switchOn();
     this.settle();
   }
 

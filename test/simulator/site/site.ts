@@ -14,12 +14,15 @@ import { nameOfBox, type SiteWorld } from "./world.ts";
 /** How long slots have no primary before the operator steps in: enough for two elections. */
 const patienceMs = 12_000;
 const boxesMax = 6;
+const asynchronousSetting = { name: "appendfsync", value: "everysec", isOption: false };
 
 export interface Layout {
   readonly hosts: number;
   readonly witnesses: number;
   readonly shape: Shape;
   readonly isDurable?: boolean;
+  /** True if the boxes do not decline the durable mode, which a site of one shard then gets by default. */
+  readonly hasNoSettings?: boolean;
 }
 
 export class Site {
@@ -74,6 +77,7 @@ export class Site {
       nodeTimeoutMs: world.nodeTimeoutMs,
       hasDefaultTimeout: world.options.hasRealTiming,
       wantsDurable: layout.isDurable,
+      ownSettings: layout.hasNoSettings ? [] : [asynchronousSetting],
     };
     const box = new SimBox(name, world.newAddress(), settings, world);
     box.memoryBytes /= 1 + (this.boxes.length % 4);

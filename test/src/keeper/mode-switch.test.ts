@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { modeToTell, requestMode, withModeVersion } from "../../../src/keeper/mode-switch.ts";
+import { modeToTell, requestMode, withFirstMode } from "../../../src/keeper/mode-switch.ts";
 import { mergeSites } from "../../../src/keeper/site.ts";
 import { siteOf, surveyOf } from "./sites.ts";
 
@@ -48,11 +48,46 @@ test("the switch back raises the version, and a repeated request changes nothing
   expect(ask(false, { c: "x silent" }, details).reason).toContain("must answer");
 });
 
-test("a durable site of the previous release gets its version when all boxes are upgraded", () => {
+const firstMode = (details, sharedText = "") =>
+  withFirstMode(surveyOf(three, { site: oneShard, ...details }), sharedText);
+
+test("a durable site of the previous release keeps its reads when all boxes are upgraded", () => {
   const site = { ...oneShard, isDurable: true };
-  expect(withModeVersion(surveyOf(three, { site, ...older }))).toBeUndefined();
-  expect(withModeVersion(surveyOf(three, { site })).modeVersion).toBe(1);
-  expect(withModeVersion(surveyOf(three, { site: oneShard }))).toBeUndefined();
+  expect(firstMode({ site, ...older })).toBeUndefined();
+  expect(firstMode({ site })).toEqual(siteOf(three, { ...site, modeVersion: 1 }));
+});
+
+test("any other site of one shard becomes durable by default", () => {
+  expect(firstMode({}, "appendfsync always\nmaxmemory-policy volatile-lru\n")).toMatchObject({
+    isDurable: true,
+    isDurableByDefault: true,
+    modeVersion: 1,
+  });
+});
+
+const own = (name, value) => ({ boxes: { b: { ownSettings: [{ name, value }] } } });
+test.each([
+  ["a box has the previous release", older, ""],
+  ["it has several shards", { site: {} }, ""],
+  ["it was switched off", { site: off }, ""],
+  ["a box sets appendfsync", own("appendfsync", "everysec"), ""],
+  ["a box has no log", own("appendonly", "no"), ""],
+  ["it is a cache", {}, "maxmemory 1gb\nmaxmemory-policy allkeys-lru\n"],
+  ["it prefers old data to an outage", {}, "cluster-replica-validity-factor 0\n"],
+  ["a node has such a setting", { nodes: { "c:7000": { site: { isAsynchronous: true } } } }, ""],
+])("the default does not apply if %s", (_, details, sharedText) => {
+  expect(firstMode(details, sharedText)).toBeUndefined();
+});
+
+test("a request for the present mode still overrides the default", () => {
+  const byDefault = { ...on, modeVersion: 1, isDurableByDefault: true };
+  expect(ask(true, {}, { site: byDefault, nodes: { all: { durable } } }).site).toMatchObject({
+    isDurable: true,
+    isDurableByDefault: undefined,
+    modeVersion: 2,
+  });
+  const declined = ask(false, {}, {}).site;
+  expect(mergeSites(siteOf(three, byDefault), declined).isDurable).toBeUndefined();
 });
 
 test("the primary is switched last, in both directions", () => {

@@ -6,7 +6,7 @@ import { expect, test } from "bun:test";
 import { Keeper } from "../../../src/keeper/core.ts";
 import { essenceOf } from "../../../src/keeper/report.ts";
 import { statusOf } from "../../support/tools/uplink-status.ts";
-import { answer, reportsOf, usual, viewOf } from "./sites.ts";
+import { answer, derivedSettings, reportsOf, usual, viewOf } from "./sites.ts";
 
 const wallOffsetMs = Date.UTC(2027, 0, 1);
 const list = ["a:7000", "b:7000", "c:7000"];
@@ -14,7 +14,7 @@ const list = ["a:7000", "b:7000", "c:7000"];
 class Bench {
   readonly reports = reportsOf(usual);
   readonly keeper = new Keeper(
-    { list, port: 7000, isWitness: false, shape: {}, nodeTimeoutMs: 5000 },
+    { ...derivedSettings, list, port: 7000, isWitness: false, shape: {}, nodeTimeoutMs: 5000 },
     "run-a",
     { id: "a", site: this.reports[0].site, nodeCount: 2, hasEnded: false },
   );

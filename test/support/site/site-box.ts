@@ -39,6 +39,8 @@ export interface BoxSetup {
 export class TestBox {
   /** What follows `atoll up`. */
   args: readonly string[] = [];
+  /** True if it starts with a setting that keeps a site of one shard from becoming durable by itself. */
+  isAsynchronous = false;
   /** Its own executable, if it does not share the site's. */
   program: string | undefined;
   /** A command that runs the box's programs, such as `env`. */
@@ -119,7 +121,8 @@ export class TestBox {
 
   start(): void {
     this.setup.plug(true);
-    const child = this.spawn("up", ...this.args);
+    const setting = [...(this.args.includes("--") ? [] : ["--"]), "--appendfsync", "everysec"];
+    const child = this.spawn("up", ...this.args, ...(this.isAsynchronous ? setting : []));
     this.child = child;
     for (const stream of [child.stdout, child.stderr]) void this.collect(stream);
   }

@@ -30,6 +30,8 @@ export interface TestSiteOptions {
   readonly memory?: readonly number[] | undefined;
   /** Options of `atoll up` for all boxes. */
   readonly args?: readonly string[];
+  /** See `TestBox.isAsynchronous`. */
+  readonly isAsynchronous?: boolean;
   /** Default: one second, scaled. */
   readonly nodeTimeoutMs?: number | "default";
   /** After this time a wait fails. Default: a minute. `until` scales it. */
@@ -62,6 +64,7 @@ export class TestSite implements WrittenCluster {
       boxes = 3,
       memory = [],
       args = [],
+      isAsynchronous = false,
       nodeTimeoutMs = scaled(1000),
       waitMs = 60_000,
       port,
@@ -87,6 +90,7 @@ export class TestSite implements WrittenCluster {
     this.writeHosts();
     for (const box of this.boxes) {
       box.writeSecrets(this.secret);
+      box.isAsynchronous = isAsynchronous;
       box.args = [
         ...[
           "--join",

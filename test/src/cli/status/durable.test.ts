@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { durableText } from "../../../../src/cli/status/durable.ts";
+import { durableText, wearText } from "../../../../src/cli/status/durable.ts";
 import { readDurableFacts } from "../../../../src/resp/durable-info.ts";
 
 test.each([
@@ -16,4 +16,15 @@ test.each([
 test("a site that is down confirms nothing, whatever its copies say", () => {
   const facts = readDurableFacts("cluster_durable_state:confirming\r\n");
   expect(durableText([facts], true)).toStartWith("not confirming");
+});
+
+test("the status names the box that writes most, and the switch only if a durable one wears", () => {
+  const box = (name, gibibytes, durable) => ({
+    name,
+    nodes: [{ dailyWrittenBytes: gibibytes * 2 ** 30, durable }],
+  });
+  expect(wearText([box("a", 0)])).toBeUndefined();
+  expect(wearText([box("a", 1, {}), box("b", 10, {})])).toMatch(/^about 10.* GiB in .* on b$/);
+  expect(wearText([box("a", 11, {})])).toContain("atoll durable --off");
+  expect(wearText([box("a", 11)])).not.toContain("--off");
 });

@@ -1,13 +1,20 @@
 import { expect, test } from "bun:test";
 import { Keeper } from "../../../../src/keeper/core.ts";
 import { listeningMs } from "../../../../src/keeper/limits.ts";
-import { answer, emptyReport, siteOf, usual } from "../sites.ts";
+import { answer, derivedSettings, emptyReport, siteOf, usual } from "../sites.ts";
 
 const pair = { list: ["a:7000", "b:7000"] };
 const found = { kind: "found" };
 
 function waiting(changes = {}, answers = [], forMs = listeningMs) {
-  const settings = { list: ["a:7000"], port: 7000, shape: {}, nodeTimeoutMs: 1000, ...changes };
+  const settings = {
+    ...derivedSettings,
+    list: ["a:7000"],
+    port: 7000,
+    shape: {},
+    nodeTimeoutMs: 1000,
+    ...changes,
+  };
   const keeper = new Keeper(settings, "a", undefined);
   for (const nowMs of [0, forMs])
     keeper.round([answer(keeper.report(), "a:7000"), ...answers], nowMs);
@@ -36,10 +43,15 @@ test.each([
   expect(waiting(changes, answers, forMs).submit(found).refusal).toContain(reason);
 });
 
-test("a box with --durable founds a durable site", () => {
-  const keeper = waiting({ wantsDurable: true });
-  expect(keeper.submit(found).refusal).toBeUndefined();
-  expect(keeper.record.site.isDurable).toBe(true);
+test("a new site is durable, unless a setting says otherwise", () => {
+  const modeOf = (changes) => {
+    const { isDurable, isDurableByDefault } = waiting(changes).submit(found).effects[0].record.site;
+    return [isDurable, isDurableByDefault];
+  };
+  const ownSettings = [{ name: "maxmemory-policy", value: "allkeys-lru" }];
+  expect(modeOf({})).toEqual([true, true]);
+  expect(modeOf({ ownSettings })).toEqual([undefined, undefined]);
+  expect(modeOf({ ownSettings, wantsDurable: true })).toEqual([true, undefined]);
 });
 
 test("a box that lists only itself calls its old site back, and founds no other", () => {
