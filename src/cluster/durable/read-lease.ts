@@ -12,16 +12,17 @@
  * enough, because several of these do not wait for it. Only LOSE-DATA can do without that majority, and then not even a
  * round trip makes a read fresh.
  *
- * 1. The leader's directive decides. Its status has a number, the round, which grows whenever it starts or stops using
- *    leases, and is odd while it uses them. A member keeps the promise while the highest round that it has seen is odd,
- *    and repeats that round in its own status. Only members that have repeated the current round count towards a lease.
- *    So a late status does no harm, and a release that knows no leases is never relied on.
+ * 1. The leader's directive decides, or else its box's plan. Its status has a number, the round, which grows whenever
+ *    it starts or stops using leases, and is odd while it uses them. A member keeps the promise while the highest round
+ *    that it has seen is odd, and repeats that round in its own status. Only members that have repeated the current
+ *    round count towards a lease. So a late status does no harm, and a release that knows no leases is never relied on.
  * 2. A node that restarts has forgotten its acknowledgements, so it assumes one at the moment of its start.
  * 3. A promise ends early when the leader shows that it has given up its term, which it can never lead again. So a
  *    planned failover does not wait.
  * 4. A lease ends with any change of the term or the members, because other majorities then apply.
  * 5. The steady clock stands still during a suspend, but the wall clock does not. So a lease ends when they disagree.
  */
+import type { DurablePlan } from "../../base/redis/durable-plan.ts";
 import { isMajority } from "../../base/redis/votes.ts";
 import { readLeaseClockErrorMsMax, readLeaseMs, readPromiseMs } from "../limits.ts";
 import type { ClusterOptions } from "../options.ts";
@@ -60,7 +61,7 @@ export class ReadLease {
   constructor(private readonly core: DurableCore) {}
 
   /** Must be called before and after each step of the core, so that its status never shows another term's round. */
-  update({ site, options, nowMs }: LeaseContext): void {
+  update({ site, options, nowMs }: LeaseContext, plan?: DurablePlan): void {
     const { core, hardState: before, round } = this;
     const { hardState } = core;
     this.hardState = hardState;
@@ -71,7 +72,8 @@ export class ReadLease {
       const isRestart = before === undefined && hardState.term > 0;
       this.acknowledgedMs = isRestart ? nowMs : Number.NEGATIVE_INFINITY;
     }
-    if (core.isLeader) this.lead(site !== null && options.hasLeaseReads === true);
+    if (core.isLeader)
+      this.lead(site !== null && (options.hasLeaseReads ?? plan?.hasLeaseReads) === true);
     else this.follow();
     // Rule 4.
     if (hardState !== before || this.round !== round) this.completed = this.pending = undefined;
@@ -158,7 +160,8 @@ export class ReadLease {
   /** Returns true if the offset is committed, and a majority of the members has acknowledged it with a promise. */
   private isPromised(offset: number): boolean {
     const { core } = this;
-    if (core.commitOffset < offset) return false;
+    // Until the voters have stored a change of the members, a successor could be elected by the earlier list.
+    if (core.commitOffset < offset || !core.isListStored) return false;
     const holders = core.holders(offset);
     // The leader needs no promise of its own, because its lease ends before it takes part in another term.
     const promises = (id: string): boolean =>

@@ -11,6 +11,7 @@ export function clusterOptions(configuration: Configuration): ClusterOptions {
   const tls = configuration.get("tls-cluster");
   const plainPort = configuration.get("port");
   const port = tls ? configuration.get("tls-port") : plainPort;
+  const reads = configuration.get("cluster-durable-reads");
   return {
     port,
     plainPort: tls ? plainPort : 0,
@@ -37,7 +38,7 @@ export function clusterOptions(configuration: Configuration): ClusterOptions {
     isWitness: configuration.get("cluster-witness"),
     asksForVotes: asksForVotes(configuration),
     isDurable: configuration.get("cluster-durable"),
-    hasLeaseReads: configuration.get("cluster-durable-reads") === "lease",
+    hasLeaseReads: reads === "auto" ? undefined : reads === "lease",
     replicaPingPeriodMs: configuration.get("repl-ping-replica-period") * 1000,
   };
 }
@@ -73,7 +74,10 @@ export function durableObstacle(
   // A node that is already durable must be able to start whichever nodes have joined since, so its peers are not
   // checked.
   const nodes = config === null || config.hardState !== undefined ? [] : config.nodes;
-  if (configuration.get("cluster-witness") || nodes.some(({ flags }) => flags & NodeFlag.witness))
+  const hasWitness =
+    configuration.get("cluster-witness") || nodes.some(({ flags }) => flags & NodeFlag.witness);
+  // Only the boxes of a site can name voters that hold no copy.
+  if (hasWitness && configuration.get("cluster-bus-site") === "")
     return "the durable mode needs three copies, and no witness";
   const shards = nodes.filter(({ slots }) => slots.some(Boolean)).length;
   return shards > 1 ? `the durable mode needs a cluster of one shard, not ${shards}` : undefined;

@@ -12,6 +12,10 @@ import {
   siteTimeWaitMsMax,
   upNodeTimeoutMs,
 } from "../../base/limits.ts";
+import {
+  asynchronousDirectives,
+  choosesAsynchronous,
+} from "../../base/redis/asynchronous-settings.ts";
 import { printable } from "../../base/text/printable.ts";
 import type { BusMessage } from "../../cluster/bus/message.ts";
 import type { ClusterCore } from "../../cluster/core.ts";
@@ -91,7 +95,7 @@ export class SiteMember {
     this.config = new SiteConfig(node);
     this.hold = new WriteHold(node.pauses);
     if (!modules.isStartedByBox) return;
-    // Register this check before the listener that turns durable mode on, because turning it on cannot be undone.
+    // Register this check before the listener that turns durable mode on, because no client can turn it off again.
     node.configuration.onChange(["cluster-durable"], () =>
       node.configuration.get("cluster-durable") &&
       core.durable === null &&
@@ -143,10 +147,7 @@ export class SiteMember {
       });
     }
     if (hasAbsences(instructions) || hasAbsences(before)) this.reportAbsences(instructions, before);
-    // Turning durable mode on fails while data is being loaded. It is tried again when the box repeats its
-    // instructions.
-    if (instructions.isDurable && !node.configuration.get("cluster-durable"))
-      node.configuration.set(["cluster-durable", "yes"]);
+    this.followMode(instructions);
     // Apply the shared configuration before setting the site's time below, because the node starts to serve keys once
     // it has the time.
     if (instructions.share !== undefined) this.config.follow(instructions.share);
@@ -160,6 +161,18 @@ export class SiteMember {
     if (errorMs !== this.loggedErrorMs) node.log.warning(clockText(errorMs));
     this.loggedErrorMs = errorMs;
     if (this.awaitsTime) this.setAwaitsTime(false);
+  }
+
+  /** The mode cannot change while data is being loaded. That is tried again when the box repeats its instructions. */
+  private followMode({ isDurable, durablePlan: plan }: SiteInstructions): void {
+    const { node, core, modules } = this;
+    if (isDurable && core.durable === null) node.configuration.set(["cluster-durable", "yes"]);
+    if (core.durable === null) return;
+    if (isDurable === false && !node.persistence.isLoading) {
+      modules.dispatch({ kind: "durableEnded" });
+    } else if (plan !== undefined && JSON.stringify(plan) !== JSON.stringify(core.durable.plan)) {
+      modules.dispatch({ kind: "durablePlan", plan });
+    }
   }
 
   private reportAbsences(
@@ -334,12 +347,21 @@ export class SiteMember {
         ? this.instructions?.limitingBoxes?.map((name) => printable(name))
         : undefined,
       replicasMin,
+      isAsynchronous: this.prefersAsynchronous,
       configVersion: this.config.version,
       oddSettings: this.config.oddSettings,
       refusal: this.refusal,
       health: this.health,
       doBoxesVote,
     };
+  }
+
+  /** A node cannot tell whether a default value was chosen, so only its box looks for `appendfsync everysec`. */
+  private get prefersAsynchronous(): boolean {
+    return asynchronousDirectives.some((name) => {
+      const value = this.node.configuration.text(name);
+      return value !== "everysec" && choosesAsynchronous(name, value);
+    });
   }
 
   /**

@@ -24,6 +24,7 @@ const writtenBy = (pid: number) =>
 export async function checksTable(fill: (site: TestSite) => Promise<void>): Promise<string> {
   await using site = await TestSite.create({
     args: ["--shards", "1"],
+    isAsynchronous: true,
     nodeTimeoutMs: "default",
     waitMs: 600_000,
   });

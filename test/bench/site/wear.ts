@@ -58,7 +58,14 @@ async function startSite(
   programs: Programs,
 ): Promise<Subject> {
   const [executable] = programs.atoll;
-  const site = stack.use(await TestSite.create({ executable, args, nodeTimeoutMs: "default" }));
+  const site = stack.use(
+    await TestSite.create({
+      executable,
+      args,
+      isAsynchronous: !args.includes("--durable"),
+      nodeTimeoutMs: "default",
+    }),
+  );
   for (const box of site.boxes) site.disks.push(new TestDisk(box.directory, BLOCK_BYTES));
   await site.found();
   const owners = ownersOf(await site.poll()).sort(

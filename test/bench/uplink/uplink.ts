@@ -234,6 +234,7 @@ async function cost(rig: Rig, kind: Kind, isSite: boolean): Promise<Row[]> {
     const options = {
       executable: rig.programs.atoll[0]!,
       args: ["--shards", "1"],
+      isAsynchronous: true,
       isOnLoopback: true,
     };
     const site = rig.use(await TestSite.create({ ...options, nodeTimeoutMs: "default" }));

@@ -129,7 +129,7 @@ describe("a site", () => {
   test(
     "the primary is gone, and the replica beside the witness is behind",
     async () => {
-      await using site = await TestSite.create({ args: ["--shards", "1"] });
+      await using site = await TestSite.create({ args: ["--shards", "1"], isAsynchronous: true });
       const witness = site.box(2);
       witness.args = [...witness.args, "--witness"];
       await foundWithKeys(site);

@@ -201,6 +201,7 @@ testRemedy("a certificate has expired", async ({ site, primary }) => {
 });
 
 testRemedy("an incomplete replica has the newest writes", async ({ site, primary, box }) => {
+  await untilAccepted(box, "durable", "--off", "--yes");
   const [complete, newest] = site.members.filter((node) => node !== primary);
   await complete.box.losePower();
   await primary.mustAll([

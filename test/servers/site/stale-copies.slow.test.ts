@@ -32,7 +32,7 @@ async function announcesOwnRange() {
 }
 
 async function showsBothHistories() {
-  await using site = await TestSite.create({ args: ["--shards", "1"] });
+  await using site = await TestSite.create({ args: ["--shards", "1"], isAsynchronous: true });
   await site.found();
   const [{ node: old }] = ownersOf(await site.untilCopied());
   await old.mustAll([

@@ -31,6 +31,7 @@ export function createDefaultSite(mode: SiteMode, ...args: string[]): Promise<Te
   return TestSite.create({
     nodeTimeoutMs: "default",
     waitMs: 180_000,
+    isAsynchronous: mode !== "durable",
     args: [...SITE_MODES[mode], "--plain-port", `${PLAIN_PORT}`, ...args],
   });
 }

@@ -1,0 +1,117 @@
+/**
+ * Switches a site between durable and asynchronous writes while it serves. A site of one shard becomes durable by
+ * itself, unless the operator has chosen otherwise. `atoll durable` switches it in both directions.
+ *
+ * 1. A switch is granted only while all boxes and nodes answer, and have finished the previous one. So no node keeps
+ *    the votes and positions of one time in durable mode into the next.
+ * 2. The primary changes last. A durable primary needs voters that are in its mode, and a durable replica takes a
+ *    primary without that mode for failed.
+ */
+import { choosesAsynchronous } from "../base/redis/asynchronous-settings.ts";
+import { modeSwitchRelease } from "../base/version.ts";
+import {
+  allowsDefault,
+  defaultMode,
+  durableShapeProblem,
+  NEEDS_LOG,
+  NEEDS_UPGRADE,
+  TO_ONE_SHARD,
+} from "./durable.ts";
+import { staying } from "./membership.ts";
+import { allMembersRun } from "./releases.ts";
+import { isReshaping } from "./reshape/record.ts";
+import { sizeOf } from "./shape.ts";
+import { isNewerConfig } from "./shared-state.ts";
+import type { Site } from "./site.ts";
+import type { BoxNode, Survey } from "./survey.ts";
+
+export const BECOMES_DURABLE =
+  "From now on, the site confirms a write only when it is on disk. atoll durable --off ends that.";
+
+export type ModeSwitch =
+  | { readonly kind: "granted"; readonly site: Site }
+  | { readonly kind: "refused"; readonly reason: string };
+
+/**
+ * Handles an operator's request, after which the default no longer applies. A request that repeats an earlier one is
+ * granted, and changes nothing.
+ */
+export function requestMode(survey: Survey, site: Site, isDurable: boolean): ModeSwitch {
+  const isSwitch = isDurable !== (site.isDurable === true);
+  const wasChosen = site.isDurable ? !site.isDurableByDefault : site.modeVersion !== undefined;
+  if (!isSwitch && wasChosen) return { kind: "granted", site };
+  const reason =
+    switchProblem(survey, site) ?? (isSwitch && isDurable ? misfit(survey) : undefined);
+  if (reason !== undefined) return { kind: "refused", reason };
+  // Version 1 is left to `withFirstMode`, which another box may apply at the same time.
+  const modeVersion = (site.modeVersion ?? 1) + 1;
+  const mode = { isDurable: isDurable || undefined, isDurableByDefault: undefined, modeVersion };
+  return { kind: "granted", site: { ...site, ...mode } };
+}
+
+function switchProblem(survey: Survey, site: Site): string | undefined {
+  if (isReshaping(site)) return "the site is changing its shape; wait until that has finished";
+  if (!survey.isComplete)
+    return ["all boxes and nodes must answer", ...survey.absences()].join("; ");
+  if (!allMembersRun(survey, modeSwitchRelease)) return NEEDS_UPGRADE;
+  const late = survey.nodes.find((node) => !hasMode(node, site));
+  return late && `${late.shown} has not finished the previous switch; try again in a moment`;
+}
+
+function misfit(survey: Survey): string | undefined {
+  const { site, boxes, owners, replicas } = survey;
+  const flaw = durableShapeProblem(site.shape);
+  if (flaw !== undefined)
+    return `this site's layout does not support the durable mode: ${flaw}. Run ${TO_ONE_SHARD} first`;
+  const bare = boxes.find(({ report }) => [report, ...report.nodes].some((it) => it.lacksLog));
+  if (bare !== undefined) return `${bare.shown} has appendonly no, but ${NEEDS_LOG}`;
+  const ailing = boxes.find(({ report }) => report.diskTrouble !== undefined);
+  if (ailing !== undefined) return `${ailing.shown} ${ailing.report.diskTrouble}`;
+  const wantedCount = sizeOf(site.shape, staying(survey)).replicas;
+  const currentCount = replicas.filter(({ isSynchronized }) => isSynchronized).length;
+  const isReady = owners.length === 1 && currentCount >= wantedCount;
+  return isReady ? undefined : "the site needs one primary, with all its replicas current, first";
+}
+
+function hasMode({ durable }: BoxNode, { isDurable }: Site): boolean {
+  return (durable !== undefined) === (isDurable === true);
+}
+
+/**
+ * Returns the record of a site that gets its first `modeVersion` now, or undefined if nothing changes. That happens
+ * when its upgrade is finished, when it has been reshaped to one shard, or when a setting that ruled it out is gone.
+ */
+export function withFirstMode(survey: Survey, sharedText: string): Site | undefined {
+  const { site, boxes, nodes } = survey;
+  if (site.modeVersion !== undefined || !allMembersRun(survey, modeSwitchRelease)) return undefined;
+  if (site.isDurable) return { ...site, modeVersion: 1 };
+  if (
+    !site.wasWhole ||
+    !allowsDefault(
+      site.shape,
+      boxes.map(({ report }) => report),
+    )
+  )
+    return undefined;
+  const isDeclined =
+    nodes.some((node) => node.site.isAsynchronous) ||
+    sharedText.split("\n").some((line) => {
+      const [name = "", value = ""] = line.split(" ");
+      return choosesAsynchronous(name, value);
+    });
+  // A box that has just restarted may not have the latest shared configuration yet.
+  const isCurrent = boxes.every(({ report }) => !isNewerConfig(report.shared, survey.own.shared));
+  if (isDeclined || !isCurrent || switchProblem(survey, site) || misfit(survey)) return undefined;
+  return { ...site, ...defaultMode };
+}
+
+/** Returns whether this box's nodes are to be in durable mode now, or undefined if they must stay as they are. */
+export function modeToTell(survey: Survey): boolean | undefined {
+  const { site, own, owners, nodes } = survey;
+  // A box that was away may have missed a later switch. Its node would forget its votes if it left the mode.
+  if (!site.isDurable && (site.modeVersion === undefined || !survey.isMajority())) return undefined;
+  const hasPrimary = owners.some(({ box }) => box.report === own);
+  const haveOthersFollowed =
+    survey.isMajority() && nodes.every((node) => node.box.report === own || hasMode(node, site));
+  return hasPrimary && !haveOthersFollowed ? undefined : site.isDurable === true;
+}
