@@ -201,7 +201,7 @@ export interface DurableOptions extends Omit<SoakOptions, "names"> {
 /** Returns the number of breaches. */
 export async function soakDurableSite(options: DurableOptions): Promise<number> {
   const { seed, count, names, hasMode, keepsGoing, signal, print } = options;
-  const args = [...(hasMode ? ["--durable"] : ["--shards", "1"]), ...LEDGER_ARGS];
+  const args = ["--shards", "1", ...LEDGER_ARGS];
   // Even the safest settings without the mode must lose writes.
   if (!hasMode) args.push("--appendfsync", "always");
   const random = new Prng(seed);

@@ -108,8 +108,7 @@ export const clusterDirectives = {
   "cluster-durable": yesOrNo(false),
   /**
    * How a durable primary makes sure that a read is fresh: by a round trip to a `quorum`, which relies on no clock, or,
-   * only in a site, under a `lease`, which saves the round trip and can delay a failover by about a second. With
-   * `auto`, only a site that is durable by default uses leases.
+   * only in a site, under a `lease`, which `auto` chooses if the site is durable by default.
    */
   "cluster-durable-reads": enumeration("auto", ["auto", "quorum", "lease"]),
   /** Lets a durable primary answer reads while it is cut off from the majority, so they may return old data. */

@@ -211,6 +211,7 @@ export async function measureCapacity({ only, boxMegabytes }: Plan, programs: Pr
         TestSite.create({
           executable: atoll[0],
           args,
+          isAsynchronous: !args.includes("--durable"),
           memory: [size, size, size],
           nodeTimeoutMs: "default",
           waitMs: WAIT_MS,
