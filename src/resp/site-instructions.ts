@@ -4,6 +4,7 @@
  */
 
 import { type Death, readDeaths, textOfDeaths } from "../base/redis/deaths.ts";
+import type { DurablePlan } from "../base/redis/durable-plan.ts";
 import { type BackupStatus, type Health, healthLevels } from "../health/site.ts";
 import { encodeCauses } from "../health/wire.ts";
 import { infoNumber, infoText } from "./info-fields.ts";
@@ -70,7 +71,10 @@ export interface SiteInstructions extends ShardInstructions {
   readonly shares?: number | undefined;
   /** What the engine of each of those nodes may allocate. */
   readonly budgetBytes?: number | undefined;
+  /** Whether the node is to be in the durable mode. Undefined: it stays as it is. */
   readonly isDurable?: boolean | undefined;
+  /** Undefined: the node keeps the last plan. */
+  readonly durablePlan?: DurablePlan | undefined;
   /** How many databases all nodes of the site have. */
   readonly databases?: number | undefined;
   readonly backup?: BackupStatus | undefined;
@@ -98,6 +102,7 @@ export function wordsOfInstructions({
   backup,
   nodePorts,
   deaths,
+  durablePlan,
   ...rest
 }: SiteInstructions): string[] {
   const values = {
@@ -110,6 +115,9 @@ export function wordsOfInstructions({
     ...rest,
     nodePorts: nodePorts && textOfNodePorts(nodePorts),
     deaths: deaths && textOfDeaths(deaths),
+    durableVoterIds: durablePlan?.voterIds?.join(),
+    durableMembersMin: durablePlan?.membersMin,
+    hasLeaseReads: durablePlan?.hasLeaseReads,
     backup_state: backup?.state,
     backup_age_seconds: backup?.ageSeconds,
     backup_number: backup?.number,
@@ -142,6 +150,12 @@ export function instructionsOfWords(words: readonly string[]): SiteInstructions 
   );
   const nodePorts = values.get("nodePorts");
   const deaths = values.get("deaths");
+  const membersMin = Number(values.get("durableMembersMin"));
+  const durablePlan = {
+    voterIds: values.get("durableVoterIds")?.split(","),
+    membersMin,
+    hasLeaseReads: values.get("hasLeaseReads") === "true" || undefined,
+  };
   const level = healthLevels.find((each) => each === values.get("level"));
   const areNumbers = Object.entries(numbers).every(
     ([name, value]) => Number.isSafeInteger(value) && (value >= 1 || name === "bootMs"),
@@ -155,7 +169,8 @@ export function instructionsOfWords(words: readonly string[]): SiteInstructions 
     ip: values.get("ip"),
     isSoleVoter: values.get("isSoleVoter") === "true" || undefined,
     isAlone: values.get("isAlone") === "true" || undefined,
-    isDurable: values.get("isDurable") === "true" || undefined,
+    isDurable: values.has("isDurable") ? values.get("isDurable") === "true" : undefined,
+    durablePlan: Number.isSafeInteger(membersMin) && membersMin >= 1 ? durablePlan : undefined,
     backup: readBackup((word) => values.get(`backup_${word}`)),
     share: values.get("share"),
     nodePorts: nodePorts === undefined ? undefined : readNodePorts(nodePorts),
@@ -185,6 +200,8 @@ export interface SiteFacts extends LimitFacts {
   readonly forcedCount?: number | undefined;
   /** `min-replicas-to-write`, if that is in force. */
   readonly replicasMin?: number | undefined;
+  /** True if the node runs with a setting that keeps its site from becoming durable by itself. */
+  readonly isAsynchronous?: boolean | undefined;
   readonly configVersion?: string | undefined;
   /** The directives of the shared configuration that have another value here. */
   readonly oddSettings?: readonly string[] | undefined;
@@ -212,6 +229,7 @@ export function readSiteFacts(info: string): SiteFacts | undefined {
     oddSettings: infoText(info, "cluster_site_config_differs")?.match(/\S+/g) ?? undefined,
     databases: infoNumber(info, "cluster_site_databases"),
     replicasMin: infoNumber(info, "cluster_site_replicas_min"),
+    isAsynchronous: infoNumber(info, "cluster_site_prefers_asynchronous") === 1 || undefined,
     plainPort: infoNumber(info, "cluster_plain_port") || undefined,
     sentinelPort: infoNumber(info, "cluster_site_sentinel_port") || undefined,
     refusal: refusals.find((each) => each === infoText(info, "cluster_site_refusal")),

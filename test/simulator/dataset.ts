@@ -73,6 +73,7 @@ export interface Owner {
   readonly port: number;
   readonly up: boolean;
   readonly clockMs: number;
+  readonly clockErrorMs: number;
   readonly diskMs: number;
   readonly luck: Prng;
   readonly asleepUntilMs: number;
@@ -247,6 +248,23 @@ export class Dataset implements Host {
     this.tick();
   }
 
+  /** What the server does when its cluster core has entered or left the durable mode while the node runs. */
+  followMode(): void {
+    const { durable, log } = this;
+    if (this.core === null || (durable === undefined) === (this.owner.core.durable === null))
+      return;
+    if (durable === undefined) {
+      const { copy } = this.openDurable();
+      log.keepPositions(copy);
+      copy.onLoaded(undefined);
+      this.durable.apply();
+      return;
+    }
+    this.durable = undefined;
+    log.dropPositions();
+    durable.copy.end();
+  }
+
   private newLazyHost(): LazyHost {
     return {
       name: this.world.prng.hex(12),
@@ -335,6 +353,8 @@ export class Dataset implements Host {
       replicate: (event) => this.handle(event),
       step: () => owner.onReplicationChanged(true),
       sync: () => this.log?.syncPosition(),
+      steadyMs: () => owner.clockMs,
+      systemMs: () => world.nowMs + owner.clockErrorMs,
       ping: () => {
         if (world.sabotage.skipsReadBarrier) return owner.core.durable!.writtenOffset;
         if (this.core?.ping() !== true) return undefined;

@@ -131,6 +131,8 @@ if (missing !== undefined) fail(`cannot run: ${missing}`);
 
 const site = {
   args: shards === 1 ? ["--shards", "1"] : [],
+  // An upgrade is to end as it does for a user, with the switch to durable writes.
+  isAsynchronous: !values.durable && values["upgrade-from"] === undefined,
   nodeTimeoutMs: number(values["node-timeout"]),
   waitMs: 1000 * number(values.wait),
 };

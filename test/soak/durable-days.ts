@@ -13,6 +13,7 @@ import { type FaultName, faultNames } from "../servers/site/faults.ts";
 import { install } from "../servers/site/scenarios.ts";
 import { elapse, randomMoment } from "../support/run/time.ts";
 import { until } from "../support/servers/server.ts";
+import { untilAccepted } from "../support/site/advice.ts";
 import { type Expectation, lasting, passing } from "../support/site/expected-causes.ts";
 import { ownersOf, type TestSite, type TestSiteOptions } from "../support/site/site.ts";
 import type { BoxNode } from "../support/site/site-box.ts";
@@ -200,7 +201,7 @@ export interface DurableOptions extends Omit<SoakOptions, "names"> {
 /** Returns the number of breaches. */
 export async function soakDurableSite(options: DurableOptions): Promise<number> {
   const { seed, count, names, hasMode, keepsGoing, signal, print } = options;
-  const args = [...(hasMode ? ["--durable"] : ["--shards", "1"]), ...LEDGER_ARGS];
+  const args = ["--shards", "1", ...LEDGER_ARGS];
   // Even the safest settings without the mode must lose writes.
   if (!hasMode) args.push("--appendfsync", "always");
   const random = new Prng(seed);
@@ -218,6 +219,7 @@ export async function soakDurableSite(options: DurableOptions): Promise<number> 
     const { site } = days;
     for (const machine of days.machines) machine.tornLogs = options.tornLogs;
     await days.found();
+    if (!hasMode) await untilAccepted(site.box(0), "durable", "--off", "--yes");
     await using ledger = new Ledger(
       site,
       Number(options.site.nodeTimeoutMs ?? 1000) + 2000,

@@ -170,6 +170,7 @@ for (const cut of CUTS) {
       };
       first.start();
       await run("found")();
+      await run("durable --off --yes")();
       await site.untilServed();
       const application = new Application(site, first);
       await application.install();

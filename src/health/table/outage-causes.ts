@@ -170,7 +170,13 @@ export const outageCauses = {
   },
   "durable-minority": {
     summary: "too few durable nodes are up with their data",
-    text: "{count} of {total} nodes are up with their data, and {needed} are needed",
+    text: "{count} of {total} nodes whose copies count are up with their data, and the shard needs {needed}",
+    remedies: ["recover-durable"],
+    group: "durable-stalled",
+  },
+  "durable-voteless": {
+    summary: "too few voters of a durable shard answer",
+    text: "the voters that could elect {subject} do not answer",
     remedies: ["recover-durable"],
     group: "durable-stalled",
   },

@@ -64,7 +64,7 @@ or with an empty one if that is lost",
   // Durable shards.
   "recover-durable":
     "if the others are lost for good, \
-`atoll recover` (CLUSTER FAILOVER LOSE-DATA on {node}) continues with two new nodes, and may lose confirmed writes",
+`atoll recover` (CLUSTER FAILOVER LOSE-DATA on {node}) continues without them, and may lose confirmed writes",
   "force-failover": "if no replica takes over, send `CLUSTER FAILOVER FORCE` to {node}",
   "check-late-copies": "check the disk and the replication of {nodes}",
   "restart-best-copy": "restart it, or wait for the other nodes",

@@ -14,6 +14,8 @@ export interface CopyHost {
   readonly core: DurableCore;
   readonly replication: Pick<ReplicationCore, "isReplica" | "linkUp" | "offset" | "missingData">;
   replicate(event: ReplicationEvent): void;
+  /** Called before an acknowledgement is sent, which may give the leader a read lease. */
+  onAcknowledging(): void;
   takeJournal(): void;
   /** Schedules a sync of the append-only file (`PositionLog.sync`) for the end of this event loop turn. */
   syncSoon(): void;
@@ -55,6 +57,13 @@ export class DurableCopy implements PositionOwner {
     host.syncSoon();
   }
 
+  /** Lets replication continue without terms. */
+  end(): void {
+    this.stream = null;
+    this.leads = false;
+    this.host.replicate({ kind: "termState", termState: null });
+  }
+
   /** Updates the durable core from a replication effect. Called just before the effect is performed. */
   onEffect(effect: ReplicationEffect): void {
     const { host } = this;
@@ -62,8 +71,11 @@ export class DurableCopy implements PositionOwner {
       if (!effect.resumed) host.core.hasData = host.replication.missingData === undefined;
       this.acknowledged = -1;
       this.onExecuted();
-    } else if (effect.kind === "memberLost") host.core.onUnlinked(effect.nodeId);
-    else if (effect.kind === "memberSynced") {
+    } else if (effect.kind === "memberLost") {
+      host.core.onUnlinked(effect.nodeId);
+      // A shard of two members confirms nothing until it has dropped this one.
+      if (!host.core.hasMajority) host.step();
+    } else if (effect.kind === "memberSynced") {
       if (host.isRefused(effect.nodeId)) host.core.onUnlinked(effect.nodeId);
       else host.core.onAcknowledged(effect.nodeId, effect.term, effect.offset);
       host.onProgress();
@@ -106,6 +118,7 @@ export class DurableCopy implements PositionOwner {
     const offset = host.core.acknowledged(stream.term);
     if (offset <= this.acknowledged) return;
     this.acknowledged = offset;
+    host.onAcknowledging();
     host.replicate({ kind: "held", offset });
   }
 }

@@ -2,6 +2,7 @@
 import { ClientFlag } from "../../../assembly/abi.ts";
 import { Gate } from "../../../assembly/settings.ts";
 import { modestClientBytes } from "../../base/limits.ts";
+import type { ReadLease } from "../../cluster/durable/read-lease.ts";
 import type { BareNode } from "../bare-node.ts";
 import { type Client, ClientState } from "../clients/client.ts";
 import { HeldLink, type Holder } from "./held-link.ts";
@@ -39,21 +40,42 @@ export class HeldReplies implements Holder {
 
   /**
    * `confirmLead` returns a replication offset. Once that offset is committed, it proves that this node was still the
-   * leader at the time of the call.
+   * leader at the time of the call. With a lease from `readLease`, that proof is not needed.
    */
   constructor(
     private readonly node: BareNode,
     private readonly confirmLead: () => number,
+    private readonly readLease: () => ReadLease,
   ) {
-    const guard = (client: Client): void => {
-      client.link = new HeldLink(client, client.link, this);
+    const { engine, journal } = node;
+    journal.beforeTaken = () => {
+      const { isReplica, streamOffset } = journal.stream;
+      // The offsets from a time as primary may be far beyond those of the stream that this node leads next.
+      if (isReplica) engine.journal.forgetWrites();
+      else engine.journal.markWrites(streamOffset);
     };
-    for (const client of node.clients) guard(client);
-    node.lifecycle.opened.add(guard);
+    for (const client of node.clients) this.guard(client);
+    node.lifecycle.opened.add(this.guard);
     // Flag the clients that are already blocked as using data. The engine flags all other clients at their next
     // command.
     for (const { client } of node.clients.blocked)
-      node.engine.setClientFlag(client.handle, ClientFlag.UsesData, true);
+      engine.setClientFlag(client.handle, ClientFlag.UsesData, true);
+  }
+
+  private readonly guard = (client: Client): void => {
+    client.link = new HeldLink(client, client.link, this);
+  };
+
+  /** Sends all output that is held, and gives the clients their own transports back. */
+  end(): void {
+    const { clients, lifecycle, journal } = this.node;
+    journal.beforeTaken = undefined;
+    lifecycle.opened.remove(this.guard);
+    this.isHolding = false;
+    this.commitOffset = Number.POSITIVE_INFINITY;
+    this.release();
+    for (const client of clients)
+      if (client.link instanceof HeldLink) client.link = client.link.inner;
   }
 
   get clientCount(): number {
@@ -70,9 +92,28 @@ export class HeldReplies implements Holder {
     const { engine, journal } = this.node;
     const untaken = engine.journal.wholeLength;
     const written = untaken > 0 ? journal.stream.streamOffset + untaken : this.writtenOffset;
-    const offset = Math.max(written, link.readOffset);
+    const isCovered = written <= Math.max(this.commitOffset, link.readOffset);
+    const revealed = isCovered ? written : this.revealedOffset(link.client, written);
+    const offset = Math.max(revealed, link.readOffset);
     const mustWait = offset > this.commitOffset && this.seesData(link.client);
     return mustWait || link.heldBytes > 0 ? offset : -1;
+  }
+
+  /**
+   * Returns the offset after the last write that the client's output could reveal. That is `written`, the end of all
+   * writes, unless the output consists of replies that depend only on their keys (`assembly/execution/reply-slots.ts`).
+   *
+   * The result is at least 0, so that even a slot without writes waits for the first commit of a term. Until then, the
+   * data with which the term began may still be replaced.
+   */
+  private revealedOffset(client: Client, written: number): number {
+    // The engine knows only the replies, but these clients may also be sent a message in the middle of their commands.
+    const getsPushes =
+      client.kind !== "normal" || client.pushedBytes > 0 || client.tracking !== undefined;
+    if (getsPushes || client.closed) return written;
+    const { engine, journal } = this.node;
+    const offset = engine.journal.revealedOffset(client.handle, journal.stream.streamOffset);
+    return offset < 0 ? written : Math.min(offset, written);
   }
 
   noteCommands(link: HeldLink): void {
@@ -85,7 +126,15 @@ export class HeldReplies implements Holder {
     if (needsFresh && !client.closed)
       engine.setClientFlag(client.handle, ClientFlag.NeedsFresh, false);
     if (!this.isHolding) link.readOffset = -1;
-    else if (needsFresh) link.readOffset = this.confirmLead();
+    else if (needsFresh) link.readOffset = this.freshOffset();
+  }
+
+  /** Returns the offset whose commit proves that the commands that have run so far saw fresh data, or -1 for none. */
+  private freshOffset(): number {
+    const lease = this.readLease();
+    if (!lease.isInUse) return this.confirmLead();
+    const { clock } = this.node;
+    return lease.readOffset(clock.steadyMs(), clock.systemMs(), this.confirmLead);
   }
 
   /**

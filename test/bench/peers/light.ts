@@ -132,7 +132,13 @@ async function siteTarget(
   const args = load.site === "durable" ? ["--durable"] : ["--shards", shards];
   if (load.site === "plain") args.push("--plain-port", `${plainPort}`);
   const site = stack.use(
-    await TestSite.create({ executable, args, nodeTimeoutMs: "default", isOnLoopback: true }),
+    await TestSite.create({
+      executable,
+      args,
+      isAsynchronous: load.site !== "durable",
+      nodeTimeoutMs: "default",
+      isOnLoopback: true,
+    }),
   );
   for (const box of site.boxes) box.wrapper = withPeersOpenSsl();
   await site.found();

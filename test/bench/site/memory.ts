@@ -112,6 +112,7 @@ async function foundSite(name: string, program: string, stack: AsyncDisposableSt
   const site = await TestSite.create({
     executable,
     args: ["--shards", "1"],
+    isAsynchronous: true,
     nodeTimeoutMs: "default",
     isOnLoopback: true,
     waitMs: 300_000,

@@ -50,6 +50,7 @@ test(
       boxes: 4,
       nodeTimeoutMs: scaled(2500),
       args: ["--shards", "1"],
+      isAsynchronous: true,
     });
     await site.found();
     const primary = await primaryOf(site);
@@ -60,7 +61,7 @@ test(
     );
     expect(await box.run("durable")).toEqual({
       code: 1,
-      text: expect.stringContaining("cannot be undone"),
+      text: expect.stringContaining("wears SD cards"),
     });
     expect(await state()).toBeUndefined();
 

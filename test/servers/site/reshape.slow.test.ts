@@ -26,6 +26,9 @@ test(
     );
     const split = ["reshape", "--shards", "3", "--yes"];
     const other = site.boxes.find((each) => each !== box);
+    const durable = await untilOutput(other, split, ({ text }) => /is durable/.test(text));
+    expect(durable.text).toContain("run atoll durable --off first");
+    await untilAccepted(other, "durable", "--off", "--yes");
     const refused = await untilOutput(other, split, ({ text }) => /"temp" -> "hourly"/.test(text));
     expect(refused.code).toBe(1);
     await application.must(["RENAME", "hourly", "{temp}:hourly"]);

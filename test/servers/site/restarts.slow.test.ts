@@ -105,7 +105,7 @@ for (const shards of orSoak(["1"], ["1", "3"])) {
         expect([damage, await askAll("GET")]).toEqual([damage, new Set([`${before}+`])]);
       }
     },
-    { args: ["--shards", shards] },
+    { args: ["--shards", shards], isAsynchronous: true },
   );
 }
 

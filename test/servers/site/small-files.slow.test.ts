@@ -91,7 +91,7 @@ test(
 test(
   "a former primary that has no slots when its load ends sets its keys aside, and becomes a replica",
   async () => {
-    await using site = await TestSite.create({ args: ["--shards", "1"] });
+    await using site = await TestSite.create({ args: ["--shards", "1"], isAsynchronous: true });
     await site.found();
     const [{ node: former }] = ownersOf(await site.untilHealthy());
     const formerId = await former.must("CLUSTER", "MYID");

@@ -9,7 +9,7 @@ import { untilStatus } from "./scenarios.ts";
 test(
   "a site keeps its data and users from its first box to its last",
   async () => {
-    await using site = await TestSite.create();
+    await using site = await TestSite.create({ isAsynchronous: true });
     const [first, second, third] = site.boxes;
     for (const box of site.boxes) box.args = box.args.with(1, first.name);
     first.start();
