@@ -200,7 +200,7 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
     }
     seats.push({ name, isWitness });
   }
-  const site = { ...newSite(proposal, own, founders, seats), shape };
+  const site = newSite(proposal, { ...own, shape }, founders, seats);
   return { kind: "found", site, isNew: true };
 }
 

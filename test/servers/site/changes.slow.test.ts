@@ -33,7 +33,9 @@ test(
     await using site = await TestSite.create({ boxes: 4 });
     const plainPort = site.port + 10;
     // Founders with a plain port would choose one shard, and the fourth box would then get no slots.
-    site.box(3).args = [...site.box(3).args, "--plain-port", String(plainPort)];
+    await site.found();
+    await Promise.all(site.running.map((box) => box.kill()));
+    for (const box of site.boxes) box.args = [...box.args, "--plain-port", String(plainPort)];
     await site.found();
     const steps = site.steps;
     const before = await site.poll();
