@@ -90,6 +90,11 @@ test.each([
   for (const own of "abc") expect(search(changes, own).site.shape).toEqual(shape);
 });
 
+test("founders with a plain port create a durable site", () => {
+  expect(search({ b: plain }).site).toMatchObject({ isDurable: true, isDurableByDefault: true });
+  expect(search({}).site.isDurable).toBeUndefined();
+});
+
 test("a plain port changes neither given options nor an existing site", () => {
   const all = (shape) => ({ a: { ...plain, shape }, b: { shape }, c: { shape } });
   expect(search(all({ shards: 3 })).site.shape).toEqual({ shards: 3 });
