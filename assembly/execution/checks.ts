@@ -54,6 +54,7 @@ import {
   Verdict,
   writeRefusal,
 } from "./refusals";
+import { coverRefusal } from "./reply-slots";
 import { isRetentionChange } from "./retention-change";
 import { runsScript } from "./script-flags";
 import { mustWait } from "./write-wait";
@@ -222,7 +223,11 @@ function checkNode(row: CommandRow, flags: u32, inMulti: bool): Verdict {
     }
   }
   const writes = isWrite ? writeRefusal() : row.id == Command.Ping ? diskRefusal() : "";
-  if (writes.length > 0) return reject(row, writes);
+  if (writes.length > 0) {
+    const verdict = reject(row, writes);
+    if ((gates & Gate.Durable) != 0) coverRefusal();
+    return verdict;
+  }
   if (
     (clientFlags & ClientFlag.Subscribed) != 0 &&
     !resp3 &&

@@ -3,8 +3,8 @@
  * replies until those writes are confirmed (`src/node/durable/held-replies.ts`).
  *
  * A reply is *covered* if it depends only on the keys that its command names, and their slots are recorded here. All
- * other replies wait for all writes. That is the default: a reply that comes from anywhere else, such as a check, the
- * host, a script or a transaction, leaves a gap in the covered part of the reply region.
+ * other replies wait for all writes. That is the default: a reply that comes from anywhere else, such as most checks,
+ * the host, a script or a transaction, leaves a gap in the covered part of the reply region.
  */
 import { ClientFlag } from "../abi";
 import {
@@ -36,9 +36,7 @@ let owner: usize = 0;
 
 /** Called when a command outside of a transaction or script has written its reply. */
 export function coverReply(row: CommandRow): void {
-  if (replyMark - replyBase != coveredReplyLength || replyLost) return;
-  if ((clientFlags & (NO_REPLY_FLAGS | ClientFlag.SkippedReplies)) != 0) return;
-  if (!dependsOnlyOnKeys(row)) return;
+  if (!mayCover() || !dependsOnlyOnKeys(row)) return;
   Keys.of(row);
   if (Keys.first <= 0 || Keys.last < Keys.first || Keys.extra != 0) return;
   if (coveredReplyLength == 0) slotCount = 0;
@@ -51,6 +49,19 @@ export function coverReply(row: CommandRow): void {
   }
   owner = client;
   setCoveredReplyLength(replyAt - replyBase);
+}
+
+/** Called when a write has been refused for the state of the node, such as a full disk. That reveals no data. */
+export function coverRefusal(): void {
+  if (!mayCover()) return;
+  if (coveredReplyLength == 0) slotCount = 0;
+  owner = client;
+  setCoveredReplyLength(replyAt - replyBase);
+}
+
+function mayCover(): bool {
+  if (replyMark - replyBase != coveredReplyLength || replyLost) return false;
+  return (clientFlags & (NO_REPLY_FLAGS | ClientFlag.SkippedReplies)) == 0;
 }
 
 function dependsOnlyOnKeys(row: CommandRow): bool {

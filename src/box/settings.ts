@@ -156,8 +156,6 @@ function readSettings(directory: string, options: BoxOptions): Settings | string
       problemAsNode(settings));
   if (problem !== undefined) return `the nodes would not start: ${fromByteText(problem)}`;
   const names = lines.map(({ name }) => name).filter((name) => findDirective(name) !== undefined);
-  if (options.wantsDurable && names.includes("appendonly") && !settings.get("appendonly"))
-    return `${NEEDS_LOG}; remove appendonly no from ${path}, or from the options after "--"`;
   return storageProblem(settings, names) ?? { settings, names: [...new Set(names)] };
 }
 
@@ -224,12 +222,17 @@ export function settingsProblem(
   site?: Site,
 ): string | undefined {
   const wantsDurable = site === undefined ? options.wantsDurable : site.isDurable;
-  const read = readSettings(directory, { ...options, wantsDurable });
-  return typeof read === "string"
-    ? read
-    : (reservedPortsProblem(options, read.settings.get("http-port")) ??
-        plainSocketProblem(options.plainSocket) ??
-        tlsProblem(read, resolve(directory, String(options.port))));
+  const read = readSettings(directory, options);
+  if (typeof read === "string") return read;
+  if (wantsDurable && read.names.includes("appendonly") && !read.settings.get("appendonly")) {
+    const path = join(directory, SITE_CONFIG);
+    return `${NEEDS_LOG}; remove appendonly no from ${path}, or from the options after "--"`;
+  }
+  return (
+    reservedPortsProblem(options, read.settings.get("http-port")) ??
+    plainSocketProblem(options.plainSocket) ??
+    tlsProblem(read, resolve(directory, String(options.port)))
+  );
 }
 
 /** Loads the TLS certificates and algorithms as a node would, and returns an error text if that fails. */

@@ -7,7 +7,7 @@
  */
 
 import type { Death } from "../base/redis/deaths.ts";
-import type { DurablePlan } from "../base/redis/durable-plan.ts";
+import type { DurablePlan } from "../base/redis/votes.ts";
 import { type BusMessage, isPublish, type PublishBody } from "./bus/message.ts";
 import type { ShortPing } from "./bus/short-ping.ts";
 import type { Position } from "./durable/status.ts";

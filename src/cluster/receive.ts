@@ -217,12 +217,13 @@ function noteStatus(
     sender.statusMs = context.nowMs;
     return;
   }
-  // A node cannot leave durable mode without restarting, which creates new links. So on a link that is older than the
-  // sender's last status, this is just a late message from before the mode was turned on.
+  // On a link that is older than the sender's last status, this may be a late message from before the mode was turned
+  // on. A primary leaves the mode only after its replicas, or with a restart, which creates new links.
   if (link.createdMs <= sender.statusMs) return;
   durable.core.peers.delete(sender.id);
   if (sender !== myself.primary || !context.electorate.needsStatusOfPrimary) return;
-  if (sender.slotCount === 0) return;
+  // Until our box has confirmed the mode, it may be this node that has missed a switch.
+  if (sender.slotCount === 0 || (context.site !== null && durable.plan === undefined)) return;
   if (!sender.isFailed)
     context.log(
       "warning",

@@ -8,7 +8,7 @@ import { assert } from "../base/assert.ts";
 import { isAdmitted } from "./admission.ts";
 import { release } from "./arrange.ts";
 import { coverSlots } from "./cover.ts";
-import { isNeeded, stalledOwner } from "./durable.ts";
+import { isLastMember, isNeeded, stalledOwner } from "./durable.ts";
 import { ailingBoxes, isDoubted } from "./fitness.ts";
 import { staying } from "./membership.ts";
 import { nextMove } from "./moves.ts";
@@ -422,6 +422,7 @@ function giveWay({ survey, memory }: Plan): Task | undefined {
   const replica = survey.replicas.find(
     (node) =>
       copies.some((copy) => copy.node === node) &&
+      !isLastMember(survey, node) &&
       survey.owners.some(({ id, isOk }) => id === node.primaryId && isOk),
   );
   if (replica === undefined) return undefined;

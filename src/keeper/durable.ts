@@ -4,7 +4,7 @@
  */
 
 import { choosesAsynchronous } from "../base/redis/asynchronous-settings.ts";
-import type { DurablePlan } from "../base/redis/durable-plan.ts";
+import type { DurablePlan } from "../base/redis/votes.ts";
 import { majorityOf, VOTERS_MIN } from "../base/redis/votes.ts";
 import { isAtLeast, modeSwitchRelease } from "../base/version.ts";
 import { type Cause, cause, usualCause } from "../health/cause.ts";
@@ -51,7 +51,7 @@ export function notDurableText({ shape }: Site): string {
     : `${refusal}. To switch the site, run ${TO_ONE_SHARD}, and then atoll durable`;
 }
 
-/** Returns true if a box with `--durable` must stay out. A site that an operator has switched off overrides the flag. */
+/** Returns true if a box with `--durable` must stay out. A later switch overrides that flag. */
 export function lacksWantedMode({ isDurable, modeVersion }: Site, wantsDurable = false): boolean {
   return wantsDurable && !isDurable && modeVersion === undefined;
 }
@@ -114,13 +114,22 @@ export function isolationCauses({ owners, nodes, awaited }: Survey): Cause[] {
  * Returns true if a durable shard could not confirm writes without this box. Of two members, one that is up to date is
  * enough, because the other is then dropped.
  */
-export function isNeeded({ owners, nodes }: Survey, box: Box): boolean {
+export function isNeeded({ site, owners, nodes }: Survey, box: Box): boolean {
+  // No other box will ever have a copy, so there is nothing to wait for.
+  if (site.shape.replicas === 0) return false;
   return owners.some(({ durable }) => {
     if (durable === undefined) return false;
     const rest = nodes.filter((node) => node.box !== box && durable.currentIds.includes(node.id));
     const { length } = durable.memberIds;
     return rest.length < (length < VOTERS_MIN ? 1 : majorityOf(length));
   });
+}
+
+/** Returns true for one of the last three members of a durable shard. Its primary would not let it go. */
+export function isLastMember({ owners }: Survey, { id }: BoxNode): boolean {
+  return owners.some(
+    ({ durable }) => durable?.memberIds.length === VOTERS_MIN && durable.memberIds.includes(id),
+  );
 }
 
 /**

@@ -4,7 +4,7 @@
  */
 
 import { type Death, readDeaths, textOfDeaths } from "../base/redis/deaths.ts";
-import type { DurablePlan } from "../base/redis/durable-plan.ts";
+import type { DurablePlan } from "../base/redis/votes.ts";
 import { type BackupStatus, type Health, healthLevels } from "../health/site.ts";
 import { encodeCauses } from "../health/wire.ts";
 import { infoNumber, infoText } from "./info-fields.ts";

@@ -1,4 +1,4 @@
-/** The settings by which an operator has chosen speed or availability over confirmed writes. Used by boxes and nodes. */
+/** The settings by which an operator prefers speed or availability to durable writes. Used by boxes and nodes. */
 
 const choices = {
   appendfsync: /^(?:everysec|no)$/i,

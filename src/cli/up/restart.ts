@@ -37,9 +37,10 @@ not begun.`,
   options: directoryOption,
 } satisfies CommandTable;
 
-const NEW_DEFAULT = `When all boxes run release ${modeSwitchRelease}, a site of one shard confirms a write only when it is on disk.
-That makes writes slower, and wears SD cards. To decline, run atoll config set appendfsync everysec
-before you restart the last box, or atoll durable --off afterwards.`;
+const NEW_DEFAULT = `When all boxes run release ${modeSwitchRelease}, a site of one shard confirms a write
+only when it is on disk. That makes writes slower, and wears SD cards. To decline, run
+atoll config set appendfsync everysec before you restart the last box,
+or atoll durable --off afterwards.`;
 
 const SILENCE_MS_MAX = 30_000;
 
@@ -53,17 +54,16 @@ export async function restart(argv: readonly string[]): Promise<number> {
   const obstacle =
     "state" in first ? (olderMemberProblem(first.state) ?? fileProblem(directory)) : undefined;
   if (obstacle !== undefined) return reportError("restart", obstacle);
+  const progress = newProgress();
+  if ("state" in first && mayBecomeDurable(first.state)) progress.print(NEW_DEFAULT);
   const before = await makeRequest("restart", directory, { kind: "restart" });
   if (typeof before === "number") return before;
-  const progress = newProgress();
   const isNeeded = before.boxes.some(({ isOwn, isSoleVoter }) => isOwn && isSoleVoter);
   progress.print(
     isNeeded
       ? "This box restarts now. The site is small, so it serves no clients until the box is back."
       : "This box restarts as soon as the others can do without it.",
   );
-  if (!before.isDurable && !isAtLeast(before.version, modeSwitchRelease))
-    progress.print(NEW_DEFAULT);
   const fail = (text: string): number => {
     progress.clear();
     return reportError("restart", text);
@@ -103,6 +103,10 @@ export async function restart(argv: readonly string[]): Promise<number> {
   }
   await takeBack(directory, before, progress);
   return INTERRUPTED;
+}
+
+function mayBecomeDurable({ isDurable, version }: BoxState): boolean {
+  return !isDurable && !isAtLeast(version, modeSwitchRelease);
 }
 
 /** A box of the previous release may still have older members, from which this release would cut it off. */

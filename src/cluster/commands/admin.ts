@@ -157,7 +157,7 @@ function replicateNoOne(context: ClusterContext): AdminReply {
   if (durable?.core.memberIds.includes(context.myself.id)) {
     durable.leavesUntilMs = context.nowMs + durableLeaveMs;
     const text =
-      "TRYAGAIN This replica has a durable copy. It can leave the shard only when three other nodes have one. " +
+      "TRYAGAIN This replica has a durable copy. It can leave the shard only when enough other nodes have one. " +
       "Add a replica if needed, then try again";
     return { kind: "error", text };
   }

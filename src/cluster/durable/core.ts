@@ -26,7 +26,7 @@
  */
 
 import { assert } from "../../base/assert.ts";
-import type { DurablePlan } from "../../base/redis/durable-plan.ts";
+import type { DurablePlan } from "../../base/redis/votes.ts";
 import { isMajority, majorityOf } from "../../base/redis/votes.ts";
 import { listedVotersMax } from "../limits.ts";
 import { nextRoster, type Roster, rosterOf, votersOf } from "./members.ts";
@@ -144,6 +144,11 @@ export class DurableCore {
     return this.storedIds === this.memberIds;
   }
 
+  /** True on a leader that is the only member. No other node can be elected without its vote (rule 6). */
+  get isOnlyMember(): boolean {
+    return this.isListStored && this.memberIds.length === 1 && this.memberIds[0] === this.id;
+  }
+
   /** True on a leader whose list is about to change, which happens only in `step`. */
   get isChanging(): boolean {
     if (!this.isLeader) return false;
@@ -182,7 +187,9 @@ export class DurableCore {
 
   onLoaded(position: Position): void {
     assert(position.term <= this.hardState.term, "a term is saved before its data is stored");
-    this.position = position;
+    // Without a held term, this node has acknowledged nothing. A position is then left over from before the mode was
+    // last turned off, and must not outrank the present ones.
+    this.position = this.hardState.heldTerm === 0 ? noPosition : position;
     this.hasData = true;
   }
 
@@ -361,9 +368,15 @@ export class DurableCore {
       }
       case "leader":
         // After LOSE-DATA, even a leader needs a new term with a new member list, to drop members without the consent
-        // of their majority.
-        return seenTerm > term || this.acceptsLoss;
+        // of their majority. And a follower can be ahead of its leader only if the leader's disk was set back to before
+        // this term. The next election then lets that follower take over.
+        return seenTerm > term || this.acceptsLoss || this.isOutrun(followers);
     }
+  }
+
+  private isOutrun(followers: Peers): boolean {
+    const own = this.status;
+    return followers.some(([, follower]) => hasMoreData(follower, own));
   }
 
   /** Raft's pre-vote: a primary that was replaced, and cannot win, must not disturb the leader with a higher term. */

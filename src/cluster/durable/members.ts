@@ -12,7 +12,7 @@
  *
  * A shard with two members drops one that fails, and then confirms on one disk. A shard with three needs no such step.
  */
-import type { DurablePlan } from "../../base/redis/durable-plan.ts";
+import type { DurablePlan } from "../../base/redis/votes.ts";
 import { isMajority, VOTERS_MIN } from "../../base/redis/votes.ts";
 import { without } from "../electorate/member-change.ts";
 import { listedVotersMax } from "../limits.ts";

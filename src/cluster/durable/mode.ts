@@ -171,6 +171,8 @@ function serviceOf(context: ClusterContext, durable: Durable): Service {
     durable.awaitedOffset = myself.slotCount === 0 ? 0 : durable.neededOffset;
   }
   if (myself.slotCount === 0) return "none";
+  // No other copy could serve, so the only one keeps answering the reads that reveal no unconfirmed write.
+  if (durable.hasBadDisk && core.isOnlyMember && core.commitOffset >= 0) return "confirming";
   const isOverdue = durable.waitedMs > options.nodeTimeoutMs + transferMsOf(durable);
   if (hasMajority && durable.waitedMs <= durableLagMsMax && !isOverdue) return "confirming";
   const { membersMin } = durable.plan ?? usualPlan;

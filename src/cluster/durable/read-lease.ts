@@ -22,7 +22,7 @@
  * 4. A lease ends with any change of the term or the members, because other majorities then apply.
  * 5. The steady clock stands still during a suspend, but the wall clock does not. So a lease ends when they disagree.
  */
-import type { DurablePlan } from "../../base/redis/durable-plan.ts";
+import type { DurablePlan } from "../../base/redis/votes.ts";
 import { isMajority } from "../../base/redis/votes.ts";
 import { readLeaseClockErrorMsMax, readLeaseMs, readPromiseMs } from "../limits.ts";
 import type { ClusterOptions } from "../options.ts";

@@ -3,7 +3,7 @@
  * for. `mode.ts` updates it.
  */
 
-import type { DurablePlan } from "../../base/redis/durable-plan.ts";
+import type { DurablePlan } from "../../base/redis/votes.ts";
 import { DurableCore } from "./core.ts";
 import { ReadLease } from "./read-lease.ts";
 import type { HardState, Status } from "./status.ts";
@@ -42,6 +42,8 @@ export class Durable {
   plan: DurablePlan | undefined;
   /** The best copy among the nodes that ping this one without being known to it, and when it did so last. */
   stranger: { readonly status: Status; readonly heardMs: number } | undefined;
+  /** True while the node cannot write its append-only file, and so refuses writes. The shell sets it. */
+  hasBadDisk = false;
   stepsAside = false;
   leavesUntilMs = 0;
   announced = "";

@@ -204,6 +204,8 @@ export class DurableWrites {
 
   private confirmLead(): number {
     const { replication } = this.node;
+    // The only member has nobody to ask, and must not wait for a disk that may have failed.
+    if (this.state.core.isOnlyMember) return 0;
     const offset = replication.unsentOffset();
     // Writes that are still in the journal will advance the offset and trigger a sync anyway, so the read needs its own
     // sync only if there are none.
@@ -227,6 +229,7 @@ export class DurableWrites {
 
   cron(nowMs: number): void {
     const { samples, held, refusals, node } = this;
+    this.watchDisk();
     const count = node.diagnostics.stats.connectionsRejected;
     if (count > refusals.count) refusals.untilMs = node.clock.steadyMs() + lagMsMax;
     refusals.count = count;
@@ -234,6 +237,14 @@ export class DurableWrites {
     if (held.commitOffset < 0) samples.length = 0;
     samples.push({ atMs: nowMs, commitOffset: held.commitOffset, ...held.stats });
     while (nowMs - (samples[1]?.atMs ?? nowMs) >= lagMsMax) samples.shift();
+  }
+
+  /** The only member keeps serving reads while its disk fails, so its clients need their own limit for their wait. */
+  private watchDisk(): void {
+    const { state, node } = this;
+    state.hasBadDisk = node.gates.has(Gate.AofError);
+    if (state.hasBadDisk && state.waitedMs > node.configuration.get("cluster-node-timeout"))
+      this.held.closeClients();
   }
 
   describe(): DurableFacts {

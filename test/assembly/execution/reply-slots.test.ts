@@ -162,3 +162,11 @@ test("the offsets can be forgotten", () => {
   instance.engine.journal.forgetWrites();
   expect(run("GET a")).toBe(0);
 });
+
+test("the refusal of a write for a full disk reveals nothing", () => {
+  const offset = write("SET a 1");
+  instance.engine.setSetting(Setting.Gates, Gate.Durable | Gate.AofError);
+  expect(run("SET a 2")).toBe(0);
+  expect(run("GET a", "SET a 2")).toBe(offset);
+  expect(run("DBSIZE", "SET a 2")).toBe(allWrites);
+});

@@ -21,6 +21,27 @@ function takeImage({ directory, setup }, name: string): () => void {
   };
 }
 
+/** The last writes before the refusals cannot be confirmed. They must not keep other keys from being read. */
+async function readBesideFullDisk({ box, disk }: Machine): Promise<void> {
+  const [node] = box.nodes;
+  const untilReply = async (pattern: RegExp, key: string, value: string) => {
+    let reply = "";
+    const matches = async () => {
+      reply = String(await node.must("SET", key, value).catch(String));
+      return pattern.test(reply);
+    };
+    await until(matches, 60_000, () => `${pattern} instead of ${reply}\n${box.history}`);
+  };
+  await untilReply(/^OK/, "quiet", "kept");
+  disk.fill();
+  await untilReply(/MISCONF/, "large", "x".repeat(1_000_000));
+  await untilStatus(box, /^down.*disk/m);
+  expect(await node.must("GET", "quiet")).toBe("kept");
+  disk.makeRoom();
+  await untilReply(/^OK/, "large", "x");
+  await node.must("DEL", "large");
+}
+
 testWithWeather(
   "a site without options keeps its confirmed writes from one box to a witness, and back to one box",
   async () => {
@@ -35,6 +56,8 @@ testWithWeather(
     first.start();
     await untilStatus(first, /run atoll found/);
     await first.must("found");
+
+    await readBesideFullDisk(machine);
 
     await underLoad(site, 0, async (writes) => {
       await machine.losePower();

@@ -24,6 +24,7 @@ class SiteNode extends SimNode {
   protected override startCore(loaded): void {
     super.startCore(loaded);
     this.handle({ kind: "site", voterIds: null, isUnfit: false });
+    this.handle({ kind: "durablePlan", plan: { membersMin: 3 } });
   }
 }
 

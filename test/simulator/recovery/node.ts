@@ -86,6 +86,7 @@ export class RecoveryNode extends SimNode {
     this.startFiles = startFiles;
     super.startCore(loaded);
     this.handle({ kind: "site", voterIds: null, isUnfit: false });
+    this.handle({ kind: "durablePlan", plan: { membersMin: 3 } });
   }
 
   onDataLoaded(): void {

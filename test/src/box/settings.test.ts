@@ -104,4 +104,8 @@ test("a durable box needs appendonly, by its flag or by its site", () => {
   const text = "durable writes need appendonly yes";
   expect(settingsProblem(newFolder(), boxOptions("--durable", ...words))).toContain(text);
   expect(settingsProblem(newFolder(), boxOptions(...words), { isDurable: true })).toContain(text);
+  // The flag no longer counts once the site has been switched off.
+  const options = boxOptions("--durable", ...words);
+  expect(settingsProblem(newFolder(), options, { modeVersion: 2 })).toBeUndefined();
+  expect(argumentsOf(newFolder(), options, options.port)).toContain("--appendonly");
 });

@@ -66,6 +66,12 @@ test("the survivors of a recovery get no plan, and a site in an upgrade no voter
   expect(planOf(three, { modeVersion: undefined })).toEqual({ membersMin: 3 });
 });
 
+test("the only copy of a site without replicas may restart", () => {
+  const details = durable({ memberIds: ["X"], currentIds: ["X"] });
+  const bare = { ...details, site: { ...site, shape: { shards: 1, replicas: 0 } } };
+  expect(next({ a: "X restart", b: "-", c: "-" }, bare)).toBe("restart a");
+});
+
 test("one of two members may restart", () => {
   const two = { memberIds: ["X", "b0"], currentIds: ["X", "b0"] };
   expect(next({ a: "X", b: "x restart", c: "- witness" }, durable(two))).toBe("restart b");

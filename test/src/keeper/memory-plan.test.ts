@@ -122,6 +122,12 @@ describe("a box that is too small", () => {
     );
   });
 
+  test("is not emptied while a durable shard needs it as a member, because that would block all other steps", () => {
+    const durable = { state: "confirming", memberIds: ["X", "b0", "c0"], currentIds: ["X", "b0"] };
+    const details = { sizes: { a: 1024, b: 1024 }, used: 600, nodes: { "a:7000": { durable } } };
+    expect(decide(sized({ ...oneShard, c: "x?" }, details)).kind).not.toBe("task");
+  });
+
   test("passes its copy on to a larger spare box", () => {
     const sizes = { a: 1024, b: 1024, d: 1024 };
     const next = (d) => decide(sized({ ...oneShard, d }, { sizes, used: 320 })).text;

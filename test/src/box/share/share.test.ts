@@ -425,7 +425,9 @@ test("an outdated file and a short interval are accepted in the advised form", a
 });
 
 test("a refusal does not point to a site.conf that would refuse the line, too", () => {
-  expect(checkSiteConfig("appendonly no", true)).toEndWith("durable writes need appendonly yes");
+  expect(checkSiteConfig("appendonly no", true)).toEndWith(
+    "need appendonly yes, and atoll durable --off ends them",
+  );
   expect(checkSiteConfig("tls-auth-clients yes")).toEndWith("site.conf with http-tls yes");
 });
 

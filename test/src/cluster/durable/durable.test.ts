@@ -166,3 +166,23 @@ test("only a forced candidate passes a replica with more data", () => {
   expect(electorate.refusal(node, { messageFlags: 0 })).toBe("another replica has more data");
   expect(electorate.refusal(node, { messageFlags: MessageFlag.forceAck })).toBeNull();
 });
+
+test("a position from before the mode was turned off does not count", () => {
+  const core = new DurableCore(a, { ...newHardState, term: 5 });
+  core.onLoaded({ term: 5, offset: 100 });
+  expect(core.status.position).toEqual({ term: 0, offset: 0 });
+});
+
+test("a leader gives way to a follower that is ahead of it in its own term", () => {
+  const members = { term: 7, version: 9, ids: [a], voterIds: [a] };
+  const leadsBeside = (offset: number) => {
+    const core = new DurableCore(a, { ...hardState, members });
+    core.onLoaded({ term: 7, offset: 100 });
+    core.step(view);
+    expect(core.stream.term).toBe(8);
+    core.peers.set(b, { ...status, term: 8, members, position: { term: 8, offset } });
+    core.step(view);
+    return core.isLeader;
+  };
+  expect([100, 101].map(leadsBeside)).toEqual([true, false]);
+});

@@ -33,6 +33,7 @@ function leader() {
   const core = new DurableCore(a, hardState);
   const lease = new ReadLease(core);
   core.role = "leader";
+  core["storedIds"] = members.ids;
   lease.update(at(0));
   let offset = 100;
   const acknowledge = () => {
@@ -48,6 +49,12 @@ function leader() {
 test("a lease runs from the start of its round trip", () => {
   const { isCovered } = leader();
   expect([readLeaseMs - 1, readLeaseMs].map(isCovered)).toEqual([true, false]);
+});
+
+test("no lease begins while the voters have not stored the latest members", () => {
+  const { core, isCovered } = leader();
+  core["storedIds"] = [a, b];
+  expect(isCovered(1)).toBe(false);
 });
 
 test("a change of the members ends a lease", () => {

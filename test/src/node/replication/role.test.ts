@@ -36,7 +36,7 @@ function start(): { replication: NodeReplication; load: () => void } {
   const replication = new NodeReplication(node, {
     connect: () => socket,
     persistence: {} as never,
-    appendOnly: { markers: { settle() {} } } as never,
+    appendOnly: { markers: { settle() {} }, onTakenBack() {} } as never,
     files: new DiskSnapshotFiles(),
     snapshots: new Snapshots({ ...modules, disk: {} as never, onSaved: soon }),
     loader,
