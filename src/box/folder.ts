@@ -21,7 +21,7 @@ import { PORT_MAX } from "../base/net/ip.ts";
 import { failureOf } from "../io/files/disk.ts";
 import { withUmask } from "../io/files/umask.ts";
 import { codeOf } from "../io/system-error.ts";
-import { lacksWantedMode, notDurableText } from "../keeper/durable.ts";
+import { lacksWantedMode, NOT_DURABLE_SITE } from "../keeper/durable.ts";
 import { type BoxRecord, soleVoterOf } from "../keeper/site.ts";
 import { writeIfChanged } from "../supervisor/config-file.ts";
 import { NODES_MAX, RECORD } from "../supervisor/directory.ts";
@@ -212,8 +212,7 @@ export function matchFolder(
     return traces ? mismatch(directory, options, traces) : foreignData(directory, "a damaged");
   }
   if (typeof file === "string") return file;
-  if (lacksWantedMode(file.record.site, options.wantsDurable))
-    return notDurableText(file.record.site);
+  if (lacksWantedMode(file.record.site, options.wantsDurable)) return NOT_DURABLE_SITE;
   return mismatch(directory, options, file, file.record) ?? file.record;
 }
 

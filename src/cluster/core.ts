@@ -337,9 +337,12 @@ export class ClusterCore {
     const { context } = this;
     const { state, due } = context;
     if (state.durable === null) return;
+    // A move that can still be decided is finished first. The box repeats its instruction.
+    const { holding, hasVoters } = state.durable.core;
+    if (holding.move !== undefined && state.durable.core.isLeader && hasVoters) return;
     context.log("warning", "Writes are no longer durable: the site has been switched.");
     context.options = { ...context.options, isDurable: false };
-    state.formerTerm = state.durable.core.hardState.term;
+    state.formerTerm = state.durable.shards.highestTerm;
     state.durable = null;
     chooseElectorate(context);
     due.save = due.durable = due.updateHealth = true;

@@ -202,7 +202,7 @@ function noteStatus(
   context: ClusterContext,
   link: Link,
   sender: ClusterNode,
-  { status }: PingExtensions,
+  { status, otherStatuses = [] }: PingExtensions,
 ): void {
   const { state, myself } = context;
   const { durable } = state;
@@ -210,18 +210,18 @@ function noteStatus(
   if (status !== undefined) {
     // A majority has just elected our failed primary again. If the flag stayed, a replica would depose it as soon as it
     // had received the data that it needs to be elected.
-    const isElected = hasWonTerm(durable.core.peers.get(sender.id), status);
+    const isElected = hasWonTerm(durable.shards.statusOf(sender.id), status);
     if (isElected && sender === myself.primary && sender.isFailed)
       clearFailure(context, sender, "it leads a new term");
-    durable.core.peers.set(sender.id, status);
+    durable.shards.notePeer(sender.id, status, otherStatuses);
     sender.statusMs = context.nowMs;
     return;
   }
   // On a link that is older than the sender's last status, this may be a late message from before the mode was turned
   // on. A primary leaves the mode only after its replicas, or with a restart, which creates new links.
   if (link.createdMs <= sender.statusMs) return;
-  durable.core.peers.delete(sender.id);
-  if (sender !== myself.primary || !context.electorate.needsStatusOfPrimary) return;
+  durable.shards.forgetPeer(sender.id);
+  if (sender !== myself.primary || durable.core.memberIds.length === 0) return;
   // Until our box has confirmed the mode, it may be this node that has missed a switch.
   if (sender.slotCount === 0 || (context.site !== null && durable.plan === undefined)) return;
   if (!sender.isFailed)

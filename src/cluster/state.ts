@@ -311,9 +311,9 @@ export class ClusterState {
     this.nodes.set(myself.id, myself);
   }
 
-  /** The core of the durable mode, or null until the mode is on and its members are known. */
+  /** The core of a durable shard with slots, preferably this node's. Null until the mode is on and has a member list. */
   get activeDurableCore(): Durable["core"] | null {
-    return this.durable?.core.memberIds.length ? this.durable.core : null;
+    return this.durable?.shards.serving ?? null;
   }
 
   /** An immutable snapshot of all known nodes, so callers may add and remove nodes while they iterate over it. */

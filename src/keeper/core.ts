@@ -351,7 +351,7 @@ export class Keeper {
       isUnfit: (seen.diskTrouble ?? this.clock.trouble(nowMs)) !== undefined,
       ip: calledIp,
       backup: this.backups.status,
-      isDurable: survey && modeToTell(survey),
+      ...(survey && modeToTell(survey)),
       durablePlan: survey && durablePlanOf(survey, soleVoterIds),
       deaths: survey?.deaths.length ? survey.deaths : undefined,
       silentNodeIds: this.silentBoxes.nodeIdsAt(nowMs),

@@ -8,7 +8,7 @@ import { assert } from "../base/assert.ts";
 import { isAdmitted } from "./admission.ts";
 import { release } from "./arrange.ts";
 import { coverSlots } from "./cover.ts";
-import { isLastMember, isNeeded, stalledOwner } from "./durable.ts";
+import { hasMode, isLastMember, isNeeded, stalledOwner } from "./durable.ts";
 import { ailingBoxes, isDoubted } from "./fitness.ts";
 import { staying } from "./membership.ts";
 import { nextMove } from "./moves.ts";
@@ -232,6 +232,9 @@ export function decide(survey: Survey): Decision {
     firstOf(siteRules, survey) ?? (survey.isServed ? keepShards(survey) : coverSlots(survey));
   if (decision?.kind !== "task") return decision ?? idle;
   checkStep(survey, decision.action);
+  const late = survey.nodes.find((node) => !hasMode(node, survey.site));
+  if (late !== undefined && decision.action.kind === "move")
+    return wait(`${late.shown} is changing the way in which it confirms writes`);
   const reader = survey.boxes.find(({ report }) => report.backup?.isReading);
   const mustWait = reader !== undefined && decision.action.kind === "move";
   return mustWait ? wait(`${reader.shown} is reading the data for a backup`) : decision;

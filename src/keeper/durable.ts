@@ -21,11 +21,9 @@ import { boxVoterIdsOf } from "./voters.ts";
 
 export const NEEDS_LOG = "durable writes need appendonly yes, and atoll durable --off ends them";
 export const NEEDS_UPGRADE = `all boxes must run release ${modeSwitchRelease} or later first`;
-export const TO_ONE_SHARD = "atoll reshape --shards 1";
 
-/** Returns why a site with these numbers of shards and replicas cannot use durable mode. */
-export function durableShapeProblem({ shards, replicas = 0 }: Shape): string | undefined {
-  if (shards !== 1) return "durable writes need --shards 1";
+/** Returns why a shard with this number of replicas cannot use durable mode. */
+export function durableShapeProblem({ replicas = 0 }: Shape): string | undefined {
   // `--replicas` has a lower maximum of its own, so only `--nodes` can exceed this one.
   if (replicas > durableReplicasMax)
     return `durable writes allow at most ${durableReplicasMax + 1} nodes, not ${replicas + 1}`;
@@ -35,21 +33,21 @@ export function durableShapeProblem({ shards, replicas = 0 }: Shape): string | u
 /** The fields in the record of a site that is durable by default. */
 export const defaultMode = { isDurable: true, isDurableByDefault: true, modeVersion: 1 } as const;
 
-/** Returns true if neither the shape nor the releases or own settings of these boxes rule the default out. */
-export function allowsDefault(shape: Shape, reports: readonly BoxReport[]): boolean {
+/** Returns true if neither the releases nor the own settings of these boxes rule the default out. */
+export function allowsDefault(reports: readonly BoxReport[]): boolean {
   const allows = ({ release, ownSettings }: BoxReport): boolean =>
     isAtLeast(release, modeSwitchRelease) &&
     !ownSettings.some(({ name, value = "" }) => choosesAsynchronous(name, value));
-  return durableShapeProblem(shape) === undefined && reports.every(allows);
+  return reports.every(allows);
 }
 
-/** Returns the refusal for a box with `--durable` whose site is not durable. */
-export function notDurableText({ shape }: Site): string {
-  const refusal = "the site is not durable; start this box without --durable";
-  return durableShapeProblem(shape) === undefined
-    ? `${refusal}, and switch the site with atoll durable`
-    : `${refusal}. To switch the site, run ${TO_ONE_SHARD}, and then atoll durable`;
+export function hasMode({ durable }: BoxNode, { isDurable }: Site): boolean {
+  return (durable !== undefined) === (isDurable === true);
 }
+
+/** The refusal for a box with `--durable` whose site is not durable. */
+export const NOT_DURABLE_SITE =
+  "the site is not durable; start this box without --durable, and switch the site with atoll durable";
 
 /** Returns true if a box with `--durable` must stay out. A later switch overrides that flag. */
 export function lacksWantedMode({ isDurable, modeVersion }: Site, wantsDurable = false): boolean {
@@ -57,7 +55,7 @@ export function lacksWantedMode({ isDurable, modeVersion }: Site, wantsDurable =
 }
 
 export function durableJoinProblem(own: BoxReport, site: Site): string | undefined {
-  if (lacksWantedMode(site, own.wantsDurable)) return notDurableText(site);
+  if (lacksWantedMode(site, own.wantsDurable)) return NOT_DURABLE_SITE;
   if (!site.isDurable) return undefined;
   if (own.isWitness && site.wasWhole && site.modeVersion === undefined)
     return `before a witness joins a durable site, ${NEEDS_UPGRADE}`;

@@ -260,7 +260,7 @@ function newSite(id: string, own: BoxReport, founders: readonly BoxReport[], sea
     backsUpConfiguration: true,
     preallocates: true,
     ...(own.wantsDurable && { isDurable: true }),
-    ...(!own.wantsDurable && allowsDefault(own.shape, founders) && defaultMode),
+    ...(!own.wantsDurable && allowsDefault(founders) && defaultMode),
     shape: own.shape,
     ...(databases > 1 && { databases }),
     seats,

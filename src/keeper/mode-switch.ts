@@ -1,22 +1,18 @@
 /**
- * Switches a site between durable and asynchronous writes while it serves. A site of one shard becomes durable by
+ * Switches a site between durable and asynchronous writes while it serves. A site becomes durable by
  * itself, unless the operator has chosen otherwise. `atoll durable` switches it in both directions.
  *
  * 1. A switch is granted only while all boxes and nodes answer, and have finished the previous one. So no node keeps
  *    the votes and positions of one time in durable mode into the next.
- * 2. The primary changes last. A durable primary needs voters that are in its mode, and a durable replica takes a
+ * 2. The primaries change last. A durable primary needs voters that are in its mode, and a durable replica takes a
  *    primary without that mode for failed.
+ * 3. No slots move meanwhile, because the two modes hand them over in different ways.
  */
 import { choosesAsynchronous } from "../base/redis/asynchronous-settings.ts";
 import { modeSwitchRelease } from "../base/version.ts";
-import {
-  allowsDefault,
-  defaultMode,
-  durableShapeProblem,
-  NEEDS_LOG,
-  NEEDS_UPGRADE,
-  TO_ONE_SHARD,
-} from "./durable.ts";
+import type { SiteInstructions } from "../resp/site-instructions.ts";
+import { isArranged } from "./decide.ts";
+import { allowsDefault, defaultMode, hasMode, NEEDS_LOG, NEEDS_UPGRADE } from "./durable.ts";
 import { staying } from "./membership.ts";
 import { allMembersRun } from "./releases.ts";
 import { isReshaping } from "./reshape/record.ts";
@@ -55,44 +51,43 @@ function switchProblem(survey: Survey, site: Site): string | undefined {
     return ["all boxes and nodes must answer", ...survey.absences()].join("; ");
   if (!allMembersRun(survey, modeSwitchRelease)) return NEEDS_UPGRADE;
   const late = survey.nodes.find((node) => !hasMode(node, site));
-  return late && `${late.shown} has not finished the previous switch; try again in a moment`;
+  if (late !== undefined)
+    return `${late.shown} has not finished the previous switch; try again in a moment`;
+  return mayMoveSlots(survey)
+    ? "the site is still arranging its shards; try again when that has finished"
+    : undefined;
 }
 
 function misfit(survey: Survey): string | undefined {
-  const { site, boxes, owners, replicas } = survey;
-  const flaw = durableShapeProblem(site.shape);
-  if (flaw !== undefined)
-    return `this site's layout does not support the durable mode: ${flaw}. Run ${TO_ONE_SHARD} first`;
+  const { site, boxes, owners } = survey;
   const bare = boxes.find(({ report }) => [report, ...report.nodes].some((it) => it.lacksLog));
   if (bare !== undefined) return `${bare.shown} has appendonly no, but ${NEEDS_LOG}`;
   const ailing = boxes.find(({ report }) => report.diskTrouble !== undefined);
   if (ailing !== undefined) return `${ailing.shown} ${ailing.report.diskTrouble}`;
   const wantedCount = sizeOf(site.shape, staying(survey)).replicas;
-  const currentCount = replicas.filter(({ isSynchronized }) => isSynchronized).length;
-  const isReady = owners.length === 1 && currentCount >= wantedCount;
-  return isReady ? undefined : "the site needs one primary, with all its replicas current, first";
+  const hasReplicas = ({ id }: BoxNode): boolean =>
+    survey.followersOf(id).filter(({ isSynchronized }) => isSynchronized).length >= wantedCount;
+  const isReady = survey.isServed && owners.every(hasReplicas);
+  return isReady ? undefined : "each shard needs a primary, with all its replicas current, first";
 }
 
-function hasMode({ durable }: BoxNode, { isDurable }: Site): boolean {
-  return (durable !== undefined) === (isDurable === true);
+/** With several shards, the keeper's next step may be a move, so all its work must be done. */
+function mayMoveSlots(survey: Survey): boolean {
+  const { owners, nodes, boxes, site } = survey;
+  if (nodes.some(({ isMoving }) => isMoving)) return true;
+  if (owners.length === 1 && site.shape.shards === 1) return false;
+  return !isArranged(survey) || boxes.some(({ report }) => report.doing !== undefined);
 }
 
 /**
  * Returns the record of a site that gets its first `modeVersion` now, or undefined if nothing changes. That happens
- * when its upgrade is finished, when it has been reshaped to one shard, or when a setting that ruled it out is gone.
+ * when its upgrade is finished, or when a setting that ruled it out is gone.
  */
 export function withFirstMode(survey: Survey, sharedText: string): Site | undefined {
   const { site, boxes, nodes } = survey;
   if (site.modeVersion !== undefined || !allMembersRun(survey, modeSwitchRelease)) return undefined;
   if (site.isDurable) return { ...site, modeVersion: 1 };
-  if (
-    !site.wasWhole ||
-    !allowsDefault(
-      site.shape,
-      boxes.map(({ report }) => report),
-    )
-  )
-    return undefined;
+  if (!site.wasWhole || !allowsDefault(boxes.map(({ report }) => report))) return undefined;
   const isDeclined =
     nodes.some((node) => node.site.isAsynchronous) ||
     sharedText.split("\n").some((line) => {
@@ -105,13 +100,16 @@ export function withFirstMode(survey: Survey, sharedText: string): Site | undefi
   return { ...site, ...defaultMode };
 }
 
-/** Returns whether this box's nodes are to be in durable mode now, or undefined if they must stay as they are. */
-export function modeToTell(survey: Survey): boolean | undefined {
-  const { site, own, owners, nodes } = survey;
+/** Returns the instructions that say in which mode this box's nodes are to be now. */
+export function modeToTell(
+  survey: Survey,
+): Pick<SiteInstructions, "isDurable" | "primariesKeepMode"> {
+  const { site, owners, nodes } = survey;
   // A box that was away may have missed a later switch. Its node would forget its votes if it left the mode.
-  if (!site.isDurable && (site.modeVersion === undefined || !survey.isMajority())) return undefined;
-  const hasPrimary = owners.some(({ box }) => box.report === own);
+  if (!site.isDurable && (site.modeVersion === undefined || !survey.isMajority())) return {};
+  if (!site.isDurable && nodes.some(({ isMoving }) => isMoving)) return {};
   const haveOthersFollowed =
-    survey.isMajority() && nodes.every((node) => node.box.report === own || hasMode(node, site));
-  return hasPrimary && !haveOthersFollowed ? undefined : site.isDurable === true;
+    survey.isMajority() && nodes.every((node) => owners.includes(node) || hasMode(node, site));
+  const isWaiting = !haveOthersFollowed && owners.some((owner) => !hasMode(owner, site));
+  return { isDurable: site.isDurable === true, primariesKeepMode: isWaiting || undefined };
 }

@@ -24,8 +24,10 @@ export const positionPattern = /#HELD:([0-9a-z]{8}):(\d{1,15}):(\d{1,15}):(\d{1,
  */
 export const voidMarker: PositionMarker = { owner: "00000000", term: 0, offset: 0 };
 
-export function ownerOf(nodeId: string): string {
-  return nodeId.slice(0, 8);
+/** A node can move to another shard, where the positions in its files mean nothing. No node ID contains an `s`. */
+export function ownerOf(nodeId: string, shard = 0): string {
+  if (shard === 0) return nodeId.slice(0, 8);
+  return `${nodeId.slice(0, 5)}s${shard.toString(36).padStart(2, "0")}`;
 }
 
 export function positionLine({ owner, term, offset }: PositionMarker, at: number): Uint8Array {

@@ -73,6 +73,8 @@ export interface SiteInstructions extends ShardInstructions {
   readonly budgetBytes?: number | undefined;
   /** Whether the node is to be in the durable mode. Undefined: it stays as it is. */
   readonly isDurable?: boolean | undefined;
+  /** True while the primaries with slots must wait for the other nodes to change their mode. */
+  readonly primariesKeepMode?: boolean | undefined;
   /** Undefined: the node keeps the last plan. */
   readonly durablePlan?: DurablePlan | undefined;
   /** How many databases all nodes of the site have. */
@@ -170,6 +172,7 @@ export function instructionsOfWords(words: readonly string[]): SiteInstructions 
     isSoleVoter: values.get("isSoleVoter") === "true" || undefined,
     isAlone: values.get("isAlone") === "true" || undefined,
     isDurable: values.has("isDurable") ? values.get("isDurable") === "true" : undefined,
+    primariesKeepMode: values.get("primariesKeepMode") === "true" || undefined,
     durablePlan: Number.isSafeInteger(membersMin) && membersMin >= 1 ? durablePlan : undefined,
     backup: readBackup((word) => values.get(`backup_${word}`)),
     share: values.get("share"),

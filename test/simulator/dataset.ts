@@ -294,7 +294,7 @@ export class Dataset implements Host {
     const { owner, file } = this;
     for (const [slot, write] of file?.values ?? []) this.values.set(slot, write);
     const hardState = owner.core.durable?.core.hardState;
-    const copy = hardState && { ...hardState, owner: ownerOf(owner.id) };
+    const copy = hardState && { ...hardState, owner: ownerOf(owner.id, hardState.shard) };
     const reached = this.log?.start({ record: {}, copy }, this.durable?.copy);
     this.startedEmpty = file === null && reached === undefined;
     core.endLoading(file?.history ?? null, reached);

@@ -55,6 +55,8 @@ export interface World extends DataWorld {
   readonly sabotage: Sabotage;
   /** True: a machine that crashes loses the data written since its last `fsync`. */
   readonly losesUnsynced: boolean;
+  /** True: the clients of one durable shard use all watched slots, because some of them may move. */
+  readonly usesAllSlots?: boolean;
   /** In the durable mode. False: all reads are those of clients that have sent READONLY. */
   readonly readsFresh: boolean;
   /** True: wall clocks are set while the machines run. */
@@ -90,6 +92,8 @@ export class SimNode implements Host, Owner {
   readonly losesMessages = true;
   up = false;
   asleepUntilMs = 0;
+  /** The watched slots that a durable migration is bringing here. */
+  importing: readonly number[] = [];
   /** How long the disk needs to make nodes.conf durable. The process waits for it. */
   diskMs = 0;
   /** The difference between this machine's wall clock and the true time. */
@@ -593,7 +597,7 @@ export class SimNode implements Host, Owner {
         return;
       case "deleteSlotKeys":
         this.deletedSlots += effect.slots.length;
-        for (const slot of effect.slots) this.data.delete(slot);
+        for (const slot of effect.slots) if (this.data.values.has(slot)) this.deleteKeys(slot);
         return;
       case "flushData":
         this.flushed++;
@@ -621,10 +625,17 @@ export class SimNode implements Host, Owner {
     if (data.durable !== undefined) {
       // A write would hold the reads behind it. So the clients of each node only read for some seconds, at other times.
       const isReading = world.readsFresh && Math.floor(world.nowMs / 3000 + this.port) % 2 === 0;
-      if (this.serves(100) && !isReading) data.write(100, world.nowMs);
-      const value = data.values.get(100) ?? null;
-      if (isReading) data.durable.readFresh(value);
-      else data.durable.reply(value);
+      const isDivided = this.core.durable?.shards.isDivided === true;
+      for (const slot of isDivided || world.usesAllSlots ? watchedSlots : [100]) {
+        if (isDivided && !this.owns(slot)) {
+          if (data.up && !data.isReplica && !this.importing.includes(slot)) this.deleteKeys(slot);
+          continue;
+        }
+        if (this.serves(slot) && !isReading) data.write(slot, world.nowMs);
+        const value = data.values.get(slot) ?? null;
+        if (isReading) data.durable.readFresh(slot, value);
+        else data.durable.reply(slot, value);
+      }
       return;
     }
     for (const slot of watchedSlots) {
@@ -635,6 +646,11 @@ export class SimNode implements Host, Owner {
       if (world.prng.chance(world.hasLazyReplicas ? waitShareWithLazyReplicas : waitShare))
         data.wait(write);
     }
+  }
+
+  /** A durable primary tries again and again, so that each moment in which it may delete is used. */
+  private deleteKeys(slot: number): void {
+    if (this.core.queries.deletionOf(slot) === "now") this.data.delete(slot);
   }
 
   owns(slot: number): boolean {
@@ -648,7 +664,7 @@ export class SimNode implements Host, Owner {
     if (this.isAsleep || this.paused || this.lacksLease || this.leaving.has(slot)) return false;
     // The next write would notice the end of the lease, even before a tick does.
     if (this.clockMs >= this.core.leaseEndMs && !this.world.sabotage.skipsLeaseCheck) return false;
-    if ((this.core.durable?.service ?? "confirming") !== "confirming") return false;
+    if (this.core.durable?.pausesWrites || this.core.durable?.service === "none") return false;
     return this.owns(slot) && this.core.queries.state === "ok";
   }
 }

@@ -35,9 +35,9 @@ export interface WriteBounds {
 }
 
 export class Writes {
-  /** In the durable mode: the latest write that a client has seen confirmed, or has read. */
-  lastSeen: Write | null = null;
-  private seenTerm = 0;
+  /** In the durable mode, by slot: the latest write that a client has seen confirmed, or has read. */
+  readonly seen = new Map<number, Write | null>();
+  private readonly seenTerms = new Map<number, number>();
   private readonly bySlot = new Map<number, Write[]>();
   private readonly byId: Write[] = [];
   /** The names of the nodes that have confirmed a write. */
@@ -55,6 +55,10 @@ export class Writes {
     private readonly bounds: WriteBounds,
     private readonly lastFailureMs: (name: string) => number,
   ) {}
+
+  get lastSeen(): Write | null {
+    return this.seen.get(100) ?? null;
+  }
 
   create(fields: Omit<Write, "id">): Write {
     const write = { id: this.byId.length, ...fields };
@@ -76,18 +80,22 @@ export class Writes {
   }
 
   /** The leader of this term shows a value to a client. One that was replaced may show old data, but none before `floor`. */
-  see(value: Write | null, term: number, floor: Write | null): void {
+  see(slot: number, value: Write | null, term: number | undefined, floor: Write | null): void {
     for (let write = value; floor !== null && write !== floor; write = write.previous) {
       if (write === null) throw new BrokenInvariant(`a stale read: it lacks write ${floor.id}`);
     }
-    const isLatest = term >= this.seenTerm;
-    const [later, earlier] = isLatest ? [value, this.lastSeen] : [this.lastSeen, value];
+    const last = this.seen.get(slot) ?? null;
+    const isLatest =
+      term === undefined
+        ? (value?.id ?? -1) >= (last?.id ?? -1)
+        : term >= (this.seenTerms.get(slot) ?? 0);
+    const [later, earlier] = isLatest ? [value, last] : [last, value];
     for (let write = later; write !== earlier; write = write.previous) {
       if (write === null) throw new BrokenInvariant(`write ${earlier?.id} was seen, and is lost`);
     }
     if (isLatest) {
-      this.lastSeen = value;
-      this.seenTerm = term;
+      this.seen.set(slot, value);
+      this.seenTerms.set(slot, term ?? 0);
     }
   }
 

@@ -12,6 +12,7 @@ import { latin1Part, untilZero } from "../../base/bytes/bytes.ts";
 import { isAddressText, isAnnouncedName } from "../../base/net/address.ts";
 import { isNodeId } from "../../base/redis/identifiers.ts";
 import { parseStatus } from "../durable/status.ts";
+import { durableShardsMax } from "../limits.ts";
 import {
   EXTENSION_ALIGNMENT,
   EXTENSION_FORGOTTEN,
@@ -204,9 +205,11 @@ function readOwnExtension(
     if (voters === undefined) return "a malformed list of voters";
     extensions.voters = voters;
   } else {
-    const status = parseStatus(text);
-    if (status === undefined) return "a malformed durable-mode status";
+    const [status, ...others] = text.split(" ", durableShardsMax).map(parseStatus);
+    if (status === undefined || !others.every((each) => each !== undefined))
+      return "a malformed durable-mode status";
     extensions.status = status;
+    if (others.length > 0) extensions.otherStatuses = others;
   }
   return undefined;
 }

@@ -239,9 +239,10 @@ function textsOf(extensions: PingExtensions): [type: number, text: string][] {
     const text = extensions[name] ?? "";
     if (text !== "") texts.push([type, text]);
   }
-  const { voters, status } = extensions;
+  const { voters, status, otherStatuses = [] } = extensions;
   if (voters !== undefined) texts.push([EXTENSION_VOTERS, voterListText(voters)]);
-  if (status !== undefined) texts.push([EXTENSION_STATUS, statusText(status)]);
+  if (status !== undefined)
+    texts.push([EXTENSION_STATUS, [status, ...otherStatuses].map(statusText).join(" ")]);
   return texts;
 }
 

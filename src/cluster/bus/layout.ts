@@ -108,7 +108,10 @@ export const Forgotten = layout(FORGOTTEN_BYTES, {
  * numbers that Redis and Valkey use.
  */
 export const EXTENSION_VOTERS = 0xa701;
-/** Type number of Atoll's own extension that carries a node's durable-mode `Status` as a NUL-terminated string. */
+/**
+ * Type number of Atoll's own extension that carries a node's durable-mode `Status` as a NUL-terminated string. Its
+ * statuses in other shards follow, separated by spaces.
+ */
 export const EXTENSION_STATUS = 0xa702;
 
 /**

@@ -124,6 +124,8 @@ export interface PingExtensions {
   voters?: VoterList;
   /** The sender's term, vote and data position. A node in durable mode includes this Atoll extension in every ping. */
   status?: Status;
+  /** The same for each durable shard of a site in which the sender only votes. */
+  otherStatuses?: readonly Status[];
   /** Extensions whose type this version does not know. They are encoded after all others. */
   unknown?: readonly UnknownExtension[];
 }

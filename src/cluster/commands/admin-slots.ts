@@ -3,6 +3,7 @@
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { parseInteger } from "../../base/text/integer.ts";
 import type { ClusterContext } from "../context.ts";
+import { addAbandonedSlots } from "../durable/listed-slots.ts";
 import type { AdminReply } from "../effects.ts";
 import type { AdminCommand } from "../events.ts";
 import { broadcastPong, sendPing } from "../membership/gossip.ts";
@@ -88,6 +89,8 @@ function apply(
 ): AdminReply {
   const { state, myself, options } = context;
   if (change === "add" && options.isWitness) return witnessHasNoSlots;
+  const problem = change === "add" ? addAbandonedSlots(context, slotSet(slots)) : undefined;
+  if (problem !== undefined) return refuse(problem);
   for (const slot of slots) {
     state.setImporting(slot, null);
     if (change === "add") state.assign(slot, myself);
@@ -107,14 +110,20 @@ export function flushSlots(context: ClusterContext, dbEmpty: boolean): AdminRepl
   return okReply;
 }
 
-export const hasOneShard = "With 'cluster-durable yes' all slots stay in one shard";
+/** Returns why an operator may not change the owner of a slot in durable mode. */
+export function keepsSlotsText(isInSite: boolean): string {
+  return isInSite
+    ? "In a durable site, slots move only by CLUSTER MIGRATESLOTS or atoll reshape"
+    : "With 'cluster-durable yes' all slots stay in one shard";
+}
 
 type SetSlot = Extract<AdminCommand, { kind: "setSlot" }>;
 
 export function setSlot(context: ClusterContext, command: SetSlot): AdminReply {
   const { state, myself } = context;
   if (myself.isReplica) return refuse("Please use SETSLOT only with masters.");
-  if (state.durable !== null && command.action.length > 1) return refuse(hasOneShard);
+  if (state.durable !== null && command.action.length > 1)
+    return refuse(keepsSlotsText(context.site !== null));
   if (context.options.isWitness && command.action[1] !== undefined) {
     if (command.action[0]?.toLowerCase() === "importing" || command.action[1] === myself.id) {
       return witnessHasNoSlots;

@@ -4,6 +4,7 @@ import { unreachable } from "../../base/assert.ts";
 import { parseInteger } from "../../base/text/integer.ts";
 import { NodeFlag } from "../bus/message.ts";
 import { type ClusterContext, noElection } from "../context.ts";
+import { isNeededMember } from "../durable/homes.ts";
 import { Durable } from "../durable/state.ts";
 import { newHardState } from "../durable/status.ts";
 import { betterCopy } from "../durable/trouble.ts";
@@ -35,7 +36,7 @@ import {
   changeSlots,
   dropSlots,
   flushSlots,
-  hasOneShard,
+  keepsSlotsText,
   okReply,
   refuse,
   setSlot,
@@ -52,7 +53,8 @@ export function onAdmin(
 
 function run(context: ClusterContext, command: AdminCommand): AdminReply {
   const dropsSlots = ["delSlots", "delSlotsRange", "flushSlots"].includes(command.kind);
-  if (dropsSlots && !context.electorate.mayDropSlots) return refuse(hasOneShard);
+  if (dropsSlots && !context.electorate.mayDropSlots)
+    return refuse(keepsSlotsText(context.site !== null));
   switch (command.kind) {
     case "meet":
       return meet(context, command);
@@ -145,6 +147,13 @@ function replicateNode(context: ClusterContext, nodeId: string, dbEmpty: boolean
   if (myself.isPrimary && (myself.slotCount !== 0 || !dbEmpty)) {
     return refuse("To set a master the node must be empty and without assigned slots.");
   }
+  const { durable } = state;
+  if (
+    durable !== null &&
+    durable.shards.homeOf(node) !== durable.core &&
+    isNeededMember(state, durable)
+  )
+    return askToLeave(context, durable);
   if (node !== myself.primary) dropList(context);
   setPrimary(context, node);
   return okReply;
@@ -154,19 +163,22 @@ function replicateNode(context: ClusterContext, nodeId: string, dbEmpty: boolean
 function replicateNoOne(context: ClusterContext): AdminReply {
   if (context.myself.isPrimary) return okReply;
   const { durable } = context.state;
-  if (durable?.core.memberIds.includes(context.myself.id)) {
-    durable.leavesUntilMs = context.nowMs + durableLeaveMs;
-    const text =
-      "TRYAGAIN This replica has a durable copy. It can leave the shard only when enough other nodes have one. " +
-      "Add a replica if needed, then try again";
-    return { kind: "error", text };
-  }
+  if (durable !== null && isNeededMember(context.state, durable))
+    return askToLeave(context, durable);
   durable?.core.onEmptied();
   context.log("notice", "Leaving the shard to become an empty primary (user request).");
   leaveShard(context);
   resetManualFailover(context);
   broadcastPong(context, "all");
   return okReply;
+}
+
+function askToLeave({ nowMs }: ClusterContext, durable: Durable): AdminReply {
+  durable.leavesUntilMs = nowMs + durableLeaveMs;
+  const text =
+    "TRYAGAIN This replica has a durable copy. It can leave the shard only when enough other nodes have one. " +
+    "Add a replica if needed, then try again";
+  return { kind: "error", text };
 }
 
 /** Turns this replica into an empty primary with a new shard ID. The remaining nodes keep the old shard ID. */
@@ -236,8 +248,9 @@ const reloadText =
  */
 function acceptLoss(context: ClusterContext): AdminReply {
   const { state, myself } = context;
-  const core = state.activeDurableCore;
-  if (core === null) return refuse("LOSE-DATA applies only to a shard with durable writes");
+  const core = state.durable?.core;
+  if (!core?.memberIds.length)
+    return refuse("LOSE-DATA applies only to a shard with durable writes");
   if ((myself.primary ?? myself).slotCount === 0) return refuse("This node belongs to no shard");
   if (core.mayElect)
     return refuse("LOSE-DATA is not needed: a majority of the durable nodes is up with its data");

@@ -10,6 +10,7 @@ import {
   NodeFlag,
 } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
+import { deletionOf, termForMove } from "../durable/listed-slots.ts";
 import { troubleOf } from "../durable/trouble.ts";
 import type { AdminReply, LinkId, SlotState } from "../effects.ts";
 import { failReportCount } from "../failover/failure.ts";
@@ -165,6 +166,22 @@ export class ClusterQueries {
 
   get hasLostMajority(): boolean {
     return hasLostMajority(this.context);
+  }
+
+  get termForMove(): number | undefined {
+    return termForMove(this.context.state);
+  }
+
+  deletionOf(slot: number): ReturnType<typeof deletionOf> {
+    return deletionOf(this.context.state, slot);
+  }
+
+  /** The members of this node's durable shard. There are none after LOSE-DATA, and in a shard that is vacant. */
+  get durableMemberIds(): readonly string[] {
+    const { state } = this.context;
+    if (state.durable === null) return [];
+    const { core, shards } = state.durable;
+    return core.acceptsLoss || shards.isVacant(state, core) ? [] : core.memberIds;
   }
 
   get durableTrouble(): Cause | undefined {

@@ -29,14 +29,17 @@ import { assert } from "../../base/assert.ts";
 import type { DurablePlan } from "../../base/redis/votes.ts";
 import { isMajority, majorityOf } from "../../base/redis/votes.ts";
 import { listedVotersMax } from "../limits.ts";
+import type { Holding } from "./holding.ts";
 import { nextRoster, type Roster, rosterOf, votersOf } from "./members.ts";
 import { hasMoreData, type LeaderStream, rules } from "./rules.ts";
 import {
   canLead,
   compareMembers,
   type HardState,
+  holdingOf,
   isStarting,
   type LeaseStatus,
+  type Members,
   noPosition,
   type Position,
   type Status,
@@ -49,8 +52,12 @@ export type Role = "follower" | "preCandidate" | "candidate" | "leader";
  * election, but cannot lose a write.
  */
 export interface View {
-  /** This node is the primary of the only shard. */
+  /** This node is the primary of the shard. */
   readonly isPrimary: boolean;
+  /** The slots for the shard's first list. Undefined if it has them all. */
+  readonly firstHolding?: Holding | undefined;
+  /** True if the shard has no data that is needed (`shards.ts`), so that a candidate need not have any. */
+  readonly isVacant?: boolean;
   /** See `Status.primaryId`. */
   readonly primaryId: string;
   /** This node's replication offset. */
@@ -97,6 +104,8 @@ export class DurableCore {
    * reached, so neither their data nor their member lists count as newer when they return.
    */
   lossTermMin = 0;
+  /** The lowest term for any election of this node. */
+  termFloor = 0;
   /** The term and offset that our data has reached; null until the files are loaded. */
   position: Position | null = null;
   /** False if the data up to `position` is only in this node's files, and not in its memory. */
@@ -108,10 +117,10 @@ export class DurableCore {
   private readonly matchOffsets = new Map<string, number>();
   private readonly linked = new Set<string>();
   /**
-   * On a leader: the members of its last list that the voters have stored. Undefined until they have stored the first
-   * list of this term.
+   * On a leader: its last list that the voters have stored. Undefined until they have stored the first list of this
+   * term.
    */
-  private storedIds: readonly string[] | undefined;
+  private stored: Members | undefined;
   /**
    * On a leader: the members of the list that it wants to make next. Writes already wait for their majority, too.
    * Otherwise a follower that is always one write behind would never have all committed data, as rule 7 demands.
@@ -125,6 +134,14 @@ export class DurableCore {
     readonly id: string,
     public hardState: HardState,
   ) {}
+
+  get shard(): number {
+    return this.hardState.shard ?? 0;
+  }
+
+  get holding(): Holding {
+    return holdingOf(this.hardState.members);
+  }
 
   get isLeader(): boolean {
     return this.role === "leader";
@@ -141,7 +158,21 @@ export class DurableCore {
 
   /** True on a leader whose latest list the voters have stored. */
   get isListStored(): boolean {
-    return this.storedIds === this.memberIds;
+    return this.stored === this.hardState.members;
+  }
+
+  /** True if a majority of the voters has shown that it has saved the latest list in that list's own term. */
+  get isStoredByVoters(): boolean {
+    const { members } = this.hardState;
+    const hasSaved = (id: string): boolean => {
+      const it = id === this.id ? this.hardState : this.peers.get(id);
+      return it?.term === members.term && compareMembers(it.members, members) === 0;
+    };
+    return members.ids.length > 0 && isMajority(this.voterIds, hasSaved);
+  }
+
+  get mayChangeHolding(): boolean {
+    return this.isLeader && this.isListStored;
   }
 
   /** True on a leader that is the only member. No other node can be elected without its vote (rule 6). */
@@ -239,7 +270,7 @@ export class DurableCore {
   }
 
   get hasMajority(): boolean {
-    if (this.storedIds === undefined) return false;
+    if (this.stored === undefined) return false;
     return this.holders(0).length >= majorityOf(this.memberIds.length);
   }
 
@@ -269,10 +300,11 @@ export class DurableCore {
   }
 
   private advanceCommit(): void {
-    const { storedIds, nextIds, matchOffset } = this;
-    if (storedIds === undefined) return;
+    const { stored, nextIds, matchOffset } = this;
+    // A write to a new slot must not be confirmed while a successor could be elected without that slot.
+    if (stored === undefined || stored.holding !== this.hardState.members.holding) return;
     let offset = nextIds ? rules.commitOffset(nextIds, matchOffset) : Number.POSITIVE_INFINITY;
-    for (const ids of rules.countedLists(storedIds, this.memberIds))
+    for (const ids of rules.countedLists(stored.ids, this.memberIds))
       offset = Math.min(offset, rules.commitOffset(ids, matchOffset));
     this.commitOffset = Math.max(this.commitOffset, offset);
   }
@@ -287,11 +319,7 @@ export class DurableCore {
     const before = this.hardState;
     this.view = view;
     if (this.synced.term > before.heldTerm) this.save({ heldTerm: this.synced.term });
-    // Only leaders create member lists, so adopt any newer one. A candidate then counts votes against a list that is at
-    // least as new as each voter's.
-    for (const { members } of this.peers.values()) {
-      if (compareMembers(members, this.hardState.members) > 0) this.save({ members });
-    }
+    this.adoptList();
     if (view.isPrimary) this.stepPrimary(view);
     else this.stepFollower(view);
     this.advanceCommit();
@@ -303,8 +331,18 @@ export class DurableCore {
     assert(!this.isLeader || members.term === term, "a leader counts by a list of its own");
   }
 
+  /**
+   * Only leaders create member lists, so a node adopts any newer one. A candidate then counts votes against a list that
+   * is at least as new as each voter's.
+   */
+  adoptList(): void {
+    for (const { members } of this.peers.values()) {
+      if (compareMembers(members, this.hardState.members) > 0) this.save({ members });
+    }
+  }
+
   private get termMin(): number {
-    return this.acceptsLoss ? this.lossTermMin : 0;
+    return Math.max(this.termFloor, this.acceptsLoss ? this.lossTermMin : 0);
   }
 
   private save(change: Partial<HardState>): void {
@@ -318,7 +356,7 @@ export class DurableCore {
     this.commitOffset = -1;
     this.matchOffsets.clear();
     this.linked.clear();
-    this.storedIds = this.nextIds = undefined;
+    this.stored = this.nextIds = undefined;
   }
 
   /** A follower votes only for its own primary, and only after that primary has voted for itself. */
@@ -401,12 +439,14 @@ export class DurableCore {
     this.acceptsLoss = false;
     // Reissue the member list under the new term, so that it supersedes any list that an earlier leader sent to only a
     // minority.
-    this.setMembers(roster);
+    const { ids, holding } = this.hardState.members;
+    this.setMembers(roster, ids.length === 0 ? view.firstHolding : holding);
   }
 
   /** Counts the given votes and our own. Returns the list for our term if we are elected, otherwise null. */
   private tally(votes: ReadonlyMap<string, Status>, view: View): Roster | null {
     const { memberIds: ids, status: own } = this;
+    if (view.isVacant && !this.acceptsLoss) return this.tallyVacant(votes, view);
     if (ids.length === 0 || this.acceptsLoss) return this.tallyWithoutData(votes, view);
     if (!canLead(own)) return null;
     const hasVoted = (id: string): boolean => id === this.id || votes.has(id);
@@ -439,13 +479,29 @@ export class DurableCore {
     return copyIds.length < membersMin ? null : rosterOf(copyIds.slice(0, membersMin), voterIds);
   }
 
+  /** A new shard begins with its leader as the only member. It gets no slots before its replicas have joined. */
+  private tallyVacant(votes: ReadonlyMap<string, Status>, { plan }: View): Roster | null {
+    const voterIds =
+      this.memberIds.length > 0 ? this.voterIds : (plan.voterIds ?? []).slice(0, listedVotersMax);
+    const isElected = isMajority(voterIds, (id) => id === this.id || votes.has(id));
+    return isElected ? rosterOf([this.id], voterIds) : null;
+  }
+
   // Membership changes.
 
-  private setMembers({ ids, voterIds }: Roster): void {
+  /** Makes a new list with the same members. `step` must follow. */
+  changeHolding(holding: Holding): void {
+    assert(this.mayChangeHolding, "a list is changed only after the voters have stored the last");
+    this.setMembers(this.hardState.members, holding);
+  }
+
+  private setMembers({ ids, voterIds }: Roster, holding = this.hardState.members.holding): void {
     assert(ids.length > 0, "a shard has a member");
     const { term, members } = this.hardState;
     const order = { term, version: members.version + 1 };
-    this.save({ members: { ...order, ids, ...(voterIds && { voterIds }) } });
+    this.save({
+      members: { ...order, ids, ...(voterIds && { voterIds }), ...(holding && { holding }) },
+    });
   }
 
   private reviseMembers(view: View, stream: LeaderStream): void {
@@ -466,14 +522,8 @@ export class DurableCore {
 
   /** Returns true if a majority of the voters has saved our latest list in this term. Its members then count alone. */
   private noteStored(): boolean {
-    const { hardState } = this;
-    const hasSaved = (id: string): boolean => {
-      const it = id === this.id ? hardState : this.peers.get(id);
-      return it?.term === hardState.term && compareMembers(it.members, hardState.members) === 0;
-    };
-    const isStored = isMajority(this.voterIds, hasSaved);
-    if (isStored) this.storedIds = this.memberIds;
-    return isStored;
+    if (this.isStoredByVoters) this.stored = this.hardState.members;
+    return this.isListStored;
   }
 
   private proposeMembers(view: View): Roster | null {

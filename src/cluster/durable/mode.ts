@@ -3,11 +3,11 @@
  * become the leader, and decides how long clients wait. A bug here can block writes, but cannot lose any.
  */
 
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { isMajority, majorityOf } from "../../base/redis/votes.ts";
 import { NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
 import { chooseElectorate } from "../electorate/choose.ts";
-import { believedDeath } from "../failover/death.ts";
 import { awaitsReplicas, isHandingOver } from "../failover/hand-over.ts";
 import {
   durableBytesPerMs,
@@ -18,30 +18,40 @@ import {
   writableDelayMs,
 } from "../limits.ts";
 import { broadcastPong } from "../membership/gossip.ts";
-import type { ClusterNode } from "../state.ts";
+import type { ClusterNode, ClusterState } from "../state.ts";
 import type { View } from "./core.ts";
+import { slotsIn } from "./holding.ts";
+import { areAllAssigned, chooseHome, isDown, primaryOf } from "./homes.ts";
+import { advanceMove, followLists } from "./listed-slots.ts";
 import { usualPlan } from "./members.ts";
 import { hasMoreData } from "./rules.ts";
 import type { Durable, Service } from "./state.ts";
 import { canLead, type Status, statusText } from "./status.ts";
 
-/** Steps the durable core and applies the results to the cluster. Called at the end of each event. */
+/** Steps the durable cores and applies the results to the cluster. Called at the end of each event. */
 export function keepDurable(context: ClusterContext, durable: Durable): void {
+  const { shards } = durable;
+  const saved = shards.all.map(({ hardState }) => hardState);
+  const home = durable.core;
+  const { hardState, stream, isLeader, commitOffset } = home;
+  const voterIds = shards.serving?.voterIds;
+  for (const id of shards.peerIds) if (context.state.find(id) === null) shards.forgetPeer(id);
+  for (const each of shards.all) each.adoptList();
+  const shard = context.site === null ? home.shard : chooseHome(context, durable);
+  if (shard !== home.shard) durable.moveTo(shard);
   const { core } = durable;
-  const { hardState, stream, isLeader, commitOffset, voterIds } = core;
-  for (const id of core.peers.keys()) if (context.state.find(id) === null) core.peers.delete(id);
-  durable.readLease.update(context, durable.plan);
-  const view = { ...viewOf(context, durable), isBound: durable.readLease.isBound(context) };
-  core.step(view);
-  durable.readLease.update(context, durable.plan);
-  if (core.hardState !== hardState) context.due.save = context.due.durable = true;
+  const view = stepShards(context, durable);
+  if (shards.isDivided)
+    followLists(context, durable, isLeader && core.isLeader && commitOffset >= 0);
+  if (core !== home || shards.all.some((each, at) => each.hardState !== saved[at]))
+    context.due.save = context.due.durable = true;
   const hasOtherMembers = String(core.memberIds) !== String(hardState.members.ids);
-  if (hasOtherMembers)
+  if (hasOtherMembers && core.memberIds.length > 0)
     context.log(
       "notice",
       `Durable writes need ${majorityOf(core.memberIds.length)} of these nodes: ${core.memberIds}.`,
     );
-  if (hasOtherMembers || String(core.voterIds) !== String(voterIds)) {
+  if (hasOtherMembers || String(shards.serving?.voterIds) !== String(voterIds)) {
     chooseElectorate(context);
     context.due.updateHealth = true;
   }
@@ -55,7 +65,7 @@ export function keepDurable(context: ClusterContext, durable: Durable): void {
   if (context.nowMs - durable.sample.atMs >= newcomerLagMsMax / 2)
     durable.sample = { offset: core.commitOffset, atMs: context.nowMs };
   durable.isNew &&= core.stream === null;
-  const stepsAside = view.isPrimary && shouldStepAside(context, durable);
+  const stepsAside = view.isPrimary && !view.isVacant && shouldStepAside(context, durable);
   if (stepsAside && !durable.stepsAside)
     context.log(
       "warning",
@@ -72,18 +82,41 @@ export function keepDurable(context: ClusterContext, durable: Durable): void {
   announce(context, durable);
 }
 
+/** Returns the view with which the home was stepped. */
+function stepShards(context: ClusterContext, durable: Durable): View {
+  const { core, shards, readLease, plan } = durable;
+  readLease.update(context, plan);
+  const view = { ...viewOf(context, durable), isBound: readLease.isBound(context) };
+  for (const other of shards.others) {
+    const primaryId = primaryOf(context, durable, other)?.id ?? "";
+    const role = { isPrimary: false, primaryId, wantsToLeave: true };
+    other.step({ ...view, ...role, lastMarker: undefined, isLoading: false, isBound: false });
+  }
+  // Terms of different shards can be equal, so a replica must know that its primary is of the same shard.
+  const { primary } = context.myself;
+  if (primary !== null && shards.homeOf(primary) !== core) core.stream = null;
+  core.step(view);
+  while (shards.isDivided && advanceMove(context, durable)) core.step(view);
+  readLease.update(context, plan);
+  return view;
+}
+
 function viewOf(context: ClusterContext, durable: Durable): View {
   const { state, myself, facts, health, site, nowMs } = context;
-  const { core, isNew, leavesUntilMs, sample } = durable;
-  const owners = state.nodeList.filter((node) => node.slotCount > 0);
-  const owner = owners.length === 1 ? owners[0] : undefined;
-  // In a site, a witness or an unused node may be a voter. It supports the primary that it knows to have the slots.
-  const isBystander = site !== null && myself.isPrimary && myself.slotCount === 0;
+  const { core, shards, isNew, leavesUntilMs, sample } = durable;
+  const primary = site === null ? onlyOwner(state) : primaryOf(context, durable, core);
+  // In a site, a witness or an unused node may be a voter. It supports the primary that it knows the shard to have.
+  const isBystander =
+    site !== null && myself.isPrimary && myself.slotCount === 0 && primary !== myself;
   const uptimeMs = nowMs - (health.firstCheckMs || nowMs);
   const stalledMs = Math.min(durable.waitedMs, nowMs - durable.ledSinceMs);
+  const isVacant = primary === myself && myself.slotCount === 0 && shards.isVacant(state, core);
+  const hasSome = site !== null && core.memberIds.length === 0 && myself.slotCount < SLOT_COUNT;
   return {
-    isPrimary: owner === myself && !isInDoubt(context, durable, uptimeMs),
-    primaryId: (isBystander ? owner : myself.primary)?.id ?? "",
+    isPrimary: primary === myself && (isVacant || !isInDoubt(context, durable, uptimeMs)),
+    firstHolding: hasSome ? { slots: slotsIn(myself.slots) } : undefined,
+    isVacant,
+    primaryId: (isBystander ? primary : myself.primary)?.id ?? "",
     offset: facts.fileOffset ?? facts.offset,
     lastMarker: facts.lastMarker,
     isLoading: facts.loading || core.position === null,
@@ -96,9 +129,10 @@ function viewOf(context: ClusterContext, durable: Durable): View {
   };
 }
 
-function isDown(node: ClusterNode | null): boolean {
-  if (node === null || node.is(NodeFlag.fail | NodeFlag.pfail)) return true;
-  return believedDeath(node) !== undefined;
+/** A durable cluster by hand has one shard. */
+function onlyOwner({ nodeList }: ClusterState): ClusterNode | undefined {
+  const owners = nodeList.filter((node) => node.slotCount > 0);
+  return owners.length === 1 ? owners[0] : undefined;
 }
 
 /** Returns true while a primary must not campaign, because it may be about to learn of a better copy. */
@@ -106,9 +140,10 @@ function isInDoubt(context: ClusterContext, durable: Durable, uptimeMs: number):
   const { myself, options, site, nowMs } = context;
   const { core, stranger } = durable;
   // Until a member list exists, a restarted primary uses `hand-over.ts` to find out whether a replica has more data.
-  // In a site, the first list also needs the box's plan.
+  // In a site, the first list also needs the box's plan, and the owners of all slots, which give the shard its number.
   if (core.memberIds.length === 0) {
-    const lacksPlan = site !== null && durable.plan === undefined;
+    const lacksPlan =
+      site !== null && (durable.plan === undefined || !areAllAssigned(context.state));
     return lacksPlan || awaitsReplicas(context) || isHandingOver(context);
   }
   if (!durable.isNew || core.acceptsLoss) return false;
@@ -124,6 +159,7 @@ function isInDoubt(context: ClusterContext, durable: Durable, uptimeMs: number):
 export function noteStranger(context: ClusterContext, status: Status | undefined): void {
   const { durable } = context.state;
   if (context.site === null || durable?.isNew !== true || !status?.position?.term) return;
+  if ((status.shard ?? 0) !== durable.core.shard) return;
   const { stranger } = durable;
   const isRecent = stranger && context.nowMs - stranger.heardMs < context.options.nodeTimeoutMs / 2;
   if (!isRecent || !hasMoreData(stranger.status, status))
@@ -187,9 +223,11 @@ function transferMsOf({ core, writtenOffset }: Durable): number {
 
 /** Broadcasts our status when it changes, because elections wait for that. A new offset alone is not broadcast. */
 function announce(context: ClusterContext, durable: Durable): void {
-  const { status } = durable.core;
-  const position = status.position && { term: status.position.term, offset: 0 };
-  const text = statusText({ ...status, position, quietFrom: undefined });
+  const texts = durable.shards.all.map(({ status }) => {
+    const position = status.position && { term: status.position.term, offset: 0 };
+    return statusText({ ...status, position, quietFrom: undefined });
+  });
+  const text = `${durable.core.shard} ${texts}`;
   if (text !== durable.announced) broadcastPong(context, "all");
   durable.announced = text;
 }

@@ -1,11 +1,13 @@
 /**
- * The state that the cluster core keeps in durable mode: the `DurableCore`, and the offsets that clients are waiting
+ * The state that the cluster core keeps in durable mode: its shards, and the offsets that clients are waiting
  * for. `mode.ts` updates it.
  */
 
 import type { DurablePlan } from "../../base/redis/votes.ts";
-import { DurableCore } from "./core.ts";
+import type { DurableCore } from "./core.ts";
+import { type Intent, moveRules } from "./moves.ts";
 import { ReadLease } from "./read-lease.ts";
+import { Shards } from "./shards.ts";
 import type { HardState, Status } from "./status.ts";
 
 /**
@@ -15,8 +17,8 @@ import type { HardState, Status } from "./status.ts";
 export type Service = "none" | "confirming" | "waiting" | "refusing";
 
 export class Durable {
-  readonly core: DurableCore;
-  readonly readLease: ReadLease;
+  readonly shards: Shards;
+  readLease: ReadLease;
   service: Service = "none";
   /**
    * On a primary: the replication offset just after its last write, not counting later pings in the stream. The shell
@@ -44,13 +46,36 @@ export class Durable {
   stranger: { readonly status: Status; readonly heardMs: number } | undefined;
   /** True while the node cannot write its append-only file, and so refuses writes. The shell sets it. */
   hasBadDisk = false;
+  /** The migration that is ready for its hand-over, and the term in which it has run. The shell sets it. */
+  intent: (Intent & { readonly term: number }) | undefined;
+  /** Until when this node tries to lead a new shard, because a migration has called. The shell sets it. */
+  calledUntilMs = 0;
+  /** True if the replies that are held must never be sent. The shell resets it. */
+  hasStaleReplies = false;
   stepsAside = false;
   leavesUntilMs = 0;
   announced = "";
 
-  constructor(id: string, hardState: HardState) {
-    this.core = new DurableCore(id, hardState);
+  constructor(id: string, home: HardState, others: readonly HardState[] = []) {
+    this.shards = new Shards(id, home, others);
     this.readLease = new ReadLease(this.core);
+  }
+
+  /** The core of the shard that this node belongs to. */
+  get core(): DurableCore {
+    return this.shards.home;
+  }
+
+  /** Makes another shard this node's home. */
+  moveTo(shard: number): void {
+    this.core.lease = undefined;
+    this.shards.moveTo(shard);
+    this.readLease = new ReadLease(this.core);
+  }
+
+  get pausesWrites(): boolean {
+    const isServing = this.service === "none" || this.service === "confirming";
+    return !isServing || (this.core.isLeader && moveRules.pausesWrites(this.core.holding));
   }
 
   /**

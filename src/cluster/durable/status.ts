@@ -2,7 +2,8 @@
  * The state that a node in durable mode saves (`HardState`) and sends to its peers (`Status`), with the text formats
  * used in nodes.conf and on the bus.
  */
-import { listedVotersMax } from "../limits.ts";
+import { durableShardsMax, listedVotersMax } from "../limits.ts";
+import { allSlots, type Holding, holdingText, noSlots, parseHolding } from "./holding.ts";
 
 /**
  * How far a node's data has advanced: it includes the replication stream of the leader of `term`, up to `offset`. Term
@@ -23,10 +24,14 @@ export interface Members {
   readonly ids: readonly string[];
   /** The nodes whose majority elects leaders and stores this list. Undefined if the members do that. */
   readonly voterIds?: readonly string[];
+  /** Undefined in a shard that has always had all slots. */
+  readonly holding?: Holding;
 }
 
 /** Raft's persistent state. A change must be on disk before any other node learns of it. */
 export interface HardState {
+  /** The number of the shard (`shards.ts`). Undefined stands for 0. */
+  readonly shard?: number;
   /** The highest term in which the node has voted, and for whom. */
   readonly term: number;
   readonly votedFor: string;
@@ -87,18 +92,26 @@ export function hasWonTerm(before: Status | undefined, now: Status): boolean {
   return now.term > before.term || (now.term === before.term && before.start === null);
 }
 
-export function compareMembers(left: Members, right: Members): number {
+export function holdingOf({ holding, ids }: Members): Holding {
+  return holding ?? (ids.length > 0 ? allSlots : noSlots);
+}
+
+type Order = Pick<Members, "term" | "version">;
+
+export function compareMembers(left: Order, right: Order): number {
   return left.term - right.term || left.version - right.version;
 }
 
 /**
  * Formats the hard state as `term,votedFor,heldTerm,members.term,members.version,id:id:...`. If the list has voters of
- * its own, their IDs follow after another comma.
+ * its own, their IDs follow after another comma. With several shards, `/shard` and `/holding` follow.
  */
-export function hardStateText({ term, votedFor, heldTerm, members }: HardState): string {
+export function hardStateText({ shard, term, votedFor, heldTerm, members }: HardState): string {
   const fields = [term, votedFor, heldTerm, members.term, members.version, members.ids.join(":")];
   if (members.voterIds !== undefined) fields.push(members.voterIds.join(":"));
-  return fields.join();
+  if (members.holding !== undefined)
+    return `${fields.join()}/${shard ?? 0}/${holdingText(members.holding)}`;
+  return shard === undefined ? fields.join() : `${fields.join()}/${shard}`;
 }
 
 /**
@@ -117,7 +130,8 @@ const count = "\\d{1,15}";
 const id = "[0-9a-z]{40}";
 const idList = `${id}(?::${id}){0,${listedVotersMax - 1}}`;
 const hardStatePattern = new RegExp(
-  `^(${count}),(${id})?,(${count}),(${count}),(${count}),(?:(${idList})(?:,(${idList}))?)?$`,
+  `^(${count}),(${id})?,(${count}),(${count}),(${count}),(?:(${idList})(?:,(${idList}))?)?` +
+    "(?:/(\\d{1,3})(?:/(.*))?)?$",
 );
 const restPattern = new RegExp(`^(?:(${count}),(${count})|,),([01]),(${id})?,(${count})?,([01])$`);
 const countPattern = new RegExp(`^${count}$`);
@@ -125,15 +139,19 @@ const leasePattern = new RegExp(`^(${id}),(${count})$`);
 
 /** Returns undefined if the text is not a valid hard state. */
 export function parseHardState(text: string): HardState | undefined {
-  const [, term, votedFor = "", heldTerm, listTerm, version, list, voters] =
+  const [, term, votedFor = "", heldTerm, listTerm, version, list, voters, number = 0, held] =
     hardStatePattern.exec(text) ?? [];
   const ids = list?.split(":") ?? [];
   const voterIds = voters?.split(":");
   const hasTwins = [ids, voterIds ?? []].some((each) => new Set(each).size < each.length);
   if (term === undefined || hasTwins) return undefined;
+  const shard = Number(number);
+  const holding = held === undefined ? undefined : parseHolding(held);
+  if (shard >= durableShardsMax || (held !== undefined && holding === undefined)) return undefined;
   const order = { term: Number(listTerm), version: Number(version) };
-  const members = { ...order, ids, ...(voterIds && { voterIds }) };
-  return { term: Number(term), votedFor, heldTerm: Number(heldTerm), members };
+  const members = { ...order, ids, ...(voterIds && { voterIds }), ...(holding && { holding }) };
+  const terms = { term: Number(term), votedFor, heldTerm: Number(heldTerm) };
+  return { ...(shard > 0 && { shard }), ...terms, members };
 }
 
 export function parseStatus(text: string): Status | undefined {

@@ -17,11 +17,12 @@ interface Copy {
 /** Returns the reason why the shard cannot confirm writes, or undefined if this node knows of none. */
 export function troubleOf(state: ClusterState): Cause | undefined {
   if (state.durable === null) return undefined;
-  const { core, service, plan } = state.durable;
+  const { core, shards, service, plan } = state.durable;
   const { myself } = state;
   const isOrphan = myself.primary !== null && !isReachable(state, myself.primary);
   if (service === "confirming" || (service === "none" && !isOrphan)) return undefined;
-  if (state.size > 1) return usualCause("durable-shards", {});
+  if (state.size > 1 && plan === undefined && !shards.isDivided)
+    return usualCause("durable-shards", {});
   if (core.memberIds.length === 0 || core.acceptsLoss)
     return usualCause(plan?.membersMin === 1 ? "durable-electing" : "durable-joining", {});
   const copies = copiesOf(state, core);
@@ -66,7 +67,9 @@ export function betterCopy(state: ClusterState, core: DurableCore): string | und
 function copiesOf(state: ClusterState, core: DurableCore): Copy[] {
   return state.nodeList.flatMap((node) => {
     const status = node === state.myself ? core.status : core.peers.get(node.id);
-    const isOfShard = core.memberIds.includes(node.id) || node.isReplica || node.slotCount > 0;
+    const hasRole = node.isReplica || node.slotCount > 0;
+    const isOfShard =
+      core.memberIds.includes(node.id) || (hasRole && state.durable?.shards.homeOf(node) === core);
     const counts = status && isOfShard && isReachable(state, node);
     return counts ? { node, status } : [];
   });

@@ -5,8 +5,8 @@
  */
 import { type BusMessage, isForced, NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
-import type { DurableCore } from "../durable/core.ts";
 import { hasMoreData } from "../durable/rules.ts";
+import type { Shards } from "../durable/shards.ts";
 import { canLead, type Status } from "../durable/status.ts";
 import { lacksData } from "../failover/held-data.ts";
 import type { ClusterNode } from "../state.ts";
@@ -21,20 +21,19 @@ export class MemberElectorate extends RoleElectorate {
    * valid.
    */
   override readonly yieldsToReplicaAhead = false;
-  override readonly needsStatusOfPrimary = true;
   override readonly mayDropSlots = false;
 
   constructor(
     context: ClusterContext,
     voters: Voters,
-    private readonly core: DurableCore,
+    private readonly shards: Shards,
   ) {
     super(context, voters);
-    this.listedIds = core.voterIds;
+    this.listedIds = voters.ids ?? [];
   }
 
   override obstacle(): Obstacle | null {
-    const { core } = this;
+    const core = this.shards.home;
     if (!canLead(core.status)) return "noData";
     // A replica that was dropped from the members may lack confirmed writes, unless one of them vouches for it.
     if (!core.memberIds.includes(core.id) && !core.wouldVouchFor(core.status)) return "lag";
@@ -51,11 +50,11 @@ export class MemberElectorate extends RoleElectorate {
    * otherwise null.
    */
   override refusal(candidate: ClusterNode, request: BusMessage): string | null {
-    const own = this.core.status;
-    const other = this.core.peers.get(candidate.id);
-    if (!canLead(other)) return "it has no durable data";
-    if (hasMoreData(own, other)) return "it lacks data that I have";
-    if (!this.core.wouldVouchFor(other)) return "too few members can vouch for its data";
+    const core = this.shards.homeOf(candidate);
+    const other = core?.peers.get(candidate.id);
+    if (core === undefined || !canLead(other)) return "it has no durable data";
+    if (hasMoreData(core.status, other)) return "it lacks data that I have";
+    if (!core.wouldVouchFor(other)) return "too few members can vouch for its data";
     // Refuse if another replica has more data. That replica never votes for this candidate, and it needs our vote to
     // win.
     const hasBetter = this.rivalsOf(candidate).some(([, rival]) => hasMoreData(rival, other));
@@ -64,7 +63,7 @@ export class MemberElectorate extends RoleElectorate {
 
   override rank(): number {
     const { myself } = this.context;
-    const own = this.core.status;
+    const own = this.shards.home.status;
     return this.rivalsOf(myself).filter(
       ([id, other]) => hasMoreData(other, own) || (id < myself.id && !hasMoreData(own, other)),
     ).length;
@@ -73,7 +72,7 @@ export class MemberElectorate extends RoleElectorate {
   /** Returns the electable replicas of the given node's primary with their statuses, excluding our own node. */
   private rivalsOf({ primary }: ClusterNode): (readonly [id: string, Status])[] {
     return (primary?.replicas ?? []).flatMap((node) => {
-      const status = this.core.peers.get(node.id);
+      const status = this.shards.statusOf(node.id);
       const isOut = node.is(NodeFlag.noFailover | NodeFlag.fail | NodeFlag.pfail);
       return canLead(status) && !isOut ? [[node.id, status] as const] : [];
     });

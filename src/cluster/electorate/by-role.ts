@@ -35,7 +35,6 @@ export class RoleElectorate implements Electorate {
   readonly listedIds: readonly string[] = [];
   readonly votersCompete: boolean = false;
   readonly yieldsToReplicaAhead: boolean = true;
-  readonly needsStatusOfPrimary: boolean = false;
   readonly mayDropSlots: boolean = true;
   private readonly ids: readonly string[] | undefined;
 

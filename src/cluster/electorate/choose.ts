@@ -5,7 +5,7 @@
  *   2. In a single shard without a witness, once the primary has created a voter list, the listed nodes vote.
  *   3. Otherwise the nodes' roles decide who votes.
  *
- * In a site with several shards, the boxes name the voters, one node per box, and the chosen electorate supplies only
+ * In an asynchronous site with several shards, the boxes name the voters, one node per box, and the chosen electorate supplies only
  * the other rules. Without that, a box that has taken over a second primary would hold the majority, and its primaries
  * could never be replaced. The boxes change the voters one at a time (`src/keeper/voters.ts`). Once a site has been
  * reshaped, they also name the voters of a single shard, unless it is durable.
@@ -39,7 +39,8 @@ export function chooseElectorate(context: ClusterContext): void {
     ids: core?.voterIds ?? state.boxVoterIds ?? listedIds,
     replicasVote: doReplicasVote(shards, hasWitness, listedIds !== undefined),
   };
-  if (core !== null) context.electorate = new MemberElectorate(context, voters, core);
+  if (core !== null && state.durable !== null)
+    context.electorate = new MemberElectorate(context, voters, state.durable.shards);
   else if (list !== null) context.electorate = new ListElectorate(context, voters, list);
   else context.electorate = new RoleElectorate(context, voters);
 }

@@ -37,8 +37,6 @@ export interface Electorate {
 
   /** Whether a primary that has restarted waits for its replicas, and gives way to one that has more data. */
   readonly yieldsToReplicaAhead: boolean;
-  /** Whether a primary counts as failed once its messages carry no durable status. */
-  readonly needsStatusOfPrimary: boolean;
   /** Whether an operator may leave slots without an owner. */
   readonly mayDropSlots: boolean;
 

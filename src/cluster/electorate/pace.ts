@@ -22,10 +22,8 @@ export function paceByRole(context: ClusterContext): Pace {
     delayPerRankMs: electionDelayPerRankMs,
     firstDelayMs: () => electionDelayMs + context.prng.below(electionDelayRandomMs),
     retryDelayMs() {
-      const { election, myself } = context;
-      if (election.rivals.size === 0) return Number.POSITIVE_INFINITY;
-      const earlier = [...election.rivals].filter((id) => id < myself.id).length;
-      return (earlier + 1) * splitVoteDelayMs;
+      if (context.election.rivals.size === 0) return Number.POSITIVE_INFINITY;
+      return (countEarlierRivals(context) + 1) * splitVoteDelayMs;
     },
     votePauseMs: () => context.options.nodeTimeoutMs * votePauseNodeTimeouts,
   };
@@ -39,7 +37,14 @@ export function paceByList(context: ClusterContext): Pace {
   return {
     delayPerRankMs: listedElectionDelayMs,
     firstDelayMs: () => singleCandidateDelayMs,
-    retryDelayMs: () => (context.electorate.rank() + 1) * listedElectionDelayMs,
+    retryDelayMs: () =>
+      (context.electorate.rank() + 1) * listedElectionDelayMs +
+      countEarlierRivals(context) * splitVoteDelayMs,
     votePauseMs: () => listedVotePauseMs,
   };
+}
+
+/** Counts the candidates of other shards that retry before this one. */
+function countEarlierRivals({ election, myself }: ClusterContext): number {
+  return [...election.rivals].filter((id) => id < myself.id).length;
 }

@@ -55,7 +55,8 @@ export function onVoteRequest(
 /** Gives the candidate that has our vote some time to win, in which we support no other replica of its primary. */
 function beginPause(context: ClusterContext, primary: ClusterNode | null): void {
   if (primary !== null) primary.votedMs = context.nowMs;
-  if (context.electorate.votersCompete) postponeElection(context);
+  if (context.electorate.votersCompete && primary === context.myself.primary)
+    postponeElection(context);
 }
 
 /** Sends the votes that have waited for the end of a lease. Each still belongs to the epoch in which we gave it. */

@@ -77,6 +77,7 @@ class ConfigParser {
   private voterList: VoterList | undefined;
   private boxVoterIds: readonly string[] | undefined;
   private hardState: HardState | undefined;
+  private otherHardStates: readonly HardState[] | undefined;
   private fileVariables: ClusterConfig["fileVariables"];
 
   take(line: string): string {
@@ -123,6 +124,7 @@ class ConfigParser {
     if (this.copiedSlots.length > 0) config.copiedSlots = this.copiedSlots;
     if (this.formerTerm !== 0) config.formerTerm = this.formerTerm;
     if (this.hardState !== undefined) config.hardState = this.hardState;
+    if (this.otherHardStates !== undefined) config.otherHardStates = this.otherHardStates;
     if (this.fileVariables !== undefined) config.fileVariables = this.fileVariables;
     return config;
   }
@@ -224,6 +226,12 @@ class ConfigParser {
       if (name === "durable") {
         this.hardState = parseHardState(text);
         if (this.hardState === undefined) return "a malformed record of the durable mode";
+      }
+      if (name === "othershards") {
+        const states = text.split(";").map(parseHardState);
+        if (!states.every((each) => each !== undefined))
+          return "a malformed record of the durable mode";
+        this.otherHardStates = states;
       }
       if (name === "boxvoters") {
         this.boxVoterIds = text.split(",");

@@ -52,6 +52,8 @@ export interface ClusterConfig {
   formerTerm?: number;
   /** The node's Raft term, vote and member list. Present only in durable mode. */
   hardState?: HardState;
+  /** The same for each durable shard of a site in which the node only votes. */
+  otherHardStates?: readonly HardState[];
   /**
    * Ranges (first and last slot) in which our keys are only copies left over from a migration. The cluster core does
    * not use them.
@@ -94,6 +96,8 @@ export function serializeClusterConfig(config: ClusterConfig): Uint8Array {
   if (config.voterList) text += ` voters ${voterListText(config.voterList)}`;
   if (config.boxVoterIds) text += ` boxVoters ${config.boxVoterIds.join(",")}`;
   if (config.hardState) text += ` durable ${hardStateText(config.hardState)}`;
+  if (config.otherHardStates?.length)
+    text += ` otherShards ${config.otherHardStates.map(hardStateText).join(";")}`;
   if (config.formerTerm) text += ` formerTerm ${config.formerTerm}`;
   if (config.copiedSlots?.length) {
     text += ` copiedSlots ${config.copiedSlots.map((range) => range.join("-")).join(",")}`;

@@ -36,6 +36,8 @@ export function toConfig(source: Source): ClusterConfig {
   if (lagging.length > 0) config.lagging = lagging.map(({ id, lag }) => [id, lag.neededOffset]);
   if (state.voterList !== null) config.voterList = state.voterList;
   if (state.keepsBoxVoters && state.boxVoterIds !== null) config.boxVoterIds = state.boxVoterIds;
+  if (state.durable?.shards.isDivided)
+    config.otherHardStates = state.durable.shards.others.map(({ hardState }) => hardState);
   if (state.durable !== null) config.hardState = state.durable.core.hardState;
   else if (state.formerTerm > 0) config.formerTerm = state.formerTerm;
   return config;
@@ -95,7 +97,8 @@ export function fromConfig(config: ClusterConfig, nowMs: number): ClusterState {
   state.boxVoterIds = config.boxVoterIds ?? null;
   state.keepsBoxVoters = config.boxVoterIds !== undefined;
   state.formerTerm = config.formerTerm ?? 0;
-  if (config.hardState !== undefined) state.durable = new Durable(own.id, config.hardState);
+  if (config.hardState !== undefined)
+    state.durable = new Durable(own.id, config.hardState, config.otherHardStates);
   // Assume that the nodes on the saved voter list still want to vote, until their messages say otherwise.
   const { primaryId = "", ids = [] } = config.voterList ?? {};
   for (const node of state.nodeList) {

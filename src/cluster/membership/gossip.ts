@@ -53,6 +53,8 @@ export function sendPing(
   const { voterList, durable } = context.state;
   if (voterList !== null && link.node?.stance !== undefined) extensions.voters = voterList;
   if (durable !== null) extensions.status = durable.core.status;
+  if (durable?.shards.isDivided)
+    extensions.otherStatuses = durable.shards.others.map(({ status }) => status);
   const gossip = pickGossip(context).map((node) => gossipEntry(context, node));
   // Send the PAUSED flag only to the replica that we have paused for. Any other replica that is waiting for the flag
   // would take over too.

@@ -8,6 +8,7 @@
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import type { BusMessage, UpdateBody } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
+import { admitClaim, isFellowCopy } from "../durable/listed-slots.ts";
 import type { SlotOwner, SlotState, SlotStateRange } from "../effects.ts";
 import { noteNewSlots } from "../failover/held-data.ts";
 import { onReminder } from "../file/old-file.ts";
@@ -54,6 +55,7 @@ export function adoptClaim(
     const yields = owner === myself && owner.configEpoch === configEpoch && replacesUs;
     if (!yields) taken = withoutSlots(taken, state.claimsOf(owner));
   }
+  taken = admitClaim(context, claimant, taken);
   const takenCount = countSlots(taken);
   const lostSlots = slotNumbers(commonSlots(taken, myself.slots));
   // The primary of our shard. If it loses its last slot, we replicate the new owner.
@@ -74,7 +76,9 @@ export function adoptClaim(
   const follows =
     takenFromShard > 0 &&
     shardPrimary?.slotCount === 0 &&
-    (context.options.allowReplicaMigration || countSlots(claimed) === takenFromShard);
+    (context.options.allowReplicaMigration ||
+      countSlots(claimed) === takenFromShard ||
+      isFellowCopy(state, claimant));
   if (follows) followNewOwner(context, heirOf(context, claimant));
   if (myself.primary === claimant && takenCount > takenFromShard) noteNewSlots(context);
   if (follows || followGrandPrimary(context)) return;

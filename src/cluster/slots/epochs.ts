@@ -8,6 +8,7 @@ import { mayBeOutdated } from "../failover/health.ts";
 import { broadcastPong } from "../membership/gossip.ts";
 import type { ClusterNode } from "../state.ts";
 import { leapEpoch } from "./leap.ts";
+import { overlaps } from "./slot-bitmap.ts";
 
 /**
  * Returns the next epoch, capped at the largest safe integer. No cluster counts that far, but a broken or hostile
@@ -76,7 +77,7 @@ export function defendSlots(
 ): void {
   const { state, myself } = context;
   if (claimant !== context.replacedPrimary || !myself.isPrimary || state.state !== "ok") return;
-  if (configEpoch < myself.configEpoch || !overlap(claimed, myself.slots)) return;
+  if (configEpoch < myself.configEpoch || !overlaps(claimed, myself.slots)) return;
   const epoch = nextEpoch(state.maxEpoch);
   if (epoch === myself.configEpoch) return;
   context.log(
@@ -85,10 +86,6 @@ export function defendSlots(
       `configEpoch set to ${epoch}`,
   );
   adoptEpoch(context, epoch);
-}
-
-function overlap(left: Uint8Array, right: Uint8Array): boolean {
-  return left.some((bits, i) => (bits & (right[i] ?? 0)) !== 0);
 }
 
 /**

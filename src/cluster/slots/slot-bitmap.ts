@@ -45,6 +45,15 @@ export function commonSlots(slots: Uint8Array, others: Uint8Array): Uint8Array {
   return common;
 }
 
+/** Returns a bitmap with the slots that are in either. */
+export function unitedSlots(slots: Uint8Array, others: Uint8Array): Uint8Array {
+  return slots.map((bits, i) => bits | others[i]!);
+}
+
+export function overlaps(slots: Uint8Array, others: Uint8Array): boolean {
+  return slots.some((bits, i) => (bits & others[i]!) !== 0);
+}
+
 /** Returns a bitmap with these slots. */
 export function slotSet(numbers: Iterable<number>): Uint8Array {
   const slots = emptySlots();

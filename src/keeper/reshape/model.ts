@@ -38,7 +38,9 @@ export class SiteModel {
   }
 
   /** Returns what a keeper would see once the replicas have caught up, and the nodes have got their limits. */
-  survey(site: Site): Survey {
+  survey(real: Site): Survey {
+    // The model has no members, so it moves slots as the other mode does.
+    const site = { ...real, isDurable: undefined };
     const { nodes } = this;
     const currentIds = nodes.map(({ id }) => id);
     for (const node of nodes) {

@@ -1,7 +1,7 @@
 /** Grants or refuses an operator's request to reshape the site, and describes the progress of the change. */
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { disagreement } from "../decide.ts";
-import { durableShapeProblem, NEEDS_UPGRADE } from "../durable.ts";
+import { NEEDS_UPGRADE } from "../durable.ts";
 import { ailingBoxes } from "../fitness.ts";
 import { boxesMin } from "../limits.ts";
 import { staying } from "../membership.ts";
@@ -117,9 +117,7 @@ function targetProblem(survey: Survey, site: Site, shape: Shape): string | undef
   if (survey.isSmall && !isKeptSmall(survey, site))
     return "the site needs three current boxes first";
   if (site.isDurable && site.modeVersion === undefined) return NEEDS_UPGRADE;
-  const misfit = site.isDurable ? durableShapeProblem(shape) : undefined;
-  if (misfit === undefined) return shapeProblem(shape, staying(survey));
-  return `this site is durable, and ${misfit}; to give that promise up, run atoll durable --off first`;
+  return shapeProblem(shape, staying(survey));
 }
 
 /** Returns true if a small site has enough boxes, but a shape with which they could not all vote. */

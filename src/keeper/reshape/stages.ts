@@ -7,9 +7,6 @@
  *   copies     It gets its new number of replicas, and stops the nodes that it no longer needs.
  */
 import { isArranged } from "../decide.ts";
-import { durableShapeProblem } from "../durable.ts";
-import { staying } from "../membership.ts";
-import { sizeOf } from "../shape.ts";
 import { compareReshapings, type Reshaping, type Site } from "../site.ts";
 import type { Survey } from "../survey.ts";
 import { voterIdsOf } from "../voters.ts";
@@ -43,14 +40,7 @@ export function withNextStage(site: Site, reshaping: Reshaping): Site {
 
 function prepare(survey: Survey, reshaping: Reshaping): Site | undefined {
   const { site } = survey;
-  const { target, voterlessIds, version } = reshaping;
-  // A box that has the proposal refuses the durable mode. So if any box has granted that mode, we know it by now.
-  const isBarred = site.isDurable && durableShapeProblem(target) !== undefined;
-  if (isBarred) {
-    const { replicas } = sizeOf(site.shape, staying(survey));
-    const back = { version: version + 1, target: site.shape, replicasMin: replicas };
-    return { ...site, reshaping: { ...reshaping, ...back } };
-  }
+  const { voterlessIds } = reshaping;
   // These voters do not count in a small or a durable site, so they may all be given at once.
   if (survey.isSmall || survey.owners.some(({ durable }) => durable?.state === "confirming"))
     return withNextStage(site, { ...reshaping, voterlessIds: [] });

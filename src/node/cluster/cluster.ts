@@ -114,7 +114,7 @@ export class ClusterRuntime implements BusEvents {
   ) {
     const { system, clock } = node;
     this.duringScript = new DuringScript(node, () => this.dispatch({ kind: "tick" }));
-    this.slotDeletions = new SlotDeletions(node);
+    this.slotDeletions = new SlotDeletions(node, (slot) => this.core.queries.deletionOf(slot));
     this.migrations = new SlotMigrations(this, modules);
     const seed = Number.parseInt(system.randomHex(8), 16);
     // If nodes.conf records durable mode, keep it on. Losing the `cluster-durable` directive must not make writes
@@ -214,6 +214,7 @@ export class ClusterRuntime implements BusEvents {
     }
     if (!isWanted) return undefined;
     if (persistence.isLoading) return "the data is being loaded";
+    if (this.migrations.isBusy) return "slots are being migrated";
     const obstacle = durableObstacle(configuration, this.core.queries.config());
     if (obstacle !== undefined) return obstacle;
     this.site.configure();
@@ -252,6 +253,7 @@ export class ClusterRuntime implements BusEvents {
     this.durable = new DurableWrites(this.node, {
       state: () => core.durable,
       trouble: () => core.queries.durableTrouble,
+      memberIds: () => core.queries.durableMemberIds,
       step: () => this.report.send(),
       isSettled: () => core.isSettled,
       isRefused: (nodeId) => this.site.isRefused(nodeId),
@@ -287,8 +289,10 @@ export class ClusterRuntime implements BusEvents {
     copies.add(this.saved.copiedSlots);
     // Skip the scan of all slots if there are no keys. It would take a tenth of an empty node's startup time.
     const hasKeys = !engine.isEmpty;
+    const trustsLists = this.areSlotsListed && !this.startFiles.isRestored;
     for (let slot = 0; hasKeys && slot < SLOT_COUNT; slot++) {
       if (engine.slots.countKeys(slot) === 0 || copies.has(slot) || lost.has(slot)) continue;
+      if (trustsLists && this.core.queries.slot(slot).owner === "other") continue;
       if (this.isOutdated(slot)) lost.add(slot);
       else slotsWithKeys.push(slot);
     }
@@ -300,9 +304,26 @@ export class ClusterRuntime implements BusEvents {
     if (this.isInSite && point !== undefined)
       this.node.replication.vouchForFile({ ...point, offset: point.offset || Number(hasKeys) });
     if (this.core.queries.hasOpenSlots || this.saved.copiedSlots.length > 0) leftovers.deleteSoon();
+    if (this.core.queries.isPrimary) this.deleteUnlistedKeys();
     if (lost.size === 0) return;
     this.keepLostKeys([...lost]);
     this.slotDeletions.add([...lost]);
+  }
+
+  /** True if the member lists of a site's durable shards say where each slot's keys belong. */
+  private get areSlotsListed(): boolean {
+    return this.core.durable?.shards.isDivided === true;
+  }
+
+  /** Removes the keys that an interrupted migration has left, as soon as this primary's list allows it. */
+  private deleteUnlistedKeys(): void {
+    if (!this.areSlotsListed || this.startFiles.isRestored) return;
+    const { queries } = this.core;
+    const slots = Array.from({ length: SLOT_COUNT }, (_, slot) => slot).filter(
+      (slot) =>
+        queries.ownerOf(slot) !== queries.myId && this.node.engine.slots.countKeys(slot) > 0,
+    );
+    this.slotDeletions.add(slots);
   }
 
   /** Returns the slots whose keys must be deleted after the load. A replica leaves that to its primary. */
@@ -496,6 +517,7 @@ export class ClusterRuntime implements BusEvents {
       case "durableChanged":
         if (this.core.durable !== null) this.durable?.apply();
         else this.closeDurable();
+        this.migrations.endOutdatedJobs();
         return;
       case "replicate":
         if (this.core.queries.isReturning) this.startFiles.onReplaced();
@@ -519,6 +541,7 @@ export class ClusterRuntime implements BusEvents {
         this.recordHistory();
         this.migrations.leftovers.deleteSoon();
         this.migrations.primaryMoves.takeOver("failover");
+        this.deleteUnlistedKeys();
         this.setup?.onPromoted();
         return;
       case "pauseWrites":
@@ -571,7 +594,7 @@ export class ClusterRuntime implements BusEvents {
   /** In a site, sets the data aside if another node has taken slots without a migration of their keys. */
   private keepLostKeys(slots: readonly number[]): void {
     const { persistence } = this.node;
-    if (!persistence.setsAside) return;
+    if (!persistence.setsAside || this.areSlotsListed) return;
     const migrated = busySlots(this.migrations.jobs);
     if (slots.some((slot) => !migrated.has(slot) && this.slotDeletions.countKeys(slot) > 0))
       persistence.keepPresentFiles("Another node has taken slots in which this node has keys");

@@ -74,11 +74,11 @@ export function durableObstacle(
   // A node that is already durable must be able to start whichever nodes have joined since, so its peers are not
   // checked.
   const nodes = config === null || config.hardState !== undefined ? [] : config.nodes;
+  // Only the boxes of a site can name voters that hold no copy of a shard.
+  if (configuration.get("cluster-bus-site") !== "") return undefined;
   const hasWitness =
     configuration.get("cluster-witness") || nodes.some(({ flags }) => flags & NodeFlag.witness);
-  // Only the boxes of a site can name voters that hold no copy.
-  if (hasWitness && configuration.get("cluster-bus-site") === "")
-    return "the durable mode needs three copies, and no witness";
+  if (hasWitness) return "the durable mode needs three copies, and no witness";
   const shards = nodes.filter(({ slots }) => slots.some(Boolean)).length;
   return shards > 1 ? `the durable mode needs a cluster of one shard, not ${shards}` : undefined;
 }

@@ -164,8 +164,10 @@ export class SiteMember {
   }
 
   /** The mode cannot change while data is being loaded. That is tried again when the box repeats its instructions. */
-  private followMode({ isDurable, durablePlan: plan }: SiteInstructions): void {
+  private followMode({ primariesKeepMode, durablePlan: plan, ...told }: SiteInstructions): void {
     const { node, core, modules } = this;
+    const keepsMode = primariesKeepMode && core.queries.isPrimary && core.queries.ownSlotCount > 0;
+    const isDurable = keepsMode ? undefined : told.isDurable;
     if (isDurable && core.durable === null) node.configuration.set(["cluster-durable", "yes"]);
     if (core.durable === null) return;
     if (isDurable === false && !node.persistence.isLoading) {

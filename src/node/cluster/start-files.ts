@@ -101,7 +101,10 @@ export class StartFiles {
    */
   judge(log: FileFacts["log"]): Worth {
     const { hardState } = this.modules.queries.config();
-    const copy = hardState && { ...hardState, owner: ownerOf(this.modules.queries.myId) };
+    const copy = hardState && {
+      ...hardState,
+      owner: ownerOf(this.modules.queries.myId, hardState.shard),
+    };
     this.worth = judgeFiles({ ...this.facts, log, copy });
     // This durable node is about to append to its files. Drop the shutdown record now, so that a start after a crash
     // does not compare the changed files with it.

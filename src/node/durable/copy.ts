@@ -92,7 +92,9 @@ export class DurableCopy implements PositionOwner {
 
   onLoaded(marker: PositionMarker | undefined): void {
     const { core } = this.host;
-    core.onLoaded(marker === undefined ? noPosition : { term: marker.term, offset: marker.offset });
+    // The node may have moved to another shard while it was loading.
+    const isOwn = marker?.owner === ownerOf(core.id, core.shard);
+    core.onLoaded(isOwn ? { term: marker.term, offset: marker.offset } : noPosition);
   }
 
   takePosition(): PositionMarker {
@@ -101,12 +103,12 @@ export class DurableCopy implements PositionOwner {
     if (this.stream !== null && this.leads && !replication.isReplica)
       core.reach(this.stream, replication.offset);
     const { term, offset } = (core.hasData && core.position) || noPosition;
-    return { owner: ownerOf(core.id), term, offset };
+    return { owner: ownerOf(core.id, core.shard), term, offset };
   }
 
   onSynced(position: PositionMarker): void {
     const { host } = this;
-    if (position.owner !== ownerOf(host.core.id)) return;
+    if (position.owner !== ownerOf(host.core.id, host.core.shard)) return;
     if (host.core.onSynced(position)) host.step();
     else if (this.leads) host.onProgress();
     else this.acknowledge();

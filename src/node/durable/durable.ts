@@ -18,6 +18,7 @@ export interface DurableModules {
   /** Returns the cluster's durable state. CLUSTER RESET replaces the object, and the end of the mode removes it. */
   readonly state: () => Durable | null;
   readonly trouble: () => Cause | undefined;
+  readonly memberIds: () => readonly string[];
   readonly step: () => void;
   readonly isSettled: () => boolean;
   readonly isRefused: (nodeId: string) => boolean;
@@ -73,7 +74,7 @@ export class DurableWrites {
       onAcknowledging: () => this.state.readLease.noteAcknowledged(node.clock.steadyMs()),
       takeJournal: () => journal.take(),
       syncSoon: this.syncSoon,
-      step: () => system.soon(modules.step),
+      step: () => this.step(),
       isRefused: modules.isRefused,
       onProgress: this.onProgress,
     });
@@ -170,6 +171,8 @@ export class DurableWrites {
     // running, so the rewrite of the files is deferred.
     if (state.core.isLeader && node.appendOnly.isSuspect)
       node.system.soon(() => node.appendOnly.renewSuspectFiles());
+    if (state.hasStaleReplies) held.closeClients();
+    state.hasStaleReplies = false;
     this.release();
     if (service === "none" || service === "refusing") held.closeClients();
     if (service === "refusing" && held.isHolding) held.closeRunning();
@@ -178,14 +181,25 @@ export class DurableWrites {
     node.gates.set(Gate.NoMajority, service === "refusing");
     node.gates.set(Gate.Unconfirmed, service === "refusing" && state.hasUncommitted);
     this.applyReads(service);
-    if (service === this.service) return;
-    if (service === "refusing" && this.service !== "none")
+    if (service === this.service && state.pausesWrites === node.pauses.has("durable")) return;
+    if (service === "refusing" && this.service !== "none" && this.service !== service)
       node.log.warning(`Refusing writes: ${clausesOf(this.causes)}.`);
     this.service = service;
     // Pausing writes also stops expiry and eviction. Both calls cause the paused commands to be checked against the
     // gates again.
-    if (service === "none" || service === "confirming") node.pauses.end("durable");
-    else node.pauses.begin("durable", "write", Number.MAX_SAFE_INTEGER);
+    if (state.pausesWrites) node.pauses.begin("durable", "write", Number.MAX_SAFE_INTEGER);
+    else node.pauses.end("durable");
+  }
+
+  /** Lets the cluster core act on a change of the durable state. */
+  step(): void {
+    this.node.system.soon(this.modules.step);
+  }
+
+  /** Returns an offset whose commit covers all that this primary has executed, and starts the sync for it. */
+  requestCommit(): number {
+    this.syncSoon();
+    return this.node.replication.updateOffset();
   }
 
   private applyReads(service: Service): void {
@@ -258,7 +272,7 @@ export class DurableWrites {
       state: hasBadDisk ? "refusing" : service,
       term: core.hardState.term,
       hasFreshReads: this.node.gates.has(Gate.FreshReads),
-      memberIds: core.acceptsLoss ? [] : core.memberIds,
+      memberIds: this.modules.memberIds(),
       currentIds: core.holders(Math.max(0, then.commitOffset)),
       causes,
       trouble: clausesOf(causes),

@@ -13,7 +13,11 @@ export class SlotDeletions {
   private readonly slots = new Set<number>();
   private scheduled = false;
 
-  constructor(private readonly node: BareNode) {}
+  /** `deletionOf` can postpone or forbid a deletion, which only a durable shard does. */
+  constructor(
+    private readonly node: BareNode,
+    private readonly deletionOf: (slot: number) => "now" | "later" | "never" = () => "now",
+  ) {}
 
   /** Starts to delete the keys of these slots. */
   add(slots: readonly number[]): void {
@@ -34,7 +38,8 @@ export class SlotDeletions {
   /** Deletes the remaining keys of one slot at once. */
   finish(slot: number): void {
     if (!this.slots.has(slot)) return;
-    while (this.deleteSome(slot));
+    if (this.deletionOf(slot) !== "now") this.slots.delete(slot);
+    else while (this.deleteSome(slot));
   }
 
   finishRange(first: number, last: number): void {
@@ -50,7 +55,12 @@ export class SlotDeletions {
     const endMs = clock.monotonicMs() + slotDeletionMs;
     // CLIENT PAUSE promises that the replication stream stands still.
     const isPaused = pauses.has("client");
+    let isHindered = isPaused;
     for (const slot of isPaused ? [] : this.slots) {
+      const deletion = this.deletionOf(slot);
+      if (deletion === "never") this.slots.delete(slot);
+      isHindered ||= deletion === "later";
+      if (deletion !== "now") continue;
       while (this.deleteSome(slot)) {
         if (clock.monotonicMs() >= endMs) break;
       }
@@ -63,7 +73,7 @@ export class SlotDeletions {
       this.scheduled = false;
       this.slice();
     };
-    if (isPaused) system.after(exportRetryMs, next);
+    if (isHindered) system.after(exportRetryMs, next);
     else system.soon(next);
   }
 

@@ -15,6 +15,7 @@ import type { Connect } from "../../resp/link.ts";
 import { Link } from "../../resp/link.ts";
 import { isStatus, type Reply } from "../../resp/reply.ts";
 import type { SnapshotSink, Snapshots } from "../persistence/snapshots.ts";
+import { DurableMove } from "./durable-move.ts";
 import { isNameTaken, warnOfLibrary } from "./libraries.ts";
 import { lacksSubcommand, peerCredentials } from "./peer.ts";
 import {
@@ -43,11 +44,13 @@ const notInTime = "The target has not taken over the slots in time";
  *   CLUSTER SYNCSLOTS PAUSED                 ->    takes over the slots, and the cluster bus tells all nodes
  *
  * After PAUSED the target decides. Writes that the source accepted now could be lost, so they stay paused until the
- * slots have moved, the target has refused (-ABORTED), or it can no longer get them (`watchOffer`).
+ * slots have moved, the target has refused (-ABORTED), or it can no longer get them (`watchOffer`). In a durable site,
+ * the shards' member lists decide instead (`durable-move.ts`).
  */
 export class SlotExport {
   private readonly link: Link;
   private readonly slots: Uint8Array;
+  readonly durable: DurableMove | undefined;
   /** Replies that come before that to BEGIN. */
   private introductions = 0;
   /** Writes during the snapshot. They must follow it. */
@@ -77,6 +80,7 @@ export class SlotExport {
     },
   ) {
     this.slots = slotSet(slotsOf(job.ranges));
+    this.durable = DurableMove.of(modules.cluster, job);
     const { host, port } = modules.address;
     this.link = new Link(
       {
@@ -167,8 +171,8 @@ export class SlotExport {
     };
     const content = { form: SnapshotForm.Commands, slots: this.slots };
     // A rewrite saves its manifest before it takes its snapshot.
-    const isReserved = node.appendOnly.facts.rewriting;
-    if (isReserved || !this.modules.snapshots.start(new Uint8Array(0), sink, content)) {
+    const mustWait = node.appendOnly.facts.rewriting || this.durable?.begin() === false;
+    if (mustWait || !this.modules.snapshots.start(new Uint8Array(0), sink, content)) {
       node.system.after(exportRetryMs, () => this.beginSnapshot());
       return;
     }
@@ -245,10 +249,25 @@ export class SlotExport {
       this.end("failed", "A replica is taking over");
       return;
     }
+    const problem = this.durable?.propose();
+    if (problem !== undefined) {
+      this.end("failed", problem);
+      return;
+    }
     this.isOffered = true;
     this.send("CLUSTER", "SYNCSLOTS", "PAUSED");
     this.awaitOwner();
-    this.watchOffer(0, 0);
+    if (this.durable === undefined) this.watchOffer(0, 0);
+    else this.watchDurableOffer(this.durable);
+  }
+
+  private watchDurableOffer(move: DurableMove): void {
+    if (this.endIfMoved()) return;
+    const { clock, system } = this.node;
+    const isLate = !move.isListed && clock.steadyMs() - this.pausedSinceMs > exportPauseMsMax;
+    const problem = move.problem ?? (isLate ? notInTime : undefined);
+    if (problem !== undefined) this.end("failed", problem);
+    else system.after(exportRetryMs, () => this.watchDurableOffer(move));
   }
 
   /** Only the end of the job ends the pause. The job fails if the target does not confirm the last writes. */
@@ -318,6 +337,7 @@ export class SlotExport {
   private end(state: "success" | "failed" | "cancelled", message: string): void {
     const { job, node, modules } = this;
     if (hasEnded(job)) return;
+    this.durable?.withdraw();
     const wasSnapshotting = job.state === "snapshotting";
     const nowMs = node.clock.steadyMs();
     if (this.pausedSinceMs > 0) job.pausedMs = nowMs - this.pausedSinceMs;

@@ -3,12 +3,15 @@ import { ClientFlag } from "../../../assembly/abi.ts";
 import { equal, latin1 } from "../../base/bytes/bytes.ts";
 import { importTakeOverMsMax } from "../../base/limits.ts";
 import type { Client } from "../clients/client.ts";
+import { DurableMove } from "./durable-move.ts";
 import { isNameTaken, warnOfLibrary } from "./libraries.ts";
 import { hasEnded, isSourceOwner, ownerHasChanged, type SlotJob, slotsOf } from "./slot-job.ts";
 import type { SlotOwner } from "./slot-owner.ts";
 
 /** How often an import checks whether the received data has reached the disk and the replicas. */
 const checkPeriodMs = 10;
+/** The same in a durable site, where more steps happen while the source has paused its writes. */
+const durableCheckPeriodMs = 1;
 const tooLarge = "The keys do not fit into 'maxmemory'";
 
 /**
@@ -19,6 +22,9 @@ const tooLarge = "The keys do not fit into 'maxmemory'";
 export class SlotImport {
   /** When MARK was last answered, on the monotonic clock. */
   private acknowledgedMs = Number.NEGATIVE_INFINITY;
+  readonly durable: DurableMove | undefined;
+  /** True in a durable site once only `awaitSlots` can end the job. */
+  private isHandingOver = false;
 
   constructor(
     readonly job: SlotJob,
@@ -27,11 +33,14 @@ export class SlotImport {
     private readonly onTakenOver: () => void,
   ) {
     const { engine, execution, log } = cluster.node;
+    this.durable = DurableMove.of(cluster, job);
     engine.setClientFlag(client.handle, ClientFlag.Primary, true);
     engine.setClientFlag(client.handle, ClientFlag.Internal, true);
     // No key may be deleted in the middle of a script.
     client.onClosed = () =>
-      execution.onTurnEnd(() => this.end("failed", "The connection to the source is lost"));
+      execution.onTurnEnd(() => {
+        if (!this.isHandingOver) this.end("failed", "The connection to the source is lost");
+      });
     job.state = "snapshotting";
     log.notice(`Slot migration ${job.name} from ${job.sourceId} begins`);
     this.requestData();
@@ -44,8 +53,22 @@ export class SlotImport {
   private requestData(): void {
     const { node, core } = this.cluster;
     if (hasEnded(this.job)) return;
-    if (core.queries.state === "ok" && !node.pauses.has("client")) this.reply("+OK");
-    else node.system.after(checkPeriodMs, () => this.requestData());
+    const serves = core.queries.state === "ok" && !node.pauses.has("client");
+    if (!serves || this.durable?.begin() === false)
+      node.system.after(checkPeriodMs, () => this.requestData());
+    else if (!isSourceOwner(this.job, core.queries)) this.fail(ownerHasChanged);
+    else {
+      if (this.durable !== undefined) this.deleteOldKeys();
+      this.reply("+OK");
+    }
+  }
+
+  /** A durable shard can delete what earlier migrations have left only while it has a leader. */
+  private deleteOldKeys(): void {
+    const { slotDeletions, node } = this.cluster;
+    const slots = slotsOf(this.job.ranges);
+    slotDeletions.add(slots.filter((slot) => node.engine.slots.countKeys(slot) > 0));
+    for (const slot of slots) slotDeletions.finish(slot);
   }
 
   private reply(text: string): void {
@@ -94,6 +117,11 @@ export class SlotImport {
     }
     if (!appendOnly.facts.lastWriteOk) this.fail("The append-only file cannot be written");
     if (hasEnded(this.job)) return;
+    if (this.durable !== undefined) {
+      this.job.state = "streaming";
+      this.awaitCommit(this.durable.awaitCommit());
+      return;
+    }
     const offset = replication.updateOffset();
     if (this.job.state === "streaming") {
       this.awaitReplicas(offset);
@@ -102,6 +130,18 @@ export class SlotImport {
     this.job.state = "streaming";
     appendOnly.requestSync();
     this.awaitDisk(offset);
+  }
+
+  private awaitCommit(isCommitted: () => boolean): void {
+    const { clock, system, pauses } = this.cluster.node;
+    if (hasEnded(this.job)) return;
+    if (!isCommitted() || pauses.has("client")) {
+      system.after(durableCheckPeriodMs, () => this.awaitCommit(isCommitted));
+      return;
+    }
+    this.acknowledgedMs = clock.monotonicMs();
+    this.reply("+SAVED");
+    this.reply("+ACK");
   }
 
   /**
@@ -153,12 +193,28 @@ export class SlotImport {
       this.refuse(ownerHasChanged);
       return;
     }
+    if (this.durable !== undefined) {
+      const problem = this.durable.propose();
+      this.isHandingOver = problem === undefined;
+      if (problem === undefined) this.awaitSlots(this.durable);
+      else this.refuse(problem);
+      return;
+    }
     const reply = cluster.admin({ kind: "takeSlots", slots: slotsOf(job.ranges) });
     if (reply.kind === "error") this.refuse(reply.text);
-    else {
-      this.onTakenOver();
-      this.end("success", "");
-    }
+    else this.end("success", "");
+  }
+
+  private awaitSlots(move: DurableMove): void {
+    if (this.hasSlots) this.end("success", "");
+    else if (move.isPending && move.problem === undefined)
+      this.cluster.node.system.after(durableCheckPeriodMs, () => this.awaitSlots(move));
+    else this.refuse(move.problem ?? "The source has not given the slots away");
+  }
+
+  private get hasSlots(): boolean {
+    const { queries } = this.cluster.core;
+    return this.job.ranges.every(([first]) => queries.ownerOf(first) === queries.myId);
   }
 
   /** The reply lets the source resume writes at once. */
@@ -168,6 +224,7 @@ export class SlotImport {
   }
 
   fail(message: string, state: "failed" | "cancelled" = "failed"): void {
+    if (this.isHandingOver) return;
     this.refuse(message, state);
     if (!this.client.closed) this.cluster.node.clients.drop(this.client);
   }
@@ -175,6 +232,8 @@ export class SlotImport {
   private end(state: "success" | "failed" | "cancelled", message: string): void {
     const { job, cluster } = this;
     if (hasEnded(job)) return;
+    this.durable?.withdraw();
+    if (state === "success") this.onTakenOver();
     job.state = state;
     job.message = message;
     job.updatedMs = cluster.node.clock.nowMs();

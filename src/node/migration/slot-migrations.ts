@@ -7,7 +7,7 @@ import {
 } from "../../base/limits.ts";
 import { isNodeId } from "../../base/redis/identifiers.ts";
 import type { BusMessage } from "../../cluster/bus/message.ts";
-import { hasOneShard } from "../../cluster/commands/admin-slots.ts";
+import { keepsSlotsText } from "../../cluster/commands/admin-slots.ts";
 import type { SlotStateRange } from "../../cluster/effects.ts";
 import type { ReplicationFacts } from "../../cluster/events.ts";
 import type { Connect } from "../../resp/link.ts";
@@ -92,13 +92,23 @@ export class SlotMigrations {
     return isExported || this.queue.some(holds) ? "ERR Slot export in progress." : undefined;
   }
 
+  /** Only the boxes of a site can name voters for several durable shards. */
+  private get keepsOneShard(): boolean {
+    const { core, node } = this.cluster;
+    return core.durable !== null && node.configuration.get("cluster-bus-site") === "";
+  }
+
+  get isBusy(): boolean {
+    return this.jobs.some((job) => !hasEnded(job));
+  }
+
   /** Starts to move slots of this node. Returns the error of Valkey 9 if one cannot be moved. */
   export(moves: readonly SlotMove[]): string | undefined {
     const { core, node } = this.cluster;
     const { queries } = core;
     const busy = busySlots(this.jobs);
     if (!queries.isPrimary) return "ERR Slot migration can only be used on primary nodes.";
-    if (node.configuration.get("cluster-durable")) return `ERR ${hasOneShard}`;
+    if (this.keepsOneShard) return `ERR ${keepsSlotsText(false)}`;
     const seen = new Set<number>();
     for (const { ranges, targetId } of moves) {
       const slots = slotsOf(ranges);
@@ -297,6 +307,7 @@ export class SlotMigrations {
     const { core, slotDeletions, node } = this.cluster;
     const { queries } = core;
     if (!queries.isPrimary) return "ERR This node is a replica";
+    if (this.keepsOneShard) return `ERR ${keepsSlotsText(false)}`;
     const slots = slotsOf(ranges);
     // A replica that restarts and takes over no longer knows that the keys of an interrupted import are copies. In a
     // site, nobody would delete them and they would block the migration for ever, so they are set aside.
@@ -311,7 +322,7 @@ export class SlotMigrations {
     if (requested !== undefined && requested.state !== "connecting") {
       return `ERR The migration has ended: ${requested.message}`;
     }
-    if (strays.length > 0) {
+    if (strays.length > 0 && core.durable === null) {
       const why = "A migration replaces keys that this node had in slots of another node";
       if (!node.persistence.setAllDataAside(why))
         return `ERR Slot ${strays[0]} already has keys on the target node`;
@@ -353,6 +364,7 @@ export class SlotMigrations {
     const isLost = (nodeId: string): boolean => cluster.core.queries.node(nodeId)?.isFailed ?? true;
     if (current instanceof SlotExport && isLost(current.job.targetId))
       current.fail("The target has failed");
+    this.endOutdatedJobs();
     for (const each of this.imports) {
       if (hasEnded(each.job)) continue;
       if (isLost(each.job.sourceId)) each.fail("The source has failed");
@@ -362,6 +374,15 @@ export class SlotMigrations {
     this.failIfLongDown();
     this.copies.cron(replication);
     this.primaryMoves.cron();
+  }
+
+  /** Must be called as soon as a durable term ends, because an import writes even while the shard has no leader. */
+  endOutdatedJobs(): void {
+    const { current, imports } = this;
+    for (const each of current instanceof SlotExport ? [current, ...imports] : imports) {
+      const problem = hasEnded(each.job) ? undefined : each.durable?.problem;
+      if (problem !== undefined) each.fail(problem);
+    }
   }
 
   /** No export begins and no import ends while the cluster is down. */

@@ -189,7 +189,7 @@ for (const survivor of [0, 1]) {
       must(left, { kind: "acceptLoss" });
       addReplica(simulation, left);
       expectNoneConfirmed(simulation);
-      simulation.writes.lastSeen = null;
+      simulation.writes.seen.clear();
       addReplica(simulation, left);
       expect(awaitConfirmed(simulation, 15_000)).toBe(left);
     },

@@ -1,4 +1,4 @@
-/** What `src/node/durable/durable.ts` does, for a simulated machine. Its clients use one slot. */
+/** What `src/node/durable/durable.ts` does, for a simulated machine. */
 import type { Durable } from "../../../src/cluster/durable/state.ts";
 import { type CopyHost, DurableCopy } from "../../../src/node/durable/copy.ts";
 import type { Write, Writes } from "../writes.ts";
@@ -19,7 +19,7 @@ export class DurableShell {
   readonly copy: DurableCopy;
   /** The number of reads that needed no round trip. */
   leaseReads = 0;
-  private held: { value: Write | null; offset: number; floor: Write | null }[] = [];
+  private held: { slot: number; value: Write | null; offset: number; floor: Write | null }[] = [];
 
   constructor(
     private readonly state: Durable,
@@ -28,7 +28,9 @@ export class DurableShell {
   ) {
     this.copy = new DurableCopy({
       ...machine,
-      core: state.core,
+      get core() {
+        return state.core;
+      },
       get replication() {
         return machine.replication()!;
       },
@@ -45,7 +47,9 @@ export class DurableShell {
     const { state } = this;
     if (this.machine.replication() !== null) this.copy.follow(state.service);
     if (state.service === "none") state.writtenOffset = state.readOffset = 0;
-    if (state.service === "none" || state.service === "refusing") this.held = [];
+    const serves = state.service === "confirming" || state.service === "waiting";
+    if (!serves || state.hasStaleReplies) this.held = [];
+    state.hasStaleReplies = false;
   }
 
   onWritten(nowMs: number): void {
@@ -53,16 +57,21 @@ export class DurableShell {
     this.machine.soon(this.machine.sync);
   }
 
+  requestCommit(): number {
+    this.machine.soon(this.machine.sync);
+    return this.machine.replication()!.offset;
+  }
+
   /** A client has written this value, or reads it. */
-  reply(value: Write | null): void {
+  reply(slot: number, value: Write | null): void {
     const { service, hasUncommitted, writtenOffset } = this.state;
     if (service === "none" || (service === "refusing" && hasUncommitted)) return;
-    this.held.push({ value, offset: writtenOffset, floor: null });
+    this.held.push({ slot, value, offset: writtenOffset, floor: null });
     this.release();
   }
 
   /** A client reads this value, and must see all that any client has seen so far. */
-  readFresh(value: Write | null): void {
+  readFresh(slot: number, value: Write | null): void {
     const { state, machine } = this;
     if (state.service !== "confirming") return;
     const readOffset = state.readLease.isInUse
@@ -71,7 +80,7 @@ export class DurableShell {
     if (readOffset === Number.POSITIVE_INFINITY) return;
     if (readOffset < 0) this.leaseReads++;
     const offset = readOffset < 0 ? state.writtenOffset : readOffset;
-    this.held.push({ value, offset, floor: this.writes.lastSeen });
+    this.held.push({ slot, value, offset, floor: this.writes.seen.get(slot) ?? null });
     this.release();
   }
 
@@ -88,8 +97,9 @@ export class DurableShell {
   private release(): void {
     const { commitOffset, hardState } = this.state.core;
     while (this.held[0] !== undefined && this.held[0].offset <= commitOffset) {
-      const { value, floor } = this.held.shift()!;
-      this.writes.see(value, hardState.term, floor);
+      const { slot, value, floor } = this.held.shift()!;
+      // The terms of different shards cannot be compared.
+      this.writes.see(slot, value, this.state.shards.isDivided ? undefined : hardState.term, floor);
     }
   }
 }

@@ -1,7 +1,8 @@
 /**
- * One life of a site of one shard for each seed, in any shape: it becomes durable, grows, loses boxes, and is switched
+ * One life of a site for each seed, in any shape: it becomes durable, grows, loses boxes, is reshaped, and is switched
  * off and on again, with faults in every phase. While it is durable, clients must see one history without a gap.
  */
+import { watchedSlots } from "../dataset.ts";
 import type { SeedResult } from "../random.ts";
 import type { SimBox } from "../site/box.ts";
 import { befall, outages, switchOff } from "../site/faults.ts";
@@ -17,12 +18,16 @@ export const shapes = {
   witness: { hosts: 2, witnesses: 1, shape },
   threeBoxes: { hosts: 3, witnesses: 0, shape },
   fiveBoxes: { hosts: 5, witnesses: 0, shape },
+  threeShards: { hosts: 3, witnesses: 0, shape: {} },
+  threeCopiesEach: { hosts: 4, witnesses: 0, shape: { shards: 3, replicas: 2 } },
 } satisfies Record<string, Layout>;
 const layouts = [
   ...Array(5).fill(shapes.oneBox),
   ...Array(4).fill(shapes.witness),
   ...Array(3).fill(shapes.threeBoxes),
   shapes.fiveBoxes,
+  ...Array(5).fill(shapes.threeShards),
+  shapes.threeCopiesEach,
 ];
 const encodedSeedPeriod = 97;
 
@@ -34,8 +39,8 @@ class History extends Writes {
     super({ sideBySideMs: Infinity, lostMs: Infinity }, () => Infinity);
   }
 
-  override see(value: Write | null, term: number, floor: Write | null): void {
-    if (this.isPromised) super.see(value, term, floor);
+  override see(...shown: Parameters<Writes["see"]>): void {
+    if (this.isPromised) super.see(...shown);
   }
 
   override note(write: Write): void {
@@ -73,6 +78,7 @@ export class Life {
       isQuick: seed % encodedSeedPeriod !== 0,
       writes: this.history,
       losesUnsynced: true,
+      usesAllSlots: true,
       readsFresh: !hasRealTiming && seed % 2 === 0,
     });
     this.site = new Site(this.world, layout);
@@ -85,6 +91,10 @@ export class Life {
       const events = [this.disturb, this.disturb, this.cutPower, this.switchOffAndOn];
       if (site.members.length < 3) events.push(this.grow, this.grow, this.grow);
       else events.push(this.loseBox, this.loseDisk, this.changeReplicas);
+      if (site.members.filter(({ settings }) => !settings.isWitness).length >= 3)
+        events.push(this.changeShards, this.changeShards, this.changeShards);
+      if (site.members.length >= 3 && site.members.length < 5 && site.layout.shape.shards !== 1)
+        events.push(this.grow);
       if (site.members.length === 2) events.push(this.loseSecond);
       const event = world.prng.pick(events);
       world.note(`--- ${event.name}`);
@@ -120,7 +130,9 @@ export class Life {
   awaitWrite(limitMs = 30_000): void {
     const { world, history } = this;
     const { nowMs } = world;
-    world.until("a write is confirmed", limitMs, () => history.lastSeen?.atMs > nowMs);
+    world.until("a write is confirmed", limitMs, () =>
+      watchedSlots.every((slot) => history.seen.get(slot)?.atMs > nowMs),
+    );
   }
 
   get primaryBox(): SimBox {
@@ -158,7 +170,9 @@ export class Life {
     this.insist({ kind: "durable", isTrial: false }, ({ record }) => record.site.isDurable);
     world.until("the primary confirms durable writes", settlingMaxMs, () => {
       const facts = site.nodes.filter(({ up }) => up).map((node) => node.durableFacts);
-      return !facts.includes(undefined) && facts.some(({ state }) => state === "confirming");
+      const confirms = (slot: number) =>
+        site.nodes.some((node) => node.owns(slot) && node.durableFacts?.state === "confirming");
+      return !facts.includes(undefined) && watchedSlots.every(confirms);
     });
     history.isPromised = true;
   }
@@ -166,7 +180,7 @@ export class Life {
   switchOffAndOn(): void {
     const { world, site, history } = this;
     history.isPromised = false;
-    history.lastSeen = null;
+    history.seen.clear();
     const request = { kind: "durable", isOff: true, isTrial: false };
     this.insist(request, ({ record }) => !record.site.isDurable);
     world.until("the site serves without the mode", settlingMaxMs, () => {
@@ -229,11 +243,39 @@ export class Life {
     if (world.prng.chance(0.5)) this.awaitWrite();
   }
 
+  /** Faults strike while slots move, most often at the moment of a hand-over. */
+  changeShards(): void {
+    const { world, site } = this;
+    const { prng } = world;
+    const request = {
+      kind: "reshape",
+      shards: prng.pick([1, 2, 3, 3, 4]),
+      replicas: 1,
+      isTrial: false,
+    };
+    if (prng.pick(site.members).submit(request) !== undefined) return;
+    for (let count = prng.below(4); count > 0; count--) {
+      const stage = prng.pick(["awaited", "offered", "given"]);
+      const isAtStage = ({ up, core }) =>
+        up && core.durable?.core.isLeader && core.durable.core.holding.move?.stage === stage;
+      for (let waitedMs = 0; waitedMs < 15_000 && !site.nodes.some(isAtStage); waitedMs += 2)
+        world.run(2);
+      const movers = site.nodes.filter(({ up, jobs }) => up && jobs > 0);
+      if (movers.length > 0 && prng.chance(0.6)) {
+        world.note(`--- a box fails at the stage ${stage}`);
+        switchOff(prng.pick(movers).box);
+        if (prng.chance(0.5)) this.awaitWrite();
+      } else befall(site, outages, 1 + prng.below(2), 2500);
+      world.heal();
+      for (const box of site.members) box.start();
+    }
+  }
+
   private changeReplicas(): void {
     const { world, site } = this;
     const hostCount = site.members.filter(({ settings }) => !settings.isWitness).length;
     const replicas = 1 + world.prng.below(Math.min(hostCount - 1, 3));
-    const request = { kind: "reshape", shards: 1, replicas, isTrial: false };
+    const request = { kind: "reshape", replicas, isTrial: false };
     if (world.prng.pick(site.members).submit(request) !== undefined) return;
     befall(site, outages, world.prng.below(3), 2500);
   }

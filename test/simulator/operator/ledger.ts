@@ -24,10 +24,10 @@ export class Ledger extends Writes {
 
   override note(write: Write): void {
     super.note(write);
-    this.see(write);
+    this.see(write.slot, write);
   }
 
-  override see(write: Write | null): void {
+  override see(_slot: number, write: Write | null): void {
     if (write === null || this.confirmed.has(write)) return;
     this.confirmed.add(write);
     this.latest.set(write.slot, write);

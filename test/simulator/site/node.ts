@@ -68,6 +68,7 @@ export class BoxNode extends SimNode {
   isKeeperPaused = false;
   /** The number of jobs that move slots from or to it. */
   jobs = 0;
+  endImport: (() => void) | undefined;
   /** What it has last written on the page that it shares with its box. */
   changeCount = 0;
   beatMs = 0;
@@ -208,16 +209,17 @@ export class BoxNode extends SimNode {
     });
   }
 
-  private followMode({ isDurable, durablePlan: plan }: SiteInstructions): void {
+  private followMode({ primariesKeepMode, durablePlan: plan, ...told }: SiteInstructions): void {
     if (!this.up || this.isAsleep || this.data.facts.loading) return;
-    if (isDurable && this.core.durable === null) {
+    const isDurable = primariesKeepMode && this.slotCount > 0 ? undefined : told.isDurable;
+    if (isDurable && this.core.durable === null && this.jobs === 0) {
       this.configure({ isDurable });
       this.data.followMode();
     }
     if (this.core.durable === null) return;
     if (isDurable === false) {
-      this.options = { ...this.options, isDurable };
       this.handle({ kind: "durableEnded" });
+      if (this.core.durable === null) this.options = { ...this.options, isDurable };
     } else if (plan !== undefined && !Bun.deepEquals(plan, this.core.durable.plan))
       this.handle({ kind: "durablePlan", plan });
   }
@@ -281,7 +283,7 @@ export class BoxNode extends SimNode {
     return {
       state: service,
       term: core.hardState.term,
-      memberIds: core.acceptsLoss ? [] : core.memberIds,
+      memberIds: queries.durableMemberIds,
       currentIds: core.holders(0),
       causes,
       trouble: clausesOf(causes),

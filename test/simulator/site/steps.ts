@@ -3,6 +3,7 @@ import { unreachable } from "../../../src/base/assert.ts";
 import type { AdminCommand } from "../../../src/cluster/events.ts";
 import { manualFailoverTimeoutMs } from "../../../src/cluster/limits.ts";
 import type { Step } from "../../../src/keeper/effects.ts";
+import { moveDurably } from "./durable-move.ts";
 import { Move } from "./move.ts";
 import type { BoxNode } from "./node.ts";
 
@@ -37,6 +38,7 @@ export function performStep(
     case "move": {
       const target = node.peers.find(({ id }) => id === step.targetId);
       if (target === undefined || node.state.find(target.id) === null) onEnd("Unknown node");
+      else if (node.core.durable !== null) moveDurably(node, target, step.slots, onEnd);
       else new Move(node, target, step.slots, onEnd).start();
       return;
     }

@@ -22,6 +22,7 @@ export interface SiteOptions {
   readonly losesUnsynced?: boolean;
   /** In the durable mode, clients also make fresh reads. */
   readonly readsFresh?: boolean;
+  readonly usesAllSlots?: boolean;
   /** True for the timing of a real site: the default node timeout, and rounds that begin as soon as there is news. */
   readonly hasRealTiming?: boolean;
 }
@@ -156,6 +157,7 @@ export class SiteWorld extends Timeline {
       appendOnly: true,
       losesUnsynced: this.options.losesUnsynced ?? false,
       readsFresh: this.options.readsFresh,
+      usesAllSlots: this.options.usesAllSlots,
       clocksJump: false,
       isQuick: this.isQuick,
       crashBetweenEffects: 0,

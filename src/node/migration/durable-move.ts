@@ -1,0 +1,95 @@
+/**
+ * One end of a slot migration in a durable site. It ties the job to one term of this node, and asks the cluster core
+ * for the hand-over (`src/cluster/durable/moves.ts`). The job may end at any moment, because from then on the member
+ * lists decide what becomes of the slots and their keys.
+ */
+import { migrationDownMsMin } from "../../base/limits.ts";
+import { slotsIn } from "../../cluster/durable/holding.ts";
+import type { Durable } from "../../cluster/durable/state.ts";
+import { durableCallMs } from "../../cluster/limits.ts";
+import { slotSet } from "../../cluster/slots/slot-bitmap.ts";
+import { type SlotJob, slotsOf } from "./slot-job.ts";
+import type { SlotOwner } from "./slot-owner.ts";
+
+export class DurableMove {
+  /** Undefined until the job has begun. */
+  private term: number | undefined;
+  private intent: Durable["intent"];
+  private readonly createdMs: number;
+
+  private constructor(
+    private readonly cluster: SlotOwner,
+    private readonly state: Durable,
+    private readonly job: SlotJob,
+  ) {
+    this.createdMs = cluster.node.clock.steadyMs();
+  }
+
+  /** Returns undefined outside durable mode. */
+  static of(cluster: SlotOwner, job: SlotJob): DurableMove | undefined {
+    const { durable } = cluster.core;
+    return durable === null ? undefined : new DurableMove(cluster, durable, job);
+  }
+
+  /** Returns true once this node leads a shard that is ready for a move. No data may be sent before that. */
+  begin(): boolean {
+    const { cluster, state } = this;
+    this.term ??= cluster.core.queries.termForMove;
+    if (this.term !== undefined) return true;
+    state.calledUntilMs = cluster.node.clock.steadyMs() + durableCallMs;
+    cluster.durable?.step();
+    return false;
+  }
+
+  /** The reason why the job must end, if there is one. */
+  get problem(): string | undefined {
+    const { cluster, state, term } = this;
+    if (cluster.core.durable !== state) return "The site has left the durable mode";
+    if (term !== undefined) {
+      const leads = state.core.isLeader && state.core.hardState.term === term;
+      return leads ? undefined : "This node no longer leads its durable shard";
+    }
+    const isLate = cluster.node.clock.steadyMs() - this.createdMs > migrationDownMsMin;
+    return isLate ? "This node's shard is not ready to confirm durable writes" : undefined;
+  }
+
+  /** Returns a test for whether all that this node has executed so far is committed. */
+  awaitCommit(): () => boolean {
+    const offset = this.cluster.durable?.requestCommit() ?? Number.POSITIVE_INFINITY;
+    return () => this.problem === undefined && this.state.core.commitOffset >= offset;
+  }
+
+  /** Asks for the hand-over, once the target has committed the last writes. Returns the reason if that is not possible. */
+  propose(): string | undefined {
+    const { state, job, term, problem } = this;
+    if (problem !== undefined || term === undefined)
+      return problem ?? "The migration has not begun";
+    const isSource = job.operation === "EXPORT";
+    const peer = state.shards.statusOf(isSource ? job.targetId : job.sourceId);
+    if (peer?.start == null) return "The other node does not lead a durable shard";
+    this.intent = state.intent = {
+      role: isSource ? "source" : "target",
+      term,
+      peer: peer.shard ?? 0,
+      peerTerm: peer.term,
+      slots: slotsIn(slotSet(slotsOf(job.ranges))),
+    };
+    this.cluster.durable?.step();
+    return undefined;
+  }
+
+  /** True from `propose` until this node's list shows no move any more. */
+  get isPending(): boolean {
+    const { state, intent } = this;
+    return intent !== undefined && (state.intent === intent || this.isListed);
+  }
+
+  get isListed(): boolean {
+    return this.state.core.holding.move !== undefined;
+  }
+
+  /** Must be called before the source resumes its writes, and before the target deletes the keys. */
+  withdraw(): void {
+    if (this.state.intent === this.intent) this.state.intent = undefined;
+  }
+}
