@@ -313,7 +313,7 @@ export class ClusterState {
 
   /** The core of a durable shard with slots, preferably this node's. Null until the mode is on and has a member list. */
   get activeDurableCore(): Durable["core"] | null {
-    return this.durable?.shards.serving ?? null;
+    return this.durable?.shards.serving(this) ?? null;
   }
 
   /** An immutable snapshot of all known nodes, so callers may add and remove nodes while they iterate over it. */

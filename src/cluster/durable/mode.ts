@@ -34,7 +34,7 @@ export function keepDurable(context: ClusterContext, durable: Durable): void {
   const saved = shards.all.map(({ hardState }) => hardState);
   const home = durable.core;
   const { hardState, stream, isLeader, commitOffset } = home;
-  const voterIds = shards.serving?.voterIds;
+  const voterIds = shards.serving(context.state)?.voterIds;
   for (const id of shards.peerIds) if (context.state.find(id) === null) shards.forgetPeer(id);
   for (const each of shards.all) each.adoptList();
   const shard = context.site === null ? home.shard : chooseHome(context, durable);
@@ -51,7 +51,7 @@ export function keepDurable(context: ClusterContext, durable: Durable): void {
       "notice",
       `Durable writes need ${majorityOf(core.memberIds.length)} of these nodes: ${core.memberIds}.`,
     );
-  if (hasOtherMembers || String(shards.serving?.voterIds) !== String(voterIds)) {
+  if (hasOtherMembers || String(shards.serving(context.state)?.voterIds) !== String(voterIds)) {
     chooseElectorate(context);
     context.due.updateHealth = true;
   }

@@ -55,10 +55,17 @@ export class Shards {
     return Math.max(...this.all.map(({ hardState }) => hardState.term));
   }
 
-  /** The home if it has slots, or else any shard that has. Its voters are current, which a vacant shard's need not be. */
-  get serving(): DurableCore | undefined {
+  /**
+   * Returns the home if it has slots, or else any shard that has. Its voters are current, which a vacant shard's need
+   * not be. An abandoned shard comes last: its list still has slots, but no leader will ever replace its lost voters.
+   */
+  serving(state: ClusterState): DurableCore | undefined {
     const hasSlots = ({ holding }: DurableCore): boolean => holding.slots !== "";
-    return hasSlots(this.home) ? this.home : this.cores.values().find(hasSlots);
+    const isAlive = (core: DurableCore): boolean =>
+      hasSlots(core) && !this.isAbandoned(state, core);
+    if (isAlive(this.home)) return this.home;
+    const cores = [this.home, ...this.others];
+    return cores.find(isAlive) ?? cores.find(hasSlots);
   }
 
   /** True if the lists account for all slots. That is false only until each shard has had its first election. */
