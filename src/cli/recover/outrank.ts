@@ -32,8 +32,9 @@ export function withOutranking(
   if (performed.some(({ kind }) => kind === "outrank"))
     return [...steps, ...expulsionAfter(performed)];
   const present = fleet.nodes.filter(isPresent);
-  // LOSE-DATA outranks the lost copies by itself, and its announcement covers all keys.
-  const isDurable = steps.some(({ kind }) => kind === "loseData");
+  // LOSE-DATA outranks the lost copies by itself, and its announcement covers all keys of its shard.
+  const announced = steps.flatMap((step) => (step.kind === "loseData" ? [step.owner] : []));
+  const isDurable = announced.length > 0;
   if (present.length === 0 || !lacksMajority(situation) || (isDurable && !site)) return [...steps];
   const owners = present.filter(({ slots }) => slots.length > 0);
   const heirs = steps.flatMap((step) => ("heir" in step && step.heir ? [step.heir] : []));
@@ -42,7 +43,7 @@ export function withOutranking(
   const outrank: Step = {
     kind: "outrank",
     nodes: nodes.length > 0 ? nodes : present,
-    owners: isDurable ? [] : owners,
+    owners: owners.filter((node) => !announced.includes(node)),
     // A single lost node cannot have held an election.
     expelled: cannotOutrank && missing.length > 1 ? missing : [],
   };

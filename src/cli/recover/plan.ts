@@ -3,6 +3,7 @@
  * giving up data only if that data is out of reach and the nodes will not recover by themselves.
  */
 
+import { VOTERS_MIN } from "../../base/redis/votes.ts";
 import { isGivenUp } from "../../deployment/findings/finding.ts";
 import { nodesReaching } from "../../deployment/findings/views.ts";
 import { canReplace } from "../../deployment/findings/votes.ts";
@@ -28,6 +29,7 @@ import {
   isSmall,
   refusedBox,
 } from "./boxes.ts";
+import { memberIdsOf } from "./durable-shards.ts";
 import { expulsionAfter, withOutranking } from "./outrank.ts";
 import {
   absentNodes,
@@ -164,8 +166,11 @@ function needsMoreBoxes(site: SiteState, steps: readonly Step[]): boolean {
   const isRemoved = (step: Step): boolean =>
     step.kind === "abandon" && awaited.some(({ name }) => step.boxes.includes(name));
   if (steps.some(isRemoved)) return !canDoWithoutSilent(site);
-  const losesData = steps.some(({ kind }) => kind === "loseData");
-  return losesData && !isSmall(site) && answering.length < boxesMin;
+  // A shard with three members needs three boxes to confirm writes again. A smaller one needs only the votes.
+  const needsThree = steps.some(
+    (step) => step.kind === "loseData" && memberIdsOf(step.heir).length >= VOTERS_MIN,
+  );
+  return needsThree && !isSmall(site) && answering.length < boxesMin;
 }
 
 /** A promotion may end the outage before the lost boxes have been removed, and the new ones admitted. */

@@ -1,6 +1,7 @@
 /** The text in which `atoll recover` announces what is wrong, what would be given up, and what it will do. */
 
 import { unreachable } from "../../base/assert.ts";
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { counted } from "../../base/text/format.ts";
 import { LEAP } from "../../cluster/slots/leap.ts";
 import { type FleetNode, keyCountOf, rangesText, slotCountOf } from "../../deployment/fleet.ts";
@@ -107,6 +108,12 @@ function slotsText(node: Pick<FleetNode, "slots">): string {
   return `${counted(slotCountOf(node), "slot")} (${rangesText(node, RANGES_SHOWN_MAX)})`;
 }
 
+/** Names a durable shard by its slots, after a preposition. The only shard needs no name. */
+function shardText(preposition: string, owner: FleetNode | undefined): string {
+  const isOnly = owner === undefined || slotCountOf(owner) === SLOT_COUNT;
+  return isOnly ? "" : ` ${preposition} ${slotsText(owner)}`;
+}
+
 function lossesOf(situation: Situation, step: Step): string[] {
   const allKeys = (lost: FleetNode): string =>
     `All keys in ${slotsText(lost)}. ${noCopyText(situation)}`;
@@ -138,12 +145,11 @@ function lossesOf(situation: Situation, step: Step): string[] {
       return copiesOf(situation.fleet, step.lost).some((node) => keyCountOf(node) > 0)
         ? successionLosses(situation, slotsText(step.lost), step.lost, step)
         : [allKeys(step.lost)];
-    case "loseData":
-      if (step.rivals)
-        return [`All writes, even confirmed ones, that ${choiceText(situation, step.rivals)}`];
-      return [
-        `All writes, even confirmed ones, that did not reach ${heirText(situation, step.heir, step.lost)}`,
-      ];
+    case "loseData": {
+      const writes = `All writes${shardText("to", step.owner)}, even confirmed ones,`;
+      if (step.rivals) return [`${writes} that ${choiceText(situation, step.rivals)}`];
+      return [`${writes} that did not reach ${heirText(situation, step.heir, step.lost)}`];
+    }
     case "claim":
       return [allKeys(step.lost)];
     case "abandon":
@@ -234,7 +240,7 @@ export function stepText(situation: Situation, step: Step): string {
     case "loseData":
       // In a site, the boxes provide the copies that its shape needs.
       return (
-        `Continue with the data of ${nodeName(situation, step.heir)}` +
+        `Continue with the data of ${nodeName(situation, step.heir)}${shardText("for", step.owner)}` +
         (situation.site === undefined ? ", which then needs two replicas." : ".")
       );
     case "claim":

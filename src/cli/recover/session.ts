@@ -181,8 +181,10 @@ export class RecoverySession {
 
   private async confirm(situation: Situation, steps: readonly Step[]): Promise<Outcome> {
     const { ask } = this.modules;
-    const durable = steps.find((step) => step.kind === "loseData");
-    if (durable && this.keptNames.length > 0 && !isNamed(situation, durable.heir, this.keptNames))
+    const heirs = steps.flatMap((step) => (step.kind === "loseData" ? [step.heir] : []));
+    const isHeir = (name: string): boolean =>
+      heirs.some((heir) => isNamed(situation, heir, [name]));
+    if (heirs.length > 0 && !this.keptNames.every(isHeir))
       throw new Error("a durable shard continues only with its newest copy; leave out --keep");
     this.announce(situation, [...lossLines(situation, steps), ...stepLines(situation, steps)]);
     if (this.options.isDryRun)

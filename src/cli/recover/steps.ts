@@ -14,12 +14,10 @@ import {
   replicasOf,
   slotCountOf,
 } from "../../deployment/fleet.ts";
-import type { Cause } from "../../health/cause.ts";
-import { lacksMajority } from "../../resp/durable-info.ts";
 import { boxesToRemove, canDoWithoutSilent, hasMemberMajority, isSmall } from "./boxes.ts";
 import { copiesOf, missingDataOf, type Succession, successionOf } from "./copies.ts";
+import { awaitsList, type DurableShard, durableShardsOf, lossyHeirOf } from "./durable-shards.ts";
 import {
-  announcedAddress,
   isPresent,
   lostPrimaries,
   missingNodes,
@@ -43,8 +41,12 @@ export type Step =
   | ({ readonly kind: "endMove" } & BrokenMove & Partial<Succession>)
   /** A replica replaces its primary without an election. */
   | ({ readonly kind: "takeOver"; readonly lost: FleetNode } & Succession)
-  /** A durable shard continues with the data of one copy. */
-  | ({ readonly kind: "loseData"; readonly lost: FleetNode | undefined } & Succession)
+  /** A durable shard continues with the data of one copy. `lost` is the `owner` of its slots, if that is missing. */
+  | ({
+      readonly kind: "loseData";
+      readonly owner: FleetNode | undefined;
+      readonly lost: FleetNode | undefined;
+    } & Succession)
   /** In a cluster by hand, another primary takes slots of which no copy is left. */
   | { readonly kind: "claim"; readonly lost: FleetNode; readonly heir: FleetNode }
   /**
@@ -63,15 +65,8 @@ export type Step =
 /** Takeovers come first, because the keeper abandons no slots while a lost primary still has a replica. */
 export function stepsOf(situation: Situation, keptNames: readonly string[] = []): Step[] {
   const { fleet, site } = situation;
-  const copies = fleet.nodes.filter((node) => isPresent(node) && isDurableCopy(node));
-  if (copies.length > 0) {
-    const steps = durableSteps(situation, copies, keptNames);
-    // After LOSE-DATA, the primary waits for as many copies as the site should have, and silent boxes count for that.
-    const awaitsCopies = fleet.nodes.some(({ facts }) =>
-      facts?.durable?.causes.some(({ code }) => code === "durable-joining"),
-    );
-    return site && (steps.length > 0 || awaitsCopies) ? withRemoval(site, fleet, steps, []) : steps;
-  }
+  const shards = durableShardsOf(fleet);
+  if (shards.length > 0) return durableSteps(situation, shards, keptNames);
   const takeovers = lostPrimaries(fleet).flatMap((lost) => {
     const succession = successionOf(situation, copiesOf(fleet, lost), keptNames);
     return succession ? [{ kind: "takeOver", lost, ...succession } as const] : [];
@@ -114,37 +109,25 @@ function moveSteps(
   });
 }
 
-/** A replica that the members have dropped may be all that is left of a durable shard. */
-function isDurableCopy({ id, role, slots, facts }: FleetNode): boolean {
-  const { memberIds = [] } = facts?.durable ?? {};
-  return (
-    memberIds.includes(id) || (memberIds.length > 0 && (role === "replica" || slots.length > 0))
-  );
-}
-
-/** Only the copies know whether a loss is needed, and whose files are the best. */
+/** Each shard is decided by itself. Only a site has several, so only a site can have lost all copies of one of them. */
 function durableSteps(
   situation: Situation,
-  copies: readonly FleetNode[],
+  shards: readonly DurableShard[],
   keptNames: readonly string[],
 ): Step[] {
-  const primary = copies.find(({ slots }) => slots.length > 0);
-  const needsLoss = ({ code }: Cause): boolean =>
-    code === "durable-minority" || code === "durable-voteless";
-  const named = (primary ? [primary] : copies).map(
-    ({ facts }) => facts?.durable?.causes.find(needsLoss)?.subject,
-  );
-  // An idle primary reports no trouble until its replication links time out.
-  const own = primary?.facts?.durable;
-  const isAlone =
-    own?.trouble === "" && lacksMajority(own, (id) => copies.some((node) => node.id === id));
-  if (primary !== undefined && isAlone)
-    return [{ kind: "loseData", lost: undefined, heir: primary }];
-  if (named.includes(undefined)) return [];
-  const heir = copies.find((node) => announcedAddress(node) === named[0]);
-  const succession = heir ? { heir } : successionOf(situation, copies, keptNames);
-  const [lost] = lostPrimaries(situation.fleet);
-  return succession ? [{ kind: "loseData", lost, ...succession }] : [];
+  const { fleet, site } = situation;
+  const lostOwners = lostPrimaries(fleet);
+  const steps = shards.flatMap((shard): Step[] => {
+    const { owner } = shard;
+    const lost = lostOwners.find((node) => node === owner);
+    const succession = lossyHeirOf(situation, shard, keptNames);
+    return succession ? [{ kind: "loseData", owner, lost, ...succession }] : [];
+  });
+  if (site === undefined) return steps;
+  const uncopied = lostOwners.filter((node) => !shards.some(({ owner }) => owner === node));
+  // After LOSE-DATA, a primary waits for the votes and copies that the site should have, including the silent boxes'.
+  const isNeeded = steps.length > 0 || uncopied.length > 0 || fleet.nodes.some(awaitsList);
+  return isNeeded ? withRemoval(site, fleet, steps, uncopied) : [];
 }
 
 /** Prefers the primary with the fewest slots, such as an empty node that was added for this purpose. */
@@ -185,8 +168,9 @@ export function stakesOf(step: Step): string[] {
     case "loseData": {
       // A copy that has restarted may hold less than was announced.
       const { lost, heir } = step;
+      const owner = step.kind === "loseData" ? step.owner : lost;
       return [
-        `${step.kind} ${lost?.id} ${lost?.slots} ${heir.id} ${heir.facts?.runId} ${keyCountOf(heir) > 0} ` +
+        `${step.kind} ${lost?.id} ${owner?.slots} ${heir.id} ${heir.facts?.runId} ${keyCountOf(heir) > 0} ` +
           `${missingDataOf(heir)}`,
       ];
     }

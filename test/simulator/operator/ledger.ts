@@ -50,7 +50,7 @@ export class Ledger extends Writes {
     const ranges = lists
       .flatMap((list) => list.split(", "))
       .map((range) => range.split("–").map(Number));
-    const isAll = /^\s*All writes/m.test(section);
+    const isAll = /^\s*All writes,/m.test(section);
     for (const slot of watchedSlots) {
       if (isAll || ranges.some(([first, last = first]) => first <= slot && slot <= last))
         this.givenUpMs.set(slot, nowMs);

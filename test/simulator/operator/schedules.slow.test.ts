@@ -7,6 +7,7 @@ import * as savedLag from "../../../src/cluster/failover/saved-lag.ts";
 import * as admission from "../../../src/keeper/admission.ts";
 import { orSoak } from "../../support/run/effort.ts";
 import { knownSeedsFirst } from "../scenario.ts";
+import { runSmallSeed } from "../small/schedules.ts";
 import { runOperatorSeed } from "./schedules.ts";
 
 const timeoutMs = 1_800_000;
@@ -82,6 +83,57 @@ test.each([
       throw new Error("no schedule has failed");
     };
     expect((await runOperatorSeed(await findSeed(), script)).error).toBeUndefined();
+  },
+  timeoutMs,
+);
+
+const threeShards = { hosts: 3, witnesses: 0, shape: { shards: 3 }, isDurable: true };
+
+test.each([
+  ["two of three boxes are lost", { lostCount: 2 }, "Raise Continue Continue Remove"],
+  [
+    "both copies of a shard are lost, but most voters remain",
+    { layout: { ...threeShards, hosts: 5 }, lostCount: 2, drift: "nothing" },
+    "Remove",
+  ],
+  [
+    "the only member of a shard is lost after its replica was dropped",
+    { lostCount: 1, drift: "off", driftMs: 5000, isPrimaryOdd: false },
+    "Continue",
+  ],
+])(
+  "a durable site of several shards recovers after %s",
+  async (_, choices, steps) => {
+    const script = { layout: threeShards, attemptCount: 0, findsCards: false, ...choices };
+    const { error, simulation } = await runOperatorSeed(1, script);
+    expect(error).toBeUndefined();
+    expect(
+      simulation
+        .transcript()
+        .match(/(?<=Now: )\w+/g)
+        .join(" "),
+    ).toBe(steps);
+  },
+  timeoutMs,
+);
+
+test(
+  "a durable site of several shards carries on with its last box",
+  async () => {
+    const { error, simulation } = await runSmallSeed(15, undefined, true);
+    expect(error).toBeUndefined();
+    expect(simulation.transcript()).toMatch(/All writes to [\d,]+ slots.*votes alone/s);
+  },
+  timeoutMs,
+);
+
+test(
+  "new nodes do not count the lost voters of the first shard once it is abandoned",
+  async () => {
+    const script = { layout: threeShards, attemptCount: 0, findsCards: false, lostCount: 2 };
+    const { error, simulation } = await runOperatorSeed(2, script);
+    expect(error).toBeUndefined();
+    expect(simulation.transcript()).toContain("All keys in 5,461 slots (0–5460)");
   },
   timeoutMs,
 );

@@ -26,12 +26,25 @@ const layouts = [
   { ...oneShard, witnesses: 1 },
   { hosts: 4, witnesses: 0, shape: { shards: 1, replicas: 3 } },
 ];
-/** Durable sites whose voters are not their members. */
+const durable = { ...oneShard, isDurable: true };
+const withWitness = { ...durable, hosts: 2, witnesses: 1 };
+const threeShards = { ...durable, shape: { shards: 3 } };
+/** Durable sites whose voters are not their members. Tests name seeds, so the position of a layout matters. */
 export const durableLayouts = [
-  ...Array(4).fill({ ...oneShard, hosts: 2, witnesses: 1, isDurable: true }),
-  { ...oneShard, hosts: 4, isDurable: true },
-  { ...oneShard, hosts: 5, isDurable: true },
-  { ...oneShard, witnesses: 1, isDurable: true },
+  withWitness,
+  withWitness,
+  { ...durable, hosts: 4 },
+  { ...durable, hosts: 5 },
+  { ...durable, witnesses: 1 },
+  threeShards,
+  threeShards,
+  { ...threeShards, shape: { shards: 3, replicas: 2 } },
+  { ...threeShards, hosts: 4, shape: { shards: 4 } },
+  { ...threeShards, hosts: 5 },
+  withWitness,
+  withWitness,
+  { ...withWitness, shape: { shards: 2 } },
+  threeShards,
 ];
 const encodedSeedPeriod = 97;
 

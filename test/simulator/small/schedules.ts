@@ -40,7 +40,8 @@ export async function runSmallSeed(
   isDurable = false,
 ): Promise<SeedResult> {
   const [story, usual] = starts[seed % starts.length];
-  const layout = isDurable ? { ...usual, shape: { shards: 1 }, isDurable } : usual;
+  const shape = { shards: usual.shape.shards ?? (usual.hosts === 1 ? 1 : usual.hosts) };
+  const layout = isDurable ? { ...usual, shape, isDurable } : usual;
   const ledger = new Ledger(isDurable);
   const isQuick = seed % encodedSeedPeriod !== 0;
   const world = new SiteWorld({ seed, isQuick, sabotage, writes: ledger, losesUnsynced: true });

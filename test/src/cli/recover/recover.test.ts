@@ -96,6 +96,28 @@ function inSite(names, first = {}, more = {}) {
   );
 }
 
+/** A durable node whose shard has these members, each named by one letter. `code`: the trouble that it reports. */
+function durableNode(id, members, code, more) {
+  const causes = code ? [{ code, subject: `${id}:7000`, values: {}, remedies: [] }] : [];
+  const durable = { state: "none", memberIds: [...members], trouble: code ?? "", causes };
+  return running(id, { ...more, facts: { durable } });
+}
+
+/** A site of three durable shards. The primaries a and b are lost. Only a has a copy, c. The third primary is d. */
+function durableSite(names, changes = {}) {
+  const { fleet } = outage({
+    b: lost("b", { slots: [[100, 199]] }),
+    c: durableNode("c", "ac", "durable-voteless", { of: "a" }),
+    d: durableNode("d", "de", "durable-voteless", { slots: [[200, 16_383]] }),
+    ...changes,
+  });
+  const situation = { ...inSite(names), fleet };
+  // An empty box with the name of a lost one waits to join.
+  for (const box of situation.site.boxes)
+    box.isApplicant = !box.silence && names.includes(`${box.name[0]}?`);
+  return situation;
+}
+
 function summary(situation) {
   const { kind, steps, reason, instruction } = planOf(situation);
   if (kind === "chooseCopy") return kind;
@@ -322,6 +344,51 @@ describe("the plan", () => {
   });
 });
 
+describe("the plan for several durable shards", () => {
+  const confirming = durableNode("d", "de", undefined, { slots: [[200, 16_383]] });
+  const b = durableNode("b", "bf", undefined, { slots: [[100, 199]] });
+  const lostIds = (situation) =>
+    planOf(situation)
+      .steps.at(-1)
+      .lost.map(({ id }) => id);
+
+  test("continues each shard with its own copy, and abandons the one without a copy", () => {
+    const situation = durableSite("c a b a? b?");
+    expect(summary(situation)).toMatch(
+      /^outrank \w+; loseData c; loseData d; abandon a:7000,b:7000$/,
+    );
+    expect(lostIds(situation)).toEqual(["b"]);
+  });
+
+  test("spares the shards that confirm or can elect", () => {
+    const c = durableNode("c", "ac", "durable-electing", { of: "a" });
+    const situation = durableSite("c d e a? b?", { c, d: confirming });
+    expect(summary(situation)).toBe("abandon a:7000,b:7000");
+    expect(lostIds(situation)).toEqual(["b"]);
+  });
+
+  test("continues with a dropped replica, and needs a third box only for three members", () => {
+    const withMembers = (members) =>
+      durableSite("c d a?", {
+        b,
+        c: durableNode("c", members, "durable-minority", { of: "a" }),
+        d: confirming,
+      });
+    expect(summary(withMembers("a"))).toBe("loseData c");
+    expect(summary(withMembers("acg"))).toContain("Bring back a:7000");
+  });
+
+  test("removes the lost boxes while a primary waits for their votes", () => {
+    const situation = durableSite("c a b a? b?", {
+      a: durableNode("a", "", "durable-electing", { slots: low }),
+      b,
+      c: durableNode("c", "ac", undefined, { of: "a" }),
+      d: confirming,
+    });
+    expect(summary(situation)).toMatch(/^outrank \w+; abandon a:7000,b:7000$/);
+  });
+});
+
 describe("a session", () => {
   const healthy = outage({}, { fleet: { nodes: [] }, health: { level: "healthy" } });
   const promoted = { a: lost("a"), c: running("c", { of: "d" }), d: running("d", { slots: low }) };
@@ -504,6 +571,33 @@ describe("a session", () => {
     expect((await run([outage({}, { fleet })], {})).text).toMatch(
       /cannot reach the lost copies.*Never start/s,
     );
+  });
+
+  test("announces the loss of each durable shard by its slots", async () => {
+    const { text } = await run([durableSite("c a b a? b?")], {});
+    expect(text).toMatch(/All writes to 100 slots \(0–99\), even confirmed ones, .* reach c:7000/);
+    expect(text).toMatch(/All writes to 16,184 slots \(200–16383\), even .* reach d:7000/);
+    expect(text).toContain("All keys in 100 slots (100–199)");
+    expect(text).toContain("Continue with the data of c:7000 for 100 slots (0–99).");
+  });
+
+  test("announces the old data of a durable shard that reports no trouble yet", async () => {
+    const d = durableNode("d", "de", undefined, { slots: [[200, 16_383]] });
+    const situation = durableSite("c a? b?", { d });
+    const { text } = await run(
+      [{ ...situation, site: { ...situation.site, wantsAlone: true } }],
+      {},
+    );
+    expect(text).toContain("Any writes to 16,184 slots");
+  });
+
+  test("accepts --keep for the best copy of any durable shard, and for no other node", async () => {
+    const keeping = (keep) =>
+      run([durableSite("c a b a? b?", { e: durableNode("e", "de", undefined, { of: "d" }) })], {
+        keep,
+      });
+    expect((await keeping("d:7000")).text).toContain("add --yes");
+    await expect(keeping("c:7000,e:7000")).rejects.toThrow("leave out --keep");
   });
 
   test("continues an interrupted run", async () => {
