@@ -186,7 +186,8 @@ function removalObstacle(fleet: Fleet, node: FleetNode): string | undefined {
 }
 
 function moveObstacle(fleet: Fleet, changes: readonly SlotChange[]): string | undefined {
-  if (isDurable(fleet)) return "In the durable mode, all slots stay in one shard.";
+  if (isDurable(fleet) && !fleet.nodes.some(({ facts }) => facts?.keeper))
+    return "Outside a site, the durable mode keeps all slots in one shard.";
   const absence = slotOwnersOf(fleet).map(absenceOf).find(Boolean);
   if (absence !== undefined) return `${absence} Slots move only while all primaries work.`;
   const busy = fleet.nodes.find(({ migrating }) => migrating.length > 0);

@@ -70,3 +70,31 @@ export function lacksMajority(
     state === "confirming" && memberIds.length >= VOTERS_MIN && !isMajority(memberIds, answers)
   );
 }
+
+/** The state of several shards that confirm writes, as one. */
+export interface DurableTotals {
+  readonly currentCount: number;
+  readonly memberCount: number;
+  /** The mean wait in the slowest shard. */
+  readonly waitUs: number;
+}
+
+/** Takes the facts of each shard's primary. */
+export function totalsOf(
+  leaders: readonly Pick<DurableFacts, "currentIds" | "memberIds" | "waitUs">[],
+): DurableTotals {
+  return {
+    currentCount: leaders.flatMap(({ currentIds }) => currentIds).length,
+    memberCount: leaders.flatMap(({ memberIds }) => memberIds).length,
+    waitUs: Math.max(0, ...leaders.map(({ waitUs }) => waitUs)),
+  };
+}
+
+/** Returns the other current members of this member's shard, or none if that shard confirms no writes. */
+export function currentIdsBeside(
+  all: readonly (DurableFacts | undefined)[],
+  memberId: string,
+): readonly string[] {
+  const leader = all.find((it) => it?.state === "confirming" && it.memberIds.includes(memberId));
+  return leader?.currentIds.filter((id) => id !== memberId) ?? [];
+}

@@ -1,14 +1,14 @@
 /**
- * Health rules that check whether a shard in durable mode can confirm writes, and whether it still could after one more
- * failure.
+ * Health rules that check whether each shard in durable mode can confirm writes, and whether it still could after one
+ * more failure.
  */
 
 import { majorityOf, VOTERS_MIN } from "../../base/redis/votes.ts";
 import { clausesOf } from "../../health/cause.ts";
 import { remedy } from "../../health/remedy.ts";
 import { withoutRecovery } from "../../health/site.ts";
-import { type DurableFacts, lacksMajority } from "../../resp/durable-info.ts";
-import { type Fleet, type FleetNode, viewOf } from "../fleet.ts";
+import { type DurableTotals, lacksMajority, totalsOf } from "../../resp/durable-info.ts";
+import { doOverlap, type Fleet, type FleetNode, viewOf } from "../fleet.ts";
 import { about, type Finding, isDown, isGivenUp, ownersOf } from "./finding.ts";
 import { nodesReaching, servingNodes } from "./views.ts";
 
@@ -16,9 +16,36 @@ export function isDurable({ nodes }: Fleet): boolean {
   return nodes.some(({ facts }) => facts?.durable !== undefined);
 }
 
-/** Returns the facts of the primary, if it confirms writes. */
-export function confirmingOf({ nodes }: Fleet): DurableFacts | undefined {
-  return nodes.map(({ facts }) => facts?.durable).find((it) => it?.state === "confirming");
+function isConfirming({ facts }: FleetNode): boolean {
+  return facts?.durable?.state === "confirming";
+}
+
+/** The node that was asked first may not have heard of a failover, so a primary's own view of its slots counts. */
+function doAllConfirm(fleet: Fleet): boolean {
+  const leaders = fleet.nodes.filter(isConfirming);
+  const owners = ownersOf(fleet);
+  const isLed = ({ slots }: FleetNode): boolean =>
+    leaders.some((leader) => doOverlap((viewOf(leader) ?? leader).slots, slots));
+  return leaders.length > 0 && (owners.length === 1 || owners.every(isLed));
+}
+
+/** Returns the totals of all shards, or undefined unless each of them confirms writes. */
+export function confirmingOf(fleet: Fleet): DurableTotals | undefined {
+  if (!doAllConfirm(fleet)) return undefined;
+  return totalsOf(fleet.nodes.filter(isConfirming).flatMap(({ facts }) => facts?.durable ?? []));
+}
+
+function isTight({ facts }: FleetNode): boolean {
+  const { currentIds = [], memberIds = [] } = facts?.durable ?? {};
+  return memberIds.length >= VOTERS_MIN && currentIds.length <= majorityOf(memberIds.length);
+}
+
+function tightText({ label, facts }: FleetNode, isOnlyShard: boolean): string {
+  const { currentIds = [], memberIds = [] } = facts?.durable ?? {};
+  const copies = `Only ${currentIds.length} of ${memberIds.length} durable copies`;
+  return isOnlyShard
+    ? `${copies} are current: one more failure stops all writes.`
+    : `${copies} of ${label} are current: one more failure stops the writes to its slots.`;
 }
 
 /**
@@ -58,12 +85,9 @@ function isolationText({ label }: FleetNode): string {
 export function durability(fleet: Fleet): Finding[] {
   if (!isDurable(fleet)) return [];
   const { nodes } = fleet;
-  const leader = confirmingOf(fleet);
-  const troubled = leader ? [] : nodes.filter(({ facts }) => facts?.durable?.trouble);
-  const { currentIds = [], memberIds = [] } = leader ?? {};
-  const isTight =
-    memberIds.length >= VOTERS_MIN && currentIds.length <= majorityOf(memberIds.length);
-  const tight = isTight ? nodes.filter(({ facts }) => facts?.durable === leader) : [];
+  const leaders = nodes.filter(isConfirming);
+  const troubled = doAllConfirm(fleet) ? [] : nodes.filter(({ facts }) => facts?.durable?.trouble);
+  const stall = `No writes${leaders.length > 0 ? " to some slots" : ""} can be confirmed.`;
   const lacking = nodes.filter(({ facts }) => facts !== null && facts.durable === undefined);
   const cramped = nodes.filter(({ facts }) => facts?.durable?.missingDiskBytes);
   const isolated = isolatedPrimary(fleet);
@@ -72,11 +96,11 @@ export function durability(fleet: Fleet): Finding[] {
       `${isolationText(first)}.`,
       remedy("start-nodes", { nodes: "the replicas" }),
     ]),
-    ...about(troubled, "bad", "durable-stalled", () => ["No writes can be confirmed."]).map(
-      (finding) => withReport(fleet, finding, troubled[0]),
+    ...about(troubled, "bad", "durable-stalled", () => [stall]).map((finding) =>
+      withReport(fleet, finding, troubled[0]),
     ),
-    ...about(tight, "warning", "durable-tight", () => [
-      `Only ${currentIds.length} of ${memberIds.length} durable copies are current: one more failure stops all writes.`,
+    ...about(leaders.filter(isTight), "warning", "durable-tight", ({ first }) => [
+      tightText(first, ownersOf(fleet).length <= 1),
       remedy("restore-durable-copies"),
     ]),
     ...about(cramped, "warning", "durable-cramped", ({ names, pick }) => [

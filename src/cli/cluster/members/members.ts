@@ -3,7 +3,7 @@
 import { VOTERS_MIN } from "../../../base/redis/votes.ts";
 import { deletedNodeUnaware } from "../../../base/tools/tool-warnings.ts";
 import { ManagedNode } from "../../../remote/managed-node.ts";
-import { readDurableFacts } from "../../../resp/durable-info.ts";
+import { currentIdsBeside, readDurableFacts } from "../../../resp/durable-info.ts";
 import { checkCluster } from "../check/check.ts";
 import { addressIn, meet } from "../manager/addresses.ts";
 import { untilAllConnected, untilNodesAgree, waitForJoin } from "../manager/join.ts";
@@ -175,8 +175,7 @@ async function mayDropCopy(
   );
   const all = infos.flatMap((info) => readDurableFacts(info?.text ?? "") ?? []);
   if (!all.some(({ memberIds }) => memberIds.includes(id))) return true;
-  const currentIds = all.find(({ state }) => state === "confirming")?.currentIds ?? [];
-  if (currentIds.filter((each) => each !== id).length >= VOTERS_MIN) return true;
+  if (currentIdsBeside(all, id).length >= VOTERS_MIN) return true;
   return manager.confirm(
     `Without ${address}, fewer than three durable copies are current, so confirmed writes can be lost. Remove it?`,
   );

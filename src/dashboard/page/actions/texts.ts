@@ -6,7 +6,7 @@
 import { VOTERS_MIN } from "../../../base/redis/votes.ts";
 import { durationText } from "../../../base/text/duration.ts";
 import { bytesText, counted, countText } from "../../../base/text/format.ts";
-import { confirmingOf, isDurable } from "../../../deployment/findings/durable.ts";
+import { isDurable } from "../../../deployment/findings/durable.ts";
 import { namesOf } from "../../../deployment/findings/finding.ts";
 import {
   type Fleet,
@@ -16,6 +16,7 @@ import {
   slotCountOf,
 } from "../../../deployment/fleet.ts";
 import { keepingOf } from "../../../deployment/keeper.ts";
+import { currentIdsBeside } from "../../../resp/durable-info.ts";
 import {
   isAnswering,
   movedBytes,
@@ -203,7 +204,10 @@ function ofRemoval(fleet: Fleet, node: FleetNode): Forecast {
       "Two primaries are left. They do not fail over by themselves: the surviving primary alone is not a majority.",
     );
   const isMember = fleet.nodes.some(({ facts }) => facts?.durable?.memberIds.includes(node.id));
-  const currentIds = confirmingOf(fleet)?.currentIds.filter((id) => id !== node.id) ?? [];
+  const currentIds = currentIdsBeside(
+    fleet.nodes.map(({ facts }) => facts?.durable),
+    node.id,
+  );
   if (isMember && currentIds.length < VOTERS_MIN)
     warnings.push(
       `Without ${label}, fewer than three durable copies are current, so confirmed writes can be lost. ` +

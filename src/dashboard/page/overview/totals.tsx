@@ -37,7 +37,7 @@ export function Totals(): JSX.Element {
   const { fleet } = useSurroundings();
   const { nodes } = fleet;
   const owners = ownersOf(fleet);
-  const leader = confirmingOf(fleet);
+  const durable = confirmingOf(fleet);
   const known = owners.filter(({ facts }) => facts !== null);
   const upCount = nodes.filter((node) => !isDown(node) && node.standing === "up").length;
   const served = fleet.cluster?.isDown ? 0 : slotSumOf(owners.filter((node) => !isDown(node)));
@@ -65,11 +65,11 @@ export function Totals(): JSX.Element {
       {isDurable(fleet) && (
         <Figure
           label="Durable writes wait"
-          value={leader?.waitUs ? microsecondsText(leader.waitUs) : "–"}
+          value={durable?.waitUs ? microsecondsText(durable.waitUs) : "–"}
         >
-          {leader
-            ? `${leader.currentIds.length} of ${leader.memberIds.length} copies are current`
-            : "no writes are being confirmed"}
+          {durable
+            ? `${durable.currentCount} of ${durable.memberCount} copies are current`
+            : "a shard confirms no writes"}
         </Figure>
       )}
       {fleet.kind === "sentinel" && (

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { obstacleTo } from "../../../../src/dashboard/action-plans.ts";
 import { forecastOf } from "../../../../src/dashboard/page/actions/texts.ts";
+import { confirmingOf } from "../../../../src/deployment/findings/durable.ts";
 import { adviceOf } from "../../../../src/deployment/findings/finding.ts";
 import { judge } from "../../../../src/deployment/judge.ts";
 import { isRecoverable } from "../../../../src/deployment/recoverable.ts";
@@ -52,4 +53,41 @@ test("an idle primary without its replicas is down", () => {
   expect(judge(alone).verdict).toBe("down");
   expect(isRecoverable(alone, "down")).toBe(true);
   expect(judge(fleetWith({ 1: silent, 2: denied })).verdict).toBe("at-risk");
+});
+
+/** Two shards of three copies. The primaries are the nodes 0 and 1. */
+function twoShards(second = {}, facts = {}) {
+  const fleet = sampleFleet({ primaries: 2, replicas: 4 });
+  const changes = fleet.nodes.map((_, index) => {
+    const memberIds = fleet.nodes.filter((_, at) => at % 2 === index % 2).map(({ id }) => id);
+    const own = { memberIds, currentIds: memberIds, waitUs: index, ...(index === 1 && second) };
+    return { facts: { ...says(index < 2 ? "confirming" : "none", own).facts, ...facts } };
+  });
+  return changed(fleet, { ...changes });
+}
+
+const findingOf = (fleet, wanted) => judge(fleet).findings.find(({ code }) => code === wanted);
+
+test("the totals cover all shards", () => {
+  expect(confirmingOf(twoShards())).toEqual({ currentCount: 6, memberCount: 6, waitUs: 1 });
+});
+
+test("a shard that confirms does not hide one that is stalled", () => {
+  const fleet = twoShards({ state: "refusing", trouble: "slow disks" });
+  expect(confirmingOf(fleet)).toBeUndefined();
+  expect(findingOf(fleet, "durable-stalled").text).toStartWith("No writes to some slots");
+  expect(isRecoverable(fleet, "down")).toBe(true);
+});
+
+test("each shard is judged by its own copies", () => {
+  const { nodes } = twoShards();
+  const fleet = twoShards({ currentIds: [nodes[1].id, nodes[3].id] });
+  expect(findingOf(fleet, "durable-tight").text).toContain("2 of 3 durable copies of 7001");
+  const removal = { kind: "remove-node", node: nodes[3].address };
+  expect(forecastOf(removal, fleet).warnings.join()).toContain("can be lost");
+});
+
+test("the slots of a durable site can move", () => {
+  const fleet = twoShards({}, { keeper: { state: "healthy" } });
+  expect(obstacleTo({ kind: "rebalance" }, fleet)).toContain("Nothing needs to move");
 });
