@@ -67,7 +67,7 @@ export async function boxStatus(
   const lines = boxLines(boxes, `process ${pid}, Atoll ${release}`);
   const durable = durableText(
     boxes.flatMap(({ nodes }) => nodes.map((node) => node.durable)),
-    health.level === "down",
+    { isDown: health.level === "down", isDurable: reply.state.isDurable },
   );
   const mode = isFormed || durable ? [`Durable writes   ${durable ?? NOT_DURABLE}`] : [];
   const wear = wearText(boxes);

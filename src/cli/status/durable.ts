@@ -2,30 +2,62 @@
 import { bytesText, microsecondsText } from "../../base/text/format.ts";
 import type { BoxLine } from "../../keeper/effects.ts";
 import type { DurableReport } from "../../keeper/report.ts";
+import { totalsOf } from "../../resp/durable-info.ts";
 
 export const NOT_DURABLE = "off, so a power failure or a failover can lose the last writes";
 
 /** Above this amount a day, the status names the switch. That is about 4 TB a year. */
 const WEARING_BYTES = 10 * 2 ** 30;
 
-/** Takes the facts of all nodes. Returns undefined if none has the mode. `isDown`: the site's verdict says so. */
+const NO_PRIMARY = "no primary in durable mode answers";
+
+/** What a box knows about its site. */
+interface SiteFacts {
+  readonly isDown?: boolean;
+  /** True if the site's record asks for durable writes. */
+  readonly isDurable?: boolean | undefined;
+}
+
+/** Takes the facts of all nodes that answer. Returns undefined if neither they nor the site have the mode. */
 export function durableText(
   nodes: readonly (DurableReport | undefined)[],
-  isDown = false,
+  { isDown, isDurable }: SiteFacts = {},
 ): string | undefined {
   const all = nodes.filter((facts) => facts !== undefined);
-  if (all.length === 0) return undefined;
-  const leader = all.find(({ state }) => state === "confirming");
-  if (all.every(({ state, memberIds }) => state === "none" && memberIds.length === 0))
+  if (all.length === 0 && !isDurable) return undefined;
+  if (nodes.length === 0) return `not confirming: ${NO_PRIMARY}`;
+  if (all.every(isOutsideShards))
     return "not in force yet: the primary and its replicas must be in durable mode";
-  if (leader === undefined)
-    return `not confirming: ${all.find(({ trouble }) => trouble)?.trouble ?? "no primary in durable mode answers"}`;
-  // The copies can be current while the primary refuses all clients, as without its bus.
+  const leaders = all.filter(({ state }) => state === "confirming");
+  const stalled = all.filter((node) => !isOutsideShards(node) && !isLedBy(leaders, node));
+  if (stalled.length > 0) {
+    const reason = stalled.find(({ trouble }) => trouble)?.trouble ?? NO_PRIMARY;
+    return `not confirming${leaders.length > 0 ? " in every shard" : ""}: ${reason}`;
+  }
+  // The copies can be current while a primary refuses all clients, as without its bus. Or a whole shard is missing.
   if (isDown) return "not confirming, because the site is down";
-  const { currentIds, memberIds, waitUs, hasFreshReads } = leader;
+  const { currentCount, memberCount, waitUs } = totalsOf(leaders);
   const wait = waitUs > 0 ? `, a write waits ${microsecondsText(waitUs)}` : "";
-  const reads = hasFreshReads ? "" : "; reads may be stale: cluster-durable-stale-reads is on";
-  return `confirming, ${currentIds.length} of ${memberIds.length} copies are current${wait}${reads}`;
+  const reads = leaders.every(({ hasFreshReads }) => hasFreshReads)
+    ? ""
+    : "; reads may be stale: cluster-durable-stale-reads is on";
+  return `confirming, ${currentCount} of ${memberCount} copies are current${wait}${reads}`;
+}
+
+function isOutsideShards({ state, memberIds }: DurableReport): boolean {
+  return state === "none" && memberIds.length === 0;
+}
+
+/**
+ * Returns true unless this node shows that its shard has none of these primaries. The lists of one shard overlap, even
+ * if one is outdated. A node without slots or trouble shows nothing, because it may only vote for the shard it lists.
+ */
+function isLedBy(leaders: readonly DurableReport[], node: DurableReport): boolean {
+  const isQuiet = node.state === "none" && node.trouble === "";
+  return leaders.some(
+    (leader) =>
+      isQuiet || leader === node || leader.memberIds.some((id) => node.memberIds.includes(id)),
+  );
 }
 
 /** Describes the box that writes the most. Returns undefined if no node reports what it has written. */

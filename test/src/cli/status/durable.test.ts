@@ -15,7 +15,28 @@ test.each([
 
 test("a site that is down confirms nothing, whatever its copies say", () => {
   const facts = readDurableFacts("cluster_durable_state:confirming\r\n");
-  expect(durableText([facts], true)).toStartWith("not confirming");
+  expect(durableText([facts], { isDown: true })).toStartWith("not confirming");
+});
+
+const node = (state, members, more = {}) => ({
+  state,
+  memberIds: [...members],
+  currentIds: state === "confirming" ? [...members] : [],
+  trouble: "",
+  waitUs: 0,
+  hasFreshReads: true,
+  ...more,
+});
+
+test.each([
+  ["confirms", node("confirming", "cd"), /^confirming, 4 of 4 copies are current$/],
+  ["is slower", node("confirming", "cd", { waitUs: 900 }), /4 of 4 .*a write waits 900/],
+  ["allows stale reads", node("confirming", "cd", { hasFreshReads: false }), /may be stale/],
+  ["waits", node("waiting", "cd", { trouble: "late" }), /^not confirming in every shard: late$/],
+  ["has no primary", node("none", "cd", { trouble: "few" }), /^not confirming in every shard: few/],
+  ["is a replaced primary", node("refusing", "ac", { trouble: "few" }), /^confirming, 2 of 2/],
+])("the line covers all shards, if a further node %s", (_, other, line) => {
+  expect(durableText([node("confirming", "ab"), node("none", "ab"), other])).toMatch(line);
 });
 
 test("the status names the box that writes most, and the switch only if a durable one wears", () => {
