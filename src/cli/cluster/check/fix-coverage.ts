@@ -35,6 +35,11 @@ export async function fixCoverage(
   manager: ClusterManager,
   covered: ReadonlySet<number>,
 ): Promise<boolean> {
+  // The member lists decide who serves a slot, and only the keeper knows which shards have been given up.
+  if (manager.nodes.some(({ durable, keeperState }) => durable && keeperState))
+    return manager.refuse(
+      "[ERR] In a durable site, only the keeper assigns slots. Run atoll recover on one of its boxes.\n",
+    );
   const slots = Array.from({ length: SLOT_COUNT }, (_, slot) => slot).filter(
     (slot) => !covered.has(slot),
   );
