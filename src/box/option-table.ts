@@ -71,7 +71,7 @@ export const commonOptions = {
     valueIn: (box) => box.shape.replicas,
   },
   durable: {
-    ...flag("start one shard that confirms a write only when it is on enough disks"),
+    ...flag("confirm a write only when it is on enough disks; without --shards, start one shard"),
     valueIn: (box) => box.wantsDurable,
     directive: {
       name: "cluster-durable",

@@ -22,7 +22,7 @@ A cluster on several machines (boxes), with the same command on each:
   config            show or change the users and settings of all boxes
   reshape           change the numbers of shards and replicas while the site serves
   found             create a site on one box, which others can join later
-  durable           switch a site of one shard to durable writes
+  durable           switch a site to durable writes
   leave             move this box's data to the others, and take it out
 
 Servers and clusters anywhere:

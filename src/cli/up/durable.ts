@@ -1,8 +1,10 @@
-/** `atoll durable`: switches a running site of one shard to durable writes, or back to asynchronous ones. */
+/** `atoll durable`: switches a running site to durable writes, or back to asynchronous ones. */
+import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { type CommandTable, flag } from "../../base/tools/option-rows.ts";
 import { isAtLeast, modeSwitchRelease } from "../../base/version.ts";
 import { askBox, type BoxState } from "../../box/control-socket.ts";
 import { NEEDS_UPGRADE } from "../../keeper/durable.ts";
+import { countOf } from "../../keeper/ranges.ts";
 import { suggest } from "../../supervisor/texts.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { readLine } from "../client/input.ts";
@@ -19,8 +21,8 @@ import {
 export const durableTable = {
   name: "durable",
   usage: ["[--off] [--yes] [--dir PATH]"],
-  about: `Switches a running site of one shard to durable writes: a write is confirmed only when it is on
-enough disks. That is also the default, but after this command, reads rely on no clock either.
+  about: `Switches a running site to durable writes: a write is confirmed only when it is on enough disks.
+That is also the default, but after this command, reads rely on no clock either.
 With --off, the site gives the promise up. Run it on one box, while all boxes answer. Clients keep
 working. The command returns when all nodes have changed.`,
   options: {
@@ -31,7 +33,6 @@ working. The command returns when all nodes have changed.`,
 } satisfies CommandTable;
 
 const QUESTION_ON = `Each write will wait until it is on disk, which takes time and wears SD cards.
-The site must keep one shard, so all of its data must fit into one box.
 Switch to durable writes? (type 'yes' to accept): `;
 
 const QUESTION_OFF = `Writes will be confirmed before they are on disk, or on another box.
@@ -88,12 +89,15 @@ async function follow(directory: string, isOff: boolean): Promise<number> {
   return INTERRUPTED;
 }
 
-/** Returns true once the primary confirms writes, and counts the disks of all its replicas that answer. */
-function isConfirming({ boxes }: BoxState): boolean {
+/** Returns true once the primaries of all slots confirm writes, and count the disks of all replicas that answer. */
+export function isConfirming({ boxes }: BoxState): boolean {
   const nodes = boxes.flatMap((box) => box.nodes);
-  const leader = nodes.find(({ durable }) => durable?.state === "confirming")?.durable;
-  const replicas = nodes.filter(({ primaryId }) => primaryId !== undefined);
-  return leader !== undefined && replicas.every(({ id }) => leader.currentIds.includes(id));
+  const leaders = nodes.filter(({ durable }) => durable?.state === "confirming");
+  const currentIds = leaders.flatMap(({ durable }) => durable?.currentIds ?? []);
+  return (
+    countOf(leaders.flatMap(({ slots }) => slots)) >= SLOT_COUNT &&
+    nodes.every(({ id, primaryId }) => primaryId === undefined || currentIds.includes(id))
+  );
 }
 
 function hasLeftMode({ boxes }: BoxState): boolean {

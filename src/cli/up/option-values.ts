@@ -52,7 +52,7 @@ atoll status    shows the nodes of ./${DIRECTORY}, or of --dir PATH
 atoll down      saves their data and stops them
 atoll restart   restarts this box when that is safe, with the currently installed executable
 atoll reshape   changes the numbers of shards and replicas of a running site
-atoll durable   switches a running site of one shard to durable writes
+atoll durable   switches a running site to durable writes
 atoll leave     moves this box's data to the others, and takes the box out of the cluster`,
 } satisfies CommandTable;
 

@@ -37,7 +37,7 @@ not begun.`,
   options: directoryOption,
 } satisfies CommandTable;
 
-const NEW_DEFAULT = `When all boxes run release ${modeSwitchRelease}, a site of one shard confirms a write
+const NEW_DEFAULT = `When all boxes run release ${modeSwitchRelease}, the site confirms a write
 only when it is on disk. That makes writes slower, and wears SD cards. To decline, run
 atoll config set appendfsync everysec before you restart the last box,
 or atoll durable --off afterwards.`;

@@ -145,8 +145,8 @@ export const outageCauses = {
     group: "durable-stalled",
   },
   "durable-shards": {
-    summary: "a durable cluster has several shards",
-    text: "the cluster has several shards but durable mode supports only one",
+    summary: "a durable cluster outside a site has several shards",
+    text: "the cluster has several shards, but outside a site durable mode supports only one",
     remedies: [],
     group: "durable-stalled",
   },
