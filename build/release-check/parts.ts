@@ -68,6 +68,7 @@ const simulations: Rows = {
   site: ["core", 0.6, "--site --from 151 --seeds 300"],
   operator: ["core", 0.5, "--operator --from 101 --seeds 40"],
   small: ["core", 0.5, "--small --from 101 --seeds 40"],
+  modes: ["core", 1, "--modes --from 101 --seeds 60"],
 };
 
 /** The words are the variables that shorten the file, as its first comment describes them. */

@@ -8,7 +8,7 @@
  *   --nodes N    with this number of nodes, 4 to 26 (default: 4 to 6)
  *   --one-shard  one primary whose replicas vote (`one-shard.ts`)
  *   --durable    the same in the durable mode (`durable/schedules.ts`)
- *   --modes      sites of one shard that become durable, grow, and are switched back (`modes/schedules.ts`)
+ *   --modes      sites that become durable, grow, are reshaped, and are switched back (`modes/schedules.ts`)
  *   --small-durable, --operator-durable   the schedules of --small and --operator with durable sites
  *   --terms      only the core of that mode, with any node as the primary (`durable/terms.ts`)
  *   --recovery   a shard whose files are damaged and restored (`recovery/schedules.ts`)

@@ -475,6 +475,7 @@ export class SimNode implements Host, Owner {
   private checkClaim(): void {
     const { claim, myId } = this.core.queries;
     // In the durable mode an operator may force any node, and only what clients see counts.
+    if (this.core.durable !== null) this.promoted = false;
     if (claim === null || this.core.durable !== null) return;
     const { invariants, nowMs } = this.world;
     const isForced = nowMs - this.forcedMs <= manualFailoverTimeoutMs;

@@ -7,7 +7,7 @@ import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts"
 import { Application, plainPortOf } from "./reshaping.ts";
 
 test(
-  "a site goes from one shard to three and back, and becomes durable, while an application writes",
+  "a durable site goes from one shard to three and back, while an application writes",
   async () => {
     await using site = await TestSite.create({
       args: ["--shards", "1"],
@@ -26,9 +26,6 @@ test(
     );
     const split = ["reshape", "--shards", "3", "--yes"];
     const other = site.boxes.find((each) => each !== box);
-    const durable = await untilOutput(other, split, ({ text }) => /is durable/.test(text));
-    expect(durable.text).toContain("run atoll durable --off first");
-    await untilAccepted(other, "durable", "--off", "--yes");
     const refused = await untilOutput(other, split, ({ text }) => /"temp" -> "hourly"/.test(text));
     expect(refused.code).toBe(1);
     await application.must(["RENAME", "hourly", "{temp}:hourly"]);
@@ -39,12 +36,9 @@ test(
     expect(ownersOf(await site.untilHealthy())).toHaveLength(3);
     await application.expectIntact();
 
-    const adviceIn = ({ text }) => /Run atoll (.*) first/.exec(text)?.[1];
-    const advice = adviceIn(await untilOutput(box, ["durable", "--yes"], adviceIn));
     const { connectionCount } = application;
-    await untilAccepted(box, ...advice.split(" "), "--yes");
+    await untilAccepted(box, "reshape", "--shards", "1", "--yes");
     await until(() => application.connectionCount > connectionCount, site.waitMs);
-    await untilAccepted(box, "durable", "--yes");
     await site.untilHealthy();
     await application.expectIntact();
     const replies = await application.must(["TS.ADD", "temp", 11, 1], ["TS.GET", "{temp}:hourly"]);

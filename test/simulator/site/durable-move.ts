@@ -149,7 +149,10 @@ export function moveDurably(
 
   function offer(): void {
     const problem = from.move.propose();
-    if (problem !== undefined) return from.end(problem);
+    if (problem !== undefined) {
+      from.end(problem);
+      return;
+    }
     tellTarget(takeOver);
     const deadlineMs = cluster.nowMs + cluster.prng.pick([exportPauseMsMax, 300, 30]);
     from.task = () => {
@@ -162,7 +165,7 @@ export function moveDurably(
 
   function takeOver(): void {
     const problem = isSourceOwner() ? to.move.propose() : "The owner has changed";
-    if (problem !== undefined) return to.end(problem);
+    if (problem !== undefined) to.end(problem);
     to.task = () => {
       if (target.owns(ranges[0].first)) to.end();
       else if (!to.move.isPending) to.end("The source has not given the slots away");

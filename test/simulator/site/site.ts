@@ -21,7 +21,7 @@ export interface Layout {
   readonly witnesses: number;
   readonly shape: Shape;
   readonly isDurable?: boolean;
-  /** True if the boxes do not decline the durable mode, which a site of one shard then gets by default. */
+  /** True if the boxes do not decline the durable mode, which the site then gets by default. */
   readonly hasNoSettings?: boolean;
 }
 

@@ -39,7 +39,7 @@ export interface BoxSetup {
 export class TestBox {
   /** What follows `atoll up`. */
   args: readonly string[] = [];
-  /** True if it starts with a setting that keeps a site of one shard from becoming durable by itself. */
+  /** True if it starts with a setting that keeps a site from becoming durable by itself. */
   isAsynchronous = false;
   /** Its own executable, if it does not share the site's. */
   program: string | undefined;
