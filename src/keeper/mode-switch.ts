@@ -11,7 +11,7 @@
 import { choosesAsynchronous } from "../base/redis/asynchronous-settings.ts";
 import { modeSwitchRelease } from "../base/version.ts";
 import type { SiteInstructions } from "../resp/site-instructions.ts";
-import { isArranged } from "./decide.ts";
+import { decide } from "./decide.ts";
 import { allowsDefault, defaultMode, hasMode, NEEDS_LOG, NEEDS_UPGRADE } from "./durable.ts";
 import { staying } from "./membership.ts";
 import { allMembersRun } from "./releases.ts";
@@ -71,12 +71,12 @@ function misfit(survey: Survey): string | undefined {
   return isReady ? undefined : "each shard needs a primary, with all its replicas current, first";
 }
 
-/** With several shards, the keeper's next step may be a move, so all its work must be done. */
+/** With several shards, any step of the keeper may lead to a move. */
 function mayMoveSlots(survey: Survey): boolean {
   const { owners, nodes, boxes, site } = survey;
   if (nodes.some(({ isMoving }) => isMoving)) return true;
   if (owners.length === 1 && site.shape.shards === 1) return false;
-  return !isArranged(survey) || boxes.some(({ report }) => report.doing !== undefined);
+  return decide(survey).kind === "task" || boxes.some(({ report }) => report.doing !== undefined);
 }
 
 /**

@@ -124,6 +124,7 @@ function localOptionsOf(
       : { shards, ...sizeForShards(shards, nodes, replicas) };
   checkDurable(values, size);
   // Without boxes, nobody names voters apart from the copies.
+  if (values.durable && shards !== 1) return failure("durable writes need --shards 1, except in a site");
   if (values.durable && size.replicas < durableReplicasMin)
     return failure(
       `durable writes need --replicas ${durableReplicasMin} or more, not ${size.replicas}`,

@@ -34,7 +34,7 @@ test.each([
   [{ isWitness: true }, site, "must run release 0.6.0"],
   [{ lacksLog: true }, site, "appendonly"],
   [{ wantsDurable: true }, { shape: { shards: 1 } }, "atoll durable"],
-  [{ wantsDurable: true }, {}, "without --durable. To switch the site, run atoll reshape"],
+  [{ wantsDurable: true }, {}, "without --durable, and switch the site with atoll durable"],
 ])("a box with %j does not join", (own, site, text) => {
   expect(searchSite(emptyReport("d", own), answersOf(three, { site })).text).toContain(text);
 });

@@ -25,6 +25,9 @@ test("all boxes of the list found the site when all propose it", () => {
       sharesUsers: true,
       backsUpConfiguration: true,
       preallocates: true,
+      isDurable: true,
+      isDurableByDefault: true,
+      modeVersion: 1,
       shape: {},
       seats,
       members: [],
@@ -90,9 +93,10 @@ test.each([
   for (const own of "abc") expect(search(changes, own).site.shape).toEqual(shape);
 });
 
-test("founders with a plain port create a durable site", () => {
+test("founders create a durable site, unless one of them has a setting against that", () => {
   expect(search({ b: plain }).site).toMatchObject({ isDurable: true, isDurableByDefault: true });
-  expect(search({}).site.isDurable).toBeUndefined();
+  const ownSettings = [{ name: "appendfsync", value: "everysec" }];
+  expect(search({ b: { ownSettings } }).site.isDurable).toBeUndefined();
 });
 
 test("a plain port changes neither given options nor an existing site", () => {

@@ -42,7 +42,8 @@ class Bench {
     const { nodes, absent, site } = reportsOf(boxes, details)[0]!;
     const record = {
       id: "a",
-      site: site!,
+      // The nodes in these reports are not durable, so the site has been switched off.
+      site: { modeVersion: 2, ...site! },
       nodeCount: nodes.length + absent.length,
       hasEnded: false,
     };

@@ -1,7 +1,8 @@
 import { expect, test } from "bun:test";
+import { decide } from "../../../src/keeper/decide.ts";
 import { modeToTell, requestMode, withFirstMode } from "../../../src/keeper/mode-switch.ts";
 import { mergeSites } from "../../../src/keeper/site.ts";
-import { siteOf, surveyOf } from "./sites.ts";
+import { siteOf, surveyOf, usual } from "./sites.ts";
 
 const three = { a: "X", b: "x", c: "x" };
 const oneShard = { shape: { shards: 1 } };
@@ -31,7 +32,9 @@ test.each([
   ["granted", {}, {}],
   ["granted", { c: "- witness" }, {}],
   ["granted", { d: "-", e: "-" }, { site: { ...oneShard, reshaping: { stage: "done" } } }],
-  ["--shards 1. Run atoll reshape --shards 1 first", {}, { site: {} }],
+  ["granted", usual, { site: {} }],
+  ["still arranging its shards", {}, { site: {} }],
+  ["still arranging its shards", usual, { site: {}, nodes: { "b:7000": { isMoving: true } } }],
   ["c does not answer", { c: "x silent" }, {}],
   ["b has appendonly no", {}, { nodes: { "b:7000": { lacksLog: true } } }],
   ["all its replicas current", { c: "x?" }, {}],
@@ -57,7 +60,8 @@ test("a durable site of the previous release keeps its reads when all boxes are 
   expect(firstMode({ site })).toEqual(siteOf(three, { ...site, modeVersion: 1 }));
 });
 
-test("any other site of one shard becomes durable by default", () => {
+test("any other site becomes durable by default", () => {
+  expect(withFirstMode(surveyOf(usual), "").isDurable).toBe(true);
   expect(firstMode({}, "appendfsync always\nmaxmemory-policy volatile-lru\n")).toMatchObject({
     isDurable: true,
     isDurableByDefault: true,
@@ -68,7 +72,7 @@ test("any other site of one shard becomes durable by default", () => {
 const own = (name, value) => ({ boxes: { b: { ownSettings: [{ name, value }] } } });
 test.each([
   ["a box has the previous release", older, ""],
-  ["it has several shards", { site: {} }, ""],
+  ["its slots are about to move", { site: {} }, ""],
   ["it was switched off", { site: off }, ""],
   ["a box sets appendfsync", own("appendfsync", "everysec"), ""],
   ["a box has no log", own("appendonly", "no"), ""],
@@ -90,17 +94,28 @@ test("a request for the present mode still overrides the default", () => {
   expect(mergeSites(siteOf(three, byDefault), declined).isDurable).toBeUndefined();
 });
 
-test("the primary is switched last, in both directions", () => {
+test("the primaries are switched last, in both directions", () => {
   const told = (site, nodes, boxes = three) => modeToTell(surveyOf(boxes, { site, nodes }));
+  const primary = { "a:7000": { durable } };
   const halfway = { "b:7000": { durable } };
-  expect([on, off].map((site) => told(site, halfway))).toEqual([undefined, undefined]);
-  expect(told(on, { ...halfway, "c:7000": { durable } })).toBe(true);
-  expect(told(off, { "a:7000": { durable } })).toBe(false);
-  const fromReplica = { b: "x", a: "X", c: "x" };
-  expect([on, off].map((site) => told(site, {}, fromReplica))).toEqual([true, false]);
+  expect(told(on, halfway)).toEqual({ isDurable: true, primariesKeepMode: true });
+  expect(told(off, { ...primary, ...halfway })).toEqual({ isDurable: false, primariesKeepMode: true });
+  expect(told(on, { ...halfway, "c:7000": { durable } })).toEqual({ isDurable: true });
+  expect(told(off, primary)).toEqual({ isDurable: false });
+  const replicas = Object.fromEntries([..."abc"].map((box) => [`${box}:7001`, { durable }]));
+  expect(told({ ...on, shape: {} }, {}, usual).primariesKeepMode).toBe(true);
+  expect(told({ ...on, shape: {} }, replicas, usual)).toEqual({ isDurable: true });
 });
 
-test("a box without the majority takes no node out of the mode", () => {
+test("no node leaves the mode on the word of a box without the majority, or while slots move", () => {
   const alone = { b: "x", a: "X silent", c: "x silent" };
-  expect(modeToTell(surveyOf(alone, { site: off }))).toBeUndefined();
+  expect(modeToTell(surveyOf(alone, { site: off }))).toEqual({});
+  const nodes = { "a:7000": { durable, isMoving: true } };
+  expect(modeToTell(surveyOf(three, { site: off, nodes }))).toEqual({});
+});
+
+test("no slots move until all nodes have the site's mode", () => {
+  const uneven = { a: "X=100 z", b: "Y x", c: "Z y" };
+  expect(decide(surveyOf(uneven)).action.kind).toBe("move");
+  expect(decide(surveyOf(uneven, { site: { isDurable: true } })).text).toContain("is changing the way");
 });

@@ -12,7 +12,7 @@ const wallOffsetMs = Date.UTC(2027, 0, 1);
 const list = ["a:7000", "b:7000", "c:7000"];
 
 class Bench {
-  readonly reports = reportsOf(usual);
+  readonly reports = reportsOf(usual, { site: { modeVersion: 2 } });
   readonly keeper = new Keeper(
     { ...derivedSettings, list, port: 7000, isWitness: false, shape: {}, nodeTimeoutMs: 5000 },
     "run-a",

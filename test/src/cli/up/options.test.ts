@@ -122,7 +122,6 @@ test.each([
   ["--shards 2", "need --shards 1"],
   ["--nodes 2", "need --replicas 2 or more"],
   ["--nodes 15", "at most 14 nodes"],
-  ["--join a,b,c --secret-file k --shards 3", "need --shards 1"],
 ])("--durable does not go with %s", (words, reason) => {
   expect(parseUpArguments(["--durable", ...words.split(" ")]).reason).toContain(reason);
 });

@@ -81,7 +81,6 @@ test.each([
     { box: { memory: { totalBytes: 1e8, swapBytes: 0 } } },
   ],
   ["needs 4 boxes", single, 10, { replicas: 3 }, {}],
-  ["need --shards 1", single, 10, { shards: 3 }, { site: { isDurable: true, modeVersion: 1 } }],
   ["must run release 0.6.0", single, 10, { replicas: 1 }, { site: { isDurable: true } }],
 ])("a refusal says: %s", (text, boxes, size, wanted, details) => {
   expect(ask(survey(boxes, size, details), wanted).reason).toContain(text);
@@ -97,14 +96,18 @@ test("two changes merge alike in both orders, and no box loses its vote", () => 
   expect(mergeSites(merged, siteOf(usual))).toBe(merged);
 });
 
-test("a proposal waits until all have stored it, and yields to the durable mode", () => {
+test("a proposal waits until all have stored it", () => {
   const site = { reshaping: change("proposed", { shards: 3 }) };
   const next = (details) => advanceReshaping(survey(single, 10, { site, ...details }));
   expect(next({}).shape).toEqual({ shards: 3, replicas: 1 });
   expect(next({ box: { site: siteOf(single) } })).toBeUndefined();
   expect(next({ box: { shared: { isUnsaved: true } } })).toBeUndefined();
   expect(next({ nodeFacts: { keepsVoters: false } })).toBeUndefined();
-  expect(next({ site: { ...site, isDurable: true } }).reshaping.target).toEqual({ shards: 1 });
+});
+
+test("a durable site may get several shards", () => {
+  const site = { isDurable: true, modeVersion: 1 };
+  expect(ask(survey(single, 10, { site }), { shards: 3 }).kind).toBe("granted");
 });
 
 const shrinking = { shape: { shards: 1, replicas: 1 }, reshaping: change("slots", { shards: 1 }) };
