@@ -49,11 +49,12 @@ const upgrades: Rows = {
   older: ["little", 1, `test/soak/older-release.ts upgrade ${OLDER} ${PREVIOUS}`],
 };
 
-/** A durable site meets each kind of fault, and the other two divide them. The seed is fixed, for repeats. */
+/** A durable site of one shard meets each kind of fault, and the others half of them. The seed is fixed, for repeats. */
 const badDays: Rows = {
   "one-shard": ["core", 4, "--shards 1 --share 1/2 --seed 1"],
   "three-shards": ["core", 5, "--shards 3 --share 2/2 --seed 1"],
   durable: ["core", 11, "--durable --share 1/1 --seed 1"],
+  "durable-shards": ["core", 8, "--durable --shards 3 --share 1/2 --seed 1"],
 };
 
 /** Further seeds, after those of the simulator's tests. With 500 seeds, `--recovery` must also reach all its cases. */

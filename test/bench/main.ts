@@ -77,7 +77,7 @@ const HELP = `usage: npm run bench -- [options]
                      for site: "founding", "founding, kill", "fourth", "return", "restarts", "consumers", "checks" and "idle";
                      for outage such names as "crash, one shard", "crash, 1.5 million keys" and "power cut, durable";
                      for uplink: "backlog" and "idle" (these need vde-switch and vde-wirefilter), "outage" and "cost";
-                     for durable: "writes", "reads", "lease", "quiet", "ratios" and "pauses";
+                     for durable: "writes", "reads", "lease", "sets", "quiet", "ratios" and "pauses";
                      for wear also "latency";
                      for site-memory: "idle" sends no requests
   --keys N           keys for memory, items, saving and migration; members of the set for turns (default 5000000);

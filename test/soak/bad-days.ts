@@ -22,7 +22,7 @@ import { checkMixedVerdicts } from "./upgrade-verdicts.ts";
 const usage = `npm run bad-days -- [options]
   --faults N           so many faults (default 200)
   --share I/N          instead: each fault of the I-th of N shares once; --durable adds all of its own
-  --shards 1|3         (default 3)
+  --shards 1|3         (default 3, and 1 with --durable)
   --memory A,B,C       the megabytes of the three boxes, which are kept 90 % full (default 320,320,512);
                        "none" gives boxes without limits and with little data, as --upgrade-from always has
   --seed N             (default: a new one)
@@ -84,7 +84,7 @@ async function upgrade(options: TestSiteOptions): Promise<void> {
 const { values } = parseArgs({
   options: {
     faults: { type: "string", default: "200" },
-    shards: { type: "string", default: "3" },
+    shards: { type: "string" },
     memory: { type: "string" },
     seed: { type: "string", default: String(soakSeed) },
     "node-timeout": { type: "string", default: "1000" },
@@ -112,7 +112,7 @@ const shared = values.share && [
 ];
 const names = (shared || (values.only?.split(",") ?? known)) as FaultName[];
 const seed = number(values.seed);
-const shards = number(values.shards);
+const shards = number(values.shards ?? (values.durable ? "1" : "3"));
 if (values.help || ![1, 3].includes(shards) || names.some((name) => !known.includes(name)))
   fail(usage);
 if (values["without-mode"] && !values.durable) fail(usage);
@@ -157,6 +157,7 @@ const breaches = await (values.durable ? soakDurableSite : soakSite)({
   count: shared ? names.length : number(values.faults),
   site: { ...site, memory },
   names,
+  shards,
   hasMode: !values["without-mode"],
   verifies: !values["no-verify"],
   tornLogs,

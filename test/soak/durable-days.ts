@@ -15,7 +15,7 @@ import { elapse, randomMoment } from "../support/run/time.ts";
 import { until } from "../support/servers/server.ts";
 import { untilAccepted } from "../support/site/advice.ts";
 import { type Expectation, lasting, passing } from "../support/site/expected-causes.ts";
-import { ownersOf, type TestSite, type TestSiteOptions } from "../support/site/site.ts";
+import { ownersOf, replicasOf, type TestSite, type TestSiteOptions } from "../support/site/site.ts";
 import type { BoxNode } from "../support/site/site-box.ts";
 import { Verdicts } from "../support/site/verdicts.ts";
 import type { Machine } from "../support/site/weather.ts";
@@ -98,9 +98,10 @@ const moreFaults: Record<
   // The old primary does not learn of it. Until it is cut off, all clients only read, because a write would hold the reads behind it.
   "forced-failover": async (days) => {
     const states = await days.site.untilServed();
-    const [{ node }] = ownersOf(states);
+    const [owner] = ownersOf(states);
+    const { node } = owner;
     const machine = days.machines[days.site.boxes.indexOf(node.box)];
-    const replica = states.find(({ node: { box } }) => box !== node.box)!.node;
+    const [{ node: replica }] = replicasOf(states, owner);
     days.clients.isSpared = () => true;
     await elapse(SETTLE_MS);
     machine.cutOff();
@@ -119,7 +120,7 @@ const moreFaults: Record<
 
 export const durableFaultNames = [...faultNames, ...Object.keys(moreFaults)];
 
-/** Waits for three current copies, since a second lost disk before that is beyond the promise. Then asks the primary. */
+/** Waits until all copies are current, since a second lost disk before that is beyond the promise. Then asks a primary. */
 export async function whenRepaired<Result>(
   site: TestSite,
   hasMode: boolean,
@@ -130,24 +131,31 @@ export async function whenRepaired<Result>(
   const isAnswered = async (): Promise<boolean> => {
     try {
       const states = await site.untilCopied(true);
-      const [{ node }] = ownersOf(states);
-      const facts = readDurableFacts(String(await node.must("INFO", "cluster")));
-      if (hasMode && states.filter(({ id }) => facts?.currentIds.includes(id)).length < 3)
-        throw new Error(JSON.stringify(facts));
-      result = await ask(node);
+      const owners = ownersOf(states);
+      for (const { node } of hasMode ? owners : []) {
+        const facts = readDurableFacts(String(await node.must("INFO", "cluster")));
+        const count = states.filter(({ id }) => facts?.currentIds.includes(id)).length;
+        if (count < (owners.length === 1 ? 3 : 2)) throw new Error(JSON.stringify(facts));
+      }
+      result = await ask(owners[0].node);
       return true;
     } catch (reason) {
       failure = reason;
       return false;
     }
   };
-  await until(isAnswered, site.waitMs, () => `three copies (${failure})\n${site.history}`);
+  await until(isAnswered, site.waitMs, () => `all copies (${failure})\n${site.history}`);
   return result!;
 }
 
-async function auditAll(site: TestSite, ledger: Ledger, hasMode: boolean, lost: number) {
-  await ledger.untilAllWork(site.waitMs);
-  const problems = await whenRepaired(site, hasMode, (primary) => ledger.audit(primary));
+async function auditAll(
+  site: TestSite,
+  ledger: Ledger | undefined,
+  hasMode: boolean,
+  lost: number,
+) {
+  await ledger?.untilAllWork(site.waitMs);
+  const problems = await whenRepaired(site, hasMode, (primary) => ledger?.audit(primary) ?? []);
   if (lost > 0) problems.push(`${lost} confirmed writes to the other lists are lost`);
   if (problems.length > 0) throw new Error([...problems, site.history].join("\n"));
 }
@@ -194,14 +202,16 @@ async function strike(days: BadDays, name: string, random: Prng): Promise<Outcom
 
 export interface DurableOptions extends Omit<SoakOptions, "names"> {
   readonly names: readonly string[];
+  /** The ledger needs one shard. With several, only the appending clients audit their writes. */
+  readonly shards?: number;
   /** If false, the same run strikes a usual site of one shard, and must find losses. */
   readonly hasMode: boolean;
 }
 
 /** Returns the number of breaches. */
 export async function soakDurableSite(options: DurableOptions): Promise<number> {
-  const { seed, count, names, hasMode, keepsGoing, signal, print } = options;
-  const args = ["--shards", "1", ...LEDGER_ARGS];
+  const { seed, count, names, shards = 1, hasMode, keepsGoing, signal, print } = options;
+  const args = ["--shards", `${shards}`, ...LEDGER_ARGS];
   // Even the safest settings without the mode must lose writes.
   if (!hasMode) args.push("--appendfsync", "always");
   const random = new Prng(seed);
@@ -220,13 +230,10 @@ export async function soakDurableSite(options: DurableOptions): Promise<number> 
     for (const machine of days.machines) machine.tornLogs = options.tornLogs;
     await days.found();
     if (!hasMode) await untilAccepted(site.box(0), "durable", "--off", "--yes");
-    await using ledger = new Ledger(
-      site,
-      Number(options.site.nodeTimeoutMs ?? 1000) + 2000,
-      hasMode,
-    );
-    ledger.isSpared = (box) => days.clients.isSpared(box);
-    await ledger.untilAllWork(site.waitMs);
+    const waitMs = Number(options.site.nodeTimeoutMs ?? 1000) + 2000;
+    await using ledger = shards === 1 ? new Ledger(site, waitMs, hasMode) : undefined;
+    if (ledger !== undefined) ledger.isSpared = (box) => days.clients.isSpared(box);
+    await ledger?.untilAllWork(site.waitMs);
     await whenRepaired(site, hasMode, () => {});
     days.checksStatus = options.verifies === true;
     await using load = options.verifies ? new VerifiedLoad(days.site, seed) : undefined;
@@ -257,7 +264,7 @@ export async function soakDurableSite(options: DurableOptions): Promise<number> 
       breaches++;
       print(`BREACH at fault ${number}, ${name}: ${reason}`);
     }
-    for (const [way, { confirmed, refused, unknown, read }] of Object.entries(ledger.counts))
+    for (const [way, { confirmed, refused, unknown, read }] of Object.entries(ledger?.counts ?? {}))
       print(
         `${way}: ${confirmed} writes confirmed, ${refused} refused, ${unknown} unanswered; ${read} reads`,
       );

@@ -10,7 +10,7 @@ import { type Programs, progress, say } from "../pair.ts";
 import { median, percentile, table, times, verdict } from "../report.ts";
 import { cpuMsOf } from "../server.ts";
 import { startEtcd } from "./etcd.ts";
-import { leaseCost, quietReads } from "./lease-reads.ts";
+import { leaseCost, quietReads, writeCost } from "./site-costs.ts";
 import { type Shard, type Store, startShard } from "./stores.ts";
 
 interface Plan {
@@ -35,7 +35,15 @@ const REPLICA_PAUSE_MS_MAX = 100;
 const PRIMARY_PAUSE_MS_MAX = 3000;
 
 export async function measureDurable(plan: Plan, programs: Programs): Promise<void> {
-  const parts = { writes, reads, lease: leaseCost, quiet: quietReads, ratios, pauses };
+  const parts = {
+    writes,
+    reads,
+    lease: leaseCost,
+    sets: writeCost,
+    quiet: quietReads,
+    ratios,
+    pauses,
+  };
   for (const [name, measure] of Object.entries(parts)) {
     if (!plan.only.test(name)) continue;
     progress(`durable: ${name}`);

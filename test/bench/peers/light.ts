@@ -98,7 +98,7 @@ const LOADS: readonly Load[] = [
     "durable",
     "durable",
     { ...AS_SITE, directives: `${SITE_TIMEOUT} --appendfsync always` },
-    { 0: 1.8, 10: 3.5, 100: 3 },
+    { 0: 1.8, 10: 1.2, 100: 1.5 },
   ),
 ];
 const SECONDS_PER_ROUND = 12;
@@ -128,8 +128,7 @@ async function siteTarget(
   stack: AsyncDisposableStack,
 ): Promise<Target> {
   const plainPort = freePorts(10);
-  const shards = load.site === "sharded" ? "3" : "1";
-  const args = load.site === "durable" ? ["--durable"] : ["--shards", shards];
+  const args = ["--shards", load.site === "sharded" ? "3" : "1"];
   if (load.site === "plain") args.push("--plain-port", `${plainPort}`);
   const site = stack.use(
     await TestSite.create({

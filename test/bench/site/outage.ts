@@ -49,7 +49,7 @@ const ROWS: readonly Row[] = [
   { event: "crash", subject: "durable", goalMs: 1000 },
   { event: "crash", subject: "one shard", keys: 1_500_000, goalMs: 1000 },
   { event: "crash", subject: "etcd" },
-  { event: "power cut", subject: "durable", goalMs: 3500 },
+  { event: "power cut", subject: "durable", goalMs: 3000 },
   { event: "power cut", subject: "one shard", goalMs: 6000 },
   { event: "power cut", subject: "three shards", goalMs: 6000 },
   { event: "power cut", subject: "etcd" },

@@ -1,11 +1,11 @@
-/** Reads of a durable site with each value of `cluster-durable-reads`: their cost, and their wait beside writers. */
+/** The cost of a durable site's reads and writes, and the wait of its reads beside writers. */
 import { hashSlot } from "../../support/clients/hash-slot.ts";
 import { otherKernel } from "../../support/faults/other-kernel.ts";
 import { freePorts } from "../../support/run/ports.ts";
 import { pace } from "../../support/run/time.ts";
 import { ownersOf, TestSite } from "../../support/site/site.ts";
 import { connect } from "../../support/workloads/confirmed-writes.ts";
-import { CLIENTS, runLoad, type Target } from "../load.ts";
+import { CLIENTS, KEYSPACE, runLoad, type Target } from "../load.ts";
 import type { Programs } from "../pair.ts";
 import { median, percentile, table, times, verdict } from "../report.ts";
 import { cpuMsOf } from "../server.ts";
@@ -22,11 +22,16 @@ const LOADS = [
   { name: "one client", clients: 1, pipeline: 1, requests: 10_000, goal: 1.1 },
   { name: `${CLIENTS} clients, x16`, clients: CLIENTS, pipeline: 16, requests: 400_000, goal: 0.7 },
 ];
+const WRITE_LOADS = [
+  { name: `${CLIENTS} clients`, pipeline: 1, requests: 30_000, goal: 1.5 },
+  { name: `${CLIENTS} clients, x16`, pipeline: 16, requests: 200_000, goal: 0.6 },
+];
 const READS = ["lease", "quorum"];
 /** Stale reads need no proof at all, so they show what a lease could save at most. */
 const COMPARED = [...READS, "stale"];
 /** Until the runtime has compiled the code. */
 const WARM_ROUNDS = 4;
+const TITLE = "Processor time of three boxes, divided by that of Redis with two replicas";
 const WRITERS = 10;
 const QUIET_MS = 2000;
 const QUIET_GET_MS_MAX = 1;
@@ -62,14 +67,55 @@ function targetOf(name: string, port: number, pids: readonly number[]): Target {
   };
 }
 
-export async function leaseCost({ rounds, scale }: Plan, programs: Programs): Promise<string> {
-  await using stack = new AsyncDisposableStack();
+async function startBoth(stack: AsyncDisposableStack, programs: Programs) {
   const { site, primary, setReads } = await startSite(stack, programs);
   const nodePids = await Promise.all(site.members.map((node) => node.pid()));
   const atoll = targetOf("atoll", primary.port, [...nodePids, ...site.boxes.map(({ pid }) => pid)]);
   const login = ["-h", primary.host, "-a", primary.clientsPassword];
   const shard = await startShard(stack, "redis", programs.redis);
   const redis = targetOf("redis", shard.servers[0].port, shard.pids);
+  return { primary, setReads, atoll, login, shard, redis };
+}
+
+export async function writeCost({ rounds, scale }: Plan, programs: Programs): Promise<string> {
+  await using stack = new AsyncDisposableStack();
+  const { atoll, login, redis } = await startBoth(stack, programs);
+  const rows = [["SET", "redis, µs", "atoll, µs", "ratio", "range", "goal"]];
+  for (const { name, pipeline, requests, goal } of WRITE_LOADS) {
+    const microsOf = async (target: Target, first: readonly string[]): Promise<number> => {
+      const args = [
+        ...first,
+        "-c",
+        `${CLIENTS}`,
+        "-r",
+        `${KEYSPACE}`,
+        "SET",
+        "key:__rand_int__",
+        "x".repeat(16),
+      ];
+      const load = { args, pipeline, requests: Math.ceil(requests * scale) };
+      return (await runLoad(programs.benchmark, target, load)).cpuMicros;
+    };
+    const pairs: number[][] = [];
+    for (let round = -WARM_ROUNDS; round < rounds; round++) {
+      const pair = [await microsOf(redis, []), await microsOf(atoll, login)];
+      if (round >= 0) pairs.push(pair);
+    }
+    const ratios = pairs.map(([theirs, ours]) => ours / theirs);
+    rows.push([
+      name,
+      ...[0, 1].map((side) => median(pairs.map((pair) => pair[side])).toFixed(2)),
+      times(median(ratios)),
+      `${times(Math.min(...ratios))} to ${times(Math.max(...ratios))}`,
+      verdict(median(ratios) <= goal, `<= ${goal}`),
+    ]);
+  }
+  return `${TITLE} and appendfsync always; the median of ${rounds} rounds\n\n${table(rows)}`;
+}
+
+export async function leaseCost({ rounds, scale }: Plan, programs: Programs): Promise<string> {
+  await using stack = new AsyncDisposableStack();
+  const { primary, setReads, atoll, login, shard, redis } = await startBoth(stack, programs);
   await primary.must("SET", "key", "x".repeat(16));
   await shard.puts[0]("key", "x".repeat(16));
   const rows = [["GET", "redis, µs", ...COMPARED.flatMap((reads) => [reads, "range"]), "goal"]];
@@ -100,8 +146,7 @@ export async function leaseCost({ rounds, scale }: Plan, programs: Programs): Pr
       verdict(median(ratios[0]) <= goal, `<= ${goal}`),
     ]);
   }
-  const title = "Processor time of three boxes, divided by that of Redis with two replicas";
-  return `${title}; the median of ${rounds} rounds\n\n${table(rows)}`;
+  return `${TITLE}; the median of ${rounds} rounds\n\n${table(rows)}`;
 }
 
 export async function quietReads({ rounds, scale }: Plan, programs: Programs): Promise<string> {
