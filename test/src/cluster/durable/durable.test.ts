@@ -158,11 +158,12 @@ test("LOSE-DATA leaps over the terms and member lists of the lost nodes, also du
 });
 
 test("only a forced candidate passes a replica with more data", () => {
-  const core = new DurableCore(a, hardState);
+  const { core, shards } = new Durable(a, hardState);
   core.onLoaded({ term: 7, offset: 50 });
-  core.peers.set(b, status).set(c, { ...status, position: { term: 7, offset: 200 } });
+  shards.notePeer(b, status, []);
+  shards.notePeer(c, { ...status, position: { term: 7, offset: 200 } }, []);
   const node = { id: b, primary: { replicas: [{ id: c, is: () => false }] } } as never;
-  const electorate = new MemberElectorate({}, { ids: core.memberIds }, core);
+  const electorate = new MemberElectorate({}, { ids: core.memberIds }, shards);
   expect(electorate.refusal(node, { messageFlags: 0 })).toBe("another replica has more data");
   expect(electorate.refusal(node, { messageFlags: MessageFlag.forceAck })).toBeNull();
 });

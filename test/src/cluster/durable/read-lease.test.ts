@@ -33,7 +33,7 @@ function leader() {
   const core = new DurableCore(a, hardState);
   const lease = new ReadLease(core);
   core.role = "leader";
-  core["storedIds"] = members.ids;
+  core["stored"] = members;
   lease.update(at(0));
   let offset = 100;
   const acknowledge = () => {
@@ -53,7 +53,7 @@ test("a lease runs from the start of its round trip", () => {
 
 test("no lease begins while the voters have not stored the latest members", () => {
   const { core, isCovered } = leader();
-  core["storedIds"] = [a, b];
+  core["stored"] = { ...members, version: 0, ids: [a, b] };
   expect(isCovered(1)).toBe(false);
 });
 
