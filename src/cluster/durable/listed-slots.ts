@@ -163,11 +163,12 @@ export function addAbandonedSlots(
   const { durable } = state;
   if (!durable?.shards.isDivided || myself.slotCount === 0) return undefined;
   const { core, shards } = durable;
+  // The keeper has seen all nodes, so it is enough that this one does not know the members, as after a restart.
   const isListed = shards.others.some(
     (each) =>
       [each.holding.slots, each.holding.move?.slots ?? ""].some((it) =>
         overlaps(bitmapOf(it), added),
-      ) && !shards.isAbandoned(state, each),
+      ) && each.memberIds.some((id) => state.find(id) !== null),
   );
   if (isListed) return "Another durable shard has these slots";
   if (!core.mayChangeHolding || core.holding.move !== undefined)

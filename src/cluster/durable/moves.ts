@@ -58,10 +58,11 @@ export const moveRules = {
    * Rule 2: the target takes the slots only after `given`. It gives the keys up only when the voters have stored a later
    * list of the source without the move, because a list that they have not stored can still be replaced.
    */
-  outcomeOf(awaited: Move, source: ShardRecord | undefined): Outcome {
+  outcomeOf(awaited: Move, source: ShardRecord | undefined, target: number): Outcome {
     if (source === undefined) return "open";
     const { move } = holdingOf(source.list);
-    const isNamed = move !== undefined && isSameMove(move, awaited) && move.stage !== "awaited";
+    // Two targets can await the same slots from the same list, if the first migration has failed.
+    const isNamed = move?.peer === target && isSameMove(move, awaited) && move.stage !== "awaited";
     if (isNamed && move.stage === "given") return "given";
     if (!isNamed && source.isStored && compareMembers(source.list, awaited) > 0) return "refused";
     // The target's keys are then the only ones that are left.
@@ -109,7 +110,7 @@ export function nextHolding(
     case "given":
       return peer && moveRules.mayForget(move, peer) ? { slots } : undefined;
     case "awaited": {
-      const outcome = moveRules.outcomeOf(move, peer);
+      const outcome = moveRules.outcomeOf(move, peer, own.shard);
       if (outcome === "open") return undefined;
       if (outcome === "refused") return { slots };
       return { slots: slotsIn(unitedSlots(bitmapOf(slots), bitmapOf(move.slots))) };

@@ -148,10 +148,10 @@ export class Shards {
     return { shard, list: hardState.members, isStored, isAbandoned: this.isAbandoned(state, core) };
   }
 
-  /** The cluster forgets a node with slots only on an operator's word. */
+  /** The cluster forgets a node with slots only on an operator's word. A member may also be unknown because it is new. */
   isAbandoned(state: ClusterState, core: DurableCore): boolean {
     const { memberIds } = core;
-    const areForgotten = memberIds.length > 0 && memberIds.every((id) => state.find(id) === null);
+    const areForgotten = memberIds.length > 0 && memberIds.every((id) => state.forgotten.has(id));
     return areForgotten && this.ownerOf(state, core) === undefined;
   }
 
@@ -160,7 +160,7 @@ export class Shards {
     const { move } = holdingOf(core.hardState.members);
     if (move?.stage !== "awaited") return undefined;
     const source = this.find(move.peer);
-    return moveRules.outcomeOf(move, source && this.recordOf(state, source));
+    return moveRules.outcomeOf(move, source && this.recordOf(state, source), core.shard);
   }
 
   /** Returns true if no key of this shard is needed, or can become needed without a new leader. */

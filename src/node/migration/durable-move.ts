@@ -33,12 +33,16 @@ export class DurableMove {
 
   /** Returns true once this node leads a shard that is ready for a move. No data may be sent before that. */
   begin(): boolean {
-    const { cluster, state } = this;
+    const { cluster } = this;
     this.term ??= cluster.core.queries.termForMove;
-    if (this.term !== undefined) return true;
-    state.calledUntilMs = cluster.node.clock.steadyMs() + durableCallMs;
-    cluster.durable?.step();
-    return false;
+    this.renewCall();
+    if (this.term === undefined) cluster.durable?.step();
+    return this.term !== undefined;
+  }
+
+  /** Must be called regularly while the job runs, because a new shard without replicas has no other reason to exist. */
+  renewCall(): void {
+    this.state.calledUntilMs = this.cluster.node.clock.steadyMs() + durableCallMs;
   }
 
   /** The reason why the job must end, if there is one. */
@@ -78,14 +82,16 @@ export class DurableMove {
     return undefined;
   }
 
-  /** True from `propose` until this node's list shows no move any more. */
+  /** True from `propose` until this node's list no longer shows this move. */
   get isPending(): boolean {
     const { state, intent } = this;
     return intent !== undefined && (state.intent === intent || this.isListed);
   }
 
   get isListed(): boolean {
-    return this.state.core.holding.move !== undefined;
+    const { intent, state } = this;
+    const { move } = state.core.holding;
+    return move !== undefined && move.peer === intent?.peer && move.slots === intent.slots;
   }
 
   /** Must be called before the source resumes its writes, and before the target deletes the keys. */

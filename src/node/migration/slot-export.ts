@@ -171,7 +171,7 @@ export class SlotExport {
     };
     const content = { form: SnapshotForm.Commands, slots: this.slots };
     // A rewrite saves its manifest before it takes its snapshot.
-    const mustWait = node.appendOnly.facts.rewriting || this.durable?.begin() === false;
+    const mustWait = this.durable?.begin() === false || node.appendOnly.facts.rewriting;
     if (mustWait || !this.modules.snapshots.start(new Uint8Array(0), sink, content)) {
       node.system.after(exportRetryMs, () => this.beginSnapshot());
       return;

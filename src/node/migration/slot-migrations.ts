@@ -367,6 +367,7 @@ export class SlotMigrations {
     this.endOutdatedJobs();
     for (const each of this.imports) {
       if (hasEnded(each.job)) continue;
+      each.durable?.renewCall();
       if (isLost(each.job.sourceId)) each.fail("The source has failed");
       else if (!isSourceOwner(each.job, cluster.core.queries)) each.fail(ownerHasChanged);
       else each.checkMemory();

@@ -45,6 +45,7 @@ class End {
   }
 
   private work(): void {
+    this.move?.renewCall();
     const problem = this.move?.problem ?? (this.move ? undefined : "The node is not durable");
     if (problem !== undefined) this.end(problem);
     else if (this.task !== undefined) {

@@ -129,6 +129,8 @@ test("a shard is abandoned when all its members are forgotten, and no node has i
   });
   expect(answers).toEqual([false, false, true]);
   expect(shards.isAbandoned(state, shards.open(2))).toBe(false);
+  shards.open(2).hardState = shardState(2, ["e".repeat(40)], "");
+  expect(shards.isAbandoned(state, shards.open(2)), "its member was never met").toBe(false);
 });
 
 test.each([

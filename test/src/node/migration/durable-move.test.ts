@@ -111,3 +111,18 @@ test("a job withdraws only its own intent", () => {
   later.withdraw();
   expect(view.durable.intent).toBeUndefined();
 });
+
+test("a long job keeps calling for its shard", () => {
+  const { view, move } = begun();
+  view.nowMs += 60_000;
+  move.renewCall();
+  expect(view.durable.calledUntilMs).toBeGreaterThan(view.nowMs);
+});
+
+test("a job does not take another move in the list for its own", () => {
+  const { view, move } = begun();
+  move.propose();
+  const other = { stage: "awaited", peer: 2, term: 1, version: 1, slots: "9000-9009" } as const;
+  view.durable.core.changeHolding({ slots: low, move: other });
+  expect(move.isListed).toBe(false);
+});
