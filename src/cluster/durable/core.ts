@@ -79,6 +79,8 @@ export interface View {
   readonly plan: DurablePlan;
   /** On a leader: true if the commit has been waiting for so long that a member which holds it up should be dropped. */
   readonly isStalled: boolean;
+  /** On a leader: true if it is about to be replaced, and so must not drop the member that is to take over. */
+  readonly needsSuccessor?: boolean;
   /** On a leader: the commit offset of a moment ago. A follower that has reached it may become a member. */
   readonly recentOffset: number;
   isDown(id: string): boolean;
@@ -543,7 +545,7 @@ export class DurableCore {
       leaderId: this.id,
       currentIds: [this.id, ...followerIds].filter((id) => stays(id) && !isLate(id)),
       failingIds: this.memberIds
-        .filter((id) => !stays(id) || isLate(id))
+        .filter((id) => !stays(id) || (isLate(id) && !view.needsSuccessor))
         .sort(
           (left, right) =>
             Number(view.isDown(right)) - Number(view.isDown(left)) ||

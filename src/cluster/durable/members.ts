@@ -7,7 +7,8 @@
  * | one box                 | that box      | one     |
  * | two boxes               | the first box | two     |
  * | two boxes and a witness | all boxes     | two     |
- * | three or more boxes     | all boxes     | three   |
+ * | one shard, more boxes   | all boxes     | three   |
+ * | each of several shards  | all boxes     | two     |
  * | a cluster by hand       | the members   | three   |
  *
  * A shard with two members drops one that fails, and then confirms on one disk. A shard with three needs no such step.
@@ -58,8 +59,10 @@ export function nextRoster(present: Roster, plan: DurablePlan, roll: Roll): Rost
 function nextMemberIds(
   ids: readonly string[],
   { membersMin }: DurablePlan,
-  { currentIds, failingIds }: Roll,
+  { leaderId, currentIds, failingIds }: Roll,
 ): readonly string[] | null {
+  // A leader that was elected on a member's word need not wait for that member to join it (rule 7).
+  if (membersMin === 1 && ids.every((id) => failingIds.includes(id))) return [leaderId];
   const newcomer = currentIds.find((id) => !ids.includes(id));
   if (newcomer !== undefined && ids.length < listedVotersMax) {
     const larger = [...ids, newcomer];

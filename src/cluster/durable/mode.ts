@@ -124,6 +124,7 @@ function viewOf(context: ClusterContext, durable: Durable): View {
     isPatient: isNew && uptimeMs < replicaWaitMsMax,
     plan: durable.plan ?? usualPlan,
     isStalled: stalledMs > durableLagMsMax + transferMsOf(durable),
+    needsSuccessor: durable.hasBadDisk || context.manual.endMs !== 0,
     recentOffset: nowMs - sample.atMs <= newcomerLagMsMax ? sample.offset : core.commitOffset,
     isDown: (id) => isDown(state.find(id)),
   };

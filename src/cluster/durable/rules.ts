@@ -92,8 +92,9 @@ export const rules = {
    * Rule 7: a leader changes the list only after a majority of the voters has stored the present one in this term. It
    * changes one member or one voter at a time, so that the majorities of the two lists overlap. A leader that is the
    * only voter may replace the voters at once, because nobody can be elected by the old list without learning of the
-   * new one. The list is not part of the replication stream, so a majority of the new members must already have all
-   * that may have been committed: by this leader, or by an earlier one.
+   * new one. Members that do not vote may be replaced at once, because the voters know which list counts. The list is
+   * not part of the replication stream, so a majority of the new members must already have all that may have been
+   * committed: by this leader, or by an earlier one.
    */
   mayChangeMembers(heldOffset: number, commitOffset: number, { start }: LeaderStream): boolean {
     return heldOffset >= Math.max(commitOffset, start);

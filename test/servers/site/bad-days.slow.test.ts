@@ -75,7 +75,7 @@ testSite(
     // Some writes are lost, so the clients did reach the box.
     expect((await days.strike("cut-off")).lost).toBeGreaterThan(0);
   },
-  { nodeTimeoutMs: "default" },
+  { nodeTimeoutMs: "default", isAsynchronous: true },
 );
 
 async function memoryOf(node: BoxNode): Promise<{ used: number; ceiling: number }> {
