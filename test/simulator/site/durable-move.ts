@@ -45,6 +45,7 @@ class End {
   }
 
   private work(): void {
+    this.move?.renewCall();
     const problem = this.move?.problem ?? (this.move ? undefined : "The node is not durable");
     if (problem !== undefined) this.end(problem);
     else if (this.task !== undefined) {
@@ -149,7 +150,10 @@ export function moveDurably(
 
   function offer(): void {
     const problem = from.move.propose();
-    if (problem !== undefined) return from.end(problem);
+    if (problem !== undefined) {
+      from.end(problem);
+      return;
+    }
     tellTarget(takeOver);
     const deadlineMs = cluster.nowMs + cluster.prng.pick([exportPauseMsMax, 300, 30]);
     from.task = () => {
@@ -162,7 +166,7 @@ export function moveDurably(
 
   function takeOver(): void {
     const problem = isSourceOwner() ? to.move.propose() : "The owner has changed";
-    if (problem !== undefined) return to.end(problem);
+    if (problem !== undefined) to.end(problem);
     to.task = () => {
       if (target.owns(ranges[0].first)) to.end();
       else if (!to.move.isPending) to.end("The source has not given the slots away");
