@@ -4,6 +4,7 @@
  */
 import type { Health } from "../health/site.ts";
 import { decide, restart } from "./decide.ts";
+import { stalledOwner } from "./durable.ts";
 import type { Outlook } from "./effects.ts";
 import { ailingBoxes } from "./fitness.ts";
 import { absenceTimeouts, electionTimeouts, steadyTimeouts, unsteadyWaitsMax } from "./limits.ts";
@@ -18,7 +19,7 @@ export interface Judgement {
 export const CANNOT_HELP = "no automatic repair is pending";
 
 export class Judge {
-  /** How much longer a failover may explain why some slots have no primary, after a box has appeared or disappeared. */
+  /** How much longer a failover may explain why some slots are not served, after a box has appeared or disappeared. */
   settlesInMs = 0;
   /**
    * A fingerprint of which boxes answer, their problems and the nodes that are down, with the time at which it last
@@ -113,7 +114,8 @@ export class Judge {
     this.majorityMs = survey.isMajority() ? nowMs : undefined;
   }
 
-  private observe({ boxes, silent, nodes, unserved, cuts }: Survey, nowMs: number): void {
+  private observe(survey: Survey, nowMs: number): void {
+    const { boxes, silent, nodes, unserved, cuts } = survey;
     const presence = boxes
       .flatMap(({ report }) => [
         report.runId,
@@ -125,7 +127,8 @@ export class Judge {
       .join();
     if (presence !== this.steady.presence) this.steady = { presence, sinceMs: nowMs };
     const settledMs = this.steady.sinceMs + electionTimeouts * this.nodeTimeoutMs;
-    this.settlesInMs = unserved.length === 0 ? 0 : Math.max(0, settledMs - nowMs);
+    const isServing = unserved.length === 0 && stalledOwner(survey) === undefined;
+    this.settlesInMs = isServing ? 0 : Math.max(0, settledMs - nowMs);
     const isUnknown = (id: string): boolean =>
       silent.some(({ member }) => member.id === id) ||
       boxes.some(({ report }) => report.id === id && report.absent.length > 0);

@@ -182,11 +182,12 @@ function shouldStepAside({ myself, facts }: ClusterContext, { core }: Durable): 
   const isLoading = facts.loading || core.position === null;
   if (isLoading && !isMajority(core.memberIds, (id) => ready.some((node) => node.id === id)))
     return false;
-  return ready.some(
-    (node) =>
-      !node.is(NodeFlag.noFailover) &&
-      (!canLead(own) || hasMoreData(core.peers.get(node.id)!, own)),
-  );
+  return ready.some((node) => {
+    const status = core.peers.get(node.id)!;
+    // A node that reports itself as failed has no vote in the other shards, so it must not do that in vain.
+    const mayWin = core.memberIds.includes(node.id) || core.wouldVouchFor(status);
+    return mayWin && !node.is(NodeFlag.noFailover) && (!canLead(own) || hasMoreData(status, own));
+  });
 }
 
 /**

@@ -190,6 +190,7 @@ testSite(
     for (const name of readdirSync(emptied!))
       if (name.includes("incr")) truncateSync(join(emptied!, name));
     await days.recover();
+    await site.untilHealthy();
     for (const key of keys) expect(await ask("GET", key)).toBe(key);
   },
   { nodeTimeoutMs: scaled(2000) },

@@ -151,6 +151,8 @@ for (const [story, isOrderly] of [
 }
 
 const testDamage = testsOfOneSite(patient);
+/** A durable shard waits for an operator if its last member is damaged. */
+const testAsynchronousDamage = testsOfOneSite({ ...patient, isAsynchronous: true });
 
 testDamage(
   "if no voter can load its files, the site names the command that keeps all keys",
@@ -171,7 +173,7 @@ testDamage(
       runInFolder(box.nodes[0], "truncate -s 0 appendonlydir/*.base.rdb");
       box.start();
     }
-    const isAdvised = ({ verdict }) => /^down .*was not elected.*atoll recover/.test(verdict);
+    const isAdvised = ({ verdict }) => /^down .*could elect.*atoll recover/.test(verdict);
     await site.until((states) => (states.filter(isAdvised).length >= 3 ? undefined : "no advice"));
     expect(await site.box(0).must("recover", "--yes")).toContain("examine its damaged files");
     const states = await site.untilHealthy();
@@ -179,7 +181,7 @@ testDamage(
   },
 );
 
-testDamage(
+testAsynchronousDamage(
   "a damaged primary loses to the one that it has replaced, also after short starts",
   async ({ site }) => {
     const keys = Array.from({ length: 60 }, (_, index) => `kept${index}`);

@@ -375,6 +375,13 @@ test("slots without a primary get the time for an election after a box has falle
   expect([60_000, 4000, 32_000].map(settlesInMs)).toEqual([35_000, 31_000, 0]);
 });
 
+test("a durable primary that has just taken over gets that time, too", () => {
+  const durable = { state: "waiting", memberIds: ["X", "b1"], currentIds: [] };
+  expect(new Bench(usual, { nodes: { "a:7000": { durable } } }).keeper.settlesInMs).toBeGreaterThan(
+    0,
+  );
+});
+
 test("settings that differ between the boxes are named", () => {
   const boxes = { b: { nodeTimeoutMs: 900 }, c: { nodeTimeoutMs: 5000, hasOwnPassword: true } };
   expect(new Bench(usual, { boxes }).keeper.outlook).toEqual({
