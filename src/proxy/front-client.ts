@@ -27,7 +27,9 @@ export class FrontClient implements PlainClient {
   private served: PlainClient | undefined;
   private held: Uint8Array[] = [];
   private heldBytes = 0;
-  private lastInputMs = 0;
+  /** When the client connected (`Clock.steadyMs`). */
+  readonly openedMs: number;
+  private lastInputMs: number;
   private hasInputEnded = false;
   private isClosed = false;
 
@@ -36,7 +38,10 @@ export class FrontClient implements PlainClient {
     readonly link: ClientLink,
     readonly login: Login | undefined,
     private readonly onClosed: (client: FrontClient) => void,
-  ) {}
+  ) {
+    this.openedMs = node.clock.steadyMs();
+    this.lastInputMs = this.openedMs;
+  }
 
   /** Called when a route is available. Passes the buffered input, and all later input, to `served`. */
   begin(strategy: RoutingStrategy, served: PlainClient): void {
@@ -47,6 +52,13 @@ export class FrontClient implements PlainClient {
     if (this.heldBytes > plainWaitingBytesMax) this.link.resumeReading();
     for (const chunk of this.takeHeld()) if (!this.isClosed) served.receive(chunk);
     if (this.hasInputEnded) this.onInputEnd();
+  }
+
+  /** Undoes `begin`, because the route has not run any of this input. */
+  takeBack(input: readonly Uint8Array[]): void {
+    this.strategy = "waiting";
+    this.served = undefined;
+    for (const chunk of input) this.hold(chunk);
   }
 
   /** Rejects the waiting client: discards its buffered input, sends this reply, and closes the connection. */
@@ -70,13 +82,17 @@ export class FrontClient implements PlainClient {
     this.quietSweeps = 0;
     if (this.served !== undefined) this.served.receive(chunk);
     else if (!this.isRefused && !this.isClosed) {
-      this.held.push(new Uint8Array(chunk));
-      const bytes = chunk.length + chunkRecordBytes;
-      this.heldBytes += bytes;
       this.lastInputMs = this.node.clock.steadyMs();
-      this.node.clients.memory.add(bytes);
-      if (this.heldBytes > plainWaitingBytesMax) this.link.pauseReading();
+      this.hold(new Uint8Array(chunk));
     }
+  }
+
+  private hold(chunk: Uint8Array): void {
+    this.held.push(chunk);
+    const bytes = chunk.length + chunkRecordBytes;
+    this.heldBytes += bytes;
+    this.node.clients.memory.add(bytes);
+    if (this.heldBytes > plainWaitingBytesMax) this.link.pauseReading();
   }
 
   renewLogin(): void {

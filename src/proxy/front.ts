@@ -97,17 +97,11 @@ export class PlainFront implements Front {
   }
 
   open(link: ClientLink, login?: Login): PlainClient | undefined {
-    const { node } = this;
-    const client = new FrontClient(node, link, login, this.forget);
+    const client = new FrontClient(this.node, link, login, this.forget);
     this.clients.add(client);
     const admission = this.admit(client);
     if (admission === "failed") client.close();
-    else if (admission === "waits") {
-      const waitMs = node.configuration.get("cluster-node-timeout") + plainWaitExtraMs;
-      client.deadlineMs = node.clock.steadyMs() + waitMs;
-      this.waiting.add(client);
-      node.system.hurryCron();
-    }
+    else if (admission === "waits") this.letWait(client);
     return admission === "failed" ? undefined : client;
   }
 
@@ -215,11 +209,7 @@ export class PlainFront implements Front {
     if (this.isStopping) return stopping;
     const outcome = this.dialer?.outcome;
     if (outcome === "unsupported") return { strategy: "spread", reason: this.dialer?.reason ?? "" };
-    if (outcome !== "lost") return route;
-    return {
-      strategy: "waiting",
-      reason: "the primary cannot be reached, or does not serve clients",
-    };
+    return outcome === "lost" ? notServing : route;
   }
 
   private admit(client: FrontClient): "served" | "waits" | "failed" {
@@ -232,7 +222,9 @@ export class PlainFront implements Front {
       strategy === "spread" ? this.spread : typeof tunnel === "object" ? tunnel : undefined;
     if (strategy !== "direct" && remote === undefined) return "waits";
     const { link, login } = client;
-    const served = remote ? remote.open(link, login) : DirectClient.open(this.node, link, login);
+    const served = remote
+      ? remote.open(link, login, (input) => this.onTurnedBack(client, input))
+      : DirectClient.open(this.node, link, login);
     if (served === undefined) return "failed";
     this.waiting.delete(client);
     if (strategy === "tunnel" && this.clients.has(client)) this.tunnelledCount++;
@@ -250,6 +242,26 @@ export class PlainFront implements Front {
   }
 
   // Clients that are waiting for a route.
+
+  private letWait(client: FrontClient): void {
+    const { configuration, system } = this.node;
+    const waitMs = configuration.get("cluster-node-timeout") + plainWaitExtraMs;
+    client.deadlineMs = client.openedMs + waitMs;
+    this.waiting.add(client);
+    system.hurryCron();
+  }
+
+  /**
+   * The primary has stopped serving directly while the client was on its way through the tunnel. The client waits as if
+   * it had found no primary. The deadline is checked here, because the cron may pass it to the same tunnel again.
+   */
+  private onTurnedBack(client: FrontClient, input: readonly Uint8Array[] | undefined): void {
+    this.tunnelledCount--;
+    client.takeBack(input ?? []);
+    this.letWait(client);
+    const isLate = this.node.clock.steadyMs() >= client.deadlineMs;
+    if (isLate || input === undefined) this.giveUp(client, notServing);
+  }
 
   /** Retries the waiting clients in a later event loop iteration, when the engine also knows the new slot layout. */
   private admitSoon(): void {
@@ -338,6 +350,10 @@ export class PlainFront implements Front {
 
 const alone: Route = { strategy: "direct" };
 const stopping = { strategy: "waiting", reason: "this node is shutting down" } as const;
+const notServing: Route = {
+  strategy: "waiting",
+  reason: "the primary cannot be reached, or does not serve clients",
+};
 const sweepEveryMs = 1000;
 export const cannotOpen: Uint8Array = latin1(`-${turningAway.cannotOpen}\r\n`);
 

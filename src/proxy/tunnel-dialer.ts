@@ -6,11 +6,17 @@ import type { Clock } from "../node/clock.ts";
 import type { Owner } from "./layout.ts";
 
 /**
+ * Called if the primary cannot serve a new client now, so that none of its commands has run. `input` is all that the
+ * client has sent, or undefined if that was too much to keep.
+ */
+export type TurnBack = (input: readonly Uint8Array[] | undefined) => void;
+
+/**
  * A mechanism that forwards clients to other nodes: either a tunnel to the only primary, or per-command forwarding
  * (`Spread`).
  */
 export interface RemoteStrategy {
-  open(link: ClientLink, login?: Login): PlainClient | undefined;
+  open(link: ClientLink, login?: Login, turnBack?: TurnBack): PlainClient | undefined;
 }
 
 export type OpenTunnel = (

@@ -1,7 +1,13 @@
+import { latin1Text } from "../../base/bytes/bytes.ts";
+import { tunnelKeptBytesMax } from "../../base/limits.ts";
 import type { ClientLink } from "../../node/clients/client.ts";
 import type { PlainClient } from "../../node/clients/plain-client.ts";
+import type { TurnBack } from "../tunnel-dialer.ts";
+import { turningAway } from "../turning-away.ts";
 import { type ChannelWire, TunnelChannel } from "./channel.ts";
 import { FrameType } from "./frames.ts";
+
+const cannotServe = `-${turningAway.cannotServe}\r\n`;
 
 /**
  * One client's channel in a tunnel, on the node to which the client is connected. It buffers at most one
@@ -16,11 +22,16 @@ export class EntryChannel extends TunnelChannel implements PlainClient {
   /** True once this channel has been removed from the tunnel. */
   private isRemoved = false;
   private isRetired = false;
+  /** Copies of the client's input, until the primary has admitted the client. Undefined if there was too much. */
+  private kept: Uint8Array[] | undefined = [];
+  private keptBytes = 0;
 
+  /** `turnBack` is dropped once the primary has admitted the client. */
   constructor(
     id: number,
     wire: ChannelWire,
     private readonly link: ClientLink,
+    private turnBack: TurnBack | undefined,
   ) {
     super(id, wire);
   }
@@ -28,6 +39,7 @@ export class EntryChannel extends TunnelChannel implements PlainClient {
   // Events from the client's connection.
 
   receive(chunk: Uint8Array): void {
+    if (this.turnBack !== undefined) this.keep(chunk);
     if (this.isInputOver) return;
     if (!this.isRetired) this.put(chunk, 0, chunk.length);
     else {
@@ -36,6 +48,12 @@ export class EntryChannel extends TunnelChannel implements PlainClient {
       this.close();
       this.link.closeAfterSending();
     }
+  }
+
+  private keep(chunk: Uint8Array): void {
+    this.keptBytes += chunk.length;
+    if (this.keptBytes > tunnelKeptBytesMax) this.kept = undefined;
+    this.kept?.push(new Uint8Array(chunk));
   }
 
   onDrained(): void {
@@ -73,6 +91,11 @@ export class EntryChannel extends TunnelChannel implements PlainClient {
 
   // Events from the tunnel.
 
+  onAdmitted(): void {
+    this.turnBack = undefined;
+    this.kept = undefined;
+  }
+
   protected onUnsentChanged(): void {
     const isWaiting = this.unsent.bytes > 0;
     if (this.isInputOver) {
@@ -88,6 +111,12 @@ export class EntryChannel extends TunnelChannel implements PlainClient {
 
   protected onData(bytes: Uint8Array, offset: number, length: number): void {
     if (this.isGone) return;
+    if (this.turnBack && latin1Text(bytes.subarray(offset, offset + length)) === cannotServe) {
+      this.remove();
+      if (this.isPaused) this.link.resumeReading();
+      this.turnBack(this.kept);
+      return;
+    }
     this.link.send(bytes, offset, length);
     if (this.link.pendingBytes === 0) this.onDrained();
   }

@@ -16,6 +16,7 @@ import { encodeCommand } from "../../resp/command.ts";
 import { withoutEcho } from "../../resp/echo.ts";
 import type { Connect, LinkSocket } from "../../resp/link.ts";
 import type { Owner } from "../layout.ts";
+import type { TurnBack } from "../tunnel-dialer.ts";
 import { turningAway } from "../turning-away.ts";
 import { EntryChannel } from "./entry-channel.ts";
 import {
@@ -57,6 +58,8 @@ export class Tunnel extends Wire<EntryChannel> {
   private awaitsLogin: boolean;
   private isRetired = false;
   private lastId = noId;
+  /** For each Ping frame that awaits its Pong, the channel that was opened just before it, if any. */
+  private readonly pinged: (EntryChannel | undefined)[] = [];
 
   constructor(
     node: BareNode,
@@ -84,13 +87,13 @@ export class Tunnel extends Wire<EntryChannel> {
 
   /**
    * Opens a channel for a new client. Must be called only after `onReady`. A client that is refused gets an error and
-   * is closed.
+   * is closed, unless it can be returned through `turnBack`.
    */
-  open(link: ClientLink, login?: Login): EntryChannel {
+  open(link: ClientLink, login?: Login, turnBack?: TurnBack): EntryChannel {
     // IDs are reused only after wrapping around, so that late frames for a closed channel do not reach a new client.
     do this.lastId = (this.lastId % idMax) + 1;
     while (this.channels.has(this.lastId));
-    const channel = new EntryChannel(this.lastId, this, link);
+    const channel = new EntryChannel(this.lastId, this, link, turnBack);
     // An Open frame cannot carry a Unix socket path, which would mean nothing on the primary's machine anyway.
     const remoteAddress = link.unixSocket ? "unix:0" : link.remoteAddress;
     const localAddress = link.unixSocket ? "unix:0" : link.localAddress;
@@ -104,6 +107,7 @@ export class Tunnel extends Wire<EntryChannel> {
     if (this.isReady && opening.length <= payloadBytesMax) {
       this.channels.set(channel.id, channel);
       this.sendPayload(FrameType.Open, channel.id, opening, 0, opening.length);
+      if (turnBack !== undefined) this.ping(channel);
       return channel;
     }
     const refusal = latin1(
@@ -136,6 +140,20 @@ export class Tunnel extends Wire<EntryChannel> {
       if (this.channels.size === 0) this.end();
     });
     this.node.system.after(restFateWaitMs, () => this.end());
+  }
+
+  /**
+   * The primary does not acknowledge an Open frame, but it answers frames in order. So if a Ping follows the Open, a
+   * refusal arrives before the Pong, and the reply to any command after it. The extra Pongs of a long script can only
+   * make a refusal look like a reply, which the client then gets as an error.
+   */
+  protected override ping(opened?: EntryChannel): void {
+    super.ping();
+    if (this.isReady) this.pinged.push(opened);
+  }
+
+  protected override onPong(): void {
+    this.pinged.shift()?.onAdmitted();
   }
 
   private onData(chunk: Uint8Array): void {

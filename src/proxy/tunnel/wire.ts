@@ -58,6 +58,12 @@ export abstract class Wire<L extends TunnelChannel> implements ChannelWire {
   /** Closes the underlying connection. `reason` is undefined if this end closed the tunnel deliberately. */
   protected abstract onClosed(reason: string | undefined): void;
 
+  protected ping(): void {
+    this.send(FrameType.Ping, noId);
+  }
+
+  protected onPong(): void {}
+
   /** Called when the handshake is done. */
   protected begin(): void {
     this.node.execution.duringScript.add(this.duringScript);
@@ -83,7 +89,7 @@ export abstract class Wire<L extends TunnelChannel> implements ChannelWire {
     this.node.system.after(Math.max(timeoutMs / tunnelPingsMax, tunnelScriptPongMs), () => {
       if (this.unansweredPings++ === tunnelPingsMax) this.end("no answer within the node timeout");
       if (this.isClosed) return;
-      this.send(FrameType.Ping, noId);
+      this.ping();
       this.watch();
     });
   }
@@ -201,6 +207,7 @@ export abstract class Wire<L extends TunnelChannel> implements ChannelWire {
         this.send(FrameType.Pong, noId);
         return undefined;
       case FrameType.Pong:
+        this.onPong();
         return undefined;
     }
   }
