@@ -53,7 +53,7 @@ export function onAdmin(
 
 function run(context: ClusterContext, command: AdminCommand): AdminReply {
   const dropsSlots = ["delSlots", "delSlotsRange", "flushSlots"].includes(command.kind);
-  if (dropsSlots && !context.electorate.mayDropSlots)
+  if (dropsSlots && context.electorate.mode === "members")
     return refuse(keepsSlotsText(context.site !== null));
   switch (command.kind) {
     case "meet":

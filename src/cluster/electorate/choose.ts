@@ -1,22 +1,22 @@
 /**
- * Chooses the `Electorate`, the set of election rules that the cluster core uses. The first case that applies is taken:
+ * Chooses the `Electorate`. The first mode that applies is taken:
  *
- *   1. In durable mode, once there is a member list, the voters of that list vote (`durable/members.ts`).
- *   2. In a single shard without a witness, once the primary has created a voter list, the listed nodes vote.
- *   3. Otherwise the nodes' roles decide who votes.
+ *   members  In durable mode, once there is a member list, the voters of that list vote (`durable/members.ts`).
+ *   list     In a single shard without a witness, the nodes on the primary's voter list vote (`failover/listing.ts`).
+ *   roles    As in Redis, the primaries with slots vote. So do witnesses (`cluster-witness`), which hold no data. While
+ *            a witness is known and one primary has all slots, its replicas also vote. A primary, a replica and a
+ *            witness are then three voters, and any one of them may fail.
  *
- * In an asynchronous site with several shards, the boxes name the voters, one node per box, and the chosen electorate supplies only
+ * In an asynchronous site with several shards, the boxes name the voters, one node per box, and the mode selects only
  * the other rules. Without that, a box that has taken over a second primary would hold the majority, and its primaries
  * could never be replaced. The boxes change the voters one at a time (`src/keeper/voters.ts`). Once a site has been
  * reshaped, they also name the voters of a single shard, unless it is durable.
  */
-import { doReplicasVote } from "../../base/redis/votes.ts";
+import { doReplicasVote, majorityOf, votesByRole } from "../../base/redis/votes.ts";
 import { NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
 import { shardList } from "../failover/voters.ts";
-import { ListElectorate } from "./by-list.ts";
-import { MemberElectorate } from "./by-members.ts";
-import { RoleElectorate } from "./by-role.ts";
+import type { ClusterNode } from "../state.ts";
 
 /**
  * Recomputes `context.electorate`. Must be called after any change of roles, slots, known nodes, the voter list or the
@@ -35,14 +35,28 @@ export function chooseElectorate(context: ClusterContext): void {
   const list = ownsAll && !hasWitness ? shardList(state) : null;
   const core = state.activeDurableCore;
   const listedIds = core?.voterIds ?? list?.ids;
-  const voters = {
-    ids: core?.voterIds ?? state.boxVoterIds ?? listedIds,
-    replicasVote: doReplicasVote(shards, hasWitness, listedIds !== undefined),
+  const ids = core?.voterIds ?? state.boxVoterIds ?? listedIds;
+  const replicasVote = doReplicasVote(shards, hasWitness, listedIds !== undefined);
+  const hasVote = (node: ClusterNode): boolean =>
+    ids?.includes(node.id) ?? hasVoteByRole(node, replicasVote);
+  const voterCount = (ids ?? state.nodeList.filter(hasVote)).length;
+  context.electorate = {
+    mode: core !== null ? "members" : list !== null ? "list" : "roles",
+    list,
+    shards: core && (state.durable?.shards ?? null),
+    hasVote,
+    voterCount,
+    quorum: majorityOf(voterCount),
+    replicasVote,
+    listedIds: listedIds ?? [],
+    votersCompete: listedIds !== undefined,
   };
-  if (core !== null && state.durable !== null)
-    context.electorate = new MemberElectorate(context, voters, state.durable.shards);
-  else if (list !== null) context.electorate = new ListElectorate(context, voters, list);
-  else context.electorate = new RoleElectorate(context, voters);
+}
+
+function hasVoteByRole(node: ClusterNode, replicasVote: boolean): boolean {
+  const role = node.is(NodeFlag.witness) ? "witness" : node.isPrimary ? "primary" : "replica";
+  const primary = node.isPrimary ? node : node.isReplica ? node.primary : null;
+  return votesByRole(role, primary !== null && primary.slotCount > 0, replicasVote);
 }
 
 /** Adopts the voters that the box has named. The caller must then choose the electorate again. */

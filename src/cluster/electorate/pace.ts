@@ -1,5 +1,12 @@
-/** The delays of elections. They depend on whether the candidates are also the voters. */
+/**
+ * The order in which candidates ask for votes, and the delays that keep them from splitting the votes. Where the
+ * candidates are voters too (`votersCompete`), each votes for itself, so they go strictly by their ranks.
+ */
+import { NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
+import { hasMoreData } from "../durable/rules.ts";
+import type { Shards } from "../durable/shards.ts";
+import { canLead, type Status } from "../durable/status.ts";
 import {
   electionDelayMs,
   electionDelayPerRankMs,
@@ -10,41 +17,65 @@ import {
   splitVoteDelayMs,
   votePauseNodeTimeouts,
 } from "../limits.ts";
-import type { Pace } from "./electorate.ts";
+import type { ClusterNode } from "../state.ts";
+
+export function delayPerRankMs({ electorate }: ClusterContext): number {
+  return electorate.votersCompete ? listedElectionDelayMs : electionDelayPerRankMs;
+}
+
+/** Returns how long the first of several candidates waits. The random part keeps them from asking at the same time. */
+export function firstDelayMs({ electorate, prng }: ClusterContext): number {
+  if (electorate.votersCompete) return singleCandidateDelayMs;
+  return electionDelayMs + prng.below(electionDelayRandomMs);
+}
 
 /**
- * Returns the election delays for a cluster in which roles decide who votes. A random delay keeps the replicas of one
- * primary from requesting votes at the same time. A voter has one vote per epoch across all shards, so simultaneous
+ * Returns how long a candidate waits for missing votes before it first asks again. A voter has one vote per epoch, so
  * elections in several shards can split the votes. Those candidates retry in the order of their IDs.
  */
-export function paceByRole(context: ClusterContext): Pace {
-  return {
-    delayPerRankMs: electionDelayPerRankMs,
-    firstDelayMs: () => electionDelayMs + context.prng.below(electionDelayRandomMs),
-    retryDelayMs() {
-      if (context.election.rivals.size === 0) return Number.POSITIVE_INFINITY;
-      return (countEarlierRivals(context) + 1) * splitVoteDelayMs;
-    },
-    votePauseMs: () => context.options.nodeTimeoutMs * votePauseNodeTimeouts,
-  };
+export function retryDelayMs(context: ClusterContext): number {
+  const { electorate, election, myself } = context;
+  const turnMs = [...election.rivals].filter((id) => id < myself.id).length * splitVoteDelayMs;
+  if (electorate.votersCompete) return (ownRank(context) + 1) * listedElectionDelayMs + turnMs;
+  return election.rivals.size === 0 ? Number.POSITIVE_INFINITY : turnMs + splitVoteDelayMs;
+}
+
+/** Returns how long a voter refuses the other replicas of a primary after it has voted for one of them. */
+export function votePauseMs({ electorate, options }: ClusterContext): number {
+  if (electorate.votersCompete) return listedVotePauseMs;
+  return options.nodeTimeoutMs * votePauseNodeTimeouts;
 }
 
 /**
- * Returns the election delays for a shard with a voter list. There the candidates are voters too, and each votes for
- * itself. After a split vote they retry in the order of their ranks.
+ * Returns how many replicas of our primary should ask before this one: those with more data, and those with the same
+ * data and smaller IDs. (In Redis, the latter have the same rank, and may split the votes again and again.)
  */
-export function paceByList(context: ClusterContext): Pace {
-  return {
-    delayPerRankMs: listedElectionDelayMs,
-    firstDelayMs: () => singleCandidateDelayMs,
-    retryDelayMs: () =>
-      (context.electorate.rank() + 1) * listedElectionDelayMs +
-      countEarlierRivals(context) * splitVoteDelayMs,
-    votePauseMs: () => listedVotePauseMs,
-  };
+export function ownRank(context: ClusterContext): number {
+  const { myself, electorate, comparableOffset: offset } = context;
+  if (electorate.shards !== null) {
+    const own = electorate.shards.home.status;
+    return durableRivals(electorate.shards, myself).filter(
+      ([id, other]) => hasMoreData(other, own) || (id < myself.id && !hasMoreData(own, other)),
+    ).length;
+  }
+  return (myself.primary?.replicas ?? []).filter((replica) => {
+    if (replica === myself || !mayWin(context, replica)) return false;
+    const winsTie = replica.id < myself.id && !replica.is(NodeFlag.fail | NodeFlag.pfail);
+    return replica.replicationOffset > offset || (replica.replicationOffset === offset && winsTie);
+  }).length;
 }
 
-/** Counts the candidates of other shards that retry before this one. */
-function countEarlierRivals({ election, myself }: ClusterContext): number {
-  return [...election.rivals].filter((id) => id < myself.id).length;
+/** Returns false for a replica that will not be elected, whatever its data. */
+export function mayWin({ electorate }: ClusterContext, replica: ClusterNode): boolean {
+  if (electorate.mode === "list" && replica.stance === undefined) return false;
+  return !replica.is(NodeFlag.noFailover);
+}
+
+/** Returns the electable replicas of the given node's primary with their statuses, excluding our own node. */
+export function durableRivals(shards: Shards, { primary }: ClusterNode): [id: string, Status][] {
+  return (primary?.replicas ?? []).flatMap((node) => {
+    const status = shards.statusOf(node.id);
+    const isOut = node.is(NodeFlag.noFailover | NodeFlag.fail | NodeFlag.pfail);
+    return canLead(status) && !isOut ? [[node.id, status]] : [];
+  });
 }

@@ -8,7 +8,13 @@
 
 import { type BusMessage, MessageFlag, NodeFlag } from "../bus/message.ts";
 import { type CannotFailover, type ClusterContext, noElection } from "../context.ts";
-import { mayReplacePrimary } from "../electorate/by-role.ts";
+import {
+  delayPerRankMs,
+  firstDelayMs,
+  ownRank,
+  retryDelayMs,
+  votePauseMs,
+} from "../electorate/pace.ts";
 import {
   cannotFailoverQuietMs,
   cannotFailoverRelogMs,
@@ -26,6 +32,7 @@ import { broadcastPong, sendPing } from "../membership/gossip.ts";
 import { becomePrimary } from "../membership/roles.ts";
 import { nextEpoch } from "../slots/epochs.ts";
 import type { ClusterNode, Link } from "../state.ts";
+import { ownObjection } from "./eligibility.ts";
 import { revokeLease } from "./granted-lease.ts";
 import { continueList } from "./listing.ts";
 import { resetManualFailover } from "./manual-failover.ts";
@@ -39,7 +46,8 @@ export function advanceElection(context: ClusterContext): void {
   context.due.failover = false;
   const { election, manual, nowMs } = context;
   const manualReady = manual.canStart && nowMs < manual.endMs - manualFailoverMarginMs;
-  if (!mayReplacePrimary(context, manualReady)) {
+  const obstacle = ownObjection(context, manualReady)?.reason;
+  if (obstacle === "notDue") {
     // The reason for the election no longer exists. The next failure needs new votes.
     if (election.startMs !== 0 || election.cannotReason !== "none") context.election = noElection();
     return;
@@ -52,8 +60,7 @@ export function advanceElection(context: ClusterContext): void {
     return;
   }
   election.isEarly = isEarly;
-  const obstacle = manualReady ? null : context.electorate.obstacle();
-  if (obstacle !== null) {
+  if (obstacle !== undefined) {
     logCannotFailover(context, obstacle);
     return;
   }
@@ -84,8 +91,9 @@ function hasMajority({ election, state, electorate }: ClusterContext): boolean {
 }
 
 /** Returns how long to wait for the missing votes before we ask in a new epoch. */
-function splitVoteRetryMs({ electorate, election }: ClusterContext): number {
-  const delayMs = electorate.pace.retryDelayMs();
+function splitVoteRetryMs(context: ClusterContext): number {
+  const { election } = context;
+  const delayMs = retryDelayMs(context);
   // Even without rivals, a voter refuses an early election until the report of the death has reached it.
   const isWaitingForReport = election.isEarly && !Number.isFinite(delayMs);
   return (isWaitingForReport ? splitVoteDelayMs : delayMs) * 2 ** election.retries;
@@ -111,9 +119,8 @@ export function postponeElection(context: ClusterContext): void {
   const { election, nowMs } = context;
   if (election.startMs === 0) return;
   election.requested = false;
-  election.rank = context.electorate.rank();
-  const { pace } = context.electorate;
-  election.startMs = nowMs + pace.votePauseMs() + election.rank * pace.delayPerRankMs;
+  election.rank = ownRank(context);
+  election.startMs = nowMs + votePauseMs(context) + election.rank * delayPerRankMs(context);
 }
 
 export function electionTimeoutMs(context: ClusterContext): number {
@@ -132,9 +139,8 @@ function scheduleElection(context: ClusterContext): void {
     election.rank = 0;
     election.startMs = nowMs;
   } else {
-    election.rank = context.electorate.rank();
-    election.startMs =
-      nowMs + electionDelay(context) + election.rank * context.electorate.pace.delayPerRankMs;
+    election.rank = ownRank(context);
+    election.startMs = nowMs + electionDelay(context) + election.rank * delayPerRankMs(context);
   }
   if (election.startMs === nowMs) context.due.failover = true;
   if (election.isEarly)
@@ -159,7 +165,7 @@ function electionDelay(context: ClusterContext): number {
   const handicap = context.facts.isOutvoted ? 2 : context.site?.isUnfit ? 1 : 0;
   // An early election should end before the primary has restarted, so the handicap is small there.
   if (context.election.isEarly) return singleCandidateDelayMs + handicap * unfitEarlyDelayMs;
-  const firstMs = isPrompt ? 0 : context.electorate.pace.firstDelayMs();
+  const firstMs = isPrompt ? 0 : firstDelayMs(context);
   return firstMs + handicap * unfitElectionDelayMs;
 }
 
@@ -184,9 +190,9 @@ function areOffsetsFinal(context: ClusterContext, candidates: readonly ClusterNo
 function updateRank(context: ClusterContext): void {
   const { election, manual } = context;
   if (election.requested || manual.canStart) return;
-  const rank = context.electorate.rank();
+  const rank = ownRank(context);
   if (rank <= election.rank) return;
-  const addedMs = (rank - election.rank) * context.electorate.pace.delayPerRankMs;
+  const addedMs = (rank - election.rank) * delayPerRankMs(context);
   election.startMs += addedMs;
   election.rank = rank;
   context.log(

@@ -30,7 +30,6 @@ import {
   replicaWaitAfterLossMsMax,
   replicaWaitMsMax,
 } from "../limits.ts";
-import type { ClusterNode } from "../state.ts";
 import { isReachable } from "./voters.ts";
 
 /**
@@ -40,7 +39,8 @@ import { isReachable } from "./voters.ts";
 export function onReplicaAhead(context: ClusterContext, leadBytes: number | undefined): void {
   const { handOver, nowMs } = context;
   handOver.wasReplicaAhead = true;
-  if (!context.electorate.yieldsToReplicaAhead) return;
+  // In durable mode, Raft's terms decide whose data is valid, and not the offsets.
+  if (context.electorate.mode === "members") return;
   const isCrashLoss = leadBytes !== undefined && leadBytes <= crashLossBytesMax;
   if (isCrashLoss && continuesAsSingleBox(context)) return;
   if (!handOver.isPossible || handOver.startMs !== 0 || !hasSuccessor(context)) return;
@@ -82,7 +82,7 @@ export function noteRefusedReplica({ handOver, myself }: ClusterContext, address
  */
 export function awaitsReplicas(context: ClusterContext, refusedCount = 0): boolean {
   const { electorate, handOver, health, myself, state, nowMs } = context;
-  if (!electorate.yieldsToReplicaAhead) return false;
+  if (electorate.mode === "members") return false;
   if (!handOver.isPossible || myself.isReplica || state.sharedHistory === "") return false;
   if (continuesAsSingleBox(context) || isLeftAlone(context)) return false;
   // If we know or suspect that we have lost data, wait even for replicas that are marked as failed. Their boxes may
@@ -144,16 +144,6 @@ function awaitsOtherReplicas(context: ClusterContext): boolean {
 /** Returns true while this primary hands over, and lets its replicas be elected. */
 export function asksForSuccessor(context: ClusterContext): boolean {
   return isHandingOver(context) && !awaitsOtherReplicas(context);
-}
-
-/**
- * Returns true if this primary of a site has intact files that reach further than a replica with this offset. It hands
- * over only because another replica is ahead, and the first must not win in its place.
- */
-export function isAheadOf(context: ClusterContext, replica: ClusterNode, offset: number): boolean {
-  const { site, myself, facts } = context;
-  if (site === null || replica.primary !== myself || myself.replicas.length < 2) return false;
-  return context.hasIntactFiles && offset < facts.offset;
 }
 
 /**

@@ -23,11 +23,6 @@ export function isProtected({ site, electorate }: ClusterContext, primary: Clust
   return ![primary, ...primary.replicas].some((node) => electorate.hasVote(node));
 }
 
-/** Rule 1. A replica on the first box may always stand, which brings a primary back to that box. */
-export function mustWaitForPrimary(context: ClusterContext, primary: ClusterNode): boolean {
-  return context.site?.isSoleVoter === false && isProtected(context, primary);
-}
-
 /** Rule 2. Returns true if a FAIL message from `sender` about `node` must be ignored. */
 export function isHearsay(
   context: ClusterContext,

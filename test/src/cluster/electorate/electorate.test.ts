@@ -44,20 +44,20 @@ test("the voters of a member list come before a voter list, and before those tha
   const state = fromConfig(threePrimaries(), 1);
   state.give(slotsOf([0, 16_383]), state.myself);
   const poll = () => {
-    const { listedIds, needsStatusOfPrimary, voterCount, quorum } = electorateOf(state);
-    return [listedIds, needsStatusOfPrimary, voterCount, quorum];
+    const { listedIds, mode, voterCount, quorum } = electorateOf(state);
+    return [listedIds, mode, voterCount, quorum];
   };
   state.durable = new Durable(me, newHardState);
-  expect(poll()).toEqual([[], false, 1, 1]);
+  expect(poll()).toEqual([[], "roles", 1, 1]);
   state.voterList = { primaryId: me, epoch: 1, version: 1, ids: [me, a, b] };
-  expect(poll()).toEqual([[me, a, b], false, 3, 2]);
+  expect(poll()).toEqual([[me, a, b], "list", 3, 2]);
   const members = { term: 1, version: 1, ids: [me, a, b, c] };
   state.durable = new Durable(me, { ...newHardState, members });
-  expect(poll()).toEqual([members.ids, true, 4, 3]);
+  expect(poll()).toEqual([members.ids, "members", 4, 3]);
   state.boxVoterIds = [a];
-  expect(poll()).toEqual([members.ids, true, 4, 3]);
+  expect(poll()).toEqual([members.ids, "members", 4, 3]);
   state.durable = new Durable(me, { ...newHardState, members: { ...members, voterIds: [b] } });
-  expect(poll()).toEqual([[b], true, 1, 1]);
+  expect(poll()).toEqual([[b], "members", 1, 1]);
 });
 
 test("members change one at a time, after their majority has saved the list", () => {
