@@ -187,7 +187,7 @@ export const plainFateWaitMs = 500;
 export const plainOneShardMs = 3000;
 /** A node that is no longer the only primary keeps its tunnels this long for the last replies. */
 export const tunnelRetireMsMax = 1000;
-/** How much of a new client's input is kept until the primary has admitted it. Flow control usually stops it earlier. */
+/** How much of a new client's input is kept until the primary admits it. Flow control usually stops it earlier. */
 export const tunnelKeptBytesMax = 1024 * 1024;
 /** A primary that has refused a tunnel is asked again after this long. */
 export const tunnelRefusedMs = 1000;
