@@ -300,9 +300,7 @@ export class ClusterState {
   formerTerm = 0;
   /** In a site with several shards: the IDs of the voters, one node per box. */
   boxVoterIds: readonly string[] | null = null;
-  /**
-   * True in a site that has been reshaped. Its boxes vote with any number of shards, and nodes.conf has their voters.
-   */
+  /** True once the boxes of the site vote with any number of shards. nodes.conf then has their voters. */
   keepsBoxVoters = false;
   /** Nodes in PFAIL, counted by the last tick. Gossip contains all of them. */
   suspectedCount = 0;

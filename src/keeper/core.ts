@@ -77,7 +77,7 @@ import { LoneFounding } from "./small/lone-founding.ts";
 import { Survey } from "./survey.ts";
 import { Backing } from "./turn.ts";
 import { UplinkDuty } from "./uplink.ts";
-import { firstVoterId, ownVoterId, voterIdsOf } from "./voters.ts";
+import { firstVoterId, ownVoterId, voterIdsOf, voterlessIdsOf, withBoxVoters } from "./voters.ts";
 import { Watch } from "./watch.ts";
 
 const FOUND_ALONE =
@@ -347,7 +347,7 @@ export class Keeper {
       voterIds: soleVoterIds ?? (survey && voterIdsOf(survey)),
       isSoleVoter: (record && isSoleVoter(record)) || undefined,
       isAlone: survey?.servesAlone || undefined,
-      keepsVoters: survey?.site.reshaping && true,
+      keepsVoters: survey && voterlessIdsOf(survey.site) && true,
       isUnfit: (seen.diskTrouble ?? this.clock.trouble(nowMs)) !== undefined,
       ip: calledIp,
       backup: this.backups.status,
@@ -613,7 +613,10 @@ export class Keeper {
       membership.setMemory(survey.own);
       membership.setHeldSlots(ownHeldSlots(survey, membership.own));
     }
-    const next = advanceReshaping(survey) ?? withFirstMode(survey, membership.shared.text);
+    const next =
+      advanceReshaping(survey) ??
+      withFirstMode(survey, membership.shared.text) ??
+      withBoxVoters(survey);
     if (next !== undefined) membership.merge(next);
     if (membership.site.isDurableByDefault && !site.isDurable)
       effects.push({ kind: "log", text: BECOMES_DURABLE });

@@ -59,6 +59,11 @@ export interface Site {
   /** The latest change of `shape`. */
   readonly reshaping?: Reshaping | undefined;
   /**
+   * Set once the boxes are the voters of a single shard (`voters.ts`): the boxes that have no vote yet. This list only
+   * ever shrinks. The list of a `reshaping` replaces it.
+   */
+  readonly voterlessIds?: readonly string[] | undefined;
+  /**
    * The site's `cluster-databases`. It is set if the founders chose more than one database, or if the number has since
    * been raised on all nodes.
    */
@@ -231,6 +236,10 @@ export function mergeSites(own: Site, other: Site): Site {
   if (own.backsUpConfiguration !== false && backsUpConfiguration !== own.backsUpConfiguration)
     base = { ...base, backsUpConfiguration };
   if (recoveryRankOf(other) > recoveryRankOf(own)) base = { ...base, recovery: other.recovery };
+  const voterlessIds =
+    own.voterlessIds?.filter((id) => other.voterlessIds?.includes(id) ?? true) ??
+    other.voterlessIds;
+  if (voterlessIds?.length !== own.voterlessIds?.length) base = { ...base, voterlessIds };
   const small = laterSmallness(own, other);
   if (small !== own.small) base = { ...base, small };
   const site = other.members.reduce(withMember, withLaterShape(base, other));

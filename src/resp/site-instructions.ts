@@ -55,7 +55,7 @@ export interface SiteInstructions extends ShardInstructions {
   readonly isSoleVoter?: boolean | undefined;
   /** True if this box has the only vote, and no other box with data answers. */
   readonly isAlone?: boolean | undefined;
-  /** True once the site has been reshaped. The node then stores the voters. */
+  /** True once the boxes vote with any number of shards. The node then stores the voters. */
   readonly keepsVoters?: boolean | undefined;
   /** Another replica should be elected first. */
   readonly isUnfit: boolean;

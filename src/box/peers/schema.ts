@@ -114,6 +114,7 @@ export const siteSchema: z.ZodMiniType<Site> = fields<Site>({
   id: word,
   shape,
   reshaping: z.optional(reshaping),
+  voterlessIds: z.optional(listOf(word)),
   databases: z.optional(count),
   // A site that release 0.1.0 has stored lacks this field, and is encrypted from its next start on.
   isEncrypted: z.catch(z.literal(true), true),

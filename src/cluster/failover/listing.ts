@@ -153,7 +153,7 @@ function isWanted(state: ClusterState, ids: readonly string[]): boolean {
   if (myself.slotCount === 0) return false;
   const isAsked =
     asks(myself) || myself.replicas.some(asks) || ids.some((id) => asks(state.find(id)));
-  // In a reshaped site the boxes vote, but a list also selects the rules for voters that compete (`eligibility.ts`).
+  // In a site the boxes vote, but a list also selects the rules for voters that compete (`eligibility.ts`).
   if (!isAsked && !state.keepsBoxVoters) return false;
   return state.nodeList.every((node) => node === myself || node.slotCount === 0);
 }

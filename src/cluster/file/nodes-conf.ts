@@ -46,7 +46,7 @@ export interface ClusterConfig {
   wonEpoch?: number;
   /** Who votes in a cluster of one shard (`listing.ts`). */
   voterList?: VoterList;
-  /** Who votes in a site that has been reshaped. */
+  /** Who votes in a site whose boxes vote with any number of shards. */
   boxVoterIds?: readonly string[];
   /** See `ClusterState.formerTerm`. */
   formerTerm?: number;

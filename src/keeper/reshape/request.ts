@@ -1,4 +1,5 @@
 /** Grants or refuses an operator's request to reshape the site, and describes the progress of the change. */
+
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { disagreement } from "../decide.ts";
 import { NEEDS_UPGRADE } from "../durable.ts";
@@ -9,7 +10,8 @@ import { shardOf } from "../placement.ts";
 import { bySlots, countOf } from "../ranges.ts";
 import { shapeFlaw, shapeProblem, sizeOf } from "../shape.ts";
 import type { Reshaping, Shape, Site } from "../site.ts";
-import type { Box, Survey } from "../survey.ts";
+import type { Survey } from "../survey.ts";
+import { presentVoterlessIds, voterlessIdsOf } from "../voters.ts";
 import type { ReshapePreview, ReshapeProgress, SiteSize } from "./preview.ts";
 import { isReshaping, targetShape } from "./record.ts";
 import { rehearse } from "./rehearsal.ts";
@@ -56,8 +58,7 @@ export function requestReshape(survey: Survey, site: Site, wanted: Shape): Resha
     formerShards,
     replicasMin: Math.min(target.replicas, sizeIn(survey, site.shape).replicas),
     voterlessIds:
-      site.reshaping?.voterlessIds ??
-      survey.boxes.filter((box) => !survey.isSmall && !hasVote(box)).map(({ member }) => member.id),
+      voterlessIdsOf(site) ?? (survey.isSmall ? [] : (presentVoterlessIds(survey) ?? [])),
   };
   const proposed = { ...site, reshaping };
   // A small site moves its slots only after it has grown.
@@ -108,10 +109,6 @@ function capacityOf({ owners }: Survey): number {
   return owners.reduce((sum, { limitBytes }) => sum + limitBytes, 0);
 }
 
-function hasVote({ report }: Box): boolean {
-  return report.nodes.some(({ site }) => site.hasVote);
-}
-
 function targetProblem(survey: Survey, site: Site, shape: Shape): string | undefined {
   if (!site.wasWhole) return "the site is still being created";
   if (survey.isSmall && !isKeptSmall(survey, site))
@@ -138,16 +135,13 @@ function boxProblem(survey: Survey): string | undefined {
 }
 
 function nodeProblem(survey: Survey): string | undefined {
-  const { site, boxes, nodes, owners } = survey;
+  const { site, nodes } = survey;
   const pauser = nodes.find(({ isPaused }) => isPaused);
   if (pauser !== undefined)
     return `the keeper is paused by cluster-keeper-paused on ${pauser.shown}`;
   if (!survey.isServed) return "some slots have no primary, or are just changing it; try again";
   // The first change takes over the present voters, so they must be known.
-  const areVotersKnown =
-    boxes.every(({ member }) => member.voterId) &&
-    owners.every((owner) => owner.site.voterCount === boxes.filter(hasVote).length);
-  if (site.reshaping === undefined && !areVotersKnown)
+  if (site.reshaping === undefined && presentVoterlessIds(survey) === undefined)
     return "the nodes do not agree about the voters yet; try again";
   // The nodes disagree briefly after each migration, which must not keep the operator from taking a change back.
   return isReshaping(site) ? undefined : disagreement(survey)?.text;

@@ -9,7 +9,7 @@
 import { isArranged } from "../decide.ts";
 import { compareReshapings, type Reshaping, type Site } from "../site.ts";
 import type { Survey } from "../survey.ts";
-import { voterIdsOf } from "../voters.ts";
+import { areVotersStored, mayAddVoter } from "../voters.ts";
 
 /** Returns the site's next record, or undefined if the present stage has not ended. */
 export function advanceReshaping(survey: Survey): Site | undefined {
@@ -48,15 +48,6 @@ function prepare(survey: Survey, reshaping: Reshaping): Site | undefined {
   if (site.isDurable) return undefined;
   if (!areVotersStored(survey)) return undefined;
   if (voterlessIds.length === 0) return withNextStage(site, reshaping);
-  // A new voter has no record of which replicas lag, so none may lag when it gets its vote.
-  if (!survey.replicas.every(({ isSynchronized }) => isSynchronized)) return undefined;
+  if (!mayAddVoter(survey)) return undefined;
   return { ...site, reshaping: { ...reshaping, voterlessIds: voterlessIds.slice(1) } };
-}
-
-/**
- * Once all nodes have stored the present voters, one more may be added: the old and the new majorities then overlap.
- */
-function areVotersStored(survey: Survey): boolean {
-  const count = voterIdsOf(survey)?.length;
-  return survey.nodes.every(({ site }) => site.keepsVoters && site.voterCount === count);
 }
