@@ -112,7 +112,9 @@ export class Reshaper {
   }
 
   get isDone(): boolean {
-    return this.site.members.every(({ record }) => !isReshaping(record!.site));
+    return this.site.members.every(
+      ({ record }) => record !== undefined && !isReshaping(record.site),
+    );
   }
 
   /** The site must end in one of these shapes. */
