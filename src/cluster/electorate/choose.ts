@@ -9,8 +9,8 @@
  *
  * In an asynchronous site with several shards, the boxes name the voters, one node per box, and the mode selects only
  * the other rules. Without that, a box that has taken over a second primary would hold the majority, and its primaries
- * could never be replaced. The boxes change the voters one at a time (`src/keeper/voters.ts`). They also name the voters of
- * a single shard, once they have taken those over from its list or roles.
+ * could never be replaced. The boxes change the voters one at a time (`src/keeper/voters.ts`). They also name the
+ * voters of a single shard, once they have taken those over from its list or roles.
  */
 import { doReplicasVote, majorityOf, votesByRole } from "../../base/redis/votes.ts";
 import { NodeFlag } from "../bus/message.ts";
