@@ -49,7 +49,7 @@ const upgrades: Rows = {
   older: ["little", 1, `test/soak/older-release.ts upgrade ${OLDER} ${PREVIOUS}`],
 };
 
-/** A durable site of one shard meets each kind of fault, and the others half of them. The seed is fixed, for repeats. */
+/** A durable site of one shard meets each kind of fault, and the others half of them. The seed is fixed. */
 const badDays: Rows = {
   "one-shard": ["core", 4, "--shards 1 --share 1/2 --seed 1"],
   "three-shards": ["core", 5, "--shards 3 --share 2/2 --seed 1"],

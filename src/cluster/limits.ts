@@ -261,10 +261,14 @@ export const unfitElectionDelayMs = 2500;
 /** The same in an early election (`death.ts`). */
 export const unfitEarlyDelayMs = 600;
 
-/** How many durable shards a site can number. It has at most one for each box, and reuses the numbers of dissolved ones. */
+/**
+ * How many durable shards a site can number. It has at most one for each box, and reuses the numbers of dissolved ones.
+ */
 export const durableShardsMax = 128;
 
-/** For this long after a migration has called, a primary without slots or replicas tries to lead a new durable shard. */
+/**
+ * For this long after a migration has called, a primary without slots or replicas tries to lead a new durable shard.
+ */
 export const durableCallMs = 5000;
 
 /** In durable mode, new writes are held back once an earlier write has been waiting this long for its commit. */

@@ -309,7 +309,9 @@ export class ClusterState {
     this.nodes.set(myself.id, myself);
   }
 
-  /** The core of a durable shard with slots, preferably this node's. Null until the mode is on and has a member list. */
+  /**
+   * The core of a durable shard with slots, preferably this node's. Null until the mode is on and has a member list.
+   */
   get activeDurableCore(): Durable["core"] | null {
     return this.durable?.shards.serving ?? null;
   }

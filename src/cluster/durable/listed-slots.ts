@@ -102,8 +102,9 @@ function announceSlots(
 }
 
 /**
- * Returns the slots that a claim may take in this node's view, given those that its epoch wins. A copy gives its shard's
- * slots only to another copy, and then all of them. Otherwise an outdated claim could make it delete their keys.
+ * Returns the slots that a claim may take in this node's view, given those that its epoch wins. A copy gives its
+ * shard's slots only to another copy, and then all of them. Otherwise an outdated claim could make it delete their
+ * keys.
  */
 export function admitClaim(
   { state, myself }: ClusterContext,
@@ -153,8 +154,8 @@ export function termForMove({ durable, myself }: ClusterState): number | undefin
 }
 
 /**
- * Handles CLUSTER ADDSLOTS, with which the keeper gives out the slots of a shard that an operator has abandoned. Returns
- * the reason if that is refused.
+ * Handles CLUSTER ADDSLOTS, with which the keeper gives out the slots of a shard that an operator has abandoned.
+ * Returns the reason if that is refused.
  */
 export function addAbandonedSlots(
   { state, myself, due }: ClusterContext,

@@ -55,8 +55,8 @@ export const moveRules = {
   },
 
   /**
-   * Rule 2: the target takes the slots only after `given`. It gives the keys up only when the voters have stored a later
-   * list of the source without the move, because a list that they have not stored can still be replaced.
+   * Rule 2: the target takes the slots only after `given`. It gives the keys up only when the voters have stored a
+   * later list of the source without the move, because a list that they have not stored can still be replaced.
    */
   outcomeOf(awaited: Move, source: ShardRecord | undefined, target: number): Outcome {
     if (source === undefined) return "open";

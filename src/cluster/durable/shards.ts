@@ -7,11 +7,23 @@
  */
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { countSlots, emptySlots, overlaps, unitedSlots } from "../slots/slot-bitmap.ts";
-import type { ClusterNode, ClusterState } from "../state.ts";
 import { DurableCore } from "./core.ts";
 import { bitmapOf, type Holding } from "./holding.ts";
 import { moveRules, type Outcome, type ShardRecord } from "./moves.ts";
 import { type HardState, holdingOf, newHardState, type Status } from "./status.ts";
+
+/** The parts of the cluster's view that tell where the shards are. */
+interface KnownNode {
+  readonly id: string;
+  readonly slots: Uint8Array;
+  readonly slotCount: number;
+  readonly configEpoch: number;
+}
+
+interface KnownNodes<Node extends KnownNode = KnownNode> {
+  readonly nodeList: readonly Node[];
+  readonly forgotten: ReadonlySet<string>;
+}
 
 export class Shards {
   /** The core of this node's home. */
@@ -55,7 +67,9 @@ export class Shards {
     return Math.max(...this.all.map(({ hardState }) => hardState.term));
   }
 
-  /** The home if it has slots, or else any shard that has. Its voters are current, which a vacant shard's need not be. */
+  /**
+   * The home if it has slots, or else any shard that has. Its voters are current, which a vacant shard's need not be.
+   */
   get serving(): DurableCore | undefined {
     const hasSlots = ({ holding }: DurableCore): boolean => holding.slots !== "";
     return hasSlots(this.home) ? this.home : this.cores.values().find(hasSlots);
@@ -115,7 +129,7 @@ export class Shards {
   }
 
   /** Returns a node's home. If it has sent no status since our start, its slots or the lists may tell. */
-  homeOf(node: ClusterNode): DurableCore | undefined {
+  homeOf(node: KnownNode): DurableCore | undefined {
     if (node.id === this.id || this.cores.size === 1) return this.home;
     const listing = this.all.filter(({ memberIds }) => memberIds.includes(node.id));
     return (
@@ -132,8 +146,8 @@ export class Shards {
   }
 
   /** Returns the node of this shard that has its slots in the cluster's view. */
-  ownerOf(state: ClusterState, core: DurableCore): ClusterNode | undefined {
-    let owner: ClusterNode | undefined;
+  ownerOf<Node extends KnownNode>(state: KnownNodes<Node>, core: DurableCore): Node | undefined {
+    let owner: Node | undefined;
     for (const node of state.nodeList) {
       if (node.slotCount === 0 || this.homeOf(node) !== core) continue;
       if (owner === undefined || node.configEpoch > owner.configEpoch) owner = node;
@@ -143,20 +157,22 @@ export class Shards {
 
   // Moves.
 
-  recordOf(state: ClusterState, core: DurableCore): ShardRecord {
+  recordOf(state: KnownNodes, core: DurableCore): ShardRecord {
     const { shard, hardState, isStoredByVoters: isStored } = core;
     return { shard, list: hardState.members, isStored, isAbandoned: this.isAbandoned(state, core) };
   }
 
-  /** The cluster forgets a node with slots only on an operator's word. A member may also be unknown because it is new. */
-  isAbandoned(state: ClusterState, core: DurableCore): boolean {
+  /**
+   * The cluster forgets a node with slots only on an operator's word. A member may also be unknown because it is new.
+   */
+  isAbandoned(state: KnownNodes, core: DurableCore): boolean {
     const { memberIds } = core;
     const areForgotten = memberIds.length > 0 && memberIds.every((id) => state.forgotten.has(id));
     return areForgotten && this.ownerOf(state, core) === undefined;
   }
 
   /** Returns what has become of the slots that this shard awaits, or undefined if it awaits none. */
-  outcomeOf(state: ClusterState, core: DurableCore): Outcome | undefined {
+  outcomeOf(state: KnownNodes, core: DurableCore): Outcome | undefined {
     const { move } = holdingOf(core.hardState.members);
     if (move?.stage !== "awaited") return undefined;
     const source = this.find(move.peer);
@@ -164,7 +180,7 @@ export class Shards {
   }
 
   /** Returns true if no key of this shard is needed, or can become needed without a new leader. */
-  isVacant(state: ClusterState, core: DurableCore): boolean {
+  isVacant(state: KnownNodes, core: DurableCore): boolean {
     return core.holding.slots === "" && (this.outcomeOf(state, core) ?? "refused") === "refused";
   }
 }

@@ -63,7 +63,9 @@ export class DurableMove {
     return () => this.problem === undefined && this.state.core.commitOffset >= offset;
   }
 
-  /** Asks for the hand-over, once the target has committed the last writes. Returns the reason if that is not possible. */
+  /**
+   * Asks for the hand-over, once the target has committed the last writes. Returns the reason if that is not possible.
+   */
   propose(): string | undefined {
     const { state, job, term, problem } = this;
     if (problem !== undefined || term === undefined)

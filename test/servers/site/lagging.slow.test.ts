@@ -40,7 +40,7 @@ for (const [name, fallBehind] of troubles) {
     `a replica that ${name} does not replace a primary that starts late`,
     async () => {
       // With a shorter timeout, the replica would be marked as failed, which also prevents its election.
-      await using site = await TestSite.create({ nodeTimeoutMs: "default" });
+      await using site = await TestSite.create({ nodeTimeoutMs: "default", isAsynchronous: true });
       await site.found();
       const states = await site.untilHealthy();
       const owner = ownersOf(states).find(hasKey);

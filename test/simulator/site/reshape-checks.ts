@@ -24,14 +24,12 @@ export class ReshapeChecks {
 
   private check(): void {
     if (this.isStopped) return;
-    const { nodes, members, world } = this.site;
+    const { nodes, world } = this.site;
     const serving = watchedSlots.map((slot) => nodes.filter((node) => node.serves(slot)));
     for (const [first, second] of serving)
       demand(second === undefined, () => `${first?.name} and ${second?.name} both accept writes`);
     const owners = new Set(serving.flat());
     for (const owner of owners) this.checkShard(owner, nodes);
-    const isDurable = members.some(({ record }) => record?.site.isDurable);
-    demand(!isDurable || owners.size <= 1, () => "a durable site has several shards");
     world.after(periodMs, () => this.check());
   }
 

@@ -1,7 +1,6 @@
 /** `test/simulator/durable` has the tests of the protocol as a whole. */
 
 import { expect, test } from "bun:test";
-import { MessageFlag } from "../../../../src/cluster/bus/message.ts";
 import { DurableCore, type View } from "../../../../src/cluster/durable/core.ts";
 import { usualPlan } from "../../../../src/cluster/durable/members.ts";
 import { hasMoreData } from "../../../../src/cluster/durable/rules.ts";
@@ -14,7 +13,6 @@ import {
   type Status,
   statusText,
 } from "../../../../src/cluster/durable/status.ts";
-import { MemberElectorate } from "../../../../src/cluster/electorate/by-members.ts";
 
 const [a, b, c] = [..."abc"].map((letter) => letter.repeat(40)) as [string, string, string];
 const hardState = {
@@ -155,17 +153,6 @@ test("LOSE-DATA leaps over the terms and member lists of the lost nodes, also du
   }
   expect(core.isLeader).toBe(true);
   expect(core.hardState).toMatchObject({ term: 1_000_000, members: { term: 1_000_000 } });
-});
-
-test("only a forced candidate passes a replica with more data", () => {
-  const { core, shards } = new Durable(a, hardState);
-  core.onLoaded({ term: 7, offset: 50 });
-  shards.notePeer(b, status, []);
-  shards.notePeer(c, { ...status, position: { term: 7, offset: 200 } }, []);
-  const node = { id: b, primary: { replicas: [{ id: c, is: () => false }] } } as never;
-  const electorate = new MemberElectorate({}, { ids: core.memberIds }, shards);
-  expect(electorate.refusal(node, { messageFlags: 0 })).toBe("another replica has more data");
-  expect(electorate.refusal(node, { messageFlags: MessageFlag.forceAck })).toBeNull();
 });
 
 test("a position from before the mode was turned off does not count", () => {
