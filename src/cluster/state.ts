@@ -300,9 +300,7 @@ export class ClusterState {
   formerTerm = 0;
   /** In a site with several shards: the IDs of the voters, one node per box. */
   boxVoterIds: readonly string[] | null = null;
-  /**
-   * True in a site that has been reshaped. Its boxes vote with any number of shards, and nodes.conf has their voters.
-   */
+  /** True once the boxes of the site vote with any number of shards. nodes.conf then has their voters. */
   keepsBoxVoters = false;
   /** Nodes in PFAIL, counted by the last tick. Gossip contains all of them. */
   suspectedCount = 0;
@@ -311,7 +309,9 @@ export class ClusterState {
     this.nodes.set(myself.id, myself);
   }
 
-  /** The core of a durable shard with slots, preferably this node's. Null until the mode is on and has a member list. */
+  /**
+   * The core of a durable shard with slots, preferably this node's. Null until the mode is on and has a member list.
+   */
   get activeDurableCore(): Durable["core"] | null {
     return this.durable?.shards.serving(this) ?? null;
   }

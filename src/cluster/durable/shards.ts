@@ -7,11 +7,23 @@
  */
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { countSlots, emptySlots, overlaps, unitedSlots } from "../slots/slot-bitmap.ts";
-import type { ClusterNode, ClusterState } from "../state.ts";
 import { DurableCore } from "./core.ts";
 import { bitmapOf, type Holding } from "./holding.ts";
 import { moveRules, type Outcome, type ShardRecord } from "./moves.ts";
 import { type HardState, holdingOf, newHardState, type Status } from "./status.ts";
+
+/** The parts of the cluster's view that tell where the shards are. */
+interface KnownNode {
+  readonly id: string;
+  readonly slots: Uint8Array;
+  readonly slotCount: number;
+  readonly configEpoch: number;
+}
+
+interface KnownNodes<Node extends KnownNode = KnownNode> {
+  readonly nodeList: readonly Node[];
+  readonly forgotten: ReadonlySet<string>;
+}
 
 export class Shards {
   /** The core of this node's home. */
@@ -57,12 +69,13 @@ export class Shards {
 
   /**
    * Returns the home if it has slots, or else any shard that has. Its voters are current, which a vacant shard's need
-   * not be. An abandoned shard comes last: its list still has slots, but no leader will ever replace its lost voters.
+   * not be. A shard without a known member comes last, because an abandoned one keeps its slots and its lost voters.
+   * `isAbandoned` would not do here: a node that has joined since then has never known those members.
    */
-  serving(state: ClusterState): DurableCore | undefined {
+  serving({ nodeList }: KnownNodes): DurableCore | undefined {
     const hasSlots = ({ holding }: DurableCore): boolean => holding.slots !== "";
     const isAlive = (core: DurableCore): boolean =>
-      hasSlots(core) && !this.isAbandoned(state, core);
+      hasSlots(core) && nodeList.some(({ id }) => core.memberIds.includes(id));
     if (isAlive(this.home)) return this.home;
     const cores = [this.home, ...this.others];
     return cores.find(isAlive) ?? cores.find(hasSlots);
@@ -122,7 +135,7 @@ export class Shards {
   }
 
   /** Returns a node's home. If it has sent no status since our start, its slots or the lists may tell. */
-  homeOf(node: ClusterNode): DurableCore | undefined {
+  homeOf(node: KnownNode): DurableCore | undefined {
     if (node.id === this.id || this.cores.size === 1) return this.home;
     const listing = this.all.filter(({ memberIds }) => memberIds.includes(node.id));
     return (
@@ -139,8 +152,8 @@ export class Shards {
   }
 
   /** Returns the node of this shard that has its slots in the cluster's view. */
-  ownerOf(state: ClusterState, core: DurableCore): ClusterNode | undefined {
-    let owner: ClusterNode | undefined;
+  ownerOf<Node extends KnownNode>(state: KnownNodes<Node>, core: DurableCore): Node | undefined {
+    let owner: Node | undefined;
     for (const node of state.nodeList) {
       if (node.slotCount === 0 || this.homeOf(node) !== core) continue;
       if (owner === undefined || node.configEpoch > owner.configEpoch) owner = node;
@@ -150,20 +163,22 @@ export class Shards {
 
   // Moves.
 
-  recordOf(state: ClusterState, core: DurableCore): ShardRecord {
+  recordOf(state: KnownNodes, core: DurableCore): ShardRecord {
     const { shard, hardState, isStoredByVoters: isStored } = core;
     return { shard, list: hardState.members, isStored, isAbandoned: this.isAbandoned(state, core) };
   }
 
-  /** The cluster forgets a node with slots only on an operator's word. A member may also be unknown because it is new. */
-  isAbandoned(state: ClusterState, core: DurableCore): boolean {
+  /**
+   * The cluster forgets a node with slots only on an operator's word. A member may also be unknown because it is new.
+   */
+  isAbandoned(state: KnownNodes, core: DurableCore): boolean {
     const { memberIds } = core;
     const areForgotten = memberIds.length > 0 && memberIds.every((id) => state.forgotten.has(id));
     return areForgotten && this.ownerOf(state, core) === undefined;
   }
 
   /** Returns what has become of the slots that this shard awaits, or undefined if it awaits none. */
-  outcomeOf(state: ClusterState, core: DurableCore): Outcome | undefined {
+  outcomeOf(state: KnownNodes, core: DurableCore): Outcome | undefined {
     const { move } = holdingOf(core.hardState.members);
     if (move?.stage !== "awaited") return undefined;
     const source = this.find(move.peer);
@@ -171,7 +186,7 @@ export class Shards {
   }
 
   /** Returns true if no key of this shard is needed, or can become needed without a new leader. */
-  isVacant(state: ClusterState, core: DurableCore): boolean {
+  isVacant(state: KnownNodes, core: DurableCore): boolean {
     return core.holding.slots === "" && (this.outcomeOf(state, core) ?? "refused") === "refused";
   }
 }
