@@ -137,3 +137,9 @@ test(
   },
   timeoutMs,
 );
+
+test(
+  "nor do nodes that join after the members of that shard have been forgotten",
+  async () => expect((await runOperatorSeed(27, { layout: threeShards })).error).toBeUndefined(),
+  timeoutMs,
+);
