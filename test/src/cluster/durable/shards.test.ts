@@ -31,10 +31,19 @@ test("a site is divided once it has a second shard or a holding", () => {
   expect(new Shards(a, first, []).isDivided).toBe(true);
 });
 
+const knowing = (...ids) => ({ nodeList: ids.map((id) => ({ id })) });
+
 test("the serving shard is the home, unless that has no slots", () => {
-  expect(new Shards(a, second, [first]).serving.shard).toBe(1);
-  expect(new Shards(a, shardState(2, [a], ""), [second]).serving.shard).toBe(1);
-  expect(new Shards(a, newHardState, []).serving).toBeUndefined();
+  const all = knowing(a, b, c);
+  expect(new Shards(a, second, [first]).serving(all).shard).toBe(1);
+  expect(new Shards(a, shardState(2, [a], ""), [second]).serving(all).shard).toBe(1);
+  expect(new Shards(a, newHardState, []).serving(all)).toBeUndefined();
+});
+
+test("a shard without a known member serves only if no other has one", () => {
+  const shards = new Shards(d, second, [first]);
+  expect(shards.serving(knowing(a, d)).shard).toBe(0);
+  expect(shards.serving(knowing(d)).shard).toBe(1);
 });
 
 test("the lists cover all slots once each shard has one, also during a move", () => {
