@@ -68,11 +68,16 @@ export class Shards {
   }
 
   /**
-   * The home if it has slots, or else any shard that has. Its voters are current, which a vacant shard's need not be.
+   * Returns the home if it has slots, or else any shard that has. Its voters are current, which a vacant shard's need
+   * not be. A shard without a known member comes last, because no leader may ever replace its lost voters.
    */
-  get serving(): DurableCore | undefined {
+  serving({ nodeList }: KnownNodes): DurableCore | undefined {
     const hasSlots = ({ holding }: DurableCore): boolean => holding.slots !== "";
-    return hasSlots(this.home) ? this.home : this.cores.values().find(hasSlots);
+    const isAlive = (core: DurableCore): boolean =>
+      hasSlots(core) && nodeList.some(({ id }) => core.memberIds.includes(id));
+    if (isAlive(this.home)) return this.home;
+    const cores = [this.home, ...this.others];
+    return cores.find(isAlive) ?? cores.find(hasSlots);
   }
 
   /** True if the lists account for all slots. That is false only until each shard has had its first election. */

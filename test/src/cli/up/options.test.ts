@@ -125,3 +125,11 @@ test.each([
 ])("--durable does not go with %s", (words, reason) => {
   expect(parseUpArguments(["--durable", ...words.split(" ")]).reason).toContain(reason);
 });
+
+test.each([
+  ["", 1],
+  [" --shards 3", 3],
+])("a box with --durable%s founds %d shards", (words, shards) => {
+  const line = `--durable --join a,b,c --secret-file k${words}`;
+  expect(parseUpArguments(line.split(" ")).options).toMatchObject({ shape: { shards } });
+});
