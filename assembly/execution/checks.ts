@@ -54,7 +54,7 @@ import {
   Verdict,
   writeRefusal,
 } from "./refusals";
-import { coverRefusal } from "./reply-slots";
+import { coverGreeting, coverRefusal } from "./reply-slots";
 import { isRetentionChange } from "./retention-change";
 import { runsScript } from "./script-flags";
 import { mustWait } from "./write-wait";
@@ -192,7 +192,10 @@ function checkNode(row: CommandRow, flags: u32, inMulti: bool): Verdict {
   const isWrite = (flags & CommandFlag.Write) != 0;
   const isBusy = isScriptBusy();
   if ((gates & Gate.Durable) != 0 && (row.flags & CommandFlag.UsesData) != 0) {
-    if ((clientFlags & ClientFlag.UsesData) == 0) changeFlags(0, ClientFlag.UsesData);
+    if ((clientFlags & ClientFlag.UsesData) == 0) {
+      changeFlags(0, ClientFlag.UsesData);
+      coverGreeting();
+    }
     const mayWrite = (flags & (CommandFlag.Write | CommandFlag.MayReplicate)) != 0;
     if ((gates & (mayWrite ? Gate.NoMajority : Gate.Unconfirmed)) != 0) {
       return reject(row, "CLUSTERDOWN The majority of the durable copies is missing");

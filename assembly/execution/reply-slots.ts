@@ -59,6 +59,13 @@ export function coverRefusal(): void {
   setCoveredReplyLength(replyAt - replyBase);
 }
 
+/** Called before a client's first command that uses data. The replies before it, as to AUTH, reveal none. */
+export function coverGreeting(): void {
+  slotCount = 0;
+  owner = client;
+  setCoveredReplyLength(replyAt - replyBase);
+}
+
 function mayCover(): bool {
   if (replyMark - replyBase != coveredReplyLength || replyLost) return false;
   return (clientFlags & (NO_REPLY_FLAGS | ClientFlag.SkippedReplies)) == 0;

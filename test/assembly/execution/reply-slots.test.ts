@@ -170,3 +170,9 @@ test("the refusal of a write for a full disk reveals nothing", () => {
   expect(run("GET a", "SET a 2")).toBe(offset);
   expect(run("DBSIZE", "SET a 2")).toBe(allWrites);
 });
+
+test("the replies before a client's first use of data reveal nothing", () => {
+  write("SET a 1");
+  expect(run("PING", "ECHO hello", "GET quiet")).toBe(0);
+  expect(run("GET quiet", "ECHO hello")).toBe(allWrites);
+});
