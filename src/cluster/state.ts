@@ -7,7 +7,7 @@ import { assert } from "../base/assert.ts";
 import { equal } from "../base/bytes/bytes.ts";
 import type { Death } from "../base/redis/deaths.ts";
 import { SLOT_COUNT } from "../base/redis/hash-slot.ts";
-import { NodeFlag, SLOT_BITMAP_BYTES, type Stance } from "./bus/message.ts";
+import { NodeFlag, type Stance } from "./bus/message.ts";
 import type { VoterList } from "./bus/voter-list.ts";
 import type { Durable } from "./durable/state.ts";
 import type { LinkId } from "./effects.ts";
@@ -19,6 +19,7 @@ import {
   emptySlots,
   hasSlot,
   removeSlot,
+  SLOT_BITMAP_BYTES,
   slotRanges,
   withoutSlots,
 } from "./slots/slot-bitmap.ts";

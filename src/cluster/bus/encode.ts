@@ -8,6 +8,7 @@ import { copyBytes, writeLatin1, writeUint32 } from "../../base/bytes/bytes.ts";
 import { isAnnouncedName } from "../../base/net/address.ts";
 import { isNodeId } from "../../base/redis/identifiers.ts";
 import { statusText } from "../durable/status.ts";
+import { SLOT_BITMAP_BYTES } from "../slots/slot-bitmap.ts";
 import {
   EXTENSION_ALIGNMENT,
   EXTENSION_FORGOTTEN,
@@ -46,7 +47,6 @@ import {
   MessageType,
   type PingBody,
   type PingExtensions,
-  SLOT_BITMAP_BYTES,
 } from "./message.ts";
 import { itemBytes } from "./publications.ts";
 import { voterListText } from "./voter-list.ts";

@@ -4,7 +4,8 @@
  * Numbers are big endian, except the module ID. Unused bytes are zero.
  */
 import { assert } from "../../base/assert.ts";
-import { NODE_ID_BYTES, SLOT_BITMAP_BYTES } from "./message.ts";
+import { SLOT_BITMAP_BYTES } from "../slots/slot-bitmap.ts";
+import { NODE_ID_BYTES } from "./message.ts";
 
 export interface Field {
   /** Bytes from the start of the struct. */

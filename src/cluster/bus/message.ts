@@ -4,12 +4,9 @@
  * replica where the protocol says master and slave.
  */
 
-import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import type { Status } from "../durable/status.ts";
 import type { VoterList } from "./voter-list.ts";
 
-/** Size of a slot bitmap: slot `s` is bit `s & 7` of byte `s >> 3`. */
-export const SLOT_BITMAP_BYTES = SLOT_COUNT / 8;
 /** Node IDs have 40 characters of 0-9 and a-z. Redis creates them from hexadecimal digits. */
 export const NODE_ID_BYTES = 40;
 

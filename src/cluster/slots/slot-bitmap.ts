@@ -2,7 +2,8 @@
 
 import { latin1Text } from "../../base/bytes/bytes.ts";
 import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
-import { SLOT_BITMAP_BYTES } from "../bus/message.ts";
+
+export const SLOT_BITMAP_BYTES = SLOT_COUNT / 8;
 
 export function emptySlots(): Uint8Array {
   return new Uint8Array(SLOT_BITMAP_BYTES);

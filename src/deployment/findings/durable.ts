@@ -75,6 +75,8 @@ export function mayServeElsewhere(fleet: Fleet): boolean {
 /** Returns true if the cluster is down for the node that was asked first, but other nodes accept writes. */
 export function servesOnOtherSide(fleet: Fleet): boolean {
   if (isolatedPrimary(fleet) !== undefined) return false;
+  // The other shards serve beside one that waits for an operator.
+  if (isDurable(fleet) && ownersOf(fleet).length > 1 && !doAllConfirm(fleet)) return false;
   return fleet.cluster?.isDown === true && servingNodes(fleet).length > 0;
 }
 

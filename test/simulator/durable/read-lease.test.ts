@@ -45,7 +45,7 @@ afterEach(() => mock.restore());
 function form(seed: number, Kind = Site, own = directives) {
   const simulation = new Kind({ ...durableOptions, seed, isQuick: true, directives: own });
   const [a, b, c] = formDurable(simulation);
-  a["write"] = () => a.data.durable?.readFresh(a.data.values.get(100) ?? null);
+  a["write"] = () => a.data.durable?.readFresh(100, a.data.values.get(100) ?? null);
   simulation.run(3000);
   return { simulation, a, b, c };
 }

@@ -224,7 +224,7 @@ test("a refusal advises no command that this box's site would refuse", () => {
   const record = boxRecord({ shards: 1 });
   const switchedOff = { ...record, site: { ...record.site, modeVersion: 2 } };
   expect(refusal(record, "--durable")).toEndWith("switch the site with atoll durable");
-  expect(refusal(boxRecord(), "--durable")).toEndWith("--shards 1, and then atoll durable");
+  expect(refusal(boxRecord(), "--durable")).toEndWith("switch the site with atoll durable");
   // The flag stays in the unit of a box whose site has been switched off.
   expect(refusal(switchedOff, "--durable")).toEqual(switchedOff);
   expect(refusal({ ...record, hasEnded: true }, "--witness")).toContain("To join as a new box");

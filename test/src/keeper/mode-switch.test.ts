@@ -99,7 +99,10 @@ test("the primaries are switched last, in both directions", () => {
   const primary = { "a:7000": { durable } };
   const halfway = { "b:7000": { durable } };
   expect(told(on, halfway)).toEqual({ isDurable: true, primariesKeepMode: true });
-  expect(told(off, { ...primary, ...halfway })).toEqual({ isDurable: false, primariesKeepMode: true });
+  expect(told(off, { ...primary, ...halfway })).toEqual({
+    isDurable: false,
+    primariesKeepMode: true,
+  });
   expect(told(on, { ...halfway, "c:7000": { durable } })).toEqual({ isDurable: true });
   expect(told(off, primary)).toEqual({ isDurable: false });
   const replicas = Object.fromEntries([..."abc"].map((box) => [`${box}:7001`, { durable }]));
@@ -117,5 +120,7 @@ test("no node leaves the mode on the word of a box without the majority, or whil
 test("no slots move until all nodes have the site's mode", () => {
   const uneven = { a: "X=100 z", b: "Y x", c: "Z y" };
   expect(decide(surveyOf(uneven)).action.kind).toBe("move");
-  expect(decide(surveyOf(uneven, { site: { isDurable: true } })).text).toContain("is changing the way");
+  expect(decide(surveyOf(uneven, { site: { isDurable: true } })).text).toContain(
+    "is changing the way",
+  );
 });

@@ -10,8 +10,8 @@ import {
   type MessageTypeName,
   NodeFlag,
   type PingExtensions,
-  SLOT_BITMAP_BYTES,
 } from "../../../src/cluster/bus/message.ts";
+import { SLOT_BITMAP_BYTES } from "../../../src/cluster/slots/slot-bitmap.ts";
 import { freePort } from "../run/ports.ts";
 import { until } from "../servers/server.ts";
 

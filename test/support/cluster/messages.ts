@@ -9,9 +9,9 @@ import {
   MessageFlag,
   MessageType,
   type MessageTypeName,
-  SLOT_BITMAP_BYTES,
 } from "../../../src/cluster/bus/message.ts";
 import { PublicationRun, readPublications } from "../../../src/cluster/bus/publications.ts";
+import { SLOT_BITMAP_BYTES } from "../../../src/cluster/slots/slot-bitmap.ts";
 import { between, int64, listOf, noise, weighted } from "../run/property.ts";
 
 export const TYPES = Object.keys(MessageType) as MessageTypeName[];

@@ -32,9 +32,12 @@ test("a site is divided once it has a second shard or a holding", () => {
 });
 
 test("the serving shard is the home, unless that has no slots", () => {
-  expect(new Shards(a, second, [first]).serving.shard).toBe(1);
-  expect(new Shards(a, shardState(2, [a], ""), [second]).serving.shard).toBe(1);
-  expect(new Shards(a, newHardState, []).serving).toBeUndefined();
+  const serving = (knownIds, home, ...others) =>
+    new Shards(a, home, others).serving({ nodeList: knownIds.map((id) => ({ id })) })?.shard;
+  expect(serving([a, b], second, first)).toBe(1);
+  expect(serving([a, b], shardState(2, [a], ""), second)).toBe(1);
+  expect(serving([a], second, first), "no member of the home is known").toBe(0);
+  expect(serving([a], newHardState)).toBeUndefined();
 });
 
 test("the lists cover all slots once each shard has one, also during a move", () => {
