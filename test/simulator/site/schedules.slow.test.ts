@@ -222,7 +222,7 @@ const sabotages: readonly (readonly [string, story: string, breach: RegExp, Sabo
 /** Seeds that catch the planted faults which the first seeds miss. */
 const catchingSeeds: Readonly<Record<string, number[]>> = {
   "founds a site although there is one": [4],
-  "empties an heir": [6],
+  "empties an heir": [42],
   "overlooks the pause": [7],
   "overlooks a bad disk": [3],
   "lets the primaries vote": [2],
