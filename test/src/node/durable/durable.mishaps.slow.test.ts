@@ -406,7 +406,8 @@ describe("a shard in which no node dies", () => {
     const writer = await primary.running.connect();
     const watcher = await primary.running.connect();
     for (const replica of replicas) replica.pause();
-    const written = writer.call("SET", "a", 1);
+    // A read waits only for the writes to its own slot.
+    const written = writer.call("SET", "{large}a", 1);
     const figure = async (field: string) =>
       Number(new RegExp(`${field}:(\\d+)`).exec(String(await watcher.call("INFO")))![1]);
     await until(async () => (await figure("held_clients")) === 1);
