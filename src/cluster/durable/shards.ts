@@ -69,8 +69,7 @@ export class Shards {
 
   /**
    * Returns the home if it has slots, or else any shard that has. Its voters are current, which a vacant shard's need
-   * not be. A shard without a known member comes last, because an abandoned one keeps its slots and its lost voters.
-   * `isAbandoned` would not do here: a node that has joined since then has never known those members.
+   * not be. A shard without a known member comes last, because no leader may ever replace its lost voters.
    */
   serving({ nodeList }: KnownNodes): DurableCore | undefined {
     const hasSlots = ({ holding }: DurableCore): boolean => holding.slots !== "";

@@ -296,6 +296,9 @@ test(
       stdin: Buffer.from("y\n"),
     });
     expect(await repair.exited).toBe(0);
+    // The repair has cut off confirmed writes, and only an operator may accept that.
+    await untilStatus(box, /^down: .*atoll recover/m);
+    await box.run("recover", "--yes");
     await site.untilServed();
     expect(await node.must("GET", "{b}kept")).toBe("kept");
 
