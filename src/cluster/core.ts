@@ -9,6 +9,7 @@ import { type BusMessage, NodeFlag } from "./bus/message.ts";
 import { onAdmin } from "./commands/admin.ts";
 import { ClusterQueries } from "./commands/queries.ts";
 import { ClusterContext, noStats } from "./context.ts";
+import { hasOpenMove } from "./durable/listed-slots.ts";
 import { keepDurable } from "./durable/mode.ts";
 import { Durable } from "./durable/state.ts";
 import { newHardState } from "./durable/status.ts";
@@ -337,9 +338,8 @@ export class ClusterCore {
     const { context } = this;
     const { state, due } = context;
     if (state.durable === null) return;
-    // A move that can still be decided is finished first. The box repeats its instruction.
-    const { holding, hasVoters } = state.durable.core;
-    if (holding.move !== undefined && state.durable.core.isLeader && hasVoters) return;
+    // The box repeats its instruction.
+    if (hasOpenMove(state, state.durable)) return;
     context.log("warning", "Writes are no longer durable: the site has been switched.");
     context.options = { ...context.options, isDurable: false };
     state.formerTerm = state.durable.shards.highestTerm;

@@ -3,6 +3,7 @@
  * still tell clients where to go, but only the lists decide which shard may serve a slot, or delete its keys.
  */
 import { equal } from "../../base/bytes/bytes.ts";
+import { isMajority } from "../../base/redis/votes.ts";
 import type { ClusterContext } from "../context.ts";
 import { broadcastPong } from "../membership/gossip.ts";
 import { setPrimary } from "../membership/roles.ts";
@@ -118,6 +119,22 @@ export function admitClaim(
   const hasLostData = durable.core.position !== null && durable.core.status.position === null;
   const isCopy = !hasLostData && (myself.isReplica || myself.slotCount > 0);
   return isCopy ? withoutSlots(won, heldSlots(state, durable)) : won;
+}
+
+/**
+ * Returns true if this node knows of slots that are between two shards. It must then stay in the mode, as their copy or
+ * as a voter. If the source's members or most of its voters have left before they knew, the slots will never be given.
+ */
+export function hasOpenMove(state: ClusterState, { shards }: Durable): boolean {
+  const hasLeft = (id: string): boolean =>
+    (state.find(id)?.dataReceivedMs ?? 0) > 0 && id !== state.myself.id && !shards.statusOf(id);
+  return shards.all.some((target) => {
+    const outcome = shards.outcomeOf(state, target);
+    if (outcome === undefined || outcome === "refused" || shards.isAbandoned(state, target))
+      return false;
+    const { memberIds = [], voterIds = [] } = shards.find(target.holding.move?.peer) ?? {};
+    return !memberIds.every(hasLeft) && !isMajority(voterIds, hasLeft);
+  });
 }
 
 export function isFellowCopy({ durable }: ClusterState, node: ClusterNode): boolean {

@@ -74,9 +74,12 @@ export const moveRules = {
     return target.isAbandoned || (target.isStored && !awaits(target.list, given));
   },
 
-  /** Rule 4: a shard confirms no write while it offers slots, because the target would lack that write. */
+  /**
+   * Rule 4: neither end takes a write while the move is undecided. The target would lack a write of the source, and
+   * FLUSHALL on the target would delete keys that are still the source's.
+   */
   pausesWrites({ move }: Holding): boolean {
-    return move?.stage === "offered";
+    return move !== undefined && move.stage !== "given";
   },
 };
 

@@ -264,6 +264,8 @@ export class ClusterRuntime implements BusEvents {
   private closeDurable(): void {
     const { durable } = this;
     this.durable = undefined;
+    // The lists may have been all that held these deletions back.
+    this.slotDeletions.cancel();
     this.node.configuration.overwrite("cluster-durable", false);
     durable?.end();
   }

@@ -96,6 +96,11 @@ export class DurableMove {
     return move !== undefined && move.peer === intent?.peer && move.slots === intent.slots;
   }
 
+  /** Returns the reason for the end of a job, which says so if the lists may still complete the move. */
+  withCaveat(reason: string): string {
+    return this.isListed ? `${reason}. The slots may still move, with all their keys` : reason;
+  }
+
   /** Must be called before the source resumes its writes, and before the target deletes the keys. */
   withdraw(): void {
     if (this.state.intent === this.intent) this.state.intent = undefined;

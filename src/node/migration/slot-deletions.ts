@@ -46,6 +46,11 @@ export class SlotDeletions {
     for (const slot of [...this.slots]) if (first <= slot && slot <= last) this.finish(slot);
   }
 
+  /** Keeps the keys that are left. */
+  cancel(): void {
+    this.slots.clear();
+  }
+
   finishAll(): void {
     this.finishRange(0, SLOT_COUNT - 1);
   }

@@ -342,7 +342,7 @@ export class SlotExport {
     const nowMs = node.clock.steadyMs();
     if (this.pausedSinceMs > 0) job.pausedMs = nowMs - this.pausedSinceMs;
     this.setState(state);
-    job.message = message;
+    job.message = state === "success" ? "" : (this.durable?.withCaveat(message) ?? message);
     this.link.close();
     node.journal.setSlotReader(undefined);
     if (wasSnapshotting) {
@@ -355,7 +355,7 @@ export class SlotExport {
     const what = `Slot migration ${job.name} to ${job.targetId}`;
     if (state === "success") {
       node.log.notice(`${what} succeeded; writes were paused for ${Math.round(job.pausedMs)} ms`);
-    } else node.log.warning(`${what} ${state}: ${message}`);
+    } else node.log.warning(`${what} ${state}: ${job.message}`);
     if (state === "success" && this.isSaved) modules.onSaved();
     modules.onEnd();
   }

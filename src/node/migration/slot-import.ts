@@ -1,7 +1,7 @@
 /** Receives an atomic slot migration on the target node. Used by `SlotMigrations`. */
 import { ClientFlag } from "../../../assembly/abi.ts";
 import { equal, latin1 } from "../../base/bytes/bytes.ts";
-import { importTakeOverMsMax } from "../../base/limits.ts";
+import { exportPauseMsMax, importTakeOverMsMax } from "../../base/limits.ts";
 import type { Client } from "../clients/client.ts";
 import { DurableMove } from "./durable-move.ts";
 import { isNameTaken, warnOfLibrary } from "./libraries.ts";
@@ -23,7 +23,7 @@ export class SlotImport {
   /** When MARK was last answered, on the monotonic clock. */
   private acknowledgedMs = Number.NEGATIVE_INFINITY;
   readonly durable: DurableMove | undefined;
-  /** True in a durable site once only `awaitSlots` can end the job. */
+  /** True in a durable site once the slots may arrive even if the source closes the connection. */
   private isHandingOver = false;
 
   constructor(
@@ -206,8 +206,10 @@ export class SlotImport {
   }
 
   private awaitSlots(move: DurableMove): void {
+    if (hasEnded(this.job)) return;
+    const isLate = this.cluster.node.clock.monotonicMs() - this.acknowledgedMs > exportPauseMsMax;
     if (this.hasSlots) this.end("success", "");
-    else if (move.isPending && move.problem === undefined)
+    else if (move.isPending && move.problem === undefined && !isLate)
       this.cluster.node.system.after(durableCheckPeriodMs, () => this.awaitSlots(move));
     else this.refuse(move.problem ?? "The source has not given the slots away");
   }
@@ -224,7 +226,10 @@ export class SlotImport {
   }
 
   fail(message: string, state: "failed" | "cancelled" = "failed"): void {
-    if (this.isHandingOver) return;
+    if (this.isHandingOver && this.hasSlots) {
+      this.end("success", "");
+      return;
+    }
     this.refuse(message, state);
     if (!this.client.closed) this.cluster.node.clients.drop(this.client);
   }
@@ -235,11 +240,11 @@ export class SlotImport {
     this.durable?.withdraw();
     if (state === "success") this.onTakenOver();
     job.state = state;
-    job.message = message;
+    job.message = state === "success" ? "" : (this.durable?.withCaveat(message) ?? message);
     job.updatedMs = cluster.node.clock.nowMs();
     if (state === "success") cluster.node.log.notice(`Slot migration ${job.name} succeeded`);
     else {
-      cluster.node.log.warning(`Slot migration ${job.name} failed: ${message}`);
+      cluster.node.log.warning(`Slot migration ${job.name} failed: ${job.message}`);
       if (!cluster.node.replication.isReplica) cluster.slotDeletions.add(slotsOf(job.ranges));
     }
   }

@@ -6,6 +6,7 @@ import {
   admitClaim,
   advanceMove,
   deletionOf,
+  hasOpenMove,
   termForMove,
 } from "../../../../src/cluster/durable/listed-slots.ts";
 import { newHardState } from "../../../../src/cluster/durable/status.ts";
@@ -30,6 +31,24 @@ function site(holding = low, other = shardState(1, [b], high)): DurableView {
   view.primary(b, high);
   return view;
 }
+
+test("a move keeps its nodes in the mode until it is decided, or its source has left", () => {
+  const isOpen = ({ state, durable }: DurableView) => hasOpenMove(state, durable);
+  const view = site(awaiting);
+  expect([isOpen(site()), isOpen(view)]).toEqual([false, true]);
+  expect(isOpen(site(awaiting, shardState(1, [b], high, 2))), "it was refused").toBe(false);
+  view.primary(b).dataReceivedMs = 1;
+  expect(isOpen(view), "the source has spoken without a status").toBe(false);
+  view.durable.shards.notePeer(b, statusOf(shardState(1, [b], high)), []);
+  expect(isOpen(view)).toBe(true);
+});
+
+test("a target takes no write, such as FLUSHALL, while it awaits slots", () => {
+  expect([site(), site(awaiting)].map((view) => view.lead().durable.pausesWrites)).toEqual([
+    false,
+    true,
+  ]);
+});
 
 describe("admitClaim", () => {
   const admitted = (view: DurableView, id: string, won: string) =>

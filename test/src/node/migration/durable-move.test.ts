@@ -96,6 +96,7 @@ test("a hand-over is pending until the list shows no move any more", () => {
   expect([move.isPending, move.isListed]).toEqual([true, false]);
   advanceMove(context, durable);
   expect([move.isPending, move.isListed]).toEqual([true, true]);
+  expect(move.withCaveat("Lost")).toContain("may still move");
   view.lead().durable.core.changeHolding({ slots: low });
   expect(move.isPending).toBe(false);
 });

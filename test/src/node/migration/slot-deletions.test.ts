@@ -71,3 +71,12 @@ test("finishing deletes only what may be deleted now, and drops the rest for goo
   expect(keyCounts).toEqual([3, 3, 0]);
   expect(timers).toEqual([]);
 });
+
+test("a deletion that is cancelled does not happen when its obstacle is gone", () => {
+  const verdicts: Deletion[] = ["later"];
+  const { deletions, keyCounts, timers } = nodeWith(verdicts);
+  deletions.cancel();
+  verdicts[0] = "now";
+  timers.shift().run();
+  expect(keyCounts).toEqual([3]);
+});
