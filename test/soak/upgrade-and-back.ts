@@ -4,7 +4,7 @@
  */
 import { expect } from "bun:test";
 import { readlinkSync } from "node:fs";
-import { install, underLoad, untilMoreWrites } from "../servers/site/scenarios.ts";
+import { install, underLoad, untilMoreWrites, untilStatus } from "../servers/site/scenarios.ts";
 import { until } from "../support/servers/server.ts";
 import { untilAccepted } from "../support/site/advice.ts";
 import { TestSite, type TestSiteOptions } from "../support/site/site.ts";
@@ -45,6 +45,7 @@ export async function upgradeAndGoBack(
       await site.box(0).must("verify");
     };
     await changeEachBox(upgrade, "is upgraded");
+    await untilStatus(site, /^Durable writes +confirming/m);
     await share(site, "slowlog-max-len", "200");
     if (!options.args?.includes("--durable"))
       await untilAccepted(site.box(0), "durable", "--off", "--yes");

@@ -26,7 +26,7 @@ test.each(Object.keys(siteShortcuts))("a shortcut loses a write: %s", (name) => 
 test(
   "a site of any shape loses no write while it is durable",
   () => {
-    for (const seed of orSoak([2, 3, 6, 10], seeds(1000)))
+    for (const seed of orSoak([2, 3, 6, 10, 13, 14], seeds(1000)))
       expect(runModesSeed(seed).error, `seed ${seed}`).toBeUndefined();
   },
   timeoutMs,

@@ -2,6 +2,7 @@
  * One life of a site for each seed, in any shape: it becomes durable, grows, loses boxes, is reshaped, and is switched
  * off and on again, with faults in every phase. While it is durable, clients must see one history without a gap.
  */
+import { atollVersion, previousRelease } from "../../../src/base/version.ts";
 import { watchedSlots } from "../dataset.ts";
 import type { SeedResult } from "../random.ts";
 import type { SimBox } from "../site/box.ts";
@@ -55,6 +56,7 @@ export function runModesSeed(seed: number): SeedResult {
     hasNoSettings: seed % 3 === 1,
   };
   const life = new Life(seed, layout);
+  life.isUpgraded = seed % 6 === 1;
   const startMs = life.world.nowMs;
   let error: unknown;
   try {
@@ -70,6 +72,8 @@ export class Life {
   readonly history = new History();
   readonly world: SiteWorld;
   readonly site: Site;
+  /** The boxes first report the previous release. They still run this code, but keep to what that release knows. */
+  isUpgraded = false;
 
   constructor(seed: number, layout: Layout, hasRealTiming = false) {
     this.world = new SiteWorld({
@@ -107,14 +111,34 @@ export class Life {
     const { world, site } = this;
     const [first] = site.boxes;
     // A site that is durable from its founding confirms not even its first write in another way.
-    this.history.isPromised = site.layout.isDurable || site.layout.hasNoSettings;
+    this.history.isPromised =
+      site.layout.isDurable || (site.layout.hasNoSettings && !this.isUpgraded);
+    if (this.isUpgraded) for (const { settings } of site.boxes) settings.release = previousRelease;
     if (site.boxes.length > 1) site.found();
     else {
       first.start();
       world.until("the box founds a site", 20_000, () => !first.submit({ kind: "found" }));
     }
-    if (!this.history.isPromised) this.switchOn();
+    if (this.isUpgraded) this.upgrade();
+    else if (!this.history.isPromised) this.switchOn();
     this.settle();
+  }
+
+  private upgrade(): void {
+    const { world, site } = this;
+    for (const box of site.boxes) {
+      world.until("the site is healthy", settlingMaxMs, () => isHealthy(site.members));
+      demand(
+        site.nodes.every(({ core }) => core.durable === null),
+        () => "a node is durable beside the previous release",
+      );
+      box.stop();
+      box.settings.release = atollVersion;
+      box.start();
+      world.run(400);
+      this.disturbSometimes();
+    }
+    this.awaitPromise();
   }
 
   /** Ends all faults, and waits until the site is healthy and confirms a write. */
@@ -164,10 +188,14 @@ export class Life {
     });
   }
 
-  /** The promise begins when `atoll durable` would return. */
   private switchOn(): void {
-    const { world, site, history } = this;
     this.insist({ kind: "durable", isTrial: false }, ({ record }) => record.site.isDurable);
+    this.awaitPromise();
+  }
+
+  /** The promise begins when `atoll durable` would return. */
+  private awaitPromise(): void {
+    const { world, site, history } = this;
     world.until("the primary confirms durable writes", settlingMaxMs, () => {
       const facts = site.nodes.filter(({ up }) => up).map((node) => node.durableFacts);
       const confirms = (slot: number) =>
