@@ -57,11 +57,12 @@ function poppedJobs({ box, port }: BoxNode): Set<number> {
 
 /** The power fails while the producer enqueues, and the worker has a backlog. */
 async function runWithCut(site: TestSite, gateway: TestBox, victim: Machine, jobs: number) {
+  const hasMode = !gateway.isAsynchronous;
   const { host, password } = gateway;
   const env = ["env", `REDIS_URL=redis://:${encodeURIComponent(password)}@${host}:${PLAIN_PORT}`];
   const [producer, worker] = [sidekiq.producer, sidekiq.worker].map((words) => [...env, ...words]);
   const run = new QueueRun({ ...sidekiq, producer, worker }, PLAIN_PORT);
-  const ask = (...words: string[]) => whenRepaired(site, true, (node) => node.must(...words));
+  const ask = (...words: string[]) => whenRepaired(site, hasMode, (node) => node.must(...words));
   const done = (): number[] => run.lines("done").map(([number]) => Number(number));
   try {
     await ask("INCR", RUN_KEY);
@@ -87,13 +88,14 @@ async function runWithCut(site: TestSite, gateway: TestBox, victim: Machine, job
     const ran = new Set(done());
     const kept = new Set([...ran, ...queued.map((job) => JSON.parse(job).args[0])]);
     const missing = run.accepted.filter((number) => !kept.has(number));
-    const popped = await whenRepaired(site, true, poppedJobs);
-    expect(missing.filter((number) => !popped.has(number))).toEqual([]);
+    const popped = await whenRepaired(site, hasMode, poppedJobs);
+    const lostPushes = missing.filter((number) => !popped.has(number));
+    if (hasMode) expect(lostPushes).toEqual([]);
     // No reply is lost before the cut.
     expect(missing.filter((number) => number < doneBeforeStop - THREADS)).toEqual([]);
     // No pop is undone. Later jobs may run twice, because the producer repeats a push that got no reply.
     const early = done().filter((number) => number <= lastBeforeCut);
-    expect(early.length).toBe(new Set(early).size);
+    if (hasMode) expect(early.length).toBe(new Set(early).size);
     return {
       accepted: run.accepted.length,
       refused: jobs - run.accepted.length,
@@ -103,27 +105,29 @@ async function runWithCut(site: TestSite, gateway: TestBox, victim: Machine, job
       doneAtStop,
       doneAtCut,
       lastBeforeCut,
-      missing,
+      missing: missing.filter((number) => popped.has(number)),
+      lostPushes,
     };
   } finally {
     await run.end();
   }
 }
 
-unless(missingWeather() ?? missingProgram("sidekiq"), test)(
-  "a power cut costs Sidekiq only the jobs that its threads were fetching",
-  async () => {
+unless(missingWeather() ?? missingProgram("sidekiq"), test).each([true, false])(
+  "of the jobs that were stored, a power cut costs Sidekiq only those that its threads were fetching (durable: %p)",
+  async (hasMode) => {
     await using site = await TestSite.create({
-      args: ["--durable", "--plain-port", `${PLAIN_PORT}`],
+      args: ["--plain-port", `${PLAIN_PORT}`],
+      isAsynchronous: !hasMode,
     });
     const machines = site.boxes.map((box) => new Machine(site, box));
     await site.found();
     // The first cut must strike a primary to which the gateway forwards.
-    const gateway = await whenRepaired(site, true, (node) =>
+    const gateway = await whenRepaired(site, hasMode, (node) =>
       site.boxes.find((box) => box !== node.box),
     );
     for (const kind of VICTIMS) {
-      const primary = await whenRepaired(site, true, ({ box }) => box);
+      const primary = await whenRepaired(site, hasMode, ({ box }) => box);
       const bystander = site.boxes.find((box) => box !== primary && box !== gateway);
       const box = { primary, bystander, gateway }[kind];
       const victim = machines[site.boxes.indexOf(box)];

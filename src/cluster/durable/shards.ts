@@ -136,10 +136,11 @@ export class Shards {
   /** Returns a node's home. If it has sent no status since our start, its slots or the lists may tell. */
   homeOf(node: KnownNode): DurableCore | undefined {
     if (node.id === this.id || this.cores.size === 1) return this.home;
+    const told = this.find(this.homes.get(node.id));
+    if (told !== undefined) return told;
     const listing = this.all.filter(({ memberIds }) => memberIds.includes(node.id));
     return (
-      this.find(this.homes.get(node.id)) ??
-      this.holderOf(node.slots) ??
+      (node.slotCount > 0 ? this.holderOf(node.slots) : undefined) ??
       listing.find(({ holding }) => holding.slots !== "") ??
       listing.find(({ holding }) => holding.move?.stage === "awaited")
     );

@@ -52,7 +52,8 @@ export function unitedSlots(slots: Uint8Array, others: Uint8Array): Uint8Array {
 }
 
 export function overlaps(slots: Uint8Array, others: Uint8Array): boolean {
-  return slots.some((bits, i) => (bits & others[i]!) !== 0);
+  for (let i = 0; i < SLOT_BITMAP_BYTES; i++) if ((slots[i]! & others[i]!) !== 0) return true;
+  return false;
 }
 
 /** Returns a bitmap with these slots. */
