@@ -79,8 +79,9 @@ export function durablePlanOf(
   // After a recovery, the survivors must not vote by themselves before the new boxes have joined.
   if (voterIds === undefined || voterIds.length < VOTERS_MIN || emptySeats.length > 0)
     return undefined;
-  const hasThree = !isSmall && sizeOf(site.shape, staying(survey)).replicas + 1 >= VOTERS_MIN;
-  return { voterIds, membersMin: hasThree ? VOTERS_MIN : 1, hasLeaseReads };
+  const { replicas } = sizeOf(site.shape, staying(survey));
+  const membersMin = !isSmall && replicas + 1 >= VOTERS_MIN ? VOTERS_MIN : 1;
+  return { voterIds, membersMin, hasReplicas: replicas > 0 || undefined, hasLeaseReads };
 }
 
 /**

@@ -36,8 +36,8 @@ export function requestMode(survey: Survey, site: Site, isDurable: boolean): Mod
   const isSwitch = isDurable !== (site.isDurable === true);
   const wasChosen = site.isDurable ? !site.isDurableByDefault : site.modeVersion !== undefined;
   if (!isSwitch && wasChosen) return { kind: "granted", site };
-  const reason =
-    switchProblem(survey, site) ?? (isSwitch && isDurable ? misfit(survey) : undefined);
+  const obstacleOf = isDurable ? misfit : outage;
+  const reason = switchProblem(survey, site) ?? (isSwitch ? obstacleOf(survey) : undefined);
   if (reason !== undefined) return { kind: "refused", reason };
   // Version 1 is left to `withFirstMode`, which another box may apply at the same time.
   const modeVersion = (site.modeVersion ?? 1) + 1;
@@ -56,6 +56,14 @@ function switchProblem(survey: Survey, site: Site): string | undefined {
   return mayMoveSlots(survey)
     ? "the site is still arranging its shards; try again when that has finished"
     : undefined;
+}
+
+/** Without the mode, any copy could take over a shard that waits for its best one, and overwrite the others. */
+function outage({ isServed, owners }: Survey): string | undefined {
+  const waits = ({ durable }: BoxNode): boolean =>
+    durable !== undefined && durable.state !== "confirming" && durable.memberIds.length > 0;
+  if (isServed && !owners.some(waits)) return undefined;
+  return "a shard confirms no writes, and the switch could lose its data; end that first, as atoll status advises";
 }
 
 function misfit(survey: Survey): string | undefined {

@@ -119,6 +119,7 @@ export function wordsOfInstructions({
     deaths: deaths && textOfDeaths(deaths),
     durableVoterIds: durablePlan?.voterIds?.join(),
     durableMembersMin: durablePlan?.membersMin,
+    hasReplicas: durablePlan?.hasReplicas,
     hasLeaseReads: durablePlan?.hasLeaseReads,
     backup_state: backup?.state,
     backup_age_seconds: backup?.ageSeconds,
@@ -156,6 +157,7 @@ export function instructionsOfWords(words: readonly string[]): SiteInstructions 
   const durablePlan = {
     voterIds: values.get("durableVoterIds")?.split(","),
     membersMin,
+    hasReplicas: values.get("hasReplicas") === "true" || undefined,
     hasLeaseReads: values.get("hasLeaseReads") === "true" || undefined,
   };
   const level = healthLevels.find((each) => each === values.get("level"));

@@ -11,6 +11,8 @@ import { slotSet } from "../../cluster/slots/slot-bitmap.ts";
 import { type SlotJob, slotsOf } from "./slot-job.ts";
 import type { SlotOwner } from "./slot-owner.ts";
 
+const tooFewCopies = "The target has no current replica, so the keys would have only one copy";
+
 export class DurableMove {
   /** Undefined until the job has begun. */
   private term: number | undefined;
@@ -34,7 +36,7 @@ export class DurableMove {
   /** Returns true once this node leads a shard that is ready for a move. No data may be sent before that. */
   begin(): boolean {
     const { cluster } = this;
-    this.term ??= cluster.core.queries.termForMove;
+    if (!this.lacksCopies) this.term ??= cluster.core.queries.termForMove;
     this.renewCall();
     if (this.term === undefined) cluster.durable?.step();
     return this.term !== undefined;
@@ -53,8 +55,18 @@ export class DurableMove {
       const leads = state.core.isLeader && state.core.hardState.term === term;
       return leads ? undefined : "This node no longer leads its durable shard";
     }
-    const isLate = cluster.node.clock.steadyMs() - this.createdMs > migrationDownMsMin;
-    return isLate ? "This node's shard is not ready to confirm durable writes" : undefined;
+    if (cluster.node.clock.steadyMs() - this.createdMs <= migrationDownMsMin) return undefined;
+    return this.lacksCopies
+      ? tooFewCopies
+      : "This node's shard is not ready to confirm durable writes";
+  }
+
+  /** Keys must not move to a single disk, where the loss of one box would cost writes that had two copies. */
+  private get lacksCopies(): boolean {
+    const { core, plan } = this.state;
+    return (
+      this.job.operation === "IMPORT" && plan?.hasReplicas === true && core.memberIds.length < 2
+    );
   }
 
   /** Returns a test for whether all that this node has executed so far is committed. */
@@ -70,6 +82,7 @@ export class DurableMove {
     const { state, job, term, problem } = this;
     if (problem !== undefined || term === undefined)
       return problem ?? "The migration has not begun";
+    if (this.lacksCopies) return tooFewCopies;
     const isSource = job.operation === "EXPORT";
     const peer = state.shards.statusOf(isSource ? job.targetId : job.sourceId);
     if (peer?.start == null) return "The other node does not lead a durable shard";

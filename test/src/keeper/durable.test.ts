@@ -49,9 +49,11 @@ function planOf(boxes, more, soleVoterIds) {
 
 test("each box votes, and only a site with fewer than three copies may confirm on one disk", () => {
   const voterIds = ["a0", "b0", "c0"];
-  expect(planOf(three)).toEqual({ voterIds, membersMin: 3 });
-  expect(planOf({ ...three, c: "x silent" })).toEqual({ voterIds, membersMin: 3 });
-  expect(planOf({ ...three, c: "- witness" })).toEqual({ voterIds, membersMin: 1 });
+  const plan = { voterIds, membersMin: 3, hasReplicas: true };
+  expect(planOf(three)).toEqual(plan);
+  expect(planOf({ ...three, c: "x silent" })).toEqual(plan);
+  expect(planOf({ ...three, c: "- witness" })).toEqual({ ...plan, membersMin: 1 });
+  expect(planOf(three, { shape: { shards: 3, replicas: 0 } }).hasReplicas).toBeUndefined();
   expect(planOf(three, { shape: { shards: 1, replicas: 1 } }).membersMin).toBe(1);
   expect(planOf({ a: "X", b: "x" }, {}, ["a0"])).toEqual({ voterIds: ["a0"], membersMin: 1 });
 });

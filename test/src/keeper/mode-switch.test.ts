@@ -51,6 +51,11 @@ test("the switch back raises the version, and a repeated request changes nothing
   expect(ask(false, { c: "x silent" }, details).reason).toContain("must answer");
 });
 
+test("the switch back is refused while a shard confirms no writes", () => {
+  const nodes = { all: { durable: { ...durable, state: "refusing", memberIds: ["b0"] } } };
+  expect(ask(false, {}, { site: on, nodes }).reason).toContain("could lose its data");
+});
+
 const firstMode = (details, sharedText = "") =>
   withFirstMode(surveyOf(three, { site: oneShard, ...details }), sharedText);
 

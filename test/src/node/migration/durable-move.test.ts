@@ -127,3 +127,13 @@ test("a job does not take another move in the list for its own", () => {
   view.durable.core.changeHolding({ slots: low, move: other });
   expect(move.isListed).toBe(false);
 });
+
+test("a target that is meant to have a replica takes no slots without one", () => {
+  const { view, move, newMove } = begun();
+  view.durable.plan = { membersMin: 1, hasReplicas: true };
+  expect(move.propose()).toContain("only one copy");
+  const later = newMove();
+  expect(later.begin()).toBe(false);
+  view.nowMs += migrationDownMsMin + 1;
+  expect(later.problem).toContain("only one copy");
+});
