@@ -430,7 +430,7 @@ export enum KeyEvent {
   Notify = 1,
   /** A key for which clients are blocked may be able to serve one of them now. */
   Ready = 2,
-  /** FLUSHALL has removed all keys. Database and key have no meaning. */
+  /** A command has emptied databases. The second word is 1 for FLUSHALL, and 0 for FLUSHDB. */
   Flushed = 3,
   /** RESTORE has refused the value for this key. The second word is the value's RDB type, not a database. */
   Refused = 4,

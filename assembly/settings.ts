@@ -167,4 +167,6 @@ export enum Gate {
   FreshReads = 524288,
   /** With `PauseWrites`: this node may soon not lead any more, so fresh reads wait, too. */
   PauseFreshReads = 1048576,
+  /** The keys of slots that are about to arrive are already here, so no client may flush a database. */
+  AwaitsSlots = 2097152,
 }

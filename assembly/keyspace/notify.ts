@@ -27,9 +27,9 @@ export function notify(kind: Notify, event: string, database: u32, key: usize, l
   events.length += 20 + length + name;
 }
 
-/** Notifies the host that all keys were deleted, so that it can update the files on disk. */
-export function notifyFlushed(): void {
-  writeEvent(KeyEvent.Flushed, 0, 0, 0);
+/** Notifies the host that one database or all were emptied, so that it can end migrations and update its files. */
+export function notifyFlushed(all: bool): void {
+  writeEvent(KeyEvent.Flushed, <u32>all, 0, 0);
 }
 
 /** Notifies the host that RESTORE has rejected the value for a key, so that the host can log the reason. */

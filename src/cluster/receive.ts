@@ -206,6 +206,7 @@ function noteStatus(
 ): void {
   const { state, myself } = context;
   const { durable } = state;
+  sender.lacksStatus = status === undefined;
   if (durable === null) return;
   if (status !== undefined) {
     // A majority has just elected our failed primary again. If the flag stayed, a replica would depose it as soon as it

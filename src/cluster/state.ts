@@ -160,6 +160,8 @@ export class ClusterNode {
    * accepting writes.
    */
   lacksListedMajority = false;
+  /** True if this node's last ping had no durable-mode status, as after it has left the mode. */
+  lacksStatus = false;
   /** When we last received a durable-mode status from this node. */
   statusMs = 0;
   /** When we added this node to our voter list. */

@@ -41,8 +41,9 @@ export function createNode(
   });
   // A client that has the reply to FLUSHALL must not find the old data in the RDB file again. But inside EXEC more
   // commands follow, and a replica does not know yet up to which offset it has applied the stream.
-  node.execution.flushed.add((isInsideExec) => {
+  node.execution.flushed.add(({ isAll, isInsideExec }) => {
     cluster?.migrations.failAll("A database was flushed");
+    if (!isAll) return;
     if (isInsideExec || replication.isReplica) system.soon(() => persistence.onFlushed());
     else persistence.onFlushed();
   });

@@ -8,6 +8,7 @@ import {
   client,
   clientFlags,
   clusterEnabled,
+  gates,
   Settings,
   showsCluster,
 } from "../../base/frame";
@@ -40,7 +41,7 @@ import {
   replyOutOfMemory,
   replySyntaxError,
 } from "../../protocol/reply";
-import { Setting } from "../../settings";
+import { Gate, Setting } from "../../settings";
 import { DirtyCount } from "../dirty";
 
 /**
@@ -134,12 +135,17 @@ function allKeys(): u32 {
 export function flushCommand(all: bool): void {
   const lazily = parseFlush();
   if (lazily < 0) return;
+  const obeys = (clientFlags & (ClientFlag.Primary | ClientFlag.Internal)) != 0;
+  if ((gates & Gate.AwaitsSlots) != 0 && !obeys) {
+    replyError("TRYAGAIN Slots are being handed over to this node");
+    return;
+  }
   const database = currentDatabase();
   DirtyCount.add(all ? allKeys() : database.keys);
   // The flush may free `database`.
   const index = <i32>database.index;
   flush(all ? -1 : index, lazily);
-  if (all) notifyFlushed();
+  notifyFlushed(all);
   Journal.verbatim(index);
   replyOk();
 }

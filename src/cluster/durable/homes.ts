@@ -14,9 +14,11 @@ import type { DurableCore } from "./core.ts";
 import { bitmapOf } from "./holding.ts";
 import type { Durable } from "./state.ts";
 
-export function isDown(node: ClusterNode | null): boolean {
-  if (node === null || node.is(NodeFlag.fail | NodeFlag.pfail)) return true;
-  return believedDeath(node) !== undefined;
+/** A primary that steps aside has itself marked as failed, but it still votes, and vouches for its successor. */
+export function isDown({ nowMs, options }: ClusterContext, node: ClusterNode | null): boolean {
+  if (node === null || node.is(NodeFlag.pfail) || believedDeath(node) !== undefined) return true;
+  const { isFailed, failedMs, dataReceivedMs } = node;
+  return isFailed && (dataReceivedMs <= failedMs || nowMs - dataReceivedMs > options.nodeTimeoutMs);
 }
 
 /** Returns true if this node's copy counts in a shard that has slots, or may be about to get some. */
@@ -99,7 +101,7 @@ export function primaryOf(
   const seekers = primaries.filter((node) =>
     node === myself
       ? isFinishing || seeksShard(context, durable)
-      : core.peers.get(node.id)?.wantsToLeave === false && !isDown(node),
+      : core.peers.get(node.id)?.wantsToLeave === false && !isDown(context, node),
   );
   const isListed = ({ id }: ClusterNode): boolean => core.memberIds.includes(id);
   return seekers.find(isListed) ?? seekers.toSorted((a, b) => (a.id < b.id ? -1 : 1))[0];

@@ -126,8 +126,7 @@ export function admitClaim(
  * as a voter. If the source's members or most of its voters have left before they knew, the slots will never be given.
  */
 export function hasOpenMove(state: ClusterState, { shards }: Durable): boolean {
-  const hasLeft = (id: string): boolean =>
-    (state.find(id)?.dataReceivedMs ?? 0) > 0 && id !== state.myself.id && !shards.statusOf(id);
+  const hasLeft = (id: string): boolean => state.find(id)?.lacksStatus === true;
   return shards.all.some((target) => {
     const outcome = shards.outcomeOf(state, target);
     if (outcome === undefined || outcome === "refused" || shards.isAbandoned(state, target))

@@ -21,7 +21,7 @@ import { broadcastPong } from "../membership/gossip.ts";
 import type { ClusterNode, ClusterState } from "../state.ts";
 import type { View } from "./core.ts";
 import { slotsIn } from "./holding.ts";
-import { areAllAssigned, chooseHome, isDown, primaryOf } from "./homes.ts";
+import { areAllAssigned, chooseHome, isDown, isNeededMember, primaryOf } from "./homes.ts";
 import { advanceMove, followLists } from "./listed-slots.ts";
 import { usualPlan } from "./members.ts";
 import { hasMoreData } from "./rules.ts";
@@ -72,7 +72,13 @@ export function keepDurable(context: ClusterContext, durable: Durable): void {
       "A replica has data that this master lacks or is still loading. Waiting for a replica to take over.",
     );
   const service = serviceOf(context, durable);
-  const isChanged = service !== durable.service || stepsAside !== durable.stepsAside;
+  const awaitsSlots =
+    core.holding.move?.stage === "awaited" && isNeededMember(context.state, durable);
+  const isChanged =
+    service !== durable.service ||
+    stepsAside !== durable.stepsAside ||
+    awaitsSlots !== durable.awaitsSlots;
+  durable.awaitsSlots = awaitsSlots;
   durable.stepsAside = stepsAside;
   durable.service = service;
   if (isChanged) context.due.updateHealth = true;
@@ -126,7 +132,7 @@ function viewOf(context: ClusterContext, durable: Durable): View {
     isStalled: stalledMs > durableLagMsMax + transferMsOf(durable),
     needsSuccessor: durable.hasBadDisk || context.manual.endMs !== 0,
     recentOffset: nowMs - sample.atMs <= newcomerLagMsMax ? sample.offset : core.commitOffset,
-    isDown: (id) => isDown(state.find(id)),
+    isDown: (id) => isDown(context, state.find(id)),
   };
 }
 
@@ -184,7 +190,6 @@ function shouldStepAside({ myself, facts }: ClusterContext, { core }: Durable): 
     return false;
   return ready.some((node) => {
     const status = core.peers.get(node.id)!;
-    // A node that reports itself as failed has no vote in the other shards, so it must not do that in vain.
     const mayWin = core.memberIds.includes(node.id) || core.wouldVouchFor(status);
     return mayWin && !node.is(NodeFlag.noFailover) && (!canLead(own) || hasMoreData(status, own));
   });

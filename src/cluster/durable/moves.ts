@@ -6,7 +6,7 @@
  *
  *   source                                       target
  *   pauses its writes, and sends the last ones   commits them
- *                                                `awaited`: it keeps the keys until it knows the outcome
+ *                                                `awaited`: it keeps the keys, and refuses FLUSHALL
  *   `offered`: no leader confirms a write
  *   `given`: the slots have left it
  *                                                adds the slots to its own
@@ -74,12 +74,9 @@ export const moveRules = {
     return target.isAbandoned || (target.isStored && !awaits(target.list, given));
   },
 
-  /**
-   * Rule 4: neither end takes a write while the move is undecided. The target would lack a write of the source, and
-   * FLUSHALL on the target would delete keys that are still the source's.
-   */
+  /** Rule 4: a shard confirms no write while it offers slots, because the target would lack that write. */
   pausesWrites({ move }: Holding): boolean {
-    return move !== undefined && move.stage !== "given";
+    return move?.stage === "offered";
   },
 };
 

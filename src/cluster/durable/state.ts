@@ -52,6 +52,8 @@ export class Durable {
   calledUntilMs = 0;
   /** True if the replies that are held must never be sent. The shell resets it. */
   hasStaleReplies = false;
+  /** True while this node has keys that are still another shard's, and that may soon be their only copy. */
+  awaitsSlots = false;
   stepsAside = false;
   leavesUntilMs = 0;
   announced = "";

@@ -121,6 +121,8 @@ export class Connection<Client> implements ClientLink, ClientSocketEvents {
   closeAfterSending(): void {
     this.socket.sendNow?.();
     this.ending = true;
+    // Input that is still unread at the close would reset the connection, and destroy the replies on their way.
+    if (this.postponeClose !== undefined) this.resumeReading();
     if (this.isOrphan) this.onClose();
     else if (this.pendingBytes === 0 && !this.socketClosed) this.endSocket();
   }

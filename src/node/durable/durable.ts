@@ -139,7 +139,10 @@ export class DurableWrites {
     for (const remove of this.removals) remove();
     node.journal.onTaken = undefined;
     this.copy.end();
-    node.gates.set(Gate.Durable | Gate.NoMajority | Gate.Unconfirmed | Gate.FreshReads, false);
+    node.gates.set(
+      Gate.Durable | Gate.NoMajority | Gate.Unconfirmed | Gate.FreshReads | Gate.AwaitsSlots,
+      false,
+    );
     node.execution.asTurn(() => this.held.end());
     node.pauses.end("durable");
   }
@@ -178,6 +181,7 @@ export class DurableWrites {
     if (service === "refusing" && held.isHolding) held.closeRunning();
     if (service === "none") this.forgetOffsets();
     held.isHolding = service === "confirming" || service === "waiting";
+    node.gates.set(Gate.AwaitsSlots, state.awaitsSlots);
     node.gates.set(Gate.NoMajority, service === "refusing");
     node.gates.set(Gate.Unconfirmed, service === "refusing" && state.hasUncommitted);
     this.applyReads(service);

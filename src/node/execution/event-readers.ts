@@ -10,7 +10,7 @@ import type { ExecutionParts } from "./parts.ts";
 
 /** Dispatches each key event produced by an engine call to the component that handles it. */
 export class EventReaders implements KeyEventSink {
-  isFlushed = false;
+  flushed: "one" | "all" | undefined;
 
   constructor(
     private readonly node: ExecutionParts,
@@ -19,8 +19,8 @@ export class EventReaders implements KeyEventSink {
     private readonly client: Client | undefined,
   ) {}
 
-  onFlushed(): void {
-    this.isFlushed = true;
+  onFlushed(isAll: boolean): void {
+    if (this.flushed !== "all") this.flushed = isAll ? "all" : "one";
   }
 
   onReady(database: number, key: Uint8Array): void {

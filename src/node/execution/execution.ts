@@ -24,7 +24,7 @@ import { TurnEnd } from "./turn-end.ts";
  */
 export class Execution {
   /** See `Replies.flushed`. */
-  readonly flushed: Observers<boolean>;
+  readonly flushed: Replies["flushed"];
   /** A replica has sent an empty line: it is alive, and loading. */
   readonly replicaNewline = new Observers<Client>();
   /** Input has arrived from a client that a pause holds. */

@@ -32,8 +32,8 @@ const pieceBytes = 4 * 1024 * 1024;
  * runs.
  */
 export class Replies {
-  /** FLUSHALL has deleted all data, and has not been answered yet. The value is true inside EXEC. */
-  readonly flushed = new Observers<boolean>();
+  /** FLUSHALL or FLUSHDB has run, and has not been answered yet. */
+  readonly flushed = new Observers<{ readonly isAll: boolean; readonly isInsideExec: boolean }>();
   private readonly encoder = new ReplyEncoder();
   private readonly limits: ReplyLimits;
   private readonly engine: Engine;
@@ -128,7 +128,8 @@ export class Replies {
     const readers = new EventReaders(this.node, this, client);
     takeKeyEvents(this.engine, readers);
     this.node.tracking.afterEvents();
-    if (readers.isFlushed) this.flushed.notify(isInsideExec);
+    if (readers.flushed !== undefined)
+      this.flushed.notify({ isAll: readers.flushed === "all", isInsideExec });
   }
 
   /** Appends a host reply to those of the engine, unless the client has turned replies off. */

@@ -87,7 +87,11 @@ export class SlotMigrations {
   refusalOfChange(slot: number): string | undefined {
     const holds = (job: SlotJob): boolean =>
       !hasEnded(job) && job.ranges.some(([first, last]) => first <= slot && slot <= last);
-    if (this.imports.some(({ job }) => holds(job))) return "ERR Slot import in progress.";
+    const isAwaited =
+      this.cluster.core.durable?.awaitsSlots &&
+      this.cluster.core.queries.slot(slot).owner !== "mine";
+    if (isAwaited || this.imports.some(({ job }) => holds(job)))
+      return "ERR Slot import in progress.";
     const isExported = this.current instanceof SlotExport && holds(this.current.job);
     return isExported || this.queue.some(holds) ? "ERR Slot export in progress." : undefined;
   }

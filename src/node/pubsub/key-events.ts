@@ -6,7 +6,7 @@ import type { LoggedCommand } from "../stats/command-log.ts";
 /** Receives key events. Keys are views that are valid only during the call. */
 export interface KeyEventSink {
   onReady(database: number, key: Uint8Array): void;
-  onFlushed(): void;
+  onFlushed(isAll: boolean): void;
   onDenied?(details: number, name: Uint8Array): void;
   onRefused?(rdbType: number, key: Uint8Array): void;
   onSplitRule?(destination: Uint8Array): void;
@@ -61,7 +61,7 @@ export function takeKeyEvents(engine: Engine, sink: KeyEventSink): void {
     const key = events.subarray(at + 12, keyEnd);
     at = keyEnd;
     if (kind === KeyEvent.Ready) sink.onReady(database, key);
-    else if (kind === KeyEvent.Flushed) sink.onFlushed();
+    else if (kind === KeyEvent.Flushed) sink.onFlushed(database === 1);
     else if (kind === KeyEvent.Denied) sink.onDenied?.(database, key);
     else if (kind === KeyEvent.Refused) sink.onRefused?.(database, key);
     else if (kind === KeyEvent.SplitRule) sink.onSplitRule?.(key);

@@ -176,3 +176,12 @@ test("the replies before a client's first use of data reveal nothing", () => {
   expect(run("PING", "ECHO hello", "GET quiet")).toBe(0);
   expect(run("GET quiet", "ECHO hello")).toBe(allWrites);
 });
+
+test("while slots are awaited, only the primary's stream may flush a database", () => {
+  write("SET a 1");
+  instance.engine.setSetting(Setting.Gates, Gate.Durable | Gate.AwaitsSlots);
+  run("FLUSHDB", "MULTI", "FLUSHALL", "EXEC");
+  expect(instance.engine.isEmpty).toBe(false);
+  new DurableSession(instance, { flags: ClientFlag.Primary }).send("FLUSHALL");
+  expect(instance.engine.isEmpty).toBe(true);
+});

@@ -26,7 +26,8 @@ test.each(Object.keys(siteShortcuts))("a shortcut loses a write: %s", (name) => 
 test(
   "a site of any shape loses no write while it is durable",
   () => {
-    for (const seed of orSoak([2, 3, 6, 10, 13, 14], seeds(1000)))
+    // In the last, the only member restarts with less data than a replica that is just joining.
+    for (const seed of orSoak([2, 3, 6, 10, 13, 1140], seeds(1000)))
       expect(runModesSeed(seed).error, `seed ${seed}`).toBeUndefined();
   },
   timeoutMs,

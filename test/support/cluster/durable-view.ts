@@ -53,6 +53,7 @@ export class DurableView {
   readonly state = new ClusterState(this.myself);
   readonly durable: Durable;
   readonly due = { save: false, durable: false };
+  readonly options = { nodeTimeoutMs: 5000 };
   nowMs = 1000;
 
   constructor(home: HardState, ...others: HardState[]) {

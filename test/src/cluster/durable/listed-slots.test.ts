@@ -37,17 +37,9 @@ test("a move keeps its nodes in the mode until it is decided, or its source has 
   const view = site(awaiting);
   expect([isOpen(site()), isOpen(view)]).toEqual([false, true]);
   expect(isOpen(site(awaiting, shardState(1, [b], high, 2))), "it was refused").toBe(false);
-  view.primary(b).dataReceivedMs = 1;
-  expect(isOpen(view), "the source has spoken without a status").toBe(false);
   view.durable.shards.notePeer(b, statusOf(shardState(1, [b], high)), []);
-  expect(isOpen(view)).toBe(true);
-});
-
-test("a target takes no write, such as FLUSHALL, while it awaits slots", () => {
-  expect([site(), site(awaiting)].map((view) => view.lead().durable.pausesWrites)).toEqual([
-    false,
-    true,
-  ]);
+  view.primary(b).lacksStatus = true;
+  expect(isOpen(view), "the source has spoken without a status").toBe(false);
 });
 
 describe("admitClaim", () => {

@@ -18,6 +18,7 @@ test("a lingering connection shows its end at once, but accepts input until it i
         socket.data.lingerAtClose((action) => {
           close = action;
         });
+        socket.data.pauseReading();
         socket.data.send(latin1("last"), 0, 4);
         socket.data.closeAfterSending();
       },

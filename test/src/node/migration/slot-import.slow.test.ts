@@ -74,6 +74,20 @@ async function sendKeys(tag: string, lines: readonly string[]): Promise<RespClie
   return sender;
 }
 
+test.each(["FLUSHDB", "FLUSHALL"])(
+  "%s on the target ends the migration, and the source keeps its keys",
+  async (command) => {
+    const isOfSource = async (tag: string) => (await source.call("GET", `{${tag}}`)) === null;
+    let tag = command;
+    while (!(await isOfSource(tag))) tag += "x";
+    await beginSlowly(tag, target);
+    await target.must(command);
+    await expectNothingLeft(tag);
+    expect(await keysOf(source, tag)).toBe(30_000);
+    await source.must("FLUSHALL");
+  },
+);
+
 test("arriving keys are not evicted, and the job fails when no others are left", async () => {
   const lines = Array.from({ length: 200 }, (_, at) => `SET {g}${at} 1 EX 1000`);
   const sender = await sendKeys("g", lines);
