@@ -125,10 +125,13 @@ const isAtoll = (name: string): boolean => name === "atoll" || name === "release
 async function siteTarget(
   load: Load,
   executable: string,
+  isRelease: boolean,
   stack: AsyncDisposableStack,
 ): Promise<Target> {
   const plainPort = freePorts(10);
   const args = ["--shards", load.site === "sharded" ? "3" : "1"];
+  // The previous release is not durable by default.
+  if (load.site === "durable" && isRelease) args.push("--durable");
   if (load.site === "plain") args.push("--plain-port", `${plainPort}`);
   const site = stack.use(
     await TestSite.create({
@@ -296,7 +299,7 @@ async function measureLoad(
     const targets = new Map<Contender, Target>();
     for (const name of names.toReversed()) {
       const target = isSite(name)
-        ? siteTarget(load, commandOf(name, programs)[0], stack)
+        ? siteTarget(load, commandOf(name, programs)[0], name === "release", stack)
         : serversTarget(load, field[name], stack);
       targets.set(name, await target);
     }

@@ -39,6 +39,8 @@ interface Plan {
 interface Row {
   readonly event: "crash" | "power cut";
   readonly subject: SiteMode | "etcd";
+  /** Options for a site that is durable by default. The previous release has no such site, so it is not compared. */
+  readonly shape?: "--shards 1" | "--shards 3" | "--witness";
   readonly keys?: number;
   readonly goalMs?: number;
 }
@@ -47,9 +49,13 @@ const ROWS: readonly Row[] = [
   { event: "crash", subject: "one shard", goalMs: 1000 },
   { event: "crash", subject: "three shards", goalMs: 1000 },
   { event: "crash", subject: "durable", goalMs: 1000 },
+  { event: "crash", subject: "durable", shape: "--shards 3" },
   { event: "crash", subject: "one shard", keys: 1_500_000, goalMs: 1000 },
   { event: "crash", subject: "etcd" },
   { event: "power cut", subject: "durable", goalMs: 3000 },
+  { event: "power cut", subject: "durable", shape: "--shards 1", goalMs: 3000 },
+  { event: "power cut", subject: "durable", shape: "--shards 3", goalMs: 3000 },
+  { event: "power cut", subject: "durable", shape: "--witness", goalMs: 3000 },
   { event: "power cut", subject: "one shard", goalMs: 6000 },
   { event: "power cut", subject: "three shards", goalMs: 6000 },
   { event: "power cut", subject: "etcd" },
@@ -90,6 +96,12 @@ async function pausesAround(
 
 async function siteRound(mode: SiteMode, row: Row, name: string, plan: Plan): Promise<Pauses> {
   await using site = await createDefaultSite(mode);
+  if (row.shape !== undefined) {
+    for (const [at, box] of site.boxes.entries()) {
+      const words = row.shape === "--witness" && at < 2 ? [] : row.shape.split(" ");
+      box.args = [...box.args.filter((word) => word !== "--durable"), ...words];
+    }
+  }
   using record = new SiteRecord(site, plan.logs, name);
   await site.found();
   if (row.keys !== undefined) await fillKeys(site, row.keys, random.hex(32));
@@ -97,7 +109,9 @@ async function siteRound(mode: SiteMode, row: Row, name: string, plan: Plan): Pr
   const { box, port } = primary.node;
   const pid = await primary.node.pid();
   const key = tagOf(primary);
-  const survivor = random.pick(site.boxes.filter((each) => each !== box));
+  const survivor = random.pick(
+    site.boxes.filter((each) => each !== box && !each.args.includes("--witness")),
+  );
   const strike = () => {
     record.note(`${row.event} of ${box.name}:${port}, with clients on ${survivor.name}`);
     return row.event === "crash" ? process.kill(pid, "SIGKILL") : box.losePower();
@@ -128,9 +142,10 @@ function spreadOf(pausesMs: readonly number[]): string[] {
 export async function measureOutage(plan: Plan, programs: Programs): Promise<void> {
   const lines = [["seconds", "waiting: median", "range", "retrying: median", "range", "bar"]];
   for (const row of ROWS) {
-    const { event, subject, keys, goalMs } = row;
-    const name = `${event}, ${keys === undefined ? subject : `${keys / 1e6} million keys`}`;
-    if (!plan.only.test(name)) continue;
+    const { event, subject, shape, keys, goalMs } = row;
+    const kind = shape === undefined ? subject : `default, ${shape}`;
+    const name = `${event}, ${keys === undefined ? kind : `${keys / 1e6} million keys`}`;
+    if (!plan.only.test(name) || (shape !== undefined && programs.release !== undefined)) continue;
     progress(`outage: ${name}`);
     let runs = 0;
     const rounds = await besideRelease(programs, plan.rounds, async (each, note) => {

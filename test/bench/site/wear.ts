@@ -34,6 +34,11 @@ const ROWS: readonly Row[] = [
   { name: "durable, 1 SET a second", args: DURABLE, perSecond: 1, ratioMax: 0.5 },
   { name: "durable, 10 SETs a second", args: DURABLE, perSecond: 10, ratioMax: 0.35 },
   { name: "three shards, 10 SETs a second", args: [], perSecond: 10, ratioMax: 1 },
+  {
+    name: "durable, three shards, 10 SETs a second",
+    args: [...DURABLE, "--shards", "3"],
+    perSecond: 10,
+  },
   { name: "appending, durable, 10 SETs a second", args: APPENDING, perSecond: 10 },
 ];
 const BLOCK_BYTES = 4096;
