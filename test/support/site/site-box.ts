@@ -12,6 +12,7 @@ import { join } from "node:path";
 import type { Subprocess } from "bun";
 import { attempt } from "../../../src/base/attempt.ts";
 import { sharedEditMsMax, sharedStoreMsMax } from "../../../src/keeper/limits.ts";
+import { readDurableFacts } from "../../../src/resp/durable-info.ts";
 import { infoText } from "../../../src/resp/info-fields.ts";
 import { readKeeperInfo } from "../../../src/resp/keeper-info.ts";
 import { type NodeLine, parseClusterNodes } from "../../../src/resp/node-lines.ts";
@@ -333,7 +334,9 @@ export class BoxNode implements WrittenNode {
       const isOk = clusterInfo.includes("cluster_state:ok");
       const own = view.find(({ flags }) => flags.includes("myself"))!;
       this.id = own.id;
-      const isSynchronized = infoText(info, "master_link_status") === "up";
+      // A durable replica can take over only once it is a member.
+      const isCounted = readDurableFacts(info)?.memberIds.includes(own.id) ?? true;
+      const isSynchronized = infoText(info, "master_link_status") === "up" && isCounted;
       const outlook = ["state", "next"].map((name) => infoText(info, `cluster_keeper_${name}`));
       return {
         ...own,
