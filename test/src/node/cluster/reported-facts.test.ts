@@ -23,7 +23,7 @@ const source = (path: string): string => readFileSync(join(root, "src", path), "
 const fieldsByFact = {
   "configuration.changeCount": `aof_enabled maxmemory_policy maxclients cluster_keeper_paused compare_enabled
     cluster_plain_port cluster_site_key_events cluster_site_tls cluster_site_config_differs
-    cluster_site_databases cluster_site_replicas_min cluster_site_sentinel_port`,
+    cluster_site_databases cluster_site_replicas_min cluster_site_sentinel_port cluster_site_prefers_asynchronous`,
   "access.changeCount": "cluster_plain_unusable_users",
   "layoutChanges,": "cluster_state role master_host master_port",
   "hasVote,": "cluster_site_has_vote",
