@@ -275,7 +275,10 @@ describeWithRedis("host commands as redis-server answers them", () => {
         .split("\r\n")
         .map((line) => (line.startsWith("#") ? line : (line.split(":")[0] ?? "")))
         .filter(
-          (name) => !/^(cmdstat|errorstat|latency_perc|db\d|disk_written|acl_access)/.test(name),
+          (name) =>
+            !/^(cmdstat|errorstat|latency_perc|db\d|disk_written|disk_synced|acl_access)/.test(
+              name,
+            ),
         )
         .filter((name) => !onlyOurs.includes(name) && !onlyTheirs.includes(name))
         .filter((name) => !laterFields.includes(name))
@@ -298,7 +301,7 @@ describeWithRedis("host commands as redis-server answers them", () => {
 
   test("values that do not depend on time and machine are equal", async () => {
     const volatile =
-      /used_|_memory|_human|rss|allocator|fragment|frag|cpu|pid|process_id|run_id|replid|port|uptime|usec|disk_written|executable|build|git_|gcc|total_|input|output|instant|clock|lru|mem_|keys|buffer|version/;
+      /used_|_memory|_human|rss|allocator|fragment|frag|cpu|pid|process_id|run_id|replid|port|uptime|usec|disk_written|disk_synced|executable|build|git_|gcc|total_|input|output|instant|clock|lru|mem_|keys|buffer|version/;
     const stable = async (client: RespClient): Promise<string> => {
       const fields = infoFields(String(await client.call("INFO", "default")));
       return (
