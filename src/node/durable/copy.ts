@@ -14,7 +14,7 @@ export interface CopyHost {
   readonly core: DurableCore;
   readonly replication: Pick<ReplicationCore, "isReplica" | "linkUp" | "offset" | "missingData">;
   replicate(event: ReplicationEvent): void;
-  /** Called before an acknowledgement is sent, which may give the leader a read lease. */
+  /** Called before an offset is first acknowledged, which may give the leader a read lease. */
   onAcknowledging(): void;
   takeJournal(): void;
   /** Schedules a sync of the append-only file (`PositionLog.sync`) for the end of this event loop turn. */
@@ -36,6 +36,7 @@ export class DurableCopy implements PositionOwner {
   private stream: LeaderStream | null = null;
   private leads = false;
   private acknowledged = -1;
+  private promised: { readonly stream: LeaderStream; readonly offset: number } | undefined;
 
   constructor(private readonly host: CopyHost) {}
 
@@ -120,7 +121,11 @@ export class DurableCopy implements PositionOwner {
     const offset = host.core.acknowledged(stream.term);
     if (offset <= this.acknowledged) return;
     this.acknowledged = offset;
-    host.onAcknowledging();
+    // A lease counts from before its offset was sent, so the promise of the first acknowledgement covers any repeat.
+    if (stream !== this.promised?.stream || offset > this.promised.offset) {
+      this.promised = { stream, offset };
+      host.onAcknowledging();
+    }
     host.replicate({ kind: "held", offset });
   }
 }
