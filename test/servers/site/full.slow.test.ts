@@ -131,9 +131,7 @@ test(
 test(
   "extra replicas give way to writes, and the full site then grows onto a fourth box",
   async () => {
-    // Three durable nodes and their data do not always fit into a box of this size.
-    const memory = Array(4).fill(SIZE);
-    await using site = await TestSite.create({ boxes: 4, memory, isAsynchronous: true });
+    await using site = await TestSite.create({ boxes: 4, memory: Array(4).fill(SIZE) });
     await site.found();
     const { limit } = await memoryOf(site.members[0]);
     await site.box(2).kill();
