@@ -41,11 +41,15 @@ const residentShare = 7 / 8;
 /** A box that is too small for a heavy load still gets this part of the budget, which works under a light one. */
 const tinyBoxShare = 2 / 3;
 
-/** Like `engineBudget`, for the nodes of a box in a site. */
-export function boxEngineBudget(boxBytes: number, count: number): number {
-  const usualBytes = engineBudget(boxBytes, count);
+/** Returns the budget with which `count` nodes fit a box even under a heavy load. It is 0 if their runtimes do not. */
+export function safeEngineBudget(boxBytes: number, count: number): number {
   const runtimeBytes = count === 1 ? soleRuntimeBytes : busyRuntimeBytes;
   const safeBytes = ((boxBytes - boxAndToolBytes) / count - runtimeBytes) / residentShare;
-  const leastBytes = Math.max(engineBytesMin, usualBytes * tinyBoxShare);
-  return Math.floor(Math.min(usualBytes, Math.max(safeBytes, leastBytes)));
+  return Math.floor(Math.max(0, Math.min(engineBudget(boxBytes, count), safeBytes)));
+}
+
+/** Like `engineBudget`, for the nodes that a box in a site must run. */
+export function boxEngineBudget(boxBytes: number, count: number): number {
+  const leastBytes = Math.max(engineBytesMin, engineBudget(boxBytes, count) * tinyBoxShare);
+  return Math.floor(Math.max(leastBytes, safeEngineBudget(boxBytes, count)));
 }

@@ -4,7 +4,7 @@
  */
 import { assert } from "../base/assert.ts";
 import { nodesPerBoxMax } from "./limits.ts";
-import type { MemoryPlan } from "./memory-plan.ts";
+import { type MemoryPlan, memoryOf } from "./memory-plan.ts";
 import { hasRoomNow, isLive, type Placed } from "./placement.ts";
 import type { Box, BoxNode, Replica, Survey } from "./survey.ts";
 import { type Task, task, type Wait, wait } from "./verdict.ts";
@@ -17,6 +17,10 @@ export function isFree(survey: Survey, node: BoxNode): boolean {
 
 export function release({ box, port, primaryId, shown }: Replica): Task {
   return task(box, { kind: "release", port, primaryId }, `empty the spare replica ${shown}`);
+}
+
+function stop({ box, port, shown }: BoxNode): Task {
+  return task(box, { kind: "removeNode", port }, `stop the spare node ${shown}`);
 }
 
 export class Arrangement {
@@ -128,13 +132,23 @@ export class Arrangement {
    * `usual` nodes.
    */
   shrink(usual: number): Task | undefined {
-    const node = this.free.find(
+    const [node] = this.spareNodes(usual);
+    return node && stop(node);
+  }
+
+  /** Like `shrink`, but only for a box whose copies need the memory of that node. */
+  relieve(usual: number): Task | undefined {
+    const node = this.spareNodes(usual).find(
+      ({ box }) => memoryOf(this.memory, box).isTooFullForSpareNode,
+    );
+    return node && { ...stop(node), isUrgent: true };
+  }
+
+  private spareNodes(usual: number): BoxNode[] {
+    return this.free.filter(
       ({ port, box: { report } }) =>
         report.nodes.length > usual && port === report.port + report.nodes.length - 1,
     );
-    if (node === undefined) return undefined;
-    const action = { kind: "removeNode", port: node.port } as const;
-    return task(node.box, action, `stop the spare node ${node.shown}`);
   }
 
   private lacksReplica({ copies }: Placed): boolean {

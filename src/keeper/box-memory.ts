@@ -1,10 +1,10 @@
 /** What one box can hold, given its memory and the copies that it has now. `memory-plan.ts` combines all boxes. */
-import { engineBytesMin } from "../base/limits.ts";
 import {
   boxEngineBudget,
   dataShare,
   engineBudget,
   fitTolerance,
+  safeEngineBudget,
   stretchedDataShare,
 } from "../base/memory-shares.ts";
 import {
@@ -110,6 +110,15 @@ export class BoxMemory {
     return isTight ? copies.find(({ isExtra }) => isExtra) : undefined;
   }
 
+  /**
+   * True if the box cannot afford the runtime of another node beside its copies. Free memory does not count here,
+   * because stopping the node would raise it, and the keeper would then start the node again.
+   */
+  get isTooFullForSpareNode(): boolean {
+    const { copies } = this;
+    return !this.hasVacancy && sumOf(copies) > this.capacity(copies.length + 1) * extraCopyEndPart;
+  }
+
   holds(shardId: string): boolean {
     return this.copies.some((copy) => copy.shardId === shardId);
   }
@@ -203,12 +212,11 @@ export class BoxMemory {
   private capacity(count: number): number {
     const { usualCount } = this.facts;
     const part = this.isStretched ? stretchedDataShare : dataShare;
-    const capacityFor = (nodes: number): number =>
-      nodes * Math.floor(boxEngineBudget(this.totalBytes + this.swapBytes, nodes) * part);
-    if (count <= usualCount) return capacityFor(usualCount);
-    // On a tiny box, each engine gets the least budget, whether or not the box has that much.
-    const isTiny = engineBudget(this.totalBytes + this.swapBytes, count) <= engineBytesMin;
-    return isTiny && count > this.regular.length ? 0 : capacityFor(count);
+    const nodes = Math.max(count, usualCount);
+    // A tiny box gets more than is safe for the nodes that it must run, but never for an optional one.
+    const isOptional = nodes > Math.max(usualCount, this.regular.length);
+    const budgetOf = isOptional ? safeEngineBudget : boxEngineBudget;
+    return nodes * Math.floor(budgetOf(this.totalBytes + this.swapBytes, nodes) * part);
   }
 
   private limitAmong(bytes: number, copies: Sizes): number {

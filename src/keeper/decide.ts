@@ -74,14 +74,22 @@ const siteRules: readonly Rule<Survey>[] = [
 ];
 
 /** Frees memory before anything else is done, because primaries may be holding their writes back for it. */
-const giveWayRule: Rule<Plan> = { name: "let a replica give way", apply: giveWay };
+const giveWayRules: readonly Rule<Plan>[] = [
+  { name: "let a replica give way", apply: giveWay },
+  // The emptied node still has its runtime, which takes about as much memory as a whole shard on a small box.
+  {
+    name: "stop a node that has given way",
+    apply: ({ survey, arrangement, size }) =>
+      isReshaping(survey.site) ? undefined : arrangement.relieve(size.nodesPerHost),
+  },
+];
 
 /**
  * The rules for when all slots are served, but a box or node is missing or unhealthy. That may be temporary, so these
  * rules move no data, and drop a copy only for lack of memory.
  */
 const repairRules: readonly Rule<Plan>[] = [
-  giveWayRule,
+  ...giveWayRules,
   // Every slot has a reachable primary, so files that a node cannot load are not the last copy of any shard, and can be
   // moved away.
   { name: "set damaged files aside", apply: setAside },
@@ -120,7 +128,7 @@ const repairRules: readonly Rule<Plan>[] = [
  * planned replica that exists is in sync.
  */
 const safetyRules: readonly Rule<Plan>[] = [
-  giveWayRule,
+  ...giveWayRules,
   // Missing replicas come next, because their shard may not survive the next failure. Only one replica synchronizes at
   // a time.
   {
@@ -264,6 +272,8 @@ function checkStep(survey: Survey, action: Action): void {
   const { kind } = action;
   assert(survey.isMajority(), "a step needs the majority");
   if (kind === "replicate" || kind === "addNode" || kind === "dismiss") return;
+  // The box stops a node only if it holds no copy.
+  if (kind === "removeNode") return;
   if (kind === "restart" && survey.isSmall) return;
   if (kind === "setAside") {
     assert(survey.isServed, "damaged files may be the last copy");

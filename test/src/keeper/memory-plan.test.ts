@@ -232,6 +232,21 @@ describe("an extra replica", () => {
     expect(decide(sized(withExtras, { used: 90, nodes })).kind).toBe("idle");
   });
 
+  test("gets only the memory that is safe on a tiny box", () => {
+    const sizes = { a: 256, b: 256, c: 256 };
+    expect(decide(sized(withExtras, { sizes, used: 5 })).kind).toBe("idle");
+    expect(decide(sized(withExtras, { sizes, used: 10 })).action.kind).toBe("release");
+  });
+
+  test("has its node stopped once it has given way, but only if the box needs that memory", () => {
+    const emptied = { a: "X Z -", b: "Y x", c: "silent" };
+    expect(decide(sized(emptied, { used: 150 }))).toMatchObject({
+      action: { kind: "removeNode", port: 7002 },
+      isUrgent: true,
+    });
+    expect(decide(sized(emptied, { used: 107 })).kind).toBe("idle");
+  });
+
   test("stays if the disk of its primary fails", () => {
     const boxes = { b: { diskTrouble: "has a full disk" } };
     const survey = sized({ ...withExtras, b: "Y x" }, { used: 90, boxes });
