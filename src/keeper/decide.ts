@@ -8,7 +8,7 @@ import { assert } from "../base/assert.ts";
 import { isAdmitted } from "./admission.ts";
 import { release } from "./arrange.ts";
 import { coverSlots } from "./cover.ts";
-import { hasMode, isLastMember, isNeeded, stalledOwner } from "./durable.ts";
+import { hasMode, hasStalledData, isLastMember, isNeeded, stalledOwner } from "./durable.ts";
 import { ailingBoxes, isDoubted } from "./fitness.ts";
 import { staying } from "./membership.ts";
 import { nextMove } from "./moves.ts";
@@ -390,7 +390,7 @@ function takeBackReplacement(survey: Survey): Task | undefined {
 function isDispensable(survey: Survey, successor: Box): boolean {
   const { site, owners } = survey;
   if (survey.isUnused) return true;
-  if (!survey.isServed || stalledOwner(survey)?.durable?.memberIds.length) return false;
+  if (!survey.isServed || hasStalledData(survey)) return false;
   return (
     owners.every(({ isOk }) => isOk) || isAdmitted(site, successor.member.id) || !site.wasWhole
   );
@@ -415,7 +415,7 @@ function setAside({ survey }: Plan): Task | undefined {
   if (node === undefined || !survey.isAgreed || survey.lostOwnerIds.length > 0) return undefined;
   // While a durable primary cannot confirm writes, the damaged files may hold the only copy of confirmed writes, so
   // keep them. CLUSTER FAILOVER LOSE-DATA lifts this, because the primary then lists no members.
-  if (stalledOwner(survey)?.durable?.memberIds.length) return undefined;
+  if (hasStalledData(survey)) return undefined;
   const text = node.damage
     ? `set the damaged files of ${node.shown} aside`
     : `set the files of ${node.shown} aside, because its box has no memory for them`;

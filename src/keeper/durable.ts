@@ -92,6 +92,14 @@ export function stalledOwner({ owners }: Survey): BoxNode | undefined {
   return owners.find(({ durable }) => durable !== undefined && durable.state !== "confirming");
 }
 
+/** Returns true if a shard confirms no writes although it has had members, so that any copy may be the best one. */
+export function hasStalledData({ owners }: Survey): boolean {
+  return owners.some(
+    ({ durable }) =>
+      durable !== undefined && durable.state !== "confirming" && durable.memberIds.length > 0,
+  );
+}
+
 /**
  * Reports a durable primary that has lost most of its copies. While it is idle, it reports no trouble until its links
  * time out. The nodes of a silent box may still run, so they count until the primary's box misses their pongs.

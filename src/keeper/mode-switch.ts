@@ -12,7 +12,14 @@ import { choosesAsynchronous } from "../base/redis/asynchronous-settings.ts";
 import { modeSwitchRelease } from "../base/version.ts";
 import type { SiteInstructions } from "../resp/site-instructions.ts";
 import { decide } from "./decide.ts";
-import { allowsDefault, defaultMode, hasMode, NEEDS_LOG, NEEDS_UPGRADE } from "./durable.ts";
+import {
+  allowsDefault,
+  defaultMode,
+  hasMode,
+  hasStalledData,
+  NEEDS_LOG,
+  NEEDS_UPGRADE,
+} from "./durable.ts";
 import { staying } from "./membership.ts";
 import { allMembersRun } from "./releases.ts";
 import { isReshaping } from "./reshape/record.ts";
@@ -59,10 +66,8 @@ function switchProblem(survey: Survey, site: Site): string | undefined {
 }
 
 /** Without the mode, any copy could take over a shard that waits for its best one, and overwrite the others. */
-function outage({ isServed, owners }: Survey): string | undefined {
-  const waits = ({ durable }: BoxNode): boolean =>
-    durable !== undefined && durable.state !== "confirming" && durable.memberIds.length > 0;
-  if (isServed && !owners.some(waits)) return undefined;
+function outage(survey: Survey): string | undefined {
+  if (survey.isServed && !hasStalledData(survey)) return undefined;
   return "a shard confirms no writes, and the switch could lose its data; end that first, as atoll status advises";
 }
 

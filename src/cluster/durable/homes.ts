@@ -26,6 +26,13 @@ export function isNeededMember(state: ClusterState, { core, shards }: Durable): 
   return core.memberIds.includes(core.id) && !shards.isVacant(state, core);
 }
 
+/** Returns true if this node holds keys whose slots its shard may still be given. */
+export function isAwaitingSlots(state: ClusterState, durable: Durable): boolean {
+  const { holding, isLeader } = durable.core;
+  // A replica that was elected while it was joining leads before it is a member.
+  return holding.move?.stage === "awaited" && (isLeader || isNeededMember(state, durable));
+}
+
 /** Returns the number of the shard that this node should belong to. */
 export function chooseHome(context: ClusterContext, durable: Durable): number {
   const { state, myself } = context;

@@ -123,7 +123,7 @@ export function admitClaim(
 
 /**
  * Returns true if this node knows of slots that are between two shards. It must then stay in the mode, as their copy or
- * as a voter. If the source's members or most of its voters have left before they knew, the slots will never be given.
+ * as a voter. If the source's members or half of its voters have left before they knew, the slots will never be given.
  */
 export function hasOpenMove(state: ClusterState, { shards }: Durable): boolean {
   const hasLeft = (id: string): boolean => state.find(id)?.lacksStatus === true;
@@ -132,7 +132,7 @@ export function hasOpenMove(state: ClusterState, { shards }: Durable): boolean {
     if (outcome === undefined || outcome === "refused" || shards.isAbandoned(state, target))
       return false;
     const { memberIds = [], voterIds = [] } = shards.find(target.holding.move?.peer) ?? {};
-    return !memberIds.every(hasLeft) && !isMajority(voterIds, hasLeft);
+    return !memberIds.every(hasLeft) && isMajority(voterIds, (id) => !hasLeft(id));
   });
 }
 

@@ -21,7 +21,7 @@ import { broadcastPong } from "../membership/gossip.ts";
 import type { ClusterNode, ClusterState } from "../state.ts";
 import type { View } from "./core.ts";
 import { slotsIn } from "./holding.ts";
-import { areAllAssigned, chooseHome, isDown, isNeededMember, primaryOf } from "./homes.ts";
+import { areAllAssigned, chooseHome, isAwaitingSlots, isDown, primaryOf } from "./homes.ts";
 import { advanceMove, followLists } from "./listed-slots.ts";
 import { usualPlan } from "./members.ts";
 import { hasMoreData } from "./rules.ts";
@@ -72,8 +72,7 @@ export function keepDurable(context: ClusterContext, durable: Durable): void {
       "A replica has data that this master lacks or is still loading. Waiting for a replica to take over.",
     );
   const service = serviceOf(context, durable);
-  const awaitsSlots =
-    core.holding.move?.stage === "awaited" && isNeededMember(context.state, durable);
+  const awaitsSlots = isAwaitingSlots(context.state, durable);
   const isChanged =
     service !== durable.service ||
     stepsAside !== durable.stepsAside ||

@@ -264,8 +264,9 @@ export class ClusterRuntime implements BusEvents {
   private closeDurable(): void {
     const { durable } = this;
     this.durable = undefined;
-    // The lists may have been all that held these deletions back.
+    // The lists may have been all that held these deletions back. They resume once the slots' owners agree.
     this.slotDeletions.cancel();
+    this.migrations.leftovers.deleteSoon();
     this.node.configuration.overwrite("cluster-durable", false);
     durable?.end();
   }

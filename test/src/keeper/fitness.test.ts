@@ -127,6 +127,15 @@ describe("damaged files", () => {
     },
   });
 
+  test("stay while any shard that has had members confirms no writes", () => {
+    const stalled = (...memberIds) => ({
+      durable: { state: "waiting", memberIds, currentIds: [] },
+    });
+    const nodes = { "a:7000": stalled(), "c:7000": stalled("Z", "b1") };
+    const step = next({ ...usual, b: "Y down" }, { boxes: damaged(7001), nodes });
+    expect(step ?? "").not.toContain("aside");
+  });
+
   test("are set aside when all slots are served", () => {
     const boxes = { ...usual, b: "Y down" };
     expect(next(boxes, { boxes: damaged(7001) })).toBe("set the damaged files of b:7001 aside");

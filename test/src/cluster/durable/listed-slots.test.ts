@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { NodeFlag } from "../../../../src/cluster/bus/message.ts";
 import { bitmapOf, slotsIn } from "../../../../src/cluster/durable/holding.ts";
+import { isAwaitingSlots } from "../../../../src/cluster/durable/homes.ts";
 import {
   addAbandonedSlots,
   admitClaim,
@@ -40,6 +41,23 @@ test("a move keeps its nodes in the mode until it is decided, or its source has 
   view.durable.shards.notePeer(b, statusOf(shardState(1, [b], high)), []);
   view.primary(b).lacksStatus = true;
   expect(isOpen(view), "the source has spoken without a status").toBe(false);
+});
+
+test("a move that half of the voters have left can never be decided, so it keeps nobody in the mode", () => {
+  const source = shardState(1, [b], high);
+  source.members.voterIds = [a, b, c, d];
+  const view = site(awaiting, source);
+  view.primary(c).lacksStatus = true;
+  expect(hasOpenMove(view.state, view.durable)).toBe(true);
+  view.primary(d).lacksStatus = true;
+  expect(hasOpenMove(view.state, view.durable)).toBe(false);
+});
+
+test("a leader awaits slots although it is not a member yet", () => {
+  const { state, durable } = new DurableView(shardState(0, [b], awaiting));
+  expect(isAwaitingSlots(state, durable)).toBe(false);
+  Object.defineProperty(durable.core, "isLeader", { value: true });
+  expect(isAwaitingSlots(state, durable)).toBe(true);
 });
 
 describe("admitClaim", () => {
