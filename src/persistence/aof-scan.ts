@@ -50,6 +50,7 @@ const annotationBytesMax = 2048;
 
 /** The length of MULTI, the longest command name that the scanner has to recognize. */
 const nameBytesMax = 5;
+const nameTextBytesMax = 64;
 const multi = nameNumber("multi");
 const exec = nameNumber("exec");
 
@@ -76,6 +77,8 @@ export class AofScanner {
   /** Bytes of the current argument that have not been scanned yet. */
   payloadBytesLeft = 0;
   onAnnotation: ((annotation: Annotation) => void) | undefined;
+  /** If this is set, a command whose name it refuses is a fault. */
+  isKnownCommand: ((name: string) => boolean) | undefined;
 
   private offset: number;
   private part = Part.Item;
@@ -90,6 +93,8 @@ export class AofScanner {
   /** The name of the command in lower case if it has at most `nameBytesMax` bytes, see `nameNumber`. */
   private name = 0;
   private isName = false;
+  /** The beginning of the command's name. It is collected only for `isKnownCommand`. */
+  private nameText = "";
   /** The first byte of the expected CRLF, kept until the second byte arrives. */
   private endByte = 0;
   private annotation = "";
@@ -240,6 +245,7 @@ export class AofScanner {
       this.argumentsLeft = number;
       this.isName = true;
       this.name = 0;
+      this.nameText = "";
       if (number > 0) this.part = Part.Argument;
       else this.endItem(end);
       return;
@@ -259,12 +265,22 @@ export class AofScanner {
     if (this.isName && this.number <= nameBytesMax) {
       for (let i = at; i < end; i++) this.name = this.name * 256 + ((chunk[i] as number) | 0x20);
     }
+    if (this.isName && this.isKnownCommand !== undefined) {
+      const missing = nameTextBytesMax - this.nameText.length;
+      this.nameText += latin1Text(chunk.subarray(at, Math.min(end, at + missing)));
+    }
     this.payloadBytesLeft -= end - at;
     if (this.payloadBytesLeft === 0) this.part = Part.PayloadEnd;
     return end;
   }
 
   private endArgument(end: number): void {
+    if (this.isName && this.isKnownCommand?.(this.nameText) === false) {
+      this.fail(
+        `Unknown command '${this.nameText}'. Unless the server renames or adds it, the file is damaged`,
+      );
+      return;
+    }
     this.isName = false;
     this.argumentsLeft--;
     if (this.argumentsLeft > 0) {

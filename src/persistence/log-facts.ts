@@ -6,8 +6,8 @@ import { wholenessOf } from "../base/hashes/checksums.ts";
 import type { StreamPoint } from "../base/redis/lineage.ts";
 import { type ReadableFile, reachedPoint } from "./aof-markers.ts";
 import { type AofFileEntry, type AofManifest, manifestComment } from "./manifest.ts";
-import { lastPosition, type PositionMarker } from "./position-markers.ts";
-import { hasChangedBytes } from "./position-sums.ts";
+import { lastPosition, type PositionMarker, positionPattern } from "./position-markers.ts";
+import { changeText, findChange } from "./position-sums.ts";
 import type { QuietLineage, StreamIndex } from "./stream-index.ts";
 import { UnverifiedEnd } from "./unverified-end.ts";
 
@@ -76,9 +76,12 @@ export function* readLogFacts(
     const reached = reachedPoint(file);
     const isIntact =
       index === undefined || file.length === 0 || (yield* index.read(entry.name, file, unverified));
-    if (!isIntact || (isCopy && hasChangedBytes(file))) {
+    const span = isCopy ? findChange(file, positionPattern) : undefined;
+    if (!isIntact || span !== undefined) {
       hasChangedMarkers = true;
-      change ??= `The append only file ${entry.name} does not match its checksum`;
+      change ??= span
+        ? changeText(entry.name, span)
+        : `The append only file ${entry.name} does not match its checksum`;
     }
     if (isCopy) position = lastPosition(file) ?? position;
     if (reached !== undefined) {

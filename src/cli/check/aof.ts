@@ -7,6 +7,7 @@ import { utimesSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { latin1Text, toByteText } from "../../base/bytes/bytes.ts";
 import { type CommandTable, flag, text } from "../../base/tools/option-rows.ts";
+import { originalRow } from "../../commands/table.ts";
 import { cutFile, diskAppendFiles, overwrite } from "../../io/files/append-files.ts";
 import { CheckedFile } from "../../io/files/checked-file.ts";
 import { failureOf, readText } from "../../io/files/disk.ts";
@@ -25,6 +26,7 @@ import {
 import { lastPosition, positionLine, voidMarker } from "../../persistence/position-markers.ts";
 import { judgeFiles } from "../../persistence/recovery.ts";
 import { StreamIndex } from "../../persistence/stream-index.ts";
+import { changedFrom } from "./changed-bytes.ts";
 import { isManifestPath, restoreManifest } from "./lost-manifest.ts";
 import { answerOptions, confirm, printLine } from "./options.ts";
 import { checkRdbFile } from "./rdb.ts";
@@ -33,8 +35,10 @@ interface Request {
   readonly path: string;
   /** Cut off an incomplete end. */
   readonly fix: boolean;
+  /** Keep the writes that differ from their checksums. */
+  readonly acceptsChanges?: boolean;
   /** Cut off what was written after this time. */
-  readonly secondsMax: number | undefined;
+  readonly secondsMax?: number;
 }
 
 /** One file of an append-only file. */
@@ -57,12 +61,15 @@ interface CheckResult {
 
 export const checkAofTable = {
   name: "check-aof",
-  usage: ["[--fix | --truncate-to-timestamp SECONDS] FILE"],
+  usage: ["[--fix | --accept-changes | --truncate-to-timestamp SECONDS] FILE"],
   about: `Checks an append-only file, or all files that a manifest lists. Stop the server before a repair.
 The exit code is 0 if they are valid or were made valid, otherwise 1.`,
   options: {
     fix: flag(
       "truncate the last file where the damage begins, or replace a lost manifest; asks for confirmation",
+    ),
+    "accept-changes": flag(
+      "outside a site, let the server load writes that differ from their checksums; asks for confirmation",
     ),
     "truncate-to-timestamp": text(
       "SECONDS",
@@ -101,8 +108,10 @@ export async function checkAof(words: readonly string[], program: string): Promi
 function parseRequest(words: readonly string[]): Request | undefined {
   const path = toByteText(words[words.length - 1] ?? "");
   const [option, value = ""] = words;
-  if (words.length === 1) return { path, fix: false, secondsMax: undefined };
-  if (words.length === 2 && option === "--fix") return { path, fix: true, secondsMax: undefined };
+  if (words.length === 1) return { path, fix: false };
+  if (words.length === 2 && option === "--fix") return { path, fix: true };
+  if (words.length === 2 && option === "--accept-changes")
+    return { path, fix: false, acceptsChanges: true };
   if (words.length !== 3 || option !== "--truncate-to-timestamp") return undefined;
   return { path, fix: false, secondsMax: /^\d+$/.test(value) ? Number(value) : Number.NaN };
 }
@@ -194,13 +203,20 @@ async function checkPart(part: AofPart, request: Request): Promise<CheckResult> 
       printLine(`Start to check BASE AOF (${hasRdb ? "RDB" : "RESP"} format).`);
     }
     if (file.length === 0) return passed(`${title} ${name} is empty`);
-    const start = hasRdb ? await checkRdbFile(file) : 0;
-    if (start === undefined) return failed("RDB preamble of AOF file is not sane, aborting.");
+    const rdb = hasRdb ? await checkRdbFile(file) : { length: 0, savedSeconds: 0 };
+    if (rdb === undefined) return failed("RDB preamble of AOF file is not sane, aborting.");
+    const { length: start, savedSeconds } = rdb;
+    if (savedSeconds > (request.secondsMax ?? savedSeconds))
+      return failed(
+        `${title} ${name} has the data of timestamp ${savedSeconds}, so the log cannot go back to ` +
+          `${request.secondsMax}. Restore an older backup instead.`,
+      );
     if (hasRdb) printLine("RDB preamble is OK, proceeding with AOF tail...");
     const fileBytes = file.length;
     const end = isLastWritten(part) ? findLogEnd(file) : undefined;
     file.length = end?.length ?? fileBytes;
     const scanner = new AofScanner(start, request.secondsMax);
+    scanner.isKnownCommand = (command) => originalRow(command.toLowerCase()) !== undefined;
     const search = findStrayFiller(file);
     let step = search.next();
     while (!step.done) step = search.next();
@@ -212,12 +228,25 @@ async function checkPart(part: AofPart, request: Request): Promise<CheckResult> 
       scanner.fault ??= { offset: stray.offset, reason: `The file ${stray.text}` };
     }
     if (scanner.isPastMax) return cutAtTimestamp(file, scanner, part, request);
+    if (request.secondsMax !== undefined && lacksTimestamps(scanner, part))
+      return failed(
+        `${title} ${name} has writes without timestamps, so it cannot be cut at one. ` +
+          "That needs aof-timestamp-enabled yes. Restore a backup instead.",
+      );
+    const isWhole = scanner.faultAtEnd() === undefined;
+    const changed = isWhole ? changedFrom(file, request.acceptsChanges === true) : undefined;
+    if (changed !== undefined) return judgeChanged(file, changed, part, request);
     if (end === undefined || scanner.faultAtEnd() !== undefined)
       return judge(file, scanner, part, request);
     return judgeReserved(file, { fileBytes, isTorn: end.isTorn }, part, request);
   } finally {
     file.close();
   }
+}
+
+/** Returns true if the last file has commands but no timestamp. A server begins each file with one. */
+function lacksTimestamps(scanner: AofScanner, { isLast }: AofPart): boolean {
+  return isLast && scanner.timestampSeconds === 0 && scanner.line > 1;
 }
 
 /** Returns true if all later files are empty, as after a crash at the beginning of a rewrite. */
@@ -283,6 +312,18 @@ records in manifest file manually. Then re-run redis-check-aof.`,
         "In a site, run touch on that folder, so that the node treats the shorter file as a restore.",
     );
   return passed(`Successfully truncated AOF ${name} to timestamp ${secondsMax}`);
+}
+
+/** Offers to cut a file where it begins to differ from its checksums. */
+function judgeChanged(
+  file: CheckedFile,
+  end: number,
+  part: AofPart,
+  request: Request,
+): CheckResult {
+  const scanner = new AofScanner();
+  scanUntil(file, scanner, { start: 0, end });
+  return judge(file, scanner, part, request);
 }
 
 /** Reports on a file that was scanned to its end or to a fault. Offers to cut off what is not valid. */

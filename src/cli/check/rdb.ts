@@ -54,11 +54,14 @@ export async function checkRdb(words: readonly string[], program: string): Promi
   return (await checkRdbFile(file)) === undefined ? 1 : 0;
 }
 
-/**
- * Checks the RDB file at the beginning of `file`, and prints what it finds. Returns the length of the RDB file, or
- * undefined if it is not valid.
- */
-export async function checkRdbFile(file: CheckedFile): Promise<number | undefined> {
+export interface ValidRdb {
+  readonly length: number;
+  /** The Unix time at which the data was saved, or 0 if the file does not say. */
+  readonly savedSeconds: number;
+}
+
+/** Checks the RDB file at the beginning of `file`, and prints what it finds. Returns undefined if it is not valid. */
+export async function checkRdbFile(file: CheckedFile): Promise<ValidRdb | undefined> {
   compileHostCode();
   printLine(`[offset 0] Checking RDB file ${file.name}`);
   const started = startEngine(await engineModule(), { databases, seed: [0, 0] });
@@ -70,6 +73,7 @@ export async function checkRdbFile(file: CheckedFile): Promise<number | undefine
   engine.setSetting(Setting.RdbChecksum, 1);
   engine.rdbReader.begin(Date.now(), { check: true });
   printFields(engine, file.read(0, headerBytesMax));
+  const savedSeconds = Number(new Map(engine.rdbReader.aux()).get("ctime") ?? 0);
   const counts = { keys: 0, expiring: 0, expired: 0 };
   let length: number | undefined;
   try {
@@ -87,7 +91,7 @@ export async function checkRdbFile(file: CheckedFile): Promise<number | undefine
   printLine(`[info] ${counts.keys} keys read`);
   printLine(`[info] ${counts.expiring} expires`);
   printLine(`[info] ${counts.expired} already expired`);
-  return length;
+  return length === undefined ? undefined : { length, savedSeconds };
 }
 
 /** Returns the length of the RDB data, or throws `LoadFault`. */

@@ -29,6 +29,11 @@ export class ReplyBarrier {
   isActive = false;
   /** Set with `appendfsync always` (by `AppendOnly`): replies wait until this file is on disk. */
   log: Log | undefined;
+  /** Set with the other values of `appendfsync`: replies leave once this file has accepted their writes. */
+  unsyncedLog: Pick<Log, "hasFailed"> | undefined;
+  /** With `unsyncedLog`, the clients that may have written since the last pass. */
+  private readonly recentWriters: Client[] = [];
+  private hadFailed = false;
   /** Clients that may have written since the last sync. */
   private writers = new Set<Client>();
   /** Clients of the last sync that have not written again, and until when they are expected to. */
@@ -53,6 +58,7 @@ export class ReplyBarrier {
   }
 
   noteWriter(client: Client): void {
+    if (this.unsyncedLog !== undefined) this.recentWriters.push(client);
     if (this.log === undefined) return;
     this.writers.add(client);
     this.expected.delete(client);
@@ -82,6 +88,7 @@ export class ReplyBarrier {
     const { clock, writers, log } = this;
     if (!this.isActive) return;
     this.takeJournal();
+    this.checkUnsyncedLog();
     if (log?.isDirty !== true) {
       if (writers.size > 0) writers.clear();
       return;
@@ -94,8 +101,20 @@ export class ReplyBarrier {
     this.expectedUntilMs = writers.size < groupSizeMin ? 0 : endedMs + delayMs;
     this.expected = writers;
     this.writers = new Set();
-    if (isSafe) return;
-    for (const client of [...writers]) {
+    if (!isSafe) this.disconnect(writers);
+  }
+
+  /** Only the turn in which the file fails has refused writes. From then on, the engine replies with an error. */
+  private checkUnsyncedLog(): void {
+    const { recentWriters, hadFailed } = this;
+    this.hadFailed = this.unsyncedLog?.hasFailed === true;
+    if (this.hadFailed && !hadFailed)
+      this.disconnect(recentWriters.filter(({ kind }) => kind !== "master"));
+    recentWriters.length = 0;
+  }
+
+  private disconnect(writers: Iterable<Client>): void {
+    for (const client of new Set(writers)) {
       client.link.discardReplies?.();
       this.clients.drop(client);
     }

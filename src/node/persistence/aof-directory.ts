@@ -22,6 +22,7 @@ import {
   numberedFiles,
   parseManifest,
 } from "../../persistence/manifest.ts";
+import { changeText, findChange, plainPattern } from "../../persistence/position-sums.ts";
 import type { AppendFile, AppendFiles } from "./append-files.ts";
 import type { SnapshotFiles, SnapshotSource } from "./files.ts";
 import { type Deletion, deletionsIn } from "./undone-deletions.ts";
@@ -148,20 +149,42 @@ export class AofDirectory {
   }
 
   /**
-   * In a site, returns a fault if the directory has writes that no manifest lists. Nobody reads the warnings of such a
-   * node, so it must not start empty: its files may be the last copy of a shard.
+   * Returns a fault if the directory has a log that no manifest lists. The server would otherwise start empty, or with
+   * an older RDB file.
    */
   findLostManifest(): StartFault | undefined {
-    if (this.configuration.get("cluster-bus-site") === "") return undefined;
-    const { appendFiles } = this.modules;
-    const names = appendFiles.list(this.path);
+    const names = this.modules.appendFiles.list(this.path);
     if (typeof names === "string") return undefined;
     const { bases, increments } = numberedFiles(names, this.fileName);
-    const written = increments.find((entry) => appendFiles.size(this.pathOf(entry)) > 0);
-    // A first start may be interrupted before any command is written, and a first rewrite before its base file is.
-    if (written === undefined || bases.length === 0) return undefined;
+    // A first start may be interrupted before it has an incremental file, and a first rewrite before it has a base.
+    const [base] = bases;
+    if (base === undefined || increments.length === 0) return undefined;
     const loss = `The AOF manifest file ${this.manifestPath} is missing or lists no files`;
-    return { lines: [`${loss}, but ${written.name} has data.`], damaged: "aof" };
+    const advice = `Write a new manifest with: atoll check-aof --fix ${this.manifestPath}`;
+    return { lines: [`${loss}, but ${base.name} has data. ${advice}`], damaged: "aof" };
+  }
+
+  /** Returns a fault if files without check markers are outdated, or differ from their checksums. */
+  findBadFiles(): StartFault | undefined {
+    if (this.isVoid) {
+      const lines = [
+        "Cannot load the append only files: they are outdated, because the server stopped before it had rewritten them.",
+        `Move ${this.path} away to load the RDB file instead, or remove ${this.voidPath} to load these files anyway.`,
+      ];
+      return { lines, damaged: "aof" };
+    }
+    for (const { name } of this.manifest.increments) {
+      const source = this.open(name);
+      const span = source && findChange(source, plainPattern);
+      source?.close();
+      if (span === undefined) continue;
+      const advice = `Restore a backup, or see the other choices with: atoll check-aof ${this.manifestPath}`;
+      return {
+        lines: [`${changeText(name, span)}, so it cannot be loaded.`, advice],
+        damaged: "aof",
+      };
+    }
+    return undefined;
   }
 
   private adopt(manifest: AofManifest, text: string): void {
@@ -209,8 +232,8 @@ export class AofDirectory {
 
   /** The manifest and files as `read` found them, in the form that `readLogFacts` takes. */
   get folder(): LogFolder {
-    const { manifest, text, voidPath, modules } = this;
-    const voidName = modules.appendFiles.exists(voidPath) ? voidPath : undefined;
+    const { manifest, text } = this;
+    const voidName = this.isVoid ? this.voidPath : undefined;
     return { manifest, manifestText: text, voidName, open: ({ name }) => this.open(name) };
   }
 
@@ -430,6 +453,10 @@ export class AofDirectory {
     return `${this.path}.void`;
   }
 
+  get isVoid(): boolean {
+    return this.modules.appendFiles.exists(this.voidPath);
+  }
+
   /**
    * Creates the `.void` marker file, which tells the next startup that the files may be missing acknowledged writes.
    */
@@ -464,11 +491,11 @@ export class AofDirectory {
   unmark(): void {
     const { appendFiles, log } = this.modules;
     appendFiles.remove(this.lostPath);
-    if (!appendFiles.exists(this.voidPath)) return;
+    if (!this.isVoid) return;
     appendFiles.remove(this.voidPath);
     // `syncAll` also syncs the parent directory, which makes the deletion durable. If the marker reappeared after a
     // power failure, the shard would lose this node as a valid copy.
-    const failure = appendFiles.exists(this.voidPath)
+    const failure = this.isVoid
       ? "the file still exists after the attempt to delete it"
       : appendFiles.syncAll([this.path]);
     if (failure !== undefined) log.warning(`Cannot remove ${this.voidPath}: ${failure}`);

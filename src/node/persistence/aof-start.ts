@@ -110,7 +110,12 @@ export class AofStart {
         // DEBUG LOADAOF also works while the append-only file is off.
         done(log.isOn ? this.resume(outcome.totalBytes) : undefined);
       };
-      if (!outcome.ok) end(outcome.fault);
+      if (!outcome.ok) {
+        end(outcome.fault);
+        return;
+      }
+      const damage = log.markers.keepsStream ? undefined : directory.findBadFiles();
+      if (damage !== undefined) end(damage);
       else if (node.configuration.get("cluster-enabled")) this.readMarkers(outcome, end);
       else end();
     };
@@ -140,10 +145,11 @@ export class AofStart {
           `and is now also in ${directory.path}.`,
       );
     }
-    directory.manifest = { ...emptyManifest, base, baseBytes: bytes };
     directory.unmark();
     rewriter.noteSize(bytes);
-    const failure = this.open(bytes);
+    // An incremental file beside a base that no manifest lists would look like a lost manifest after a crash.
+    const unsaved = directory.saveNow({ ...emptyManifest, base, baseBytes: bytes });
+    const failure = unsaved === undefined ? this.open(bytes) : { lines: [unsaved] };
     if (failure === undefined) return undefined;
     // Otherwise each further start would keep another copy of this base file.
     directory.manifest = emptyManifest;

@@ -61,7 +61,7 @@ export interface AofWriterHost {
  * them. Instead the writer enters the `lost` state, in which it writes nothing more and reports nothing as durable.
  */
 export class AofWriter {
-  /** Running checksum of everything that is appended. Set only in durable mode. */
+  /** Running checksum of everything that is appended. Not set in a site with asynchronous writes. */
   sum: RunningSum | undefined;
   /** The first line of a new file. It is written with the first appended bytes, so that an unused file stays empty. */
   header: Uint8Array | undefined;

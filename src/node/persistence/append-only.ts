@@ -273,6 +273,8 @@ export class AppendOnly implements StartedLog {
   maintain(nowMs: number, syncsEarly: boolean): void {
     this.markers.settle(this.writer);
     this.positions?.sync();
+    if (this.node.configuration.get("appendfsync") === "no")
+      this.markers.writePlainSum(this.writer);
     this.writer?.tick(syncsEarly);
     // A failed writer is cleaned up here and not when it fails, because that can happen in the middle of a command or a
     // rewrite step.
@@ -282,8 +284,19 @@ export class AppendOnly implements StartedLog {
       this.nextFileCheckMs = nowMs + fileCheckPeriodMs[this.positions ? "durable" : "site"];
       this.abandonChangedFiles();
     }
+    this.voidOutdatedFiles();
     this.followOffset();
     if (this.start.loading === undefined) this.rewriter.cron(nowMs);
+  }
+
+  /**
+   * Keeps a restart from loading files that a primary has left behind, as after a failover during the first rewrite.
+   * The files of a replica stay valid, because it catches up from them. Checked logs show their age by their markers.
+   */
+  private voidOutdatedFiles(): void {
+    const { directory, markers, node } = this;
+    if (!this.lacksFirstBase || node.journal.stream.isReplica || markers.keepsStream) return;
+    if (!directory.isEmpty && !directory.isVoid) directory.markVoid();
   }
 
   /** Elsewhere, operators may replace or delete the files of a running server on purpose, as they do with Redis. */
@@ -373,6 +386,7 @@ export class AppendOnly implements StartedLog {
     const waits =
       this.positions === undefined && node.configuration.get("appendfsync") === "always";
     node.journal.barrier.log = waits ? writer : undefined;
+    node.journal.barrier.unsyncedLog = waits || this.positions !== undefined ? undefined : writer;
   }
 
   /**
@@ -465,13 +479,15 @@ export class AppendOnly implements StartedLog {
     const { node, writer } = this;
     node.journal.take();
     this.baseOffset = node.journal.stream.writtenOffset;
-    // Each file begins with a SELECT.
+    // Each file begins with a SELECT, and with a timestamp if those are on.
+    this.lastTimestamp = 0;
     node.engine.journal.forgetDatabase();
     if (writer === undefined) {
       this.olderBytes = 0;
       this.markers.index.end();
       this.openWriter(file, name);
     } else {
+      this.markers.writePlainSum(writer);
       this.olderBytes += writer.switchTo(file);
       this.space.onFile(writer, name);
     }
@@ -522,9 +538,12 @@ export class AppendOnly implements StartedLog {
     // A rewrite that began while the file was off has no incremental file for the writes since then.
     this.rewriter.stop();
     const insideExec = this.node.engine.frameWord(Frame.InsideExec) !== 0;
-    if (this.rewriter.start(insideExec) !== "failed") return undefined;
-    this.isOutdated = false;
-    return "Unable to turn on AOF. Check server logs.";
+    if (this.rewriter.start(insideExec) === "failed") {
+      this.isOutdated = false;
+      return "Unable to turn on AOF. Check server logs.";
+    }
+    this.voidOutdatedFiles();
+    return undefined;
   }
 
   private switchOff(): void {

@@ -4,6 +4,7 @@ import { AofMarkers } from "../../persistence/aof-markers.ts";
 import { apartLine, checkLine, unverifiedLine } from "../../persistence/check-markers.ts";
 import type { LogFacts } from "../../persistence/log-facts.ts";
 import type { AofManifest } from "../../persistence/manifest.ts";
+import { RunningSum } from "../../persistence/position-sums.ts";
 import { type FilePoint, isRestore, type Worth } from "../../persistence/recovery.ts";
 import { type QuietLineage, StreamIndex } from "../../persistence/stream-index.ts";
 import { type Match, StreamMatcher } from "../../persistence/stream-matcher.ts";
@@ -17,7 +18,8 @@ const noBytes = new Uint8Array();
 
 /**
  * Appends the journal to the append-only file, interleaved with the annotations ("markers") that record replication
- * offsets and checksums (`aof-markers.ts`, `check-markers.ts`). Markers are written only in cluster mode.
+ * offsets and checksums (`aof-markers.ts`, `check-markers.ts`). Offsets are written only in cluster mode.
+ * Files that do not mirror the stream get the plain checksums of `position-sums.ts`.
  */
 export class StreamMarkers {
   /** The replication ID and offset at which the loaded files end. */
@@ -44,6 +46,8 @@ export class StreamMarkers {
   name = "";
   database = 0;
   private markers: AofMarkers | undefined;
+  /** Where the last plain checksum of the current file ends. */
+  private summedBytes = 0;
   private readonly matcher = new StreamMatcher();
 
   constructor(private readonly node: BareNode) {}
@@ -76,7 +80,12 @@ export class StreamMarkers {
    */
   onFile(writer: AofWriter | undefined, name: string, isEmpty: boolean): void {
     this.name = name;
-    if (writer === undefined || !this.keepsStream) return;
+    if (writer === undefined) return;
+    if (!this.keepsStream) {
+      writer.sum = new RunningSum(writer.endBytes);
+      this.summedBytes = writer.endBytes;
+      return;
+    }
     if (isEmpty && this.database !== 0) this.select(writer, this.database);
     // Each new file repeats these lines, because a rewrite deletes the earlier files.
     if (this.unverifiedFrom !== undefined && (isEmpty || !this.isUnverifiedRecorded))
@@ -224,6 +233,17 @@ export class StreamMarkers {
   /** Appends a check marker with the checksum of the writes since the previous marker, if there are any. */
   closeSpan(writer: AofWriter | undefined): void {
     if (this.index.tail?.spanBytes) this.write(writer, true);
+    else this.writePlainSum(writer);
+  }
+
+  /** In a file without check markers, appends the checksum of the writes so far, unless they have one. */
+  writePlainSum(writer: AofWriter | undefined): void {
+    if (writer?.sum === undefined || this.keepsStream) return;
+    if (writer.endBytes === this.summedBytes) return;
+    const line = writer.sum.line();
+    this.skip(line.length);
+    writer.append(line);
+    this.summedBytes = writer.endBytes;
   }
 
   /**

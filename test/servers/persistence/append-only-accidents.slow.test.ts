@@ -113,35 +113,22 @@ describe("a new append-only file", () => {
       expect(await run(directory, (client) => client.must("GET", "a"))).toBe("1");
     }));
 
-  test("does not overwrite files whose manifest was lost", () =>
-    withDirectory(async (directory) => {
-      await run(directory, (client) => client.must("SET", "only-copy", 1));
-      rmSync(join(directory, "appendonlydir", "appendonly.aof.manifest"));
-      await run(directory, (_, server) => server.untilLogged("is not listed in a manifest"));
-      expect(readFileSync(`${increment(directory)}.unlisted`, "utf8")).toContain("only-copy");
-    }));
-
-  test.each([
-    ["at the start", {}],
-    ["by BGREWRITEAOF", off],
-  ])("that is created %s keeps files of any number, also after a second loss", (_, options) =>
+  test("keeps files without a manifest when BGREWRITEAOF creates it, also after a second loss", () =>
     withDirectory(async (directory) => {
       const folder = join(directory, "appendonlydir");
-      const loseManifest = () => rmSync(join(folder, "appendonly.aof.manifest"));
-      const writeBase = async (client: RespClient, key: string) => {
-        await client.must("SET", key, 1);
-        await rewrite(client);
-      };
-      for (const key of ["first", "second"]) {
-        await run(directory, (client) => writeBase(client, key));
-        loseManifest();
+      for (const key of ["first", "second", "third"]) {
+        const writeBase = async (client: RespClient) => {
+          await client.must("SET", key, 1);
+          await rewrite(client);
+          await rewrite(client);
+        };
+        await run(directory, writeBase, off);
+        rmSync(join(folder, "appendonly.aof.manifest"));
       }
-      await run(directory, (client) => rewrite(client).then(() => rewrite(client)), options);
       const kept = join(folder, "appendonly.aof.2.base.rdb.unlisted");
       expect(readFileSync(kept, "latin1")).toContain("first");
       expect(readFileSync(`${kept}-2`, "latin1")).toContain("second");
-    }),
-  );
+    }));
 
   test("is not created over files whose manifest is damaged, however often that is tried", () =>
     withDirectory(async (directory) => {

@@ -1,11 +1,12 @@
 /** An append-only file on a disk that becomes full, and has room again later. */
 
 import { describe, expect, test } from "bun:test";
-import { rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Reply, ReplyError, type RespClient } from "../../support/clients/resp-client.ts";
 import { missingMount, mountDisk, unmount } from "../../support/faults/small-disk.ts";
 import { unless } from "../../support/run/needs.ts";
+import { increment } from "../../support/servers/append-only.ts";
 import { startServer, type TestServer, until } from "../../support/servers/server.ts";
 import { infoFields } from "../../support/servers/shared-server.ts";
 
@@ -20,7 +21,7 @@ async function fillDisk(server: TestServer): Promise<number> {
       .call("SET", `key:${count}`, "x".repeat(valueBytes))
       .catch(() => null);
     client.close();
-    // With `always`, the first client whose write does not fit is disconnected.
+    // The first client whose write does not fit is disconnected.
     if (reply !== "OK") return count;
   }
 }
@@ -44,6 +45,8 @@ unless(missingMount, describe)("a full disk", () => {
         let client = await server.connect();
         await until(async () => String(await refusal(client)).startsWith("MISCONF Errors writing"));
         expect(await client.must("STRLEN", `key:${count - 1}`)).toBe(valueBytes);
+        const log = readFileSync(increment(directory), "latin1");
+        expect(log.includes(`key:${count - 1}\r\n`), "the last confirmed write").toBe(true);
 
         // The old files stay.
         await client.must("BGREWRITEAOF");

@@ -1,13 +1,14 @@
 import { expect, test } from "bun:test";
 import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { isTorn } from "../../../src/persistence/aof-tail.ts";
-import { lastPosition } from "../../../src/persistence/position-markers.ts";
-import { hasChangedBytes, RunningSum } from "../../../src/persistence/position-sums.ts";
+import { lastPosition, positionPattern } from "../../../src/persistence/position-markers.ts";
+import { findChange, RunningSum } from "../../../src/persistence/position-sums.ts";
 
 const fileOf = (text: string) => ({
   length: text.length,
   read: (at: number, max: number) => latin1(text.slice(at, at + max)),
 });
+const hasChangedBytes = (file) => findChange(file, positionPattern) !== undefined;
 const read = (text: string) => lastPosition(fileOf(text));
 
 /** One process appends each of the texts with a marker. */
@@ -36,6 +37,15 @@ test("no flipped bit changes data or raises the position unnoticed", () => {
     if (hasChangedBytes(fileOf(changed))) continue;
     expect(text[at]).not.toBe("x");
     expect(known).toContainEqual(read(changed));
+  }
+});
+
+test("the first change is found between its two markers", () => {
+  const text = extend(extend("", ..."pqrstuv".split("").map((it) => it.repeat(9))), "w".repeat(9));
+  for (const letter of "pqrstuvw") {
+    const changed = text.replace(letter, "?").replace(/w#/, "?#");
+    const start = text.indexOf(letter);
+    expect(findChange(fileOf(changed), positionPattern)).toEqual({ start, end: start + 9 });
   }
 });
 

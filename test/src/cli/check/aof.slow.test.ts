@@ -87,13 +87,16 @@ describeWithRedis("the tools for files", () => {
   });
 
   test("check-aof cuts off what was written after a moment", async () => {
-    const timed = `#TS:100\r\n${set}#TS:200\r\n${set}#TS:300\r\n${set}`;
+    // These times are later than that of the base file.
+    const timed = `#TS:4000000100\r\n${set}#TS:4000000200\r\n${set}#TS:4000000300\r\n${set}`;
     const directory = directoryWith({ [last]: timed, early: timed });
     const cut = (seconds: string, name: string): Promise<Run> =>
       compare(directory, "redis-check-aof", ["--truncate-to-timestamp", seconds, name]);
-    expect(await cut("300", manifest)).toMatchObject({ code: 0 });
-    expect(await cut("299", manifest)).toMatchObject({ code: 0 });
-    expect(readFileSync(join(root, "ours", last), "latin1")).toBe(timed.split("#TS:300")[0] ?? "");
+    expect(await cut("4000000300", manifest)).toMatchObject({ code: 0 });
+    expect(await cut("4000000299", manifest)).toMatchObject({ code: 0 });
+    expect(readFileSync(join(root, "ours", last), "latin1")).toBe(
+      timed.split("#TS:4000000300")[0] ?? "",
+    );
     expect(await cut("99", "early")).toMatchObject({ code: 1 });
     expect(await cut("x", "early")).toMatchObject({ code: 1 });
   });
