@@ -1,6 +1,6 @@
 /**
- * Watches the writes that the nodes of a box have set aside. It deletes them after a week or when disk space is short,
- * and tells the box whether the status must mention them.
+ * Watches the writes that the nodes of a box have set aside. They may be the only copy, so it deletes them only when
+ * disk space is short. It also tells the box whether the status must mention them.
  */
 import { writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -8,6 +8,7 @@ import { attempt } from "../base/attempt.ts";
 import {
   type AsideEntry,
   asideEntries,
+  GENERATION_HOURS,
   HOURS_FILE,
   hoursOf,
   makeRoom,
@@ -16,7 +17,6 @@ import {
 import { freeRoom } from "../io/files/disk.ts";
 
 const HOUR_MS = 3_600_000;
-const KEPT_HOURS = 7 * 24;
 /** A resting box that has no entries looks for new ones this often. */
 const EMPTY_CHECK_EVERY_MS = 10_000;
 
@@ -71,17 +71,16 @@ export class AsideWatch {
     return hasEntries !== this.hasEntries;
   }
 
-  /** Counts running time, so that no wrong clock can shorten the week. Returns false if the entry was deleted. */
+  /** Counts running time, which no wrong clock can change. Returns false if the entry was deleted. */
   private addHour(entry: AsideEntry): boolean {
     const hours = hoursOf(entry) + 1;
-    if (entry.isComplete && hours < KEPT_HOURS) {
-      attempt(() => writeFileSync(join(entry.path, HOURS_FILE), `${hours}\n`));
+    if (entry.isComplete) {
+      if (hours <= GENERATION_HOURS)
+        attempt(() => writeFileSync(join(entry.path, HOURS_FILE), `${hours}\n`));
       return true;
     }
     if (!removeAside(entry)) return true;
-    this.print(
-      `Deleted ${entry.path}, because it is ${entry.isComplete ? "a week old" : "incomplete"}.`,
-    );
+    this.print(`Deleted ${entry.path}, because it is incomplete.`);
     return false;
   }
 }

@@ -477,7 +477,8 @@ export class Box {
     }
     const link = this.nodes.linkOf(step.port);
     if (link === undefined) return "the node does not exist";
-    if (step.kind === "setAside") return failureOf(() => this.nodes.setAside(step.port));
+    if (step.kind === "setAside")
+      return failureOf(() => this.nodes.setAside(step.port, step.hasGoodCopy));
     return takeStep(step, { link, remove: () => this.nodes.remove(step.port) });
   }
 

@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import { type DamageNote, leaveDamageNote } from "../io/files/damage-note.ts";
 import { manifestName } from "../persistence/manifest.ts";
-import { DAMAGED, moveDamaged, noteIn } from "../supervisor/damaged-files.ts";
+import { DAMAGED, hasRoomToKeep, moveDamaged, noteIn } from "../supervisor/damaged-files.ts";
 import { type NodePlace, NodeProcess } from "../supervisor/node.ts";
 import { commandLine } from "../supervisor/texts.ts";
 
@@ -67,14 +67,16 @@ export function markTooLarge(
 
 /**
  * Moves the node's data files and nodes.conf away, so that it starts as a new, empty node. Returns a line for the log.
- * Throws on file system errors, and if the node is running or has no recorded damage.
+ * Throws on file system errors, if the node is running or has no recorded damage, and if the last copy might be deleted.
  */
-export function setAside(place: NodePlace): string {
+export function setAside(place: NodePlace, hasGoodCopy = false): string {
   const { directory, host, port } = place;
   const note = noteIn(directory);
   if (note === undefined || NodeProcess.search(place) !== undefined) {
     throw new Error("the node is starting again");
   }
+  if (!hasGoodCopy && !hasRoomToKeep(directory, note))
+    throw new Error("the disk has no room to keep them, and no other copy is known to be good");
   const outcome = moveDamaged(directory, note)
     ? `Its files are now in ${join(directory, DAMAGED)}`
     : "Its files were deleted, because the disk has no room to keep them";

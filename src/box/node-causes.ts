@@ -19,6 +19,7 @@ export function nodeCauses(info: string, comparison: ComparisonStatus | undefine
     number("cluster_durable_missing_disk_bytes") + number("aof_rewrite_missing_bytes") > 0;
   const isPrimary = infoText(info, "role") === "master";
   const mayLackWrites = isPrimary && number("files_may_lack_writes") === 1;
+  const isRefusing = number("files_are_refused") === 1;
   const lacksSecret = infoText(info, "cluster_bus_secret_file_status") === "err";
   const isRestoring = isPrimary && number("restore_is_unfinished") === 1;
   const users = infoText(info, "cluster_plain_unusable_users")?.replace(" ", " or ");
@@ -27,7 +28,8 @@ export function nodeCauses(info: string, comparison: ComparisonStatus | undefine
     isCrowded && usualCause("clients-full", { subject, name: "maxclients" }),
     number("aof_is_missing") === 1 && usualCause("file-missing", { subject }),
     lacksRoom && usualCause("no-rewrite-room", { subject }),
-    mayLackWrites && usualCause("files-incomplete", { subject }),
+    isRefusing && usualCause("files-refused", { subject }),
+    mayLackWrites && !isRefusing && usualCause("files-incomplete", { subject }),
     lacksSecret && usualCause("secret-unreadable", { subject }),
     isRestoring && usualCause("restore-unfinished", { subject, key: UNFINISHED_KEY }),
     certificateCause(info),

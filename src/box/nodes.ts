@@ -419,13 +419,13 @@ export class BoxNodes {
   }
 
   /** Moves away the files that a node cannot load, so that it starts empty. Throws if that fails. */
-  setAside(port: number): void {
+  setAside(port: number, hasGoodCopy: boolean): void {
     const { link, restarter } = this.kept.get(port)!;
     if (this.running.some(({ place }) => place.port === port))
       throw new Error("the node is running again");
     const { kills } = this.memory;
     if (kills.isStarved(port)) markTooLarge(link.place, this.own.values);
-    this.modules.print(setAside(link.place));
+    this.modules.print(setAside(link.place, hasGoodCopy));
     kills.release(port);
     restarter.hurry();
   }

@@ -213,6 +213,7 @@ export class ClusterContext {
    * - `nextReportMs`: when we next report ourselves as failed to the other nodes.
    * - `hasOldFile`: our nodes.conf was outdated (`old-file.ts`), so any replica may have writes that we lost.
    * - `hasLostData`: our data files have shrunk, or an earlier start flagged them as possibly incomplete.
+   * - `damage`: what is wrong with the files that we have loaded, until their data is replaced (`bad-files.ts`).
    * - `syncCount` and `countedAddresses`: the number and addresses of the replicas that we have let synchronize since
    *   the restart.
    * - `refusedAddresses`: the other replicas that have asked to synchronize, and were refused.
@@ -223,6 +224,7 @@ export class ClusterContext {
     nextReportMs: 0,
     hasOldFile: false,
     hasLostData: false,
+    damage: undefined as string | undefined,
     syncCount: 0,
     wasReplicaAhead: false,
     countedAddresses: new Set<string>(),

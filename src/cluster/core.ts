@@ -16,6 +16,7 @@ import { newHardState } from "./durable/status.ts";
 import type { ClusterEffect, LinkId } from "./effects.ts";
 import { chooseElectorate, setBoxVoters } from "./electorate/choose.ts";
 import { type ClusterEvent, isPublication } from "./events.ts";
+import { noteLoadedFiles } from "./failover/bad-files.ts";
 import { noteDeaths } from "./failover/death.ts";
 import { advanceElection } from "./failover/election.ts";
 import { countReplica, noteRefusedReplica, onReplicaAhead } from "./failover/hand-over.ts";
@@ -244,7 +245,7 @@ export class ClusterCore {
         this.onConfigured(event.options);
         return;
       case "dataLoaded":
-        context.handOver.hasLostData = event.hasLostData === true;
+        noteLoadedFiles(context, event.hasLostData === true, event.damage);
         noteLoadedSlots(context, event.slotsWithKeys);
         onDataLoaded(context, event.slotsWithKeys);
         return;

@@ -201,6 +201,8 @@ export type ClusterEvent =
       readonly kind: "dataLoaded";
       readonly slotsWithKeys: readonly number[];
       readonly hasLostData?: boolean;
+      /** What is wrong with the files, if they match no state of this node's data. */
+      readonly damage?: string | undefined;
     }
   /** An operator has restored the data files, so our replicas' earlier data must not be treated as newer than ours. */
   | { readonly kind: "dataRestored" }

@@ -182,6 +182,10 @@ export interface NodeFacts {
   };
   /** For a cluster node of Atoll that is cut off: the time since its data was last known to be current. */
   readonly dataAgeSeconds?: number | undefined;
+  /** For a cluster node of Atoll: a sentence on what is wrong with the files from which it has its data. */
+  readonly fileDamage?: string;
+  /** True for a primary that serves nobody because of its files. */
+  readonly refusesFiles?: true;
   readonly durable?: DurableFacts;
   readonly uplink?: UplinkStatus;
   /** What the checks of copies and files have found, as a clause that follows the node's name. */

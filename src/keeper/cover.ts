@@ -35,7 +35,7 @@ const coverRules: readonly Rule<Survey>[] = [
         : undefined,
   },
   // If all nodes answer and none of them knows an owner for some slots, no node can hold keys in those slots, so it is
-  // safe to assign them.
+  // safe to assign them. But a site whose nodes have lost everything must not start again empty by itself.
   { name: "give out slots without an owner", apply: claimUnowned },
   // While the site is being created and no client has written to it, just wait for missing boxes and nodes. There is no
   // data loss to report.
@@ -67,7 +67,7 @@ function releaseOrphan(survey: Survey): Task | undefined {
 
 function claimUnowned(survey: Survey): Task | undefined {
   const { isComplete, unowned, nodes, owners } = survey;
-  if (!isComplete || unowned.length === 0) return undefined;
+  if (!isComplete || unowned.length === 0 || survey.hasLostAllNodes) return undefined;
   const node =
     owners.toSorted(bySlots)[0] ??
     nodes.find((each) => !each.box.member.isWitness && isFree(survey, each));

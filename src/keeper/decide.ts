@@ -419,7 +419,9 @@ function setAside({ survey }: Plan): Task | undefined {
   const text = node.damage
     ? `set the damaged files of ${node.shown} aside`
     : `set the files of ${node.shown} aside, because its box has no memory for them`;
-  return task(node.box, { kind: "setAside", port: node.port }, text);
+  // Without room for two copies, the files must be deleted. Only a primary that serves proves that this is safe.
+  const hasGoodCopy = survey.owners.every(({ isOk }) => isOk);
+  return task(node.box, { kind: "setAside", port: node.port, hasGoodCopy }, text);
 }
 
 /**

@@ -3,7 +3,7 @@ import { hasOtherRelease } from "../health/box-phrases.ts";
 import { hasEnoughApplicants, withRecovery } from "./admission.ts";
 import { stalledOwner } from "./durable.ts";
 import { changeMember, removalProblem } from "./membership.ts";
-import type { Site } from "./site.ts";
+import { emptyStartOf, type Site } from "./site.ts";
 import { carryingOnProblem, smallnessAfterLoss } from "./small/carrying-on.ts";
 import { withFormerSize } from "./small/intended-size.ts";
 import type { SilentBox, Survey } from "./survey.ts";
@@ -34,7 +34,8 @@ export function dismissal(
   }
   // Refuse to remove a box that answers, because it can hand over its data first. But allow `--lose-data` for a lost
   // primary, because the box may have lost one node's directory.
-  if (running !== undefined && !(losesData && survey.isComplete && lostOwnerIds.length > 0)) {
+  const hasLostNode = survey.isComplete && (lostOwnerIds.length > 0 || survey.hasLostAllNodes);
+  if (running !== undefined && !(losesData && hasLostNode)) {
     const advice = `${name} is still running; run atoll leave on that box`;
     const obstacle = removalProblem(survey, running.member.id);
     return refuse(obstacle === undefined ? advice : `${advice}, but ${obstacle}`);
@@ -95,7 +96,10 @@ export function dismissal(
       `${heir.shown} has the data of a lost primary; wait for its election, or run atoll recover`,
     );
   }
-  if (losesData) return { kind: "granted", site: { ...rest, abandoned: lostOwnerIds } };
+  if (losesData) {
+    const emptyStarts = survey.nodes.slice(0, 1).map(({ id }) => emptyStartOf(id));
+    return { kind: "granted", site: { ...rest, abandoned: [...lostOwnerIds, ...emptyStarts] } };
+  }
   return refuse(
     "some slots have no copy on an answering box; add --lose-data to bring those slots back empty",
   );

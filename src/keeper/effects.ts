@@ -33,7 +33,7 @@ export type Step =
    */
   | { readonly kind: "removeNode"; readonly port: number }
   /** Moves the files that the node cannot load out of its way, so that it starts as a new node. */
-  | { readonly kind: "setAside"; readonly port: number }
+  | { readonly kind: "setAside"; readonly port: number; readonly hasGoodCopy: boolean }
   /**
    * Stops the nodes and re-executes the box. A successful restart is never reported to the keeper, because the process
    * is replaced.

@@ -19,6 +19,7 @@ export function lossCauses(survey: Survey): Cause[] {
   const { unserved, candidates, heir, lostOwnerIds } = survey;
   const slots =
     unserved.length > 3 ? `${countOf(unserved)} slots` : `the slots ${rangesText(unserved)}`;
+  if (survey.hasLostAllNodes) return [usualCause("nodes-lost", {})];
   // No primary is lost. Just after a slot migration, slots can seem to have no owner because the source's report is
   // newer than the target's.
   if (lostOwnerIds.length === 0 && survey.isComplete)

@@ -98,7 +98,7 @@ export interface Site {
   readonly wasWhole: boolean;
   /**
    * The IDs of lost primaries whose data has been given up. The cluster may forget them even though they still own
-   * slots.
+   * slots. It also has `emptyStartOf` a node that was running then.
    */
   readonly abandoned: readonly string[];
   /** Undefined until an operator has recovered the site without a majority. */
@@ -122,6 +122,11 @@ export interface IntendedSize {
   /** Each change increments it. */
   readonly version: number;
   readonly boxCount: number;
+}
+
+/** Returns the entry of `abandoned` that lets the site start again without keys, while this node runs. */
+export function emptyStartOf(nodeId: string): string {
+  return `empty-${nodeId.slice(0, 8)}`;
 }
 
 /** Returns the box that votes alone, or undefined if the site is not small. */

@@ -23,7 +23,7 @@ import {
   deathsIn,
   type NodeReport,
 } from "./report.ts";
-import { type Member, type Site, shortName, soleVoterOf, succeeds } from "./site.ts";
+import { emptyStartOf, type Member, type Site, shortName, soleVoterOf, succeeds } from "./site.ts";
 
 /** A member box that answered in this round, or this box itself. */
 export interface Box {
@@ -322,6 +322,16 @@ export class Survey {
   get lostOwnerIds(): string[] {
     const known = new Set(this.boxes.flatMap(({ report }) => report.ownerIds ?? []));
     return [...known].filter((id) => !this.nodes.some((node) => node.id === id));
+  }
+
+  /**
+   * True if the site has served, but no node has a key or knows who owns a slot: the folders of all nodes are lost. It
+   * becomes false once an operator has accepted that.
+   */
+  get hasLostAllNodes(): boolean {
+    const { site, nodes } = this;
+    if (!site.wasWhole || !this.isComplete || countOf(this.unowned) < SLOT_COUNT) return false;
+    return !nodes.some(({ id, hasKeys }) => hasKeys || site.abandoned.includes(emptyStartOf(id)));
   }
 
   /**

@@ -48,12 +48,15 @@ export interface FileRecord {
    * stopped.
    */
   readonly isInDoubt?: boolean | undefined;
+  /** With `isInDoubt`: the files were damaged or missing. The load may have left no other trace of that. */
+  readonly wasDamaged?: boolean | undefined;
 }
 
 export function recordVariables({
   stop,
   restoredFrom,
   isInDoubt,
+  wasDamaged,
 }: FileRecord): Record<string, string> {
   const variables: Record<string, string> = {};
   if (stop !== undefined) variables.stoppedWith = [stop.rdb, stop.aof, stop.timeMs].join();
@@ -61,7 +64,7 @@ export function recordVariables({
     const files = stop.folder.files.map(({ bytes, modifiedMs }) => `${bytes}:${modifiedMs}`);
     variables.stoppedFiles = [stop.folder.modifiedMs, stop.folder.changedMs, ...files].join();
   }
-  if (isInDoubt) variables.stoppedInDoubt = "1";
+  if (isInDoubt) variables.stoppedInDoubt = wasDamaged ? "damaged" : "1";
   if (restoredFrom !== undefined) variables.restoredFrom = restoredFrom;
   return variables;
 }
@@ -76,6 +79,7 @@ export function parseRecord(variables: Readonly<Record<string, string>> = {}): F
     stop: time === undefined ? undefined : stop,
     restoredFrom: /^[0-9a-f]+$/.test(restoredFrom) ? restoredFrom : undefined,
     isInDoubt: variables.stoppedInDoubt !== undefined,
+    ...(variables.stoppedInDoubt === "damaged" && { wasDamaged: true }),
   };
 }
 

@@ -205,6 +205,12 @@ const cases: readonly Case[] = [
       "the data of a node with intact files will be used instead, if there is one",
   },
   {
+    name: "damage found earlier",
+    kind: "changed",
+    applies: ({ record }) => record.wasDamaged === true,
+    reason: () => "An earlier start has found the append-only file damaged or missing",
+  },
+  {
     name: "commands failed",
     kind: "behind",
     applies: ({ log }) => log?.lacksWrites === true,
@@ -277,6 +283,13 @@ export function judgeFiles(facts: FileFacts): Worth {
 
 export function isRestore(kind: WorthKind): boolean {
   return kind === "restoredRdb" || kind === "restoredLog" || kind === "stillRestored";
+}
+
+/** Returns what is wrong with files that match no state of the node's data, in one sentence. */
+export function damageOf({ kind, reason }: Worth): string | undefined {
+  if (kind !== "changed") return undefined;
+  const [finding = ""] = reason.split(". ");
+  return finding || "The append-only file is missing";
 }
 
 export function isLoss(kind: WorthKind): boolean {

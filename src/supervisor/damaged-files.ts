@@ -72,12 +72,16 @@ export function moveDamaged(directory: string, note: DamageNote): boolean {
   return finishMove(directory, note);
 }
 
+export function hasRoomToKeep(directory: string, note: DamageNote): boolean {
+  const files = statsOf(directory, namesOf(directory, note).flat());
+  return freeRoom(directory) >= files.reduce((sum, { size }) => sum + size, SPARE_BYTES);
+}
+
 function finishMove(directory: string, note: DamageNote): boolean {
   const sync = (path: string): void => syncDirectory(toByteText(path));
   const kept = join(directory, DAMAGED);
   const groups = namesOf(directory, note);
-  const bytes = statsOf(directory, groups.flat()).reduce((sum, { size }) => sum + size, 0);
-  const hasRoom = freeRoom(directory) >= bytes + SPARE_BYTES;
+  const hasRoom = hasRoomToKeep(directory, note);
   if (hasRoom) mkdirSync(kept, { recursive: true });
   else rmSync(kept, { recursive: true, force: true });
   sync(directory);

@@ -55,6 +55,8 @@ export class AppendLog {
   );
   /** Null while the process does not run. */
   private log: AppendOnly | null = null;
+  /** True after a fault of the disk. Otherwise changed files break an invariant. */
+  mayBeDamaged = false;
   private starts = 0;
   private sink: SnapshotSink | null = null;
 
@@ -85,7 +87,7 @@ export class AppendLog {
     if (copy !== undefined && log.positions === undefined) log.keepPositions(copy);
     log.start.judge = (found) => {
       const worth = judgeFiles({ ...facts, log: found });
-      if (worth.kind === "changed") throw new BrokenInvariant(worth.reason);
+      if (worth.kind === "changed" && !this.mayBeDamaged) throw new BrokenInvariant(worth.reason);
       return worth;
     };
     const check = (fault: StartFault | undefined): void => {

@@ -15,6 +15,7 @@
  *   --sentinel   sentinels and their servers instead of a cluster (`sentinel/schedules.ts`)
  *   --site       boxes that found and keep a cluster by themselves (`site/schedules.ts`)
  *   --operator   an outage of a site, and an operator who runs `atoll recover` (`operator/schedules.ts`)
+ *   --bad-files  a default site whose files are damaged, deleted or old (`operator/bad-files.ts`)
  *   --small      a site of one or two boxes that grows, or loses its first box (`small/schedules.ts`)
  *   --failover   how soon a site replaces a primary, and what that loses (`failover/schedules.ts`)
  *   --story S    with --site: only schedules of this kind (`site/stories.ts`)
@@ -28,6 +29,7 @@ import { runDurableSeed } from "./durable/schedules.ts";
 import { runTermsSeed } from "./durable/terms.ts";
 import { runFailoverSeed } from "./failover/schedules.ts";
 import { runModesSeed } from "./modes/schedules.ts";
+import { runBadFilesSeed } from "./operator/bad-files.ts";
 import { durableLayouts, runOperatorSeed } from "./operator/schedules.ts";
 import { runSeed, runShardSeed, type SeedResult } from "./random.ts";
 import { CaseCounts } from "./recovery/case-counts.ts";
@@ -48,6 +50,7 @@ const modeRuns = {
     runOperatorSeed(seed, { layout: durableLayouts[seed % durableLayouts.length] }),
   small: runSmallSeed,
   "small-durable": (seed: number) => runSmallSeed(seed, undefined, true),
+  "bad-files": runBadFilesSeed,
   modes: runModesSeed,
   failover: runFailoverSeed,
 };
@@ -87,6 +90,7 @@ function readOptions(args: readonly string[]): Options {
       small: { type: "boolean" },
       "small-durable": { type: "boolean" },
       modes: { type: "boolean" },
+      "bad-files": { type: "boolean" },
       failover: { type: "boolean" },
       site: { type: "boolean" },
       story: text,

@@ -64,9 +64,10 @@ export function notesFor(steps: readonly Step[]): string[] {
 function notesOf(step: Step): string[] {
   const { kind } = step;
   if (kind === "outrank") return [COPY_FIRST];
+  if (kind === "startEmpty") return [RESTORE];
   if (kind === "claim") return [COPY_FIRST, RESTORE];
   if (kind === "abandon") return step.lost.length > 0 ? [RESTORE] : [];
-  return kind === "takeOver" || kind === "loseData" ? [COPY_FIRST] : [];
+  return ["takeOver", "loseData", "acceptFiles"].includes(kind) ? [COPY_FIRST] : [];
 }
 
 /** Returns the ways out of an outage that lose nothing. */

@@ -32,7 +32,7 @@ export function offsetOf({ facts }: FleetNode): number {
 }
 
 export function missingDataOf({ facts }: FleetNode): string | undefined {
-  return facts?.replication.shortfall;
+  return facts?.replication.shortfall ?? (facts?.fileDamage && "its files were damaged");
 }
 
 /** Returns undefined for a replica that has restarted with its keys, but without their history. */

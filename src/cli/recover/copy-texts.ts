@@ -31,7 +31,10 @@ export function heirText(
     `That is ${rank}, with ${counted(keyCountOf(heir), "key")}.`,
   ];
   const missingData = missingDataOf(heir);
-  if (missingData !== undefined)
+  const damage = heir.facts?.fileDamage;
+  if (damage !== undefined)
+    sentences.push(`${damage}, so keys may be missing or have wrong values.`);
+  else if (missingData !== undefined)
     sentences.push(`It may also lack older data, because ${missingData}.`);
   // The primary's offset comes without its history. If the heir has left that history unnoticed, it lacks even more.
   const gap = (situation.lastOffsets.get(lost?.id ?? "") ?? 0) - offsetOf(heir);

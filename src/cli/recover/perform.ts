@@ -39,6 +39,7 @@ export async function perform(
       await send(nodes, step.heir, ["FAILOVER", "TAKEOVER"]);
       break;
     case "loseData":
+    case "acceptFiles":
       await send(nodes, step.heir, ["FAILOVER", "LOSE-DATA"]);
       break;
     case "claim":
@@ -50,14 +51,16 @@ export async function perform(
     case "forget":
       for (const node of present) await forget(nodes, node, step.lost);
       break;
+    case "startEmpty":
     case "abandon": {
+      const boxes = step.kind === "abandon" ? step.boxes : [];
       // If only a node's folder is lost, the request names a box that answers.
-      const name = step.boxes[0] ?? site?.boxes[0]?.name;
+      const name = boxes[0] ?? site?.boxes[0]?.name;
       assert(target.kind === "box" && name !== undefined, "only a site abandons slots");
       const refusal = await target.submit({
         kind: "dismiss",
         name,
-        others: step.boxes,
+        others: boxes,
         losesData: true,
         ...(site && goesAlone(site) && { isAlone: true }),
       });

@@ -238,7 +238,8 @@ function disagreement(situation: Situation): Plan | undefined {
         address !== node.primary && doOverlap(slots, viewOf(node)?.primarySlots ?? []),
     );
   const isMisjudged = (node: FleetNode): boolean =>
-    isGivenUp(node) ||
+    // A primary that refuses its files reports itself as failed.
+    (isGivenUp(node) && !node.facts?.refusesFiles) ||
     followsRival(node) ||
     String(viewOf(node)?.slots) !== String(node.slots) ||
     viewOf(node)?.primaryId !== nodeAt(fleet, node.primary)?.id;

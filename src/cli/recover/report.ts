@@ -150,6 +150,12 @@ function lossesOf(situation: Situation, step: Step): string[] {
       if (step.rivals) return [`${writes} that ${choiceText(situation, step.rivals)}`];
       return [`${writes} that did not reach ${heirText(situation, step.heir, step.lost)}`];
     }
+    case "acceptFiles":
+      return [
+        `The writes to ${slotsText(step.heir)} that are missing from the files of ${heirText(situation, step.heir, undefined)}`,
+      ];
+    case "startEmpty":
+      return ["All keys of the site. No node has a copy of them."];
     case "claim":
       return [allKeys(step.lost)];
     case "abandon":
@@ -243,6 +249,10 @@ export function stepText(situation: Situation, step: Step): string {
         `Continue with the data of ${nodeName(situation, step.heir)}${shardText("for", step.owner)}` +
         (situation.site === undefined ? ", which then needs two replicas." : ".")
       );
+    case "acceptFiles":
+      return `Let ${nodeName(situation, step.heir)} serve its files as they are.`;
+    case "startEmpty":
+      return "Let the keeper assign all slots again, without keys.";
     case "claim":
       return `Give ${slotsText(step.lost)} to ${nodeName(situation, step.heir)}, without keys.`;
     case "abandon": {

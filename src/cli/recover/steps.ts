@@ -47,6 +47,10 @@ export type Step =
       readonly owner: FleetNode | undefined;
       readonly lost: FleetNode | undefined;
     } & Succession)
+  /** A primary that refuses its files serves them, because no running replica has data. */
+  | { readonly kind: "acceptFiles"; readonly heir: FleetNode }
+  /** A site whose nodes have all lost their files starts again without keys. */
+  | { readonly kind: "startEmpty" }
   /** In a cluster by hand, another primary takes slots of which no copy is left. */
   | { readonly kind: "claim"; readonly lost: FleetNode; readonly heir: FleetNode }
   /**
@@ -65,6 +69,8 @@ export type Step =
 /** Takeovers come first, because the keeper abandons no slots while a lost primary still has a replica. */
 export function stepsOf(situation: Situation, keptNames: readonly string[] = []): Step[] {
   const { fleet, site } = situation;
+  if (situation.health.causes.some(({ code }) => code === "nodes-lost"))
+    return [{ kind: "startEmpty" }];
   const shards = durableShardsOf(fleet);
   if (shards.length > 0) return durableSteps(situation, shards, keptNames);
   const takeovers = lostPrimaries(fleet).flatMap((lost) => {
@@ -82,12 +88,28 @@ export function stepsOf(situation: Situation, keptNames: readonly string[] = [])
     const moves = moveSteps(situation, takeovers, keptNames);
     return [...takeovers, ...claims, ...moves, ...voterSteps(fleet)];
   }
-  return withRemoval(site, fleet, takeovers, uncopied);
+  return withRemoval(site, fleet, [...takeovers, ...fileSteps(situation, keptNames)], uncopied);
+}
+
+/** A replica with keys replaces a primary that refuses its files. Without one, those files are all that is left. */
+function fileSteps(situation: Situation, keptNames: readonly string[]): Step[] {
+  const { fleet } = situation;
+  return fleet.nodes
+    .filter((node) => isPresent(node) && node.facts?.refusesFiles)
+    .map((lost): Step => {
+      const copies = copiesOf(fleet, lost).filter((node) => keyCountOf(node) > 0);
+      const succession = successionOf(situation, copies, keptNames);
+      return succession
+        ? { kind: "takeOver", lost, ...succession }
+        : { kind: "acceptFiles", heir: lost };
+    });
 }
 
 /** Adds the removal of the silent boxes if the site needs it: for their slots, their votes, or to admit new boxes. */
 function withRemoval(site: SiteState, fleet: Fleet, steps: Step[], lost: FleetNode[]): Step[] {
-  const needsOnlyPromotions = steps[0]?.kind === "takeOver" && lost.length === 0;
+  const first = steps[0]?.kind;
+  const needsOnlyPromotions =
+    (first === "takeOver" || first === "acceptFiles") && lost.length === 0;
   const boxes = boxesToRemove(site, needsOnlyPromotions);
   const lacksVotes =
     steps.length === 0 && fleet.cluster?.isDown && !isSmall(site) && canDoWithoutSilent(site);
@@ -174,6 +196,10 @@ export function stakesOf(step: Step): string[] {
           `${missingDataOf(heir)}`,
       ];
     }
+    case "acceptFiles":
+      return [`files ${step.heir.id} ${step.heir.facts?.runId}`];
+    case "startEmpty":
+      return ["start empty"];
     case "claim":
       return [emptied(step.lost)];
     case "abandon":
@@ -197,6 +223,7 @@ export function leavesNoKeys(step: Step): boolean {
   return (
     (step.kind === "abandon" && step.lost.length > 0) ||
     step.kind === "claim" ||
+    step.kind === "startEmpty" ||
     ("heir" in step && keyCountOf(step.heir) === 0)
   );
 }

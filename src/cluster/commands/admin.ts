@@ -11,6 +11,7 @@ import { betterCopy } from "../durable/trouble.ts";
 import type { AdminReply, RequestId } from "../effects.ts";
 import { chooseElectorate } from "../electorate/choose.ts";
 import type { AdminCommand } from "../events.ts";
+import { acceptOwnFiles, refusesOwnFiles } from "../failover/bad-files.ts";
 import { replacePrimary } from "../failover/election.ts";
 import { dropList } from "../failover/listing.ts";
 import { resetManualFailover } from "../failover/manual-failover.ts";
@@ -244,11 +245,15 @@ const reloadText =
 
 /**
  * Handles CLUSTER FAILOVER LOSE-DATA. In durable mode, it is the only way to elect a leader that may be missing
- * confirmed writes.
+ * confirmed writes. In other sites, it lets a primary serve the files that it refuses.
  */
 function acceptLoss(context: ClusterContext): AdminReply {
   const { state, myself } = context;
   const core = state.durable?.core;
+  if (refusesOwnFiles(context)) {
+    acceptOwnFiles(context);
+    return okReply;
+  }
   if (!core?.memberIds.length)
     return refuse("LOSE-DATA applies only to a shard with durable writes");
   if ((myself.primary ?? myself).slotCount === 0) return refuse("This node belongs to no shard");

@@ -13,6 +13,7 @@ import type { ClusterContext } from "../context.ts";
 import { deletionOf, termForMove } from "../durable/listed-slots.ts";
 import { troubleOf } from "../durable/trouble.ts";
 import type { AdminReply, LinkId, SlotState } from "../effects.ts";
+import { refusesOwnFiles } from "../failover/bad-files.ts";
 import { failReportCount } from "../failover/failure.ts";
 import { isHandingOver } from "../failover/hand-over.ts";
 import { currentReplicas, missesWrites, offsetDue } from "../failover/lag.ts";
@@ -203,6 +204,16 @@ export class ClusterQueries {
   /** True while this primary waits to be replaced by a replica that has writes which the primary has lost. */
   get isHandingOver(): boolean {
     return isHandingOver(this.context);
+  }
+
+  /** What is wrong with the files from which this node has its data. */
+  get fileDamage(): string | undefined {
+    return this.context.handOver.damage;
+  }
+
+  /** True while this primary serves nobody because of its files. */
+  get refusesOwnFiles(): boolean {
+    return refusesOwnFiles(this.context);
   }
 
   /** True on a replica that takes over by CLUSTER FAILOVER, until it has all data of the paused primary. */

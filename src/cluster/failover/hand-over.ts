@@ -30,6 +30,7 @@ import {
   replicaWaitAfterLossMsMax,
   replicaWaitMsMax,
 } from "../limits.ts";
+import { forgetReplacedDamage, refusesOwnFiles } from "./bad-files.ts";
 import { isReachable } from "./voters.ts";
 
 /**
@@ -123,13 +124,14 @@ export function hasSuccessor({ myself }: ClusterContext): boolean {
 
 /**
  * Returns true while this primary waits for a replica to take over. It gives up after `handOverNodeTimeouts`, because
- * the cluster then needs it even with its older data. It also gives up if no replica is allowed to fail over, which a
- * restarted node learns only from the replicas' first messages.
+ * the cluster then needs it even with its older data, unless it refuses its files. It also gives up if no replica is
+ * allowed to fail over, which a restarted node learns only from the replicas' first messages.
  */
 export function isHandingOver(context: ClusterContext): boolean {
   const { myself, handOver, options, nowMs } = context;
   if (myself.isPrimary && context.state.durable?.stepsAside) return true;
   if (myself.isReplica || handOver.startMs === 0 || !hasSuccessor(context)) return false;
+  if (refusesOwnFiles(context)) return true;
   const timeouts = isLeftAlone(context) ? 1 : handOverNodeTimeouts;
   return nowMs - handOver.startMs < options.nodeTimeoutMs * timeouts;
 }
@@ -152,6 +154,7 @@ export function asksForSuccessor(context: ClusterContext): boolean {
  */
 export function advanceHandOver(context: ClusterContext): void {
   const { myself, handOver, nowMs } = context;
+  forgetReplacedDamage(context);
   if (myself.isReplica) handOver.startMs = 0;
   // The time for the election counts from the end of that wait.
   if (handOver.startMs !== 0 && awaitsOtherReplicas(context)) handOver.startMs = nowMs;

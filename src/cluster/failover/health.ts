@@ -11,6 +11,7 @@ import { chooseElectorate } from "../electorate/choose.ts";
 import { rejoinDelayMaxMs, rejoinDelayMinMs, writableDelayMs } from "../limits.ts";
 import { forgetAnswers } from "../membership/unanswered.ts";
 import type { ClusterNode } from "../state.ts";
+import { refusesOwnFiles } from "./bad-files.ts";
 import { awaitsReplicas, endReturn, isHandingOver } from "./hand-over.ts";
 import { isReachable, mayBeOutvoted, reachableVoters } from "./voters.ts";
 
@@ -31,7 +32,9 @@ export function updateHealth(context: ClusterContext): void {
   if (!inMajority && state.size > 0) health.minorityMs = nowMs;
   const covered = !context.options.requireFullCoverage || allSlotsServed(context);
   const refuses =
-    isHandingOver(context) || (myself.isPrimary && state.durable?.service === "refusing");
+    isHandingOver(context) ||
+    refusesOwnFiles(context) ||
+    (myself.isPrimary && state.durable?.service === "refusing");
   const next = inMajority && covered && !refuses ? "ok" : "fail";
   if (next === state.state) return;
 

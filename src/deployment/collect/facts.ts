@@ -52,6 +52,7 @@ export function factsOf(answer: Answer, primary: Answer | undefined, nowMs: numb
   const uplink = readUplinkInfo(info);
   const keeper = readKeeperInfo(info);
   const site = keeper?.doBoxesVote && readSiteFacts(info);
+  const fileDamage = infoText(info, "files_damage");
   const damage = damageOf(answer);
   return {
     ...productOf(info),
@@ -74,6 +75,8 @@ export function factsOf(answer: Answer, primary: Answer | undefined, nowMs: numb
     replication: replicationOf(answer),
     dataAgeSeconds: infoNumber(info, "cluster_data_age_seconds"),
     save: saveOf(info, nowMs),
+    ...(fileDamage && { fileDamage: shown(fileDamage) }),
+    ...(number("files_are_refused") === 1 && { refusesFiles: true as const }),
     ...(damage && { damage: shown(damage) }),
     ...(durable && { durable: { ...durable, trouble: shown(durable.trouble) } }),
     ...(uplink && { uplink: { ...uplink, reason: shown(uplink.reason) } }),

@@ -81,6 +81,16 @@ export const outageCauses = {
     text: "no answering node has a copy of {slots}",
     remedies: ["examine-files", "recover-empty"],
   },
+  "nodes-lost": {
+    summary: "all nodes have lost their files",
+    text: "all nodes have started without the files that they had, so the site has no data",
+    remedies: ["recover-empty"],
+  },
+  "files-refused": {
+    summary: "a primary does not serve its damaged or incomplete files",
+    text: "{subject} has lost data from its files, and waits for a node with a good copy",
+    remedies: ["recover-files"],
+  },
   "primary-not-ok": {
     summary: "a primary considers the cluster down",
     text: "{subject} takes no writes until its cluster_state is ok",

@@ -19,8 +19,7 @@ Otherwise correct that file",
     "once all boxes and clients have the new one, remove the first secret from the file on each box",
   "separate-boxes": "unless this is a trial, give each box its own machine",
   "copy-set-aside":
-    "if you miss data, copy that folder before its files expire after a week, \
-and see 'Writes that were set aside' in the manual",
+    "if you miss data, see 'Writes that were set aside' in the manual, and otherwise delete that folder",
   "upgrade-box": "stop all boxes that have the older release, and start them with the newer one",
   "correct-box":
     "check which program runs at that address, and start the box there with its own folder, \
@@ -60,6 +59,8 @@ or with an empty one if that is lost",
   "recover-give-up": "give that data up with `atoll recover`",
   "recover-empty":
     "if the missing data is lost for good, `atoll recover` brings those slots back empty",
+  "recover-files":
+    "if no such node will return, `atoll recover` says what is lost, and continues without it",
 
   // Durable shards.
   "recover-durable":

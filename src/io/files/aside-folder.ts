@@ -1,6 +1,6 @@
 /**
  * Lists and deletes the entries of the folder in which the nodes of a box set aside the writes that they give up. The
- * nodes add entries (`set-aside.ts`), and the box expires them. Both delete them when disk space is short.
+ * nodes add entries (`set-aside.ts`), and the box watches them. Both delete them when disk space is short.
  */
 import { existsSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -10,8 +10,10 @@ import { attempt } from "../../base/attempt.ts";
 export const ASIDE_VARIABLE = "ATOLL_BOX_SET_ASIDE";
 /** This file is written last and deleted first, so an entry that has it is complete. */
 export const REASON_FILE = "reason.txt";
-/** This file holds the number of hours that the box has run since the entry appeared. */
+/** This file holds the number of hours that the box has run since the entry appeared, up to a day. */
 export const HOURS_FILE = "hours";
+/** One incident often causes several synchronizations, so the entries of this many hours count as one generation. */
+export const GENERATION_HOURS = 24;
 
 /** This is well above the free space at which a box calls its disk full. */
 const spareBytesMin = 16 * 1024 * 1024;

@@ -19,6 +19,7 @@ import type { Logger } from "../../base/log.ts";
 import {
   type AsideEntry,
   asideEntries,
+  GENERATION_HOURS,
   hoursOf,
   makeRoom,
   REASON_FILE,
@@ -38,8 +39,6 @@ import {
 import { logLengthOf } from "./log-length.ts";
 import { pathBytes } from "./path.ts";
 
-/** One incident often causes several synchronizations, so the entries of this many hours count as one generation. */
-const generationHours = 24;
 const generationEntriesMax = 3;
 /** A copy in the background writes this much between two turns of the event loop. */
 const copyStepBytes = 1024 * 1024;
@@ -164,10 +163,11 @@ export class SetAside {
       return undefined;
     }
     // The first entries of a generation stay, because they hold the data from before the incident.
-    const staying = earlier
-      .filter((entry) => entry.isComplete && hoursOf(entry) < generationHours)
+    const generation = earlier.filter((entry) => hoursOf(entry) < GENERATION_HOURS);
+    const staying = generation
+      .filter((entry) => entry.isComplete)
       .slice(0, generationEntriesMax - 1);
-    for (const entry of earlier) if (!staying.includes(entry)) removeAside(entry);
+    for (const entry of generation) if (!staying.includes(entry)) removeAside(entry);
     modules.log.warning(`${why}. This node has set the ${kind} aside in ${directory}.`);
     return directory;
   }

@@ -12,7 +12,7 @@ import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import { tickMs } from "../../cluster/limits.ts";
 import { isRoutineEffect } from "../../cluster/membership/settled.ts";
 import { SETUP_FORMAT, SETUP_MODULE_ID } from "../../cluster/setup/messages.ts";
-import { isLoss, isRestore } from "../../persistence/recovery.ts";
+import { damageOf, isLoss, isRestore } from "../../persistence/recovery.ts";
 import type { Connect } from "../../resp/link.ts";
 import type { ShareReply, ShareRequest } from "../../resp/site-instructions.ts";
 import type { DataNode } from "../data-node.ts";
@@ -190,6 +190,7 @@ export class ClusterRuntime implements BusEvents {
     node.execution.routeWith(this.router);
     node.persistence.fileLoaded.add((aux) => this.migrations.primaryMoves.onFileLoaded(aux));
     node.appendOnly.start.judge = (log) => this.startFiles.judge(log);
+    node.appendOnly.start.stoppedBytes = () => this.startFiles.stoppedBytes;
     node.replication.upstream.replacing.add(() => this.startFiles.onSynchronizing(true));
     node.replication.synchronized.add(() => {
       if (node.replication.linkUp) this.startFiles.onSynchronizing(false);
@@ -299,8 +300,9 @@ export class ClusterRuntime implements BusEvents {
       if (this.isOutdated(slot)) lost.add(slot);
       else slotsWithKeys.push(slot);
     }
-    const hasLostData = isLoss(this.startFiles.worth.kind);
-    this.dispatch({ kind: "dataLoaded", slotsWithKeys, hasLostData });
+    const { worth } = this.startFiles;
+    const hasLostData = isLoss(worth.kind);
+    this.dispatch({ kind: "dataLoaded", slotsWithKeys, hasLostData, damage: damageOf(worth) });
     const point = this.node.appendOnly.markers.loadedPoint;
     // Restored data that has not been written to since is at offset 0. Report it as offset 1, so that it ranks above an
     // empty node.

@@ -88,8 +88,10 @@ export class StartFiles {
     // Loading repairs damaged files, and the next start would mistake that change for a restore. So replace the
     // shutdown record with the flag for possibly incomplete files. A durable node is exempt: neither a repair nor a
     // restore gives its data precedence, and it must keep the record until its file is marked as invalid.
-    if (record.stop && isLoss(kind) && !node.configuration.get("cluster-durable")) {
-      this.record = { isInDoubt: true };
+    const wasDamaged = kind === "changed";
+    const mustRecord = record.stop ? isLoss(kind) : wasDamaged && servedFrom !== undefined;
+    if (mustRecord && !node.configuration.get("cluster-durable")) {
+      this.record = { isInDoubt: true, wasDamaged };
       save("now");
     }
     return this.worth;
@@ -105,6 +107,7 @@ export class StartFiles {
       ...hardState,
       owner: ownerOf(this.modules.queries.myId, hardState.shard),
     };
+    if (typeof log === "object") this.recognizeRepairedLog();
     this.worth = judgeFiles({ ...this.facts, log, copy });
     // This durable node is about to append to its files. Drop the shutdown record now, so that a start after a crash
     // does not compare the changed files with it.
@@ -114,6 +117,21 @@ export class StartFiles {
       this.modules.save("now");
     }
     return this.worth;
+  }
+
+  /** The length of the last append-only file at the last clean shutdown. No write of this node lies beyond it. */
+  get stoppedBytes(): number | undefined {
+    return this.record.stop?.folder?.files.at(-1)?.bytes;
+  }
+
+  /** If the load has cut off all that was appended after the shutdown, the log counts as unchanged. */
+  private recognizeRepairedLog(): void {
+    const { record, aof, rdb } = this.facts;
+    const { stop } = record;
+    if (stop === undefined || aof?.digest === stop.aof) return;
+    const isSameRdb = rdb === undefined || rdb.digest === stop.rdb;
+    if (isSameRdb && this.modules.files.describe("aof")?.digest === stop.aof)
+      this.facts = { ...this.facts, aof: { digest: stop.aof, modifiedMs: stop.timeMs } };
   }
 
   /**
@@ -133,6 +151,7 @@ export class StartFiles {
     this.record = {
       restoredFrom: isRestore(kind) ? files.describe(loaded)?.digest : undefined,
       isInDoubt: isLoss(kind) && isReturning,
+      wasDamaged: kind === "changed" && isReturning,
     };
     // Outside a site, saving the record can wait: no replica can get ahead of our files before the `historyShared`
     // event saves nodes.conf anyway.
@@ -148,7 +167,7 @@ export class StartFiles {
   /** Clears the flag that marks the data files as possibly incomplete. Called when the node begins to serve clients. */
   endDoubt(): void {
     if (!this.isLoaded || !this.record.isInDoubt) return;
-    this.record = { ...this.record, isInDoubt: false };
+    this.record = { ...this.record, isInDoubt: false, wasDamaged: false };
     this.modules.save("later");
   }
 
@@ -218,6 +237,7 @@ export class StartFiles {
       restoredFrom: this.record.restoredFrom,
       stop: { rdb: rdb?.digest ?? "", aof: aof?.digest ?? "", timeMs, folder },
       isInDoubt: isInSite && (keepsDoubt || (isLogStale && aof !== undefined)),
+      wasDamaged: this.record.wasDamaged,
     };
   }
 }

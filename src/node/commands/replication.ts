@@ -104,6 +104,8 @@ function sync(
   }
   // A new replica would get what is left of the data, and could be elected with it.
   if (request !== null && cluster?.core.queries.isHandingOver) return refuse("another replica has");
+  if (request !== null && cluster?.core.queries.refusesOwnFiles && cluster.core.queries.fileDamage)
+    return refuse("another copy may have");
   const pendingOutput = link.pendingBytes > 0;
   const event = { kind: "sync", clientId: id, peerIp, pendingOutput, request } as const;
   const reply = replication.downstream.onCall(call, event);

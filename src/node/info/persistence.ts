@@ -88,6 +88,9 @@ export function persistence(node: Node, nowMs: number): string {
   if (missingBytes) text += `aof_rewrite_missing_bytes:${missingBytes}\r\n`;
   if (file.isMissing) text += "aof_is_missing:1\r\n";
   if (node.cluster?.startFiles.record.isInDoubt) text += "files_may_lack_writes:1\r\n";
+  const { fileDamage, refusesOwnFiles } = node.cluster?.core.queries ?? {};
+  if (refusesOwnFiles) text += "files_are_refused:1\r\n";
+  if (fileDamage) text += `files_damage:${fileDamage}\r\n`;
   if (node.engine.typeOf(0, latin1(UNFINISHED_KEY)) !== undefined)
     text += "restore_is_unfinished:1\r\n";
   if (load !== undefined) text += loadFields(load, nowMs);

@@ -71,6 +71,8 @@ export class AofLoader {
       readonly loader: DatasetLoader;
       readonly openReplay: OpenReplay;
       readonly sumOf: (entry: AofFileEntry) => FileSum | undefined;
+      /** Whatever follows this length of the last file was not written by this server. */
+      readonly stoppedBytes?: number | undefined;
     },
     private readonly onLoaded: (outcome: AofLoadOutcome) => void,
   ) {}
@@ -361,7 +363,7 @@ export class AofLoader {
       ];
       return { lines, damaged: "aof" };
     }
-    const isDamaged = !this.hasTornEnd(file, offset);
+    const isDamaged = offset !== this.modules.stoppedBytes && !this.hasTornEnd(file, offset);
     // Never truncate at corruption in durable mode: this node may have acknowledged the writes that follow it.
     const mayCut =
       !configuration.get("cluster-durable") &&

@@ -45,6 +45,8 @@ export class AofStart {
    * more about the files.
    */
   judge = (log: LogFacts): Worth => judgeFiles({ record: {}, log });
+  /** See `StartFiles.stoppedBytes`. Only a node of a site knows it. */
+  stoppedBytes = (): number | undefined => undefined;
 
   constructor(
     private readonly node: BareNode,
@@ -120,7 +122,8 @@ export class AofStart {
       else end();
     };
     const sumOf = directory.sumOf.bind(directory);
-    this.loading = new AofLoader(node, { ...this.modules, sumOf }, finish);
+    const stoppedBytes = this.stoppedBytes();
+    this.loading = new AofLoader(node, { ...this.modules, sumOf, stoppedBytes }, finish);
     this.loading.load(directory.manifest, directory.path);
     return true;
   }

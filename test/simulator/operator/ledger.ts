@@ -12,6 +12,22 @@ export function historyOf(last: Write | null | undefined): Set<Write> {
   return history;
 }
 
+/** Returns the watched slots for which this output of `atoll recover` announces a loss. */
+export function slotsGivenUp(output: string): number[] {
+  const section = output
+    .split(/following will be lost:\n/)
+    .at(-1)
+    .split("\n\n")[0];
+  const lists = Array.from(section.matchAll(/ slots? \(([^)]*)\)/g), ([, list]) => list);
+  const ranges = lists
+    .flatMap((list) => list.split(", "))
+    .map((range) => range.split("–").map(Number));
+  const isAll = /^\s*All (writes,|keys of the site)/m.test(section);
+  return watchedSlots.filter(
+    (slot) => isAll || ranges.some(([first, last = first]) => first <= slot && slot <= last),
+  );
+}
+
 export class Ledger extends Writes {
   private readonly confirmed = new Set<Write>();
   /** By slot: the last write that was confirmed, and the time up to which the operator has given writes up. */
@@ -42,19 +58,7 @@ export class Ledger extends Writes {
 
   /** The operator has agreed to the losses in this output of `atoll recover`. */
   giveUp(output: string, nowMs: number): void {
-    const section = output
-      .split(/following will be lost:\n/)
-      .at(-1)
-      .split("\n\n")[0];
-    const lists = Array.from(section.matchAll(/ slots? \(([^)]*)\)/g), ([, list]) => list);
-    const ranges = lists
-      .flatMap((list) => list.split(", "))
-      .map((range) => range.split("–").map(Number));
-    const isAll = /^\s*All writes,/m.test(section);
-    for (const slot of watchedSlots) {
-      if (isAll || ranges.some(([first, last = first]) => first <= slot && slot <= last))
-        this.givenUpMs.set(slot, nowMs);
-    }
+    for (const slot of slotsGivenUp(output)) this.givenUpMs.set(slot, nowMs);
   }
 
   /** Checks that each lost write was announced, or is within the bound. `kept` has all writes that the site still has. */

@@ -113,6 +113,8 @@ function infoOf(node: BoxNode): string {
     loading: Number(!data.up),
     aof_enabled: 1,
     cluster_enabled: 1,
+    files_are_refused: Number(core.queries.refusesOwnFiles),
+    files_damage: core.queries.fileDamage ?? "",
     cluster_keeper_state: box.keeper.outlook.state,
     cluster_site_health: health.level,
     cluster_site_reason: escapeSeparators(health.reason),

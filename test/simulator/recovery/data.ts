@@ -130,7 +130,12 @@ export class RecoveryData extends Dataset {
   }
 
   protected override refusesSync(clientId: number, asked: string, position: number): boolean {
-    return super.refusesSync(clientId, asked, position) || this.node.core.queries.isHandingOver;
+    const { isHandingOver, refusesOwnFiles, fileDamage } = this.node.core.queries;
+    return (
+      super.refusesSync(clientId, asked, position) ||
+      isHandingOver ||
+      (refusesOwnFiles && fileDamage !== undefined)
+    );
   }
 
   protected override isBehind(clientId: number, asked: string, position: number): boolean {

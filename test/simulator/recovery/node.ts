@@ -8,7 +8,7 @@ import type { ClusterOptions } from "../../../src/cluster/options.ts";
 import { StartFiles } from "../../../src/node/cluster/start-files.ts";
 import type { NodeModules } from "../../../src/node/modules.ts";
 import { recordVariables } from "../../../src/persistence/file-record.ts";
-import { type FileFacts, isLoss, type Worth } from "../../../src/persistence/recovery.ts";
+import { damageOf, type FileFacts, isLoss, type Worth } from "../../../src/persistence/recovery.ts";
 import { SimNode, type World } from "../sim-node.ts";
 import { RecoveryData, RefusedStart } from "./data.ts";
 
@@ -98,7 +98,12 @@ export class RecoveryNode extends SimNode {
       this.handle({ kind: "dataRestored" });
     }
     const slotsWithKeys = [...this.data.values.keys()];
-    this.handle({ kind: "dataLoaded", slotsWithKeys, hasLostData: isLoss(worth.kind) });
+    this.handle({
+      kind: "dataLoaded",
+      slotsWithKeys,
+      hasLostData: isLoss(worth.kind),
+      damage: damageOf(worth),
+    });
   }
 
   private countCase(): void {

@@ -208,7 +208,8 @@ unless(missingMount, test)("files are deleted if the disk has no room for two co
     const place = await nodeWith(0, directory);
     writeFileSync(join(directory, INCREMENT), Buffer.alloc(10 * 2 ** 20, "x"));
     await failedStart(place);
-    expect(setAside(place)).toContain("Its files were deleted");
+    expect(() => setAside(place, false)).toThrow("no other copy is known to be good");
+    expect(setAside(place, true)).toContain("Its files were deleted");
     expect(readdirSync(directory).sort()).toEqual(["atoll.log", "redis.conf"]);
   } finally {
     unmount(directory);

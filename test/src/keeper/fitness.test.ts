@@ -136,6 +136,13 @@ describe("damaged files", () => {
     expect(step ?? "").not.toContain("aside");
   });
 
+  test("may be deleted for room only while all primaries serve", () => {
+    const hasGoodCopy = (nodes) =>
+      decide(surveyOf({ ...usual, b: "Y down" }, { boxes: damaged(7001), nodes })).action
+        .hasGoodCopy;
+    expect([{}, { all: { isOk: false } }].map(hasGoodCopy)).toEqual([true, false]);
+  });
+
   test("are set aside when all slots are served", () => {
     const boxes = { ...usual, b: "Y down" };
     expect(next(boxes, { boxes: damaged(7001) })).toBe("set the damaged files of b:7001 aside");

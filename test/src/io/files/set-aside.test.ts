@@ -52,7 +52,7 @@ test("neither retries nor later failovers displace the data of an incident", () 
   expect(box.names()).toBe("7-data-1 7-writes-1 7-writes-2 7-writes-5");
   box.run(24);
   box.keep();
-  expect(box.names()).toBe("7-data-1 7-writes-6");
+  expect(box.names()).toBe("7-data-1 7-writes-1 7-writes-2 7-writes-5 7-writes-6");
 });
 
 test("a log that stays in use after a crash does not change its entries", () => {
@@ -76,14 +76,11 @@ test("a growing log gets its own entry, although an earlier one links to it", ()
   expect(box.names()).toBe("7-data-1 7-data-2");
 });
 
-test("an entry lasts for a week of running time, across restarts", () => {
+test("an entry does not expire, because it may be the only copy", () => {
   using box = openBox();
   box.keep();
-  box.run(100);
-  box.run(67);
+  box.run(500);
   expect(box.names()).toBe("7-writes-1");
-  box.run(1);
-  expect(box.names()).toBe("");
 });
 
 test("only a change ends the rest of a box, and an entry that a power cut has interrupted does not count", () => {
