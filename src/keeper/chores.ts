@@ -62,12 +62,13 @@ export function farewells(survey: Survey, own: readonly OwnNode[]): KeeperEffect
   const isLost = (line: NodeLine): boolean =>
     isFailing(line) || (!line.isConnected && isRemoved(line));
   // Do not forget a primary that has replicas, because they need it for their election. Nor forget one whose slots have
-  // not been given up, because they would be reassigned.
+  // not been given up, because they would be reassigned. A new node may not know of those slots, so all reports count.
+  const { lostOwnerIds } = survey;
   const isForgettable = ({ id, flags, slots }: NodeLine): boolean =>
     !flags.includes("handshake") &&
     !survey.nodes.some((node) => node.id === id) &&
     survey.followersOf(id).length === 0 &&
-    (slots.length === 0 || isAbandoned(survey, id));
+    ((slots.length === 0 && !lostOwnerIds.includes(id)) || isAbandoned(survey, id));
   return own.flatMap(({ port, view }) =>
     view
       .filter((line) => isLost(line) && isForgettable(line))

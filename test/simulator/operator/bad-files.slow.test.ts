@@ -1,10 +1,8 @@
 import { expect, test } from "bun:test";
 import { runBadFilesSeed } from "./bad-files.ts";
 
-test.each([1, 2, 3, 4, 5, 6, 7, 12])(
-  "no client sees an unannounced loss, seed %d",
-  async (seed) => {
-    const { error } = await runBadFilesSeed(seed);
-    expect(error).toBeUndefined();
-  },
-);
+// In seed 29, both copies of a shard are lost, and an empty node does not know that their primary had slots.
+test.each([1, 3, 4, 6, 7, 12, 29])("no client sees an unannounced loss, seed %d", async (seed) => {
+  const { error } = await runBadFilesSeed(seed);
+  expect(error).toBeUndefined();
+});

@@ -75,20 +75,22 @@ describe("the operator gives up a box", () => {
 
   test("with its slots only by --lose-data", () => {
     expect(dismiss(lost, "c")).toStartWith("some slots have no copy on an answering box");
-    expect(dismiss(lost, "c", true)).toEqual({ gone: ["c"], abandoned: ["Z"] });
+    expect(dismiss(lost, "c", true)).toEqual({ gone: ["c"], abandoned: ["Z", "empty-X"] });
   });
 
   test("also from a box whose nodes never knew the lost one", () => {
     const { c2, ...old } = lost;
     const boxes = { c2: { ownerIds: ["X", "Y"] } };
-    expect(dismiss({ c2, ...old }, "c", true, { boxes })).toMatchObject({ abandoned: ["Z"] });
+    expect(dismiss({ c2, ...old }, "c", true, { boxes })).toMatchObject({
+      abandoned: ["Z", "empty-X"],
+    });
   });
 
   test("or only the slots of a node whose folder is lost", () => {
     const nodes = { "c:7000": { id: "new", slots: [] } };
     const boxes = { ...usual, a: "X -" };
     expect(dismiss(boxes, "c", false, { nodes })).toStartWith("c is still running");
-    expect(dismiss(boxes, "c", true, { nodes })).toEqual({ gone: [], abandoned: ["Z"] });
+    expect(dismiss(boxes, "c", true, { nodes })).toEqual({ gone: [], abandoned: ["Z", "empty-X"] });
   });
 });
 

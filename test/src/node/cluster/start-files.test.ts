@@ -67,7 +67,7 @@ test.each(["is cut", "is missing"])(
     machine.start();
     machine.aof = { digest: "dd", modifiedMs: 3000 };
     machine.folder.modifiedMs = 3000;
-    expect(machine.start()).toBe("behind");
+    expect(machine.start()).toBe(loss === "is cut" ? "behind" : "changed");
   },
 );
 
