@@ -69,7 +69,8 @@ export function adviceOf(
   const range = (first: number, length = count): string =>
     length === 1 ? `${first}` : `${first}-${first + length - 1}`;
   const hosts = boxes.filter((box) => !box.isWitness);
-  const names = hosts.length > 0 ? hosts.map(({ name }) => name) : options.list;
+  // A box that returns with an empty disk is listed beside the lost box of the same name.
+  const names = hosts.length > 0 ? [...new Set(hosts.map(({ name }) => name))] : options.list;
   const own = boxes.find(({ isOwn }) => isOwn)?.name;
   const target = isWitness ? splitAddress(names[0]!) : { host: bind, port };
   const address = [...(target.host ? ["-h", target.host] : []), "-p", String(target.port)];

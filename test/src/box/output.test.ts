@@ -59,6 +59,13 @@ test("the advice names the ports, and sends the clients of a witness to the othe
   );
 });
 
+test("the advice names a box only once while an empty one waits to replace it", () => {
+  const boxes = [own, box("b:7000", {}), box("b:7000", { isApplicant: true })];
+  expect(adviceOf(boxOptions(), boxRecord(), boxes)).toContain(
+    "or any client    a:7000, b:7000, in cluster mode",
+  );
+});
+
 test.each([
   [undefined, "forming: 2 of 3 boxes\n"],
   [80, "\r\x1b[Jforming: 2 of 3 boxes\r\x1b[J"],
