@@ -7,6 +7,7 @@ import { Prng } from "../../src/base/prng.ts";
 import { soakSite } from "../servers/site/bad-days.ts";
 import { type FaultName, faultNames } from "../servers/site/faults.ts";
 import { changeSecret, replaceAndRestart, underLoad } from "../servers/site/scenarios.ts";
+import { type Shape, shapes } from "../servers/site/shapes.ts";
 import { useExecutable } from "../support/cluster/cluster.ts";
 import { TornLogs } from "../support/faults/torn-logs.ts";
 import { shareOf } from "../support/run/deck.ts";
@@ -23,7 +24,7 @@ const usage = `npm run bad-days -- [options]
   --faults N           so many faults (default 200)
   --share I/N          instead: each fault of the I-th of N shares once; --durable adds all of its own
   --shards 1|3         (default 3, and 1 with --durable)
-  --memory A,B,C       the megabytes of the three boxes, which are kept 90 % full (default 320,320,512);
+  --memory A,B,C       the megabytes of each box, which are kept 90 % full (default 320,320,512);
                        "none" gives boxes without limits and with little data, as --upgrade-from always has
   --seed N             (default: a new one)
   --node-timeout MS    (default 1000)
@@ -31,6 +32,7 @@ const usage = `npm run bad-days -- [options]
   --calm S             the pause before every third fault, so that it strikes a quiet site (default 12)
   --only A,B           only these faults: ${faultNames.join(", ")}
   --durable            a durable site, which must lose nothing; adds ${durableFaultNames.slice(faultNames.length).join(", ")}
+  --shape NAME         with that: ${Object.keys(shapes).join(", ")} (default three); "witness" is two boxes and a witness
   --without-mode       with that: the same faults and checks on a usual site of one shard, which must fail
   --no-verify          skip atoll status and atoll verify, with its writes; the clients still audit theirs
   --keep-going         after a breach, continue with a new site
@@ -93,6 +95,7 @@ const { values } = parseArgs({
     only: { type: "string" },
     share: { type: "string" },
     durable: { type: "boolean", default: false },
+    shape: { type: "string", default: "three" },
     "without-mode": { type: "boolean", default: false },
     "no-verify": { type: "boolean", default: false },
     "keep-going": { type: "boolean", default: false },
@@ -105,26 +108,31 @@ const { values } = parseArgs({
   },
 });
 const number = (text: string): number => (/^\d+$/.test(text) ? Number(text) : fail(usage));
-const known = values.durable ? durableFaultNames : faultNames;
-const shared = values.share && [
-  ...shareOf(faultNames, values.share),
-  ...known.slice(faultNames.length),
-];
+const shape: Shape = shapes[values.shape] ?? fail(usage);
+const suitsShape = (name: string): boolean => !shape.without.includes(name);
+const all = values.durable ? durableFaultNames : faultNames;
+const known = all.filter(suitsShape);
+const shared =
+  values.share &&
+  [...shareOf(faultNames, values.share), ...all.slice(faultNames.length)].filter(suitsShape);
 const names = (shared || (values.only?.split(",") ?? known)) as FaultName[];
 const seed = number(values.seed);
 const shards = number(values.shards ?? (values.durable ? "1" : "3"));
 if (values.help || ![1, 3].includes(shards) || names.some((name) => !known.includes(name)))
   fail(usage);
 if (values["without-mode"] && !values.durable) fail(usage);
+const canBeSmall =
+  values.durable && shards === 1 && !values["without-mode"] && !values["upgrade-from"];
+if (shape !== shapes.three && !canBeSmall) fail(usage);
 if (values.uplink && (values.durable || values["upgrade-from"] === undefined)) fail(usage);
 const isPlainUpgrade =
   values["upgrade-from"] && !values.durable && !values.uplink && !values["in-1970"];
 if (values.verdicts && !isPlainUpgrade) fail(usage);
 const hasVariant = values.uplink || values.verdicts || values["in-1970"];
 if (values["and-back"] && (hasVariant || !values["upgrade-from"])) fail(usage);
-const sizes = values.memory ?? "320,320,512";
+const sizes = values.memory ?? [320, 320, 512].slice(0, shape.boxes).join();
 const memory = sizes === "none" ? undefined : sizes.split(",").map(number);
-if (memory !== undefined && (memory.length !== 3 || memory.includes(0))) fail(usage);
+if (memory !== undefined && (memory.length !== shape.boxes || memory.includes(0))) fail(usage);
 if (values.memory !== undefined && values["upgrade-from"] !== undefined) fail(usage);
 const missing = missingWeather();
 if (missing !== undefined) fail(`cannot run: ${missing}`);
@@ -158,6 +166,7 @@ const breaches = await (values.durable ? soakDurableSite : soakSite)({
   site: { ...site, memory },
   names,
   shards,
+  shape,
   hasMode: !values["without-mode"],
   verifies: !values["no-verify"],
   tornLogs,

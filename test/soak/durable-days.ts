@@ -11,6 +11,7 @@ import { readDurableFacts } from "../../src/resp/durable-info.ts";
 import { BadDays, calmDown, type Outcome, type SoakOptions } from "../servers/site/bad-days.ts";
 import { type FaultName, faultNames } from "../servers/site/faults.ts";
 import { install } from "../servers/site/scenarios.ts";
+import { mayStrike, type Shape } from "../servers/site/shapes.ts";
 import { elapse, randomMoment } from "../support/run/time.ts";
 import { until } from "../support/servers/server.ts";
 import { untilAccepted } from "../support/site/advice.ts";
@@ -135,7 +136,8 @@ export async function whenRepaired<Result>(
       for (const { node } of hasMode ? owners : []) {
         const facts = readDurableFacts(String(await node.must("INFO", "cluster")));
         const count = states.filter(({ id }) => facts?.currentIds.includes(id)).length;
-        if (count < (owners.length === 1 ? 3 : 2)) throw new Error(JSON.stringify(facts));
+        if (count < (owners.length === 1 ? Math.min(3, site.dataBoxCount) : 2))
+          throw new Error(JSON.stringify(facts));
       }
       result = await ask(owners[0].node);
       return true;
@@ -164,8 +166,9 @@ async function checkStatus(days: BadDays, shows: Expectation | "down"): Promise<
   const { site, machines, status } = days;
   if (shows === "down") return status.expectOutline(machines[0], /^1 down \S/);
   using said = new Verdicts(site);
-  const spared = machines.find((each) => !shows.machines.includes(each))!;
-  const verdict = await status.expectCause(spared, shows);
+  const spared = machines.find((each) => !shows.machines.includes(each)) ?? machines[0];
+  const mayStop = shows.machines.some((each) => days.mayStopWithout(each));
+  const verdict = await status.expectCause(spared, shows, mayStop);
   status.checkNodes(said, shows);
   return verdict;
 }
@@ -178,7 +181,10 @@ async function strike(days: BadDays, name: string, random: Prng): Promise<Outcom
     return days.strike(name as FaultName, { lastsMs });
   }
   const [{ node }] = ownersOf(await site.untilServed());
-  const victim = random.pick([...machines, machines[site.boxes.indexOf(node.box)]]);
+  const candidates = [...machines, machines[site.boxes.indexOf(node.box)]];
+  const victim = random.pick(
+    candidates.filter((each) => mayStrike(days.shape, name, machines.indexOf(each))),
+  );
   for (const box of site.boxes)
     box.output += `>> ${new Date().toISOString()} ${name}, victim ${victim.box.name}\n`;
   const struckMs = performance.now();
@@ -204,6 +210,8 @@ export interface DurableOptions extends Omit<SoakOptions, "names"> {
   readonly names: readonly string[];
   /** The ledger needs one shard. With several, only the appending clients audit their writes. */
   readonly shards?: number;
+  /** Default: three boxes. `names` must not contain the faults that it leaves out. */
+  readonly shape?: Shape;
   /** If false, the same run strikes a usual site of one shard, and must find losses. */
   readonly hasMode: boolean;
 }
@@ -225,7 +233,11 @@ export async function soakDurableSite(options: DurableOptions): Promise<number> 
   let longestMs = 0;
   const isOver = () => number >= count || signal?.aborted || (breaches > 0 && !keepsGoing);
   while (!isOver()) {
-    await using days = await BadDays.create(random.uint32(), { ...options.site, args });
+    await using days = await BadDays.create(
+      random.uint32(),
+      { ...options.site, args },
+      options.shape,
+    );
     const { site } = days;
     for (const machine of days.machines) machine.tornLogs = options.tornLogs;
     await days.found();

@@ -4,7 +4,7 @@
  * site that has called itself healthy for three seconds must survive a power cut of any box. With `checksStatus`,
  * `atoll status HOST:PORT` must give the verdict and the cause that each fault declares, and say "healthy" afterwards.
  * Boxes with memory limits are kept nearly full. None may run out of memory, or refuse a write that the healthy site
- * had room for.
+ * had room for. A durable site can also have a smaller shape (`shapes.ts`).
  */
 
 import { Prng } from "../../../src/base/prng.ts";
@@ -21,6 +21,7 @@ import { AppendingClients, type Audit } from "../../support/workloads/appending-
 import { Ballast } from "../../support/workloads/ballast.ts";
 import { VerifiedLoad } from "../../support/workloads/verified-load.ts";
 import { type FaultName, faultNames, faults, type Lasting, type Scene } from "./faults.ts";
+import { mayStrike, type Shape, shapes } from "./shapes.ts";
 import { StatusChecks } from "./status-checks.ts";
 
 const LOST_MS_MAX = 2000;
@@ -63,6 +64,7 @@ export class BadDays {
   private constructor(
     readonly site: TestSite,
     private readonly random: Prng,
+    readonly shape: Shape,
   ) {
     this.machines = site.boxes.map((box) => new Machine(site, box));
     this.clients = new AppendingClients(site);
@@ -70,8 +72,14 @@ export class BadDays {
   }
 
   /** Starts no box. */
-  static async create(seed: number, options: TestSiteOptions = {}): Promise<BadDays> {
-    return new BadDays(await TestSite.create(options), new Prng(seed));
+  static async create(
+    seed: number,
+    options: TestSiteOptions = {},
+    shape: Shape = shapes.three,
+  ): Promise<BadDays> {
+    const { boxes, hasWitness } = shape;
+    const site = await TestSite.create({ boxes, hasWitness, ...options });
+    return new BadDays(site, new Prng(seed), shape);
   }
 
   async found(): Promise<void> {
@@ -105,7 +113,7 @@ export class BadDays {
 
   /** One fault, from its beginning until the site is healthy again. Throws if the site breaks a promise. */
   async strike(name: FaultName, { lastsMs = 0, meanwhile }: StrikeOptions = {}): Promise<Outcome> {
-    const scene = this.chooseScene();
+    const scene = this.chooseScene(name);
     this.note(
       `${name} on ${scene.node.box.name}:${scene.node.port}, partner ${scene.partner.box.name}`,
     );
@@ -115,7 +123,8 @@ export class BadDays {
     const { shows, out, isSlow, end }: Lasting = await faults[name](scene);
     if (shows === undefined) throw new Error(`the fault ${name} declares no cause`);
     let cut: Machine | undefined;
-    if (await this.watchFault(isSlow ? LONG_FAULT_MS : lastsMs, out ? [out] : [])) {
+    const mayStop = this.mayStopWithout(out ?? scene.victim);
+    if (await this.watchFault(isSlow ? LONG_FAULT_MS : lastsMs, out ? [out] : [], mayStop)) {
       cut = await this.cutPower();
       await this.untilServed([cut]);
     }
@@ -171,7 +180,14 @@ export class BadDays {
     return audit!;
   }
 
+  /** Returns true for the first box of a site that has no automatic failover. */
+  mayStopWithout(machine: Machine): boolean {
+    return !this.shape.failsOver && machine === this.machines[0];
+  }
+
+  /** Returns at once if the site's shape cannot serve without these machines. */
   async untilServed(without: readonly Machine[]): Promise<void> {
+    if (without.some((machine) => this.mayStopWithout(machine))) return;
     const ignored = without.map(({ box }) => box);
     const sinceMs = performance.now();
     for (; performance.now() < sinceMs + scaled(this.site.waitMs); await pace(POLL_MS)) {
@@ -191,13 +207,17 @@ export class BadDays {
     await this.site[Symbol.asyncDispose]();
   }
 
-  /** Waits for `lastsMs`, and until the site serves. Returns true if it has called itself healthy for long enough to be trusted. */
-  private async watchFault(lastsMs: number, without: readonly Machine[]): Promise<boolean> {
+  /** Waits for `lastsMs`, and until the site serves unless it may stop. Returns true if it has called itself healthy for long enough to be trusted. */
+  private async watchFault(
+    lastsMs: number,
+    without: readonly Machine[],
+    mayStop: boolean,
+  ): Promise<boolean> {
     using verdicts = new Verdicts(this.site);
     const isTrusted = (): boolean => verdicts.healthyMs >= TRUSTED_AFTER_MS;
     const endMs = performance.now() + lastsMs;
     while (performance.now() < endMs && !isTrusted()) await pace(POLL_MS);
-    if (!isTrusted()) await this.untilServed(without);
+    if (!isTrusted() && !mayStop) await this.untilServed(without);
     return isTrusted();
   }
 
@@ -206,15 +226,17 @@ export class BadDays {
     return { ...audit, outageMs: this.clients.outageMs(struckMs), cut: cut?.box.name };
   }
 
-  /** The clients are served now, so the site is not down. */
+  /** The clients are served now, so the site is not down, unless its shape lets it stop. */
   private async checkStatus(
     expectation: Expectation,
     scene: Scene,
     out: Machine | undefined,
   ): Promise<string> {
-    const others = this.machines.filter((each) => each !== out && each !== scene.victim);
-    const asked = others.find((each) => each !== scene.partner) ?? others[0];
-    const verdict = await this.status.expectCause(asked, expectation);
+    const struck = out ?? scene.victim;
+    const others = this.machines.filter((each) => each !== struck);
+    const spared = others.filter((each) => each !== scene.victim);
+    const asked = spared.find((each) => each !== scene.partner) ?? spared[0] ?? others[0] ?? struck;
+    const verdict = await this.status.expectCause(asked, expectation, this.mayStopWithout(struck));
     if (out !== undefined) await this.status.expectOutline(out, /^\d (?:at-risk|down)/);
     return verdict;
   }
@@ -227,19 +249,22 @@ export class BadDays {
   }
 
   /** Prefers boxes with primaries. It asks no node, because some may hang. */
-  private chooseScene(): Scene {
+  private chooseScene(fault = ""): Scene {
     const { site, machines, random } = this;
     const states = this.states;
+    const allowed = states.filter(({ node }) =>
+      mayStrike(this.shape, fault, site.boxes.indexOf(node.box)),
+    );
     // The keeper may remove other nodes at any moment.
-    const firstNodes = states.filter(({ node }) => node.port === site.port);
-    const chosen = random.pick(random.chance(0.8) ? ownersOf(states) : firstNodes);
+    const firstNodes = allowed.filter(({ node }) => node.port === site.port);
+    const owners = ownersOf(allowed);
+    const chosen = random.pick(random.chance(0.8) && owners.length > 0 ? owners : firstNodes);
     const shardId = chosen.primaryId ?? chosen.id;
     const copies = states.filter(
       ({ id, primaryId, node }) => (primaryId ?? id) === shardId && node.box !== chosen.node.box,
     );
-    const partner = random.pick(
-      copies.length > 0 ? copies : states.filter(({ node }) => node.box !== chosen.node.box),
-    );
+    const elsewhere = states.filter(({ node }) => node.box !== chosen.node.box);
+    const partner = random.pick([copies, elsewhere].find(({ length }) => length > 0) ?? [chosen]);
     const [victim, other] = [chosen, partner].map(
       ({ node }) => machines[site.boxes.indexOf(node.box)]!,
     );

@@ -26,7 +26,7 @@ export interface Scene {
   readonly victim: Machine;
   /** One of the victim's nodes; a primary if it has one. */
   readonly node: BoxNode;
-  /** A box with a copy of that node's shard. */
+  /** A box with a copy of that node's shard, or else any other. In a site of one box, it is the victim. */
   readonly partner: Machine;
   /** Waits until the site serves without these machines. */
   untilServed(without: readonly Machine[]): Promise<unknown>;

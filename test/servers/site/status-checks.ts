@@ -9,6 +9,7 @@ import {
   isMet,
   isWrongDiagnosis,
   lacksCause,
+  type NamedCause,
 } from "../../support/site/expected-causes.ts";
 import type { TestSite } from "../../support/site/site.ts";
 import type { Verdicts } from "../../support/site/verdicts.ts";
@@ -24,13 +25,18 @@ export class StatusChecks {
     private readonly explain: (text: string) => string,
   ) {}
 
-  /** Returns the verdict and the cause for the fault's line. */
-  async expectCause(asked: Machine, expectation: Expectation): Promise<string> {
+  /** Returns the verdict and the cause for the fault's line. With `mayStop`, the site may also be down for any cause. */
+  async expectCause(asked: Machine, expectation: Expectation, mayStop = false): Promise<string> {
     const wanted = `${expectation.codes.join(" or ")} for ${expectation.machines.map(({ box }) => box.name)}`;
-    const { verdict, causes } = await this.until(asked, wanted, (report) =>
-      isMet(expectation, report),
+    const { verdict, causes } = await this.until(
+      asked,
+      wanted,
+      (report) =>
+        isMet(expectation, { ...report, causes: this.asSeenByOthers(report.causes) }) ||
+        (mayStop && report.verdict === "down"),
     );
-    const found = causes.find((cause) => isExpected(expectation, cause));
+    const found =
+      causes.find((cause) => isExpected(expectation, cause)) ?? (mayStop ? causes[0] : undefined);
     return found ? `${verdict} (${found.code})` : verdict;
   }
 
@@ -46,6 +52,13 @@ export class StatusChecks {
     const wrong = causes.values().find((cause) => isWrongDiagnosis(expectation, cause));
     if (wrong !== undefined)
       throw new Error(this.explain(`a node has given a wrong cause: ${JSON.stringify(wrong)}`));
+  }
+
+  /** A single box has no other box that could report its silence. Its node does that, with a code of its own. */
+  private asSeenByOthers(causes: readonly NamedCause[]): readonly NamedCause[] {
+    if (this.site.boxes.length > 1) return causes;
+    const silence: NamedCause = { code: "box-silent", subject: this.site.box(0).name };
+    return causes.map((cause) => (cause.code === "own-box-silent" ? silence : cause));
   }
 
   private async until({ box }: Machine, wanted: string, holds: (report) => boolean) {

@@ -306,9 +306,12 @@ export class BoxNode implements WrittenNode {
     this.client = undefined;
   }
 
-  /** Waits until the writes of `must` are in the files of this node and of a replica. */
-  async untilStored(): Promise<void> {
-    const isStored = async () => /^1,[1-9]/.test(String(await this.must("WAITAOF", 1, 1, 1000)));
+  /** Waits until the writes of `must` are in the files of this node and of this many replicas. */
+  async untilStored(replicas = 1): Promise<void> {
+    const isStored = async () => {
+      const [own, others] = (await this.must("WAITAOF", 1, replicas, 1000)) as number[];
+      return own === 1 && others >= replicas;
+    };
     await until(isStored, 30_000);
   }
 

@@ -17,6 +17,7 @@ import { pace } from "../run/time.ts";
 import type { Place } from "../servers/member.ts";
 import { until } from "../servers/server.ts";
 import type { WrittenCluster } from "../workloads/confirmed-writes.ts";
+import { untilAccepted } from "./advice.ts";
 import { type BoxNode, type NodeState, TestBox } from "./site-box.ts";
 
 /** For one test or more. Each wait in it ends earlier, with the logs. */
@@ -26,6 +27,8 @@ const POLL_MS = orSoak(200, 40);
 export interface TestSiteOptions {
   /** Default: 3. */
   readonly boxes?: number;
+  /** The third box only votes. */
+  readonly hasWitness?: boolean;
   /** The memory limit of each box, in megabytes. Default: none. */
   readonly memory?: readonly number[] | undefined;
   /** Options of `atoll up` for all boxes. */
@@ -54,6 +57,8 @@ export class TestSite implements WrittenCluster {
   readonly program = join(this.directory, "atoll");
   readonly port: number;
   readonly waitMs: number;
+  /** The number of boxes that can hold data. */
+  readonly dataBoxCount: number;
   /** Those that boxes have got. They are removed with the site. */
   readonly disks: TestDisk[] = [];
 
@@ -62,6 +67,7 @@ export class TestSite implements WrittenCluster {
     readonly network: TestNetwork | undefined,
     {
       boxes = 3,
+      hasWitness = false,
       memory = [],
       args = [],
       isAsynchronous = false,
@@ -72,6 +78,7 @@ export class TestSite implements WrittenCluster {
     }: TestSiteOptions,
   ) {
     this.waitMs = waitMs;
+    this.dataBoxCount = hasWitness ? boxes - 1 : boxes;
     symlinkSync(executable, this.program);
     // The first port is left out: with it the one for the boxes is free.
     this.port = network === undefined ? (port ?? freePorts(20) + 1) : 7000;
@@ -103,6 +110,7 @@ export class TestSite implements WrittenCluster {
         ],
         ...(nodeTimeoutMs === "default" ? [] : ["--node-timeout", String(nodeTimeoutMs)]),
         ...(network ? [] : ["--bind", box.host, "--port", `${this.port}`, "--dashboard-port", "0"]),
+        ...(hasWitness && box === this.box(2) ? ["--witness"] : []),
         ...args,
       ];
     }
@@ -119,6 +127,7 @@ export class TestSite implements WrittenCluster {
   /** Starts the boxes of the list, and waits until there is nothing left to do. */
   async found(): Promise<void> {
     for (const box of this.boxes.slice(0, 3)) box.start();
+    if (this.boxes.length < 3) await untilAccepted(this.box(0), "found");
     await this.untilHealthy();
   }
 
@@ -136,6 +145,11 @@ export class TestSite implements WrittenCluster {
 
   box(index: number): TestBox {
     return this.boxes[index]!;
+  }
+
+  /** The number of replicas that each shard of a healthy site has at least. */
+  get replicasMin(): number {
+    return this.boxes.length > 1 ? 1 : 0;
   }
 
   get running(): TestBox[] {
@@ -233,7 +247,9 @@ export class TestSite implements WrittenCluster {
   untilHealthy(): Promise<NodeState[]> {
     return this.until(
       (states) =>
-        this.outlookProblem(states, /^healthy/) ?? serviceProblem(states) ?? shapeProblem(states),
+        this.outlookProblem(states, /^healthy/) ??
+        serviceProblem(states) ??
+        shapeProblem(states, this.replicasMin),
       ({ outlook }) => outlook.startsWith("healthy"),
     );
   }
@@ -245,7 +261,8 @@ export class TestSite implements WrittenCluster {
       const offsetOf = ({ id }: NodeState): number =>
         before.find((each) => each.id === id)?.offset ?? Infinity;
       const hasCopy = (owner: NodeState): boolean =>
-        replicasOf(states, owner).some(({ offset }) => offset >= offsetOf(owner));
+        replicasOf(states, owner).filter(({ offset }) => offset >= offsetOf(owner)).length >=
+        this.replicasMin;
       const problem =
         this.outlookProblem(states, /^/) ??
         serviceProblem(states) ??
@@ -307,7 +324,7 @@ export function serviceProblem(states: readonly NodeState[]): string | undefined
 }
 
 /** Returns undefined if no box has two primaries or two nodes of a shard, and all nodes know only each other. */
-function shapeProblem(states: readonly NodeState[]): string | undefined {
+function shapeProblem(states: readonly NodeState[], replicasMin: number): string | undefined {
   const owners = ownersOf(states);
   const boxesOf = (some: readonly NodeState[]): number =>
     new Set(some.map(({ node }) => node.box)).size;
@@ -315,7 +332,7 @@ function shapeProblem(states: readonly NodeState[]): string | undefined {
   for (const owner of owners) {
     const shard = [owner, ...states.filter(({ primaryId }) => primaryId === owner.id)];
     if (boxesOf(shard) < shard.length) return "a box has two nodes of a shard";
-    if (replicasOf(states, owner).length < Math.max(1, shard.length - 1))
+    if (replicasOf(states, owner).length < Math.max(replicasMin, shard.length - 1))
       return "a replica is missing";
   }
   const isClear = ({ view }: NodeState): boolean =>

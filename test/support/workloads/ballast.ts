@@ -91,6 +91,7 @@ export class Ballast {
       const tags = TAGS.filter((tag) => owns(owner, tag));
       const info = String(await owner.node.must("INFO", "memory"));
       const templates = await writeTemplates(owner.node, tags, random);
+      await owner.node.untilStored(site.replicasMin);
       shards.push({
         limitBytes: Number(infoText(info, "maxmemory")),
         random,
@@ -206,6 +207,5 @@ async function writeTemplates(
       templates.push({ tag, key, bytes });
     }
   }
-  await node.untilStored();
   return templates;
 }
