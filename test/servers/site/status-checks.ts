@@ -65,6 +65,8 @@ export class StatusChecks {
     const address = `${box.host}:${this.site.port}`;
     let report: Awaited<ReturnType<typeof askStatus>>;
     const isDecided = async (): Promise<boolean> => {
+      // A box with a full disk deletes what it has set aside, which would end the fault too early.
+      for (const disk of this.site.disks) disk.keepFull();
       report = await askStatus(address, "-a", box.password, "--timeout", `${scaled(1000)}ms`);
       return lacksCause(report) || holds(report);
     };
