@@ -9,6 +9,7 @@ import {
   isMet,
   isWrongDiagnosis,
   lacksCause,
+  type NamedCause,
 } from "../../support/site/expected-causes.ts";
 import type { TestSite } from "../../support/site/site.ts";
 import type { Verdicts } from "../../support/site/verdicts.ts";
@@ -24,13 +25,18 @@ export class StatusChecks {
     private readonly explain: (text: string) => string,
   ) {}
 
-  /** Returns the verdict and the cause for the fault's line. */
-  async expectCause(asked: Machine, expectation: Expectation): Promise<string> {
+  /** Returns the verdict and the cause for the fault's line. With `mayStop`, the site may also be down for any cause. */
+  async expectCause(asked: Machine, expectation: Expectation, mayStop = false): Promise<string> {
     const wanted = `${expectation.codes.join(" or ")} for ${expectation.machines.map(({ box }) => box.name)}`;
-    const { verdict, causes } = await this.until(asked, wanted, (report) =>
-      isMet(expectation, report),
+    const { verdict, causes } = await this.until(
+      asked,
+      wanted,
+      (report) =>
+        isMet(expectation, { ...report, causes: this.asSeenByOthers(report.causes) }) ||
+        (mayStop && report.verdict === "down"),
     );
-    const found = causes.find((cause) => isExpected(expectation, cause));
+    const found =
+      causes.find((cause) => isExpected(expectation, cause)) ?? (mayStop ? causes[0] : undefined);
     return found ? `${verdict} (${found.code})` : verdict;
   }
 
@@ -48,10 +54,19 @@ export class StatusChecks {
       throw new Error(this.explain(`a node has given a wrong cause: ${JSON.stringify(wrong)}`));
   }
 
+  /** A single box has no other box that could report its silence. Its node does that, with a code of its own. */
+  private asSeenByOthers(causes: readonly NamedCause[]): readonly NamedCause[] {
+    if (this.site.boxes.length > 1) return causes;
+    const silence: NamedCause = { code: "box-silent", subject: this.site.box(0).name };
+    return causes.map((cause) => (cause.code === "own-box-silent" ? silence : cause));
+  }
+
   private async until({ box }: Machine, wanted: string, holds: (report) => boolean) {
     const address = `${box.host}:${this.site.port}`;
     let report: Awaited<ReturnType<typeof askStatus>>;
     const isDecided = async (): Promise<boolean> => {
+      // A box with a full disk deletes what it has set aside, which would end the fault too early.
+      for (const disk of this.site.disks) disk.keepFull();
       report = await askStatus(address, "-a", box.password, "--timeout", `${scaled(1000)}ms`);
       return lacksCause(report) || holds(report);
     };
