@@ -47,6 +47,7 @@ type Fault = (scene: Scene) => Lasting | Promise<Lasting>;
 
 const YEAR_MS = 365 * 86_400_000;
 const CLOCK_JUMPS_MS = [YEAR_MS, -YEAR_MS, 3_600_000, -3_600_000, 30_000, -30_000];
+const PROBED_WITHIN_MS = 70_000;
 const ZEROS = 512;
 const LARGE_FILE_BYTES = 100_000;
 const SMALL_FILES = [
@@ -69,6 +70,14 @@ async function reboot({ victim, random }: Scene, meanwhile = (): void => {}): Pr
 async function bootDamaged(scene: Scene, damage: () => void): Promise<Lasting> {
   await reboot(scene, damage);
   return { shows: passing(scene.victim, "node-damaged", "box-emptied") };
+}
+
+/** A witness writes nothing, so it learns of a bad disk only from its probe, which comes once a minute. */
+async function untilProbed({ box }: Machine): Promise<void> {
+  if (!box.args.includes("--witness")) return;
+  const start = box.output.length;
+  const hasNoticed = () => /failing disk|disk that does not respond/.test(box.output.slice(start));
+  await until(hasNoticed, PROBED_WITHIN_MS, () => `the probe of the disk\n${box.history}`);
 }
 
 function brokenLink(...machines: Machine[]): Expectation {
@@ -187,12 +196,14 @@ export const faults = {
     victim.disk.fill();
     return { shows: lasting(victim, "disk-full"), out: victim, end: () => victim.disk.makeRoom() };
   },
-  "disk-failing": ({ victim }) => {
+  "disk-failing": async ({ victim }) => {
     victim.failSyncs();
+    await untilProbed(victim);
     return { shows: lasting(victim, "disk-failing"), out: victim, end: () => victim.repairSyncs() };
   },
-  "disk-hanging": ({ victim }) => {
+  "disk-hanging": async ({ victim }) => {
     victim.disk.hang();
+    await untilProbed(victim);
     return { shows: lasting(victim, "disk-failing"), out: victim, end: () => victim.disk.resume() };
   },
   "disk-read-only": ({ victim }) => {
