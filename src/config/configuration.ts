@@ -97,10 +97,7 @@ export class Configuration {
     for (const name of directiveNames) this.put(name, directiveOf(name).initial);
     this.put("dir", options.directory);
     this.isSentinel = options.isSentinel === true;
-    if (!this.isSentinel) return;
-    // As in Redis: a sentinel that others cannot reach is of no use.
-    this.put("protected-mode", false);
-    this.load(findDirective("port")!, [String(sentinelPort)]);
+    if (this.isSentinel) this.load(findDirective("port")!, [String(sentinelPort)]);
   }
 
   get mode(): "standalone" | "cluster" | "sentinel" {

@@ -75,6 +75,10 @@ export function openCluster(
   const guard = new BusGuard(
     (line) => log.warning(line),
     () => node.clock.monotonicMs(),
+    () =>
+      configuration.get("protected-mode") &&
+      node.access.defaultUser.passwords === "nopass" &&
+      !configuration.get("tls-cluster"),
   );
   const bus = new TcpClusterBus(loop, tls, polledLoop, sourceAddress, guard);
   const secret = new ClusterSecret(node, bus, tls);

@@ -12,6 +12,13 @@ import { tlsDirectives } from "./tls.ts";
 /** After a failed attempt, sentinels wait twice as long for the next. Their default would make that six minutes. */
 const FAILOVER_TIMEOUT_MS = 30_000;
 
+export const BUS_SECRET_FILE = "bus.key";
+
+/** Returns true for a cluster node whose bus other machines could otherwise join. */
+export function needsBusSecret({ host, kind, tls }: NodePlace): boolean {
+  return kind === undefined && tls === undefined && !isLoopback(host);
+}
+
 export function configText(place: NodePlace, shape: Shape, nodeTimeoutMs: number): string {
   const { host, port, kind } = place;
   const lines = [
@@ -23,8 +30,12 @@ export function configText(place: NodePlace, shape: Shape, nodeTimeoutMs: number
     `bind ${host}`,
     // Nodes learn each other's address from their connections, which on this network would all come from 127.0.0.1.
     ...(host.startsWith("127.") && host !== "127.0.0.1" ? [`bind-source-addr ${host}`] : []),
-    // Protected mode would refuse clients that do not use the loopback interface.
-    ...(isLoopback(host) ? [] : ["protected-mode no"]),
+    ...(needsBusSecret(place)
+      ? [
+          "# No password protects the cluster bus. Nodes that you add need this secret, too.",
+          `cluster-bus-secret-file ../${BUS_SECRET_FILE}`,
+        ]
+      : []),
     directoryLine(place),
     // `atoll up`, `status` and `down` find the process by this file, even if it was started by hand.
     "pidfile atoll.pid",

@@ -8,6 +8,7 @@ import { join, resolve } from "node:path";
 import { attempt } from "../../base/attempt.ts";
 import { toByteText } from "../../base/bytes/bytes.ts";
 import { splitArguments } from "../../config/quoting.ts";
+import { newSecretText } from "../../secret/secret.ts";
 import {
   directoryLine,
   readEditedConfig,
@@ -17,7 +18,7 @@ import {
 import { probeDisk, RECORD } from "../../supervisor/directory.ts";
 import { configName, type NodePlace } from "../../supervisor/node.ts";
 import { addedPortsProblem } from "../../supervisor/port-ranges.ts";
-import { configText, writePlainPort } from "./config-file.ts";
+import { BUS_SECRET_FILE, configText, needsBusSecret, writePlainPort } from "./config-file.ts";
 import { layoutProblem, type UpOptions } from "./options.ts";
 import { primariesOf, type Shape } from "./shape.ts";
 import { clientOptions, writeCertificates } from "./tls.ts";
@@ -165,12 +166,17 @@ function nodeDirectory(directory: string, port: number): string {
 export function writeLayout(directory: string, layout: Layout, nodeTimeoutMs: number): void {
   saveRecord(directory, layout);
   if (layout.tls) writeCertificates(directory, layout.host);
-  for (const place of placesOf(directory, layout)) {
+  const places = placesOf(directory, layout);
+  if (places.some(needsBusSecret))
+    writeFileSync(join(directory, BUS_SECRET_FILE), newSecretText(), { mode: 0o600, flush: true });
+  for (const place of places) {
     mkdirSync(place.directory, { recursive: true });
     const text = configText(place, layout, nodeTimeoutMs);
-    // The files of a Sentinel setup get its password.
-    const mode = layout.sentinel ? 0o600 : 0o666;
-    writeFileSync(join(place.directory, configName(place)), text, { encoding: "latin1", mode });
+    // CONFIG REWRITE stores passwords there.
+    writeFileSync(join(place.directory, configName(place)), text, {
+      encoding: "latin1",
+      mode: 0o600,
+    });
   }
 }
 

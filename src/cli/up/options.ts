@@ -60,7 +60,16 @@ export const SENTINEL_SETUP = {
 
 /** Returns the value of the last --requirepass in the servers' arguments, or undefined. */
 export function passwordOf(serverArguments: readonly string[]): string | undefined {
-  const at = serverArguments.lastIndexOf("--requirepass");
+  return lastValue(serverArguments, "--requirepass");
+}
+
+/** Returns true if the servers' arguments turn protected mode off. */
+export function asksForOpenAccess(serverArguments: readonly string[]): boolean {
+  return lastValue(serverArguments, "--protected-mode")?.toLowerCase() === "no";
+}
+
+function lastValue(serverArguments: readonly string[], option: string): string | undefined {
+  const at = serverArguments.lastIndexOf(option);
   return at < 0 ? undefined : serverArguments[at + 1];
 }
 

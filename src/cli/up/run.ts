@@ -16,7 +16,7 @@ import { StatusLine } from "../../terminal/status-line.ts";
 import { verdictLine, verdictWords } from "../status/report.ts";
 import { ClusterTopology } from "./cluster-topology.ts";
 import { type Layout, nounOf, placesOf, saveRecord } from "./layout.ts";
-import type { UpOptions } from "./options.ts";
+import { asksForOpenAccess, type UpOptions } from "./options.ts";
 import { SentinelTopology } from "./sentinel/topology.ts";
 import { StatusWatch } from "./status-watch.ts";
 import { clientArguments } from "./tls.ts";
@@ -101,7 +101,9 @@ export class UpRun {
 
   private start(place: NodePlace): NodeProcess {
     const { serverCommand } = this.modules;
-    const words = place.kind === "sentinel" ? ["--sentinel"] : this.options.serverArguments;
+    const { serverArguments } = this.options;
+    const access = asksForOpenAccess(serverArguments) ? ["--protected-mode", "no"] : [];
+    const words = place.kind === "sentinel" ? ["--sentinel", ...access] : serverArguments;
     const sharing = placesOf(this.directory, this.layout).filter(({ kind }) => kind !== "sentinel");
     this.topology.prepare?.(place);
     const variables = this.dashboard.environmentOf(place);

@@ -18,6 +18,7 @@ import { outputColumns } from "../../terminal/status-line.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { helpText } from "../shared/option-help.ts";
 import { errorText } from "../shared/option-table.ts";
+import { exposureProblem } from "./exposure.ts";
 import {
   clearUnfinished,
   findLayout,
@@ -72,6 +73,8 @@ async function startIn(options: UpOptions, modules: UpModules): Promise<number> 
   const found = readLayout(options);
   if (!found.ok) return fail(modules, found.reason);
   const { directory, layout } = found;
+  const exposure = exposureProblem(directory, layout, options.serverArguments);
+  if (exposure !== undefined) return fail(modules, exposure);
   const running = placesOf(directory, layout).flatMap((place) => NodeProcess.find(place) ?? []);
   if (found.isUnfinished && running.length > 0) {
     return fail(

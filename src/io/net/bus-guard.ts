@@ -1,8 +1,9 @@
 /**
- * Enforces the rules of a cluster bus that requires the shared secret: which links may stay open, how many may be
- * waiting to authenticate, and how refusals are logged.
+ * Enforces who may use the cluster bus, under the shared secret and in protected mode: which links may stay open, how
+ * many may be waiting to authenticate, and how refusals are logged.
  */
 
+import { isLoopback } from "../../base/net/ip.ts";
 import { busMessageBytesMax } from "../../cluster/bus/framer.ts";
 import { sealHandshakeMsMax, unprovenLinksMax } from "../../secret/limits.ts";
 import { faultTexts, type Role, SealedLink, type SealFault } from "../../secret/sealed.ts";
@@ -21,7 +22,8 @@ export interface BusRules {
   readonly needsTls?: boolean;
 }
 
-export type BusRefusal = SealFault | "no-answer" | "no-own-secret" | "no-tls" | "no-signature";
+export type BusRefusal =
+  SealFault | "no-answer" | "no-own-secret" | "no-tls" | "no-signature" | "protected-mode";
 
 const sameFile = "All nodes need the same cluster-bus-secret-file";
 const refusalTexts: Readonly<Record<BusRefusal, string>> = {
@@ -34,6 +36,9 @@ const refusalTexts: Readonly<Record<BusRefusal, string>> = {
   "other-site": `${faultTexts["other-site"]}: its cluster-bus-site differs`,
   "no-tls": "does not encrypt its links. It needs cluster-secret-tls",
   "no-signature": "sends messages in a form that only releases before 0.5.0 use. Upgrade it",
+  "protected-mode":
+    "is on another machine, and this node is in protected mode. " +
+    "Set a password, cluster-bus-secret-file, tls-cluster, or 'protected-mode no'",
   altered: faultTexts.altered,
 };
 
@@ -47,6 +52,8 @@ export class BusGuard {
   constructor(
     warn: (line: string) => void,
     private readonly nowMs: () => number,
+    /** Returns true while protected mode refuses remote clients, and the bus does not ask for certificates. */
+    private readonly isProtected = (): boolean => false,
   ) {
     this.refusals = new RefusalLog("cluster bus", warn, nowMs);
   }
@@ -78,6 +85,15 @@ export class BusGuard {
     if (needsTls && !seal?.usesTls) return false;
     if (seal?.secret === undefined) return acceptsOpen || !this.hasSecret;
     return includesSecret(secrets, seal.secret);
+  }
+
+  /**
+   * Returns true for a new link that protected mode refuses. That includes this node's own links, because it sends
+   * published messages over those.
+   */
+  keepsOut({ seal, localIp, remoteIp }: BusLink): boolean {
+    const isLocal = isLoopback(remoteIp) || remoteIp === localIp;
+    return !isLocal && seal?.secret === undefined && this.isProtected();
   }
 
   /** Starts the wait for a proof. If too many inbound links wait, returns the one to close. */

@@ -247,6 +247,10 @@ export class TcpClusterBus implements ClusterBus {
 
   private admit(link: BusLink): void {
     const { id, localIp, remoteIp } = link;
+    if (this.guard.keepsOut(link)) {
+      this.onEnded(link, this.guard.refuse(remoteIp, "protected-mode"));
+      return;
+    }
     this.guard.endWait(link);
     this.links.set(id, link);
     link.becomeReady();

@@ -301,7 +301,11 @@ export class Listener<Client> {
         : "-ERR max number of clients + cluster connections reached\r\n";
     }
     if (kind === "unix" || isLoopback(remote.address)) return undefined;
-    const isProtected = modules.configuration.get("protected-mode") && host.isOpenToAll();
+    const { configuration } = modules;
+    // Sentinels of Redis have no protected mode by default, so some groups rely on certificates alone.
+    const isCertified = kind === "TLS" && configuration.get("tls-auth-clients") === "yes";
+    if (isCertified && configuration.isSentinel) return undefined;
+    const isProtected = configuration.get("protected-mode") && host.isOpenToAll();
     return isProtected ? protectedModeText : undefined;
   }
 }

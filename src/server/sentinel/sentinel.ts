@@ -90,7 +90,8 @@ function start(server: ServerProcess, isPortAnOption: boolean): number | undefin
   });
   logCrashes(node, sentinelSections(context));
   log.warning(`Sentinel ID is ${context.state.id}`);
-  if (isExposed(node)) log.warning(exposedWarning);
+  if (listensWithoutLogin(node))
+    log.warning(configuration.get("protected-mode") ? protectedWarning : exposedWarning);
   if (configuration.get("masterauth") !== "") log.warning(masterauthWarning);
   for (const group of context.state.groups.values())
     context.report("warning", "+monitor", group, group.primary, `quorum ${group.settings.quorum}`);
@@ -114,9 +115,14 @@ const exposedWarning =
   "Set the same 'requirepass' on all sentinels and give it to their clients, or use a firewall. " +
   "If all of them run on this machine, set 'bind 127.0.0.1'.";
 
-/** Protected mode is off by default, so nothing else tells the operator. */
-function isExposed({ access, configuration }: BareNode): boolean {
-  if (!isOpen(access.defaultUser) || configuration.get("protected-mode")) return false;
+const protectedWarning =
+  "WARNING: this sentinel has no password, so protected mode refuses the sentinels and clients of other machines. " +
+  "Without its vote, a failover may be impossible. Set the same 'requirepass' on all sentinels and give it to their " +
+  "clients, or set 'protected-mode no' behind a firewall. If all of them run on this machine, set 'bind 127.0.0.1'.";
+
+/** Returns true if other machines can reach a port that asks for neither a password nor a certificate. */
+function listensWithoutLogin({ access, configuration }: BareNode): boolean {
+  if (!isOpen(access.defaultUser)) return false;
   const hasOpenTls =
     configuration.get("tls-port") !== 0 && configuration.get("tls-auth-clients") !== "yes";
   const isLocal = (entry: string): boolean => entry === "localhost" || isLoopback(entry);

@@ -69,3 +69,19 @@ test("the log names a bounded number of addresses", () => {
   expect(world.lines).toHaveLength(refusedAddressesMax + 1);
   expect(world.lines.at(-1)).toContain("further ones are not logged");
 });
+
+test("protected mode keeps out the links of other machines that have no secret", () => {
+  let isProtected = true;
+  const guard = new BusGuard(
+    () => {},
+    () => 0,
+    () => isProtected,
+  );
+  const keepsOut = (remoteIp: string, seal?: object) =>
+    guard.keepsOut(Object.assign(linkFrom(remoteIp), { localIp: "10.0.0.1", seal }));
+  expect(["127.0.0.2", "::1", "10.0.0.1"].filter((ip) => keepsOut(ip))).toEqual([]);
+  expect(keepsOut("10.0.0.2")).toBe(true);
+  expect(keepsOut("10.0.0.2", { secret: {} })).toBe(false);
+  isProtected = false;
+  expect(keepsOut("10.0.0.2")).toBe(false);
+});

@@ -40,23 +40,25 @@ async function call(port: number, ...words: (string | number)[]) {
 }
 
 test.each([
-  ["", 1],
-  ["requirepass pw", 0],
-  ["bind 127.0.0.1 -::1", 0],
-  ["protected-mode yes", 0],
-])("with '%s' it warns %d times that it is open", async (line, count) => {
+  ["", ["protected mode refuses"]],
+  ["requirepass pw", []],
+  ["bind 127.0.0.1 -::1", []],
+  ["protected-mode no", ["other machines can reach"]],
+])("with '%s' it warns of %j", async (line, warnings) => {
   const server = await startSentinel(line);
   await server.untilLogged("Ready to accept");
-  expect(server.log.match(/other machines can reach.*'requirepass'/g) ?? []).toHaveLength(count);
+  expect(server.log.match(/other machines can reach|protected mode refuses/g) ?? []).toEqual(
+    warnings,
+  );
 });
 
-testWithNetwork("other machines are admitted, unless protected mode is set", async () => {
+testWithNetwork("other machines are refused, unless protected mode is off", async () => {
   const network = TestNetwork.create(2);
   try {
     const [own, other] = network.places;
     for (const [line, reply] of [
-      ["", "PONG"],
-      ["protected-mode yes", "DENIED"],
+      ["", "DENIED"],
+      ["protected-mode no", "PONG"],
     ]) {
       const port = freePort();
       await startSentinel(line, {
