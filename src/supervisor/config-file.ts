@@ -36,7 +36,7 @@ export function writeConfig(place: NodePlace, lines: readonly string[]): void {
 
 /** Writes a file completely or not at all, so that it is readable after a crash. */
 export function writeAtomically(path: string, text: string): void {
-  runNow(replaceContent(toByteText(path), Buffer.from(text, "latin1"), ".tmp"));
+  runNow(replaceContent(toByteText(path), Buffer.from(text, "latin1"), ".tmp", "public"));
 }
 
 /** Does the same, unless the file has this text. So it also succeeds on a full disk then. */

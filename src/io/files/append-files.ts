@@ -23,6 +23,7 @@ import { DiskAppendFile } from "./append-file.ts";
 import { failureOf, freeRoom, inBackground, replaceFile, syncDirectory } from "./disk.ts";
 import { closeLater, isClosing, removeFile, withFile, writeAll } from "./disk-steps.ts";
 import { absolutePath, pathBytes } from "./path.ts";
+import { narrowAccess, privateMode } from "./permissions.ts";
 import { isEndOnDisk } from "./read-back.ts";
 import { createSuccessor, replaceContent } from "./replace-file.ts";
 
@@ -37,7 +38,7 @@ export const diskAppendFiles: AppendFiles = {
   makeDirectory(path) {
     if (existsSync(pathBytes(path))) return undefined;
     const failure = failureOf(() => {
-      mkdirSync(pathBytes(path), 0o755);
+      mkdirSync(pathBytes(path), privateMode(path, "folder"));
       syncParent(path);
     });
     // The next attempt must not take a name that is not on disk for one that is.
@@ -67,9 +68,10 @@ export const diskAppendFiles: AppendFiles = {
   openAppend(path, empty) {
     let descriptor: number | undefined;
     try {
-      if (empty) closeSync(openSync(pathBytes(path), "w", 0o644));
+      if (empty) closeSync(openSync(pathBytes(path), "w", privateMode(path)));
       // With the flag `a`, a second server that was started here by mistake overwrites nothing.
-      descriptor = openSync(pathBytes(path), "a", 0o644);
+      descriptor = openSync(pathBytes(path), "a", privateMode(path));
+      narrowAccess(descriptor, path);
       const { size } = fstatSync(descriptor);
       const place = { path: pathBytes(path), inode: statSync(pathBytes(path)).ino };
       return new DiskAppendFile(descriptor, size, openSync(place.path, "a"), place);
@@ -160,7 +162,7 @@ export function overwrite(path: string, start: number, chunks: Iterable<Uint8Arr
 /** Copies a file from `start` on, with its permissions. The copy gets its name when it is complete and on disk. */
 function copyEnd(path: string, start: number, copyPath: string): void {
   const temporary = `${copyPath}.tmp`;
-  const copy = createSuccessor(temporary, path);
+  const copy = createSuccessor(temporary, path, "data");
   try {
     withFile(path, "r", (file) => {
       const buffer = new Uint8Array(loadChunkBytes);

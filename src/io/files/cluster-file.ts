@@ -261,7 +261,7 @@ export class ClusterFile {
   private replace(content: Uint8Array, durable: boolean): void {
     // The name can always be the same: the lock keeps other nodes out.
     const temporary = `${this.path}.tmp`;
-    const descriptor = createSuccessor(temporary, this.path);
+    const descriptor = createSuccessor(temporary, this.path, "public");
     try {
       lockFile(descriptor);
       writeAll(descriptor, content, 0);

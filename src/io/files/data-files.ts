@@ -21,6 +21,7 @@ import { duplicate, failureOf, freeRoom, syncDirectory } from "./disk.ts";
 import { withFile } from "./disk-steps.ts";
 import { logLengthOf } from "./log-length.ts";
 import { pathBytes } from "./path.ts";
+import { privateMode } from "./permissions.ts";
 import type { SetAside } from "./set-aside.ts";
 
 /**
@@ -128,7 +129,7 @@ export class DiskDataFiles implements DataFiles {
   }
 
   private copyAppendOnly(directory: string): void {
-    mkdirSync(pathBytes(directory), { recursive: true });
+    mkdirSync(pathBytes(directory), { recursive: true, mode: privateMode(directory, "folder") });
     // Servers with different names for their files may share a directory.
     for (const path of this.listedIn(directory)) rmSync(pathBytes(path), { force: true });
     for (const path of this.pathsOf("aof")) duplicate(path, `${directory}/${basename(path)}`);

@@ -24,6 +24,7 @@ import { codeOf } from "../system-error.ts";
 import { closeLater, type DiskSteps, removeFile, syncName, writeAll } from "./disk-steps.ts";
 import { finishOverwrite, overwriteFromCopy, pendingPath } from "./overwrite-file.ts";
 import { absolutePath, pathBytes } from "./path.ts";
+import { narrowedMode, privateMode } from "./permissions.ts";
 
 /** As many as Linux follows (MAXSYMLINKS). */
 const linksMax = 40;
@@ -66,27 +67,40 @@ export function isReadOnly(path: string): boolean {
   }
 }
 
+/**
+ * What a file contains. A new file is private unless it is `public`. A file with `data` also stops being open
+ * to everyone when it is replaced.
+ */
+type FileKind = "data" | "settings" | "public";
+
 /** Creates and opens the file that will replace `destination`, with the owner and permissions of that one. */
-export function createSuccessor(temporary: string, destination: string): number {
+export function createSuccessor(temporary: string, destination: string, kind: FileKind): number {
   const old = statSync(pathBytes(destination), { throwIfNoEntry: false });
   // A configuration "file" may be /dev/null.
   if (old !== undefined && !old.isFile() && !old.isDirectory()) {
     throw new Error("Not a regular file");
   }
+  const newMode = kind === "public" ? 0o644 : privateMode(destination);
   // Nobody else may open it before it has its permissions: it may contain passwords.
-  const create = (): number => openSync(pathBytes(temporary), "wx+", old?.isFile() ? 0o600 : 0o644);
+  const create = (): number =>
+    openSync(pathBytes(temporary), "wx+", old?.isFile() ? 0o600 : newMode);
   let descriptor = attempt(create);
   if (descriptor === undefined) {
     // A process that was killed may have left one.
     removeFile(temporary);
     descriptor = create();
   }
-  if (old?.isFile()) inheritAccess(descriptor, old);
+  if (old?.isFile())
+    inheritAccess(
+      descriptor,
+      old,
+      kind === "data" ? narrowedMode(destination, old.mode) : old.mode,
+    );
   return descriptor;
 }
 
 /** Does what the system allows: only root can give a file away, and some file systems have no permissions. */
-function inheritAccess(descriptor: number, { uid, gid, mode }: Stats): void {
+function inheritAccess(descriptor: number, { uid, gid }: Stats, mode: number): void {
   attempt(() => fchownSync(descriptor, -1, gid));
   attempt(() => {
     // Another group gets only what everyone had.
@@ -121,10 +135,15 @@ export function finishReplacement(path: string): void {
 }
 
 /** Replaces a file by one with this content. `suffix` makes the name of the temporary file. */
-export function* replaceContent(path: string, content: Uint8Array, suffix: string): DiskSteps {
+export function* replaceContent(
+  path: string,
+  content: Uint8Array,
+  suffix: string,
+  kind: FileKind = "settings",
+): DiskSteps {
   const destination = destinationOf(path);
   const temporary = destination + suffix;
-  const descriptor = createSuccessor(temporary, destination);
+  const descriptor = createSuccessor(temporary, destination, kind);
   try {
     try {
       writeAll(descriptor, content, 0);

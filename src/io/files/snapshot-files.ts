@@ -52,7 +52,7 @@ export class DiskSnapshotFiles implements SnapshotFiles {
     try {
       const target = targetOf(destination);
       const path = this.temporaryPath(purpose, dirname(target));
-      const descriptor = createSuccessor(path, target);
+      const descriptor = createSuccessor(path, target, "data");
       // Shows `removeAbandoned` of other processes that the file is in use.
       lockFile(descriptor);
       return new TemporaryFile(path, descriptor, (bytes) => this.onWritten(purpose, bytes));
@@ -77,7 +77,7 @@ export class DiskSnapshotFiles implements SnapshotFiles {
     return failureOf(() => {
       const target = targetOf(destination);
       const path = this.temporaryPath("check", dirname(target));
-      closeSync(createSuccessor(path, target));
+      closeSync(createSuccessor(path, target, "data"));
       removeFile(path);
       try {
         accessSync(pathBytes(target), constants.W_OK);

@@ -1,5 +1,7 @@
 /** `--rdb` and `--functions-rdb`: writes an RDB file of the server to a file or to standard output. */
+
 import { closeSync, fsyncSync, openSync } from "node:fs";
+import { narrowAccess, privateMode } from "../../../io/files/permissions.ts";
 import type { ServerConnection } from "../../../remote/connection.ts";
 import { receiveRdb, startSync } from "../../../remote/rdb-transfer.ts";
 import { systemText } from "../../../remote/system-text.ts";
@@ -60,7 +62,9 @@ export async function saveRdb(
 
 function openFile(path: string, output: Output): number {
   try {
-    return openSync(Buffer.from(path, "latin1"), "w", 0o644);
+    const file = openSync(Buffer.from(path, "latin1"), "w", privateMode(path));
+    narrowAccess(file, path);
+    return file;
   } catch (error) {
     fail(output, `Error opening '${path}': ${systemText(error)}`);
   }
