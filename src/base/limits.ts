@@ -236,7 +236,7 @@ export const sharedLinksMax = 16;
 export const waitRoundMs = 100;
 /** Subscriptions of one client that a cron compares with the owners of their slots, on average. */
 export const feedNamesPerCron = 1000;
-/** A new cluster with a plain port has as many databases as the single server that it imitates. */
+/** A new site, or a new cluster with a plain port, has as many databases as a single server. */
 export const plainDatabases = 16;
 /** A query by labels: how long a shard that the bus hears may work on its part, and the bytes of all parts. */
 export const queryPartMsMax = 60_000;

@@ -8,7 +8,6 @@ import { hostname } from "node:os";
 import { join } from "node:path";
 import { unreachable } from "../base/assert.ts";
 import { messageOf } from "../base/attempt.ts";
-import { plainDatabases } from "../base/limits.ts";
 import { atollCommit, atollVersion } from "../base/version.ts";
 import { silences } from "../health/box-phrases.ts";
 import { usualCause } from "../health/cause.ts";
@@ -33,7 +32,7 @@ import { fail, type UpModules } from "../supervisor/modules.ts";
 import { directoryProblem } from "../supervisor/texts.ts";
 import { BoxBackups } from "./backups.ts";
 import { type BoxState, type ControlReply, serveControl } from "./control-socket.ts";
-import { wantedDatabases } from "./databases.ts";
+import { foundingDatabases } from "./databases.ts";
 import { Executable } from "./executable.ts";
 import { findTwin, hearMajority, type Twin, twinAmong } from "./first-calls.ts";
 import { RecordStore, rejoinText } from "./folder.ts";
@@ -123,7 +122,7 @@ export class Box {
       {
         ...options,
         hasPlainClients,
-        databases: wantedDatabases(own) ?? (hasPlainClients ? plainDatabases : 1),
+        databases: foundingDatabases(own, options.isWitness),
         hasOwnPassword: hasOwnPassword(options),
         ownSettings: reportedSettings(settings, options),
         lacksLog: own["appendonly"] === "no" || undefined,

@@ -2,6 +2,7 @@
  * How many databases the nodes of a box get. A cluster node ignores `databases`, so the box turns it into
  * `cluster-databases`.
  */
+import { plainDatabases } from "../base/limits.ts";
 import { infoDatabases } from "../resp/info-fields.ts";
 import type { OwnSettings } from "./settings.ts";
 
@@ -17,9 +18,18 @@ const DATABASES_MAX = 16_384;
  * Returns the value of `databases` in the box's local settings. Returns undefined if it is missing, too large, or
  * overridden by `cluster-databases`.
  */
-export function wantedDatabases(own: Values): number | undefined {
+function wantedDatabases(own: Values): number | undefined {
   const count = Number(own["databases"]);
   return own["cluster-databases"] === undefined && count <= DATABASES_MAX ? count : undefined;
+}
+
+/**
+ * Returns how many databases the box asks for when it founds a site. Any site may get a plain port later, whose clients
+ * expect those of a single server. A witness has no data, and leaves the choice to the other boxes.
+ */
+export function foundingDatabases(own: Values, isWitness: boolean): number {
+  const usual = Math.min(plainDatabases, Number(own["cluster-databases"] ?? plainDatabases));
+  return wantedDatabases(own) ?? (isWitness ? 1 : usual);
 }
 
 /**

@@ -184,10 +184,11 @@ export function usableDatabases(place: NodePlace, site: Site): number | undefine
   return raisedFrom(lines) && databasesBefore(lines, site);
 }
 
-function siteDefaults({ sharesUsers, preallocates }: Site): string[] {
+function siteDefaults({ sharesUsers, preallocates, hasShortDoubles }: Site): string[] {
   return [
     ...(sharesUsers ? ["cluster-shared-users yes"] : []),
     ...(preallocates ? ["aof-preallocate yes"] : []),
+    ...(hasShortDoubles ? ["double-format shortest"] : []),
   ];
 }
 

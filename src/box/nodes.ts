@@ -211,7 +211,8 @@ export class BoxNodes {
     const isChanged =
       record.shared?.version !== this.record?.shared?.version ||
       record.site.isDurable !== this.record?.site.isDurable ||
-      record.site.preallocates !== this.record?.site.preallocates;
+      record.site.preallocates !== this.record?.site.preallocates ||
+      record.site.hasShortDoubles !== this.record?.site.hasShortDoubles;
     this.record = record;
     if (isChanged) this.renewShare();
     const isGone = record.site.members.some(

@@ -259,6 +259,8 @@ function newSite(id: string, own: BoxReport, founders: readonly BoxReport[], sea
     sharesUsers: true,
     backsUpConfiguration: true,
     preallocates: true,
+    // A box of release 0.5.0 would ignore this default, and its scripts would write other digits.
+    ...(founders.every(({ release }) => isAtLeast(release, "0.6.0")) && { hasShortDoubles: true }),
     ...(own.wantsDurable && { isDurable: true }),
     ...(!own.wantsDurable && allowsDefault(founders) && defaultMode),
     shape: own.shape,

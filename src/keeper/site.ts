@@ -88,6 +88,8 @@ export interface Site {
   readonly backsUpConfiguration?: boolean | undefined;
   /** The default of `aof-preallocate`. It is true in sites founded since release 0.5.0. */
   readonly preallocates?: boolean | undefined;
+  /** True if the default of `double-format` is `shortest`, as in sites founded since release 0.6.0. */
+  readonly hasShortDoubles?: boolean | undefined;
   readonly seats: readonly Seat[];
   /** Sorted by ID. */
   readonly members: readonly Member[];
@@ -232,6 +234,7 @@ export function mergeSites(own: Site, other: Site): Site {
   const modeLead = (modeVersion ?? 0) - (own.modeVersion ?? 0) || promiseOf(other) - promiseOf(own);
   if (modeLead > 0) base = { ...base, isDurable, isDurableByDefault, modeVersion };
   if (other.preallocates && !own.preallocates) base = { ...base, preallocates: true };
+  if (other.hasShortDoubles && !own.hasShortDoubles) base = { ...base, hasShortDoubles: true };
   const { backsUpConfiguration = own.backsUpConfiguration } = other;
   if (own.backsUpConfiguration !== false && backsUpConfiguration !== own.backsUpConfiguration)
     base = { ...base, backsUpConfiguration };

@@ -124,6 +124,7 @@ export const siteSchema: z.ZodMiniType<Site> = fields<Site>({
   sharesUsers: z.optional(flag),
   backsUpConfiguration: z.optional(flag),
   preallocates: z.optional(flag),
+  hasShortDoubles: z.optional(flag),
   seats: listOf(fields<Seat>({ name: word, isWitness: flag })),
   members: listOf(member),
   wasWhole: flag,

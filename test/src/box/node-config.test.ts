@@ -187,3 +187,12 @@ test.each([
     expect(overridable.match(/(?<=^aof-preallocate ).*/gm) ?? []).toEqual(values);
   },
 );
+
+test.each([true, undefined])("double-format follows the site's default %p", (hasShortDoubles) => {
+  const options = boxOptions();
+  const [place] = placesOf(newFolder(), options, 1);
+  writeNodeConfig(place, options, { ...boxRecord().site, hasShortDoubles });
+  const text = readFileSync(join(place.directory, "redis.conf"), "utf8");
+  const [overridable] = text.split("include ../site.conf");
+  expect(overridable.includes("double-format shortest\n")).toBe(hasShortDoubles === true);
+});

@@ -25,6 +25,7 @@ test("all boxes of the list found the site when all propose it", () => {
       sharesUsers: true,
       backsUpConfiguration: true,
       preallocates: true,
+      hasShortDoubles: true,
       isDurable: true,
       isDurableByDefault: true,
       modeVersion: 1,
@@ -206,3 +207,11 @@ test.each([[["a:7000"]], [["a:7000", "b:7000", "c:7000"]]])(
     );
   },
 );
+
+test("only founders that all know it choose short doubles, and no merge undoes that", () => {
+  expect(search({ c: { release: "0.5.0" } }).site.hasShortDoubles).toBeUndefined();
+  const old = siteOf(usual);
+  const founded = { ...old, hasShortDoubles: true };
+  for (const site of [mergeSites(old, founded), mergeSites(founded, old)])
+    expect(site.hasShortDoubles).toBe(true);
+});
