@@ -1,7 +1,9 @@
 /** Generates the configuration files for the nodes of `atoll up`. The strings hold one character per byte. */
 
+import { attempt } from "../../base/attempt.ts";
 import { plainDatabases } from "../../base/limits.ts";
 import { isLoopback } from "../../base/net/ip.ts";
+import { parseCommandLine } from "../../config/command-line.ts";
 import { splitArguments } from "../../config/quoting.ts";
 import { directoryLine, readEditedConfig, writeConfig } from "../../supervisor/config-file.ts";
 import type { NodePlace } from "../../supervisor/node.ts";
@@ -11,6 +13,8 @@ import { tlsDirectives } from "./tls.ts";
 
 /** After a failed attempt, sentinels wait twice as long for the next. Their default would make that six minutes. */
 const FAILOVER_TIMEOUT_MS = 30_000;
+
+const APPEND_ONLY = "appendonly yes";
 
 export const BUS_SECRET_FILE = "bus.key";
 
@@ -43,6 +47,8 @@ export function configText(place: NodePlace, shape: Shape, nodeTimeoutMs: number
     ...(kind === "sentinel"
       ? sentinelLines(host, shape.port, nodeTimeoutMs)
       : [
+          APPEND_ONLY,
+          "double-format shortest",
           "# Synchronize new replicas at once: until then they cannot take over.",
           "repl-diskless-sync-delay 0",
         ]),
@@ -66,13 +72,40 @@ export function writePlainPort(place: NodePlace): void {
   writeConfig(place, [...others, ...plainPortLines(place)]);
 }
 
+/**
+ * Updates `appendonly` in a server's file before its start. A start prefers even an outdated append-only file to the
+ * RDB file, so that setting is never turned on where such a file may exist:
+ *
+ * - `--appendonly no` is stored, because the file becomes outdated during this run.
+ * - A configuration from before 0.6.0 gets `appendonly yes` if the node has only an RDB file, from which it then
+ *   continues. The line comes first, so that included files override it.
+ */
+export function updateAppendOnly(place: NodePlace, serverArguments: readonly string[]): void {
+  if (place.kind === "sentinel") return;
+  // A node with an unreadable file says so when it starts.
+  const lines = attempt(() => readEditedConfig(place));
+  if (lines === undefined) return;
+  const given = parseCommandLine(serverArguments).options.split("\n");
+  const choice = given.findLast((line) => /^appendonly\b/i.test(line));
+  if (splitArguments(choice ?? "")?.[1]?.toLowerCase() === "no") {
+    const updated = lines.map((line) => (line === APPEND_ONLY ? "appendonly no" : line));
+    if (lines.includes(APPEND_ONLY)) writeConfig(place, updated);
+    return;
+  }
+  if ([...lines, ...given].some((line) => /^\s*append(?:only|dirname|filename)\b/i.test(line)))
+    return;
+  const logs = new Bun.Glob("**/*.{aof,manifest}").scanSync(place.directory);
+  // A full disk must not keep the node from starting as before.
+  if (logs.next().done) attempt(() => writeConfig(place, [APPEND_ONLY, ...lines]));
+}
+
 function clusterLines({ shards, durable }: Shape, nodeTimeoutMs: number): string[] {
   return [
     "cluster-enabled yes",
     "cluster-config-file nodes.conf",
     `cluster-node-timeout ${nodeTimeoutMs}`,
     ...(shards === 1 ? ["cluster-replicas-vote yes"] : []),
-    ...(durable ? ["cluster-durable yes", "appendonly yes"] : []),
+    ...(durable ? ["cluster-durable yes"] : []),
   ];
 }
 

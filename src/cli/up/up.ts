@@ -6,9 +6,11 @@
 import { existsSync, fstatSync, readFileSync, writeSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { attempt, messageOf } from "../../base/attempt.ts";
+import { toByteText } from "../../base/bytes/bytes.ts";
 import { BOX_FILE } from "../../box/paths.ts";
 import { Orphans } from "../../io/process/orphans.ts";
 import { ownCommand } from "../../io/process/own-program.ts";
+import { setProcessTitle } from "../../io/process/process.ts";
 import { lockDirectory, lockedText } from "../../supervisor/lock.ts";
 import { fail, type UpModules } from "../../supervisor/modules.ts";
 import { NodeProcess } from "../../supervisor/node.ts";
@@ -18,6 +20,7 @@ import { outputColumns } from "../../terminal/status-line.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { helpText } from "../shared/option-help.ts";
 import { errorText } from "../shared/option-table.ts";
+import { updateAppendOnly } from "./config-file.ts";
 import { exposureProblem } from "./exposure.ts";
 import {
   clearUnfinished,
@@ -41,6 +44,7 @@ import { UpRun } from "./run.ts";
 export async function up(argv: readonly string[], given?: UpModules): Promise<number> {
   const orphans = Orphans.ofThisProcess();
   if (orphans !== undefined) setInterval(() => orphans.check(performance.now()), 1000).unref();
+  if (given === undefined) hideServerArguments(argv);
   const parsed = parseUpArguments(argv);
   const modules = given ?? processModules("options" in parsed && parsed.options.detach);
   if (parsed.kind === "help") {
@@ -102,12 +106,22 @@ async function startIn(options: UpOptions, modules: UpModules): Promise<number> 
     }
     if (layout.formed) updateDirectories(directory, layout);
     else writeLayout(directory, layout, options.nodeTimeoutMs);
+    for (const place of free) updateAppendOnly(place, options.serverArguments);
     if (layout.formed && options.plainPort !== undefined) updatePlainPorts(directory, layout);
     else if (layout.formed && options.dashboardPort !== undefined) saveRecord(directory, layout);
   } catch (error) {
     return fail(modules, `cannot write to ${directory}: ${messageOf(error)}`);
   }
   return await new UpRun(options, layout, directory, running, modules).run();
+}
+
+/**
+ * Removes the words after `--` from the process list, because they may contain passwords and tokens. The nodes set
+ * titles of their own.
+ */
+function hideServerArguments(argv: readonly string[]): void {
+  const end = argv.indexOf("--");
+  if (end >= 0) setProcessTitle(toByteText([process.argv0, "up", ...argv.slice(0, end)].join(" ")));
 }
 
 /** Returns the modules for the real process. */
