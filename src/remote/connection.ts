@@ -38,7 +38,7 @@ export class ServerConnection {
     const replies: Reply[] = [];
     const waiting: (() => void)[] = [];
     const client = await RespClient.dial(
-      { ...target, host: await preferredAddress(target) },
+      { ...target, host: await preferredAddress(target), hostName: target.host },
       {
         connectMsMax: target.timeoutMs || Infinity,
         silenceMsMax: target.silenceMsMax,

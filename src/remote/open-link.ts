@@ -12,6 +12,8 @@ export interface LinkTarget extends Address {
   /** The path of a unix socket, which then replaces host and port. */
   readonly socketPath?: string | undefined;
   readonly tls?: TlsOptions | undefined;
+  /** The name that was resolved to `host`. The server's certificate is checked against it. */
+  readonly hostName?: string;
   /** The link counts as open before the handshake of TLS, which then is a part of the wait for the first reply. */
   readonly opensEarly?: boolean;
   /** The kernel sends no probes, which would cost 600 KB a day. The caller notices a dead connection by itself. */
@@ -31,7 +33,7 @@ const runtime = {
 export function openLink(address: LinkTarget, options: Omit<LinkOptions, "onOpen">): Promise<Link> {
   return new Promise((resolve) => {
     // The time for typing the key's password does not count.
-    const tls = address.tls?.load();
+    const tls = address.tls?.load(address.hostName ?? address.host);
     const onLoss = (loss: Loss): void => {
       resolve(link);
       options.onLoss?.(loss);

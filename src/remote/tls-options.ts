@@ -91,9 +91,9 @@ export class TlsOptions {
 
   /**
    * Returns undefined without `--tls`. The first call reads the files and may wait for the key's password. Throws if
-   * they are invalid.
+   * they are invalid. `host` is the name or address at which the sessions will reach their server.
    */
-  load(): OpenSession | undefined {
+  load(host?: string): OpenSession | undefined {
     if (!this.isOn) return undefined;
     const secretFile = this.settings.loginSecret ?? this.settings.trustedSecret;
     if (secretFile !== undefined) {
@@ -106,19 +106,26 @@ export class TlsOptions {
     const { keyPassword }: typeof import("./key-password.ts") = require("./key-password.ts");
     const { createTlsContext }: typeof import("../tls/context.ts") = require("../tls/context.ts");
     if (keyFile) this.settings.keyPassword ??= keyPassword(keyFile);
+    const systemAuthorities = !caFile && !caDirectory;
     this.context ??= createTlsContext({
       ...this.settings,
       versions: parseVersions(this.settings.protocols ?? ""),
-      systemAuthorities: !caFile && !caDirectory,
+      systemAuthorities,
     });
     const context = this.context;
     const peerCheck = this.isInsecure ? "no" : "yes";
     const open: OpenSession = (events) =>
       context.open({ side: "client", peerCheck, serverName }, events);
     const names = this.settings.peerNames?.match(/[^ ]+/g);
-    if (!names) return open;
+    if (!names && (!systemAuthorities || this.isInsecure)) return open;
     const peers: typeof import("../tls/peer-names.ts") = require("../tls/peer-names.ts");
-    return peers.expectingNames(open, names, this.wrongNameFault);
+    if (names) return peers.expectingNames(open, names, this.wrongNameFault);
+    // Public authorities sign anyone's certificate, so only its name shows that this is the right server.
+    const hosts = [host, serverName].flatMap((name) => name?.replace(/\.$/, "") || []);
+    const fault =
+      `the server's certificate is not for ${hosts.join(" or ")}. ` +
+      "Give its name with --peer-name, or its authority with --cacert";
+    return peers.expectingNames(open, hosts, fault);
   }
 
   /** Frees the certificates. Open sessions continue, but earlier results of `load` must not be used again. */

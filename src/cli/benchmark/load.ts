@@ -208,7 +208,7 @@ class LoadClient {
     const { host, port } = this.target;
     const { socketPath, tls } = this.load;
     let own: Channel | undefined;
-    const socket = socketHandler(() => tls.load(), {
+    const socket = socketHandler(() => tls.load(host), {
       open: (opened, channel) => {
         own = channel;
         this.onOpen(opened, channel);

@@ -15,7 +15,11 @@ export const tlsOptions = grouped("TLS", {
   ),
   "trust-secret": text("FILE", "use TLS with a site's secret, but do not log in with it", anyText),
   tls: flag("use TLS with certificates; the following options need it"),
-  cacert: text("FILE", "the trusted CA certificates (default: those of the system)", anyText),
+  cacert: text(
+    "FILE",
+    "the trusted CA certificates (default: those of the system, and the host's name is checked)",
+    anyText,
+  ),
   cacertdir: text("FOLDER", "a folder of trusted CA certificates", anyText),
   cert: text("FILE", "the client's certificate", anyText),
   key: text(

@@ -304,7 +304,7 @@ export class Listener<Client> {
     const { configuration } = modules;
     // Sentinels of Redis have no protected mode by default, so some groups rely on certificates alone.
     const isCertified = kind === "TLS" && configuration.get("tls-auth-clients") === "yes";
-    if (isCertified && configuration.isSentinel) return undefined;
+    if (isCertified && configuration.mode === "sentinel") return undefined;
     const isProtected = configuration.get("protected-mode") && host.isOpenToAll();
     return isProtected ? protectedModeText : undefined;
   }
