@@ -401,6 +401,8 @@ export const snapshotStallMsMax = 2000;
 export const migrationSliceMs = 1;
 export const migrationStepBytes = 64 * 1024;
 export const migrationAheadBytes = 16 * 1024 * 1024;
+/** How often `atoll cluster import` sends a key that clients keep changing. */
+export const importAttemptsMax = 10;
 export const migrationConnectionMs = 10_000;
 export const migrationAbandonedMs = 1000;
 export const migrationReplyBytesMax = 64 * 1024;
@@ -547,6 +549,8 @@ export const restResubscribeMs = 250;
 
 /** Sessions of all users. */
 export const dashboardSessionsMax = 256;
+/** The nodes that one session can approve for its password. */
+export const dashboardApprovalsMax = 1024;
 /** A session ends this long after its last call, and this long after its login. */
 export const dashboardSessionIdleMs = 60 * 60_000;
 export const dashboardSessionMsMax = 12 * 60 * 60_000;

@@ -24,6 +24,8 @@ export interface Calls {
   readonly run: Call<readonly Batch[], readonly BatchResult[]>;
   /** The name on the wire. The code says "fleet", because a site is what `atoll up --join` makes. */
   readonly site: Call<null, Fleet>;
+  /** Takes the addresses of nodes whose problem has `needsApproval`. They get the user's password from then on. */
+  readonly approve: Call<readonly string[], null>;
   /** The newest first. */
   readonly events: Call<null, readonly HistoryEvent[]>;
   /** The sites that send to this centre. `mustSearch` starts a search of all keys, even if none is due. */
@@ -102,6 +104,8 @@ export interface Failure {
   /** `denied`: the node does not accept the user's login. `refused`: the dashboard does not send such a batch. */
   readonly code: "silent" | "denied" | "refused" | "too-long";
   readonly text: string;
+  /** The node was not asked, because the user has not agreed to send it the password. */
+  readonly needsApproval?: true;
 }
 
 /** `force` does without the primary; `takeover` also without the votes of other nodes. */

@@ -8,6 +8,8 @@ export interface Problem {
   readonly text: string;
   /** Set for a silent server that is running, but replies with an error: because of a script, or for another reason. */
   readonly obstacle?: "script" | "error";
+  /** The dashboard has not asked the server, because its user has not agreed to send the password there. */
+  readonly needsApproval?: true;
   /** True if the server has accepted the connection, and then not replied in time. */
   readonly isStalled?: boolean;
   /** The reason alone, for a report that has the address and the remedy already. */

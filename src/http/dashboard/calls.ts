@@ -1,4 +1,5 @@
 /** The handlers for those calls of the dashboard's API that require a session. */
+import { typedAddress } from "../../dashboard/action-plans.ts";
 import type { CallName, InputOf, OutputOf } from "../../dashboard/protocol.ts";
 import type { DashboardModules } from "../context.ts";
 import { Census } from "./census/census.ts";
@@ -22,6 +23,7 @@ export function createCalls(modules: DashboardModules): ReadonlyMap<string, Hand
       visitor.run(batches, (address) => census.knows(visitor, address)),
     ),
     call("site", inputs.nothing, (visitor) => census.fleet(visitor)),
+    call("approve", inputs.addresses, (visitor, addresses) => visitor.approve(addresses)),
     call("events", inputs.nothing, async (visitor) =>
       events === undefined
         ? fleetEvents.list(visitor, await census.recentFleet(visitor))
@@ -30,9 +32,12 @@ export function createCalls(modules: DashboardModules): ReadonlyMap<string, Hand
     call("sites", inputs.sitesRequest, async (visitor, { mustSearch }) =>
       sites.list(visitor, await census.recentFleet(visitor), mustSearch),
     ),
-    call("start-job", inputs.action, (visitor, action) =>
-      jobs.start(visitor, action, visitor.source.peer.remoteIp),
-    ),
+    call("start-job", inputs.action, (visitor, action) => {
+      // The user has typed this address.
+      const added = action.kind === "add-node" ? typedAddress(action.address) : undefined;
+      if (added) visitor.approve([added]);
+      return jobs.start(visitor, action, visitor.source.peer.remoteIp);
+    }),
     call("job", inputs.nothing, (visitor) => jobs.job(visitor)),
     call("stop-job", inputs.jobId, (visitor, id) =>
       jobs.stop(visitor, id, visitor.source.peer.remoteIp),

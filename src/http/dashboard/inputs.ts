@@ -2,7 +2,12 @@
 import { decode } from "@msgpack/msgpack";
 import * as z from "zod/mini";
 import { checkMessagePack } from "../../base/bytes/message-pack.ts";
-import { dashboardBatchesMax, dashboardElementsMax, httpBodyBytesMax } from "../../base/limits.ts";
+import {
+  dashboardApprovalsMax,
+  dashboardBatchesMax,
+  dashboardElementsMax,
+  httpBodyBytesMax,
+} from "../../base/limits.ts";
 import type { HttpRequest } from "../../base/net/http-messages.ts";
 import type { Action, Batch, Words } from "../../dashboard/protocol.ts";
 import { CallRefusal } from "./visitor.ts";
@@ -30,6 +35,7 @@ export const nothing = z.null();
 export const credentials = z.object({ user: byteText, password: byteText });
 export const sitesRequest = z.object({ mustSearch: z.boolean() });
 export const jobId = z.number();
+export const addresses = listOf(name, dashboardApprovalsMax);
 export const commands = listOf(words);
 
 /** MessagePack has no `undefined`, so the page sends null for it. */

@@ -21,6 +21,8 @@ export interface Session {
   readonly user: string;
   /** Other nodes need it. */
   readonly password: string;
+  /** The addresses to which the user has agreed to send the password. */
+  readonly approved: Set<string>;
   readonly isLocalOnly: boolean;
   /** It has begun on `http-port`, so it ends with `http-dashboard`. */
   readonly needsDirective: boolean;
@@ -110,6 +112,7 @@ export class Sessions {
       token,
       user,
       password,
+      approved: new Set(),
       isLocalOnly,
       network: networkOf(peer.remoteIp),
       startedMs: nowMs,

@@ -3,7 +3,7 @@
  * as a key for caching their results.
  */
 import { latin1 } from "../../base/bytes/bytes.ts";
-import { dashboardDecodedBytesMax } from "../../base/limits.ts";
+import { dashboardApprovalsMax, dashboardDecodedBytesMax } from "../../base/limits.ts";
 import { memoize } from "../../base/memoize.ts";
 import {
   type Batch,
@@ -18,12 +18,12 @@ import { rowOf } from "../command-rows.ts";
 import type { DashboardModules } from "../context.ts";
 import { silent } from "./channel.ts";
 import { ownNode, type Route } from "./dial.ts";
-import { refusalOfHearsay } from "./hearsay.ts";
 import { ownAddressOf } from "./own-address.ts";
 import { refused } from "./policy.ts";
 import type { Runner } from "./runner.ts";
 import type { Session } from "./sessions.ts";
 import type { Source } from "./source.ts";
+import { reasonForDistrust } from "./trust.ts";
 import { CallRefusal, type Visitor } from "./visitor.ts";
 
 export class Visit implements Visitor {
@@ -100,10 +100,21 @@ export class Visit implements Visitor {
     );
   }
 
+  /** Lets these addresses get the password for the rest of the session. Beyond the limit, the oldest are forgotten. */
+  approve(addresses: readonly string[]): null {
+    const { approved } = this.session;
+    for (const address of addresses) approved.add(address);
+    for (const oldest of approved)
+      if (approved.size > dashboardApprovalsMax) approved.delete(oldest);
+    return null;
+  }
+
   private refusalOf(address: string): Failure | undefined {
-    const { context } = this.modules;
-    if (context === undefined || address === this.ownAddress) return undefined;
-    return refusalOfHearsay(context, address, this.password);
+    if (address === this.ownAddress || this.session.approved.has(address)) return undefined;
+    const reason = reasonForDistrust(this.modules, this.session, address);
+    if (reason === undefined) return undefined;
+    const text = `${reason} Your password is not sent there until you approve the node in the overview.`;
+    return { code: "denied", text, needsApproval: true };
   }
 
   private routeTo(address: string): Route {

@@ -1,4 +1,5 @@
 /** The dashboard's start view: the deployment's health, its totals, its machines and nodes, and recent events. */
+
 import type { JSX } from "preact";
 import { machinesOf } from "../../../deployment/findings/finding.ts";
 import type { Fleet } from "../../../deployment/fleet.ts";
@@ -7,6 +8,7 @@ import { FleetActions } from "../actions/buttons.tsx";
 import { useSurroundings } from "../data/hooks.ts";
 import { hrefOf } from "../data/route.ts";
 import { MayNot, ViewTitle } from "../parts/parts.tsx";
+import { Approval } from "./approval.tsx";
 import { Events } from "./events.tsx";
 import { Machines } from "./machines.tsx";
 import { Groups, Nodes, nodesAtAGlanceMax } from "./nodes.tsx";
@@ -29,6 +31,7 @@ export function OverviewView(): JSX.Element {
   return (
     <>
       <ViewTitle title="Overview" note={kindText(fleet)} tools={<FleetActions />} />
+      <Approval />
       <Verdict findings={findings} />
       <Totals />
       {isLong && pair}

@@ -62,6 +62,7 @@ export class Readings {
       return { code: "denied", text: `This user may not run ${forbidden.slice(0, 2).join(" ")}.` };
     const replies = await this.visitor.ask(address, commands, censusReplyMsMax);
     if (Array.isArray(replies)) return replies;
+    if (replies.needsApproval) return { code: "denied", text: replies.text, needsApproval: true };
     return { code: replies.code === "denied" ? "denied" : "silent", text: replies.text };
   }
 
@@ -80,7 +81,7 @@ export class Readings {
   }
 
   private keep(address: string, reading: Reading, isLate: boolean): void {
-    const isDenied = !isAnswer(reading) && reading.code === "denied";
+    const isDenied = !isAnswer(reading) && reading.code === "denied" && !reading.needsApproval;
     const untilMs = this.clock.monotonicMs() + (isDenied ? censusDenialMs : censusReplyMsMax);
     if (isDenied || isLate) this.kept.set(address, { reading, untilMs });
     else this.kept.delete(address);

@@ -59,6 +59,12 @@ export class Jobs {
     // Only now, so that nothing is awaited between this check and the start.
     if (this.last?.work !== undefined)
       throw new CallRefusal(409, "Another action is running. Wait until it has ended.");
+    // The cluster tool logs in to every node.
+    if (fleet.kind === "cluster" && fleet.nodes.some(({ problem }) => problem?.needsApproval))
+      throw new CallRefusal(
+        409,
+        "This action sends your password to all nodes. Approve them in the overview first.",
+      );
     const obstacle = obstacleTo(action, fleet);
     if (obstacle !== undefined) throw new CallRefusal(409, obstacle);
     const work = new Work(fleet, visitor, this.modules);
