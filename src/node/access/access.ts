@@ -43,6 +43,16 @@ function keepsLogins(before: Account | undefined, after: Account | undefined): b
   return earlier !== "nopass" && [...earlier].every((hash) => passwords.has(hash));
 }
 
+/** Returns true if the client has logged in with a password that follows from one of these secrets. */
+function knowsSecret({ user, password }: Client, secret: SecretUsers): boolean {
+  if (typeof password !== "string") return false;
+  if (user === nodesUser) return acceptsPassword(secret.nodesUser, password);
+  return (
+    user === "default" &&
+    acceptsPassword({ ...secret.nodesUser, ...secret.clients.fields }, password)
+  );
+}
+
 /**
  * The users of this node, and which client is which user. The rules of a user are in `src/acl/`; the engine checks each
  * command against them.
@@ -122,13 +132,18 @@ export class AccessControl {
     return name === nodesUser && this.secretUsers !== undefined;
   }
 
-  /** Applies `cluster-secret-users`. Clients that have access keep it, as when a password changes. */
+  /** Applies `cluster-secret-users`, and disconnects the clients that have logged in with a secret that is gone. */
   setSecretUsers(users: SecretUsers | undefined): void {
     if (users?.nodesPassword === this.secretUsers?.nodesPassword) return;
     // The name means another user from now on.
     if (users === undefined || this.secretUsers === undefined) {
       for (const client of this.node.clients)
         if (client.user === nodesUser) this.disconnect(client);
+    }
+    const before = this.secretUsers;
+    if (before !== undefined && users !== undefined) {
+      for (const client of this.node.clients)
+        if (knowsSecret(client, before) && !knowsSecret(client, users)) this.disconnect(client);
     }
     this.secretUsers = users;
     this.updateClients("default");

@@ -11,6 +11,7 @@ import {
   acceptsPassword,
   defaultUser,
   describeUser,
+  hashesOf,
   isOpen,
   newUser,
   type User,
@@ -19,6 +20,12 @@ import type { NodeModules } from "../modules.ts";
 import type { AccessControl } from "./access.ts";
 
 type UsersParts = NodeModules & { readonly access: AccessControl };
+
+/**
+ * Stands in the ACL file for the password that `default` derives from the secret. No password has this hash, so a
+ * server without the secret admits nobody. The real hash would keep working after the secret has been dropped.
+ */
+const derivedMark = "0".repeat(64);
 
 /** Loads the users at the start. Returns the line for the log if the server must not start. */
 export function loadUsersAtStart(node: UsersParts): string | undefined {
@@ -86,8 +93,19 @@ export function loadAclFile(node: UsersParts): string | undefined {
   return users.ok ? install(node, users.value) : users.error;
 }
 
-function install({ access, configuration }: UsersParts, users: Users): string | undefined {
-  if (!users.has("default")) users.set("default", defaultUser(configuration.get("requirepass")));
+function install({ access, configuration, log }: UsersParts, users: Users): string | undefined {
+  const usual = defaultUser(configuration.get("requirepass"));
+  const user = users.get("default") ?? usual;
+  users.set("default", user);
+  if (hashesOf(user).join() === derivedMark) {
+    if (configuration.get("cluster-secret-users") || !isOpen(usual))
+      user.passwords = usual.passwords;
+    else
+      log.warning(
+        "WARNING: nobody can log in as 'default', because its password came from a secret. " +
+          "Set 'cluster-secret-users yes' or 'requirepass'.",
+      );
+  }
   return access.replaceUsers(access.shared.addTo(users))
     ? undefined
     : "Not enough memory for the users";
@@ -96,7 +114,11 @@ function install({ access, configuration }: UsersParts, users: Users): string | 
 /** Returns false if the file cannot be written; the reason is in the log. */
 export function saveAclFile(node: UsersParts): boolean {
   const { configuration, access, log } = node;
-  const text = `${aclFileLines(access.shared.takeFrom(access.users())).join("\n")}\n`;
+  const users = access.shared.takeFrom(access.users());
+  const own = users.get("default");
+  if (access.secretUsers !== undefined && own?.passwords === "nopass")
+    users.set("default", { ...own, passwords: new Set([derivedMark]) });
+  const text = `${aclFileLines(users).join("\n")}\n`;
   const failure = node.system.replaceFile(configuration.get("aclfile"), text);
   if (failure !== undefined) log.warning(`Writing ACL file for ACL SAVE: ${failure}`);
   else if (ignoresPassword(node)) log.warning(`The next start will fail: ${passwordIgnored}`);

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { defaultUser } from "../../../../src/acl/user.ts";
 import { peerLogin, secretUsers } from "../../../../src/node/access/secret-users.ts";
-import { userLines } from "../../../../src/node/access/stored-users.ts";
+import { loadAclFile, saveAclFile, userLines } from "../../../../src/node/access/stored-users.ts";
 import { clientsPassword, nodesPassword, nodesUser } from "../../../../src/secret/derived.ts";
 import { Secret } from "../../../../src/secret/secret.ts";
 import { linkClient, wholeNode } from "../../../support/servers/bare-node.ts";
@@ -84,4 +84,46 @@ test("a node logs in as the nodes' user unless it has a masterauth", () => {
   });
   admin.say("CONFIG SET masterauth own");
   expect(peerLogin(node)).toEqual({ user: "", password: "own" });
+});
+
+test("a dropped secret ends the connections that have logged in with it, and no others", () => {
+  const { node, admin } = nodeWith(older, newer);
+  admin.say("ACL SETUSER app on >word +ping");
+  const links = [
+    clientsPassword(older),
+    `${nodesUser} ${nodesPassword([older], "site")}`,
+    clientsPassword(newer),
+    `${nodesUser} ${nodesPassword([older, newer], "site")}`,
+    "app word",
+  ].map((login) => {
+    const link = linkClient(node);
+    expect(link.say(`AUTH ${login}`)).toBe("+OK\r\n");
+    return link;
+  });
+  node.access.setSecretUsers(secretUsers([newer], "site"));
+  expect(links.map(({ client }) => client.closed)).toEqual([true, true, false, false, false]);
+});
+
+test("a saved ACL file is closed without the secret, and follows the secret that a server has", () => {
+  let text = "";
+  const saving = nodeWith(older).node;
+  saving.system.replaceFile = (_, content) => {
+    text = content;
+    return undefined;
+  };
+  expect(saveAclFile(saving)).toBe(true);
+  expect(text).not.toContain("nopass");
+  const admitted = (secrets: Secret[], password = "") => {
+    const node = wholeNode();
+    node.configuration.environment.readFile = () => ({ ok: true, value: text });
+    node.configuration.overwrite("cluster-secret-users", secrets.length > 0);
+    node.configuration.overwrite("requirepass", password);
+    expect(loadAclFile(node)).toBeUndefined();
+    if (secrets.length > 0) node.access.setSecretUsers(secretUsers(secrets, "site"));
+    const words = ["own", clientsPassword(older), clientsPassword(newer)];
+    return words.filter((word) => linkClient(node).say(`AUTH default ${word}`) === "+OK\r\n");
+  };
+  expect(admitted([])).toEqual([]);
+  expect(admitted([], "own")).toEqual(["own"]);
+  expect(admitted([newer])).toEqual([clientsPassword(newer)]);
 });
