@@ -31,7 +31,8 @@ export interface Caller {
 
 export const revoked = new RestRefusal(401, "WRONGPASS the credentials are no longer valid.");
 
-type TokenName = "http-rest-token" | "http-rest-read-only-token";
+const restTokenNames = ["http-rest-token", "http-rest-read-only-token"] as const;
+type TokenName = (typeof restTokenNames)[number];
 
 export class Admission {
   /** By the `Authorization` header. A lookup compares hashes, so its time does not show where two texts differ. */
@@ -58,16 +59,16 @@ export class Admission {
   }
 
   /**
-   * Guesses of passwords have the limit of the other routes. Anyone can make a user's token from a guess, so those
-   * count.
+   * Guesses of passwords and tokens have the limit of the other routes. An address that has reached it does not learn
+   * whether a further guess is right, even if another address has used those credentials.
    */
   private judge(shown: string, peer: HttpPeer): Caller | RestRefusal {
     const { node, judged } = this;
     const known = this.remembered(shown);
-    if (known !== undefined && known.proof !== "password") return known;
+    if (known !== undefined && known.proof === "none") return known;
     const { remoteIp } = peer;
     const guess = `${networkOf(remoteIp)} ${shown}`;
-    if (judged.has(guess) || !hasPassword(shown)) return known ?? this.check(shown, peer);
+    if (judged.has(guess) || !this.isGuess(shown)) return known ?? this.check(shown, peer);
     const attempts = attemptsOf(node);
     const nowMs = node.clock.steadyMs();
     const isFamiliar = attempts.isProven(remoteIp);
@@ -75,10 +76,18 @@ export class Admission {
     if (seconds > 0) return new RestRefusal(429, `ERR ${tooManyAttemptsText(seconds)}`);
     const caller = known ?? this.check(shown, peer);
     if (caller instanceof RestRefusal) attempts.addFailure(remoteIp, isFamiliar, nowMs);
-    else if (caller.proof === "password") attempts.addSuccess(remoteIp);
+    else if (caller.proof !== "none") attempts.addSuccess(remoteIp);
     if (judged.size >= restCallersMax) judged.clear();
     judged.add(guess);
     return caller;
+  }
+
+  /** Anyone can make a user's token from a guess of the password, so those count, too. */
+  private isGuess(shown: string): boolean {
+    if (/^basic /i.test(shown) || nameInRestToken(shown.replace(/^\w+ +/, "")) !== undefined)
+      return true;
+    const hasToken = restTokenNames.some((name) => this.node.configuration.get(name) !== "");
+    return hasToken && /^bearer +./is.test(shown);
   }
 
   private remembered(shown: string): Caller | undefined {
@@ -114,7 +123,7 @@ export class Admission {
       return { name, caller: isAnyone ? this.anyone(name) : this.byPassword(name, rest.join(":")) };
     }
     const token = scheme.toLowerCase() === "bearer" ? value : "";
-    for (const directive of ["http-rest-token", "http-rest-read-only-token"] as const) {
+    for (const directive of restTokenNames) {
       if (token !== "" && isSameSecret(token, configuration.get(directive)))
         return { name: "default", caller: this.byToken(directive, token) };
     }
@@ -152,8 +161,4 @@ export class Admission {
     // With a password, other nodes judge for themselves. Without one they would take this node's word.
     return { login: { user: name, password: "" }, proof: "none", isReadOnly: false, holds };
   }
-}
-
-function hasPassword(shown: string): boolean {
-  return /^basic /i.test(shown) || nameInRestToken(shown.replace(/^\w+ +/, "")) !== undefined;
 }

@@ -182,10 +182,25 @@ test("guesses of passwords are limited, and programs that are logged in go on", 
   const status = (headers, from = "192.0.2.1") => rest.status("/ping", headers, from);
   expect(await status(basic("app:pass"), "192.0.2.2")).toBe(200);
   for (let count = 0; count < 20; count++) expect(await status(basic("app:old"))).toBe(401);
-  expect(await status(basic("default:secret"))).toBe(200);
+  for (const known of [basic("default:secret"), bearer("all")])
+    expect(await status(known)).toBe(200);
   for (let count = 0; count < 9; count++) expect(await status(basic(`app:${count}`))).toBe(401);
   for (const guess of [basic("app:x"), basic("app:pass"), bearer(token)])
     expect(await status(guess)).toBe(429);
   for (const known of [basic("default:secret"), bearer("all")])
     expect(await status(known)).toBe(200);
 });
+
+test.each(["http-rest-token", "http-rest-read-only-token"])(
+  "guesses of %s are limited",
+  async (name) => {
+    const rest = new RestNode(`${name} right`);
+    rest.node.clock.steadyMs = () => 1e9;
+    const status = (token, from = "192.0.2.1") => rest.status("/get/a", bearer(token), from);
+    expect(await status("right", "192.0.2.2")).toBe(200);
+    for (let count = 0; count < 10; count++) expect(await status(`guess${count}`)).toBe(401);
+    expect([await status("wrong"), await status("right")]).toEqual([429, 429]);
+    expect(await rest.status("/get/a?_token=right", {}, "192.0.2.1")).toBe(429);
+    expect(await status("right", "192.0.2.2")).toBe(200);
+  },
+);
