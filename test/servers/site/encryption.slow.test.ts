@@ -281,7 +281,7 @@ testSite(
     expect(
       (await box.run("cluster", "import", "box1:7000", "--cluster-from", "box2:6379", ...secret))
         .text,
-    ).toContain("Log in as another user");
+    ).toContain("Could not connect to Redis at box2:6379");
     expect(await box.must("cluster", "check", "box1:7000", ...secret)).toContain(
       "All 16384 slots covered",
     );

@@ -2,17 +2,17 @@
 
 import { messageOf } from "../../../base/attempt.ts";
 import { ServerConnection } from "../../../remote/connection.ts";
-import { authCommand, migrateLogin } from "../../../remote/login.ts";
+import { authCommand } from "../../../remote/login.ts";
 import { isPlainPort, ManagedNode } from "../../../remote/managed-node.ts";
 import { SlotMap } from "../../../remote/slot-map.ts";
 import { infoDatabases, infoNumber } from "../../../resp/info-fields.ts";
 import type { Reply } from "../../../resp/reply.ts";
-import { nodesUser } from "../../../secret/derived.ts";
 import { checkCluster } from "../check/check.ts";
 import { addressIn, parseAddress } from "../manager/addresses.ts";
 import type { ClusterManager } from "../manager/manager.ts";
 import { reportAllDifferences } from "../move/libraries.ts";
 import { MIGRATE_TIMEOUT_MS } from "../move/move-slot.ts";
+import { relayKey } from "./import-relay.ts";
 import { warnOfRules } from "./import-series.ts";
 
 const KEYS_PER_SCAN = "1000";
@@ -30,11 +30,6 @@ export async function importKeys(
     parseAddress(from) ??
     manager.fail(
       "[ERR] Invalid --cluster-from host. You need to pass a valid address (ie. 120.0.0.1:7000).\n",
-    );
-  if (manager.options.user === nodesUser)
-    manager.fail(
-      "[ERR] The source server receives the cluster's login and sends it unencrypted, " +
-        "so the site's internal user cannot be used. Log in as another user with --user or -a.\n",
     );
   const source = new ManagedNode(address.host, address.port);
   manager.log("info", `>>> Importing data from ${source.address} to cluster ${host}:${port}\n`);
@@ -108,13 +103,7 @@ async function callSource(
 
 /** Prints a line for each key, or shows the progress on a terminal. */
 async function moveAll(manager: ClusterManager, source: ManagedNode): Promise<boolean> {
-  const { clusterOptions, output, primaries, progress } = manager;
-  const timeout = String(Math.trunc(manager.number("timeout", MIGRATE_TIMEOUT_MS)));
-  const options = [
-    ...migrateLogin(manager.options),
-    ...(clusterOptions.has("copy") ? ["COPY"] : []),
-    ...(clusterOptions.has("replace") ? ["REPLACE"] : []),
-  ];
+  const { output, primaries, progress } = manager;
   const owners = SlotMap.of(primaries, ({ slots }) => slots);
   let cursor = "0";
   do {
@@ -125,13 +114,38 @@ async function moveAll(manager: ClusterManager, source: ManagedNode): Promise<bo
       const target = owners.ownerOfKey(key);
       if (target === undefined) return false;
       if (progress === undefined) output.print(`Migrating ${key} to ${target.address}: `);
-      const place = [target.host, String(target.port), key, "0", timeout];
-      if ((await callSource(manager, source, "MIGRATE", ...place, ...options)) === undefined) {
-        return false;
-      }
+      if (!(await moveKey(manager, source, target, key))) return false;
       if (progress === undefined) manager.log("success", "OK\n");
       else progress.advance(1);
     }
   } while (cursor !== "0");
   return true;
+}
+
+/** The source sends the key itself only if that takes neither a login nor TLS. */
+async function moveKey(
+  manager: ClusterManager,
+  source: ManagedNode,
+  target: ManagedNode,
+  key: string,
+): Promise<boolean> {
+  const { clusterOptions, options } = manager;
+  const timeoutMs = Math.trunc(manager.number("timeout", MIGRATE_TIMEOUT_MS));
+  const copies = clusterOptions.has("copy");
+  const replaces = clusterOptions.has("replace");
+  if (options.password === undefined && !options.tls.isOn) {
+    const place = [target.host, String(target.port), key, "0", String(timeoutMs)];
+    const flags = [...(copies ? ["COPY"] : []), ...(replaces ? ["REPLACE"] : [])];
+    return (await callSource(manager, source, "MIGRATE", ...place, ...flags)) !== undefined;
+  }
+  try {
+    // As in MIGRATE, a timeout that is not positive means a second.
+    await relayKey(
+      { source, target, copies, replaces, timeoutMs: timeoutMs > 0 ? timeoutMs : 1000 },
+      key,
+    );
+    return true;
+  } catch (error) {
+    return manager.refuse(`[ERR] ${messageOf(error)}\n`);
+  }
 }

@@ -31,3 +31,32 @@ test("restore names import for a single server's files, and import names the key
     await Promise.all([cluster.stop(), single.stop()]);
   }
 });
+
+test("the source never gets the cluster's password", async () => {
+  const cluster = await TestCluster.start({ kinds: ["atoll"] });
+  const single = await startServer();
+  try {
+    await cluster.form(1);
+    const node = cluster.member(0);
+    await node.must("ACL", "SETUSER", "ann", "on", ">word", "~*", "+@all");
+    const login = ["--user", "ann", "-a", "word", "--cluster-from", `127.0.0.1:${single.port}`];
+    const run = (...flags) =>
+      runAtollClient(["--cluster", "import", node.address, ...login, ...flags]);
+    const client = await single.connect();
+    await client.pipeline([
+      ["SET", "a", "é", "EX", 1000],
+      ["HSET", "b", "field", "value"],
+    ]);
+
+    expect(await run("--cluster-copy")).toMatchObject({ code: 0 });
+    expect(await run()).toMatchObject({ code: 1, output: expect.stringContaining("BUSYKEY") });
+    expect(await client.must("DBSIZE")).toBe(2);
+    expect(await run("--cluster-replace")).toMatchObject({ code: 0 });
+    expect(await client.must("DBSIZE")).toBe(0);
+    expect([await node.must("GET", "a"), await node.must("TTL", "b")]).toEqual(["é", -1]);
+    expect(await node.must("TTL", "a")).toBeGreaterThan(0);
+    expect(await client.must("INFO", "commandstats")).not.toContain("migrate");
+  } finally {
+    await Promise.all([cluster.stop(), single.stop()]);
+  }
+});
