@@ -39,7 +39,7 @@ export const generalDirectives = {
    * Logs `*redacted*` in place of keys, arguments, errors that may quote them, and the names of clients and their
    * users.
    */
-  "hide-user-data-from-log": yesOrNo(false),
+  "hide-user-data-from-log": yesOrNo(true),
   /** The file to which the log is appended, instead of standard output. */
   logfile: text("", { immutable: true }),
   /** Also sends the log to syslog, through the datagram socket `/dev/log`. */

@@ -313,11 +313,13 @@ export class AofLoader {
     const { log } = this.node;
     if (outcome.end === "refused") {
       const name = outcome.unknownCommand;
+      const hint = log.hidesUserData ? " (to see the error, set 'hide-user-data-from-log no')" : "";
       const lines = [
         "The data would be incomplete. Run BGREWRITEAOF with the version and configuration that wrote the file. " +
           "If that version cannot load it either, the file is damaged: restore a backup.",
         name === undefined
-          ? `This server cannot run a command of the append only file ${file.name}: ${log.userData(outcome.error)}`
+          ? `This server cannot run a command of the append only file ${file.name}: ` +
+            `${log.userData(outcome.error)}${hint}`
           : `Unknown command '${name}' reading the append only file ${file.name}`,
       ];
       this.fail({ lines, damaged: name === undefined ? undefined : "aof" });

@@ -110,5 +110,6 @@ test.each([
   await using rig = new BackupRig();
   const file = rdbFile("REDIS0012", key(7, "filter", filterValue()), key(7, "other", value));
   writeFileSync(rig.path("dump.rdb"), file);
-  await expect(rig.server({ directory: rig.home })).rejects.toThrow(`${reason} (key "other"`);
+  const args = ["--hide-user-data-from-log", "no"];
+  await expect(rig.server({ directory: rig.home, args })).rejects.toThrow(`${reason} (key "other"`);
 });

@@ -177,7 +177,8 @@ test("no secret or password is stored or shown, and saved users leave the port c
       readFileSync(aclFile, "latin1"),
       readFileSync(join(server.directory, "redis.conf")),
     ];
-    expect(shown.join()).not.toMatch(/#[0-9a-f]{64}|user atoll-node/);
+    expect(shown.join()).not.toMatch(/#(?!0{64})[0-9a-f]{64}|user atoll-node|nopass/);
+    expect(String(shown[1])).toContain("cluster-secret-users yes");
     for (const words of [
       "CONFIG GET *",
       "SLOWLOG GET 100",

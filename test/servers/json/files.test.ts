@@ -35,7 +35,8 @@ test.each([
     .split("; ")
     .map((line) => encodeCommand(line.split(" ")));
   writeFileSync(rig.path("appendonly.aof"), Buffer.concat(commands));
-  await expect(rig.server({ directory: rig.home, args: ["--appendonly", "yes"] })).rejects.toThrow(
+  const args = ["--appendonly", "yes", "--hide-user-data-from-log", "no"];
+  await expect(rig.server({ directory: rig.home, args })).rejects.toThrow(
     new RegExp(`cannot run a command of the append only file.*${reason}`),
   );
 });

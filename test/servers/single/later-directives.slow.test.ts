@@ -128,13 +128,12 @@ test("zone, limits of the slow log, and lrm", async () => {
   await until(async () => (await client.must("DBSIZE")) === 0);
 });
 
-test("hide-user-data-from-log hides keys, arguments and names", async () => {
+test("by default, the log hides keys, arguments and names", async () => {
   const emptySet = "REDIS0009\x02\x0asecret-key\x00\xff\0\0\0\0\0\0\0\0";
   const directory = directoryWith({ "dump.rdb": emptySet });
-  const [client, server] = await start(
-    "hide-user-data-from-log yes\nloglevel verbose\nuser secret-user on nopass +@all ~*",
-    { directory },
-  );
+  const [client, server] = await start("loglevel verbose\nuser secret-user on nopass +@all ~*", {
+    directory,
+  });
   const other = await server.connect();
   for (const each of [client, other])
     await each.must("HELLO", 2, "AUTH", "secret-user", "x", "SETNAME", "secret-name");

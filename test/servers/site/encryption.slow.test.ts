@@ -278,10 +278,17 @@ testSite(
         )
       ).text,
     ).toContain("the boxes set it");
+    const single = ["-p", "6390"];
+    await box.must("server", "--port", "6390", "--save", "", "--daemonize", "yes");
+    try {
+      await box.must("cli", ...single, "SET", "imported", "over TLS");
+      await box.must("cluster", "import", "box1:7000", "--from", "127.0.0.1:6390", ...secret);
+    } finally {
+      await box.run("cli", ...single, "SHUTDOWN");
+    }
     expect(
-      (await box.run("cluster", "import", "box1:7000", "--cluster-from", "box2:6379", ...secret))
-        .text,
-    ).toContain("Could not connect to Redis at box2:6379");
+      await box.must("cli", "-c", "-h", "box1", "-p", "7000", ...secret, "GET", "imported"),
+    ).toContain("over TLS");
     expect(await box.must("cluster", "check", "box1:7000", ...secret)).toContain(
       "All 16384 slots covered",
     );

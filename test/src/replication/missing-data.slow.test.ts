@@ -26,7 +26,7 @@ async function start(records: string, args: readonly string[] = [], preload?: st
   const port = freePorts(2);
   const server = await startServer({
     port,
-    args: ["--http-port", String(port + 1), ...args],
+    args: ["--http-port", String(port + 1), "--hide-user-data-from-log", "no", ...args],
     preload,
   });
   replica = { kind: "atoll", server, client: await server.connect() };

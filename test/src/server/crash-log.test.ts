@@ -19,8 +19,10 @@ async function crash(input: string | undefined, options: ServerOptions = {}): Pr
   }
 }
 
+const showsData = { args: ["--hide-user-data-from-log", "no"] };
+
 test("a fault in the engine is reported with source lines, client, command and state", async () => {
-  const log = await crash("CLIENT SETNAME culprit\r\nSET a 1\r\nDEBUG SEGFAULT\r\n");
+  const log = await crash("CLIENT SETNAME culprit\r\nSET a 1\r\nDEBUG SEGFAULT\r\n", showsData);
   expect(log).toMatch(
     /STACK TRACE.*Out of bounds memory access.*wasm-function.*debug-process\.ts:\d+/s,
   );
@@ -30,7 +32,7 @@ test("a fault in the engine is reported with source lines, client, command and s
 
 test("the report hides passwords", async () => {
   const preload = join(import.meta.dir, "failing-commands.ts");
-  const log = await crash("AUTH swordfish\r\n", { preload });
+  const log = await crash("AUTH swordfish\r\n", { ...showsData, preload });
   expect(log).toContain('argv[1]: "(redacted)"');
   expect(log).not.toContain("swordfish");
 });

@@ -123,8 +123,10 @@ test("an address that a hello has named gets no password that the sentinel would
   await until(() => primary.log.includes("CONFIG REWRITE executed"), 30_000);
   const whoAt = ({ port }) => client.run(`127.0.0.1:${port}`, "ACL WHOAMI");
   await client.logIn("ann", "her-word");
+  for (const place of [primary, forged, other])
+    expect(await whoAt(place)).toContain("is not sent there");
+  await client.call("approve", [`127.0.0.1:${primary.port}`]);
   expect(await whoAt(primary)).toContain("ann");
-  for (const place of [forged, other]) expect(await whoAt(place)).toContain("is not sent there");
   const problems = Object.fromEntries(await problemsOf(client));
   expect(problems[`127.0.0.1:${forged.port}`].text).toContain("is not sent there");
   await client.logIn("default", "secret");

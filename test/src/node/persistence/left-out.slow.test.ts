@@ -24,6 +24,8 @@ afterEach(async () => {
   rmSync(path, { force: true });
 });
 
+const showKeys = ["--hide-user-data-from-log", "no"];
+
 async function start(options: ServerOptions) {
   const server = await startServer(options);
   running.push(server);
@@ -68,7 +70,7 @@ for (const [name, record, lines] of refused) {
   test(`a file with ${name} ends the start and is not changed`, async () => {
     const bytes = image(record);
     writeFileSync(path, bytes);
-    const server = await spawnServer({ directory });
+    const server = await spawnServer({ directory, args: showKeys });
     running.push(server);
     expect(await server.process.exited).toBe(1);
     for (const line of lines) await server.untilLogged(line);
@@ -78,14 +80,17 @@ for (const [name, record, lines] of refused) {
 
 test("rdb-load-unknown skip loads the rest of the file and logs what it has left out", async () => {
   writeFileSync(path, image(`\x07\x05doc:1${json}\x02\x01\x00\x00\x01c\x01d`));
-  const { server, client } = await start({ directory, args: ["--rdb-load-unknown", "skip"] });
+  const { server, client } = await start({
+    directory,
+    args: ["--rdb-load-unknown", "skip", ...showKeys],
+  });
   expect(await client.call("MGET", "a", "c", "doc:1")).toEqual(["b", "d", null]);
   await server.untilLogged('Left out 1 keys whose types are not available: "doc:1" (type 7)');
 });
 
 test("keys without elements are left out with a line in the log", async () => {
   writeFileSync(path, image("\x02\x04none\x00"));
-  const { server, client } = await start({ directory });
+  const { server, client } = await start({ directory, args: showKeys });
   expect(await client.call("DBSIZE")).toBe(1);
   await server.untilLogged("rdbLoadObject skipping empty key: none");
   await server.untilLogged("keys loaded: 1, keys expired: 0, empty keys skipped: 1.");
@@ -102,7 +107,7 @@ const library = "#!lua name=greet\nredis.register_function('hello', function() r
 const libraryRecord = `\xf5${String.fromCharCode(0x40, library.length)}${library}`;
 
 test("the log says why RESTORE has refused a value", async () => {
-  const { server, client } = await start({ args: ["--loglevel", "verbose"] });
+  const { server, client } = await start({ args: ["--loglevel", "verbose", ...showKeys] });
   const ziplist = signed("\x0d\x04\xff\xff\xff\xff");
   expect(String(await client.call("RESTORE", "k", 0, ziplist))).toContain("Bad data format");
   await server.untilLogged('RESTORE of key "k": Hash ziplist integrity check failed');

@@ -16,6 +16,8 @@ import {
 import { testWithRedis } from "../../../support/servers/oracle.ts";
 import { until } from "../../../support/servers/server.ts";
 
+const showErrors = ["--hide-user-data-from-log", "no"];
+
 let peers = new Peers();
 afterEach(async () => {
   await peers.stop();
@@ -25,7 +27,7 @@ afterEach(async () => {
 /** Returns a replica whose data differs from its primary's in one key. */
 async function differing(kind: Kind): Promise<readonly [primary: Peer, replica: Peer]> {
   const primary = await peers.start(kind);
-  const replica = await peers.start("atoll");
+  const replica = await peers.start("atoll", showErrors);
   await follow(replica, primary);
   await settled(primary, replica);
   await replica.client.must("CONFIG", "SET", "replica-read-only", "no");
@@ -79,7 +81,11 @@ test("an unknown command in the stream is treated as a failed one", async () => 
 });
 
 test("the primary logs the command and the error for which it disconnects a replica", async () => {
-  const { client, server } = await peers.start("atoll", ["--repl-diskless-sync-delay", "60"]);
+  const { client, server } = await peers.start("atoll", [
+    "--repl-diskless-sync-delay",
+    "60",
+    ...showErrors,
+  ]);
   await client.must("REPLCONF", "capa", "eof");
   client.send("PSYNC ? -1\r\nGET key\r\n");
   await server.untilLogged("Replica generated a reply to command 'get'");

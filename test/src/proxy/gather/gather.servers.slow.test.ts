@@ -108,6 +108,7 @@ describe("three shards, a replica of the first, and a primary without slots", ()
   test("the log names a rule whose keys a restore has put into different shards", async () => {
     const member = plain.member(0);
     const other = plain.member(2);
+    await member.must("CONFIG", "SET", "hide-user-data-from-log", "no");
     const rule = [string("a"), ...[10, 0, 3, -1].map(unsigned), double(0)];
     const client = await connect(0);
     await client.must(

@@ -53,6 +53,20 @@ describeWithBrowser("the overview", () => {
   const untilRow = (tab: Tab, port, text) => rowOf(tab, port).getByText(text).waitFor();
   const untilSentence = ({ page }: Tab, name) => page.getByRole("heading", { name }).waitFor();
 
+  test("a replica that another user could imitate is asked only after the user's approval", async () => {
+    const config = "requirepass word\nmasterauth word\nuser copy on >copy +psync\n";
+    const { server, httpPort } = await started(startDashboard({ config }));
+    const args = ["--replicaof", "127.0.0.1", String(server.port)];
+    const replica = await started(startServer({ config, args }));
+    const tab = await open(httpPort, { login: ["default", "word"] });
+    await tab.untilText("Your password has not been sent to 1 node");
+    await tab.expectSound("approval");
+    await tab.press("Review the nodes");
+    await tab.page.getByRole("dialog").getByText(`127.0.0.1:${replica.port}`).waitFor();
+    await tab.press("Approve");
+    await tab.page.getByRole("region", { name: "Approval" }).waitFor({ state: "detached" });
+  });
+
   test("six nodes under load, of which one is killed and returns", async () => {
     const fleet = await started(DashboardCluster.start());
     const victim = fleet.member(2);
