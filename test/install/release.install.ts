@@ -343,8 +343,12 @@ function lifeOfPackage(): void {
     SLOW_MS,
   );
 
+  test("atoll.conf turns the append-only file on", async () => {
+    expect(await system.sh("cat /usr/share/atoll/atoll.conf")).toMatch(/^appendonly yes$/m);
+  });
+
   test.each([
-    ["atoll.conf", "server", 6379, "appendonly yes"],
+    ["atoll.conf", "server", 6379, "appendfsync everysec"],
     ["sentinel.conf", "sentinel", 26379, "sentinel monitor mymaster 192.168.1.10 6379 2"],
   ])("every directive in the comments of %s works", async (name, subcommand, port, example) => {
     const sample = await system.sh(`cat /usr/share/atoll/${name}`);

@@ -205,7 +205,10 @@ export function lag(fleet: Fleet): Finding[] {
  * A missing fact counts against health. But a visitor of the dashboard often has a login for only some of the nodes.
  */
 export function gaps(fleet: Fleet): Finding[] {
-  const denied = fleet.nodes.filter(({ problem }) => problem?.code === "denied");
+  // The dashboard has a notice of its own for the nodes that wait for approval.
+  const denied = fleet.nodes.filter(
+    ({ problem }) => problem?.code === "denied" && !problem.needsApproval,
+  );
   const gapOf = ({ problem, view, replicasToWrite }: FleetNode): string | undefined => {
     const parts = [problem?.code === "remote" && problem, view, replicasToWrite];
     return parts.flatMap((part) =>

@@ -1,4 +1,5 @@
 /** A sentinel as its operator meets it: who can reach it, how it is supervised, and how it ends. */
+
 import { afterAll, afterEach, expect, test } from "bun:test";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -15,6 +16,7 @@ import {
   type TestServer,
   until,
 } from "../../../support/servers/server.ts";
+import { TestAuthority } from "../../../support/servers/tls.ts";
 
 const root = mkdtempSync(join(tmpdir(), "atoll-sentinel-"));
 const running: TestServer[] = [];
@@ -72,6 +74,30 @@ testWithNetwork("other machines are refused, unless protected mode is off", asyn
     }
   } finally {
     await stopAll();
+    network.close();
+  }
+});
+
+testWithNetwork("a certificate admits another machine in place of a password", async () => {
+  const network = TestNetwork.create(2);
+  const authority = new TestAuthority();
+  try {
+    const [own, other] = network.places;
+    const [port, tlsPort] = [freePort(), String(freePort())];
+    await start({
+      config: "\n",
+      args: ["--sentinel", "--tls-port", tlsPort, ...authority.serverArguments],
+      port,
+      wrapper: own.wrapper,
+      address: { host: own.host, port },
+    });
+    const ping = ["ping", "-h", own.host, "-p", tlsPort, ...authority.toolArguments];
+    expect(await runProgram([...other.wrapper!, ...atollCommand(), ...ping])).toMatchObject({
+      code: 0,
+    });
+  } finally {
+    await stopAll();
+    authority.remove();
     network.close();
   }
 });
