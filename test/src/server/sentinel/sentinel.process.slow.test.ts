@@ -1,4 +1,5 @@
 /** A sentinel as its operator meets it: who can reach it, how it is supervised, and how it ends. */
+
 import { afterAll, afterEach, expect, test } from "bun:test";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -15,6 +16,7 @@ import {
   type TestServer,
   until,
 } from "../../../support/servers/server.ts";
+import { TestAuthority } from "../../../support/servers/tls.ts";
 
 const root = mkdtempSync(join(tmpdir(), "atoll-sentinel-"));
 const running: TestServer[] = [];
@@ -40,23 +42,25 @@ async function call(port: number, ...words: (string | number)[]) {
 }
 
 test.each([
-  ["", 1],
-  ["requirepass pw", 0],
-  ["bind 127.0.0.1 -::1", 0],
-  ["protected-mode yes", 0],
-])("with '%s' it warns %d times that it is open", async (line, count) => {
+  ["", ["protected mode refuses"]],
+  ["requirepass pw", []],
+  ["bind 127.0.0.1 -::1", []],
+  ["protected-mode no", ["other machines can reach"]],
+])("with '%s' it warns of %j", async (line, warnings) => {
   const server = await startSentinel(line);
   await server.untilLogged("Ready to accept");
-  expect(server.log.match(/other machines can reach.*'requirepass'/g) ?? []).toHaveLength(count);
+  expect(server.log.match(/other machines can reach|protected mode refuses/g) ?? []).toEqual(
+    warnings,
+  );
 });
 
-testWithNetwork("other machines are admitted, unless protected mode is set", async () => {
+testWithNetwork("other machines are refused, unless protected mode is off", async () => {
   const network = TestNetwork.create(2);
   try {
     const [own, other] = network.places;
     for (const [line, reply] of [
-      ["", "PONG"],
-      ["protected-mode yes", "DENIED"],
+      ["", "DENIED"],
+      ["protected-mode no", "PONG"],
     ]) {
       const port = freePort();
       await startSentinel(line, {
@@ -70,6 +74,30 @@ testWithNetwork("other machines are admitted, unless protected mode is set", asy
     }
   } finally {
     await stopAll();
+    network.close();
+  }
+});
+
+testWithNetwork("a certificate admits another machine in place of a password", async () => {
+  const network = TestNetwork.create(2);
+  const authority = new TestAuthority();
+  try {
+    const [own, other] = network.places;
+    const [port, tlsPort] = [freePort(), String(freePort())];
+    await start({
+      config: "\n",
+      args: ["--sentinel", "--tls-port", tlsPort, ...authority.serverArguments],
+      port,
+      wrapper: own.wrapper,
+      address: { host: own.host, port },
+    });
+    const ping = ["ping", "-h", own.host, "-p", tlsPort, ...authority.toolArguments];
+    expect(await runProgram([...other.wrapper!, ...atollCommand(), ...ping])).toMatchObject({
+      code: 0,
+    });
+  } finally {
+    await stopAll();
+    authority.remove();
     network.close();
   }
 });
