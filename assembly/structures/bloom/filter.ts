@@ -143,6 +143,22 @@ export function addLayer(filter: Filter, model: Layer, bitsPtr: usize): bool {
   return true;
 }
 
+/**
+ * Stands in the last eight bytes of a filter from its header until its last chunk overwrites them. As a part of the
+ * bits, the mark reaches files, replicas and copies in any format. A whole filter has it by a chance of 1 in 2^64.
+ */
+const UNFINISHED_MARK: u64 = 0x9d3f6b1ae4c7d259;
+
+export function markUnfinished(filter: Filter): void {
+  const layer = filter.last;
+  if (layer.length >= 8) store<u64>(layer.bitsPtr + <usize>layer.length - 8, UNFINISHED_MARK);
+}
+
+export function isUnfinished(filter: Filter): bool {
+  const layer = filter.last;
+  return layer.length >= 8 && load<u64>(layer.bitsPtr + <usize>layer.length - 8) == UNFINISHED_MARK;
+}
+
 /** The item that `filterHas` was last asked about: its first position, and the distance to each next one. */
 let firstHash: u64 = 0;
 let secondHash: u64 = 0;

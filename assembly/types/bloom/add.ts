@@ -27,7 +27,7 @@ import {
   filterHas,
   LAYERS_MAX,
 } from "../../structures/bloom/filter";
-import { countChange, findForWrite, mayTake, NOT_FOUND } from "./common";
+import { countChange, findForWrite, mayTake, NOT_FOUND, rejectUnfinished } from "./common";
 import { createFilter, TOO_LARGE, Wanted } from "./create";
 
 /** What became of an item. The command ends at the first that is neither known nor added. */
@@ -72,7 +72,7 @@ export function bfInsert(): void {
 
 function addItems(first: u32, isList: bool, mayCreate: bool): void {
   let e = findForWrite();
-  if (rejectType(e, ValueType.Bloom)) return;
+  if (rejectType(e, ValueType.Bloom) || (e != 0 && rejectUnfinished(e))) return;
   if (!canAllocate(argc)) {
     replyOutOfMemory();
     return;

@@ -27,7 +27,7 @@ import {
 } from "../../structures/bloom/filter";
 import { bfAdd, bfInsert } from "./add";
 import { bfLoadChunk, bfScanDump } from "./chunks";
-import { existingFilter, findForRead } from "./common";
+import { existingFilter, findForRead, rejectUnfinished } from "./common";
 import { bfReserve } from "./create";
 
 export function runBloom(id: u32): void {
@@ -63,6 +63,7 @@ export function runBloom(id: u32): void {
 function bfExists(isList: bool): void {
   const e = findForRead();
   const isFilter = e != 0 && Entry.type(e) == ValueType.Bloom;
+  if (isFilter && rejectUnfinished(e)) return;
   if (isList) replyArray(argc - 2);
   for (let i: u32 = 2; i < argc; i++)
     replyBoolean(isFilter && filterHas(Filter.at(Entry.pointer(e)), Arg.ptr(i), Arg.length(i)));

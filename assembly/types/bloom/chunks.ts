@@ -17,7 +17,7 @@ import {
   replyOk,
   replyOutOfMemory,
 } from "../../protocol/reply";
-import { Filter } from "../../structures/bloom/filter";
+import { Filter, markUnfinished } from "../../structures/bloom/filter";
 import {
   filterOfHeader,
   headerLength,
@@ -81,8 +81,10 @@ export function bfLoadChunk(): void {
 function loadHeader(): bool {
   const bytes = measureHeader(Arg.ptr(3), Arg.length(3));
   const filter = bytes != 0 && mayTake(bytes) ? filterOfHeader(Arg.ptr(3)) : null;
-  if (filter) storeFilter(filter);
-  else if (bytes == 0) replyError(BAD_DATA);
+  if (filter) {
+    markUnfinished(filter);
+    storeFilter(filter);
+  } else if (bytes == 0) replyError(BAD_DATA);
   else replyOutOfMemory();
   return filter != null;
 }

@@ -15,7 +15,7 @@ import {
 } from "../../keyspace/keyspace";
 import { replyError } from "../../protocol/reply";
 import { noteModuleType } from "../../rdb/later-values";
-import { Filter, LAYER_BYTES_MAX } from "../../structures/bloom/filter";
+import { Filter, isUnfinished, LAYER_BYTES_MAX } from "../../structures/bloom/filter";
 import { DirtyCount } from "../dirty";
 
 export const NOT_FOUND = "ERR not found";
@@ -34,6 +34,16 @@ export function findForWrite(): usize {
 export function existingFilter(e: usize): Filter | null {
   if (e == 0) replyError(NOT_FOUND);
   return e == 0 || rejectType(e, ValueType.Bloom) ? null : Filter.at(Entry.pointer(e));
+}
+
+/**
+ * Replies an error and returns true if the entry's filter still lacks chunks. It would deny items that it has, and a
+ * later chunk would overwrite new ones. What a primary or a file has must be stored all the same.
+ */
+export function rejectUnfinished(e: usize): bool {
+  if (!isUnfinished(Filter.at(Entry.pointer(e))) || isReplayed()) return false;
+  replyError("ERR the filter is incomplete. Send its last BF.LOADCHUNK, or delete the key");
+  return true;
 }
 
 /**

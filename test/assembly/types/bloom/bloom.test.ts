@@ -134,6 +134,20 @@ testFilters("chunks end with their layer or after 16 MiB, and restore the filter
   expect(session.call("BF.DEBUG", "copy")).toEqual(session.call("BF.DEBUG", "k"));
 });
 
+testFilters("a filter and its copies give no answers until the last chunk is loaded", (session) => {
+  session.call("BF.MADD", "k", ...items(500));
+  const chunks = chunksOf(session, "k");
+  for (const chunk of chunks.slice(0, -1)) session.call("BF.LOADCHUNK", "part", ...chunk);
+  session.call("RESTORE", "copy", 0, session.call("DUMP", "part"));
+  for (const key of ["part", "copy"]) {
+    for (const name of ["BF.EXISTS", "BF.MEXISTS", "BF.ADD"])
+      expect(session.call(name, key, "item499")).toEqual(errorWith("the filter is incomplete"));
+    session.call("BF.LOADCHUNK", key, ...chunks.at(-1));
+    expect(session.call("DUMP", key)).toBe(session.call("DUMP", "k"));
+    expect(session.call("BF.EXISTS", key, "item499")).toBe(1);
+  }
+});
+
 testFilters("a wrong chunk changes nothing", (session) => {
   const load = (cursor, data) => session.call("BF.LOADCHUNK", "k", cursor, data);
   const headers = [
