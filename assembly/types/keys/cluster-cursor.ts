@@ -20,7 +20,7 @@ const text: usize = memory.data(48, 16);
 let ownFingerprint: u32 = 0;
 
 /** Made from the seed, which it must not give away. Never 0, which stands for no node. */
-function fingerprint(): u32 {
+export function fingerprint(): u32 {
   if (ownFingerprint != 0) return ownFingerprint;
   const state = memory.data(SHA1_STATE_BYTES, 16);
   const bytes = memory.data(32, 16);

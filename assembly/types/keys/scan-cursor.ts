@@ -5,27 +5,38 @@
  *
  *   bits 0-13   the slot
  *   bit  14     always 0
- *   bits 15-22  the highest byte of the hash
- *   bits 23-30  the second byte of the hash, used only in a crowded slot
+ *   bits 15-30  0 at the start of the slot. Otherwise the highest 16 bits of the hash, plus a number of this process
+ *
+ * Hashes depend on the process, so after a failover or a restart a position within a slot means nothing. A call stops
+ * only at hashes whose lower bits are 0, and each slot remembers how many bits it has needed. A cursor of another
+ * process has had another number added, so it almost always has bits that this process has never used in that slot.
  *
  * `src/proxy/spread/scan-cursor.ts` gives the lowest 15 bits the same meaning, so a walk can continue there.
  *
  * The long form is `slot << 32 | hash`. Only nodes that scan all shards for a plain client build and read such cursors.
  */
 import { ClientFlag } from "../../abi";
-import { clientFlags } from "../../base/frame";
+import { clientFlags, Settings } from "../../base/frame";
 import { SLOT_COUNT } from "../../keyspace/database";
 import { currentDatabase } from "../../keyspace/keyspace";
+import { Setting } from "../../settings";
+import { fingerprint } from "./cluster-cursor";
 
 const SHORT_END: u64 = 1 << 31;
 /** A cursor of this size lies beyond all slots, and ends the walk. */
 const KNOWN_END: u64 = 1 << 53;
 const UNUSED_BIT: u64 = 1 << 14;
-/** Up to this number of keys, one byte of the hash divides a slot into parts of about one bucket. */
-const UNCROWDED_KEYS_MAX: u32 = 2048;
+/** The sum is taken modulo this number and then raised by 1, so that it is never 0. */
+const POSITIONS: u32 = 0xffff;
+const POSITION_BITS_MAX: u32 = 15;
+/** A slot is divided into parts of at most about this many keys, which is less than a bucket. */
+const PART_KEYS: u32 = 8;
+/** A cluster node, which can fail over, prefers larger parts to using more than half of the bits. */
+const CLUSTER_POSITION_BITS: u32 = 8;
+const CLUSTER_PART_KEYS_MAX: u32 = 512;
 
-/** One bit for each slot in which this process has replied a short cursor with two bytes of a hash. */
-const twoByteSlots: usize = memory.data(2048, 16);
+/** For each slot, the most bits of a hash that a short cursor of this process has had. */
+const usedBits: usize = memory.data(16384, 16);
 
 /** The cursor of the current command. */
 export class ScanCursor {
@@ -33,8 +44,8 @@ export class ScanCursor {
   static hash: u32 = 0;
 
   /**
-   * Sets `slot` and `hash`. Hashes depend on the process, so a cursor that evidently comes from another one restarts
-   * the walk. That repeats keys but skips none.
+   * Sets `slot` and `hash`. A cursor that evidently comes from another process restarts the walk. That repeats keys
+   * but skips none.
    */
   static decode(cursor: u64): void {
     ScanCursor.slot = 0;
@@ -50,24 +61,29 @@ export class ScanCursor {
 
   private static decodeShort(cursor: u32): void {
     const slot = cursor % SLOT_COUNT;
-    if (cursor >> 23 != 0 && !hasTwoBytes(slot)) return;
+    const sum = cursor >> 15;
+    if (sum != 0) {
+      const hash = ((sum - 1 + POSITIONS - ownNumber()) % POSITIONS) << 16;
+      if (hash == 0 || bitsOf(hash) > <u32>load<u8>(usedBits + slot)) return;
+      ScanCursor.hash = hash;
+    }
     ScanCursor.slot = slot;
-    ScanCursor.hash = bswap<u32>(cursor >> 15);
   }
 
   /** Returns the highest hash up to `hash` that the next cursor can name in this slot. */
   static roundDown(slot: u32, hash: u32): u32 {
     if (isForwardedStep() || hash == 0) return hash;
-    const isCrowded = currentDatabase().factsOf(slot).used > UNCROWDED_KEYS_MAX;
-    return hash & (isCrowded ? 0xffff0000 : 0xff000000);
+    return hash & ~(u32.MAX_VALUE >> positionBits(currentDatabase().factsOf(slot).used));
   }
 
   /** Returns the next cursor. The hash must come from `roundDown`. */
   static encode(slot: u32, hash: u32): u64 {
     if (slot >= SLOT_COUNT) return 0;
     if (isForwardedStep()) return ((<u64>slot) << 32) | hash;
-    if (hash << 8 != 0) noteTwoBytes(slot);
-    return <u64>((bswap<u32>(hash) << 15) | slot);
+    if (hash == 0) return slot;
+    store<u8>(usedBits + slot, max(bitsOf(hash), <u32>load<u8>(usedBits + slot)));
+    const sum = 1 + (((hash >> 16) + ownNumber()) % POSITIONS);
+    return <u64>((sum << 15) | slot);
   }
 }
 
@@ -76,11 +92,23 @@ function isForwardedStep(): bool {
   return (clientFlags & (ClientFlag.Forwarded | ClientFlag.Executing)) == ClientFlag.Forwarded;
 }
 
-function hasTwoBytes(slot: u32): bool {
-  return (load<u32>(twoByteSlots + ((slot >> 5) << 2)) & (1 << (slot & 31))) != 0;
+function ownNumber(): u32 {
+  return fingerprint() % POSITIONS;
 }
 
-function noteTwoBytes(slot: u32): void {
-  const word = twoByteSlots + ((slot >> 5) << 2);
-  store<u32>(word, load<u32>(word) | (1 << (slot & 31)));
+/** Returns the number of bits from the highest one down to the lowest that is set. */
+function bitsOf(hash: u32): u32 {
+  return 32 - ctz(hash);
+}
+
+/** Returns how many bits of the hash a cursor may have in a slot with this many keys. */
+function positionBits(keyCount: u32): u32 {
+  let bits = bitsToDivide(keyCount, PART_KEYS);
+  if (bits > CLUSTER_POSITION_BITS && Settings.isOn(Setting.ClusterEnabled))
+    bits = max(CLUSTER_POSITION_BITS, bitsToDivide(keyCount, CLUSTER_PART_KEYS_MAX));
+  return min(bits, POSITION_BITS_MAX);
+}
+
+function bitsToDivide(keyCount: u32, partKeys: u32): u32 {
+  return 32 - clz(keyCount / partKeys);
 }

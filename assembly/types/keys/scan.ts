@@ -71,8 +71,8 @@ export function scan(): void {
 }
 
 /**
- * A short cursor cannot name every hash, so the call continues to one that it can name. In a crowded slot, that adds
- * about a 65 536th of its keys at most. Returns false if memory is too short for any progress.
+ * A short cursor cannot name every hash, so the call continues to one that it can name. In a crowded slot, that can add
+ * some hundred keys. Returns false if memory is too short for any progress.
  */
 function stopAtCursor(): bool {
   const slot = KeyScan.slot;

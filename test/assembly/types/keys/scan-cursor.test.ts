@@ -1,8 +1,10 @@
 /** Tests that SCAN cursors fit a C `int`, and that continuing from another process's cursor skips no keys. */
-import { expect } from "bun:test";
+
+import { expect, test } from "bun:test";
 import { ClientFlag } from "../../../../assembly/abi.ts";
+import { Setting } from "../../../../assembly/settings.ts";
 import { keyHashSlot } from "../../../../src/base/redis/hash-slot.ts";
-import type { Session } from "../../../support/engine/harness.ts";
+import { Session, startOneEngine } from "../../../support/engine/harness.ts";
 import { batch } from "../../../support/engine/keyspace.ts";
 import { testEngines } from "../../../support/engine/transcript.ts";
 
@@ -71,10 +73,29 @@ testEngines("a loop with atoi gets each member once", (session) => {
 
 testEngines("a cursor that this process cannot have replied restarts the walk", (session) => {
   const keys = fill(session, names("k", 100));
-  const withTwoBytes = 2 ** 23 + 9000;
-  for (const start of [5158255722496, 2 ** 14 + 9000, withTwoBytes])
+  const withinSlot = 2 ** 23 + 9000;
+  for (const start of [5158255722496, 2 ** 14 + 9000, withinSlot])
     expect(pages(session, ["SCAN"], start).flat().sort()).toEqual(keys);
 });
+
+test.each([300, 20_000])(
+  "a walk that moves to another process misses none of %d keys",
+  async (count) => {
+    const [first, second] = await Promise.all(
+      [1, 2].map(async (seed) => new Session(await startOneEngine(16, seed))),
+    );
+    const keys = names("{a}", count);
+    for (const session of [first, second]) {
+      fill(session, keys);
+      session.engine.setSetting(Setting.ClusterEnabled, 1);
+    }
+    // The second process has replied cursors of its own for this slot.
+    pages(second, ["SCAN"]);
+    const [cursor, found] = first.call("SCAN", "0", "COUNT", count / 2) as Page;
+    const rest = pages(second, ["SCAN"], atoi(cursor)).flat();
+    expect(new Set([...found, ...rest]).size).toBe(count);
+  },
+);
 
 testEngines(
   "a forwarding link gets long cursors, except those that reach its client",
