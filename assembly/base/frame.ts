@@ -270,6 +270,11 @@ export function replyRoom(): usize {
   return <usize>max<f64>(0, min<f64>(left, <f64>STREAM_MAX));
 }
 
+/** Returns whether the host lets the current reply grow by `bytes`. */
+export function isReplyAllowed(bytes: usize): bool {
+  return <u64>replyAt + bytes <= <u64>replyEnd || bytes <= replyRoom();
+}
+
 /** Returns true if the host would not let the current reply grow by another quarter. */
 export function isReplyNearLimit(): bool {
   const quarter = (replyAt - replyMark) >> 2;

@@ -1,6 +1,7 @@
 /** HDEL, and HGETDEL as in Redis 8.8. */
+
 import { Notify } from "../../abi";
-import { Arg, argc, slot } from "../../base/frame";
+import { Arg, argc, ensureLongReplySpace, slot } from "../../base/frame";
 import { Database } from "../../keyspace/database";
 import { setPointer } from "../../keyspace/entry";
 import { deleteEmptyHash, findField } from "../../keyspace/field-expiry";
@@ -8,8 +9,9 @@ import { Journal } from "../../keyspace/journal";
 import { currentDatabase, willChange } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
 import { replyArray, replyInt } from "../../protocol/reply";
-import { CurrentHash } from "../../structures/hash/fields";
+import { CurrentHash, HashText } from "../../structures/hash/fields";
 import { DirtyCount } from "../dirty";
+import { isReplyRefused } from "../refused-reply";
 import { journalFieldDeletion } from "./change";
 import { FieldOptions, parseFields } from "./options";
 import { openHashForWrite, refused, replyFound, replyValues } from "./read";
@@ -23,6 +25,9 @@ export function hDel(): void {
   replyInt(deleted);
 }
 
+/** What a bulk string, or the head of an array, needs at most beside its content. */
+const ELEMENT_BYTES_MAX: u64 = 32;
+
 export function hGetDel(): void {
   const database = currentDatabase();
   const e = openHashForWrite(database);
@@ -32,8 +37,22 @@ export function hGetDel(): void {
     replyValues(e, first, argc);
     return;
   }
+  ensureLongReplySpace(replyBytesOf(first));
+  if (isReplyRefused()) return;
   replyArray(argc - first);
   if (removeFields(database, e, first, true) > 0) journalFieldDeletion(database, first, argc, 1);
+}
+
+/** Returns an upper bound for the reply with the values of the fields from argument `first` on. */
+function replyBytesOf(first: u32): usize {
+  let bytes: u64 = 0;
+  for (let i = first; i < argc; i++) {
+    bytes += ELEMENT_BYTES_MAX;
+    if (!CurrentHash.find(Arg.ptr(i), Arg.length(i))) continue;
+    CurrentHash.readValue(CurrentHash.found);
+    bytes += HashText.length;
+  }
+  return <usize>min<u64>(bytes, i32.MAX_VALUE);
 }
 
 /** Removes the fields from argument `first` on, and returns how many existed. `withValues`: replies their values. */

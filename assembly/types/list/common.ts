@@ -1,4 +1,5 @@
 /** Shared by several list commands. */
+
 import { Encoding, Notify, ValueType } from "../../abi";
 import { canAllocate } from "../../base/memory";
 import { signalReady } from "../../keyspace/blocking";
@@ -19,6 +20,7 @@ import {
 import { newQuicklist, Quicklist } from "../../structures/list/quicklist";
 import { replyElements } from "../../structures/listpack-element";
 import { DirtyCount } from "../dirty";
+import { isReplyRefused } from "../refused-reply";
 
 /** Adds an empty list under a key that was just looked up and not found. Returns the quicklist. */
 export function addList(database: Database, keySlot: u32, key: usize, length: u32): usize {
@@ -49,7 +51,7 @@ export function deleteEmptyList(database: Database, keySlot: u32, key: usize, le
   deleteFound(database, keySlot, find(database, keySlot, key, length));
 }
 
-/** Pops up to `wanted` elements and replies them as an array. Returns their number. */
+/** Pops up to `wanted` elements and replies them as an array. Returns their number, or 0 if the reply is refused. */
 export function popSome(
   database: Database,
   keySlot: u32,
@@ -64,6 +66,7 @@ export function popSome(
   const taken: u32 = wanted > <i64>count ? count : <u32>wanted;
   willChange(database, keySlot, e);
   replyRange(list, tail ? count - taken : 0, taken, tail);
+  if (isReplyRefused()) return 0;
   // A list that is removed completely is freed in slices.
   if (taken < count) deleteRange(list, tail ? count - taken : 0, taken);
   notifyPopped(database, keySlot, key, keyLength, tail, taken == count);

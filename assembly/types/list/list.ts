@@ -1,4 +1,5 @@
 /** List commands. Behaviour: Redis 7.0 t_list.c. */
+
 import { Notify, ValueType } from "../../abi";
 import { Arg, argc, slot } from "../../base/frame";
 import { Command } from "../../command-ids";
@@ -32,6 +33,7 @@ import {
 } from "../../structures/list/place";
 import { pushHead, pushTail, Quicklist } from "../../structures/list/quicklist";
 import { DirtyCount } from "../dirty";
+import { isReplyRefused } from "../refused-reply";
 import {
   addList,
   deleteEmptyList,
@@ -147,12 +149,14 @@ function pop(tail: bool): void {
     replyArray(0);
     return;
   }
-  if (hasCount) popSome(database, slot, key, keyLength, e, tail, wanted);
-  else {
+  if (hasCount) {
+    if (popSome(database, slot, key, keyLength, e, tail, wanted) == 0) return;
+  } else {
     willChange(database, slot, e);
     const list = Entry.pointer(e);
     seekEnd(list, tail);
     replyHere();
+    if (isReplyRefused()) return;
     deleteHere(list);
     notifyPopped(database, slot, key, keyLength, tail, Quicklist.at(list).count == 0);
     DirtyCount.increment();

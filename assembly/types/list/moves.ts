@@ -1,4 +1,5 @@
 /** List commands that pop from one of several keys or move an element to another key, and their blocking forms. */
+
 import { Notify, ValueType } from "../../abi";
 import { Arg, argc, slot } from "../../base/frame";
 import { alloc, canAllocate, free } from "../../base/memory";
@@ -35,6 +36,7 @@ import { deleteHere, readHere, replyHere, seekEnd } from "../../structures/list/
 import { pushHead, pushTail, Quicklist } from "../../structures/list/quicklist";
 import { LpElement } from "../../structures/listpack-element";
 import { DirtyCount } from "../dirty";
+import { isReplyRefused } from "../refused-reply";
 import { addList, notifyPopped, popSome } from "./common";
 
 const integerText: usize = memory.data(32, 16);
@@ -180,6 +182,7 @@ export function blockingPop(tail: bool): void {
     replyBulk(key, length);
     seekEnd(list, tail);
     replyHere();
+    if (isReplyRefused()) return;
     deleteHere(list);
     notifyPopped(database, keySlot, key, length, tail, Quicklist.at(list).count == 0);
     DirtyCount.increment();
@@ -233,7 +236,7 @@ function takeMany(first: u32): bool {
     replyArray(2);
     replyBulk(key, length);
     const taken = popSome(database, keySlot, key, length, e, namedTail, wanted);
-    if (!Journal.begin(database.index, 3)) return true;
+    if (taken == 0 || !Journal.begin(database.index, 3)) return true;
     Journal.word(namedTail ? "RPOP" : "LPOP");
     Journal.bytes(key, length);
     Journal.int(taken);

@@ -1,6 +1,16 @@
 /** SPOP and SRANDMEMBER. Behaviour: Redis 7.0 t_set.c. */
+
 import { Notify, ValueType } from "../../abi";
-import { Arg, argc, closeSetGap, openReplyGap, replyFits, replyLost, slot } from "../../base/frame";
+import {
+  Arg,
+  argc,
+  closeSetGap,
+  isReplyAllowed,
+  openReplyGap,
+  replyFits,
+  replyLost,
+  slot,
+} from "../../base/frame";
 import { Database } from "../../keyspace/database";
 import { Entry, setPointer } from "../../keyspace/entry";
 import { Journal } from "../../keyspace/journal";
@@ -25,6 +35,7 @@ import {
 } from "../../protocol/reply";
 import { Member, setNext, setRandomMember } from "../../structures/set-value";
 import { DirtyCount } from "../dirty";
+import { isReplyRefused } from "../refused-reply";
 import { deleteEmptySet, memberCount, removeFoundMember } from "./common";
 import { replyMembers, replyWalk, SetResult } from "./result";
 
@@ -63,6 +74,7 @@ export function sPop(): void {
   }
   willChange(database, slot, e);
   replyBulk(Member.ptr, Member.length);
+  if (isReplyRefused()) return;
   notify(Notify.Set, "spop", database.index, key, length);
   journalRemoval(database);
   removeFoundMember(e);
@@ -132,7 +144,10 @@ function popEach(database: Database, e: usize, wanted: u32): u32 {
     setRandomMember(Entry.encoding(e), Entry.pointer(e));
     const bytes = <usize>Arg.length(1) + <usize>Member.length + 64;
     if (!replyFits(<usize>Member.length + 64) || !Journal.reserve(bytes)) break;
+    // A refusal would now take the earlier members with it.
+    if (popped > 0 && !isReplyAllowed(<usize>Member.length + 64)) break;
     replyBulk(Member.ptr, Member.length);
+    if (isReplyRefused()) break;
     journalRemoval(database);
     removeFoundMember(e);
   }
@@ -156,8 +171,8 @@ function pickRest(e: usize, remaining: u32): bool {
     bytes += <u64>Member.length + 64;
   }
   const journaled = bytes + <u64>memberCount(e) * (<u64>Arg.length(1) + 32);
-  if (journaled < ROOM_MAX && replyFits(<usize>bytes) && Journal.reserve(<usize>journaled))
-    return true;
+  const fits = journaled < ROOM_MAX && replyFits(<usize>bytes) && isReplyAllowed(<usize>bytes);
+  if (fits && Journal.reserve(<usize>journaled)) return true;
   SetResult.drop();
   return false;
 }

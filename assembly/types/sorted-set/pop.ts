@@ -1,4 +1,5 @@
 /** ZPOPMIN, ZPOPMAX, ZMPOP and their blocking forms. Behaviour: Redis 7.0 t_zset.c, genericZpopCommand. */
+
 import { Notify, ValueType } from "../../abi";
 import { Arg, argc, resp3 } from "../../base/frame";
 import {
@@ -22,6 +23,7 @@ import {
 } from "../../protocol/reply";
 import { CurrentSortedSet, SortedSetWalk } from "../../structures/sorted-set/sorted-set";
 import { DirtyCount } from "../dirty";
+import { isReplyRefused } from "../refused-reply";
 import { closeEntry, openEntry } from "./common";
 
 /** The form in which popped members are replied. */
@@ -99,6 +101,7 @@ function pop(argument: u32, highest: bool, count: i64, shape: Shape, form: Journ
     replyBulk(SortedSetWalk.member, SortedSetWalk.length);
     replyDouble(SortedSetWalk.score);
   }
+  if (isReplyRefused()) return;
   willChange(database, keySlot, e);
   CurrentSortedSet.removeRange(highest ? size - taken : 0, taken);
   const isEmpty = closeEntry(database, keySlot, e);

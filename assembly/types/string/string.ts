@@ -37,6 +37,7 @@ import {
 } from "../../protocol/reply";
 import { Setting } from "../../settings";
 import { DirtyCount } from "../dirty";
+import { isReplyRefused } from "../refused-reply";
 import { deleteKey, journalSet, notifyKey, replyValue } from "./common";
 import { meetsComparison, rejectDigest } from "./compare";
 import {
@@ -79,7 +80,10 @@ export function set(): void {
   e = lookupWrite(database, slot, Arg.ptr(1), Arg.length(1));
   if (compares && (rejectType(e, ValueType.String) || rejectDigest(e, options, comparedArgument)))
     return;
-  if (withGet) replyValue(e);
+  if (withGet) {
+    replyValue(e);
+    if (isReplyRefused()) return;
+  }
   if (existenceForbids(e) || (compares && !meetsComparison(e, options, comparedArgument))) {
     if (!withGet) replyNull();
     return;
@@ -135,6 +139,7 @@ export function getSet(): void {
   const read = lookupRead(database, slot, Arg.ptr(1), Arg.length(1));
   if (rejectType(read, ValueType.String)) return;
   replyValue(read);
+  if (isReplyRefused()) return;
   const e = lookupWrite(database, slot, Arg.ptr(1), Arg.length(1));
   setString(database, slot, Arg.ptr(1), Arg.length(1), e, Arg.ptr(2), Arg.length(2), -1);
   notifyKey(Notify.String, "set", database);
@@ -147,7 +152,7 @@ export function getDel(): void {
   const e = lookupRead(database, slot, Arg.ptr(1), Arg.length(1));
   if (rejectType(e, ValueType.String)) return;
   replyValue(e);
-  if (e != 0) deleteKey(database, e);
+  if (e != 0 && !isReplyRefused()) deleteKey(database, e);
 }
 
 export function getEx(): void {
@@ -165,6 +170,7 @@ export function getEx(): void {
     if (expireAt < 0) return;
   }
   replyValue(e);
+  if (isReplyRefused()) return;
   if ((options & Option.Expiry) != 0) {
     applyExpiry(database, slot, e, expireAt, (options & Option.Absolute) != 0);
   } else if ((options & Option.Persist) != 0 && Entry.expires(e)) {

@@ -26,7 +26,7 @@ const late = unknownFate(`no reply in ${restWaitSecondsMax} seconds`);
 function repliesLost(cause: string): RestRefusal {
   return new RestRefusal(
     413,
-    `ERR ${cause}. The command has run, and is not undone: only its reply is lost. ` +
+    `ERR ${cause}. The command may have run, and is then not undone: only its reply is lost. ` +
       "Of several commands, all may have run.",
   );
 }

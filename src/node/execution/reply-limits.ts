@@ -12,7 +12,10 @@ import type { Commons } from "../commons.ts";
 /** The engine reserves more than it writes, and this much is always there. Exact limits apply when replies are sent. */
 const slackBytes = 1024 * 1024;
 
-/** These reply what they remove. That frees as much memory as it takes, and a refusal would lose data. */
+/**
+ * These reply what they remove. That frees as much memory as it takes, so it is the way out of a full node. If another
+ * limit refuses the reply, the engine removes nothing.
+ */
 const removals: ReadonlySet<Command> = new Set([
   Command.LPop,
   Command.RPop,
@@ -31,6 +34,8 @@ const removals: ReadonlySet<Command> = new Set([
   Command.HGetDel,
   Command.GetSet,
 ]);
+
+const scripts: ReadonlySet<Command> = new Set([Command.Eval, Command.EvalSha, Command.FCall]);
 
 export class ReplyLimits {
   constructor(private readonly node: Pick<Commons, "engine" | "clients" | "limits">) {
@@ -52,9 +57,10 @@ export class ReplyLimits {
     // Lua needs a copy.
     if (isForScript) return Math.min(freeBytes / 2, luaBytesMax) + slackBytes;
     const isSilent = (flags & (ClientFlag.ReplyOff | ClientFlag.ReplySkip)) !== 0;
-    return (
-      Math.min(freeBytes, isSilent ? freeBytes : this.node.limits.ownRoom(client)) + slackBytes
-    );
+    const ownBytes = isSilent ? freeBytes : this.node.limits.ownRoom(client);
+    // A reply that exceeds the client's own limit only by the slack would be refused after the removal.
+    const isRemoval = removals.has(command) || command === Command.Set || command === Command.GetEx;
+    return Math.min(freeBytes + slackBytes, isRemoval ? ownBytes : ownBytes + slackBytes);
   }
 
   /** Called when an error has replaced a reply that was longer than `room`. */
@@ -65,6 +71,9 @@ export class ReplyLimits {
 
   private freeBytes(command: Command): number {
     if (removals.has(command)) return Number.POSITIVE_INFINITY;
+    // The result of a script may be the only copy of what it has removed, and its writes cannot be undone.
+    if (scripts.has(command) && this.node.engine.scripts.hasWritten)
+      return Number.POSITIVE_INFINITY;
     return this.node.limits.roomBytes / (command === Command.None ? hostReplyCopies : 1);
   }
 }

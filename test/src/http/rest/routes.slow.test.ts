@@ -95,11 +95,11 @@ test("responses that are asked for together stay within the bound of the port", 
   expect([...new Set(statuses)].sort()).toEqual([200, 413]);
 });
 
-test("the 413 for a reply says that the command has run", async () => {
+test("a pop whose reply is too large gets a 413, and removes nothing", async () => {
   const node = await start();
   for (const letter of "ab") await node.client.must("RPUSH", "l", letter.repeat(34e6));
-  expect(await node.get("/lpop/l/2")).toMatch(/^413 .*The command has run, and is not undone/);
-  expect(await node.client.call("LLEN", "l")).toBe(0);
+  expect(await node.get("/lpop/l/2")).toMatch(/^413 .*The command may have run/);
+  expect(await node.client.call("LLEN", "l")).toBe(2);
 });
 
 test("a reply of millions of short elements takes only a few times its length", async () => {

@@ -69,6 +69,21 @@ test("what a command removes is replied although memory is short", () => {
   expect(user.say("GETDEL big").length).toBeGreaterThan(5_000_000);
 });
 
+test("SET with GET is refused before it replaces a value that cannot be replied", () => {
+  const { user } = start("memory");
+  user.say("SETRANGE big 4999999 x");
+  expect([user.say("SET big new GET"), user.say("STRLEN big")]).toEqual([refusal, ":5000000\r\n"]);
+});
+
+test("a script that has written gets its result although memory is short", () => {
+  const { user } = start("memory");
+  user.say("SETRANGE big 4999999 x");
+  const reply = user.say(`EVAL "return redis.call('GETDEL', KEYS[1])" 1 big`);
+  expect(reply.length).toBeGreaterThan(5_000_000);
+  const readOnly = `EVAL "return string.rep('x', 5000000)" 0`;
+  expect(user.say(readOnly)).toBe(refusal);
+});
+
 test("a script may read more than its caller may get, but not more than memory holds", () => {
   const script = `EVAL "return #redis.call('MGET', unpack(KEYS))" 6${" big".repeat(6)}`;
   expect(start("own").user.say(script)).toBe(":6\r\n");
