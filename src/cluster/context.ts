@@ -112,6 +112,13 @@ export const noStats = (): ClusterStats => ({
   sendBuffersExceeded: 0,
 });
 
+export interface NewSlots {
+  /** When we learnt of them. */
+  readonly atMs: number;
+  /** An offset at which the primary had their keys. Undefined until it has told us one. */
+  offset: number | undefined;
+}
+
 export class ClusterContext {
   nowMs = 0;
   wallOffsetMs = 0;
@@ -257,6 +264,8 @@ export class ClusterContext {
    * that primary, while `heldData` is "older".
    */
   commonOffset = 0;
+  /** Set while this replica waits for the keys of slots that its primary has gained (`failover/held-data.ts`). */
+  newSlots: NewSlots | undefined;
 
   constructor(
     public options: ClusterOptions,

@@ -178,6 +178,7 @@ export class ClusterCore {
         this.onStart();
         return;
       case "tick":
+        if (context.newSlots !== undefined) noteSynchronized(context);
         onTick(context);
         return;
       case "stalled":

@@ -262,7 +262,8 @@ function noteSlots(
   sender.shownSlots = message.slots;
   const shardPrimary = sender.isPrimary ? sender : sender.primary;
   if (shardPrimary !== null && !equal(shardPrimary.slots, message.slots)) {
-    if (sender.isPrimary) adoptClaim(context, sender, message.configEpoch, message.slots);
+    if (sender.isPrimary)
+      adoptClaim(context, sender, message.configEpoch, message.slots, message.replicationOffset);
     correctStaleClaim(context, sender, message, link);
   } else if (sender.isPrimary && context.state.hasUnclaimedSlots) {
     // The sender may have taken a slot back, or its previous message was older than the one before.

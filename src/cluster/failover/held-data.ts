@@ -10,7 +10,7 @@
  * the history that they shared with it before it took over.
  */
 
-import type { ClusterContext } from "../context.ts";
+import type { ClusterContext, NewSlots } from "../context.ts";
 import type { HeldData } from "../file/nodes-conf.ts";
 import type { ClusterNode } from "../state.ts";
 import { setFileFollows } from "./own-file.ts";
@@ -23,6 +23,7 @@ export function noteNextPrimary(context: ClusterContext, next: ClusterNode): voi
   const { state, myself } = context;
   const last = myself.primary ?? myself;
   if (last === next) return;
+  context.newSlots = undefined;
   const heldOffset = state.heldData === "older" ? context.commonOffset : context.facts.offset;
   // We count one byte less, so that a replica that has synchronized with the new primary wins a tie.
   context.commonOffset = Math.max(0, Math.min(heldOffset, next.offsetAsReplica - 1));
@@ -44,23 +45,46 @@ function hasTakenOver(
 }
 
 /**
- * Called when our primary has gained slots. If we had lost contact with it, we lack all keys of those slots, not just
- * the last writes, so we must not be elected. If the contact was lost only recently, we do have the keys, because keys
- * migrate before their slot changes owner. Until the first synchronization, any contact was with our former primary.
+ * Called when our primary has gained slots. Their keys have arrived there before, so we have them if we have reached
+ * `claimOffset`, the offset in its claim. Otherwise we may lack all keys of those slots, not just the last writes, and
+ * must not be elected. An open link proves nothing, because it may be stalled. A claim that another node has passed on
+ * has no offset, so we then wait for the primary's next message.
+ *
+ * In a site, slots move only when all working replicas have the keys, so any recent contact is proof enough. Until the
+ * first synchronization, any contact was with our former primary.
  */
-export function noteNewSlots(context: ClusterContext): void {
+export function noteNewSlots(context: ClusterContext, claimOffset: number | undefined): void {
   const { state, facts, options, nowMs } = context;
-  const hasContact = facts.linkUp || nowMs - facts.lastContactMs <= options.nodeTimeoutMs;
-  if (hasContact && state.heldData === "current") return;
+  const isCurrent = state.heldData === "current";
+  const isRecent = nowMs - facts.lastContactMs <= options.nodeTimeoutMs;
+  const hasReached = claimOffset !== undefined && facts.offset >= claimOffset;
+  if (isCurrent && isRecent && context.site !== null) return;
+  if (isCurrent && hasReached && (isRecent || facts.linkUp)) return;
+  const isFollowing = facts.linkUp && (isCurrent || context.newSlots !== undefined);
+  context.newSlots = isFollowing ? { atMs: nowMs, offset: claimOffset } : undefined;
   setHeldData(context, "foreign");
 }
 
 /** Marks the data as current once the link to the primary is up, and nothing is missing. */
 export function noteSynchronized(context: ClusterContext): void {
-  const { myself, facts } = context;
+  const { myself, facts, newSlots } = context;
   if (!myself.isReplica) return;
-  if (facts.missingData !== undefined) setHeldData(context, "foreign");
+  if (facts.missingData !== undefined) {
+    context.newSlots = undefined;
+    setHeldData(context, "foreign");
+  } else if (newSlots !== undefined) awaitNewSlots(context, newSlots);
   else if (facts.linkUp) setHeldData(context, "current");
+}
+
+/** The wait also ends with the link, whose last bytes may have been enough. The next link is a proof of its own. */
+function awaitNewSlots(context: ClusterContext, newSlots: NewSlots): void {
+  const { facts, myself } = context;
+  const { primary } = myself;
+  if (primary !== null && primary.dataReceivedMs > newSlots.atMs)
+    newSlots.offset ??= primary.replicationOffset;
+  const hasKeys = newSlots.offset !== undefined && facts.offset >= newSlots.offset;
+  if (hasKeys) setHeldData(context, "current");
+  if (hasKeys || !facts.linkUp) context.newSlots = undefined;
 }
 
 /**

@@ -24,12 +24,16 @@ import {
   withoutSlots,
 } from "./slot-bitmap.ts";
 
-/** Applies a claim: `claimant` serves the slots `claimed` under `configEpoch`. */
+/**
+ * Applies a claim: `claimant` serves the slots `claimed` under `configEpoch`. `claimOffset` is its replication offset,
+ * if it has sent the claim itself.
+ */
 export function adoptClaim(
   context: ClusterContext,
   claimant: ClusterNode,
   configEpoch: number,
   claimed: Uint8Array,
+  claimOffset?: number,
 ): void {
   const { state, myself } = context;
   if (claimant === myself) {
@@ -80,7 +84,8 @@ export function adoptClaim(
       countSlots(claimed) === takenFromShard ||
       isFellowCopy(state, claimant));
   if (follows) followNewOwner(context, heirOf(context, claimant));
-  if (myself.primary === claimant && takenCount > takenFromShard) noteNewSlots(context);
+  if (myself.primary === claimant && takenCount > takenFromShard)
+    noteNewSlots(context, claimOffset);
   if (follows || followGrandPrimary(context)) return;
   // We are still a primary with other slots. The keys of the lost slots must not reappear if the slots return.
   if (lostSlots.length > 0) context.addLocalEffect({ kind: "deleteSlotKeys", slots: lostSlots });

@@ -64,3 +64,42 @@ test.each([
     expect(shownOffset()).toBe(shown);
   },
 );
+
+/** A replica at offset 100, whose link is open and has just delivered something. */
+function linkedReplica() {
+  const teller = replicaOfA();
+  const reach = (offset: number, linkUp = true) => {
+    const facts = { offset, lastContactMs: teller.nowMs, linkUp, loading: false };
+    teller.handle({ kind: "replication", facts });
+  };
+  reach(100);
+  return { teller, reach, held: () => teller.core.queries.config().heldData };
+}
+
+const moreSlots = { configEpoch: 6, slots: slotsOf([100, 250]) };
+
+test("new slots of the primary need the offset of its claim, whatever the link's state", () => {
+  const { teller, reach, held } = linkedReplica();
+  teller.pong(a, { ...moreSlots, replicationOffset: 5000 });
+  reach(4999);
+  expect(held()).toBe("foreign");
+  reach(5000, false);
+  expect(held()).toBe("current");
+});
+
+test("a replica that has reached that offset stays current", () => {
+  const { teller, held } = linkedReplica();
+  teller.pong(a, { ...moreSlots, replicationOffset: 100 });
+  expect(held()).toBe("current");
+});
+
+test("a stalled link proves nothing about slots of which only another node has told", () => {
+  const { teller, reach, held } = linkedReplica();
+  teller.hear(b, { type: "update", nodeId: a, ...moreSlots });
+  reach(100);
+  teller.wait(100);
+  expect(held()).toBe("foreign");
+  teller.pong(a, { ...moreSlots, replicationOffset: 100 });
+  teller.tick();
+  expect(held()).toBe("current");
+});
