@@ -1,12 +1,14 @@
 /**
- * Protects replicas from a primary that has restarted empty. A primary without persistence may restart before it is
+ * Protects replicas from a primary that has restarted empty, or from an older RDB file. It may restart before it is
  * considered down, and its replicas would then synchronize with it and lose their data. So the sentinel stops it from
  * serving them, and promotes a replica.
  */
+
 import type { Context } from "../context.ts";
 import { canElect } from "../groups.ts";
 import type { Group, Server } from "../state.ts";
 import { sendReplicaOf } from "../watch/roles.ts";
+import type { ServerInfo } from "../watch/server-info.ts";
 import { selectReplica } from "./selection.ts";
 
 /** Fences a primary that has restarted, but only while that still saves the data of a replica. */
@@ -23,11 +25,12 @@ export function checkRestart(context: Context, group: Group): void {
     group.emptiedMs = 0;
   }
   // There is nothing to save if the primary has its data, or if all replicas have taken over its new history.
+  const savedOffset = savedOffsetOf(group);
   const isSettled = restart.replicas.every(
-    ({ info: own }) => own?.replicationId === info.replicationId,
+    ({ info: own }) => own?.replicationId === info.replicationId && !isAhead(group, own),
   );
   if (
-    !(info.hasStartedEmpty || hasLoadedOldCopy(group)) ||
+    !(info.hasStartedEmpty || hasLoadedOldCopy(group) || savedOffset !== undefined) ||
     isSettled ||
     context.nowMs - restart.atMs > group.settings.failoverTimeoutMs
   ) {
@@ -57,10 +60,28 @@ function hasLoadedOldCopy({ restart, primary: { info } }: Group): boolean {
   return /[^0]/.test(loaded) && loaded !== restart?.replicationId && !info?.hasStartedEmpty;
 }
 
+/**
+ * If the primary has loaded an RDB file of the history that it had before the restart, returns the offset of that file.
+ * A primary that another sentinel has fenced may have gone back to the ID of that history.
+ */
+function savedOffsetOf({ restart, primary: { info } }: Group): number | undefined {
+  if (restart === undefined || info === undefined || info.hasStartedEmpty) return undefined;
+  if (info.formerReplicationId === restart.replicationId) return info.formerOffset;
+  const isFenced = info.role === "slave" && info.replicationId === restart.replicationId;
+  return isFenced ? info.offset : undefined;
+}
+
+/** Returns true if the replica has more of that history than the file. */
+function isAhead(group: Group, { replicationId, offset }: ServerInfo): boolean {
+  const savedOffset = savedOffsetOf(group) ?? Number.POSITIVE_INFINITY;
+  return replicationId === group.restart?.replicationId && offset > savedOffset;
+}
+
 /** Returns the replicas that have keys from before the primary's restart. */
 export function holdersOf(group: Group): Server[] {
   const { restart, primary } = group;
   return (restart?.replicas ?? []).filter(({ info }) => {
+    if (savedOffsetOf(group) !== undefined) return info !== undefined && isAhead(group, info);
     if (!info?.hasKeys || info.replicationId === primary.info?.replicationId) return false;
     // A primary changes its ID for its first replica, and we may not know the new one yet.
     const isCutOff = !info.isLinkUp && !hasLoadedOldCopy(group);

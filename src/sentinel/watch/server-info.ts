@@ -17,6 +17,8 @@ export interface ServerInfo {
   readonly replicationId: string;
   readonly formerReplicationId: string;
   readonly offset: number;
+  /** The offset at which it has left the former history. */
+  readonly formerOffset: number;
   readonly hasKeys: boolean;
   /** It has loaded nothing at its start, so that it has only later writes. */
   readonly hasStartedEmpty: boolean;
@@ -49,6 +51,7 @@ export function parseServerInfo(text: string): ServerInfo | undefined {
     replicationId: field("master_replid") ?? "",
     formerReplicationId: field("master_replid2") ?? "",
     offset: count(isReplica ? "slave_repl_offset" : "master_repl_offset", 0),
+    formerOffset: count("second_repl_offset", 0) - 1,
     hasKeys,
     hasStartedEmpty:
       !hasKeys || (field("rdb_last_load_keys_loaded") === "0" && field("aof_enabled") === "0"),

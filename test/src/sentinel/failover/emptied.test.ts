@@ -74,15 +74,17 @@ test("a primary that has loaded its file is left alone", () => {
 });
 
 test.each([
-  ["its time as a replica", "earlier", "first", 1],
-  ["its time as the primary", "first", "first", 0],
-  ["a history that may be later than the replicas'", "earlier", "earliest", 0],
-])("a primary restarts with a file from %s", (_, loaded, ofReplicas, failovers) => {
+  ["its time as a replica", "earlier", 100, "first", 1],
+  ["its last moment as the primary", "first", 100, "first", 0],
+  ["before the replicas' last write", "first", 99, "first", 1],
+  ["a history that may be later than the replicas'", "earlier", 100, "earliest", 0],
+])("a primary restarts with a file from %s", (_, loaded, offset, ofReplicas, failovers) => {
   const { rig, primary } = restarted(({ rig }) => {
     for (const replica of rig.replicas) replica.info.master_replid = ofReplicas;
   });
   Object.assign(primary.info, {
     master_replid2: loaded,
+    second_repl_offset: offset + 1,
     rdb_last_load_keys_loaded: 5,
     db0: "keys=5",
   });
