@@ -53,6 +53,7 @@ export const ownDirectives: ReadonlySet<string> = new Set([
   "http-tls-auth-clients",
   "http-token",
   "rdb-load-unknown",
+  "replica-assume-compatible",
   "reported-redis-version",
   "double-format",
   "ts-retention-follows-clock",

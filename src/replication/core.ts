@@ -23,6 +23,7 @@ import type { LazyHost } from "./lazy-rules.ts";
 import { CRON_EARLY_MS_MAX, CRON_PERIOD_MS } from "./limits.ts";
 import { clientWritesText } from "./missing-data.ts";
 import { PrimarySide } from "./primary.ts";
+import type { Demands } from "./readers.ts";
 import { mayLackLaterCommands, mayLackModule } from "./readers.ts";
 import { ReplicaSide } from "./replica.ts";
 import { isSalvaging, linkLag, linkName, type ReplicaLag } from "./replica-link.ts";
@@ -43,6 +44,8 @@ export interface ReplicationStart {
   readonly streamLog?: StreamLog | undefined;
   /** Returns true if a field of any hash has an expiry time. */
   readonly holdsExpiringFields?: () => boolean;
+  /** Returns undefined if all replicas are assumed to store every write. */
+  readonly demands?: () => Demands | undefined;
   /**
    * What lazy reading of the stream (`lazy-rules.ts`) needs from the node. If it is omitted, this node always reads the
    * stream immediately.
@@ -107,6 +110,7 @@ export class ReplicationCore {
       this.context,
       upstream,
       start.holdsExpiringFields ?? (() => false),
+      start.demands ?? (() => undefined),
     );
     this.primarySide.noReplicasSinceMs = start.nowMs;
     this.grants = this.primarySide.grants;
@@ -427,9 +431,14 @@ export class ReplicationCore {
     return this.context.history.backlog?.allocatedBytes ?? 0;
   }
 
-  /** Returns how many online replicas have acknowledged this offset, for WAIT. */
+  /** Returns how many online replicas have acknowledged this offset. */
   acknowledgedReplicas(offset: number): number {
     return this.primarySide.acknowledgedReplicas(offset);
+  }
+
+  /** Does the same for WAIT, without the replicas that may have skipped writes. */
+  storingReplicas(offset: number): number {
+    return this.primarySide.storingLinks().filter(({ ackOffset }) => ackOffset >= offset).length;
   }
 
   /** Returns how far each replica is behind this offset, for SHUTDOWN. */

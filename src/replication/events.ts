@@ -275,7 +275,7 @@ export type ReplicationEffect =
   | { readonly kind: "replicaAttached"; readonly clientId: number }
   /** From now on, send the stream to this replica with `pending()` and `sent()`, after its output queue. */
   | { readonly kind: "streamReady"; readonly clientId: number }
-  /** A replica has acknowledged an offset, so WAIT may end (`acknowledgedReplicas`). */
+  /** A replica has acknowledged an offset, so WAIT may end (`storingReplicas`). */
   | { readonly kind: "acknowledged"; readonly clientId: number; readonly offset: number }
   /**
    * In durable mode, `memberSynced` reports that a replica has synced this offset to disk in this term. `memberLost`

@@ -9,6 +9,10 @@ import { linkIp, type ReplicaLink } from "./replica-link.ts";
 /** `master_failover_state` in INFO. */
 export type FailoverState = "no-failover" | "waiting-for-sync" | "failover-in-progress";
 
+const mayHaveDroppedWrites =
+  "ERR FAILOVER target replica may have skipped writes of modules or of expiring hash fields. " +
+  "If it supports them, set replica-assume-compatible to yes.";
+
 /**
  * The planned failover of Redis 6.2 (failoverCommand in replication.c). Clients cannot write meanwhile, so nothing is
  * lost:
@@ -49,6 +53,7 @@ export class Failover {
       if (link === undefined) return "ERR FAILOVER target HOST and PORT is not a replica.";
       if (link.state !== "online") return "ERR FAILOVER target replica is not online.";
     }
+    if (this.candidates(target, force).length === 0) return mayHaveDroppedWrites;
     const who = target === null ? "any replica" : `${target.host}:${target.port}`;
     this.context.log("notice", `FAILOVER requested to ${who}.`);
     this.state = "waiting-for-sync";
@@ -85,9 +90,7 @@ export class Failover {
       return;
     }
     const { target } = this;
-    const links = [...this.primary.links.values()].filter(
-      (each) => target === null || isAt(each, target),
-    );
+    const links = this.candidates(target, this.force);
     // A disconnected replica cannot come back, because synchronization is refused until the failover has ended.
     if (links.length === 0 && !this.force) this.abort("The replica has disconnected");
     const link = links.find((each) => this.primary.isInSync(each));
@@ -98,6 +101,13 @@ export class Failover {
       `Failover target ${chosen.host}:${chosen.port} is synced, failing over.`,
     );
     this.handOver(chosen);
+  }
+
+  private candidates(target: Address | null, force: boolean): ReplicaLink[] {
+    return [...this.primary.links.values()].filter(
+      (link) =>
+        (target === null || isAt(link, target)) && (force || !this.primary.mayDropWrites(link)),
+    );
   }
 
   private onTimeout(): void {

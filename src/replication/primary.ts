@@ -11,7 +11,13 @@ import { streamMatches, VERIFIED_WORD } from "./end-check.ts";
 import type { ReplicationEvent } from "./events.ts";
 import { LazyGrants } from "./lazy-grants.ts";
 import { LAZY_CAPABILITY } from "./lazy-rules.ts";
-import { expiringFieldsText, lacksExpiringFields, lacksHiddenSamples } from "./readers.ts";
+import {
+  type Demands,
+  expiringFieldsText,
+  lacksExpiringFields,
+  lacksHiddenSamples,
+  mayDropWrites,
+} from "./readers.ts";
 import { applyReplconf } from "./replconf.ts";
 import {
   isFiltered,
@@ -67,6 +73,7 @@ export class PrimarySide implements SnapshotReplicas {
     private readonly context: ReplicationContext,
     private readonly upstream: Upstream,
     private readonly holdsExpiringFields: () => boolean,
+    private readonly demands: () => Demands | undefined,
   ) {
     this.snapshots = new SnapshotSync(context, this);
     this.grants = new LazyGrants(context, this.links);
@@ -238,11 +245,19 @@ export class PrimarySide implements SnapshotReplicas {
   }
 
   fsyncedReplicas(offset: number): number {
-    let count = 0;
-    for (const link of this.links.values()) {
-      if (link.state === "online" && link.fsyncedOffset >= offset) count += 1;
-    }
-    return count;
+    return this.storingLinks().filter(({ fsyncedOffset }) => fsyncedOffset >= offset).length;
+  }
+
+  /** Returns the online replicas that are known to store all that they acknowledge. */
+  storingLinks(): ReplicaLink[] {
+    return [...this.links.values()].filter(
+      (link) => link.state === "online" && !this.mayDropWrites(link),
+    );
+  }
+
+  mayDropWrites(link: ReplicaLink): boolean {
+    const demands = this.demands();
+    return demands !== undefined && mayDropWrites(link, demands);
   }
 
   // --- attaching and detaching replicas ---

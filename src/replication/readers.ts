@@ -69,3 +69,18 @@ export function expiringFieldsText(link: ReplicaLink): string {
     `Upgrade it to Valkey ${valkeyWithExpiringFields}, or remove these expiry times with HPERSIST`
   );
 }
+
+/** What a primary's writes have needed of its replicas, beyond the commands of Redis 7.0. */
+export interface Demands {
+  readonly modules: readonly BuiltInModule[];
+  readonly hasExpiringFields: boolean;
+}
+
+/**
+ * Returns true unless the replica is known to meet the demands. Redis and Valkey skip a command that they do not know,
+ * with its whole transaction, and acknowledge it all the same.
+ */
+export function mayDropWrites(link: ReplicaLink, demands: Demands): boolean {
+  if (demands.modules.some((module) => mayLackModule(link, module))) return true;
+  return (lacksExpiringFields(link) || isUnknownReader(link)) && demands.hasExpiringFields;
+}

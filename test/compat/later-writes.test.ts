@@ -51,6 +51,8 @@ async function expectFollowed(real: true | (typeof laterServers)[number]): Promi
   try {
     await until(async () => String(await reader.must("INFO")).includes("master_link_status:up"));
     await callAll(writer, real === true ? writes : [...writes, ...fieldWrites]);
+    // Not every server that has expiring fields announces that.
+    if (real !== true) await writer.must("CONFIG", "SET", "replica-assume-compatible", "yes");
     await writer.must("WAIT", 1, 0);
     const lines = real === true ? reads : [...reads, ...fieldReads];
     expect(await callAll(reader, lines)).toEqual(await callAll(writer, lines));

@@ -53,6 +53,11 @@ export const replicationDirectives = {
   "replica-ignore-disk-write-errors": yesOrNo(false),
   /** The rank by which sentinels choose a replica to promote; lower numbers come first, and 0 means never. */
   "replica-priority": integer(100, natural, "count", { alias: "slave-priority" }),
+  /**
+   * Lets `WAIT` and `FAILOVER` rely on replicas of Redis and Valkey that may lack the modules or expiring hash fields
+   * in use.
+   */
+  "replica-assume-compatible": yesOrNo(false),
   /** Whether sentinels list this replica to clients. */
   "replica-announced": yesOrNo(true),
   /** The address under which the primary lists this replica, for use behind NAT. */

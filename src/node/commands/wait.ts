@@ -26,7 +26,7 @@ function wait(call: HostCall): HostReply {
   if (typeof timeoutMs !== "number") return timeoutMs;
   const offset = ownOffset(call);
   return waitUntil(call, timeoutMs, () => {
-    const acknowledged = replication.countAcknowledged(offset);
+    const acknowledged = replication.countStoring(offset);
     return { reached: acknowledged >= replicas, reply: integer(acknowledged) };
   });
 }

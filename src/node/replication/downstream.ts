@@ -4,6 +4,7 @@ import { unreachable } from "../../base/assert.ts";
 import { latin1Text } from "../../base/bytes/bytes.ts";
 import { type BuiltInModule, builtInModules } from "../../base/redis/built-in-modules.ts";
 import type { ReplicationEffect, ReplicationEvent } from "../../replication/events.ts";
+import type { Demands } from "../../replication/readers.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { Client } from "../clients/client.ts";
 import { type HostCommand, type HostReply, noReply } from "../host-command.ts";
@@ -43,6 +44,8 @@ export class Downstream {
   private warnedOf = "";
   /** For each module, the replica names in the last warning from `warnOfModules`, kept to avoid repeating it. */
   private readonly namedForModule = new Map<BuiltInModule, string>();
+  /** One bit for each type of a module that this process has written or sent. */
+  private writtenTypes = 0;
 
   constructor(
     private readonly node: BareNode,
@@ -162,6 +165,7 @@ export class Downstream {
     const { engine, log } = this.node;
     const types = engine.counters.takeStat(Stat.ModuleTypesWritten);
     if (types === 0) return;
+    this.writtenTypes |= types;
     for (const module of builtInModules) {
       if ((types & (1 << module.valueType)) === 0) continue;
       const names = this.modules.replicasWithout(module).join(", ");
@@ -170,9 +174,23 @@ export class Downstream {
       log.warning(
         `These replicas may be unable to hold the ${module.values} of this server: ${names}. ` +
           `Redis and Valkey need a ${module.title} module: without it they skip such writes, ` +
-          "and cannot load a snapshot.",
+          "and cannot load a snapshot. WAIT counts them only with replica-assume-compatible yes.",
       );
     }
+  }
+
+  /** Returns what the writes so far have needed of a replica, or undefined if the operator vouches for all replicas. */
+  demands(): Demands | undefined {
+    const { engine, configuration } = this.node;
+    if (configuration.get("replica-assume-compatible")) return undefined;
+    const types = this.writtenTypes | engine.counters.stat(Stat.ModuleTypesWritten);
+    return {
+      modules: builtInModules.filter(({ valueType }) => (types & (1 << valueType)) !== 0),
+      // This walks through the slots, so it is asked only for a replica that may lack them.
+      get hasExpiringFields() {
+        return engine.snapshot.holdsExpiringFields;
+      },
+    };
   }
 
   private close(clientId: number, afterOutput: boolean): void {

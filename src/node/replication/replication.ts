@@ -227,6 +227,7 @@ export class NodeReplication implements ReplicationStream {
       spill: new StreamFiles(this.modules.files, node.log),
       streamLog: this.modules.appendOnly.stream,
       holdsExpiringFields: () => node.engine.snapshot.holdsExpiringFields,
+      demands: () => this.downstream.demands(),
       lazyHost: this.lazyLink.newHost(),
     });
     core.beginLoading();
@@ -415,6 +416,11 @@ export class NodeReplication implements ReplicationStream {
 
   countAcknowledged(offset: number): number {
     return this.core.acknowledgedReplicas(offset);
+  }
+
+  /** Does the same without the replicas that may have skipped writes. */
+  countStoring(offset: number): number {
+    return this.core.storingReplicas(offset);
   }
 
   /** Returns the number of replicas whose append-only files have everything up to `offset` on disk. */

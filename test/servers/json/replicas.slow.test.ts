@@ -55,6 +55,21 @@ for (const way of ["a snapshot", "JSON.SET", "RESTORE"]) {
   });
 }
 
+testWithRedis("WAIT and FAILOVER do not rely on a replica that may skip documents", async () => {
+  const [primary, replica] = await Promise.all([peers.start("atoll"), peers.start("redis")]);
+  const { client } = primary;
+  await follow(replica, primary);
+  await settled(primary, replica);
+  await client.must("SET", "a", "1");
+  expect(await client.must("WAIT", 1, WAIT_MS)).toBe(1);
+  await client.must("JSON.SET", "b", "$", "1");
+  await settled(primary, replica);
+  expect(await client.must("WAIT", 1, 500)).toBe(0);
+  expect(String(await client.call("FAILOVER"))).toContain("may have skipped writes");
+  await client.must("CONFIG", "SET", "replica-assume-compatible", "yes");
+  expect(await client.must("WAIT", 1, WAIT_MS)).toBe(1);
+});
+
 test.each([
   ["JSON.SET b $ 1", "unknown command", WITHOUT_JSON],
   ["BF.RESERVE b 0.01 1000000000", "512 MB", writable],

@@ -1,5 +1,9 @@
 /** Which formats each replica gets, by transcripts of the effects of the replication core. */
+
 import { expect, test } from "bun:test";
+import { mayDropWrites } from "../../../src/replication/readers.ts";
+import { applyReplconf } from "../../../src/replication/replconf.ts";
+import { newTraits } from "../../../src/replication/replica-link.ts";
 import { Transcript } from "../../support/replication/transcript.ts";
 
 const starts = (lines: string[]): string[] => lines.filter((line) => line.startsWith("startSnap"));
@@ -72,4 +76,17 @@ test("a replica without hidden samples joins no file from before a repair, and a
   expect(primary.do({ kind: "seriesRepaired" })).toEqual([]);
   primary.replconf(8, "listening-port", "7000");
   expect(primary.psync(8, "?", -1)).toEqual(["replicaAttached 8"]);
+});
+
+test.each([
+  ["capa psync2", true],
+  ["version 8.1.3", true],
+  ["version 9.1.0", false],
+  ["capa rdb-channel-repl", false],
+  ["capa atoll", false],
+])("after REPLCONF %s, writes of expiring fields may be dropped: %p", (words, mayDrop) => {
+  const traits = newTraits();
+  applyReplconf(traits, words.split(" "));
+  expect(mayDropWrites({ traits }, { modules: [], hasExpiringFields: true })).toBe(mayDrop);
+  expect(mayDropWrites({ traits }, { modules: [], hasExpiringFields: false })).toBe(false);
 });
