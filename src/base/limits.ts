@@ -62,6 +62,18 @@ export const siteHandOverTimeouts = 2;
 export const siteLinkSilenceMsMax = 4000;
 /** A node of a cluster that is ok waits at most so long for its box to tell it the site's time. */
 export const siteTimeWaitMsMax = 5000;
+/** A clock that shows a time before 2026, the year of this release, is assumed never to have been set. */
+export const earliestTimeMs = 1_767_225_600_000;
+/** The pause before a node tries again to set aside the keys of lost slots. It doubles after each failure. */
+export const lostKeysRetryMsMin = 2000;
+export const lostKeysRetryMsMax = 600_000;
+/** A smaller change of a site's time moves no expiry times. The clocks that agree on that time may be 2 s apart. */
+export const siteStepMsMin = 5000;
+/** After a longer gap in the wall clock, what has expired is hidden for this much running time before it is deleted. */
+export const expiryGapMsMin = 86_400_000;
+export const expiryHoldMs = 86_400_000;
+/** How often that running time is saved. A restart loses at most this much of it. */
+export const expiryHoldSavePeriodMs = 600_000;
 /** Slots that a node gets within this time of the last ones are the same event. */
 export const slotEventsMergeMs = 60_000;
 /** While a node gets to know its cluster, a node that it finds within this time of the last one is no event. */

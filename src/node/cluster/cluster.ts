@@ -18,7 +18,6 @@ import type { ShareReply, ShareRequest } from "../../resp/site-instructions.ts";
 import type { DataNode } from "../data-node.ts";
 import { DurableWrites } from "../durable/durable.ts";
 import { SlotDeletions } from "../migration/slot-deletions.ts";
-import { busySlots } from "../migration/slot-job.ts";
 import { SlotMigrations } from "../migration/slot-migrations.ts";
 import { Observers } from "../observers.ts";
 import type { DataFiles } from "../persistence/data-files.ts";
@@ -27,6 +26,7 @@ import { Comparison } from "./comparison.ts";
 import { DataAge } from "./data-age.ts";
 import { DuringScript } from "./during-script.ts";
 import { FileCheck, type FileCheckModules } from "./file-check.ts";
+import { LostKeys } from "./lost-keys.ts";
 import { clusterDirectives, clusterOptions, durableObstacle } from "./options.ts";
 import type { BusEvents, ClusterBus, ClusterStore } from "./ports.ts";
 import { ReplicaCount } from "./replica-count.ts";
@@ -94,6 +94,7 @@ export class ClusterRuntime implements BusEvents {
   /** Notified when the state that is saved in nodes.conf has changed. */
   readonly configChanged = new Observers();
   private readonly queue: ClusterEvent[] = [];
+  private readonly lostKeys: LostKeys;
   private readonly duringScript: DuringScript;
   private handling = false;
   private handledKind: ClusterEvent["kind"] = "start";
@@ -116,6 +117,7 @@ export class ClusterRuntime implements BusEvents {
     this.duringScript = new DuringScript(node, () => this.dispatch({ kind: "tick" }));
     this.slotDeletions = new SlotDeletions(node, (slot) => this.core.queries.deletionOf(slot));
     this.migrations = new SlotMigrations(this, modules);
+    this.lostKeys = new LostKeys(this, this.migrations.jobs);
     const seed = Number.parseInt(system.randomHex(8), 16);
     // If nodes.conf records durable mode, keep it on. Losing the `cluster-durable` directive must not make writes
     // asynchronous again.
@@ -308,9 +310,7 @@ export class ClusterRuntime implements BusEvents {
       this.node.replication.vouchForFile({ ...point, offset: point.offset || Number(hasKeys) });
     if (this.core.queries.hasOpenSlots || this.saved.copiedSlots.length > 0) leftovers.deleteSoon();
     if (this.core.queries.isPrimary) this.deleteUnlistedKeys();
-    if (lost.size === 0) return;
-    this.keepLostKeys([...lost]);
-    this.slotDeletions.add([...lost]);
+    if (lost.size > 0) this.giveUpKeys([...lost]);
   }
 
   /** True if the member lists of a site's durable shards say where each slot's keys belong. */
@@ -563,8 +563,8 @@ export class ClusterRuntime implements BusEvents {
         // Redirect blocked clients before deleting the keys, so that readers of a stream learn that it has moved, not
         // that it was deleted.
         this.router.redirectBlocked(new Set(effect.slots));
-        if (this.handledKind !== "admin") this.keepLostKeys(effect.slots);
-        this.slotDeletions.add(effect.slots);
+        if (this.handledKind === "admin") this.slotDeletions.add(effect.slots);
+        else this.giveUpKeys(effect.slots);
         return;
       case "flushData":
         node.engine.flush(-1, false);
@@ -594,13 +594,10 @@ export class ClusterRuntime implements BusEvents {
     }
   }
 
-  /** In a site, sets the data aside if another node has taken slots without a migration of their keys. */
-  private keepLostKeys(slots: readonly number[]): void {
-    const { persistence } = this.node;
-    if (!persistence.setsAside || this.areSlotsListed) return;
-    const migrated = busySlots(this.migrations.jobs);
-    if (slots.some((slot) => !migrated.has(slot) && this.slotDeletions.countKeys(slot) > 0))
-      persistence.keepPresentFiles("Another node has taken slots in which this node has keys");
+  /** Deletes the keys of slots that another node has taken. The member lists of durable shards protect their own. */
+  private giveUpKeys(slots: readonly number[]): void {
+    if (this.areSlotsListed) this.slotDeletions.add(slots);
+    else this.lostKeys.add(slots);
   }
 
   saveCopiedSlots(ranges: SavedConfig["copiedSlots"]): void {
@@ -657,6 +654,7 @@ export class ClusterRuntime implements BusEvents {
     this.dispatch({ kind: "tick" });
     this.migrations.cron(this.report.lastFacts);
     this.site.cron(nowMs);
+    this.lostKeys.cron(nowMs);
     this.setup?.cron(nowMs);
     const { isPrimary, state } = this.core.queries;
     if (this.durable !== undefined) this.durable.cron(nowMs);

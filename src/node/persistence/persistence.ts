@@ -351,10 +351,14 @@ export class Persistence {
     return this.modules.dataFiles.setsAside === true;
   }
 
-  /** Keeps the data files as they are now, although the node goes on writing to them. */
-  keepPresentFiles(why: string): void {
-    this.syncFiles();
-    this.modules.dataFiles.keep(why, true);
+  /**
+   * Sets the data aside as far as `appendonly` allows, and returns false if that has failed. Whoever has turned it off
+   * has accepted that only the last RDB file is kept, if there is one.
+   */
+  setPresentDataAside(why: string): boolean {
+    if (this.node.configuration.get("appendonly")) return this.setAllDataAside(why);
+    const { dataFiles } = this.modules;
+    return dataFiles.modifiedMs("rdb") === undefined || dataFiles.keep(why, true);
   }
 
   /** Sets all data aside and returns true, or else makes no entry. An incomplete one would displace earlier entries. */

@@ -154,3 +154,21 @@ test("a primary keeps the keys of a slot that is taken from it, but not of one t
   await until(() => rig.files("set-aside/**/*.tmp").length === 0);
   expect(await (await serveData(loser)).ask("GET c")).toBe("precious");
 });
+
+test("a primary deletes the keys of a taken slot only once it can set them aside", async () => {
+  await cluster.form(2);
+  const [loser, taker] = cluster.members;
+  await set(loser, "c", "precious");
+  // No folder can be made in the place of a file.
+  rmSync(rig.path("set-aside"), { recursive: true, force: true });
+  writeFileSync(rig.path("set-aside"), "");
+  await taker.must("CLUSTER", "SETSLOT", 7365, "NODE", taker.id);
+  await taker.must("CLUSTER", "BUMPEPOCH");
+  await until(() => loser.log.includes("This node keeps the keys of 1 slots"), 30_000);
+  expect(await loser.must("DBSIZE")).toBe(1);
+  expect(String(await loser.call("GET", "c"))).toContain("MOVED");
+  rmSync(rig.path("set-aside"));
+  await until(async () => (await loser.must("DBSIZE")) === 0, 30_000);
+  await until(() => rig.files("set-aside/**/*.tmp").length === 0);
+  expect(await (await serveData(loser)).ask("GET c")).toBe("precious");
+});
