@@ -25,6 +25,7 @@ import {
   SLOT_COUNT,
 } from "./database";
 import { Entry } from "./entry";
+import { isHeld } from "./expiry-hold";
 import { checkSharedParts } from "./slot-directory";
 import { KeyHash, nextBucket, SlotTable } from "./slot-table";
 import { valueCount } from "./value";
@@ -36,7 +37,7 @@ function checkHashEntry(database: Database, slot: u32, e: usize): bool {
   const at = hashNextExpiry(Entry.encoding(e), Entry.pointer(e));
   if (at == NEVER) return true;
   const ofSlot = database.factsOf(slot).fieldExpiry;
-  if (ofSlot == 0 || ofSlot > fieldTick(at)) return false;
+  if (ofSlot == 0 || (ofSlot > fieldTick(at) && !isHeld(at))) return false;
   return database.fieldExpiry != 0 && database.fieldExpiry <= ofSlot;
 }
 
@@ -155,7 +156,8 @@ function checkDatabase(database: Database): bool {
       used++;
       if (Entry.expires(e)) {
         expiring++;
-        if (<f64>Entry.expireAt(e) < facts.nextExpiry) return false;
+        const at = Entry.expireAt(e);
+        if (<f64>at < facts.nextExpiry && !isHeld(at)) return false;
       }
       if (find(database, slot, Entry.keyPtr(e), Entry.keyLength(e)) != e) return false;
       if (!checkValue(database, slot, e)) return false;

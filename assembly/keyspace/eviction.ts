@@ -37,6 +37,7 @@ import {
 } from "./database";
 import { Entry } from "./entry";
 import { canFreeGarbage, freeSomeGarbage, lazyFree } from "./flush";
+import { deleteHeldKey } from "./held-keys";
 import { HiddenSlots } from "./hidden-slots";
 import { isImportMode } from "./import-mode";
 import { Journal } from "./journal";
@@ -92,6 +93,11 @@ let hiddenBytes: () => f64 = () => 0;
 export function setHiddenSampleHooks(freeSome: () => bool, countBytes: () => f64): void {
   freeHiddenSamples = freeSome;
   hiddenBytes = countBytes;
+}
+
+/** Hidden samples may be the only copy of correct data, so only an eviction policy gives them up for memory. */
+function freeableHiddenBytes(): f64 {
+  return hasEvictionPolicy() ? hiddenBytes() : 0;
 }
 
 function candidate(index: u32): Candidate {
@@ -161,12 +167,11 @@ function exceedsLimit(used: f64, hostBytes: f64, freedBytes: f64): bool {
   return limit != 0 && used + hostBytes > limit;
 }
 
-/** Returns whether data may grow by `bytes` in one step. Hidden samples and evicted keys make room afterwards. */
+/** Returns whether data may grow by `bytes` in one step. An eviction policy makes room afterwards. */
 export function fitsMemoryLimits(bytes: f64): bool {
   if (RestoreSession.isCurrent) return true;
   if (hasEvictionPolicy()) return isWithinLimits(bytes);
-  const used = bytes + dataBytes() + RestoreSession.reservedBytes;
-  return isWithinLimits(used) || isWithinLimits(used - hiddenBytes());
+  return isWithinLimits(bytes + dataBytes() + RestoreSession.reservedBytes);
 }
 
 function isWithinLimits(used: f64): bool {
@@ -206,7 +211,9 @@ export function freeForAllocation(tries: u32, bytes: usize): bool {
   if (!mayEvict()) return false;
   // Keys must not be evicted in the middle of a transaction.
   if (client != 0 && (clientFlags & ClientFlag.Executing) != 0) return false;
-  const hidden = (gates & Gate.Loading) == 0 ? hiddenBytes() : 0;
+  const isLoading = (gates & Gate.Loading) != 0;
+  if (!isLoading && tries <= SHORTAGE_TRIES && deleteHeldKey()) return true;
+  const hidden = isLoading ? 0 : freeableHiddenBytes();
   const canHelp = hidden > 0 && <f64>bytes <= memoryLeft() + hidden;
   // Hidden samples are freed only if stored data fills most of the memory. Otherwise the shortage is caused by an
   // oversized request or by client buffers, which is no reason to lose samples.
@@ -239,7 +246,8 @@ export function evict(): EvictionResult {
       lazyFree(GARBAGE_BUDGET);
       continue;
     }
-    const hidden = hiddenBytes();
+    if (deleteHeldKey()) continue;
+    const hidden = freeableHiddenBytes();
     const needsHidden = hidden > 0 && isStoredDataOverLimit();
     const fitsWithoutHidden = hidden > 0 && !overLimit(hidden);
     const victim = evictOne(needsHidden || fitsWithoutHidden);

@@ -11,6 +11,7 @@ import { Stats } from "../base/stats";
 import { keySlot } from "../protocol/crc16";
 import { Database, databaseAt, find, SLOT_COUNT } from "./database";
 import { Entry } from "./entry";
+import { isHeld } from "./expiry-hold";
 import { ExpiryWalks } from "./expiry-walk";
 import { expireReplicaFields } from "./field-expiry";
 import { HiddenSlots } from "./hidden-slots";
@@ -143,6 +144,7 @@ function expireSlot(database: Database, slot: u32): bool {
       const e = load<usize>(bucket + 16 + ((<usize>ctz(expiring)) << 2));
       const at = Entry.expireAt(e);
       if (at < now) {
+        if (isHeld(at)) continue;
         store<usize>(dueCells + ((<usize>due) << 2), e);
         due++;
         continue;

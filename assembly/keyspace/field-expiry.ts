@@ -25,6 +25,7 @@ import {
   tickStart,
 } from "./database";
 import { Entry, setPointer } from "./entry";
+import { isHeld } from "./expiry-hold";
 import { ExpiryWalks } from "./expiry-walk";
 import { HiddenSlots } from "./hidden-slots";
 import { isImportMode, isImportSource } from "./import-mode";
@@ -76,6 +77,7 @@ export function findField(
   if (CurrentHash.ptr == 0 || !CurrentHash.find(field, length)) return false;
   if (isVisible(CurrentHash.found)) return true;
   if (!forWrite && (isReplica || isImportMode() || isPaused())) return false;
+  if (!forWrite && isHeld(CurrentHash.expiry(CurrentHash.found))) return false;
   if (!forWrite && !Journal.reserve(<usize>length + Entry.keyLength(e))) return false;
   if (!forWrite && mustBeSavedFirst(database, slot, e)) return false;
   willChange(database, slot, e);
@@ -140,6 +142,8 @@ let cycleSlot: u32 = 0;
 
 /** Number of fields of one hash that a replica's cycle examines at a time. */
 const REPLICA_HASH_BUDGET: i32 = 1000;
+
+const HELD_REVISIT_MS: i64 = 3_600_000;
 
 /** Hashes of one bucket that have expired fields. */
 const dueHashes: usize = memory.data(16 * 4, 16);
@@ -240,7 +244,9 @@ function collectDue(bucket: usize): u32 {
   for (; taken != 0; taken &= taken - 1) {
     const e = load<usize>(bucket + 16 + ((<usize>ctz(taken)) << 2));
     if (!Entry.hasExpiringFields(e)) continue;
-    const at = hashNextExpiry(Entry.encoding(e), Entry.pointer(e));
+    let at = hashNextExpiry(Entry.encoding(e), Entry.pointer(e));
+    // A hash with held fields is left alone as a whole. It needs a bound, which also says that the slot has such fields.
+    if (at < now && isHeld(at)) at = now + HELD_REVISIT_MS;
     if (at < now) {
       store<usize>(dueHashes + ((<usize>due) << 2), e);
       due++;

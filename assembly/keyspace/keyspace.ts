@@ -13,6 +13,7 @@ import { Gate, MaxMemoryPolicy, Setting } from "../settings";
 import { signalReady } from "./blocking";
 import { Database, find, insertSearched, removeFound, replaceFound } from "./database";
 import { Entry, freeEntry, freeValue, newEntry, rebuildEntry, withExpiry } from "./entry";
+import { isHeld } from "./expiry-hold";
 import { isImportMode, isImportSource } from "./import-mode";
 import { Journal, journalTargets, setJournalTargets } from "./journal";
 import { notify } from "./notify";
@@ -173,7 +174,7 @@ export function lookupWriteNoTouch(database: Database, slot: u32, key: usize, le
 function expireNow(database: Database, slot: u32, e: usize, forWrite: bool): bool {
   if (Entry.expireAt(e) >= now) return false;
   if ((clientFlags & ClientFlag.Internal) != 0 || isImportSource()) return false;
-  if (!forWrite && isImportMode()) return true;
+  if (!forWrite && (isImportMode() || isHeld(Entry.expireAt(e)))) return true;
   if (isReplica) {
     if ((clientFlags & ClientFlag.Primary) != 0) return false;
     if (!forWrite) return true;

@@ -19,6 +19,7 @@ import {
   removeFound,
 } from "../keyspace/database";
 import { valueBytes as bytesOfValue, freeEntry } from "../keyspace/entry";
+import { isHeld } from "../keyspace/expiry-hold";
 import { freeSomeGarbage } from "../keyspace/flush";
 import { isImportMode } from "../keyspace/import-mode";
 import { Journal } from "../keyspace/journal";
@@ -210,7 +211,7 @@ function putEntry(key: usize, length: u32, e: usize): bool {
     measureEntry(e);
     return true;
   }
-  const expired = NextKey.hasExpiry && NextKey.expireAt < loadNow;
+  const expired = NextKey.hasExpiry && NextKey.expireAt < loadNow && !isHeld(expiryToStore());
   if (expired && !isContinued && Journal.reserve(length)) {
     // When merging, an existing key stays.
     if ((mode & LoadMode.Merge) == 0) journalExpired(selectedDatabase(), key, length);

@@ -4,8 +4,8 @@
  */
 import { getPriority, setPriority } from "node:os";
 import { attempt } from "../base/attempt.ts";
+import { earliestTimeMs } from "../base/limits.ts";
 import type { Address } from "../base/net/address.ts";
-import { earliestTimeMs } from "../keeper/limits.ts";
 import { capture, runOf, settledShards, stateOf } from "./capture.ts";
 import { isWhole, nextNumber } from "./catalog.ts";
 import { isUpToDate, type SavedConfiguration, unpackConfiguration } from "./configuration.ts";

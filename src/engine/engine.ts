@@ -1,4 +1,5 @@
 /** The host's typed interface to the WebAssembly engine, which holds the data and runs the data commands. */
+
 import {
   Client,
   ClientFlag,
@@ -16,6 +17,7 @@ import { Arguments } from "./arguments.ts";
 import { writeCommands } from "./command-rows.ts";
 import { EngineCounters } from "./counters.ts";
 import { DebugCalls } from "./debug-calls.ts";
+import { EngineExpiry } from "./expiry.ts";
 import type { EngineExports } from "./exports.ts";
 import type { EngineInstance } from "./instantiate.ts";
 import { JournalRegion } from "./journal.ts";
@@ -68,6 +70,7 @@ export class Engine {
   readonly permissions: Permissions;
   readonly scripts: ScriptCalls;
   readonly holds: SeriesHolds;
+  readonly expiry: EngineExpiry;
   readonly debug: DebugCalls;
   /** False if a limit of the process has left the engine less than its 4 GiB of addresses. */
   readonly hasAllAddresses: boolean;
@@ -102,6 +105,7 @@ export class Engine {
     this.permissions = new Permissions(this.shared);
     this.scripts = new ScriptCalls(this.shared);
     this.holds = new SeriesHolds(this.shared);
+    this.expiry = new EngineExpiry(this.shared);
     this.debug = new DebugCalls(this.shared, this.arguments);
   }
 

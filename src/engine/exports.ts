@@ -147,6 +147,14 @@ export interface EngineExports {
   expireCycle(nowMs: number, budget: number): number;
   /** Returns how many of the keys that the last slice checked have an expiry time. */
   expireCycleExamined(): number;
+  /** These seven are explained in `EngineExpiry`. */
+  holdExpired(untilMs: number): void;
+  countHeldKeys(): number;
+  takeLatestGivenExpiry(): number;
+  shiftBegin(fromMs: number, untilMs: number, stepMs: number): void;
+  shiftNext(): number;
+  shiftedCount(): number;
+  unshiftedCount(): number;
   /** Runs one slice of lazy freeing, which frees up to `budget` keys. Returns how many are left. */
   lazyFree(budget: number): number;
   /** Does a step of defragmentation, or returns free pages. Returns 0 if there was nothing to do. */

@@ -66,6 +66,11 @@ export class SystemClock implements Clock {
     return this.errorMs;
   }
 
+  bootMs(): number | undefined {
+    const upMs = uptimeMs();
+    return upMs === undefined ? undefined : Math.round(this.nowMs() - upMs);
+  }
+
   resync(): void {
     const systemMs = Date.now();
     if (this.errorMs !== undefined) {

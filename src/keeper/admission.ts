@@ -5,7 +5,9 @@
  * Until then the empty box is an applicant. It stores the site's record, so that the tools work on it. But it runs no
  * nodes and shows that record to nobody, so it has no vote, and leaves no trace if it is switched off again.
  */
-import { admittedMax, earliestTimeMs, recoveryRankStep } from "./limits.ts";
+
+import { earliestTimeMs } from "../base/limits.ts";
+import { admittedMax, recoveryRankStep } from "./limits.ts";
 import type { Site } from "./site.ts";
 import type { Survey } from "./survey.ts";
 

@@ -5,7 +5,9 @@
  *
  * All times here are offsets from this box's monotonic clock, which cannot be set.
  */
-import { clockToleranceMs, earliestTimeMs } from "./limits.ts";
+
+import { earliestTimeMs } from "../base/limits.ts";
+import { clockToleranceMs } from "./limits.ts";
 import type { BoxReport } from "./report.ts";
 import { soleVoterOf } from "./site.ts";
 import type { Survey } from "./survey.ts";

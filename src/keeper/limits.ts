@@ -86,8 +86,6 @@ export const clockJumpMs = 250;
  * of the answer.
  */
 export const clockToleranceMs = 2000;
-/** A clock that shows a time before 2026, the year of this release, is assumed never to have been set. */
-export const earliestTimeMs = 1_767_225_600_000;
 
 /** A box that has called from an unknown address is called back there for this long. */
 export const callBackMs = 60_000;

@@ -21,4 +21,6 @@ export interface Clock {
    * the system's. Returns how far the system's clock is ahead, or undefined if that cannot be found now.
    */
   follow(bootMs: number): number | undefined;
+  /** Returns when the machine has started by the present wall clock, or undefined if that cannot be found. */
+  bootMs(): number | undefined;
 }

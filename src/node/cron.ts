@@ -17,6 +17,7 @@ import { type Client, ClientState } from "./clients/client.ts";
 import type { Commons } from "./commons.ts";
 import { Defrag } from "./defrag.ts";
 import type { Execution } from "./execution/execution.ts";
+import { ExpiryHold } from "./expiry-hold.ts";
 
 /** A periodic task that a higher-level component registers with the cron. */
 interface CronTask {
@@ -39,7 +40,8 @@ export class Cron {
   /** Set by DEBUG SET-ACTIVE-EXPIRE. */
   activeExpire = true;
   /** Set while a node of a site does not know the time. */
-  holdsExpiry = false;
+  awaitsTime = false;
+  readonly expiryHold: ExpiryHold;
   private readonly defrag: Defrag;
   private readonly tasks: CronTask[] = [];
   private readonly clientQueue: Client[] = [];
@@ -64,6 +66,7 @@ export class Cron {
     private readonly execution: Execution,
   ) {
     this.defrag = new Defrag(node);
+    this.expiryHold = new ExpiryHold(node);
     execution.dueChanged.add(() => this.planPoll());
   }
 
@@ -145,6 +148,7 @@ export class Cron {
     const { node } = this;
     const { clock } = node;
     clock.resync();
+    this.watchClock();
     this.lateUntilMs = 0;
     if (this.paused) return;
     const nowMs = clock.steadyMs();
@@ -153,12 +157,18 @@ export class Cron {
     if (pauseEndMs !== undefined && pauseEndMs <= nowMs) node.pauses.apply();
     this.checkClients(nowMs);
     for (const task of this.tasks) task.cron(nowMs);
+    if (!this.awaitsTime) this.expiryHold.cron(nowMs);
     this.pollDueKeys();
     node.lazyFree.begin();
     this.resizeTables();
     this.defrag.begin();
     this.execution.afterChanges();
     if (nowMs - this.lastPurgeMs >= purgePeriodMs) this.purge(nowMs);
+  }
+
+  /** Must be called when the wall clock may have jumped, before commands use it. */
+  watchClock(): void {
+    if (!this.awaitsTime) this.expiryHold.watch(this.node.clock.nowMs());
   }
 
   /** Returns all free memory to the operating system at once. */
@@ -250,7 +260,7 @@ export class Cron {
 
   private beginExpiry(): void {
     const { node } = this;
-    if (!this.activeExpire || this.holdsExpiry || this.sliceScheduled) return;
+    if (!this.activeExpire || this.awaitsTime || this.sliceScheduled) return;
     // During a pause the data set must not change.
     if (node.pauses.isInForce) return;
     if (node.configuration.get("import-mode")) return;
@@ -267,6 +277,7 @@ export class Cron {
     const { clock } = node;
     const started = clock.monotonicMs();
     const nowMs = clock.nowMs();
+    this.expiryHold.watch(nowMs);
     let isStale = false;
     let elapsed = 0;
     do {

@@ -1,3 +1,4 @@
+import { holdFileBeside } from "../io/files/hold-file.ts";
 import { systemErrorText } from "../io/system-error.ts";
 import type { Node } from "../node/node.ts";
 import type { SavedHistory } from "../node/persistence/header.ts";
@@ -11,7 +12,7 @@ import type { DataServices } from "./data-services.ts";
  * and get -LOADING errors. If the file cannot be loaded, the process exits.
  */
 export function loadData(node: Node, data: DataServices, onReady: () => void): void {
-  warnOfEarlyClock(node, data);
+  compareClockWithFiles(node, data);
   node.replication.restart.loading.add(() => loadAndBegin(node, data, () => undefined));
   loadAndBegin(node, data, () => {
     data.saveCheck.begin();
@@ -63,13 +64,24 @@ function loadAndBegin(node: Node, data: DataServices, onReady: () => void): void
 /** A file server's clock may be ahead of ours, and some file systems round times. */
 const filesAheadMsMax = 60_000;
 
-/** A machine without a battery starts in 1970, or at the time when its system was built. */
-function warnOfEarlyClock({ clock, configuration, log }: Node, { dataFiles }: DataServices): void {
+/** The time of the files is the only sign of a wrong clock, and the load may already change it. */
+function compareClockWithFiles(node: Node, { dataFiles }: DataServices): void {
+  const { configuration, cron, cluster } = node;
   const writtenMs =
     (configuration.get("appendonly") ? dataFiles.modifiedMs("aof") : undefined) ??
     dataFiles.modifiedMs("rdb");
+  cron.expiryHold.begin(writtenMs, holdFileBeside(configuration.get("dbfilename")));
+  cron.watchClock();
+  if (writtenMs === undefined) return;
+  cluster?.site.time.onFilesWrittenAt(writtenMs);
+  // A site has its own time, and keeps the lives of its keys when that is corrected.
+  if (!cron.awaitsTime) warnOfEarlyClock(node, writtenMs);
+}
+
+/** A machine without a battery starts in 1970, or at the time when its system was built. */
+function warnOfEarlyClock({ clock, log }: Node, writtenMs: number): void {
   const nowMs = clock.nowMs();
-  if (writtenMs === undefined || writtenMs <= nowMs + filesAheadMsMax) return;
+  if (writtenMs <= nowMs + filesAheadMsMax) return;
   const [now, written] = [nowMs, writtenMs].map(
     (ms) => `${new Date(ms).toISOString().slice(0, 19)}Z`,
   );

@@ -4,6 +4,7 @@
  */
 
 import { Arg, argc, now } from "../../base/frame";
+import { GivenLives } from "../../keyspace/given-lives";
 import { isReplayed, keepsPastTimes } from "../../keyspace/import-mode";
 import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64, parseInt64 } from "../../protocol/number";
@@ -61,7 +62,10 @@ export function parseTime(argument: u32, base: i64, seconds: bool, name: string)
   }
   const unit: i64 = seconds ? 1000 : 1;
   // For a field, 0 means no expiry time, so the first possible one is 1.
-  if (time <= LATEST / unit && time * unit <= LATEST - base) return max<i64>(time * unit + base, 1);
+  if (time <= LATEST / unit && time * unit <= LATEST - base) {
+    GivenLives.note(time * unit + base, base != 0);
+    return max<i64>(time * unit + base, 1);
+  }
   // Valkey accepts times after the year 4199, and passes them on.
   if (isReplayed()) return LATEST;
   replyInvalidExpiry(name);

@@ -4,6 +4,7 @@ import { ValueType } from "../../abi";
 import { Arg, argc, closeReplyGap, openReplyGap, slot } from "../../base/frame";
 import { Database } from "../../keyspace/database";
 import { Entry } from "../../keyspace/entry";
+import { ExpiryHold } from "../../keyspace/expiry-hold";
 import { allVisible, findField, isVisible } from "../../keyspace/field-expiry";
 import { currentDatabase, lookupRead, lookupWrite, rejectType } from "../../keyspace/keyspace";
 import { replyArray, replyInt, replyMap, replyNull } from "../../protocol/reply";
@@ -95,7 +96,9 @@ export function hStrLen(): void {
 export function hLen(): void {
   const e = openHash();
   if (refused) return;
-  replyInt(e == 0 ? 0 : CurrentHash.count());
+  if (e == 0) replyInt(0);
+  // Redis counts expired fields until it deletes them, which is soon. Held fields stay for a day.
+  else replyInt(ExpiryHold.untilMs == 0 ? CurrentHash.count() : visibleCount());
 }
 
 /** Returns the number of fields in the open hash that the current client sees. */

@@ -4,6 +4,7 @@ import { Notify } from "../../abi";
 import { equalsWord } from "../../base/bytes";
 import { Arg, argc, now, Settings, slot } from "../../base/frame";
 import { Entry } from "../../keyspace/entry";
+import { GivenLives } from "../../keyspace/given-lives";
 import { keepsPastTimes } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
 import {
@@ -86,6 +87,7 @@ export function expire(base: i64, seconds: bool, name: string): void {
     return;
   }
   at += base;
+  GivenLives.note(at, base != 0);
   const database = currentDatabase();
   const e = lookupWrite(database, slot, Arg.ptr(1), Arg.length(1));
   if (e == 0 || !mayExpire(conditions, expiryOf(e), at)) {

@@ -14,6 +14,7 @@ import { Arg, argc, client, clientFlags, now, Settings, slot } from "../../base/
 import { LongCommand } from "../../base/long-command";
 import { Database, find } from "../../keyspace/database";
 import { Entry, freeEntry } from "../../keyspace/entry";
+import { GivenLives } from "../../keyspace/given-lives";
 import { isRecreating, keepsPastTimes } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase, deleteFound, insertEntry, lookupWrite } from "../../keyspace/keyspace";
@@ -191,6 +192,7 @@ function restoreValid(
   const expires = given != 0;
   // Overflows as in Redis: a time that is too far in the future becomes one in the past.
   const expireAt = expires && !absolute ? given + now : given;
+  GivenLives.note(expireAt, !absolute);
   const stored = expires ? max<i64>(expireAt, 0) : -1;
   const clock = restoredClock(frequency, idle);
   const key = Arg.ptr(1);

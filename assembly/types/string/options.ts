@@ -2,6 +2,7 @@
 
 import { equalsWord } from "../../base/bytes";
 import { Arg, argc, now } from "../../base/frame";
+import { GivenLives } from "../../keyspace/given-lives";
 import { isReplayed } from "../../keyspace/import-mode";
 import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64 } from "../../protocol/number";
@@ -124,7 +125,10 @@ export function parseExpiry(argument: u32, kind: u32, name: string): i64 {
       at += now;
     }
   }
-  if (valid) return at;
-  replyInvalidExpiry(name);
-  return -1;
+  if (!valid) {
+    replyInvalidExpiry(name);
+    return -1;
+  }
+  GivenLives.note(at, (kind & Option.Absolute) == 0);
+  return at;
 }

@@ -146,6 +146,7 @@ export class ClusterRuntime implements BusEvents {
       usableDatabases: modules.usableDatabases,
       startingVoterId: modules.startingVoterId,
       startsAsSoleVoter: modules.startsAsSoleVoter === true,
+      isRestored: () => this.startFiles.isRestored,
       stepDown: (occasion, done) => stepDown(this, modules.connect, occasion, done),
     });
     this.tellEvents = eventSharing(node, this.core.queries, modules.connect);

@@ -33,6 +33,7 @@ import type { DataNode } from "../data-node.ts";
 import type { BoxHeartbeat } from "./box-heartbeat.ts";
 import { clusterOptions } from "./options.ts";
 import { SiteConfig } from "./site-config.ts";
+import { SiteTime } from "./site-time.ts";
 import { WriteHold } from "./write-hold.ts";
 
 interface SiteModules {
@@ -47,12 +48,14 @@ interface SiteModules {
    * `BOX_DATABASES_VARIABLE`.
    */
   readonly usableDatabases: number | undefined;
+  readonly isRestored: () => boolean;
   /** Asks a replica to take over from this primary. Returns false if none can. */
   readonly stepDown: (occasion: string, done: () => void) => boolean;
 }
 
 export class SiteMember {
   readonly config: SiteConfig;
+  readonly time: SiteTime;
   /**
    * The ports of the site's nodes, by node ID. An entry is kept even while that node's box is silent, until the cluster
    * forgets the node.
@@ -69,7 +72,6 @@ export class SiteMember {
   private toldMs = 0;
   /** When the box last confirmed its instructions, either by sending them or by a heartbeat. */
   private confirmedMs = 0;
-  private loggedErrorMs = 0;
   private state: "ok" | "fail" = "fail";
   /**
    * True until the box has compared the machine's clock with those of other boxes. The clock may be wrong, so meanwhile
@@ -93,6 +95,7 @@ export class SiteMember {
     private readonly modules: SiteModules,
   ) {
     this.config = new SiteConfig(node);
+    this.time = new SiteTime(node, modules.isRestored);
     this.hold = new WriteHold(node.pauses);
     if (!modules.isStartedByBox) return;
     // Register this check before the listener that turns durable mode on, because no client can turn it off again.
@@ -155,12 +158,8 @@ export class SiteMember {
     if (before?.ip !== instructions.ip) this.configure();
     this.shareMemory();
     this.checkHold(this.toldMs);
-    if (bootMs === undefined) return;
-    const errorMs = node.clock.follow(bootMs);
-    if (errorMs === undefined) return;
-    if (errorMs !== this.loggedErrorMs) node.log.warning(clockText(errorMs));
-    this.loggedErrorMs = errorMs;
-    if (this.awaitsTime) this.setAwaitsTime(false);
+    if (bootMs !== undefined && this.time.tell(bootMs) && this.awaitsTime)
+      this.setAwaitsTime(false);
   }
 
   /** The mode cannot change while data is being loaded. That is tried again when the box repeats its instructions. */
@@ -284,6 +283,7 @@ export class SiteMember {
   cron(nowMs: number): void {
     this.heartbeat?.beat();
     if (this.awaitsTime) this.limitWaitForTime(nowMs);
+    this.time.cron();
     if (this.instructions !== undefined || this.core.durable !== null) this.leaveBadDisk(nowMs);
     if (this.instructions === undefined) return;
     this.checkHold(nowMs);
@@ -323,13 +323,15 @@ export class SiteMember {
       "The box has not compared its clock with the other boxes in time. " +
         "This node starts serving with the unchecked clock, so keys may expire at the wrong time.",
     );
+    this.time.useOwnClock();
     this.setAwaitsTime(false);
   }
 
   private setAwaitsTime(awaitsTime: boolean): void {
     const { engine, configuration, cron } = this.node;
     this.awaitsTime = awaitsTime;
-    cron.holdsExpiry = awaitsTime;
+    cron.awaitsTime = awaitsTime;
+    cron.watchClock();
     // In import mode the engine keeps expired keys, including those that it loads from a file.
     engine.setSetting(Setting.ImportMode, Number(awaitsTime || configuration.get("import-mode")));
     this.onStateChanged(this.state);
@@ -410,12 +412,6 @@ export class SiteMember {
     if (pauses.has("client")) return "pause";
     return this.core.queries.hasLostMajority ? "majority" : undefined;
   }
-}
-
-function clockText(errorMs: number): string {
-  if (errorMs === 0) return "The machine's clock agrees with the site's time again.";
-  const distance = `${Math.round(Math.abs(errorMs) / 1000)} s ${errorMs > 0 ? "ahead of" : "behind"}`;
-  return `The machine's clock is ${distance} the site's time. This node uses the site's time.`;
 }
 
 function shown(text: string): string {

@@ -33,6 +33,14 @@ export const hostCalls: readonly HostCall[] = [
     engine.holds.passTime(nowMs, 3_600_000);
     engine.holds.list(nowMs, engine.holds.count(nowMs));
     engine.holds.freed("early");
+    engine.expiry.hold(prng.chance(0.3) ? nowMs : 0);
+    engine.expiry.countHeld();
+    engine.expiry.takeLatestGiven();
+    // Only one call is made, because the journal must stay for the replica's engine.
+    engine.exports.shiftBegin(nowMs, nowMs + 1e6, 1);
+    engine.exports.shiftNext();
+    engine.exports.shiftedCount();
+    engine.exports.unshiftedCount();
     engine.expireCycle(nowMs, 1 + prng.below(1000));
     engine.expireCycleExamined;
     const journal = engine.slots.journalOf(everySlot);

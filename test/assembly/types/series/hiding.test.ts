@@ -135,7 +135,7 @@ testEngines("memory is taken from as few series as needed, and from no other key
     addSensor(session, key);
     run(session, `TS.ALTER ${key} RETENTION 5000`);
   }
-  for (const policy of [MaxMemoryPolicy.NoEviction, MaxMemoryPolicy.AllKeysLru]) {
+  for (const policy of [MaxMemoryPolicy.VolatileLru, MaxMemoryPolicy.AllKeysLru]) {
     engine.setSetting(Setting.MaxMemoryPolicy, policy);
     engine.setSetting(Setting.MaxMemory, engine.usedMemory - 500);
     expect(engine.evictsInVain(session.nowMs)).toBe(false);
@@ -191,16 +191,21 @@ for (const mistake of ["a jump", "a shorter retention", "turning it on"]) {
   });
 }
 
-testEngines("a large Bloom filter may take the memory of hidden samples", (session) => {
-  const { engine } = session;
-  fill(session, "k", 30_000);
-  const reserve = () => message(session.call("BF.RESERVE", "b", 0.01, 2e6));
-  reserve();
-  const bytes = session.call("BF.INFO", "b", "SIZE")[0];
-  run(session, "DEL b");
-  engine.lazyFree(1e6);
-  engine.setSetting(Setting.MaxMemory, engine.usedMemory + bytes - 8000);
-  expect(reserve()).toContain("OOM");
-  run(session, "TS.ALTER k RETENTION 1");
-  expect(reserve()).toBe("");
-});
+testEngines(
+  "a large Bloom filter gets the memory of hidden samples only when they are freed",
+  (session) => {
+    const { engine } = session;
+    fill(session, "k", 30_000);
+    const reserve = () => message(session.call("BF.RESERVE", "b", 0.01, 2e6));
+    reserve();
+    const bytes = session.call("BF.INFO", "b", "SIZE")[0];
+    run(session, "DEL b");
+    engine.lazyFree(1e6);
+    engine.setSetting(Setting.MaxMemory, engine.usedMemory + bytes - 8000);
+    expect(reserve()).toContain("OOM");
+    run(session, "TS.ALTER k RETENTION 1");
+    expect(reserve()).toContain("OOM");
+    run(session, "TS.ALTER k HIDDEN FREE");
+    expect(reserve()).toBe("");
+  },
+);

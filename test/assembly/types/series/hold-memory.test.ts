@@ -17,7 +17,7 @@ function hideSamples(session, roomBytes, policy = MaxMemoryPolicy.NoEviction) {
 }
 
 testEngines("large requests and unread replies free no hidden samples", (session) => {
-  hideSamples(session, 1e6);
+  hideSamples(session, 1e6, MaxMemoryPolicy.VolatileLru);
   expect(message(session.call("SET", "x", VALUE.repeat(3000)))).toStartWith("OOM");
   session.engine.setSetting(Setting.MaxMemory, session.engine.usedMemory + 1e6);
   session.engine.setSetting(Setting.HostMemory, 1e6 + 2000);
@@ -28,8 +28,15 @@ testEngines("large requests and unread replies free no hidden samples", (session
   expect(isHiding(session)).toBe(true);
 });
 
+testEngines("noeviction refuses writes until the hidden samples are freed by hand", (session) => {
+  hideSamples(session, -2000);
+  expect(message(session.call("SET", "a", "b"))).toStartWith("OOM");
+  expect(isHiding(session)).toBe(true);
+  run(session, "TS.ALTER k HIDDEN FREE", "SET a b");
+});
+
 testEngines("hidden samples stay if writes would be refused without them too", (session) => {
-  hideSamples(session, 1e5);
+  hideSamples(session, 1e5, MaxMemoryPolicy.VolatileLru);
   run(session, "SETRANGE x 2000000 a");
   expect(message(session.call("SET", "a", "b"))).toStartWith("OOM");
   expect(isHiding(session)).toBe(true);

@@ -1,6 +1,6 @@
 /** One real node, and a test that plays its box. */
 import { expect, test } from "bun:test";
-import { writeFileSync } from "node:fs";
+import { utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { usualCause } from "../../../../src/health/cause.ts";
 import { healthFrom } from "../../../../src/health/site.ts";
@@ -83,6 +83,95 @@ test("no key expires by the machine's clock: not when that jumps, and not at a s
   } finally {
     await node.server.stop();
   }
+});
+
+/** Starts a primary at a time of the site that is `errorMs` ahead of the true one. */
+async function startAt(directory, errorMs) {
+  const node = await startNode(directory);
+  const tellTime = (error) => node.tell({ bootMs: Math.round(Date.now() - uptimeMs() + error) });
+  const hasTime = async (error) =>
+    Math.abs((await node.client.must("TIME"))[0] * 1000 - Date.now() - error) < 60_000;
+  await tellTime(errorMs);
+  await node.client.call("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+  await node.untilInfo("cluster_state:ok", "CLUSTER", "INFO");
+  return {
+    ...node,
+    tellTime,
+    hasTime,
+    async step(error) {
+      await tellTime(error);
+      await until(() => hasTime(error));
+    },
+    expectLife: async (key, seconds) =>
+      expect(await node.client.must("TTL", key)).toBeWithin(seconds - 200, seconds + 2),
+    [Symbol.asyncDispose]: () => node.server.stop(),
+  };
+}
+
+const in1970 = () => 60_000 - Date.now();
+
+test.each([
+  ["in 1970", in1970()],
+  ["a month behind", -yearMs / 12],
+])(
+  "a site that starts %s keeps the lives of new keys and the ends of old ones",
+  async (_, error) => {
+    const directory = newFolder();
+    {
+      await using first = await startAt(directory, 0);
+      await first.client.must("SET", "old", "v", "EX", 20_000_000);
+      await first.client.must("SAVE");
+    }
+    await using node = await startAt(directory, error);
+    await node.client.must("SET", "day", "v", "EX", 86_400);
+    await node.client.must("SET", "long", "v", "EX", 5_000_000);
+    await node.step(0);
+    await node.expectLife("day", 86_400);
+    await node.expectLife("long", 5_000_000);
+    await node.expectLife("old", 20_000_000);
+  },
+);
+
+test("keys keep their lives through steps ahead and back, which wait for a pause", async () => {
+  await using node = await startAt(newFolder(), 0);
+  await node.client.must("SET", "k", "v", "EX", 1000);
+  for (const error of [600_000, yearMs, 0]) {
+    await node.step(error);
+    await node.expectLife("k", 1000);
+  }
+  await node.client.must("CLIENT", "PAUSE", 60_000, "WRITE");
+  await node.tellTime(yearMs);
+  expect(await node.hasTime(0)).toBe(true);
+  await node.client.must("CLIENT", "UNPAUSE");
+  await until(() => node.hasTime(yearMs));
+  await node.expectLife("k", 1000);
+});
+
+test("keys from a run in 1970 get the rest of their lives at a start with the time", async () => {
+  const directory = newFolder();
+  {
+    await using first = await startAt(directory, in1970());
+    await first.client.must("SET", "k", "v", "EX", 86_400);
+    await first.client.must("SAVE");
+  }
+  utimesSync(join(directory, "dump.rdb"), 70, 70);
+  await using node = await startAt(directory, 0);
+  await node.server.untilLogged("1 expiry times were moved");
+  await node.expectLife("k", 86_400);
+});
+
+test("a site that starts a year ahead only hides its keys", async () => {
+  const directory = newFolder();
+  {
+    await using first = await startAt(directory, 0);
+    await first.client.must("SET", "k", "v", "EX", 1000);
+    await first.client.must("SAVE");
+  }
+  await using node = await startAt(directory, yearMs);
+  await node.server.untilLogged("The clock has skipped");
+  expect(await node.client.must("GET", "k")).toBeNull();
+  await node.step(0);
+  await node.expectLife("k", 1000);
 });
 
 test("a node that is never told the time serves in the end, and only its box may tell it", async () => {

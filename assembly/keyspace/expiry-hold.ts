@@ -1,0 +1,14 @@
+/**
+ * After a long gap in the wall clock, keys and hash fields that have expired are only hidden, because the clock may be
+ * wrong. `src/node/expiry-hold.ts` decides for how long. Reads, active expiry and the loader consult `isHeld` before
+ * they delete anything. A write to such a key replaces it as usual.
+ */
+export class ExpiryHold {
+  /** What has expired before this time is held. 0 if nothing is. */
+  static untilMs: i64 = 0;
+}
+
+/** Returns whether something that has expired at this time must stay in memory. */
+export function isHeld(expireAt: i64): bool {
+  return expireAt < ExpiryHold.untilMs;
+}
