@@ -52,6 +52,7 @@ const NODE_ORDER: readonly (readonly string[])[] = [
   ["scripts"],
   ["tracking"],
   ["execution"],
+  ["expiry-hold"],
   ["cron"],
   ["bare-node"],
   ["settings", "persistence"],

@@ -245,7 +245,7 @@ function collectDue(bucket: usize): u32 {
     const e = load<usize>(bucket + 16 + ((<usize>ctz(taken)) << 2));
     if (!Entry.hasExpiringFields(e)) continue;
     let at = hashNextExpiry(Entry.encoding(e), Entry.pointer(e));
-    // A hash with held fields is left alone as a whole. It needs a bound, which also says that the slot has such fields.
+    // A hash with held fields is left alone. It still needs a bound, which tells that the slot has expiring fields.
     if (at < now && isHeld(at)) at = now + HELD_REVISIT_MS;
     if (at < now) {
       store<usize>(dueHashes + ((<usize>due) << 2), e);

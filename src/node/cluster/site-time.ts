@@ -1,7 +1,7 @@
 /**
  * Makes a node follow its site's time, so that a step of that time shortens no key's life. Expiry times are absolute,
- * so a primary moves them along with each step forward, in ordinary writes that its replicas copy. It takes the step and
- * makes those writes without a command in between. Until it may write, it keeps its former time.
+ * so a primary moves them along with each step forward, in ordinary writes that its replicas copy. It takes the step
+ * and makes those writes without a command in between. Until it may write, it keeps its former time.
  *
  * The box states the time at which the machine has started. A change of that is a step, whereas a suspend is not.
  */

@@ -124,6 +124,23 @@ withRedis.each<NodeKind>(["atoll", "redis"])(
     }),
 );
 
+test("a primary that restarts from an older RDB file does not overwrite its replicas", () =>
+  run({ servers: three, sentinels: three }, async (group) => {
+    const [primary] = group.servers;
+    await group.store("early");
+    await primary.must("SAVE");
+    await group.store("late");
+    await primary.kill();
+    // With the default delay before a full sync.
+    primary.configure([`requirepass ${PASSWORD}`, `masterauth ${PASSWORD}`]);
+    await primary.start();
+    expect((await group.untilSettled()).address).not.toBe(primary.address);
+    for (const server of group.servers) expect(await server.must("GET", "late")).toBe("stored");
+    expect(group.sentinels.map(({ log }) => log).join()).toContain(
+      "has restarted without its data",
+    );
+  }));
+
 withRedis("the clients of a demoted primary are closed", () =>
   run({ servers: ["redis", "atoll"], sentinels: three }, async (group) => {
     const [old] = group.servers;

@@ -17,16 +17,18 @@ test(
     const library = otherKernel("wrong-clock").LD_PRELOAD;
     for (const box of site.boxes)
       box.wrapper = ["env", `LD_PRELOAD=${library}`, `CLOCK_OFFSET=${clock}`];
-    await site.found();
+    // The site is at risk while no clock is set, so `found` would wait for ever.
+    for (const box of site.boxes) box.start();
     let [{ node }] = ownersOf(await site.untilServed());
+    const ask = (...words) => node.must(...words).catch(String);
     const fill = `for i = 1, ${KEYS} do redis.call("SET", KEYS[1] .. i, "v", "EX", 86400) end return 1`;
-    await until(async () => (await node.call("EVAL", fill, 1, "{a}")) === 1, 60_000);
+    await until(async () => (await ask("EVAL", fill, 1, "{a}")) === 1, 60_000);
 
     writeFileSync(clock, BigInt64Array.of(0n), { flag: "r+" });
     [{ node }] = ownersOf(await site.untilHealthy());
     const expectLives = async () => {
       await until(
-        async () => (await node.call("GET", "{a}1")) === "v",
+        async () => (await ask("GET", "{a}1")) === "v",
         60_000,
         () => site.history,
       );
