@@ -1,5 +1,5 @@
 import { expect } from "bun:test";
-import { Setting } from "../../../../assembly/settings.ts";
+import { MaxMemoryPolicy, Setting } from "../../../../assembly/settings.ts";
 import { HiddenSamples } from "../../../../src/node/stats/hidden-samples.ts";
 import { fill, passTime, run } from "../../../assembly/types/series/support.ts";
 import { testEngines } from "../../../support/engine/transcript.ts";
@@ -21,6 +21,7 @@ testEngines("the log reports hidden samples once a minute, and their loss", (ses
   expect(lines).toHaveLength(2);
   expect(lines[0]).toEndWith('undo it with TS.ALTER "\\x24k0" RETENTION 0');
   expect(lines[1]).toStartWith("Samples of 30 time series are hidden");
+  engine.setSetting(Setting.MaxMemoryPolicy, MaxMemoryPolicy.VolatileLru);
   engine.setSetting(Setting.MaxMemory, engine.usedMemory - 1);
   engine.evictMore(session.nowMs);
   engine.setSetting(Setting.MaxMemory, 0);
