@@ -416,6 +416,8 @@ function setAside({ survey }: Plan): Task | undefined {
   // While a durable primary cannot confirm writes, the damaged files may hold the only copy of confirmed writes, so
   // keep them. CLUSTER FAILOVER LOSE-DATA lifts this, because the primary then lists no members.
   if (hasStalledData(survey)) return undefined;
+  // The same holds while a primary refuses its own files, because the damaged ones may be the better copy.
+  if (survey.nodeCauses().some(({ code }) => code === "files-refused")) return undefined;
   const text = node.damage
     ? `set the damaged files of ${node.shown} aside`
     : `set the files of ${node.shown} aside, because its box has no memory for them`;

@@ -100,7 +100,7 @@ export interface Site {
   readonly wasWhole: boolean;
   /**
    * The IDs of lost primaries whose data has been given up. The cluster may forget them even though they still own
-   * slots. It also has `emptyStartOf` a node that was running then.
+   * slots. Giving up data also adds the entry that `emptyStartOf` describes.
    */
   readonly abandoned: readonly string[];
   /** Undefined until an operator has recovered the site without a majority. */

@@ -216,7 +216,7 @@ export class AppendLog {
             return core()!.offset;
           },
         },
-        barrier: { setHasFile() {}, pass: ignore },
+        barrier: { setHasFile() {}, pass: ignore, onLogRecovered: ignore },
         take: ignore,
         setFile: ignore,
       },

@@ -1,7 +1,10 @@
 /** The part of `atoll check-aof` that replaces a lost manifest by one that lists the files in its folder. */
 
-import { basename, dirname } from "node:path";
+import { chownSync, statSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { attempt } from "../../base/attempt.ts";
 import { diskAppendFiles } from "../../io/files/append-files.ts";
+import { pathBytes } from "../../io/files/path.ts";
 import {
   type AofManifest,
   emptyManifest,
@@ -15,6 +18,11 @@ const suffix = manifestName("");
 
 export function isManifestPath(path: string): boolean {
   return path.endsWith(suffix);
+}
+
+function copyOwner(source: string, target: string): void {
+  const { uid, gid } = statSync(pathBytes(source));
+  chownSync(pathBytes(target), uid, gid);
 }
 
 /**
@@ -43,6 +51,8 @@ export function restoreManifest(path: string, fix: boolean): boolean {
   if (!fix) printLine("Use the --fix option to write it.");
   if (!fix || !confirm()) return false;
   const failure = diskAppendFiles.replaceNow(path, text);
+  // The tool may run as root, and the server as another user.
+  if (failure === undefined) attempt(() => copyOwner(join(dirname(path), base.name), path));
   if (failure !== undefined) printLine(`Cannot write ${path}: ${failure}`);
   return failure === undefined;
 }

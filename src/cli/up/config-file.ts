@@ -1,5 +1,7 @@
 /** Generates the configuration files for the nodes of `atoll up`. The strings hold one character per byte. */
 
+import { existsSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { attempt } from "../../base/attempt.ts";
 import { plainDatabases } from "../../base/limits.ts";
 import { isLoopback } from "../../base/net/ip.ts";
@@ -76,7 +78,7 @@ export function writePlainPort(place: NodePlace): void {
  * Updates `appendonly` in a server's file before its start. A start prefers even an outdated append-only file to the
  * RDB file, so that setting is never turned on where such a file may exist:
  *
- * - `--appendonly no` is stored, because the file becomes outdated during this run.
+ * - `--appendonly no` is stored, and the file is marked as void, because it becomes outdated during this run.
  * - A configuration from before 0.6.0 gets `appendonly yes` if the node has only an RDB file, from which it then
  *   continues. The line comes first, so that included files override it.
  */
@@ -89,7 +91,11 @@ export function updateAppendOnly(place: NodePlace, serverArguments: readonly str
   const choice = given.findLast((line) => /^appendonly\b/i.test(line));
   if (splitArguments(choice ?? "")?.[1]?.toLowerCase() === "no") {
     const updated = lines.map((line) => (line === APPEND_ONLY ? "appendonly no" : line));
-    if (lines.includes(APPEND_ONLY)) writeConfig(place, updated);
+    // A durable node refuses to start with that option, so its file stays current.
+    if (!lines.includes(APPEND_ONLY) || lines.includes("cluster-durable yes")) return;
+    const folder = join(place.directory, "appendonlydir");
+    if (existsSync(folder)) writeFileSync(`${folder}.void`, "");
+    writeConfig(place, updated);
     return;
   }
   if ([...lines, ...given].some((line) => /^\s*append(?:only|dirname|filename)\b/i.test(line)))

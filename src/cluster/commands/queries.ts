@@ -13,7 +13,7 @@ import type { ClusterContext } from "../context.ts";
 import { deletionOf, termForMove } from "../durable/listed-slots.ts";
 import { troubleOf } from "../durable/trouble.ts";
 import type { AdminReply, LinkId, SlotState } from "../effects.ts";
-import { refusesOwnFiles } from "../failover/bad-files.ts";
+import { refusesOwnFiles, refusesSync } from "../failover/bad-files.ts";
 import { failReportCount } from "../failover/failure.ts";
 import { isHandingOver } from "../failover/hand-over.ts";
 import { currentReplicas, missesWrites, offsetDue } from "../failover/lag.ts";
@@ -214,6 +214,10 @@ export class ClusterQueries {
   /** True while this primary serves nobody because of its files. */
   get refusesOwnFiles(): boolean {
     return refusesOwnFiles(this.context);
+  }
+
+  refusesSync(replid?: string): boolean {
+    return refusesSync(this.context, replid);
   }
 
   /** True on a replica that takes over by CLUSTER FAILOVER, until it has all data of the paused primary. */

@@ -28,12 +28,22 @@ export function forgetReplacedDamage({ handOver, myself, facts, state }: Cluster
 }
 
 export function refusesOwnFiles(context: ClusterContext): boolean {
-  const { site, electorate, myself, handOver } = context;
+  const { site, electorate, myself, handOver, facts } = context;
   if (site === null || electorate.mode === "members" || myself.slotCount === 0) return false;
   if (handOver.damage !== undefined) return true;
-  if (!handOver.isPossible || !handOver.hasLostData) return false;
+  // Without an append-only file, the doubt concerns only an old one that was not loaded.
+  if (!handOver.isPossible || !handOver.hasLostData || facts.loadedOffset === undefined)
+    return false;
   const mayHaveBetterCopy = handOver.startMs !== 0 || handOver.syncCount === 0;
   return mayHaveBetterCopy && myself.replicas.some((replica) => !replica.is(NodeFlag.noFailover));
+}
+
+/**
+ * Returns true if this primary must not send its data. `replid` is the history that the caller asks to continue. One
+ * without a history, such as a new replica, proves nothing about our files, and so must not end the wait.
+ */
+export function refusesSync(context: ClusterContext, replid = "?"): boolean {
+  return refusesOwnFiles(context) && (context.handOver.damage !== undefined || replid === "?");
 }
 
 /** CLUSTER FAILOVER LOSE-DATA on a primary that refuses its files. */

@@ -104,7 +104,7 @@ function sync(
   }
   // A new replica would get what is left of the data, and could be elected with it.
   if (request !== null && cluster?.core.queries.isHandingOver) return refuse("another replica has");
-  if (request !== null && cluster?.core.queries.refusesOwnFiles && cluster.core.queries.fileDamage)
+  if (cluster?.core.queries.refusesSync(request?.replid) && !replication.core.isSalvaging(id))
     return refuse("another copy may have");
   const pendingOutput = link.pendingBytes > 0;
   const event = { kind: "sync", clientId: id, peerIp, pendingOutput, request } as const;

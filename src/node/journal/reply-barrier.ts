@@ -104,6 +104,11 @@ export class ReplyBarrier {
     if (!isSafe) this.disconnect(writers);
   }
 
+  /** Called when the file accepts writes again, so that its next failure counts as a new one. */
+  onLogRecovered(): void {
+    this.hadFailed = false;
+  }
+
   /** Only the turn in which the file fails has refused writes. From then on, the engine replies with an error. */
   private checkUnsyncedLog(): void {
     const { recentWriters, hadFailed } = this;

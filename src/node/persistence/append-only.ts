@@ -65,6 +65,8 @@ export class AppendOnly implements StartedLog {
   /** DEBUG AOF-FLUSH-SLEEP: the process sleeps this long before each write. */
   writeDelayMs = 0;
   private delayedSyncs = 0;
+  /** Set if the disk has refused the void marker: the count of failed rewrites then. The next one brings a new try. */
+  private voidedAtFailures: number | undefined;
   /** Size of the base file and of the older incremental files. */
   private olderBytes = 0;
   /**
@@ -296,7 +298,10 @@ export class AppendOnly implements StartedLog {
   private voidOutdatedFiles(): void {
     const { directory, markers, node } = this;
     if (!this.lacksFirstBase || node.journal.stream.isReplica || markers.keepsStream) return;
-    if (!directory.isEmpty && !directory.isVoid) directory.markVoid();
+    if (directory.isEmpty || directory.isVoid || this.voidedAtFailures === this.rewriter.failures)
+      return;
+    directory.markVoid();
+    this.voidedAtFailures = directory.isVoid ? undefined : this.rewriter.failures;
   }
 
   /** Elsewhere, operators may replace or delete the files of a running server on purpose, as they do with Redis. */
@@ -396,6 +401,7 @@ export class AppendOnly implements StartedLog {
   private applyGate(lacksRoom?: boolean): void {
     const { node } = this;
     node.gates.set(Gate.AofError, this.hasFailed);
+    if (!this.hasFailed) node.journal.barrier.onLogRecovered();
     if (lacksRoom !== undefined) node.engine.setSetting(Setting.AofIoError, lacksRoom ? 0 : 1);
   }
 

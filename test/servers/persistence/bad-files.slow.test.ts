@@ -1,10 +1,11 @@
 /** A bare server does not start from files that it knows to be bad, and its advice brings the data back. */
 import { expect, test } from "bun:test";
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { chownSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { encodeCommand } from "../../support/clients/resp-client.ts";
 import {
   common,
+  filesOf,
   increment,
   rewrite,
   run,
@@ -125,7 +126,11 @@ test.each([
     });
     rmSync(join(directory, manifest));
     await expectRefusal(directory, `atoll check-aof --fix ${manifest}`);
+    const owner = process.getuid() === 0 ? 12_345 : process.getuid();
+    for (const name of filesOf(directory))
+      chownSync(join(directory, "appendonlydir", name), owner, -1);
     expect((await check(directory, "--fix"))[0]).toBe(0);
+    expect(statSync(join(directory, manifest)).uid).toBe(owner);
     expect(await values(directory)).toEqual(["1", null, "2"]);
   }),
 );

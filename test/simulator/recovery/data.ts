@@ -130,12 +130,9 @@ export class RecoveryData extends Dataset {
   }
 
   protected override refusesSync(clientId: number, asked: string, position: number): boolean {
-    const { isHandingOver, refusesOwnFiles, fileDamage } = this.node.core.queries;
-    return (
-      super.refusesSync(clientId, asked, position) ||
-      isHandingOver ||
-      (refusesOwnFiles && fileDamage !== undefined)
-    );
+    const { queries } = this.node.core;
+    const isRefused = super.refusesSync(clientId, asked, position);
+    return isRefused || queries.isHandingOver || queries.refusesSync(asked);
   }
 
   protected override isBehind(clientId: number, asked: string, position: number): boolean {

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { usualCause } from "../../../src/health/cause.ts";
 import { decide } from "../../../src/keeper/decide.ts";
 import { next, surveyOf, usual } from "./sites.ts";
 
@@ -132,6 +133,14 @@ describe("damaged files", () => {
       durable: { state: "waiting", memberIds, currentIds: [] },
     });
     const nodes = { "a:7000": stalled(), "c:7000": stalled("Z", "b1") };
+    const step = next({ ...usual, b: "Y down" }, { boxes: damaged(7001), nodes });
+    expect(step ?? "").not.toContain("aside");
+  });
+
+  test("stay while a primary refuses its own files", () => {
+    const nodes = {
+      "c:7000": { isOk: false, causes: [usualCause("files-refused", { subject: "" })] },
+    };
     const step = next({ ...usual, b: "Y down" }, { boxes: damaged(7001), nodes });
     expect(step ?? "").not.toContain("aside");
   });

@@ -71,7 +71,15 @@ test(
   TIMEOUT_MS,
 );
 
+test("switching the append-only file off marks it as outdated", () => {
+  mkdirSync(join(directory, "appendonlydir"));
+  writeFileSync(join(directory, "redis.conf"), "appendonly yes\n");
+  updateAppendOnly({ host: "127.0.0.1", port: 1, directory }, ["--appendonly", "no"]);
+  expect(existsSync(join(directory, "appendonlydir.void"))).toBe(true);
+});
+
 test.each([
+  ["appendonly yes\ncluster-durable yes\n", ["--appendonly", "no"], true],
   ["appendonly no\n", [], false],
   ["port 1\n", ["--appendonly", "no"], false],
   ["port 1\n", [], true],

@@ -50,6 +50,19 @@ test("when the disk is full, only clients that have written are dropped, and rea
   expect(events).toEqual(["sync", "drop 1"]);
 });
 
+test("without syncs, writers are dropped each time that the file begins to refuse writes", () => {
+  const { barrier, log, events, client } = setUp();
+  barrier.log = undefined;
+  barrier.unsyncedLog = log;
+  for (const id of [1, 2, 3, 4]) {
+    log.hasFailed = id > 1;
+    if (id === 4) barrier.onLogRecovered();
+    barrier.noteWriter(client(id));
+    barrier.pass();
+  }
+  expect(events).toEqual(["drop 2", "drop 4"]);
+});
+
 test("a sync waits for the writers of the last one, if they were many, and not longer than that took", () => {
   const { barrier, engine, client, clock } = setUp();
   const clients = [1, 2, 3, 4].map(client);
