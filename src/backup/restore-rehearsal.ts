@@ -19,9 +19,14 @@ import type { Shard } from "./shards.ts";
 import { BackupFault } from "./store.ts";
 import type { BackupTool } from "./tool.ts";
 
-/**
- * Returns the load of each shard. `reconnect` returns the same shards, whose connections may have been closed as idle.
- */
+export interface Rehearsal {
+  /** One for each shard. */
+  readonly loads: Load[];
+  /** The number of keys that are left out because they have expired, whether or not they match the pattern. */
+  readonly expired: number;
+}
+
+/** `reconnect` returns the same shards, whose connections may have been closed as idle. */
 export async function rehearse(
   tool: BackupTool,
   reader: BackupReader,
@@ -30,7 +35,7 @@ export async function rehearse(
   rules: RestoreRules,
   series: SeriesRuleCheck,
   reconnect: () => Promise<Shard[]>,
-): Promise<Load[]> {
+): Promise<Rehearsal> {
   const { isWary, pattern } = rules;
   const loads = new Map(shards.map((shard) => [shard, new Load(rules)]));
   const { sources, expired, foreign, otherSeries } = measure(tool, reader, parts, loads);
@@ -85,7 +90,7 @@ export async function rehearse(
       "warning",
       `Left out ${expired} keys that have expired. The server's clock shows ${new Date(reader.nowMs).toISOString()}.`,
     );
-  return [...loads.values()];
+  return { loads: [...loads.values()], expired };
 }
 
 interface Measured {

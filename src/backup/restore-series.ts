@@ -48,8 +48,8 @@ export class SeriesRuleCheck {
     }
   }
 
-  /** Names the rules that will or may stop. Call this before anything is changed. */
-  async warn(tool: BackupTool, shards: readonly Shard[]): Promise<void> {
+  /** Names the rules that will or may stop, and returns true if any may. Call this before anything is changed. */
+  async warn(tool: BackupTool, shards: readonly Shard[]): Promise<boolean> {
     const running = await this.running(shards);
     if (running === undefined)
       tool.say(
@@ -66,6 +66,7 @@ export class SeriesRuleCheck {
       tool.say("warning", listRules(ruleProblems[problem], rules));
       this.endangered = this.endangered.concat(rules);
     }
+    return running === undefined || this.endangered.length > 0;
   }
 
   /** Call this after the restore. Returns the rules that `warn` has named and that have really stopped. */

@@ -10,6 +10,7 @@ import { hasData } from "./emptiness.ts";
 import type { BackupPart } from "./plain-files.ts";
 import { BackupReader } from "./reader.ts";
 import { checkShard } from "./restore-check.ts";
+import { type Consent, obtainConsent, shortfallsOf } from "./restore-consent.ts";
 import { keepingAlive, secure } from "./restore-disk.ts";
 import { isWanted, KeySender, sharesOf } from "./restore-keys.ts";
 import { checkLayout, sameShards, withSteadyShards } from "./restore-layout.ts";
@@ -37,14 +38,15 @@ interface Target extends Shard {
 export interface Preparation {
   /** The values that the primaries will have. */
   readonly settings: ReadonlyMap<string, string>;
+  /** True if it differs from the saved configuration. */
+  readonly skipsSettings: boolean;
   apply(): Promise<void>;
 }
 
-interface RestoreOptions extends RestoreRules {
+interface RestoreOptions extends RestoreRules, Consent {
   readonly source: string;
   /** What a second attempt needs to find the same backup. */
   readonly sameOptions?: string | undefined;
-  readonly isConfirmed: boolean;
   /** True if a backup that lacks slots may replace only an empty data set, even with `isConfirmed`. */
   readonly guardsMissingSlots?: boolean;
   readonly preparation?: Preparation | undefined;
@@ -78,13 +80,13 @@ async function planAndRestore(
   parts: readonly BackupPart[],
   options: RestoreOptions,
 ): Promise<number> {
-  const { source, sameOptions = "", isConfirmed, pattern, preparation } = options;
+  const { source, sameOptions = "", pattern, preparation } = options;
   if (shards[0]?.isCluster !== false) await checkLayout(tool, shards);
   else if (infoText(shards[0].info, "role") !== "master")
     throw new BackupFault(`${shards[0].node.address} is a replica. Use the address of its primary`);
   const reader = await BackupReader.open(tool, shards, "restore");
   const series = new SeriesRuleCheck(pattern);
-  const loads = await rehearse(tool, reader, parts, shards, options, series, () =>
+  const { loads, expired } = await rehearse(tool, reader, parts, shards, options, series, () =>
     sameShards(tool, address, shards),
   );
   const total = sum(loads.map(({ keys }) => keys));
@@ -95,7 +97,9 @@ async function planAndRestore(
       `The backup lacks ${missing} slots.${pattern ? "" : " They will be empty."}`,
     );
   if (pattern !== undefined && total === 0)
-    throw new BackupFault("No key of the backup matches the pattern");
+    throw new BackupFault(
+      `No key of the backup matches the pattern${expired > 0 ? ", unless it has expired" : ""}`,
+    );
 
   const guardedTargets = async (): Promise<Target[]> => {
     const checked = await checkedTargets(tool, address, shards, loads, preparation?.settings);
@@ -104,23 +108,21 @@ async function planAndRestore(
     return checked;
   };
   let targets = await guardedTargets();
-  await series.warn(tool, targets);
-  const keys = sum(targets.map(({ info }) => infoKeyCount(info)));
-  if (
-    !isConfirmed &&
-    (preparation ||
-      targets.some(({ hasLibraries }) => hasLibraries) ||
-      (await hasData(tool, targets)))
-  ) {
-    const place = `the ${shards[0]?.isCluster ? "cluster" : "server"} at ${address.host}:${address.port}`;
-    const question = pattern
-      ? `Restore the ${total} keys that match, and replace those with the same names on ${place}?`
-      : `Delete the ${keys} keys and the function libraries of ${place}, and restore the ${total} keys of the backup?`;
-    const notice = preparation ? "The site's users and settings will be replaced. " : "";
-    if (!(await tool.confirm(notice + question)))
-      throw new BackupFault("The restore was not confirmed");
-    targets = await guardedTargets();
-  }
+  const endangersRules = await series.warn(tool, targets);
+  const hasKeys = await hasData(tool, targets);
+  const shortfalls = shortfallsOf({
+    restoredKeys: total,
+    expiredKeys: expired,
+    deletesKeys: hasKeys && pattern === undefined,
+    endangersRules,
+    skipsSettings: preparation?.skipsSettings === true,
+  });
+  const wasAsked = await obtainConsent(tool, options, shortfalls, {
+    question: questionOf(address, targets, total, options),
+    isNeeded:
+      hasKeys || preparation !== undefined || targets.some(({ hasLibraries }) => hasLibraries),
+  });
+  if (wasAsked) targets = await guardedTargets();
   if (preparation !== undefined) {
     await preparation.apply();
     targets = await checkedTargets(tool, address, shards, loads).catch((error) => {
@@ -141,13 +143,29 @@ async function planAndRestore(
       `${error.message}. The restore is not complete. Remove the cause and run it again${sameOptions}`,
     );
   }
-  const isComplete = stopped.length === 0 && missing === 0;
+  const isComplete = stopped.length === 0 && missing === 0 && (total > 0 || expired === 0);
   tool.say(isComplete ? "success" : "warning", `${total} keys restored from: ${source}`);
   if (missing > 0)
     tool.say("warning", `Nothing was restored for the ${missing} slots that the backup lacks.`);
   if (stopped.length > 0)
     tool.say("warning", listRules("These compaction rules of time series have stopped", stopped));
   return stopped.length;
+}
+
+function questionOf(
+  { host, port }: Address,
+  shards: readonly Shard[],
+  total: number,
+  { pattern, preparation }: RestoreOptions,
+): string {
+  const place = `the ${shards[0]?.isCluster ? "cluster" : "server"} at ${host}:${port}`;
+  if (pattern !== undefined)
+    return `Restore the ${total} keys that match, and replace those with the same names on ${place}?`;
+  const keys = sum(shards.map(({ info }) => infoKeyCount(info)));
+  return (
+    (preparation ? "The site's users and settings will be replaced. " : "") +
+    `Delete the ${keys} keys and the function libraries of ${place}, and restore the ${total} keys of the backup?`
+  );
 }
 
 /** The keys of an unfinished restore are not protected, so that it can be repeated. */

@@ -73,6 +73,8 @@ export interface RestorePlan {
   readonly targets: ParsedSiteConfig["settings"];
   /** Notes for the operator about what is not restored, and what to do about it. */
   readonly notes: readonly string[];
+  /** True if `text` lacks or changes a shared line of the saved site, other than those for backups and the uplink. */
+  readonly skipsSettings: boolean;
 }
 
 /**
@@ -86,6 +88,7 @@ export function planRestore(
 ): RestorePlan {
   const text = parseSiteConfig(saved.text);
   const targets = targetsIn(text);
+  const savedText = formatSiteConfig(text);
   const notes = [...keepRestrictions(text, saved, site.boxes), ...missingParts(saved, site.boxes)];
   if (Number(text.settings.get(REPLICAS_MIN)) > replicaCount) {
     notes.push(
@@ -106,6 +109,7 @@ export function planRestore(
     text: withTargets(text, targetsIn(parseSiteConfig(site.text))),
     targets,
     notes,
+    skipsSettings: saved.omitted.length > 0 || formatSiteConfig(text) !== savedText,
   };
 }
 

@@ -30,6 +30,9 @@ SOURCE is a target of atoll backup or a folder in it, an RDB file, or a folder o
       "restore only the keys that match, as in KEYS; all other keys and the functions stay unchanged",
     ),
     yes: flag("do not ask for confirmation"),
+    "allow-incomplete": flag(
+      "restore even if most keys have expired, rules of time series stop, or settings are left out",
+    ),
     force: flag(
       "restore even if memory is tight or the server refuses the functions, but not if the data cannot fit",
     ),
@@ -72,6 +75,7 @@ async function run(job: Job<typeof restoreTable.options>): Promise<void> {
       isWary: true,
       guardsMissingSlots: !isPlain,
       isConfirmed: values.yes,
+      allowsIncomplete: values["allow-incomplete"],
       isForced: values.force,
     });
     job.result["leftOut"] = await preparation?.finish();

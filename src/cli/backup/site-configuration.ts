@@ -127,6 +127,7 @@ export async function prepareConfiguration(
     overview.boxes.every(({ ownSettings }) => ownSettings?.some((own) => own.name === name));
   return {
     settings: new Map([...plan.text.settings].filter(([name]) => !isOverridden(name))),
+    skipsSettings: plan.skipsSettings,
     apply: () =>
       store(
         plan.text,

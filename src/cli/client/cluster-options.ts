@@ -55,6 +55,9 @@ export const clusterRows: OptionRows = {
   "from-user": text("NAME", "the user name for the source server"),
   "from-pass": text("PASSWORD", "the password for the source server"),
   "from-askpass": flag("ask for the password of the source server"),
+  "allow-incomplete": flag(
+    "continue even if rules of time series stop, or most keys of a backup have expired",
+  ),
   copy: flag("copy the keys, instead of removing them from the source server"),
 };
 

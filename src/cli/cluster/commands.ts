@@ -142,7 +142,7 @@ export const commands: Readonly<Record<string, ClusterCommand>> = {
       "copy",
       "replace",
     ],
-    moreOptions: ["timeout <arg>"],
+    moreOptions: ["timeout <arg>", "allow-incomplete"],
     about: "Move the keys of a single server into the cluster.",
   },
   backup: {
@@ -158,7 +158,7 @@ export const commands: Readonly<Record<string, ClusterCommand>> = {
     arity: 2,
     args: "host:port backup_directory",
     options: [],
-    moreOptions: ["yes", "force"],
+    moreOptions: ["yes", "force", "allow-incomplete"],
     about: "Replace the keys and functions of the cluster with those in a backup.",
   },
   help: {

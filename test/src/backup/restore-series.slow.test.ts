@@ -27,15 +27,22 @@ test("rules that would span two shards are named before any key is written", asy
   await single.ask("SAVE");
   const restore = `restore ${address} ${single.server.directory}/dump.rdb`;
 
-  const imported = await rig.must(`cluster import ${address} --cluster-from ${single.address}`);
+  const importing = `cluster import ${address} --cluster-from ${single.address}`;
+  expect(await rig.run(importing)).toMatch(/^1 .*Nothing was imported/s);
+  const imported = await rig.must(`${importing} --allow-incomplete`);
   expect(imported).toMatch(/different shards.*Migrating.*have stopped: 1/s);
   const declined = await rig.run(restore, {}, "no\n");
   expect(declined).toMatch(/^1 .*different shards.*Nothing was changed/s);
-  const restored = await rig.must(`${restore} --yes --progress`);
+  expect(await rig.run(`${restore} --yes`)).toMatch(
+    /^1 .*--allow-incomplete. Nothing was changed/s,
+  );
+  const restored = await rig.must(`${restore} --yes --allow-incomplete --progress`);
   expect(restored).toContain('"stoppedRules":1');
   mkdirSync(rig.path("folder"));
   await rig.must(`cluster backup ${address} folder`);
-  const fromFolder = await rig.must(`cluster restore ${address} folder --cluster-yes`);
+  const fromFolder = await rig.must(
+    `cluster restore ${address} folder --cluster-yes --allow-incomplete`,
+  );
   for (const output of [restored, fromFolder])
     expect(output).toMatch(/different shards.*Restoring.*\*\*\* 4 keys restored from/s);
   for (const output of [imported, declined, restored, fromFolder])
@@ -48,10 +55,11 @@ test("--keys reports the rules that it ends or cannot bring back, and no others"
   await node.ask("SELECT 2");
   await link(node, "raw", "sum");
   await node.ask("SAVE");
-  const restore = () =>
-    rig.must(`restore ${node.address} ${node.server.directory}/dump.rdb --keys raw --yes`);
+  const line = `restore ${node.address} ${node.server.directory}/dump.rdb --keys raw --yes`;
+  const restore = () => rig.must(`${line} --allow-incomplete`);
   expect(rulesIn(await restore())).toEqual([]);
   await node.ask("DEL raw");
+  expect(await rig.run(line)).toMatch(/^1 .*may not be restored.*Nothing was changed/s);
   expect(await restore()).toMatch(/may not be restored.*\[OK\] 1 keys/s);
   await node.ask("DEL sum");
   await link(node, "raw", "later");

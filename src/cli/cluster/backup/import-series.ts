@@ -52,6 +52,13 @@ export async function warnOfRules(
   return count;
 }
 
+/** `--cluster-yes` was given before the rules were known, so it does not accept their end. */
+export async function acceptsStoppedRules(manager: ClusterManager): Promise<boolean> {
+  const { clusterOptions } = manager;
+  if (clusterOptions.has("allow-incomplete")) return true;
+  return !clusterOptions.has("yes") && manager.confirm("Import the keys anyway?");
+}
+
 /** A server that refuses the type in SCAN has no time series. The import itself reports a lost connection. */
 async function allRules(
   manager: ClusterManager,

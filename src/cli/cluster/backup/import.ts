@@ -13,7 +13,7 @@ import { addressIn, parseAddress } from "../manager/addresses.ts";
 import type { ClusterManager } from "../manager/manager.ts";
 import { reportAllDifferences } from "../move/libraries.ts";
 import { MIGRATE_TIMEOUT_MS } from "../move/move-slot.ts";
-import { warnOfRules } from "./import-series.ts";
+import { acceptsStoppedRules, warnOfRules } from "./import-series.ts";
 
 const KEYS_PER_SCAN = "1000";
 
@@ -62,6 +62,11 @@ export async function importKeys(
     );
   }
   const stoppedRules = await warnOfRules(manager, source, info.text);
+  if (stoppedRules > 0 && !(await acceptsStoppedRules(manager))) {
+    return manager.refuse(
+      "[ERR] Nothing was imported. To accept that these rules stop, add --allow-incomplete.\n",
+    );
+  }
   manager.beginProgress("Importing", Number(size.text), "keys");
   const isDone = await moveAll(manager, source);
   if (isDone) manager.progress?.finish();

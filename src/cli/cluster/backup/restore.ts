@@ -21,6 +21,7 @@ export async function restore(
       source: fromByteText(path),
       isWary: false,
       isConfirmed: manager.clusterOptions.has("yes"),
+      allowsIncomplete: manager.clusterOptions.has("allow-incomplete"),
       isForced: manager.clusterOptions.has("force"),
     });
     return true;

@@ -100,3 +100,13 @@ test("min-replicas-to-write is left out if it would stop the restore", () => {
   );
   expect(sizes).toEqual([1, 0]);
 });
+
+test("a plan says whether it skips a shared setting", () => {
+  const sites = [
+    siteWith("hz 20\nbackup-target /a", { logfile: "own" }),
+    siteWith("min-replicas-to-write 2"),
+    siteWith("enable-debug-command yes", { "enable-debug-command": "no" }),
+    siteWith("syslog-ident redis://a:b@c"),
+  ];
+  expect(sites.map((site) => plan(site).skipsSettings)).toEqual([false, true, true, true]);
+});
