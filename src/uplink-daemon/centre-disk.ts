@@ -10,7 +10,7 @@ import type { Command } from "../uplink/source.ts";
 /** Sends a command, always on the same connection. Resolves with undefined if that connection closes. */
 export type Ask = (command: Command) => Promise<Reply | undefined>;
 
-/** `unable` means that the centre is not set up to confirm writes, and `failed` that it is, but has not done so. */
+/** `unable` means that the centre is not set up to keep writes, and `failed` that it has not confirmed them. */
 export interface Unconfirmed {
   readonly kind: "unable" | "failed";
   readonly cause: Cause;
@@ -19,27 +19,35 @@ export interface Unconfirmed {
 export type Ability = { readonly kind: "able"; readonly replicas: number } | Unconfirmed;
 
 /**
- * Replies -1 if the server lacks WAITAOF, 0 if the user lacks a right, and otherwise 1. Simply trying the commands
- * would fill the centre's ACL log, and make some proxies close the connection.
+ * Replies -1 if the server lacks WAITAOF, 0 if the user lacks a right, 2 if the server may evict keys that have no
+ * expiry, and otherwise 1. Simply trying the commands would fill the centre's ACL log, and make some proxies close the
+ * connection.
  */
 export const abilityScript = `local may = redis.acl_check_cmd
 local exists, isAllowed = pcall(function() return may('WAITAOF', 1, 0, 0) and may('WAIT', 0, 0) and may('INFO') end)
-return not exists and -1 or isAllowed and 1 or 0`;
+if not exists then return -1 end
+if not isAllowed then return 0 end
+return redis.call('INFO', 'memory'):find('maxmemory_policy:allkeys') and 2 or 1`;
 
 /** The longest wait. It leaves room for a slow disk under `appendfsync everysec`. */
 const waitMsMax = 10_000;
 
+const trust = remedy("trust-centre");
 const unsupported: Unconfirmed = {
   kind: "unable",
-  cause: cause("outbox-centre-unsupported", {}, remedy("upgrade-centre")),
+  cause: cause("outbox-centre-unsupported", {}, remedy("upgrade-centre"), trust),
 };
 const denied: Unconfirmed = {
   kind: "unable",
-  cause: cause("outbox-centre-denied", {}, remedy("grant-waitaof")),
+  cause: cause("outbox-centre-denied", {}, remedy("grant-waitaof"), trust),
 };
 const volatile: Unconfirmed = {
   kind: "unable",
-  cause: cause("outbox-centre-volatile", {}, remedy("persist-centre")),
+  cause: cause("outbox-centre-volatile", {}, remedy("persist-centre"), trust),
+};
+const evicting: Unconfirmed = {
+  kind: "unable",
+  cause: cause("outbox-centre-evicts", {}, remedy("stop-centre-evictions"), trust),
 };
 /** The centre has `appendfsync no`. This is a separate object, so that `Confirmer` can tell it from `volatile`. */
 export const neverSyncs: Unconfirmed = { ...volatile };
@@ -52,6 +60,7 @@ export function waitMsFor(timeoutMs: number): number {
 /** Interprets the reply to `abilityScript`, and counts the node's replicas. */
 export async function abilityOf(reply: Reply | undefined, ask: Ask): Promise<Ability> {
   if (reply?.type !== "integer") return refusalOf(reply);
+  if (reply.text === "2") return evicting;
   if (reply.text !== "1") return reply.text === "0" ? denied : unsupported;
   const info = await ask(["INFO", "replication"]);
   if (info === undefined || info.type === "error") return refusalOf(info);
@@ -94,11 +103,6 @@ function refusalOf(reply: Reply | undefined): Unconfirmed {
 function failed(error: string): Unconfirmed {
   return {
     kind: "failed",
-    cause: cause(
-      "outbox-unconfirmed",
-      { error },
-      remedy("repair-centre-disk"),
-      remedy("trust-centre"),
-    ),
+    cause: cause("outbox-unconfirmed", { error }, remedy("repair-centre-disk"), trust),
   };
 }

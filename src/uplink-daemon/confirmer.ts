@@ -5,7 +5,7 @@
  * key, and has then confirmed it on the same connection. A cursor that was merely read, or that was written on an
  * earlier connection, first gets a write without data.
  *
- * A centre that is not set up to confirm writes is trusted with a warning, because the site would otherwise fill up.
+ * If a centre cannot confirm writes, or may evict them, the entries stay at the site, unless the user trusts it.
  */
 import type { Cause } from "../health/cause.ts";
 import {
@@ -37,6 +37,7 @@ const failuresMin = 3;
 const syncMs = 1200;
 
 export interface ConfirmerModules {
+  readonly trustsCentre: boolean;
   readonly keys: ReadonlyMap<string, Key>;
   readonly line: Line;
   /** Sends a write without data for the key, and resolves when its reply has been handled. */
@@ -49,6 +50,7 @@ interface NodeState {
   setup?: Ability;
   examinedOn?: Connection;
   examinedMs: number;
+  /** The number of consecutive attempts that have confirmed nothing. */
   failures: number;
   /** The earliest time for the next attempt. It is infinite while one is running. */
   dueMs: number;
@@ -78,13 +80,26 @@ export class Confirmer {
 
   /** Whether the key has an outbox, and its node has neither shown its setup nor failed often enough for a warning. */
   isUnexamined({ track, peer }: Key): boolean {
+    if (this.modules.trustsCentre) return false;
     const { setup, failures = 0 } = (peer && this.nodes.get(peer)) ?? {};
     return track.outbox?.isEnabled === true && setup === undefined && failures < failuresMin;
+  }
+
+  /** Examines the key's node at once if it is new, because the first report to the centre waits for that. */
+  consider(key: Key): void {
+    const { peer } = key;
+    if (peer?.connection !== undefined && !this.nodes.has(peer) && this.isUnexamined(key))
+      this.run();
   }
 
   /** Called in each round, and for each new connection because that may not last a round. */
   run(): void {
     const outboxes = this.modules.keys.values().filter(({ track }) => track.outbox?.isEnabled);
+    if (this.modules.trustsCentre) {
+      for (const { track } of outboxes)
+        if (track.outbox?.awaitsDisk) track.copy.onSafe(track.copy.receipt());
+      return;
+    }
     const byPeer = Map.groupBy(outboxes, ({ peer }) => peer);
     for (const peer of this.nodes.keys()) if (!byPeer.has(peer)) this.nodes.delete(peer);
     for (const [peer, keys] of byPeer) if (peer !== undefined) this.runAt(peer, keys);
@@ -98,7 +113,7 @@ export class Confirmer {
     const { connection } = peer;
     const isBusy = keys.some((key) => key.written !== undefined || needsWrite(key));
     const rounds = (nowMs - state.examinedMs) / this.roundMs;
-    if (!isBusy && state.failures === 0 && rounds < idleRounds) return;
+    if (!isBusy && state.ability?.kind !== "failed" && rounds < idleRounds) return;
     if (connection === undefined) {
       if (isBusy) peer.wake();
       return;
@@ -139,18 +154,15 @@ export class Confirmer {
       waitedMs = Math.min(performance.now() - startMs, 2 * this.waitMs);
       if (ability.kind === "able") {
         for (const { track, written } of writes)
-          if (written?.connection === connection) track.copy.onSafe(written.receipt);
+          if (written?.connection === connection && !isMissing(track))
+            track.copy.onSafe(written.receipt);
       }
     }
     // Atoll's plain port reports the loss of a shard only once, so no later wait may vouch for these writes.
     if (ability.kind !== "able") for (const key of keys) key.written = undefined;
-    if (ability.kind === "unable") {
-      for (const { track } of keys.filter((key) => key.peer === peer))
-        if (track.outbox?.awaitsDisk) track.copy.onSafe(track.copy.receipt());
-    }
     state.ability = ability;
     if (ability.kind !== "failed") state.setup = ability;
-    state.failures = ability.kind === "failed" ? state.failures + 1 : 0;
+    state.failures = ability.kind === "able" ? 0 : state.failures + 1;
     const pauseMs = Math.min(2 ** state.failures - 1, pauseRoundsMax) * this.roundMs;
     state.dueMs = performance.now() + Math.max(pauseMs, pausePerWait * waitedMs);
   }
@@ -173,7 +185,12 @@ export class Confirmer {
 
 /** A key that the centre refuses is left to the forwarder, which retries it with growing pauses. */
 function needsWrite(key: Key): boolean {
-  return key.failure?.end !== "centre" && isUnconfirmed(key);
+  return key.failure?.end !== "centre" && !isMissing(key.track) && isUnconfirmed(key);
+}
+
+/** The cursor of a key that the centre has evicted covers entries that it no longer has. */
+function isMissing({ evicted, hasVanished }: Key["track"]): boolean {
+  return evicted > 0 || hasVanished;
 }
 
 /** Whether the key's outbox is waiting for its cursor to become safe at the centre. */

@@ -130,6 +130,7 @@ export class Forwarder {
       touch: (key) => void this.touch(key),
     });
     this.confirmer = new Confirmer(this.roundMs, options.centre.timeoutMs, {
+      trustsCentre: options.outbox?.trustsCentre === true,
       keys: this.keys,
       line: this.line,
       touch: (key) => this.touch(key),
@@ -289,6 +290,7 @@ export class Forwarder {
     if (isStuck && key.failure?.isPaused && track.isOvertaken) track.doubt();
     if (maySend && (track.hasBacklog || !track.copy.isVerified)) key.peer?.wake();
     if (outcome.kind === "rest" || outcome.kind === "send") this.verifier.consider(key);
+    this.confirmer.consider(key);
     this.pump();
   }
 

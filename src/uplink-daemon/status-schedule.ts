@@ -21,6 +21,7 @@ export class StatusSchedule {
   private written = { summary: "", atMs: -Infinity, periodMs: 0 };
   private restedMs = -Infinity;
   private allowedMs = -Infinity;
+  private hastenedMs = -Infinity;
   private refusals = 0;
 
   constructor(
@@ -57,9 +58,14 @@ export class StatusSchedule {
     return summary !== written.summary || nowMs >= written.atMs + periodMs;
   }
 
-  /** Makes the next report due one timeout after the last, which leaves the burst for urgent changes. */
+  /**
+   * Makes a report due now, because a restart before it would cause a false warning. That happens at most once in a
+   * timeout, which leaves the burst for urgent changes.
+   */
   hasten(nowMs: number): void {
-    if (nowMs >= this.written.atMs + this.timeoutMs) this.written.summary = "";
+    if (nowMs < this.hastenedMs + this.timeoutMs) return;
+    this.hastenedMs = nowMs;
+    this.written.summary = "";
   }
 
   noteAttempt(nowMs: number): void {

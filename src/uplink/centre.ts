@@ -148,7 +148,11 @@ if action == '${actions.jump}' then
   redis.call('HSET', state, 'head', ARGV[3] .. '/' .. (head:match('/(%d+)') or 0) + 1, ARGV[3], ARGV[4])
   return 0
 end
-if action == '${actions.touch}' then set('head', ARGV[3]) set('rival', ARGV[4]) return 0 end`;
+if action == '${actions.touch}' then
+  set('head', ARGV[3])
+  set('rival', ARGV[4])
+  return loss and {loss, lostAt} or 0
+end`;
 
 const after = `redis.call('HSET', state, 'head', ARGV[3], ARGV[3]:match('[^/]+'), ARGV[4])
 if ARGV[5] ~= '' then set(ARGV[5], '') end

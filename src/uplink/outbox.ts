@@ -24,6 +24,8 @@ export interface OutboxOptions {
   readonly groupsMin: number;
   /** The patterns of the streams that have an outbox, as byte strings. If there are none, all streams have one. */
   readonly patterns: readonly string[];
+  /** True if the user accepts that entries are deleted as soon as the centre has accepted them. */
+  readonly trustsCentre: boolean;
 }
 
 /**

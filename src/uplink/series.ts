@@ -2,9 +2,10 @@
  * Reads a time series at the site for the uplink. Its checkpoints are stored inside the series with TS.MARK, which also
  * records the timestamps of samples written out of order.
  *
- * Samples that a wrong clock has hidden return without any write, so no checkpoint records them. A read that may have
- * passed over hidden samples therefore leaves one more mark, the floor, with the time of the first visible sample. If
- * an earlier sample later appears without having been written, the whole series is sent again.
+ * Samples that a wrong clock has hidden are read like all others, because the site frees them after a day. Only a node
+ * of release 0.5.0 cannot show them. They may then return without any write, so no checkpoint records them. A read that
+ * may have passed over samples therefore leaves one more mark, the floor, with the time of the first sample. If an
+ * earlier sample later appears without having been written, the whole series is sent again.
  */
 import { cause } from "../health/cause.ts";
 import { fieldsOf, type Reply } from "../resp/reply.ts";
@@ -42,6 +43,8 @@ export class SeriesSource implements Source {
    */
   private readonly owner: string;
   private readonly floorName: string;
+  /** False once the node has refused to show hidden samples. */
+  private readsHidden = true;
 
   constructor(
     readonly key: string,
@@ -55,21 +58,30 @@ export class SeriesSource implements Source {
     return String(position);
   }
 
+  onNewConnection(): void {
+    this.readsHidden = true;
+  }
+
   *read(wanted: Wanted | undefined, complete: CompleteCheckpoints): SiteSteps<Reading> {
     const { key } = this;
     const [span, nextSpan] = wanted?.hole ? yield* this.spansIn(wanted.hole, wanted.lateSince) : [];
     const countMax = Math.ceil((wanted?.bytes ?? 1) / sampleBytes);
-    const commands = [["TS.MARKS", key]];
+    const scope = this.readsHidden ? ["HIDDEN"] : [];
+    const commands: Command[] = [["TS.MARKS", key, ...scope]];
     if (wanted !== undefined) {
       const { from, to } = span ?? { from: wanted.through + 1n, to: "+" };
-      commands.push(["TS.RANGE", key, `${from}`, `${to}`, "COUNT", `${countMax}`]);
-      if (span !== undefined) commands.push(["TS.MARKS", key, `${wanted.through}`]);
+      commands.push(this.rangeCommand(`${from}`, `${to}`, countMax));
+      if (span !== undefined) commands.push(["TS.MARKS", key, `${wanted.through}`, ...scope]);
       if (wanted.withLabels) commands.push(["TS.INFO", key]);
     }
     const replies = yield commands;
     const error = replies.find(({ type }) => type === "error");
     if (error?.text.startsWith("ERR unknown command"))
       return { kind: "refused", cause: cause("foreign-series", { subject: key }) };
+    if (this.readsHidden && error?.text.includes("syntax error")) {
+      this.readsHidden = false;
+      return yield* this.read(wanted, complete);
+    }
     if (error !== undefined) return failureOf(key, error);
     const [state, range, rest] = replies;
     const [added, length, first, newest, marks] = state!.items;
@@ -99,6 +111,12 @@ export class SeriesSource implements Source {
       return { kind: "keyState", keyState: { ...keyState, history: "setBack" } };
     if (wanted !== undefined) yield* this.noteFloor(keyState, wanted);
     return { kind: "keyState", keyState };
+  }
+
+  private rangeCommand(from: string, to: string, count: number): Command {
+    return this.readsHidden
+      ? ["TS.MARKS", this.key, "SAMPLES", from, to, `${count}`]
+      : ["TS.RANGE", this.key, from, to, "COUNT", `${count}`];
   }
 
   private hasReturnedSamples({ first, checkpoints }: KeyState, marks: Reply): boolean {

@@ -1,16 +1,18 @@
 /** TS.MARK and TS.MARKS, with which a tool that forwards a series learns which samples were written late. */
+import { HoldCause } from "../../abi";
 import { Arg, argc, closeReplyGap, openReplyGap } from "../../base/frame";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase } from "../../keyspace/keyspace";
 import { replyArray, replyBulk, replyInt, replyNull, replySyntaxError } from "../../protocol/reply";
-import { visibleFrom } from "../../structures/series/change";
+import { keptRetention, retainedFrom, visibleFrom } from "../../structures/series/change";
 import { Sample } from "../../structures/series/chunk";
 import { isAdjacent } from "../../structures/series/late";
 import { isMark, MARKS_BYTES_MAX, MARKS_MAX, Marks } from "../../structures/series/marks";
 import { Series } from "../../structures/series/series";
-import { countSamples, firstSample } from "../../structures/series/walk";
+import { countSamples, firstSample, Walk } from "../../structures/series/walk";
 import { DirtyCount } from "../dirty";
 import {
+  boundAt,
   changeQuietly,
   ensureRoom,
   findSeries,
@@ -20,6 +22,20 @@ import {
   shownFrom,
 } from "./common";
 import { isOwnWrite } from "./hiding";
+import { replyValue } from "./replies";
+
+/** SAMPLES replies in one step, so it returns at most this many. */
+const PAGE_MAX: i64 = 16384;
+
+/** Returns the earliest time of a sample that is visible, or hidden by a jump, a shorter retention or the clock. */
+function hiddenFrom(series: Series): i64 {
+  let from = retainedFrom(series, keptRetention(series));
+  for (let index: u32 = 0; index < series.holdCount; index++) {
+    const hold = series.holdAt(index);
+    if (hold.cause == HoldCause.Jump) from = min(from, hold.from);
+  }
+  return from;
+}
 
 /** Counts the samples before `from`, which are mostly few, so that the length of the series does not matter. */
 function countFrom(series: Series, from: i64): i64 {
@@ -66,28 +82,31 @@ export function mark(): void {
 }
 
 /**
- * Prepares for the first mark, and journals the command. A replica or a file cannot know which samples our clock has
- * hidden. So if it hides any, the journal gets the count as one more argument.
+ * Prepares for the first mark, and journals the command. The count begins with the hidden samples, which a replica or a
+ * file may not have. So if there are any, the journal gets the count as one more argument.
  */
 function beginMarks(series: Series): void {
-  const withoutClock = countFrom(series, visibleFrom(series));
-  let added = argc == 6 ? naturalAt(5) : withoutClock;
-  if (isOwnWrite()) added = countFrom(series, shownFrom(series));
+  const visible = countFrom(series, visibleFrom(series));
+  let added = argc == 6 ? naturalAt(5) : visible;
+  if (isOwnWrite()) added = countFrom(series, hiddenFrom(series));
   series.marks = Marks.make(series.count == 0 ? -1 : series.newest, added).ptr;
-  if (!Journal.begin(currentDatabase().index, added == withoutClock ? 5 : 6)) return;
+  if (!Journal.begin(currentDatabase().index, added == visible ? 5 : 6)) return;
   for (let index: u32 = 0; index < 5; index++) Journal.bytes(Arg.ptr(index), Arg.length(index));
-  if (added != withoutClock) Journal.int(added);
+  if (added != visible) Journal.int(added);
 }
 
 export function listMarks(): void {
   if (argc == 4 && Arg.is(2, "late")) return listLate();
-  const after: i64 = argc == 2 ? -1 : naturalAt(2);
-  if (argc > 3 || (argc == 3 && after < 0)) return replySyntaxError();
+  if (argc == 6 && Arg.is(2, "samples")) return listSamples();
+  const withHidden = argc > 2 && Arg.is(argc - 1, "hidden");
+  const others = withHidden ? argc - 1 : argc;
+  const after: i64 = others == 2 ? -1 : naturalAt(2);
+  if (others > 3 || (others == 3 && after < 0)) return replySyntaxError();
   const e = findSeries(1, false);
   if (e == 0) return;
   const series = seriesOf(e);
   const marks = Marks.at(series.marks);
-  const from = max(shownFrom(series), after + 1);
+  const from = max(withHidden ? hiddenFrom(series) : shownFrom(series), after + 1);
   const count = after == i64.MAX_VALUE ? 0 : countFrom(series, from);
   replyArray(5);
   replyInt(series.marks == 0 ? count : marks.added);
@@ -105,6 +124,27 @@ export function listMarks(): void {
     replyInt(each.from);
     replyInt(each.to);
   }
+}
+
+/** Replies like TS.RANGE with COUNT, but includes the hidden samples. */
+function listSamples(): void {
+  const from = boundAt(3, "-");
+  const to = boundAt(4, "+");
+  const countMax = naturalAt(5);
+  if (from < 0 || to < 0 || countMax < 1 || countMax > PAGE_MAX) return replySyntaxError();
+  const e = findSeries(1, false);
+  if (e == 0) return;
+  const series = seriesOf(e);
+  const gap = openReplyGap();
+  let count: u32 = 0;
+  Walk.begin(series, max(from, hiddenFrom(series)), to);
+  for (let at = Walk.next(); at != 0 && <i64>count < countMax; at = Walk.next()) {
+    replyArray(2);
+    replyInt(Sample.at(at).time);
+    replyValue(Sample.at(at).value);
+    count++;
+  }
+  closeReplyGap(gap, count);
 }
 
 /** Replies the intervals that were written late since a mark was made, and joins those with no sample between them. */

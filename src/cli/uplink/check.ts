@@ -47,7 +47,7 @@ export async function check(options: UplinkOptions): Promise<number> {
     }
   }
   if (problem !== undefined) return reportError("uplink", printableUnicode(problem));
-  if (options.outbox !== undefined) {
+  if (options.outbox?.trustsCentre === false) {
     const waits = [...written].map(([peer, key]) =>
       diskWarning(peer, key, options.centre.timeoutMs),
     );

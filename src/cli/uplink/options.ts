@@ -129,6 +129,9 @@ Three jobs take the arguments of the uplink. On a box of a site, they need none.
       "N",
       "the outbox deletes only from streams with at least this many consumer groups of your own (default 1)",
     ),
+    "outbox-trust-centre": flag(
+      "delete entries as soon as the centre accepts them, although a crash or an eviction there can then lose them",
+    ),
     rate: text(
       "BYTES",
       "send at most this many bytes per second, such as 20kb (default: no limit)",
@@ -286,7 +289,10 @@ function outboxOf(values: UplinkValues): OutboxOptions | undefined {
   refuse("--outbox-keys", keys.length > 0 && patternsProblem(keys));
   if (groups !== undefined)
     refuse("--outbox-groups", outbox ? groupsProblem(groups) : "needs --outbox");
-  return outbox ? { groupsMin: Number(groups ?? 1), patterns: keys.map(toByteText) } : undefined;
+  const trustsCentre = values["outbox-trust-centre"];
+  refuse("--outbox-trust-centre", trustsCentre && !outbox && "needs --outbox");
+  if (!outbox) return undefined;
+  return { groupsMin: Number(groups ?? 1), patterns: keys.map(toByteText), trustsCentre };
 }
 
 function refuse(subject: string, problem: string | false | undefined): void {

@@ -14,6 +14,7 @@ export const uplinkGroups = {
     "keys that the site has deleted or trimmed may be incomplete here, \
 because the uplink was not running or the centre lost data",
   "lag-unknown": "the site has a backlog of unknown age",
+  // Only uplinks up to release 0.5.0 send this code.
   "outbox-unsafe":
     "the outbox deletes entries that may not be on the centre's disk; the centre needs WAITAOF, \
 appendonly yes and appendfsync everysec, and the site's user needs +waitaof +wait +info",
@@ -128,27 +129,30 @@ export const uplinkCauses = {
     remedies: ["stop-centre-evictions"],
   },
   "outbox-centre-volatile": {
-    summary: "the outbox deletes entries that the centre does not sync to an append-only file",
-    text: "the outbox deletes entries that a crash of the centre would lose, \
-because the centre does not sync them to an append-only file",
-    remedies: ["persist-centre"],
-    group: "outbox-unsafe",
+    summary:
+      "the outbox keeps all entries, because the centre does not sync them to an append-only file",
+    text: "the outbox deletes nothing, because the centre does not sync the entries to an append-only file",
+    remedies: ["persist-centre", "trust-centre"],
+    group: "outbox",
   },
   "outbox-centre-denied": {
     summary:
-      "the outbox deletes entries that may not be on the centre's disk; the site's user needs +waitaof +wait +info",
-    text: "the outbox deletes entries that a crash of the centre could lose, \
-because the site's user may not ask whether they are on its disk",
-    remedies: ["grant-waitaof"],
-    group: "outbox-unsafe",
+      "the outbox keeps all entries, because the site's user at the centre lacks +waitaof +wait +info",
+    text: "the outbox deletes nothing, because the site's user may not ask whether entries are on the centre's disk",
+    remedies: ["grant-waitaof", "trust-centre"],
+    group: "outbox",
   },
   "outbox-centre-unsupported": {
-    summary:
-      "the outbox deletes entries that may not be on the centre's disk, because the centre lacks WAITAOF",
-    text: "the outbox deletes entries that a crash of the centre could lose, \
-because the centre lacks WAITAOF and cannot confirm that they are on its disk",
-    remedies: ["upgrade-centre"],
-    group: "outbox-unsafe",
+    summary: "the outbox keeps all entries, because the centre lacks WAITAOF",
+    text: "the outbox deletes nothing, because the centre lacks WAITAOF and cannot confirm that entries are safe",
+    remedies: ["upgrade-centre", "trust-centre"],
+    group: "outbox",
+  },
+  "outbox-centre-evicts": {
+    summary: "the outbox keeps all entries, because the centre may evict them",
+    text: "the outbox deletes nothing, because the centre's maxmemory-policy lets it evict the entries",
+    remedies: ["stop-centre-evictions", "trust-centre"],
+    group: "outbox",
   },
   "outbox-unconfirmed": {
     summary: "the outbox waits for the centre's disk or replicas",

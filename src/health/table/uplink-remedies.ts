@@ -67,8 +67,8 @@ and then add both settings to its configuration",
   "repair-centre-disk":
     "check the centre's disk and replicas, and that it has `appendfsync everysec` or stricter",
   "trust-centre":
-    "give the user there `-waitaof` to delete entries without confirmation, \
-although a crash of the centre can then lose them",
+    "accept that the centre can lose deleted entries with `--outbox-trust-centre` \
+(`uplink-outbox-trust-centre` on a box)",
   "remove-former-centre":
     "if that address is no longer used, run `atoll uplink remove --outbox-of={centre}` (outside a box, \
 add the running uplink's arguments)",

@@ -60,6 +60,8 @@ for (const isDurable of [true, false]) {
         ...(site.network ? [host] : []),
         "--protected-mode",
         "no",
+        "--appendonly",
+        "yes",
       ];
       const centre = await startServer({ args });
       await using _centre = { [Symbol.asyncDispose]: () => centre.stop() };

@@ -67,7 +67,7 @@ export class Audit {
     if (row?.status !== "ok") return;
     this.okCount++;
     if (this.hasOutbox && !destination.canConfirm)
-      throw new Error(`ok despite an unsafe outbox at ${destination.centre.name}`);
+      throw new Error(`ok despite a blocked outbox at ${destination.centre.name}`);
     // A run lasts less than the day for which a loss must be shown.
     if (row.lost > 0) throw new Error(`ok despite a recent loss at ${destination.centre.name}`);
     const reportedMs = runtime.nowMs - Math.min(1000 * row.heardAgeSeconds, 3 * periodMs);
@@ -82,10 +82,10 @@ export class Audit {
     return this.problemWith([...this.gaps.values()]);
   }
 
-  /** The outbox may lose entries only at a centre that cannot confirm a sync. */
+  /** The outbox loses no entry, whether or not the centre can confirm a sync. */
   checkOutbox() {
     const lost = [...this.gaps.values()].filter(({ key, isAtSite }) => key === jobs && !isAtSite);
-    if (this.hasOutbox && lost.length > 0 && this.destination.canConfirm)
+    if (this.hasOutbox && lost.length > 0)
       throw new Error(`deleted from the outbox too early: ${this.describe(lost)}`);
   }
 

@@ -53,7 +53,7 @@ export class Destination {
     runtime.note(`centre ${number}: ${storage}, ${this.hasAllRights ? "all" : "few"} rights`);
   }
 
-  /** Whether the centre is set up as the manual requires for a safe outbox. */
+  /** Whether the centre is set up as the manual requires for an outbox. */
   get canConfirm() {
     return this.hasAllRights && ["always", "everysec"].includes(this.centre.storage);
   }

@@ -14,11 +14,11 @@ test("a centre gets exactly the codes that the previous release knows, and can e
   const released =
     `site-unreadable key-unreadable site-read-only centre-full centre-denies centre-evicts centre-refuses
     wrong-type shared-prefix renumbered outbox shrinking unread retention-denied no-match other
-    outbox-unsafe box-clock retention-ahead retention-lacks-clock`.split(/\s+/);
+    box-clock retention-ahead retention-lacks-clock`.split(/\s+/);
   expect(new Set(Object.keys(uplinkCauses).map((code) => codeOf(code)))).toEqual(
     new Set([...released, ""]),
   );
-  expect(released.filter((code) => reasonText(code) === code)).toEqual([]);
+  expect([...released, "outbox-unsafe"].filter((code) => reasonText(code) === code)).toEqual([]);
 });
 
 test.each([

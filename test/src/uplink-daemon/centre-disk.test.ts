@@ -6,6 +6,7 @@ test.each([
   [{}, undefined],
   [{ EVAL: -1 }, "unable outbox-centre-unsupported"],
   [{ EVAL: 0 }, "unable outbox-centre-denied"],
+  [{ EVAL: 2 }, "unable outbox-centre-evicts"],
   [{ WAITAOF: "ERR unknown command 'WAITAOF'" }, "unable outbox-centre-unsupported"],
   [{ WAITAOF: [0, 0], CONFIG: ["appendfsync", "no"] }, "unable outbox-centre-volatile"],
   [{ WAITAOF: [0, 0], CONFIG: ["appendfsync", "always"] }, "failed outbox-unconfirmed"],

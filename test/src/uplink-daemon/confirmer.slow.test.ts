@@ -1,4 +1,6 @@
 import { afterEach, expect, test } from "bun:test";
+import { uplinkWords } from "../../../src/box/share/box-settings.ts";
+import { stateKeyOf } from "../../../src/uplink/names.ts";
 import { statusKeyOf } from "../../../src/uplink/status.ts";
 import { useExecutable } from "../../support/cluster/cluster.ts";
 import { advised } from "../../support/health/remedies.ts";
@@ -25,7 +27,7 @@ async function untilCause(uplink, code) {
   return uplink.status.reason;
 }
 
-test("a centre that cannot confirm writes is named beforehand, and its outbox keeps working", async () => {
+test("a centre that cannot confirm writes is named beforehand, and the entries stay until it can", async () => {
   const { site, centre } = await startPair();
   const words = [`127.0.0.1:${site.port}`, centre.url, "--keys=r:*", `--prefix=${PREFIX}`];
   const check = () => runProgram([...atollCommand(), "uplink", ...words, ...outbox, "--check"]);
@@ -35,11 +37,13 @@ test("a centre that cannot confirm writes is named beforehand, and its outbox ke
   const rights = advised("grant-waitaof", await untilCause(uplink, "outbox-centre-denied"));
   const list = () => runProgram([...atollCommand(), "sites", `127.0.0.1:${centre.port}`]);
   const report = () => centre.call("HGET", statusKeyOf(PREFIX), "report");
-  await until(async () => (await report())?.includes("outbox-unsafe"));
-  expect((await list()).output).toContain("+waitaof");
+  await until(async () => (await report())?.includes('"outbox"'));
+  expect((await list()).output).toContain("outbox");
   await site.call("XADD", "r:a", 1, "v", 1);
-  await untilEmpty(site);
+  await untilLength(centre, "r:a", 1, uplink);
   await grant(centre, rights);
+  await untilCause(uplink, "outbox-centre-volatile");
+  expect(await site.call("XLEN", "r:a")).toBe(1);
   const { code, errors } = await check();
   expect(code).toBe(0);
   await typeAt(centre, advised("persist-centre", errors));
@@ -82,7 +86,10 @@ test("an unconfirmed outbox backs off at a full centre, and empties once the cen
   await grant(centre, ["-config|get"]);
   await site.call("XADD", "r:a", 1, "v", 1);
   const first = startUplink(site, centre.url, ...outbox, "--timeout", "2s");
-  const rights = advised("trust-centre", await untilCause(first, "outbox-unconfirmed"));
+  const [option, directive] = advised(
+    "trust-centre",
+    await untilCause(first, "outbox-unconfirmed"),
+  );
   await first.kill();
   await centre.call("CONFIG", "SET", "appendfsync", "always", "maxmemory", 1);
   const uplink = startUplink(site, centre.url, ...outbox);
@@ -93,8 +100,14 @@ test("an unconfirmed outbox backs off at a full centre, and empties once the cen
   await elapse(1500);
   expect(await countWaits()).toBeLessThanOrEqual(before + 2);
   await centre.call("CONFIG", "SET", "appendfsync", "no");
-  await grant(centre, rights);
   await centre.call("CONFIG", "SET", "maxmemory", 0);
+  await uplink.kill();
+  const settings = new Map([
+    ["uplink-target", centre.url],
+    [directive, "yes"],
+  ]);
+  expect(uplinkWords(settings)).toContain(option);
+  startUplink(site, centre.url, ...outbox, option);
   await untilEmpty(site);
 
   const words = [`127.0.0.1:${site.port}`, centre.url, "--keys=r:*", `--prefix=${PREFIX}`];
@@ -102,3 +115,35 @@ test("an unconfirmed outbox backs off at a full centre, and empties once the cen
   const { output, errors } = await runProgram([...atollCommand(), ...removal]);
   expect(output + errors).toContain("this uplink's current centre");
 }, 300_000);
+
+test("a centre that is killed without an append-only file gets all entries again", async () => {
+  const { site, centre } = await startPair();
+  for (let id = 1; id <= 100; id++) await site.call("XADD", "r:a", id, "v", 1);
+  const uplink = startUplink(site, centre.url, ...outbox);
+  await untilLength(centre, "r:a", 100, uplink);
+  await untilCause(uplink, "outbox-centre-volatile");
+  await elapse(500);
+  await centre.restart();
+  await untilLength(centre, "r:a", 100, uplink);
+});
+
+test("entries stay while the centre may evict them, and until an evicted stream is sent again", async () => {
+  const args = ["--appendonly", "yes", "--maxmemory-policy", "allkeys-lru"];
+  const { site, centre } = await startPair({}, { args });
+  await site.call("XADD", "r:a", 1, "v", 1);
+  const uplink = startUplink(site, centre.url, ...outbox);
+  await untilLength(centre, "r:a", 1, uplink);
+  await until(() => uplink.log.includes("lets it evict the entries"));
+  await centre.call("DEL", `${PREFIX}r:a`);
+  await site.call("XADD", "r:a", 2, "v", 1);
+  await uplink.untilReported({ state: "failing" });
+  await centre.call("CONFIG", "SET", "maxmemory-policy", "noeviction");
+  await site.call("XADD", "r:b", 1, "v", 1);
+  await untilLength(centre, "r:b", 1, uplink);
+  await until(async () => (await site.call("XLEN", "r:b")) === 0);
+  expect(await site.call("XLEN", "r:a")).toBe(2);
+  await centre.call("DEL", `${PREFIX}r:a`, stateKeyOf(PREFIX, "r:a"));
+  await site.call("XADD", "r:a", 3, "v", 1);
+  await untilEmpty(site);
+  await untilLength(centre, "r:a", 3, uplink);
+});

@@ -47,3 +47,12 @@ test("a centre that never confirms counts as examined once it has its warning", 
   }
   expect(confirmer.isUnexamined(key)).toBe(false);
 });
+
+test("a node is examined as soon as a key is found there, because the first report waits for that", async () => {
+  const line = { run: async () => replyOf(0) };
+  const key = { peer: { connection: {} }, track: { outbox: { isEnabled: true }, copy: {} } };
+  const confirmer = new Confirmer(5000, 60_000, { keys: new Map([["r:a", key]]), line });
+  confirmer.consider(key);
+  await until(() => !confirmer.isUnexamined(key));
+  expect(confirmer.warnings).toMatchObject([{ code: "outbox-centre-denied" }]);
+});

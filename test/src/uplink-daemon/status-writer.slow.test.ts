@@ -4,7 +4,7 @@ import { hardwareId } from "../../../src/io/process/hardware-id.ts";
 import { lossesKeyOf } from "../../../src/uplink/names.ts";
 import { lossFieldsMax, statusKeyOf } from "../../../src/uplink/status.ts";
 import { advised } from "../../support/health/remedies.ts";
-
+import { elapse } from "../../support/run/time.ts";
 import { until } from "../../support/servers/server.ts";
 import { listAt, recordCommand, untilSite } from "../../support/tools/site-records.ts";
 import { PREFIX } from "../../support/tools/uplink.ts";
@@ -19,7 +19,7 @@ import {
   uplink,
   usePair,
 } from "./advice-rig.ts";
-import { End, lineTo, startUplink } from "./tool-rig.ts";
+import { End, lineTo, startUplink, untilLength } from "./tool-rig.ts";
 
 usePair();
 
@@ -117,6 +117,27 @@ test("a key that was created and trimmed between two uplinks gives a warning, bu
   await offline.kill();
   await runUplink();
   await dismissChangedKeys();
+});
+
+test("a restart soon after the outbox has got a new stream gives no warning", async () => {
+  const args = ["--outbox", "--timeout=10m"];
+  await site.call("XGROUP", "CREATE", "r:old", "workers", "$", "MKSTREAM");
+  await add(site, "r:old");
+  await runUplink(args);
+  await untilRow({ status: "ok" });
+  await site.call("XGROUP", "CREATE", "r:a", "workers", "$", "MKSTREAM");
+  await add(site, "r:a", 5);
+  await site.call("XREADGROUP", "GROUP", "workers", "w", "NOACK", "STREAMS", "r:a", ">");
+  await untilLength(centre, "r:a", 5, uplink);
+  await until(async () => {
+    await site.call("XTRIM", "r:a", "MAXLEN", 0, "ACKED");
+    return (await site.call("XLEN", "r:a")) === 0;
+  });
+  await elapse(1500);
+  const writer = await field("writer");
+  await runUplink(args);
+  await until(async () => (await field("writer")) !== writer);
+  expect(await field("gap_at")).toBeNull();
 });
 
 test("a second site neither revives nor removes a dead one, until it is accepted", async () => {

@@ -474,12 +474,13 @@ describe("limits at Atoll", () => {
     expect(await hoursAt("filled")).toEqual(counting(21, 70));
   });
 
-  test("unsent samples that a jump hides count as lost, and arrive when the jump is undone", async () => {
+  test("unsent samples that a jump hides arrive, and stay when the jump is undone", async () => {
     await site("TS.CREATE", "hidden", "RETENTION", 1000 * hourMs);
     await sendSeries("hidden", 1000);
     await record("hidden", 1, 300);
     await record("hidden", 9000, 9000);
-    expect((await sendSeries("hidden")).lost).toBe(300);
+    expect((await sendSeries("hidden")).lost).toBe(0);
+    expect(await hoursAt("hidden")).toEqual([...counting(1, 300), "9000"]);
     await site("TS.DEL", "hidden", 1.7e12 + 9000 * hourMs, "+");
     await sendSeries("hidden");
     expect(await hoursAt("hidden")).toEqual([...counting(1, 300), "9000"]);

@@ -1,4 +1,4 @@
-import { describe, expect, test } from "bun:test";
+import { describe, expect, spyOn, test } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
 import type { Batch } from "../../../src/uplink/track.ts";
 import { checkpointsMax } from "../../../src/uplink/watermarks.ts";
@@ -13,6 +13,7 @@ import {
   Sender,
   site,
   siteCopy,
+  siteLink,
   useServers,
   valuesAt,
 } from "./sender.ts";
@@ -507,10 +508,26 @@ describe("a series", () => {
     },
   );
 
+  test.each([0, 10])("sends samples that the clock has hidden after %d sent ones", async (sent) => {
+    const key = `returned:${sent}`;
+    const nowMs = Date.now();
+    const times = counting(1, 40).map((n) => nowMs - 9e6 + Number(n));
+    await site("TS.CREATE", key, "RETENTION", 7e6);
+    await put(key, times.slice(0, sent));
+    if (sent > 0) await new Sender(key, "series").settle();
+    await put(key, [...times.slice(sent), nowMs - 3e6]);
+    await site("CONFIG", "SET", "ts-retention-follows-clock", "yes");
+    const during = await new Sender(key, "series").settle();
+    await site("CONFIG", "SET", "ts-retention-follows-clock", "no");
+    expect(during).toMatchObject({ sent: 41 - sent, lost: 0, waiting: 0 });
+    await expectEqual(key);
+    expect((await new Sender(key, "series").settle()).sent).toBe(0);
+  });
+
   test.each([0, 10])(
-    "sends samples that the clock has hidden after %d sent ones, when they return",
+    "sends samples that a node of 0.5.0 has hidden after %d sent ones, when they return",
     async (sent) => {
-      const key = `returned:${sent}`;
+      const key = `withheld:${sent}`;
       const nowMs = Date.now();
       const times = counting(1, 40).map((n) => nowMs - 9e6 + Number(n));
       await site("TS.CREATE", key, "RETENTION", 7e6);
@@ -518,9 +535,15 @@ describe("a series", () => {
       if (sent > 0) await new Sender(key, "series").settle();
       await put(key, [...times.slice(sent), nowMs - 3e6]);
       await site("CONFIG", "SET", "ts-retention-follows-clock", "yes");
+      const send = siteLink.send.bind(siteLink);
+      // That release answers the new forms of TS.MARKS with a syntax error.
+      const oldNode = spyOn(siteLink, "send").mockImplementation((words) =>
+        send(words.map((word) => (word === "HIDDEN" ? "UNKNOWN" : word))),
+      );
       const during = await new Sender(key, "series").settle();
+      oldNode.mockRestore();
       await site("CONFIG", "SET", "ts-retention-follows-clock", "no");
-      expect(during).toMatchObject({ sent: 1, lost: sent > 0 ? 30 : 0 });
+      expect(during).toMatchObject({ sent: 1, lost: 40 - sent });
       expect(await new Sender(key, "series").settle()).toMatchObject({
         sent: 41,
         lost: 0,

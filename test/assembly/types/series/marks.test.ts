@@ -173,20 +173,48 @@ describe("what marks record", () => {
     ]);
   });
 
-  testJournaled("the journal has the first count if the clock hides samples", (session) => {
+  testJournaled("the first count includes samples that the clock hides", (session) => {
     const replica = new Session(session.instance, { flags: ClientFlag.Primary });
     replica.nowMs = START;
     run(session, "TS.CREATE k RETENTION 100", `TS.MADD k ${START - 150} 1 k ${START - 90} 1`);
     run(session, "COPY k i", "COPY k j");
     session.engine.setSetting(Setting.SeriesFollowClock, 1);
     session.journalText();
-    expectSteps(session, [["TS.MARK k ADD a x", 1, "TS.MARK k ADD a x 1"]]);
+    expectSteps(session, [["TS.MARK k ADD a x", 1, "TS.MARK k ADD a x"]]);
     replica.call("TS.MARK", "i", "ADD", "a", "x", 1);
     replica.call("TS.MARK", "j", "ADD", "a", "x");
-    expect(["k", "i", "j"].map((key) => marksOf(session, key)[0])).toEqual([1, 1, 2]);
+    expect(["k", "i", "j"].map((key) => marksOf(session, key)[0])).toEqual([2, 1, 2]);
     session.nowMs += 50;
-    expect(marksOf(session).slice(0, 4)).toEqual([1, 0, -1, -1]);
+    expect(marksOf(session).slice(0, 4)).toEqual([2, 0, -1, -1]);
   });
+
+  testJournaled(
+    "HIDDEN and SAMPLES include hidden samples, and the journal counts them",
+    (session) => {
+      run(session, "TS.CREATE k", "TS.MADD k 10 1 k 20 2 k 900 3", "TS.ALTER k RETENTION 100");
+      session.journalText();
+      expectSteps(session, [
+        ["TS.MARKS k", [1, 1, 900, 900, []]],
+        ["TS.MARKS k HIDDEN", [3, 3, 10, 900, []]],
+        ["TS.MARKS k 10 HIDDEN", [2, 2, 20, 900, []]],
+        [
+          "TS.MARKS k SAMPLES - + 2",
+          [
+            [10, "1"],
+            [20, "2"],
+          ],
+        ],
+        ["TS.MARKS k SAMPLES 11 899 9", [[20, "2"]]],
+        ["TS.MARK k ADD a x", 1, "TS.MARK k ADD a x 3"],
+      ]);
+      for (const rest of ["- + 0", "- + 16385", "x + 1", "- +"])
+        expect(Bun.inspect(session.call(...`TS.MARKS k SAMPLES ${rest}`.split(" ")))).toContain(
+          "syntax",
+        );
+      run(session, "TS.ALTER k HIDDEN FREE");
+      expect(session.call("TS.MARKS", "k", "SAMPLES", "-", "+", 9)).toEqual([[900, "3"]]);
+    },
+  );
 });
 
 describe("marks are data", () => {
