@@ -14,10 +14,12 @@ import { UNFINISHED_KEY } from "../resp/site-instructions.ts";
 import { hex, randomBytes, type Secret } from "../secret/secret.ts";
 import { isSiteBookkeeping } from "../uplink/names.ts";
 import { packConfiguration, type SavedConfiguration } from "./configuration.ts";
+import type { StoredKey } from "./file-walk.ts";
 import { type Manifest, Packer, type StoredFile } from "./format.ts";
 import { noteGarbage } from "./garbage.ts";
 import { fileSource, PieceWriter } from "./pieces.ts";
 import { bytesStep, slotsIn } from "./plain-files.ts";
+import { RdbType } from "./rdb/format.ts";
 import { BackupReader } from "./reader.ts";
 import { hasMark, holdsMark, markFinder } from "./restore-mark.ts";
 import { readSavedFile } from "./saved-file.ts";
@@ -147,8 +149,11 @@ export async function capture(
     for (const [file, part] of parts.entries()) {
       // The backup of an emptied site must count as empty, or it could take the place of the last one with data.
       let hasData = false;
+      let valueBytes = 0;
       const { keys, unknownKeys } = reader.check(part, countBytes, ({ stored }) => {
-        hasData ||= !isSiteBookkeeping(stored.key);
+        if (isSiteBookkeeping(stored.key)) return;
+        hasData = true;
+        valueBytes += valueBytesOf(stored);
       });
       if (unknownKeys > 0)
         tool.say(
@@ -156,7 +161,8 @@ export async function capture(
           `${shards[file]!.node.address} has ${unknownKeys} keys of types that Atoll does not support. ` +
             "Such a backup can be unpacked, but not restored.",
         );
-      files[file] = { ...files[file]!, keys: hasData || unknownKeys > 0 ? keys + unknownKeys : 0 };
+      const dataKeys = hasData || unknownKeys > 0 ? keys + unknownKeys : 0;
+      files[file] = { ...files[file]!, keys: dataKeys, valueBytes };
     }
     const slotCount = shards.reduce((sum, { node }) => sum + node.slots.size, 0);
     const manifest = packer.signed({
@@ -178,6 +184,14 @@ export async function capture(
     spool.clear();
     throw error;
   }
+}
+
+/** The bytes that even an empty listpack takes in a file. */
+const framingBytes = 8;
+
+/** Returns a value's size in the file without its framing, which would hide that a small collection has shrunk. */
+function valueBytesOf({ type, start, end }: StoredKey): number {
+  return Math.max(1, end - start - (type === RdbType.String ? 0 : framingBytes));
 }
 
 /** Returns a function that takes the bytes as they arrive, and counts the keys that they probably hold. */

@@ -12,6 +12,7 @@ import {
   numberPattern,
   objectBytesMax,
   pieceNames,
+  type StoredFile,
   sourcePattern,
   totalOf,
 } from "./format.ts";
@@ -125,8 +126,8 @@ export function nextNumber(entries: readonly Entry[]): number {
 }
 
 /**
- * A shard with fewer keys can lose half of them in normal use, so only its size is compared, and only if that is at
- * least `shardBytesMin`.
+ * A shard with fewer keys can lose half of them in normal use, so their number is not compared. The size of its
+ * file counts only from `shardBytesMin` on, because the header varies.
  */
 const shardKeysMin = 10;
 const shardBytesMin = 4096;
@@ -145,6 +146,11 @@ export function dwarfs({ manifest: one }: Backup, { manifest: other }: Backup): 
   const lostKeys = totalOf(one, "keys") - totalOf(other, "keys");
   if (shards.some(({ slots, keys }) => !twins.has(String(slots)) && 2 * lostKeys > keys))
     return true;
+  if (hasLostValues(one.files, other.files)) return true;
+  for (const file of one.files) {
+    const twin = twins.get(String(file.slots));
+    if (twin !== undefined && hasLostValues([file], [twin])) return true;
+  }
   const comparable = {
     keys: shards,
     bytes: one.files.filter(({ keys, bytes }) => keys >= shardKeysMin || bytes >= shardBytesMin),
@@ -156,6 +162,13 @@ export function dwarfs({ manifest: one }: Backup, { manifest: other }: Backup): 
         (file) => file[field] > 2 * (twins.get(String(file.slots)) ?? file)[field],
       ),
   );
+}
+
+/** Unlike the size of a file, that of its values shows a loss however little data there is. */
+function hasLostValues(before: readonly StoredFile[], after: readonly StoredFile[]): boolean {
+  const sizeOf = (files: readonly StoredFile[]): number =>
+    files.reduce((sum, { valueBytes = Number.NaN }) => sum + valueBytes, 0);
+  return sizeOf(before) > 2 * sizeOf(after);
 }
 
 /**

@@ -1,10 +1,11 @@
-/** Opens the newest backup as a restore would, but reads only its manifest. */
-import { isFinished, listEntries, readNewest } from "./catalog.ts";
+/** `atoll backup --check`: opens the newest backup as a restore would, and verifies its contents. */
+import { isFinished, isWhole, listEntries, readNewest } from "./catalog.ts";
 import { unpackConfiguration } from "./configuration.ts";
 import { Packer } from "./format.ts";
 import { type Place, salvageWarning, timeText } from "./open.ts";
 import { BackupFault } from "./store.ts";
 import type { BackupTool } from "./tool.ts";
+import { isStoredIntact } from "./transfer.ts";
 
 export interface Checked {
   /** Of all that are finished. */
@@ -15,9 +16,11 @@ export interface Checked {
   isUnanswered?: boolean | undefined;
 }
 
+/** With `isQuick`, it reads only the manifest. */
 export async function checkBackup(
   tool: BackupTool,
   { store, name, secrets }: Place,
+  isQuick: boolean,
   result: Checked,
 ): Promise<void> {
   const entries = await listEntries(store, name)
@@ -33,16 +36,21 @@ export async function checkBackup(
     );
   const finished = entries.filter(isFinished);
   result.count = finished.length;
-  const { number, manifest, flaw } = finished.at(-1) ?? {};
-  if (manifest === undefined)
-    throw new BackupFault(flaw ? `Backup ${number} ${flaw}` : `${store.address} has no backup`);
+  const newest = finished.at(-1);
+  if (newest === undefined) throw new BackupFault(`${store.address} has no backup`);
+  if (!isWhole(newest)) throw new BackupFault(`Backup ${newest.number} ${newest.flaw}`);
+  const { manifest } = newest;
   const packer = Packer.of(manifest, secrets);
   if (manifest.configuration !== undefined) unpackConfiguration(packer, manifest);
+  if (!isQuick && !(await isStoredIntact(store, newest, tool.begin)))
+    throw new BackupFault(
+      `Backup ${manifest.number} is damaged: a checksum differs. Check the target's disk, and make a new backup`,
+    );
   if (manifest.isSalvaged) tool.say("warning", salvageWarning(manifest));
   Object.assign(result, { number: manifest.number, madeMs: manifest.createdMs });
   tool.say(
     "success",
     `Backup ${manifest.number}, from ${timeText(manifest)}, can be opened, and all its files are present. ` +
-      "Their contents were not verified.",
+      (isQuick ? "Their contents were not verified." : "Their checksums are correct."),
   );
 }

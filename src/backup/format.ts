@@ -29,6 +29,8 @@ const fileSchema = z.object({
   slots: z.array(z.tuple([slot, slot])),
   keys: count,
   bytes: count,
+  /** See `valueBytesOf`. Releases up to 0.5.0 did not write it. */
+  valueBytes: z.optional(count),
   pieces: count.check(z.lte(listedMax)),
   storedBytes: count,
   sha256: digits,

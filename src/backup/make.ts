@@ -27,13 +27,14 @@ export interface Order {
   readonly keep: number | undefined;
   /** Set for a timer: no backup is made if the newest is younger, or has the present data. */
   readonly ageMsMin: number | undefined;
+  readonly allowsUnencrypted: boolean;
   readonly configuration?: SavedConfiguration | undefined;
 }
 
 export async function makeBackup(
   tool: BackupTool,
   place: Place,
-  { address, keep, ageMsMin, configuration }: Order,
+  { address, keep, ageMsMin, allowsUnencrypted, configuration }: Order,
   newest: Newest,
 ): Promise<void> {
   const { store, name, secrets } = place;
@@ -52,6 +53,7 @@ export async function makeBackup(
     (each) => new Series(tool, place, each, newest, isForeign),
   );
   series.report();
+  series.checkEncryption(allowsUnencrypted);
 
   /** Returns false if a backup is due. `isAsked`: also of data that has not changed. */
   const isSpared = (shards: readonly Shard[], isAsked: boolean): boolean => {
@@ -66,8 +68,12 @@ export async function makeBackup(
     else return false;
     return true;
   };
-  const mayBeIdle = ageMsMin !== undefined && series.last !== undefined && series.isTidy(keep);
-  if (mayBeIdle && isSpared(await settledShards(tool, address), false)) return;
+  // An interrupted upload comes first, because it can be finished even while the server is down.
+  if (ageMsMin !== undefined && series.spool.manifest === undefined) {
+    const shards = await settledShards(tool, address);
+    await series.audit(timeOf(shards), ageMsMin / 2);
+    if (series.last !== undefined && series.isTidy(keep) && isSpared(shards, false)) return;
+  }
 
   await series.read();
   // The run of the last backup may have ended before its deletions, and the room is needed. A failure shows at the end.

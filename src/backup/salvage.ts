@@ -23,12 +23,13 @@ export async function salvage(
   tool: BackupTool,
   place: Place,
   shards: readonly Shard[],
-  { address, configuration }: Pick<Order, "address" | "configuration">,
+  { address, allowsUnencrypted, configuration }: Omit<Order, "keep" | "ageMsMin">,
 ): Promise<Salvaged> {
   const name = salvagedName(place.name ?? (await nameOf(tool, address, shards)).name);
   if (place.store instanceof FolderStore) await place.store.prepare(true);
   const series = new Series(tool, place, name, {}, () => false);
   await series.read();
+  series.checkEncryption(allowsUnencrypted);
   await series.finishCut(configuration !== undefined);
   const manifest = await capture(tool, {
     address,

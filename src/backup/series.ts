@@ -4,6 +4,7 @@
  */
 
 import { attempt } from "../base/attempt.ts";
+import { dayMs } from "../base/text/duration.ts";
 import { bytesText } from "../base/text/format.ts";
 import type { Secrets } from "../secret/secret.ts";
 import {
@@ -22,14 +23,19 @@ import type { Place } from "./open.ts";
 import { Spool } from "./spool.ts";
 import { BackupFault, type Store } from "./store.ts";
 import type { BackupTool } from "./tool.ts";
-import { upload, verify } from "./transfer.ts";
+import { isStoredIntact, upload, verify } from "./transfer.ts";
 
 /** The newest backup, and until when it has all data. It is kept up to date, because a later step may fail. */
 export interface Newest {
   number?: number | undefined;
   madeMs?: number | undefined;
   savedMs?: number | undefined;
+  /** The number of the newest backup, while that is known to be damaged. */
+  damaged?: number | undefined;
 }
+
+/** The average traffic that `audit` may cause. */
+const auditBytesPerDay = 16 * 1024 * 1024;
 
 export class Series {
   entries: Entry[] = [];
@@ -59,17 +65,70 @@ export class Series {
   /** Reads only the newest manifest: some providers allow few requests a day. */
   async glance(): Promise<void> {
     this.entries = await readNewest(this.store, await listEntries(this.store, this.source));
+    this.markDamage();
   }
 
   async read(): Promise<void> {
     this.entries = await readCatalog(this.store, this.source);
+    this.markDamage();
     this.report();
+  }
+
+  /**
+   * Verifies the contents of the newest backup if that is due. A damaged one no longer counts, so it gets replaced.
+   * The time is stored before the download, so that neither failures nor restarts can raise the traffic.
+   */
+  async audit(nowMs: number, pauseMsMin: number): Promise<void> {
+    const { spool, store, tool } = this;
+    const { audit } = spool;
+    if (audit === undefined) spool.audit = { beganMs: nowMs };
+    const newest = this.entries.findLast(isFinished);
+    if (audit === undefined || newest === undefined || !isWhole(newest)) return;
+    const pauseMs = (dayMs * totalOf(newest.manifest, "storedBytes")) / auditBytesPerDay;
+    // The clock may also have been set back.
+    if (Math.abs(nowMs - audit.beganMs) < Math.max(pauseMs, pauseMsMin)) return;
+    spool.audit = { ...audit, beganMs: nowMs };
+    const isIntact = await isStoredIntact(store, newest, tool.begin).catch((fault: BackupFault) =>
+      fault.kind === "silent" ? Promise.reject(fault) : false,
+    );
+    if (isIntact) return;
+    tool.say(
+      "warning",
+      `Backup ${newest.number} is damaged or not readable, so a new one is made.`,
+    );
+    spool.audit = { beganMs: nowMs, damagedId: newest.manifest.id };
+    await this.read();
+  }
+
+  private markDamage(): void {
+    const { damagedId } = this.spool.audit ?? {};
+    const damaged = this.entries.find(({ manifest }) => manifest && manifest.id === damagedId);
+    if (damaged === undefined) return;
+    delete damaged.manifest;
+    damaged.flaw = "is damaged";
   }
 
   report(): void {
     const known = this.entries.findLast(isWhole)?.manifest;
     const madeMs = known?.createdMs;
-    Object.assign(this.newest, { number: known?.number, madeMs, savedMs: madeMs });
+    const last = this.entries.findLast(isFinished);
+    const damaged = last?.flaw === undefined ? undefined : last.number;
+    Object.assign(this.newest, { number: known?.number, madeMs, savedMs: madeMs, damaged });
+  }
+
+  /**
+   * Throws if a backup without a key would be the first in a bucket, or would follow an encrypted one. The files in a
+   * folder are readable only by their owner, like those of the server.
+   */
+  checkEncryption(allowsUnencrypted: boolean): void {
+    if (allowsUnencrypted || this.secrets.length > 0) return;
+    const last = this.entries.findLast(isFinished);
+    const isNewBucket = last === undefined && this.store.folder === undefined;
+    if (!isNewBucket && last?.manifest?.key === undefined) return;
+    throw new BackupFault(
+      `Without a key, anyone with access to ${this.store.address} can read this backup. ` +
+        "Add --key-file with a key from atoll secret, or --allow-unencrypted",
+    );
   }
 
   /** Returns true if a run would find nothing to send or delete. That needs no manifest. */
@@ -92,7 +151,9 @@ export class Series {
 
   async send(manifest: Manifest): Promise<void> {
     const { store, source, tool } = this;
-    await upload(store, this.spool, { source, manifest }, this.entries, tool.begin);
+    // A target that has damaged one backup may damage each.
+    const isSuspect = this.entries.findLast(isFinished)?.flaw !== undefined;
+    await upload(store, this.spool, { source, manifest }, this.entries, tool.begin, isSuspect);
     await this.read();
     const made = this.entries.find(({ folder }) => folder === folderOf(source, manifest));
     if (!made?.manifest) throw new BackupFault(`The new backup ${made?.flaw ?? "is not listed"}`);

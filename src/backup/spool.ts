@@ -23,6 +23,14 @@ import { BackupFault } from "./store.ts";
 /** A server may use the same disk. */
 const roomBytesMin = 64 * 1024 * 1024;
 
+/** What this machine remembers of its checks of the stored backups. */
+export interface Audit {
+  /** When the last check began, by the server's clock. */
+  readonly beganMs: number;
+  /** The ID of the last backup that was found damaged. */
+  readonly damagedId?: string | undefined;
+}
+
 export class Spool {
   readonly folder: string;
 
@@ -56,6 +64,17 @@ export class Spool {
 
   set tidyState(state: string) {
     attempt(() => writeFileSync(`${this.folder}.tidy`, state, { mode: 0o600 }));
+  }
+
+  get audit(): Audit | undefined {
+    const text = attempt(() => readFileSync(`${this.folder}.audit`, "utf8")) ?? "";
+    const [, time, damagedId] = /^(\d{1,16})(?: (\w+))?\n$/.exec(text) ?? [];
+    return time === undefined ? undefined : { beganMs: Number(time), damagedId };
+  }
+
+  set audit({ beganMs, damagedId }: Audit) {
+    const text = `${[Math.floor(beganMs), damagedId].join(" ").trim()}\n`;
+    this.must(() => writeFileSync(`${this.folder}.audit`, text, { mode: 0o600 }));
   }
 
   sizeOf(name: string): number | undefined {

@@ -18,6 +18,7 @@ import {
   MANIFEST,
   type Manifest,
   nameIn,
+  pieceName,
   pieceNames,
   totalOf,
 } from "./format.ts";
@@ -29,7 +30,8 @@ import type { BeginStep } from "./tool.ts";
 /**
  * Two boxes may upload at once, on both sides of a broken network. Each has a folder of its own, and the one that finds
  * its number taken gives up. Only a later number deletes an unfinished folder, or an upload that finds the target full.
- * So the caller reads the catalog again before it relies on the new backup.
+ * So the caller reads the catalog again before it relies on the new backup. With `readsAllBack`, every piece is
+ * compared after its upload, and otherwise only the last.
  */
 export async function upload(
   store: Store,
@@ -37,6 +39,7 @@ export async function upload(
   { source, manifest }: Pick<Backup, "source" | "manifest">,
   before: readonly Entry[],
   begin: BeginStep,
+  readsAllBack = false,
 ): Promise<void> {
   const folder = folderOf(source, manifest);
   const ownIn = (entries: readonly Entry[]): Entry | undefined =>
@@ -71,7 +74,10 @@ export async function upload(
   // With a key that may write but not read, each try would otherwise leave one more backup that nobody can check.
   const last = pieceNames(manifest).at(-1)!;
   const stored = await store.read(`${folder}/${last}`, own.sizes.get(last)!);
-  if (Buffer.compare(stored, readPiece(spool.folder, last)) !== 0) {
+  const isSame =
+    Buffer.compare(stored, readPiece(spool.folder, last)) === 0 &&
+    (!readsAllBack || (await isStoredIntact(store, { ...own, manifest }, begin)));
+  if (!isSame) {
     await removeEntry(store, own, () => undefined);
     throw new BackupFault(
       `${store.address} returns data that differs from what was uploaded to it`,
@@ -83,6 +89,26 @@ export async function upload(
 
 export function verify(folder: string, manifest: Manifest, begin: BeginStep): boolean {
   return areIntact(folder, manifest, begin("Verifying", totalOf(manifest, "pieces"), "pieces"));
+}
+
+/** Reads the whole backup from the store, one piece at a time, and compares it with the manifest's checksums. */
+export async function isStoredIntact(
+  store: Store,
+  { manifest, folder, sizes }: Backup,
+  begin: BeginStep,
+): Promise<boolean> {
+  const count = begin("Verifying", totalOf(manifest, "pieces"), "pieces");
+  for (const [file, { pieces, sha256 }] of manifest.files.entries()) {
+    const hasher = new Bun.CryptoHasher("sha256");
+    for (let piece = 0; piece < pieces; piece++) {
+      const name = pieceName(file, piece);
+      hasher.update(await store.read(nameIn(folder, name), sizes.get(name)!));
+      collectPieces();
+      count();
+    }
+    if (hasher.digest("hex") !== sha256) return false;
+  }
+  return true;
 }
 
 /**

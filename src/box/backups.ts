@@ -49,7 +49,7 @@ function planOf(settings: ReadonlyMap<string, string>): BackupPlan | undefined {
 }
 
 function checkWords({ target }: BackupPlan, siteId: string): string[] {
-  return ["--check", target, "--name", siteName(siteId)];
+  return ["--check", target, "--quick", "--name", siteName(siteId)];
 }
 
 function backupJob(

@@ -154,6 +154,7 @@ export class Box {
     this.desk = new ShareDesk(this.keeper, {
       readOwn: () => this.nodes.readOwn(),
       onNews: () => this.news.resolve(),
+      runRound: () => this.runRound(),
       log: (text) => this.output.log(text),
     });
   }
@@ -543,13 +544,17 @@ export class Box {
     return { ...outcome, share, overview, state: this.state() };
   }
 
+  private runRound(): Promise<void> {
+    this.news.resolve();
+    return this.nextRound.promise;
+  }
+
   private async grant(
     operatorRequest: OperatorRequest,
   ): Promise<Pick<ControlReply, "refusal" | "reshape">> {
     if (operatorRequest.kind !== "stay" && operatorRequest.kind !== "restart") {
       // Run a fresh round before deciding, because the operator may have stopped or started a box since the last one.
-      this.news.resolve();
-      await this.nextRound.promise;
+      await this.runRound();
     }
     const obstacle = operatorRequest.kind === "restart" ? await this.restartObstacle() : undefined;
     if (obstacle !== undefined)

@@ -15,6 +15,8 @@ export interface BackupPlan {
   readonly intervalMs: number;
   readonly target: string;
   readonly hasConfiguration: boolean;
+  /** True if the backups have no key, and nobody has chosen that. Only an earlier release accepted such settings. */
+  readonly lacksKeyChoice: boolean;
   /**
    * Options for `atoll backup`. `accessWords` are needed for any access to the target, and `words` only for creating a
    * backup.
@@ -28,6 +30,21 @@ export const backupsKept = 30;
 const usualInterval = "1d";
 
 export const BACKS_UP_CONFIGURATION = "backup-configuration";
+/** A new backup target needs one of these settings. */
+export const keyChoiceNames: readonly string[] = ["backup-key-file", "backup-allow-unencrypted"];
+
+/** Returns true if there is a backup target, but neither a key nor the choice to do without one. */
+export function lacksKeyChoice(settingOf: (name: string) => string | undefined): boolean {
+  return (
+    settingOf("backup-target") !== undefined &&
+    settingOf("backup-key-file") === undefined &&
+    settingOf("backup-allow-unencrypted") !== "yes"
+  );
+}
+
+function switchProblem(text: string): string | undefined {
+  return /^(?:yes|no)$/.test(text) ? undefined : "needs yes or no";
+}
 
 /** Parses `backup-interval`. Boxes of release 0.5.0 read the same shared setting, and accept only these forms. */
 export function durationMs(text: string): number | undefined {
@@ -82,9 +99,11 @@ export const backupSettings: ReadonlyMap<string, (text: string) => string | unde
    * Whether backups include the shared settings and users, with their password hashes; a site that is older than this
    * directive defaults to `no`.
    */
-  [BACKS_UP_CONFIGURATION, (text) => (/^(?:yes|no)$/.test(text) ? undefined : "needs yes or no")],
+  [BACKS_UP_CONFIGURATION, switchProblem],
   /** The absolute path of the file with the key that encrypts the backups. */
   ["backup-key-file", pathProblem],
+  /** With `yes`, allows backups without `backup-key-file`, which anyone with access to the target can read. */
+  ["backup-allow-unencrypted", switchProblem],
   /** The absolute path of the file with the credentials for S3. */
   ["backup-credentials-file", pathProblem],
 ]);
@@ -115,8 +134,18 @@ export function backupPlanOf(
     settingOf("backup-keep") ?? String(backupsKept),
     "--if-older",
     settingOf("backup-interval") ?? usualInterval,
+    // The choice was made when the target was set.
+    ...(settingOf("backup-key-file") === undefined ? ["--allow-unencrypted"] : []),
   ];
   const id = digest(`${target}\n${settingOf("backup-key-file")}`);
   const hasConfiguration = settingOf(BACKS_UP_CONFIGURATION) === "yes";
-  return { id, intervalMs, target, hasConfiguration, accessWords, words };
+  return {
+    id,
+    intervalMs,
+    target,
+    hasConfiguration,
+    lacksKeyChoice: lacksKeyChoice(settingOf),
+    accessWords,
+    words,
+  };
 }

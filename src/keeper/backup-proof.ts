@@ -21,6 +21,10 @@ export function isShut(report: ProofReport | undefined): boolean {
   return report?.obstacle !== undefined && !report.isUnsure;
 }
 
+function damageText(number: number): string {
+  return `Backup ${number} is damaged, and has not been replaced yet`;
+}
+
 export class BackupProof {
   report: ProofReport = { isUntried: true };
   /** The newest backup that was known when the running check began. Undefined while no check is running. */
@@ -29,6 +33,7 @@ export class BackupProof {
   private endedMs = -Infinity;
   private failures = 0;
   private silentSinceMs: number | undefined;
+  private damaged: number | undefined;
 
   /** `patienceMs` is how long the backup target may be unreachable before that affects the site's health. */
   constructor(private readonly patienceMs: number) {}
@@ -58,7 +63,15 @@ export class BackupProof {
     this.wanted = undefined;
   }
 
-  onChecked({ number = 0, madeMs = 0, error, isUnanswered }: CheckResult, nowMs: number): void {
+  /** Records which damaged backup this box could not replace, if any. The checks read no contents, so they miss it. */
+  noteDamage(number: number | undefined): void {
+    this.damaged = number;
+    if (number !== undefined) this.report = { obstacle: damageText(number) };
+  }
+
+  onChecked(result: CheckResult, nowMs: number): void {
+    const { number = 0, madeMs = 0, isUnanswered } = result;
+    const error = result.error ?? (number === this.damaged ? damageText(number) : undefined);
     const { wanted } = this;
     if (wanted === undefined) return;
     this.wanted = undefined;

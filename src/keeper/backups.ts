@@ -32,6 +32,8 @@ export interface BackupResult {
   readonly savedMs?: number | undefined;
   readonly number?: number | undefined;
   readonly madeMs?: number | undefined;
+  /** The number of the newest backup, if that is damaged. */
+  readonly damaged?: number | undefined;
   readonly error?: string | undefined;
   readonly hasProgressed: boolean;
 }
@@ -46,6 +48,11 @@ export class BackupSchedule {
   private plan: BackupPlan | undefined;
   private retryMs = 0;
   private mostFailures = 0;
+
+  /** What the status asks of the operator without affecting the verdict. */
+  get notes(): Cause[] {
+    return this.plan?.lacksKeyChoice ? [usualCause("backup-unencrypted", {})] : [];
+  }
 
   /** Switches to a new backup plan. The box must already have stopped any backup process of the previous plan. */
   follow(plan: BackupPlan | undefined): void {
@@ -127,9 +134,11 @@ export class BackupSchedule {
     this.report &&= { ...this.report, doing, isReading };
   }
 
-  onEnded({ savedMs, number, madeMs, error, hasProgressed }: BackupResult, nowMs: number): void {
+  onEnded(result: BackupResult, nowMs: number): void {
+    const { savedMs, number, madeMs, damaged, error, hasProgressed } = result;
     const { report, plan } = this;
     assert(report !== undefined && plan !== undefined, "a run has a plan");
+    if (damaged !== undefined || error === undefined) this.proof.noteDamage(damaged);
     // Raise our failure count to at least the highest of all boxes. The box with the fewest failures goes next, so a
     // restarted box, whose count is zero, would otherwise get many attempts in a row.
     const counted = hasProgressed
@@ -146,6 +155,7 @@ export class BackupSchedule {
       problem: error,
       failures,
       hasUpload,
+      proof: this.proof.report,
     };
     const pauseMs = backOff(backupRetryMsMin, backupRetryMsMax, hasProgressed ? 0 : failures);
     this.retryMs = nowMs + Math.min(pauseMs, plan.intervalMs);

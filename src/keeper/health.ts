@@ -27,7 +27,7 @@ import { presentShape, shortName, soleVoterOf } from "./site.ts";
 import { sizeNotes, sizeRisks, smallWeaknesses } from "./small/health.ts";
 import type { BoxNode, Survey } from "./survey.ts";
 
-type Backups = Pick<BackupSchedule, "status" | "risks">;
+type Backups = Pick<BackupSchedule, "status" | "risks" | "notes">;
 
 export function healthOf(survey: Survey, backups?: Backups): Health {
   const notes = [
@@ -35,6 +35,7 @@ export function healthOf(survey: Survey, backups?: Backups): Health {
     ...secretNotes(survey),
     ...machineNotes(survey),
     ...asideNotes(survey),
+    ...(backups?.notes ?? []),
   ];
   return { ...verdictOf(survey, backups), notes };
 }

@@ -213,6 +213,7 @@ testWithWeather(
     const target = join(site.directory, "backups");
     mkdirSync(target);
     const where = [first.nodes[0].address, target, "--secret-file", "site.key"];
+    await first.must("config", "set", "backup-allow-unencrypted", "yes");
     await first.must("config", "set", "backup-target", target);
     const untilBackup = (number: number) =>
       until(

@@ -6,7 +6,7 @@
 import { fromByteText } from "../../base/bytes/bytes.ts";
 import { didYouMean } from "../../base/text/spelling.ts";
 import { prefixProblem } from "../../config/site-prefixes.ts";
-import { backupSettings, pathProblem } from "../../keeper/backup-plan.ts";
+import { backupSettings, lacksKeyChoice, pathProblem } from "../../keeper/backup-plan.ts";
 import {
   centreProblem,
   databaseProblem,
@@ -24,6 +24,7 @@ type Check = (text: string) => string | undefined;
 
 const KEYS = "uplink-keys";
 const OUTBOX_KEYS = "uplink-outbox-keys";
+const OUTBOX_DETAILS = ["uplink-outbox-groups", "uplink-outbox-trust-centre"];
 
 /**
  * Validates a list of patterns. They are separated by spaces, because the shared configuration stores a single value
@@ -79,6 +80,11 @@ export const uplinkOptions: readonly UplinkOption[] = [
   ["uplink-outbox-keys", "outbox-keys", keysProblem],
   /** The number of consumer groups that a stream must have before `uplink-outbox` deletes from it. */
   ["uplink-outbox-groups", "outbox-groups", groupsProblem],
+  /**
+   * With `yes`, the outbox deletes entries as soon as the centre accepts them, although a crash or an eviction there
+   * can then lose them.
+   */
+  ["uplink-outbox-trust-centre", "outbox-trust-centre", switchProblem],
   /** With `yes`, also reports the site's health, its release and the age of its last backup to the centre. */
   ["uplink-send-health", "send-health", switchProblem],
 ];
@@ -123,9 +129,9 @@ export function boxSettingsOf(rows: readonly (readonly string[])[]): Settings | 
   const settings = new Map(pairs);
   const count = (pattern: RegExp): number =>
     [...settings.keys()].filter((name) => pattern.test(name)).length;
-  // Only `backup-configuration` may be set without a target, so that an operator can exclude the password hashes before
-  // the first backup is made.
-  if (count(/^backup-(?!configuration$)/) > 0 && !settings.has("backup-target"))
+  // The settings that protect a backup may come before the target, because the first backup is made at once.
+  const others = count(/^backup-(?!(?:configuration|key-file|allow-unencrypted)$)/);
+  if (others > 0 && !settings.has("backup-target"))
     return "the settings for backups need backup-target";
   if (count(/^uplink-/) > 0 && count(/^uplink-(?:target|keys|prefix)$/) < 3)
     return (
@@ -142,8 +148,9 @@ export function boxSettingsOf(rows: readonly (readonly string[])[]): Settings | 
   if (count(/^uplink-(?:ca)?cert-file$/) > 0 && settings.get("uplink-target")?.startsWith("redis:"))
     return "certificates need an uplink-target that begins with rediss://";
   if (settings.has(OUTBOX_KEYS)) return withOutboxKeys(settings);
-  if (settings.has("uplink-outbox-groups") && settings.get("uplink-outbox") !== "yes")
-    return "uplink-outbox-groups needs uplink-outbox yes or uplink-outbox-keys. Unset them together";
+  const detail = OUTBOX_DETAILS.find((name) => settings.has(name));
+  if (detail !== undefined && settings.get("uplink-outbox") !== "yes")
+    return `${detail} needs uplink-outbox yes or uplink-outbox-keys. Unset them together`;
   return settings;
 }
 
@@ -162,6 +169,18 @@ function withOutboxKeys(settings: Map<string, string>): Settings | string {
     );
   settings.delete("uplink-outbox");
   return settings.set("uplink-outbox-groups", settings.get("uplink-outbox-groups") ?? "1");
+}
+
+/** Returns the refusal of a change that begins unencrypted backups which nobody has chosen. Existing ones continue. */
+export function keyChoiceProblem(before: Settings, after: Settings): string | undefined {
+  if (!lacksKeyChoice((name) => after.get(name))) return undefined;
+  const isSameTarget = before.get("backup-target") === after.get("backup-target");
+  if (isSameTarget && lacksKeyChoice((name) => before.get(name))) return undefined;
+  return (
+    "without a key, anyone with access to the backup target can read the site's data and password hashes. " +
+    "Save the output of atoll secret in a file on each box, and set backup-key-file to its path. " +
+    "To do without encryption, first set backup-allow-unencrypted yes"
+  );
 }
 
 /**

@@ -18,12 +18,20 @@ import type { RunningBox } from "./node-dangers.ts";
 import { reportedSettings, type SiteOverview } from "./overview.ts";
 import { answerShare } from "./requests.ts";
 
+interface DeskModules {
+  readOwn(): OwnSettings;
+  onNews(): void;
+  /** Starts a round of the keeper, and resolves when it has ended. */
+  runRound(): Promise<void>;
+  log(text: string): void;
+}
+
 export class ShareDesk {
   private readonly waiting = new Map<string, (problem: string | undefined) => void>();
 
   constructor(
     private readonly keeper: Keeper,
-    private readonly modules: { readOwn(): OwnSettings; onNews(): void; log(text: string): void },
+    private readonly modules: DeskModules,
   ) {}
 
   async answer(request: ShareRequest): Promise<ShareReply> {
@@ -43,6 +51,7 @@ export class ShareDesk {
       isDurable: this.keeper.record?.site.isDurable === true,
       ownDirectives: Object.keys(values),
       runningBoxes: () => this.runningBoxes(),
+      refreshBoxes: () => this.refreshBoxes(),
       countBackups: (settings) => countBackups(settings, siteId),
       edit,
     });
@@ -75,6 +84,17 @@ export class ShareDesk {
   onEnded({ id, problem }: EditEnd): void {
     this.waiting.get(id)?.(problem);
     this.waiting.delete(id);
+  }
+
+  /**
+   * Another box answers with the figures of its last poll, which can be one period old. A resting box polls only when a
+   * call wakes it after that period, and may finish too late for its answer. So this takes two rounds.
+   */
+  private async refreshBoxes(): Promise<void> {
+    for (let round = 0; round < 2; round++) {
+      await Bun.sleep(this.keeper.rest.periodMs);
+      await this.modules.runRound();
+    }
   }
 
   private runningBoxes(): RunningBox[] {

@@ -31,6 +31,11 @@ type InEffect = (name: DirectiveName, reported?: string) => Values;
 /** Eviction keeps a cache just below its limit, so a shard counts as full from this part of the limit on. */
 const fullPart = 0.9;
 
+/** Returns true if the danger of a change depends on how much memory the nodes use. */
+export function changesMemory(before: Settings, after: Settings): boolean {
+  return ["maxmemory", "maxmemory-policy"].some((name) => before.get(name) !== after.get(name));
+}
+
 /** Returns at most one description for each kind of danger. `before` and `after` are the shared settings. */
 export function nodeDangers(
   before: Settings,

@@ -15,14 +15,17 @@ import type { ConfigChange } from "../../keeper/shared-config.ts";
 import type { ShareReply, ShareRequest } from "../../resp/site-instructions.ts";
 import { SITE_CONFIG } from "../paths.ts";
 import { protectsDefault } from "../settings.ts";
+import { keyChoiceProblem } from "./box-settings.ts";
 import { checkSiteConfig } from "./check.ts";
 import { formatSiteConfig, type ParsedSiteConfig, parseSiteConfig, rulesOf } from "./config.ts";
 import { changesRotation, dangersOf } from "./dangers.ts";
 import { lockOuts, lockOutsOfFile, setLine, unsetLines } from "./line-edits.ts";
-import type { RunningBox } from "./node-dangers.ts";
+import { changesMemory, type RunningBox } from "./node-dangers.ts";
 
 export interface ShareHost {
   runningBoxes(): readonly RunningBox[];
+  /** Resolves once `runningBoxes` reflects the writes that were made before this call. */
+  refreshBoxes(): Promise<void>;
   /** This box's current copy of the shared configuration. */
   readonly text: string;
   /**
@@ -104,6 +107,8 @@ async function carryOut(edit: Edit | string, host: ShareHost): Promise<ShareRepl
     const before = parseSiteConfig(stored);
     const after = edit.next(parseSiteConfig(stored), before, stored);
     if (typeof after === "string") return { refusal: after };
+    const problem = keyChoiceProblem(before.settings, after.settings);
+    if (problem !== undefined) return { refusal: problem };
     dangers = dangersOf(before.settings, after.settings, host.runningBoxes(), edit.backupCount);
     dangers.push(...(edit.dangers ?? []));
     if (dangers.length > 0 && !edit.isTrial && !edit.isConfirmed)
@@ -180,6 +185,7 @@ async function applying(
       text.settings.set(BACKS_UP_CONFIGURATION, backsUp);
     return text;
   };
+  if (isTrial || !isConfirmed) await refreshMemory(checked, host);
   const backupCount = isConfirmed ? undefined : await endangeredBackups(checked, host);
   const dangers = lockOutsOfFile(
     parseSiteConfig(host.text),
@@ -188,6 +194,10 @@ async function applying(
     host.usersOfBoxes().flat(),
   );
   return { next, warnings: checked.warnings, dangers, backupCount, isTrial, isConfirmed };
+}
+
+async function refreshMemory({ settings }: ParsedSiteConfig, host: ShareHost): Promise<void> {
+  if (changesMemory(parseSiteConfig(host.text).settings, settings)) await host.refreshBoxes();
 }
 
 /** Counts the backups in the target, if the change may delete some of them. */
@@ -219,6 +229,7 @@ async function editingLines(
     keepDeleted(before, result.text, host, true);
     return result.text;
   };
+  if (isTrial || !isConfirmed) await refreshMemory(preview.text, host);
   const backupCount = isConfirmed ? undefined : await endangeredBackups(preview.text, host);
   const dangers = kind === "set" ? lockOuts(preview.text, words) : [];
   return { next, warnings: preview.warnings, dangers, backupCount, isTrial, isConfirmed };

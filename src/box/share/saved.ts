@@ -1,6 +1,7 @@
 /** Decides which parts of a site's configuration go into a backup, and how a restore applies them to another site. */
 import type { SavedConfiguration } from "../../backup/configuration.ts";
 import { defaultText, findDirective } from "../../config/directives.ts";
+import { keyChoiceNames, lacksKeyChoice } from "../../keeper/backup-plan.ts";
 import type { BoxLine } from "../../keeper/effects.ts";
 import { nodesUser } from "../../secret/derived.ts";
 import { SITE_CONFIG } from "../paths.ts";
@@ -105,8 +106,14 @@ export function planRestore(
       `This site may allow more access than the one that was backed up: ${openings.join("; ")}. ` +
         `If that is not intended, change ${SITE_CONFIG} or the options of atoll up, and restart the box.`,
     );
+  const present = targetsIn(parseSiteConfig(site.text));
+  // A site of an earlier release may never have chosen. The choice that was made for this site then applies.
+  if (lacksKeyChoice((name) => targets.get(name))) {
+    for (const [name, value] of present)
+      if (keyChoiceNames.includes(name)) targets.set(name, value);
+  }
   return {
-    text: withTargets(text, targetsIn(parseSiteConfig(site.text))),
+    text: withTargets(text, present),
     targets,
     notes,
     skipsSettings: saved.omitted.length > 0 || formatSiteConfig(text) !== savedText,

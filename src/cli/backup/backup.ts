@@ -25,7 +25,7 @@ export const backupTable = {
     "HOST:PORT TARGET [--keep N] [--if-older TIME]",
     "HOST:PORT TARGET --salvage",
     "--list TARGET",
-    "--check TARGET",
+    "--check TARGET [--quick]",
     "--unpack TARGET FOLDER [--number N]",
   ],
   about: `Backs up all data of an Atoll, Redis or Valkey server or cluster. TARGET is a folder, or
@@ -38,13 +38,17 @@ s3://bucket/name. After an interruption, the same command continues the upload.`
       "for timers: save only if the data has changed, and the newest backup is at least this old",
       { bareUnit: "s" },
     ),
+    "allow-unencrypted": flag(
+      "without --key-file: begin backups in a bucket, or continue after an encrypted backup",
+    ),
     salvage: flag(
       "in an outage: save what the remaining nodes have, even if it is old or lacks slots",
     ),
     list: flag("show the backups"),
     check: flag(
-      "test that the newest backup can be opened with the given encryption key and credentials",
+      "read the newest backup, and test that it is undamaged and opens with the given key and credentials",
     ),
+    quick: flag("with --check: read only the manifest, and compare the sizes of the files"),
     unpack: flag("write a backup as plain RDB files"),
     "with-configuration": flag(
       "on a box of a site: also save its shared settings and users, with their password hashes; with --unpack: " +
@@ -61,6 +65,7 @@ type BackupJob = Job<typeof backupTable.options>;
 export function backup(argv: readonly string[]): Promise<number> {
   return runJob(backupTable, argv, (job) => {
     job.onlyWith("with-configuration", "dir");
+    job.onlyWith("check", "quick");
     if (job.values.salvage) return saveWhatIsLeft(job);
     if (job.values.check) return check(job);
     return job.values.list ? list(job) : job.values.unpack ? unpack(job) : make(job, argv);
@@ -70,6 +75,7 @@ export function backup(argv: readonly string[]): Promise<number> {
 function check(job: BackupJob): Promise<void> {
   const [target = ""] = job.expect(
     "--check TARGET",
+    "allow-unencrypted",
     "keep",
     "if-older",
     "list",
@@ -77,12 +83,13 @@ function check(job: BackupJob): Promise<void> {
     "number",
     "with-configuration",
   );
-  return checkBackup(job.tool, job.place(target), job.result);
+  return checkBackup(job.tool, job.place(target), job.values.quick, job.result);
 }
 
 async function list(job: BackupJob): Promise<void> {
   const [target = ""] = job.expect(
     "--list TARGET",
+    "allow-unencrypted",
     "keep",
     "if-older",
     "unpack",
@@ -120,6 +127,7 @@ async function list(job: BackupJob): Promise<void> {
 function unpack(job: BackupJob): Promise<void> {
   const [target = "", folder = ""] = job.expect(
     "--unpack TARGET FOLDER",
+    "allow-unencrypted",
     "keep",
     "if-older",
     "dir",
@@ -146,7 +154,8 @@ async function saveWhatIsLeft(job: BackupJob): Promise<void> {
     ? configurationToSave((await findLocalSite(tool, address, values.dir, shards)).overview)
     : undefined;
   warnOfOmitted(job, configuration);
-  job.result["salvaged"] = await salvage(tool, place, shards, { address, configuration });
+  const order = { address, allowsUnencrypted: values["allow-unencrypted"], configuration };
+  job.result["salvaged"] = await salvage(tool, place, shards, order);
 }
 
 function warnOfOmitted({ tool }: BackupJob, configuration: SavedConfiguration | undefined): void {
@@ -200,7 +209,13 @@ async function makeRegular(job: BackupJob): Promise<void> {
     gap = error.message;
   }
   warnOfOmitted(job, configuration);
-  const order = { address, keep: values.keep, ageMsMin: values["if-older"], configuration };
+  const order = {
+    address,
+    keep: values.keep,
+    ageMsMin: values["if-older"],
+    allowsUnencrypted: values["allow-unencrypted"],
+    configuration,
+  };
   await makeBackup(tool, place, order, job.result);
   if (gap !== undefined) throw new BackupFault(`Only the data is backed up. ${gap}`);
 }

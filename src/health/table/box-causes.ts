@@ -219,6 +219,12 @@ export const boxCauses = {
     isAdviceApart: true,
     group: "backup",
   },
+  "backup-unencrypted": {
+    summary: "the backups have no key, and nobody has chosen that; this is only a note",
+    text: "the backups are not encrypted, so anyone with access to their target can read the data",
+    remedies: ["encrypt-backups", "allow-unencrypted-backups"],
+    group: "backup",
+  },
   "unknown-cause": {
     summary: "a box of another release reports trouble that has no code here",
     text: "{quote}",

@@ -47,6 +47,9 @@ or with an empty one if that is lost",
   "restore-secret-file": "put the file back, and let the user of the box read it",
   "renew-certificate": "renew it, and run `atoll restart`",
   "check-backup-target": "check the target of the backups and its credentials",
+  "encrypt-backups":
+    "put the same key file on each box, and name it with `atoll config set backup-key-file PATH`",
+  "allow-unencrypted-backups": "accept that with `atoll config set backup-allow-unencrypted yes`",
   "share-backup-access": "give that box the same key, credentials and mounts as the others",
 
   // Lost primaries

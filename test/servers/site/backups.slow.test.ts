@@ -116,7 +116,12 @@ test(
     const { site } = await found(rig, "--shards", "1");
     const target = rig.path("usb");
     mkdirSync(target);
-    await apply(site, `backup-target ${target}`, "backup-interval 1s");
+    await apply(
+      site,
+      `backup-target ${target}`,
+      "backup-interval 1s",
+      "backup-allow-unencrypted yes",
+    );
     await untilStatus(site, /number 1 holds the data/);
     await site.untilHealthy();
     renameSync(target, rig.path("unplugged"));
@@ -148,6 +153,42 @@ test(
     };
     await (await makerOf(2)).kill();
     await makerOf(3);
+  },
+  SITE_TIMEOUT_MS,
+);
+
+test(
+  "a site asks about encryption, replaces a damaged backup, and knows the data that was just written",
+  async () => {
+    await using rig = new BackupRig();
+    const { site, client } = await found(rig, "--shards", "1");
+    const box = site.box(0);
+    const { code, text } = await box.run("config", "set", "backup-target", rig.home, "--yes");
+    expect([code, text]).toEqual([1, expect.stringContaining("backup-allow-unencrypted")]);
+    await apply(
+      site,
+      `backup-target ${rig.home}`,
+      "backup-interval 1s",
+      "backup-allow-unencrypted yes",
+    );
+    await untilStatus(site, /number 1 holds the data/);
+    const [piece] = rig.files("site-*/00000001-*/1.000000");
+    const bytes = readFileSync(piece);
+    writeFileSync(piece, bytes.with(20, bytes[20] ^ 1));
+    await until(
+      () => site.history.includes("Backup 1 is damaged"),
+      60_000,
+      () => site.history,
+    );
+    await untilStatus(site, /number 2 holds the data/);
+    await rig.must(`backup --check ${rig.home}`);
+
+    await box.must("config", "unset", "backup-target", "backup-interval");
+    for (const [at, each] of site.boxes.entries()) {
+      await client.setrange(`large${at}`, 8 << 20, "x");
+      const trial = await each.run("config", "set", "maxmemory", `${8 * (at + 1)}mb`, "--dry-run");
+      expect(trial.text).toContain("refuses writes");
+    }
   },
   SITE_TIMEOUT_MS,
 );
@@ -203,7 +244,7 @@ testWithWeather(
     for (const _ of [1, 2, 3]) await rig.must(byHand);
     writeFileSync(
       join(setup.home, "other.conf"),
-      `backup-target ${rig.path("by-hand")}\nbackup-keep 1`,
+      `backup-target ${rig.path("by-hand")}\nbackup-keep 1\nbackup-key-file ${keyFile}`,
     );
     const { text } = await site.box(0).run("config", "apply", "other.conf");
     expect(text).toContain("backup-keep 1 deletes up to 2 backups");

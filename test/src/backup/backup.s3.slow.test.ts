@@ -67,7 +67,7 @@ testWithMinio(
       await source.ask("INCR round");
       for (let code: number | undefined; code !== 0; code = await child.exited) {
         child = rig.spawn(
-          `backup ${source.address} ${target} --keep 2 --timeout 2 --if-older 1`,
+          `backup ${source.address} ${target} --allow-unencrypted --keep 2 --timeout 2 --if-older 1`,
           faulty,
         );
         if (left === Infinity) expect(await child.stderr.text()).toBe("");
@@ -98,7 +98,7 @@ testWithMinio(
     await using rig = new BackupRig();
     const { put } = await rig.minio({ region: "eu-north-1" });
     const { address } = await rig.server();
-    const line = `backup ${address} s3://bucket/Süd&(7)+%41/ --name a --keep 1`;
+    const line = `backup ${address} s3://bucket/Süd&(7)+%41/ --allow-unencrypted --name a --keep 1`;
     expect(await rig.run(line, { AWS_SECRET_ACCESS_KEY: "mistyped" })).toMatch(
       /^1 .*AWS_SECRET_ACCESS_KEY is wrong/,
     );
@@ -132,11 +132,17 @@ unless(missingMinio ?? missingProgram("cc"), test)(
     const wrong = await rig.server({ env: clock });
     await right.ask("SET key first");
     await wrong.ask(`SET key second PXAT ${Date.now() + 3_600_000}`);
-    await rig.must(`backup ${right.address} ${target} --name a`);
-    await rig.must(`backup ${wrong.address} ${target} --name a --keep 1 --if-older 1d`, clock);
+    await rig.must(`backup ${right.address} ${target} --allow-unencrypted --name a`);
+    await rig.must(
+      `backup ${wrong.address} ${target} --allow-unencrypted --name a --keep 1 --if-older 1d`,
+      clock,
+    );
     const rebooted = await rig.server({ env: clock });
     for (const { address } of [wrong, rebooted])
-      await rig.must(`backup ${address} s3://bucket/daily --name a --if-older 1d`, clock);
+      await rig.must(
+        `backup ${address} s3://bucket/daily --allow-unencrypted --name a --if-older 1d`,
+        clock,
+      );
     expect(await rig.numbers("s3://bucket/daily")).toEqual([1, 2]);
     setClock(86_400_000);
     expect(await rig.must(`restore ${right.address} ${target} --yes`, clock)).toContain(
@@ -152,9 +158,9 @@ unless(missingMinio ?? missingMount, test)(
     await using rig = new BackupRig();
     await rig.minio({ folder: rig.adopt(mountDisk(20_000_000)!, unmount) });
     const { address, client } = await rig.server();
-    await rig.must(`backup ${address} ${target}`);
+    await rig.must(`backup ${address} ${target} --allow-unencrypted`);
     await client.must("SET", "key", noise(25_000_000, 1));
-    expect(await rig.run(`backup ${address} ${target} --keep 1`)).toMatch(
+    expect(await rig.run(`backup ${address} ${target} --allow-unencrypted --keep 1`)).toMatch(
       /^1 .*the target is full/s,
     );
     expect(await rig.numbers(target)).toEqual([1]);

@@ -175,9 +175,10 @@ testWithMinio(
       }),
     );
     const line = `backup ${address} s3://bucket/a --name a --keep 2`;
+    expect(await rig.run(line)).toMatch(/^1 .*Add --key-file/s);
     for (const change of ["DEBUG POPULATE 100", "FLUSHALL", "INCR changes"]) {
       await ask(change);
-      await rig.must(line);
+      await rig.must(change.startsWith("DEBUG") ? `${line} --allow-unencrypted` : line);
       methods.length = 0;
       const env = { AWS_ENDPOINT_URL: counter.url.origin };
       expect(await rig.must(`${line} --if-older 1d`, env)).toContain("Nothing has changed");
@@ -197,6 +198,7 @@ test("--check opens the newest backup, or says why it cannot", async () => {
     /Backup 2, .* can be opened/,
   );
   expect(await rig.run("backup --check target --key-file other.key")).toContain("a different key");
+  expect(await rig.run(`backup ${address} target`)).toMatch(/^1 .*--allow-unencrypted/s);
   expect(await rig.run("backup --check target --name other")).toContain("has no backup");
   rmSync(rig.files("target/*/00000002-*/1.*")[0]);
   expect(await rig.run("backup --check target --key-file one.key")).toContain(

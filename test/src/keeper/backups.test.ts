@@ -140,6 +140,17 @@ test("a target that does not answer is a risk before the first success, or after
   expect(check(20_000 + HOUR / 2, silence)).toBe(risk);
 });
 
+test("a damaged backup is a risk until it is replaced", () => {
+  const { b, opened, check, reasonAt } = afterFirstBackup();
+  expect(check(70, opened)).toBe("");
+  b.onEnded({ ...failure, damaged: 1 }, HOUR);
+  expect(reasonAt(80)).toContain("Backup 1 is damaged");
+  expect(check(HOUR + 70, opened)).toContain("Backup 1 is damaged");
+  const replaced = afterFirstBackup();
+  replaced.b.onEnded({ ...failure, damaged: 1 }, 60);
+  expect(replaced.check(70, { number: 2, madeMs: 65 })).toBe("");
+});
+
 test("a new target may begin with a lower number", () => {
   expect(afterFirstBackup().check(70, { number: 0, madeMs: 60 })).toBe("");
 });

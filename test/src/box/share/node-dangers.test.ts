@@ -31,6 +31,7 @@ async function refusalOf(text: string, command: string, { own = [], node = {}, b
     text,
     usersOfBoxes: () => [],
     ownDirectives: [],
+    refreshBoxes: async () => undefined,
     runningBoxes: () => boxes,
     edit: async (change) => change(text).refusal,
   };

@@ -110,3 +110,13 @@ test("a plan says whether it skips a shared setting", () => {
   ];
   expect(sites.map((site) => plan(site).skipsSettings)).toEqual([false, true, true, true]);
 });
+
+test("saved targets without a choice about encryption take that of the new site", () => {
+  const chosen = siteWith("backup-allow-unencrypted yes");
+  const targetsFrom = (text: string) => [...plan(siteWith(text), chosen).targets.keys()];
+  expect(targetsFrom("backup-target /a")).toEqual(["backup-target", "backup-allow-unencrypted"]);
+  expect(targetsFrom("backup-key-file /k\nbackup-target /a")).toEqual([
+    "backup-key-file",
+    "backup-target",
+  ]);
+});

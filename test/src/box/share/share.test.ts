@@ -5,7 +5,11 @@ import { checkSiteConfig } from "../../../../src/box/share/check.ts";
 import { parseSiteConfig } from "../../../../src/box/share/config.ts";
 import { nodeShareOf } from "../../../../src/box/share/node-share.ts";
 import { answerShare } from "../../../../src/box/share/requests.ts";
+import { adviceText } from "../../../../src/health/cause.ts";
+import { backupPlanOf } from "../../../../src/keeper/backup-plan.ts";
+import { BackupSchedule } from "../../../../src/keeper/backups.ts";
 import { noConfig } from "../../../../src/keeper/shared-state.ts";
+import { advised } from "../../../support/health/remedies.ts";
 import { savedForms } from "../../../support/samples/saved-forms.ts";
 
 const figures = { usedBytes: 50 << 20, limitBytes: 90 << 20, evicts: false, site: {} };
@@ -22,7 +26,7 @@ beforeEach(() => {
   text = "";
 });
 
-function ask(request) {
+function ask(request, refreshBoxes = async () => undefined) {
   const edit = async (change) => {
     const next = change(text);
     if (typeof next === "string") text = next;
@@ -33,6 +37,7 @@ function ask(request) {
     usersOfBoxes: () => [[], otherBox],
     ownDirectives: ["maxmemory"],
     runningBoxes: () => [{ shown: "b", shareBytes: 4 * 2 ** 30, nodes }],
+    refreshBoxes,
     countBackups: async () => backupCount,
     edit,
   });
@@ -146,7 +151,7 @@ test.each([
   ["backup-keep 3", "deletes up to 27 backups"],
 ])("%j needs a confirmation, but only when it is new", async (lines, danger) => {
   const base =
-    "backup-target /backups\nbackup-interval 3600\nmin-replicas-to-write 1\nmaxmemory 60mb\n";
+    "backup-target /backups\nbackup-key-file /key\nbackup-interval 3600\nmin-replicas-to-write 1\nmaxmemory 60mb\n";
   expect((await apply(base)).refusal).toBeUndefined();
   const before = text;
   const file = base + lines;
@@ -166,7 +171,9 @@ test("a target that has more backups than stay, and the end of encryption, need 
   backupCount = 1;
   expect((await apply(file)).refusal).toBeUndefined();
   expect((await apply(file.replace("5", "2"))).refusal).toBeUndefined();
-  expect((await apply("backup-target /backups")).refusal).toContain("not encrypted");
+  expect((await apply("backup-target /backups\nbackup-allow-unencrypted yes")).refusal).toContain(
+    "not encrypted",
+  );
 });
 
 const uplink = "uplink-target rediss://centre\nuplink-keys a:* \xc3\xa9:*\nuplink-prefix p:\n";
@@ -325,6 +332,7 @@ test.each([
 
 test("set asks before a new target loses backups", async () => {
   backupCount = 40;
+  await set("backup-key-file", "/key");
   expect((await set("backup-target", "/mnt/nas")).refusal).toContain("deletes up to 10 backups");
 });
 
@@ -416,12 +424,12 @@ test.each(["", "uplink-outbox-groups 2", "uplink-outbox-keys a"])(
 );
 
 test("an outdated file and a short interval are accepted in the advised form", async () => {
-  await apply("backup-target /backups");
+  await apply("backup-key-file /key\nbackup-target /backups");
   const old = await show();
   await set("backup-interval", ...adviceIn(await set("backup-interval", "24"), /Write (\w+)/));
   expect(stored("backup-interval")).toBe("24h");
   await apply(old.replace(adviceIn(await apply(old), /remove the line "(.*)"/).join(" "), ""));
-  expect(text).toBe("backup-target /backups");
+  expect(text).toBe("backup-key-file /key\nbackup-target /backups");
 });
 
 test("a refusal does not point to a site.conf that would refuse the line, too", () => {
@@ -434,4 +442,40 @@ test("a refusal does not point to a site.conf that would refuse the line, too", 
 test("the first password of the user default comes with a warning", async () => {
   expect((await apply("requirepass one")).warnings.join()).toContain("can no longer log in");
   expect((await apply("requirepass two")).warnings).toEqual([]);
+});
+
+test("a new target needs a key or the choice of none, which --yes does not make", async () => {
+  const force = (file: string) => ask({ kind: "apply", text: file, isConfirmed: true });
+  expect((await force("backup-target /a")).refusal).toContain("set backup-key-file");
+  await set(...adviceIn(await set("backup-target", "/a"), /first set (.*)/));
+  expect((await set("backup-target", "/a")).refusal).toBeUndefined();
+  expect((await force("backup-target /a")).refusal).toContain("without a key");
+  text = "backup-key-file /key\nbackup-target /a";
+  expect((await force("backup-target /a")).refusal).toContain("without a key");
+});
+
+test.each([
+  ["a key", (advice) => advised("encrypt-backups", advice)[0].replace("PATH", "/key")],
+  ["none", (advice) => advised("allow-unencrypted-backups", advice)[0]],
+])("existing backups continue with a note, until the operator chooses %s", async (_, commandIn) => {
+  const notes = () => {
+    const schedule = new BackupSchedule();
+    schedule.follow(backupPlanOf((name) => parseSiteConfig(text).settings.get(name), String));
+    return schedule.notes;
+  };
+  text = "backup-target /a";
+  expect((await set("hz", "20")).refusal).toBeUndefined();
+  expect((await set("backup-target", "/b")).refusal).toContain("without a key");
+  await set(...commandIn(adviceText(notes()[0])).split(" ").slice(3));
+  expect(notes()).toEqual([]);
+});
+
+test("a limit is compared with the memory that the nodes use at the time of the request", async () => {
+  const { usedBytes } = nodes[0];
+  const refresh = async () => {
+    nodes[0].usedBytes = 80 << 20;
+  };
+  const { dangers } = await ask({ kind: "apply", text: "maxmemory 70mb", isTrial: true }, refresh);
+  nodes[0].usedBytes = usedBytes;
+  expect(dangers).toEqual([expect.stringContaining("a primary uses 80")]);
 });
