@@ -15,6 +15,8 @@ test("backups of format 1 restore, and a new one follows them", async () => {
   };
   await expectRestored("--number 1");
   await expectRestored("--key-file backup.key");
-  expect(await rig.must(`backup ${address} target --name plant`)).toContain("Backup 3 of plant");
+  expect(await rig.must(`backup ${address} target --name plant --allow-unencrypted`)).toContain(
+    "Backup 3 of plant",
+  );
   await expectRestored("--number 3");
 });
