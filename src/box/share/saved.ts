@@ -1,6 +1,7 @@
 /** Decides which parts of a site's configuration go into a backup, and how a restore applies them to another site. */
 import type { SavedConfiguration } from "../../backup/configuration.ts";
 import { defaultText, findDirective } from "../../config/directives.ts";
+import { keyChoiceNames, lacksKeyChoice } from "../../keeper/backup-plan.ts";
 import type { BoxLine } from "../../keeper/effects.ts";
 import { nodesUser } from "../../secret/derived.ts";
 import { SITE_CONFIG } from "../paths.ts";
@@ -73,6 +74,8 @@ export interface RestorePlan {
   readonly targets: ParsedSiteConfig["settings"];
   /** Notes for the operator about what is not restored, and what to do about it. */
   readonly notes: readonly string[];
+  /** True if `text` lacks or changes a shared line of the saved site, other than those for backups and the uplink. */
+  readonly skipsSettings: boolean;
 }
 
 /**
@@ -86,6 +89,7 @@ export function planRestore(
 ): RestorePlan {
   const text = parseSiteConfig(saved.text);
   const targets = targetsIn(text);
+  const savedText = formatSiteConfig(text);
   const notes = [...keepRestrictions(text, saved, site.boxes), ...missingParts(saved, site.boxes)];
   if (Number(text.settings.get(REPLICAS_MIN)) > replicaCount) {
     notes.push(
@@ -102,10 +106,17 @@ export function planRestore(
       `This site may allow more access than the one that was backed up: ${openings.join("; ")}. ` +
         `If that is not intended, change ${SITE_CONFIG} or the options of atoll up, and restart the box.`,
     );
+  const present = targetsIn(parseSiteConfig(site.text));
+  // A site of an earlier release may never have chosen. The choice that was made for this site then applies.
+  if (lacksKeyChoice((name) => targets.get(name))) {
+    for (const [name, value] of present)
+      if (keyChoiceNames.includes(name)) targets.set(name, value);
+  }
   return {
-    text: withTargets(text, targetsIn(parseSiteConfig(site.text))),
+    text: withTargets(text, present),
     targets,
     notes,
+    skipsSettings: saved.omitted.length > 0 || formatSiteConfig(text) !== savedText,
   };
 }
 

@@ -100,3 +100,23 @@ test("min-replicas-to-write is left out if it would stop the restore", () => {
   );
   expect(sizes).toEqual([1, 0]);
 });
+
+test("a plan says whether it skips a shared setting", () => {
+  const sites = [
+    siteWith("hz 20\nbackup-target /a", { logfile: "own" }),
+    siteWith("min-replicas-to-write 2"),
+    siteWith("enable-debug-command yes", { "enable-debug-command": "no" }),
+    siteWith("syslog-ident redis://a:b@c"),
+  ];
+  expect(sites.map((site) => plan(site).skipsSettings)).toEqual([false, true, true, true]);
+});
+
+test("saved targets without a choice about encryption take that of the new site", () => {
+  const chosen = siteWith("backup-allow-unencrypted yes");
+  const targetsFrom = (text: string) => [...plan(siteWith(text), chosen).targets.keys()];
+  expect(targetsFrom("backup-target /a")).toEqual(["backup-target", "backup-allow-unencrypted"]);
+  expect(targetsFrom("backup-key-file /k\nbackup-target /a")).toEqual([
+    "backup-key-file",
+    "backup-target",
+  ]);
+});
