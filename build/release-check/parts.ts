@@ -70,6 +70,7 @@ const simulations: Rows = {
   operator: ["core", 0.5, "--operator --from 101 --seeds 40"],
   small: ["core", 0.5, "--small --from 101 --seeds 40"],
   modes: ["core", 1, "--modes --from 101 --seeds 60"],
+  "bad-files": ["core", 1, "--bad-files --from 101 --seeds 30"],
 };
 
 /** The words are the variables that shorten the file, as its first comment describes them. */

@@ -67,7 +67,8 @@ export function markTooLarge(
 
 /**
  * Moves the node's data files and nodes.conf away, so that it starts as a new, empty node. Returns a line for the log.
- * Throws on file system errors, if the node is running or has no recorded damage, and if the last copy might be deleted.
+ * Throws on file system errors, if the node is running or has no recorded damage, and if the last copy might be
+ * deleted.
  */
 export function setAside(place: NodePlace, hasGoodCopy = false): string {
   const { directory, host, port } = place;

@@ -152,7 +152,8 @@ function lossesOf(situation: Situation, step: Step): string[] {
     }
     case "acceptFiles":
       return [
-        `The writes to ${slotsText(step.heir)} that are missing from the files of ${heirText(situation, step.heir, undefined)}`,
+        `The writes to ${slotsText(step.heir)} that are missing from the files of ` +
+          heirText(situation, step.heir, undefined),
       ];
     case "startEmpty":
       return ["All keys of the site. No node has a copy of them."];

@@ -1,6 +1,7 @@
 /**
- * Keeps a primary of a site with asynchronous writes from serving files that it knows to be bad. It would also overwrite
- * the good copy of a replica that starts late. A durable shard needs none of this, because such a copy has no position.
+ * Keeps a primary of a site with asynchronous writes from serving files that it knows to be bad. It would also
+ * overwrite the good copy of a replica that starts late. A durable shard needs none of this, because such a copy has no
+ * position.
  *
  * 1. Damaged or missing files are never served, and never sent to a replica.
  * 2. Files with an earlier state are served only once a replica has shown that it has nothing newer, or if there is no

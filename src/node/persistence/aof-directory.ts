@@ -168,7 +168,7 @@ export class AofDirectory {
   findBadFiles(): StartFault | undefined {
     if (this.isVoid) {
       const lines = [
-        "Cannot load the append only files: they are outdated, because the server stopped before it had rewritten them.",
+        "Cannot load the append only files: they lack later writes, and have not been rewritten since.",
         `Move ${this.path} away to load the RDB file instead, or remove ${this.voidPath} to load these files anyway.`,
       ];
       return { lines, damaged: "aof" };

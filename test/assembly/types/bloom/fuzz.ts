@@ -36,9 +36,16 @@ export function runFuzz(session: Session, seed: number, rounds: number): number 
   };
   let accepted = 0;
   const expectWorking = () => {
-    accepted++;
     const added = items(8, `${prng.below(1000)}:`);
     const replies = session.call("BF.MADD", "k", ...added);
+    // Damage to a chunk or its cursor can leave the filter unfinished. It must then say so, also after a copy.
+    if (!Array.isArray(replies)) {
+      expect(session.call("RESTORE", "k", 0, dump(), "REPLACE"), `seed ${seed}`).toBe("OK");
+      for (const reply of [replies, session.call("BF.EXISTS", "k", added[0])])
+        expect(String(reply), `seed ${seed}`).toContain("the filter is incomplete");
+      return;
+    }
+    accepted++;
     const kept = added.slice(0, replies.filter((reply) => typeof reply === "number").length);
     for (const name of ["BF.INFO", "BF.DEBUG"]) expect(session.call(name, "k")).toBeArray();
     expect(session.call("RESTORE", "k", 0, dump(), "REPLACE"), `seed ${seed}`).toBe("OK");
