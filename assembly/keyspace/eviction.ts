@@ -37,7 +37,7 @@ import {
 } from "./database";
 import { Entry } from "./entry";
 import { canFreeGarbage, freeSomeGarbage, lazyFree } from "./flush";
-import { deleteHeldKey } from "./held-keys";
+import { deleteHeldKey, releaseHeldFields } from "./held-keys";
 import { HiddenSlots } from "./hidden-slots";
 import { isImportMode } from "./import-mode";
 import { Journal } from "./journal";
@@ -212,7 +212,7 @@ export function freeForAllocation(tries: u32, bytes: usize): bool {
   // Keys must not be evicted in the middle of a transaction.
   if (client != 0 && (clientFlags & ClientFlag.Executing) != 0) return false;
   const isLoading = (gates & Gate.Loading) != 0;
-  if (!isLoading && tries <= SHORTAGE_TRIES && deleteHeldKey()) return true;
+  if (!isLoading && tries <= SHORTAGE_TRIES && deleteSeveralHeld()) return true;
   const hidden = isLoading ? 0 : freeableHiddenBytes();
   const canHelp = hidden > 0 && <f64>bytes <= memoryLeft() + hidden;
   // Hidden samples are freed only if stored data fills most of the memory. Otherwise the shortage is caused by an
@@ -222,6 +222,12 @@ export function freeForAllocation(tries: u32, bytes: usize): bool {
   if (tries <= SHORTAGE_TRIES && evictSeveral(mayFreeHidden)) return true;
   if (!mayFreeHidden) return false;
   return freeHiddenSamples() || (tries <= SHORTAGE_TRIES && evictSeveral(false));
+}
+
+function deleteSeveralHeld(): bool {
+  let keys: u32 = 0;
+  while (keys < SHORTAGE_KEYS && deleteHeldKey()) keys++;
+  return keys > 0;
 }
 
 function evictSeveral(sparesLasting: bool): bool {
@@ -247,6 +253,7 @@ export function evict(): EvictionResult {
       continue;
     }
     if (deleteHeldKey()) continue;
+    releaseHeldFields();
     const hidden = freeableHiddenBytes();
     const needsHidden = hidden > 0 && isStoredDataOverLimit();
     const fitsWithoutHidden = hidden > 0 && !overLimit(hidden);

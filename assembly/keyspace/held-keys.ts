@@ -91,6 +91,11 @@ export function deleteHeldKey(): bool {
   return false;
 }
 
+/** Ends the hold once `deleteHeldKey` has deleted all its keys, so that active expiry frees the held fields, too. */
+export function releaseHeldFields(): void {
+  if (ExpiryHold.untilMs != 0 && nextDatabase >= countDatabases()) holdExpired(0);
+}
+
 /** Advances to the next bucket that has an expired key, and returns that key. Returns 0 at the end of the database. */
 function nextExpired(database: Database): usize {
   while (nextSlot < SLOT_COUNT) {

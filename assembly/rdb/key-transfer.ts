@@ -4,13 +4,14 @@
  * (`moving-keys.ts`).
  */
 import { Family, MoveStatus, Notify, Stat, ValueType } from "../abi";
-import { publishFrame, Streams, setNow } from "../base/frame";
+import { isReplica, publishFrame, Streams, setNow } from "../base/frame";
 import { canAllocate } from "../base/memory";
 import { Stats } from "../base/stats";
 import { Database, databaseAt, databaseExists, find } from "../keyspace/database";
 import { Entry } from "../keyspace/entry";
+import { isHeld } from "../keyspace/expiry-hold";
 import { Journal } from "../keyspace/journal";
-import { deleteFound, isExpired, slotOf } from "../keyspace/keyspace";
+import { deleteExpired, deleteFound, isExpired, slotOf } from "../keyspace/keyspace";
 import { MovingKey, MovingKeys } from "../keyspace/moving-keys";
 import { notify } from "../keyspace/notify";
 import { isBig } from "../keyspace/snapshot-progress";
@@ -27,12 +28,20 @@ import { RdbWriter } from "./writer";
 if (SAVE_CURSOR_BYTES > 64) ERROR("a MovingKey must hold a SaveCursor");
 
 /** Returns the address of a record for the other functions, 0 if the key does not exist, or 1 if memory is short. */
-export function moveBegin(index: u32, key: usize, length: u32, nowMs: f64): usize {
+export function moveBegin(index: u32, key: usize, length: u32, removes: i32, nowMs: f64): usize {
   setNow(<i64>nowMs);
   if (!databaseExists(index)) return 0;
   const slot = slotOf(key, length);
   const e = find(databaseAt(index), slot, key, length);
-  if (e == 0 || isExpired(e)) return 0;
+  if (e == 0) return 0;
+  if (isExpired(e)) {
+    // Active expiry leaves a held key alone, so a tool that empties the slot would be given its name again and again.
+    if (removes == 0 || isReplica || !isHeld(Entry.expireAt(e))) return 0;
+    if (!Journal.reserve(length)) return 1;
+    deleteExpired(databaseAt(index), slot, e);
+    publishFrame();
+    return 0;
+  }
   if (!canAllocate(MovingKeys.bytes(length))) return 1;
   return MovingKeys.add(index, slot, key, length);
 }

@@ -201,7 +201,13 @@ export interface EngineExports {
   crc64(checksum: bigint, ptr: number, length: number): bigint;
 
   /** See `KeyTransfer`. */
-  moveBegin(database: number, keyPtr: number, keyLength: number, nowMs: number): number;
+  moveBegin(
+    database: number,
+    keyPtr: number,
+    keyLength: number,
+    removes: number,
+    nowMs: number,
+  ): number;
   moveHasValkeyForm(moving: number): number;
   moveNext(moving: number, budget: number, nowMs: number, forValkey: number): MoveStatus;
   moveRuleKeys(moving: number): number;

@@ -21,10 +21,16 @@ export class KeyTransfer {
     },
   ) {}
 
-  /** Returns undefined if the key does not exist, and "memory" if memory is short. */
-  begin(database: number, key: Uint8Array, nowMs: number): MovingKey | "memory" | undefined {
+  /** Returns undefined if the key does not exist, and "memory" if memory is short. `removes` drops a held key. */
+  begin(
+    database: number,
+    key: Uint8Array,
+    nowMs: number,
+    removes = false,
+  ): MovingKey | "memory" | undefined {
     const { wasm } = this.modules;
-    const begin = (at: number): number => wasm.moveBegin(database, at, key.length, nowMs) >>> 0;
+    const begin = (at: number): number =>
+      wasm.moveBegin(database, at, key.length, removes ? 1 : 0, nowMs) >>> 0;
     const moving = lend(this.modules, key, begin);
     if (moving === undefined) return "memory";
     if (moving === 0) return undefined;

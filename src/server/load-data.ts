@@ -67,9 +67,11 @@ const filesAheadMsMax = 60_000;
 /** The time of the files is the only sign of a wrong clock, and the load may already change it. */
 function compareClockWithFiles(node: Node, { dataFiles }: DataServices): void {
   const { configuration, cron, cluster } = node;
-  const writtenMs =
-    (configuration.get("appendonly") ? dataFiles.modifiedMs("aof") : undefined) ??
-    dataFiles.modifiedMs("rdb");
+  // The last file has the last write. The earlier ones may have later times, from before the clock went wrong.
+  const loggedMs = configuration.get("appendonly")
+    ? (dataFiles.describeFolder()?.files.at(-1)?.modifiedMs ?? dataFiles.modifiedMs("aof"))
+    : undefined;
+  const writtenMs = loggedMs ?? dataFiles.modifiedMs("rdb");
   cron.expiryHold.begin(writtenMs, holdFileBeside(configuration.get("dbfilename")));
   cron.watchClock();
   if (writtenMs === undefined) return;

@@ -40,7 +40,7 @@ function migrate(call: HostCall, targets: Targets): HostReply {
   let isShort = false;
   for (const argument of call.argv.slice(flags.firstKey, flags.lastKey + 1)) {
     const key = argument.slice();
-    const moving = transfer.begin(call.database, key, call.nowMs);
+    const moving = transfer.begin(call.database, key, call.nowMs, !flags.copy);
     if (moving === "memory") isShort = true;
     else if (moving !== undefined) keys.push({ key, moving });
   }

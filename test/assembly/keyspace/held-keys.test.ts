@@ -61,4 +61,17 @@ testEngines("held keys make room for writes, one by one, and live keys do not", 
   while (reply === "OK") reply = write();
   expect(message(reply)).toStartWith("OOM");
   expect(session.call("DBSIZE")).toBe(count);
+  engine.expireCycle(session.nowMs, 1e6);
+  expect(engine.expiry.countHeld(), "the held field is freed, too").toBe(0);
+});
+
+testEngines("a held key leaves its slot when MIGRATE is to remove it", (session) => {
+  jumpAhead(session);
+  const sizes = [false, true].map((removes) => {
+    expect(
+      session.engine.transfer.begin(0, Buffer.from("k"), session.nowMs, removes),
+    ).toBeUndefined();
+    return session.call("DBSIZE");
+  });
+  expect(sizes).toEqual([2, 1]);
 });

@@ -86,8 +86,8 @@ test("no key expires by the machine's clock: not when that jumps, and not at a s
 });
 
 /** Starts a primary at a time of the site that is `errorMs` ahead of the true one. */
-async function startAt(directory, errorMs) {
-  const node = await startNode(directory);
+async function startAt(directory, errorMs, ...more) {
+  const node = await startNode(directory, ...more);
   const tellTime = (error) => node.tell({ bootMs: Math.round(Date.now() - uptimeMs() + error) });
   const hasTime = async (error) =>
     Math.abs((await node.client.must("TIME"))[0] * 1000 - Date.now() - error) < 60_000;
@@ -156,6 +156,18 @@ test("keys from a run in 1970 get the rest of their lives at a start with the ti
   }
   utimesSync(join(directory, "dump.rdb"), 70, 70);
   await using node = await startAt(directory, 0);
+  await node.server.untilLogged("1 expiry times were moved");
+  await node.expectLife("k", 86_400);
+});
+
+test("that also holds if only the last append-only file is from 1970", async () => {
+  const directory = newFolder();
+  {
+    await using first = await startAt(directory, in1970(), "--appendonly", "yes");
+    await first.client.must("SET", "k", "v", "EX", 86_400);
+  }
+  utimesSync(join(directory, "appendonlydir/appendonly.aof.1.incr.aof"), 70, 70);
+  await using node = await startAt(directory, 0, "--appendonly", "yes");
   await node.server.untilLogged("1 expiry times were moved");
   await node.expectLife("k", 86_400);
 });
