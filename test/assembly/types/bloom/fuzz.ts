@@ -5,6 +5,7 @@ import { Prng } from "../../../../src/base/prng.ts";
 import { type Session, sound } from "../../../support/engine/harness.ts";
 import { signed } from "../../../support/engine/payload.ts";
 import { bytes } from "../../../support/engine/rdb-file.ts";
+import { message } from "../../../support/engine/transcript.ts";
 import { chunksOf, items } from "./support.ts";
 
 const footerBytes = 10;
@@ -42,7 +43,7 @@ export function runFuzz(session: Session, seed: number, rounds: number): number 
     if (!Array.isArray(replies)) {
       expect(session.call("RESTORE", "k", 0, dump(), "REPLACE"), `seed ${seed}`).toBe("OK");
       for (const reply of [replies, session.call("BF.EXISTS", "k", added[0])])
-        expect(String(reply), `seed ${seed}`).toContain("the filter is incomplete");
+        expect(message(reply), `seed ${seed}`).toContain("the filter is incomplete");
       return;
     }
     accepted++;
