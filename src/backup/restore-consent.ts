@@ -13,7 +13,7 @@ export interface Consent {
 export interface Forecast {
   readonly restoredKeys: number;
   readonly expiredKeys: number;
-  /** True if the restore deletes keys that the server has now. */
+  /** True if the restore deletes keys that the server has now, other than those of an interrupted restore. */
   readonly deletesKeys: boolean;
   readonly endangersRules: boolean;
   readonly skipsSettings: boolean;

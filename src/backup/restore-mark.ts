@@ -32,6 +32,12 @@ export async function hasMark(
   return reply?.type === "integer" ? reply.text === "1" : undefined;
 }
 
+/** Returns true if the data is what an interrupted restore has left. The checks may have selected any database. */
+export async function isUnfinished(tool: BackupTool, shards: readonly Shard[]): Promise<boolean> {
+  await selectFirst(shards.find(holdsMark)!.node);
+  return (await hasMark(tool, shards)) === true;
+}
+
 export class RestoreMark {
   private isSet = false;
 

@@ -15,7 +15,7 @@ import { keepingAlive, secure } from "./restore-disk.ts";
 import { isWanted, KeySender, sharesOf } from "./restore-keys.ts";
 import { checkLayout, sameShards, withSteadyShards } from "./restore-layout.ts";
 import { type Load, type RestoreRules, sum } from "./restore-load.ts";
-import { FLUSH, hasMark, holdsMark, RestoreMark } from "./restore-mark.ts";
+import { FLUSH, holdsMark, isUnfinished, RestoreMark } from "./restore-mark.ts";
 import { rehearse } from "./restore-rehearsal.ts";
 import { Reservation } from "./restore-reservation.ts";
 import { SeriesRuleCheck } from "./restore-series.ts";
@@ -113,7 +113,7 @@ async function planAndRestore(
   const shortfalls = shortfallsOf({
     restoredKeys: total,
     expiredKeys: expired,
-    deletesKeys: hasKeys && pattern === undefined,
+    deletesKeys: hasKeys && pattern === undefined && !(await isUnfinished(tool, targets)),
     endangersRules,
     skipsSettings: preparation?.skipsSettings === true,
   });
@@ -174,7 +174,7 @@ async function guardMissingSlots(
   shards: readonly Shard[],
   missing: number,
 ): Promise<void> {
-  if (!(await hasData(tool, shards)) || (await hasMark(tool, shards))) return;
+  if (!(await hasData(tool, shards)) || (await isUnfinished(tool, shards))) return;
   throw new BackupFault(
     `The backup lacks ${missing} slots, whose present keys would be deleted. ` +
       "Add --keys '*' to restore its keys and keep all others, or delete all keys first",

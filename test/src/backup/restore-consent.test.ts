@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { shortfallsOf } from "../../../src/backup/restore-consent.ts";
+import { UNFINISHED_KEY } from "../../../src/resp/site-instructions.ts";
 import { until } from "../../support/servers/server.ts";
 import { BackupRig } from "../../support/tools/backups.ts";
 
@@ -33,4 +34,17 @@ test("a backup whose keys have expired deletes nothing until the user accepts th
   expect(await ask("GET live")).toBe("1");
   expect(await rig.run(restore, {}, "yes\n")).toMatch(/^0 .*\*\*\* 0 keys restored/s);
   await rig.must(`${restore} --yes --allow-incomplete`);
+});
+
+test("an interrupted restore of mostly expired keys can be repeated", async () => {
+  await using rig = new BackupRig();
+  const { address, ask, client, server } = await rig.server();
+  const expiring = ["a", "b"].map((key) => ["SET", key, 1, "PX", 1000]);
+  await client.pipeline([...expiring, ["SET", "lasting", 1], ["SAVE"]]);
+  await until(async () => (await ask("EXISTS a b")) === 0);
+  const restore = `restore ${address} ${server.directory}/dump.rdb --yes`;
+  expect(await rig.run(restore)).toMatch(/^1 .*2 of the backup's 3 keys have expired/s);
+  await ask(`SET ${UNFINISHED_KEY} 1`);
+  await rig.must(restore);
+  expect(await ask("KEYS *")).toEqual(["lasting"]);
 });
