@@ -3,6 +3,7 @@
  * ordered by their sequence numbers, never by timestamps.
  */
 import {
+  DAMAGE_MARK,
   decodeManifest,
   filePattern,
   folderOf,
@@ -38,6 +39,15 @@ export function isWhole(entry: Entry): entry is Backup {
 
 export function isFinished({ sizes }: Entry): boolean {
   return sizes.has(MANIFEST);
+}
+
+export function isMarkedDamaged({ sizes }: Entry): boolean {
+  return sizes.has(DAMAGE_MARK);
+}
+
+/** Tells all who use the store that this backup no longer counts. Its own objects stay as they are. */
+export function markDamaged(store: Store, { folder }: Entry): Promise<void> {
+  return store.write(nameIn(folder, DAMAGE_MARK), new Uint8Array());
 }
 
 /** Reads no manifest. Objects with other names than ours are left out. */
@@ -91,6 +101,7 @@ async function readManifests(store: Store, entries: Entry[]): Promise<Entry[]> {
     else if (folder !== "" && folderOf(source, manifest) !== folder)
       entry.flaw = "has a manifest that belongs to a different backup";
     else if (!hasPieces(entry, manifest)) entry.flaw = "has missing or damaged pieces";
+    else if (isMarkedDamaged(entry)) entry.flaw = "is damaged: a checksum differs";
     else Object.assign(entry, { manifest, number: manifest.number });
   }
   const timeOf = ({ manifest }: Entry): number => manifest?.createdMs ?? 0;
@@ -100,6 +111,19 @@ async function readManifests(store: Store, entries: Entry[]): Promise<Entry[]> {
       one.number - other.number ||
       timeOf(one) - timeOf(other),
   );
+}
+
+/** Returns the newest manifest that can be read, even if the pieces of its backup are damaged. */
+export async function newestManifest(
+  store: Store,
+  entries: readonly Entry[],
+): Promise<Manifest | undefined> {
+  const finished = entries.filter(isFinished).sort((one, other) => one.number - other.number);
+  for (const entry of finished.reverse()) {
+    const manifest = entry.manifest ?? (await readManifest(store, entry));
+    if (typeof manifest !== "string") return manifest;
+  }
+  return undefined;
 }
 
 /** Returns the flaw, if there is one. */

@@ -1,5 +1,5 @@
 /** `atoll backup --check`: opens the newest backup as a restore would, and verifies its contents. */
-import { isFinished, isWhole, listEntries, readNewest } from "./catalog.ts";
+import { isFinished, isWhole, listEntries, markDamaged, readNewest } from "./catalog.ts";
 import { unpackConfiguration } from "./configuration.ts";
 import { Packer } from "./format.ts";
 import { type Place, salvageWarning, timeText } from "./open.ts";
@@ -42,10 +42,14 @@ export async function checkBackup(
   const { manifest } = newest;
   const packer = Packer.of(manifest, secrets);
   if (manifest.configuration !== undefined) unpackConfiguration(packer, manifest);
-  if (!isQuick && !(await isStoredIntact(store, newest, tool.begin)))
+  if (!isQuick && !(await isStoredIntact(store, newest, tool.begin))) {
+    await markDamaged(store, newest).catch(({ message }: BackupFault) =>
+      tool.say("warning", `${message}. Without that mark, --keep counts the backup as whole.`),
+    );
     throw new BackupFault(
       `Backup ${manifest.number} is damaged: a checksum differs. Check the target's disk, and make a new backup`,
     );
+  }
   if (manifest.isSalvaged) tool.say("warning", salvageWarning(manifest));
   Object.assign(result, { number: manifest.number, madeMs: manifest.createdMs });
   tool.say(

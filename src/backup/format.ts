@@ -16,10 +16,12 @@ export const pieceBytes = 4 * 1024 * 1024;
 /** Of a piece that did not become smaller, or of a manifest. */
 export const objectBytesMax = pieceBytes + 65_536;
 export const MANIFEST = "manifest";
+/** An empty object beside the manifest, which records that a checksum has differed. Release 0.5.0 ignores it. */
+export const DAMAGE_MARK = "damaged";
 export const sourcePattern = /^\w[\w.-]{0,99}$/;
 /** The folder of a backup: its number and its ID. */
 export const numberPattern = /^(\d{8,15})-[0-9a-f]{32}$/;
-export const filePattern = /^(?:manifest|\d+\.\d{6})(?:\.tmp)?$/;
+export const filePattern = /^(?:manifest|damaged|\d+\.\d{6})(?:\.tmp)?$/;
 const tagBytes = 16;
 
 const count = z.int().check(z.gte(0));

@@ -11,10 +11,12 @@ import { isWhole, nextNumber } from "./catalog.ts";
 import { isUpToDate, type SavedConfiguration, unpackConfiguration } from "./configuration.ts";
 import { FolderStore } from "./folder-store.ts";
 import { type Manifest, Packer } from "./format.ts";
+import { checkEncryption } from "./key-choice.ts";
 import type { Place } from "./open.ts";
 import { type Newest, Series } from "./series.ts";
 import { type Shard, timeOf } from "./shards.ts";
 import { nameOf, type SourceName, secondName } from "./source-name.ts";
+import type { BackupFault } from "./store.ts";
 import type { BackupTool } from "./tool.ts";
 
 /** The server's clients go first. */
@@ -53,25 +55,30 @@ export async function makeBackup(
     (each) => new Series(tool, place, each, newest, isForeign),
   );
   series.report();
-  series.checkEncryption(allowsUnencrypted);
+  if (!allowsUnencrypted) await checkEncryption(place, [series.entries]);
+  await series.recordDamage();
+  let readFault: BackupFault | undefined;
 
   /** Returns false if a backup is due. `isAsked`: also of data that has not changed. */
   const isSpared = (shards: readonly Shard[], isAsked: boolean): boolean => {
     const { last } = series;
     const ageMs = ageOf(last, shards, origin);
     const isCurrent = last?.state === stateOf(shards) && holds(last, configuration, place);
-    if (isCurrent && ageMs < trustedMsMax && !isAsked) {
+    const isUnchanged = isCurrent && ageMs < trustedMsMax && !isAsked;
+    if (!isUnchanged && ageMs >= (ageMsMin ?? 0)) return false;
+    // A failed verification does not hold up a new backup, but the run must not vouch for the old one.
+    if (readFault !== undefined) throw readFault;
+    if (isUnchanged) {
       newest.savedMs = timeOf(shards);
       tool.say("success", `Nothing has changed since backup ${last.number}.`);
-    } else if (ageMs < (ageMsMin ?? 0))
+    } else
       tool.say("success", `Backup ${last?.number} is recent enough, so no new backup was made.`);
-    else return false;
     return true;
   };
   // An interrupted upload comes first, because it can be finished even while the server is down.
   if (ageMsMin !== undefined && series.spool.manifest === undefined) {
     const shards = await settledShards(tool, address);
-    await series.audit(timeOf(shards), ageMsMin / 2);
+    readFault = await series.audit(timeOf(shards), ageMsMin / 2);
     if (series.last !== undefined && series.isTidy(keep) && isSpared(shards, false)) return;
   }
 
@@ -93,6 +100,7 @@ export async function makeBackup(
       await capture(tool, { address, shards, spool, secret, number, keep, origin, configuration }),
     );
   }
+  if (readFault !== undefined) tool.say("warning", `${readFault.message}.`);
   for (const warning of await series.prune(keep)) tool.say("warning", warning);
   series.noteTidy(keep);
 }

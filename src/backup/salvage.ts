@@ -3,13 +3,15 @@
  * its own, so that neither the retention nor the schedule of any release takes it for a regular backup.
  */
 import { capture } from "./capture.ts";
-import { nextNumber } from "./catalog.ts";
+import { type Entry, listEntries, nextNumber } from "./catalog.ts";
 import { FolderStore } from "./folder-store.ts";
+import { checkEncryption } from "./key-choice.ts";
 import type { Order } from "./make.ts";
 import { missingSlots, type Place, salvageWarning } from "./open.ts";
 import { Series } from "./series.ts";
 import type { Shard } from "./shards.ts";
-import { nameOf, salvagedName } from "./source-name.ts";
+import { nameOf, type SourceName, salvagedName, secondName } from "./source-name.ts";
+import type { Store } from "./store.ts";
 import type { BackupTool } from "./tool.ts";
 
 export interface Salvaged {
@@ -25,11 +27,13 @@ export async function salvage(
   shards: readonly Shard[],
   { address, allowsUnencrypted, configuration }: Omit<Order, "keep" | "ageMsMin">,
 ): Promise<Salvaged> {
-  const name = salvagedName(place.name ?? (await nameOf(tool, address, shards)).name);
+  const source = place.name ? { name: place.name } : await nameOf(tool, address, shards);
+  const name = salvagedName(source.name);
   if (place.store instanceof FolderStore) await place.store.prepare(true);
   const series = new Series(tool, place, name, {}, () => false);
   await series.read();
-  series.checkEncryption(allowsUnencrypted);
+  if (!allowsUnencrypted)
+    await checkEncryption(place, [await regularEntries(place.store, source), series.entries]);
   await series.finishCut(configuration !== undefined);
   const manifest = await capture(tool, {
     address,
@@ -48,4 +52,9 @@ export async function salvage(
     `${salvageWarning(manifest)} To restore it, run atoll restore with --name ${name}.`,
   );
   return { name, number: manifest.number, missingSlots: missingSlots(manifest).size };
+}
+
+async function regularEntries(store: Store, source: SourceName): Promise<Entry[]> {
+  const second = source.origin === undefined ? [] : await listEntries(store, secondName(source));
+  return second.length > 0 ? second : listEntries(store, source.name);
 }

@@ -10,8 +10,10 @@ import type { Secrets } from "../secret/secret.ts";
 import {
   type Entry,
   isFinished,
+  isMarkedDamaged,
   isWhole,
   listEntries,
+  markDamaged,
   nextNumber,
   readCatalog,
   readNewest,
@@ -65,70 +67,64 @@ export class Series {
   /** Reads only the newest manifest: some providers allow few requests a day. */
   async glance(): Promise<void> {
     this.entries = await readNewest(this.store, await listEntries(this.store, this.source));
-    this.markDamage();
   }
 
   async read(): Promise<void> {
     this.entries = await readCatalog(this.store, this.source);
-    this.markDamage();
     this.report();
   }
 
   /**
    * Verifies the contents of the newest backup if that is due. A damaged one no longer counts, so it gets replaced.
-   * The time is stored before the download, so that neither failures nor restarts can raise the traffic.
+   * The time is stored before the download, so that neither failures nor restarts can raise the traffic. Returns the
+   * fault if the backup could not be read, which does not prove that it is damaged.
    */
-  async audit(nowMs: number, pauseMsMin: number): Promise<void> {
+  async audit(nowMs: number, pauseMsMin: number): Promise<BackupFault | undefined> {
     const { spool, store, tool } = this;
     const { audit } = spool;
     if (audit === undefined) spool.audit = { beganMs: nowMs };
     const newest = this.entries.findLast(isFinished);
-    if (audit === undefined || newest === undefined || !isWhole(newest)) return;
+    if (audit === undefined || newest === undefined || !isWhole(newest)) return undefined;
     const pauseMs = (dayMs * totalOf(newest.manifest, "storedBytes")) / auditBytesPerDay;
     // The clock may also have been set back.
-    if (Math.abs(nowMs - audit.beganMs) < Math.max(pauseMs, pauseMsMin)) return;
-    spool.audit = { ...audit, beganMs: nowMs };
-    const isIntact = await isStoredIntact(store, newest, tool.begin).catch((fault: BackupFault) =>
-      fault.kind === "silent" ? Promise.reject(fault) : false,
-    );
-    if (isIntact) return;
-    tool.say(
-      "warning",
-      `Backup ${newest.number} is damaged or not readable, so a new one is made.`,
-    );
-    spool.audit = { beganMs: nowMs, damagedId: newest.manifest.id };
-    await this.read();
+    if (Math.abs(nowMs - audit.beganMs) < Math.max(pauseMs, pauseMsMin)) return undefined;
+    spool.audit = { beganMs: nowMs };
+    try {
+      if (await isStoredIntact(store, newest, tool.begin)) return undefined;
+    } catch (error) {
+      if (!(error instanceof BackupFault)) throw error;
+      return new BackupFault(`Backup ${newest.number} could not be verified. ${error.message}`);
+    }
+    tool.say("warning", `Backup ${newest.number} is damaged, so a new one is made.`);
+    spool.audit = { beganMs: nowMs, unmarkedId: newest.manifest.id };
+    await this.recordDamage();
+    return undefined;
   }
 
-  private markDamage(): void {
-    const { damagedId } = this.spool.audit ?? {};
-    const damaged = this.entries.find(({ manifest }) => manifest && manifest.id === damagedId);
-    if (damaged === undefined) return;
-    delete damaged.manifest;
-    damaged.flaw = "is damaged";
+  /**
+   * Marks the backup that `audit` has found damaged. Throws while the target refuses the mark, because the backup
+   * would count as whole.
+   */
+  async recordDamage(): Promise<void> {
+    const { audit } = this.spool;
+    if (audit?.unmarkedId === undefined) return;
+    const damaged = this.entries.find(({ folder }) => folder.endsWith(`-${audit.unmarkedId}`));
+    if (damaged !== undefined) {
+      this.newest.damaged = damaged.number;
+      await markDamaged(this.store, damaged).catch(({ message }: BackupFault) => {
+        throw new BackupFault(`Backup ${damaged.number} is damaged. ${message}`);
+      });
+      await this.read();
+    }
+    this.spool.audit = { beganMs: audit.beganMs };
   }
 
   report(): void {
     const known = this.entries.findLast(isWhole)?.manifest;
     const madeMs = known?.createdMs;
     const last = this.entries.findLast(isFinished);
-    const damaged = last?.flaw === undefined ? undefined : last.number;
+    const damaged = last !== undefined && isMarkedDamaged(last) ? last.number : undefined;
     Object.assign(this.newest, { number: known?.number, madeMs, savedMs: madeMs, damaged });
-  }
-
-  /**
-   * Throws if a backup without a key would be the first in a bucket, or would follow an encrypted one. The files in a
-   * folder are readable only by their owner, like those of the server.
-   */
-  checkEncryption(allowsUnencrypted: boolean): void {
-    if (allowsUnencrypted || this.secrets.length > 0) return;
-    const last = this.entries.findLast(isFinished);
-    const isNewBucket = last === undefined && this.store.folder === undefined;
-    if (!isNewBucket && last?.manifest?.key === undefined) return;
-    throw new BackupFault(
-      `Without a key, anyone with access to ${this.store.address} can read this backup. ` +
-        "Add --key-file with a key from atoll secret, or --allow-unencrypted",
-    );
   }
 
   /** Returns true if a run would find nothing to send or delete. That needs no manifest. */

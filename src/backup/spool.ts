@@ -27,8 +27,8 @@ const roomBytesMin = 64 * 1024 * 1024;
 export interface Audit {
   /** When the last check began, by the server's clock. */
   readonly beganMs: number;
-  /** The ID of the last backup that was found damaged. */
-  readonly damagedId?: string | undefined;
+  /** The ID of a damaged backup, until the target has accepted its mark. */
+  readonly unmarkedId?: string | undefined;
 }
 
 export class Spool {
@@ -68,12 +68,12 @@ export class Spool {
 
   get audit(): Audit | undefined {
     const text = attempt(() => readFileSync(`${this.folder}.audit`, "utf8")) ?? "";
-    const [, time, damagedId] = /^(\d{1,16})(?: (\w+))?\n$/.exec(text) ?? [];
-    return time === undefined ? undefined : { beganMs: Number(time), damagedId };
+    const [, time, unmarkedId] = /^(\d{1,16})(?: (\w+))?\n$/.exec(text) ?? [];
+    return time === undefined ? undefined : { beganMs: Number(time), unmarkedId };
   }
 
-  set audit({ beganMs, damagedId }: Audit) {
-    const text = `${[Math.floor(beganMs), damagedId].join(" ").trim()}\n`;
+  set audit({ beganMs, unmarkedId }: Audit) {
+    const text = `${[Math.floor(beganMs), unmarkedId].join(" ").trim()}\n`;
     this.must(() => writeFileSync(`${this.folder}.audit`, text, { mode: 0o600 }));
   }
 

@@ -45,8 +45,21 @@ export async function upload(
   const ownIn = (entries: readonly Entry[]): Entry | undefined =>
     entries.find((each) => each.folder === folder);
   const arrived = ownIn(before)?.sizes;
-  const missing = pieceNames(manifest).filter((name) => arrived?.get(name) !== spool.sizeOf(name));
+  const hasArrived = (name: string): boolean => arrived?.get(name) === spool.sizeOf(name);
+  const missing = pieceNames(manifest).filter((name) => !hasArrived(name));
+  const last = pieceNames(manifest).at(-1)!;
+  const isStored = async (name: string): Promise<boolean> => {
+    const stored = await store.read(`${folder}/${name}`, spool.sizeOf(name)!);
+    return Buffer.compare(stored, readPiece(spool.folder, name)) === 0;
+  };
+  const readBack = async (name: string | undefined): Promise<void> => {
+    if (!readsAllBack || name === undefined || name === last || (await isStored(name))) return;
+    await store.remove(`${folder}/${name}`);
+    throw differenceIn(store);
+  };
   const count = begin("Uploading", missing.length, "pieces");
+  // An earlier attempt may have ended between the upload of a piece and its comparison.
+  await readBack(pieceNames(manifest).findLast(hasArrived));
   for (const name of missing) {
     const write = (): Promise<void> =>
       store.write(`${folder}/${name}`, readPiece(spool.folder, name));
@@ -57,6 +70,7 @@ export async function upload(
       for (const other of others) await removeEntry(store, other, () => undefined);
       await write();
     });
+    await readBack(name);
     count();
   }
   const entries = await listEntries(store, source);
@@ -72,19 +86,16 @@ export async function upload(
       `${store.address} does not list all the backup files that were uploaded to it`,
     );
   // With a key that may write but not read, each try would otherwise leave one more backup that nobody can check.
-  const last = pieceNames(manifest).at(-1)!;
-  const stored = await store.read(`${folder}/${last}`, own.sizes.get(last)!);
-  const isSame =
-    Buffer.compare(stored, readPiece(spool.folder, last)) === 0 &&
-    (!readsAllBack || (await isStoredIntact(store, { ...own, manifest }, begin)));
-  if (!isSame) {
+  if (!(await isStored(last))) {
     await removeEntry(store, own, () => undefined);
-    throw new BackupFault(
-      `${store.address} returns data that differs from what was uploaded to it`,
-    );
+    throw differenceIn(store);
   }
   await store.write(`${folder}/${MANIFEST}`, encodeManifest(manifest));
   spool.clear();
+}
+
+function differenceIn({ address }: Store): BackupFault {
+  return new BackupFault(`${address} returns data that differs from what was uploaded to it`);
 }
 
 export function verify(folder: string, manifest: Manifest, begin: BeginStep): boolean {

@@ -63,7 +63,10 @@ export class BackupProof {
     this.wanted = undefined;
   }
 
-  /** Records which damaged backup this box could not replace, if any. The checks read no contents, so they miss it. */
+  /**
+   * Records which damaged backup this box could not replace, if any. The checks read no contents, so they miss the
+   * damage if the target has also refused its mark.
+   */
   noteDamage(number: number | undefined): void {
     this.damaged = number;
     if (number !== undefined) this.report = { obstacle: damageText(number) };
