@@ -165,7 +165,7 @@ function withOutboxKeys(settings: Map<string, string>): Settings | string {
     return (
       "uplink-outbox-keys replaces uplink-outbox, so they cannot be combined. To protect all streams, set " +
       "uplink-outbox-keys to '*'. " +
-      "To turn the outbox off, run atoll config unset uplink-outbox-keys uplink-outbox-groups"
+      `To turn the outbox off, run atoll config unset ${OUTBOX_KEYS} ${OUTBOX_DETAILS.join(" ")}`
     );
   settings.delete("uplink-outbox");
   return settings.set("uplink-outbox-groups", settings.get("uplink-outbox-groups") ?? "1");

@@ -259,6 +259,14 @@ test("the outbox's patterns replace uplink-outbox, and need a confirmation when 
   expect((await set("uplink-target", "redis://other")).refusal).toContain("remove --outbox-of=");
 });
 
+test("the advice for turning the outbox off also works with a trusted centre", async () => {
+  const outbox = "uplink-outbox-keys a\nuplink-outbox-trust-centre yes";
+  await ask({ kind: "apply", text: uplink + outbox, isConfirmed: true });
+  const [, names] = /config unset ([\w -]+)/.exec((await set("uplink-outbox", "no")).refusal);
+  await ask({ kind: "unset", words: names.split(" "), isConfirmed: true });
+  expect(text).not.toContain("outbox");
+});
+
 test("an uplink needs three lines, and another target or prefix needs a confirmation", async () => {
   for (const line of uplink.match(/.+/g))
     expect((await apply(uplink.replace(line, ""))).refusal).toContain("an uplink needs");
