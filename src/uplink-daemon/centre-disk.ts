@@ -27,7 +27,8 @@ export const abilityScript = `local may = redis.acl_check_cmd
 local exists, isAllowed = pcall(function() return may('WAITAOF', 1, 0, 0) and may('WAIT', 0, 0) and may('INFO') end)
 if not exists then return -1 end
 if not isAllowed then return 0 end
-return redis.call('INFO', 'memory'):find('maxmemory_policy:allkeys') and 2 or 1`;
+local memory = redis.call('INFO', 'memory')
+return memory:find('maxmemory_policy:allkeys') and not memory:find('%smaxmemory:0%s') and 2 or 1`;
 
 /** The longest wait. It leaves room for a slow disk under `appendfsync everysec`. */
 const waitMsMax = 10_000;

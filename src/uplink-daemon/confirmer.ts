@@ -19,7 +19,7 @@ import {
   waitMsFor,
 } from "./centre-disk.ts";
 import type { Connection } from "./connection.ts";
-import type { Key } from "./key.ts";
+import { isMissing, type Key } from "./key.ts";
 import type { Line } from "./line.ts";
 import type { Peer } from "./peer.ts";
 import { questionBytes } from "./verifier.ts";
@@ -147,15 +147,15 @@ export class Confirmer {
     }
     if (ability.kind === "able") {
       await this.repeatWrites(connection, keys, state.failures > 0);
-      const writes = keys.map(({ track, written }) => ({ track, written }));
+      const writes = keys.map((key) => ({ key, written: key.written }));
       for (const key of keys) key.written = undefined;
       const startMs = performance.now();
       ability = (await waitForDisk(ask, ability.replicas, this.waitMs)) ?? ability;
       waitedMs = Math.min(performance.now() - startMs, 2 * this.waitMs);
       if (ability.kind === "able") {
-        for (const { track, written } of writes)
-          if (written?.connection === connection && !isMissing(track))
-            track.copy.onSafe(written.receipt);
+        for (const { key, written } of writes)
+          if (written?.connection === connection && !isMissing(key))
+            key.track.copy.onSafe(written.receipt);
       }
     }
     // Atoll's plain port reports the loss of a shard only once, so no later wait may vouch for these writes.
@@ -185,12 +185,7 @@ export class Confirmer {
 
 /** A key that the centre refuses is left to the forwarder, which retries it with growing pauses. */
 function needsWrite(key: Key): boolean {
-  return key.failure?.end !== "centre" && !isMissing(key.track) && isUnconfirmed(key);
-}
-
-/** The cursor of a key that the centre has evicted covers entries that it no longer has. */
-function isMissing({ evicted, hasVanished }: Key["track"]): boolean {
-  return evicted > 0 || hasVanished;
+  return key.failure?.end !== "centre" && !isMissing(key) && isUnconfirmed(key);
 }
 
 /** Whether the key's outbox is waiting for its cursor to become safe at the centre. */

@@ -1,6 +1,6 @@
 /** Derives the causes that concern one key, with their remedies, from what the forwarder knows about that key. */
 import { type Cause, cause } from "../health/cause.ts";
-import { type Remedy, remedy } from "../health/remedy.ts";
+import { remedy } from "../health/remedy.ts";
 import { promptWord, shellWord } from "../uplink/command-words.ts";
 import type { CentreCopy } from "../uplink/copy.ts";
 import { entryRemedies } from "../uplink/large-entry.ts";
@@ -14,12 +14,11 @@ const failuresMin = 2;
 export type KeyRule = (key: Key, nowMs: number) => Cause | undefined;
 
 export const failing: KeyRule = ({ track, failure, rival }, nowMs) => {
-  const { copy, source } = track;
+  const { outbox, source } = track;
   if (failure !== undefined && failure.count >= failuresMin) return failure.cause;
   if (rival?.isLive && nowMs < rival.untilMs)
     return cause("prefix-contested", { subject: source.key }, remedy("own-prefix"));
-  if (track.evicted === 0) return track.outbox?.problem;
-  return cause("key-evicted", { subject: source.key }, ...lossRemedies(copy, "evicted"));
+  return outbox?.problem ?? (track.evicted > 0 ? missing(track, "evicted") : undefined);
 };
 
 export function outranked({ track }: Key): Cause {
@@ -64,10 +63,8 @@ const retentionUnmet: KeyRule = ({ track: { copy, source } }) => {
   return cause("retention-ahead", facts, deletion, remedy("grant-retention"));
 };
 
-const vanished: KeyRule = ({ track: { hasVanished, copy, source } }) => {
-  if (!hasVanished) return undefined;
-  return cause("key-vanished", { subject: source.key }, ...lossRemedies(copy, "vanished"));
-};
+const vanished: KeyRule = ({ track }) =>
+  track.hasVanished ? missing(track, "vanished") : undefined;
 
 const formerRival: KeyRule = ({ track, rival }, nowMs) => {
   if (rival === undefined || rival.isLive || nowMs >= rival.untilMs) return undefined;
@@ -139,12 +136,14 @@ export const visibleGroup: KeyRule = ({ track: { source } }) => {
   return cause("visible-group", { subject: source.key }, remedy("grant-checkpoints"));
 };
 
-function lossRemedies(
-  copy: CentreCopy,
-  field: "evicted" | "vanished",
-): Remedy<"resend-evicted" | "accept-centre-loss">[] {
+function missing({ copy, outbox, source }: Key["track"], field: "evicted" | "vanished"): Cause {
   const names = namesForResending(copy, `${copy.lostAt(field)?.through}`);
-  return [remedy("resend-evicted", names), remedy("accept-centre-loss", { hash: names.hash })];
+  return cause(
+    outbox?.needsConfirmation ? "outbox-key-missing" : (`key-${field}` as const),
+    { subject: source.key },
+    remedy("resend-evicted", names),
+    remedy("accept-centre-loss", { hash: names.hash }),
+  );
 }
 
 function namesForResending(

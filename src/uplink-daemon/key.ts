@@ -107,6 +107,11 @@ export function isCaughtUp({ track, check, isAsking }: Key): boolean {
   return isChecked && !track.hasBacklog && track.waiting === 0;
 }
 
+/** Whether the key was evicted or deleted at the centre, so that its cursor covers items that are no longer there. */
+export function isMissing({ track }: Key): boolean {
+  return track.evicted > 0 || track.hasVanished;
+}
+
 /**
  * Sorts keys by the time of their last write, oldest first, so that keys which got no turn on the previous connection
  * are served first.

@@ -21,7 +21,8 @@ export class StatusSchedule {
   private written = { summary: "", atMs: -Infinity, periodMs: 0 };
   private restedMs = -Infinity;
   private allowedMs = -Infinity;
-  private hastenedMs = -Infinity;
+  private hasteAllowedMs = -Infinity;
+  private isHastened = false;
   private refusals = 0;
 
   constructor(
@@ -53,24 +54,26 @@ export class StatusSchedule {
    */
   isDue(summary: string, isConnected: boolean, nowMs: number): boolean {
     const { written } = this;
+    if (this.isHastened) return true;
     if (nowMs < this.allowedMs || (this.isRefused && !isConnected)) return false;
     const periodMs = isConnected ? this.periodOf(timeoutsPerPeriod) : written.periodMs;
     return summary !== written.summary || nowMs >= written.atMs + periodMs;
   }
 
   /**
-   * Makes a report due now, because a restart before it would cause a false warning. That happens at most once in a
-   * timeout, which leaves the burst for urgent changes.
+   * Makes a report due now, because a restart before it would cause a false warning. Such reports have a burst of
+   * their own, so that they and the changes of the status cannot delay each other.
    */
   hasten(nowMs: number): void {
-    if (nowMs < this.hastenedMs + this.timeoutMs) return;
-    this.hastenedMs = nowMs;
-    this.written.summary = "";
+    this.isHastened = !this.isRefused && nowMs >= this.hasteAllowedMs;
   }
 
   noteAttempt(nowMs: number): void {
     const earliestMs = nowMs - (burstMax - 1) * this.timeoutMs;
-    this.allowedMs = Math.max(this.allowedMs, earliestMs) + this.timeoutMs;
+    const after = (allowedMs: number): number => Math.max(allowedMs, earliestMs) + this.timeoutMs;
+    if (this.isHastened) this.hasteAllowedMs = after(this.hasteAllowedMs);
+    else this.allowedMs = after(this.allowedMs);
+    this.isHastened = false;
   }
 
   noteWritten(summary: string, periodMs: number, nowMs: number): void {

@@ -9,7 +9,7 @@ import { evictsAnyKey, policyScript, scripts } from "../uplink/centre.ts";
 import type { Verdict } from "../uplink/copy.ts";
 import type { Connection } from "./connection.ts";
 import { keysInTurn, keysToAsk } from "./heartbeat.ts";
-import { type Key, longestWaitingFirst } from "./key.ts";
+import { isMissing, type Key, longestWaitingFirst } from "./key.ts";
 import type { Line } from "./line.ts";
 import type { Peer } from "./peer.ts";
 import type { Servers } from "./servers.ts";
@@ -229,10 +229,6 @@ export class Verifier {
     }
     return state;
   }
-}
-
-function isMissing({ track }: Key): boolean {
-  return track.evicted > 0 || track.hasVanished;
 }
 
 function needsQuestion({ track, peer, check, isAsking, isGone, failure }: Key): boolean {

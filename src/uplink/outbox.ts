@@ -54,6 +54,11 @@ export class Outbox {
     return this.options !== undefined;
   }
 
+  /** Whether entries stay until the centre has confirmed that they are safe. */
+  get needsConfirmation(): boolean {
+    return this.options?.trustsCentre === false;
+  }
+
   get problem(): Cause | undefined {
     return this.failures > 1 ? this.lastFailure : undefined;
   }

@@ -69,6 +69,12 @@ and the uplink needs the permission +info there to tell which",
     remedies: ["resend-evicted", "accept-centre-loss", "read-manual"],
     group: "centre-evicts",
   },
+  "outbox-key-missing": {
+    summary: "the outbox keeps all entries of a stream that the centre has lost",
+    text: "{subject}: the outbox deletes nothing, because the key was evicted or deleted at the centre",
+    remedies: ["resend-evicted", "accept-centre-loss", "read-manual"],
+    group: "centre-evicts",
+  },
   "key-keeps-vanishing": {
     summary: "the centre keeps losing a key together with its progress hash",
     text: "{subject}: at the centre: the key keeps vanishing, so it is resent at growing intervals",

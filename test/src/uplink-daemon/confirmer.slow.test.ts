@@ -6,6 +6,7 @@ import { useExecutable } from "../../support/cluster/cluster.ts";
 import { advised } from "../../support/health/remedies.ts";
 import { runProgram } from "../../support/run/programs.ts";
 import { elapse } from "../../support/run/time.ts";
+import { testWithLater } from "../../support/servers/later-servers.ts";
 import { atollCommand, until } from "../../support/servers/server.ts";
 import { PREFIX } from "../../support/tools/uplink.ts";
 import { grant, typeAt } from "./advice-rig.ts";
@@ -147,3 +148,23 @@ test("entries stay while the centre may evict them, and until an evicted stream 
   await untilEmpty(site);
   await untilLength(centre, "r:a", 3, uplink);
 });
+
+testWithLater(
+  ["redis8"],
+  "an outbox works at a centre without a memory limit, and names a lost stream that stops it",
+  async () => {
+    const args = ["--appendonly", "yes", "--maxmemory-policy", "allkeys-lru", "--maxmemory", "0"];
+    const { site, centre } = await startPair({}, { args, real: "redis8" });
+    await site.call("XADD", "r:a", 1, "v", 1);
+    // A heartbeat notices the acceptance, and comes after two timeouts.
+    const uplink = startUplink(site, centre.url, ...outbox, "--timeout", "4s");
+    await untilEmpty(site);
+    await centre.call("DEL", `${PREFIX}r:a`);
+    await site.call("XADD", "r:a", 2, "v", 1);
+    await typeAt(
+      centre,
+      advised("accept-centre-loss", await untilCause(uplink, "outbox-key-missing")),
+    );
+    await untilEmpty(site);
+  },
+);

@@ -42,3 +42,18 @@ test("an uplink that begins to rest keeps the period that it has stated", () => 
   schedule.noteRest(1000);
   expect(schedule.isDue("steady", false, 300_000)).toBe(true);
 });
+
+test("several new keys within a timeout are reported at once, and leave the burst to the status", () => {
+  const schedule = new StatusSchedule(5000, 60_000);
+  schedule.noteWritten("steady", schedule.periodAt(0), 0);
+  const reportsNewKey = (now: number) => {
+    schedule.hasten(now);
+    if (!schedule.isDue("steady", true, now)) return false;
+    schedule.noteAttempt(now);
+    schedule.noteWritten("steady", schedule.periodAt(now), now);
+    return true;
+  };
+  expect([1, 2, 3, 4, 5, 6].filter(reportsNewKey)).toEqual([1, 2, 3, 4, 5]);
+  expect(schedule.isDue("changed", true, 7)).toBe(true);
+  expect([60_001, 60_002].filter(reportsNewKey)).toEqual([60_001]);
+});
