@@ -125,6 +125,11 @@ export class VolatileDisk {
     if (this.isOff) throw systemError("EIO");
   }
 
+  /** Makes the next power cut the worst one: no unsynced byte survives it. */
+  dropChanges(): void {
+    for (const file of this.names.values()) if (file !== "directory") file.dropChanges();
+  }
+
   losePower(): void {
     const { random, syncedNames, names } = this;
     this.isOff = true;

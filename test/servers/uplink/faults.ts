@@ -91,6 +91,7 @@ export const faults: Readonly<Record<string, Fault>> = {
     application.processJobs();
     const length = site.call("XLEN", jobs.name);
     runtime.run(4 * intervalMs, () => site.call("XLEN", jobs.name) < length);
+    centre.disk.dropChanges();
     centre.stop("power cut");
     return () => centre.start();
   },
