@@ -135,12 +135,16 @@ async function checkPath(request: Request): Promise<CheckResult> {
     { name: path, path, title: "AOF", isLast: true, siblings: [] },
     request,
   );
+  return (result.ok && !hasRdb && checkOwnSums(path)) || result;
+}
+
+function checkOwnSums(path: string): CheckResult | undefined {
   const manifest = { ...emptyManifest, increments: [{ name: basename(path), sequence: 1 }] };
-  return (result.ok && !hasRdb && checkSums(request, { manifest, manifestText: "" })) || result;
+  return checkSums(path, { manifest, manifestText: "" });
 }
 
 /** Returns a failure if a node would find that the files are not as it wrote them. */
-function checkSums({ path }: Request, files: Omit<LogFolder, "open">): CheckResult | undefined {
+function checkSums(path: string, files: Omit<LogFolder, "open">): CheckResult | undefined {
   const open: LogFolder["open"] = ({ name }) => {
     const file = CheckedFile.open(join(dirname(path), name));
     if (typeof file === "string") return undefined;
@@ -181,7 +185,8 @@ async function checkManifest(request: Request): Promise<CheckResult> {
   // Whoever goes back in time has been told to edit the manifest.
   const manifestText = request.secondsMax === undefined ? text.value : "";
   return (
-    checkSums(request, { manifest, manifestText }) ?? passed("All AOF files and manifest are valid")
+    checkSums(request.path, { manifest, manifestText }) ??
+    passed("All AOF files and manifest are valid")
   );
 }
 
@@ -229,9 +234,12 @@ async function checkPart(part: AofPart, request: Request): Promise<CheckResult> 
     }
     if (scanner.isPastMax) return cutAtTimestamp(file, scanner, part, request);
     if (request.secondsMax !== undefined && lacksTimestamps(scanner, part))
-      return failed(
-        `${title} ${name} has writes without timestamps, so it cannot be cut at one. ` +
-          "That needs aof-timestamp-enabled yes. Restore a backup instead.",
+      return (
+        checkOwnSums(path) ??
+        failed(
+          `${title} ${name} has writes without timestamps, so it cannot be cut at one. ` +
+            "That needs aof-timestamp-enabled yes. Restore a backup instead.",
+        )
       );
     const isWhole = scanner.faultAtEnd() === undefined;
     const changed = isWhole ? changedFrom(file, request.acceptsChanges === true) : undefined;
