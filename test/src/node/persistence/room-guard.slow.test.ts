@@ -58,6 +58,15 @@ unless(missingMount ?? missingProgram("cc"), test)(
   () => overwriteOnSmallDisk(orSoak(3, 10), { env: otherKernel("slow-disk") }),
 );
 
+/** Sends a transaction that the disk refuses. It needs a connection of its own, which the server then closes. */
+async function overfill(server, commands) {
+  const writer = await server.connect();
+  await Promise.allSettled([
+    writer.pipeline([["MULTI"], ...commands, ["INCR", "count"], ["EXEC"]]),
+  ]);
+  await server.untilLogged("No space left");
+}
+
 test.skipIf(missingMount !== undefined)(
   "a rewrite makes room for a transaction that is larger than the free space, and stores it once",
   () =>
@@ -66,8 +75,7 @@ test.skipIf(missingMount !== undefined)(
       const overwrites = (length) => Array(length).fill(["SET", "key", value]);
       const body = async (client, server) => {
         await client.pipeline(overwrites(25));
-        await client.pipeline([["MULTI"], ...overwrites(20), ["INCR", "count"], ["EXEC"]]);
-        await server.untilLogged("No space left");
+        await overfill(server, overwrites(20));
         await until(async () => (await client.call("SET", "key", 1)) === "OK");
       };
       await run(directory, body, { args: uncompressed, end: "SIGKILL" });
@@ -86,8 +94,7 @@ test.skipIf(missingMount !== undefined).each([
       await client.must("SET", "large", randomBytes(6 * MB));
       await untilAppended(client);
       writeFileSync(filler, Buffer.alloc(23 * MB));
-      await client.pipeline([["MULTI"], ...overwrites, ["INCR", "count"], ["EXEC"]]);
-      await server.untilLogged("No space left");
+      await overfill(server, overwrites);
       // These must not delay the automatic rewrite.
       for (let attempt = 0; attempt < 5; attempt++) await client.must("BGREWRITEAOF");
       await server.untilLogged("rewrite failed: No space left");
