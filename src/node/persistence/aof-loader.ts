@@ -9,7 +9,7 @@ import type { AofFileEntry, AofManifest } from "../../persistence/manifest.ts";
 import { commandWithHole } from "../../persistence/unverified-end.ts";
 import type { NodeModules } from "../modules.ts";
 import { hasCheckedLog } from "./aof-directory.ts";
-import type { OpenReplay, ReplayOutcome } from "./aof-replay.ts";
+import { type OpenReplay, type ReplayOutcome, refusalCause } from "./aof-replay.ts";
 import type { AppendFiles } from "./append-files.ts";
 import type { SnapshotFiles, SnapshotSource } from "./files.ts";
 import type { DatasetLoader, LoadProgress } from "./loader.ts";
@@ -315,13 +315,15 @@ export class AofLoader {
     const { log } = this.node;
     if (outcome.end === "refused") {
       const name = outcome.unknownCommand;
-      const hint = log.hidesUserData ? " (to see the error, set 'hide-user-data-from-log no')" : "";
+      const hint = log.hidesUserData
+        ? " (to see the whole error, set 'hide-user-data-from-log no')"
+        : "";
       const lines = [
         "The data would be incomplete. Run BGREWRITEAOF with the version and configuration that wrote the file. " +
           "If that version cannot load it either, the file is damaged: restore a backup.",
         name === undefined
           ? `This server cannot run a command of the append only file ${file.name}: ` +
-            `${log.userData(outcome.error)}${hint}`
+            `${log.hidesUserData ? refusalCause(outcome.error) : outcome.error}${hint}`
           : `Unknown command '${name}' reading the append only file ${file.name}`,
       ];
       this.fail({ lines, damaged: name === undefined ? undefined : "aof" });

@@ -48,6 +48,12 @@ export type OpenReplay = (
  */
 const refusal =
   /^(OOM |ERR (unknown (sub)?command|syntax error|Invalid stream ID|DB index is out of range))/;
+
+/** Returns the fixed beginning of an error that has aborted the load. It names the cause, and has no user data. */
+export function refusalCause(error: string): string {
+  return refusal.exec(error)?.[0].trim() ?? "";
+}
+
 const unknownCommand = /^ERR unknown command '([^']*)'/;
 
 /**
