@@ -286,7 +286,9 @@ test("backups that are not readable, or have another key, stay and stop nothing"
   writeFileSync(rig.path("key"), newSecretText());
   await rig.must(`backup ${address} target --name a --key-file key`);
   mkdirSync(rig.path(`target/a/00000002-${"0".repeat(32)}/manifest`), { recursive: true });
-  expect(await rig.must(`backup ${address} target --name a --keep 1`)).toMatch(
+  const withoutKey = `backup ${address} target --name a --keep 1`;
+  expect(await rig.run(withoutKey)).toMatch(/^1 .*--allow-unencrypted/s);
+  expect(await rig.must(`${withoutKey} --allow-unencrypted`)).toMatch(
     /Backup 3.*encryption key is different: 1.*not readable: 2/s,
   );
   expect(await rig.run("backup --list target")).toMatch(/^1 .*yes.*no.*is not readable/s);
