@@ -188,7 +188,7 @@ export function dwarfs({ manifest: one }: Backup, { manifest: other }: Backup): 
   );
 }
 
-/** Unlike the size of a file, that of its values shows a loss however little data there is. */
+/** The size of the values shows a loss even in a tiny data set, where the file's size hardly changes. */
 function hasLostValues(before: readonly StoredFile[], after: readonly StoredFile[]): boolean {
   const sizeOf = (files: readonly StoredFile[]): number =>
     files.reduce((sum, { valueBytes = Number.NaN }) => sum + valueBytes, 0);

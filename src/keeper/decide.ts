@@ -417,7 +417,7 @@ function setAside({ survey }: Plan): Task | undefined {
   // keep them. CLUSTER FAILOVER LOSE-DATA lifts this, because the primary then lists no members.
   if (hasStalledData(survey)) return undefined;
   // The same holds while a primary refuses its own files, because the damaged ones may be the better copy.
-  if (survey.nodeCauses().some(({ code }) => code === "files-refused")) return undefined;
+  if (survey.fileRefusals.length > 0) return undefined;
   const text = node.damage
     ? `set the damaged files of ${node.shown} aside`
     : `set the files of ${node.shown} aside, because its box has no memory for them`;

@@ -106,8 +106,8 @@ function outageOf(survey: Survey): Cause[] {
   if (isLost) return lossCauses(survey);
   const stalled = stalledOwner(survey);
   if (stalled !== undefined) return stallOf(survey, stalled);
-  const refused = survey.nodeCauses().filter(({ code }) => code === "files-refused");
-  if (refused.length > 0) return refused;
+  const { fileRefusals } = survey;
+  if (fileRefusals.length > 0) return fileRefusals;
   if (stopped !== undefined) return [usualCause("primary-not-ok", { subject: stopped.shown })];
   const refusing = owners.find(({ site }) => site.refusal !== undefined);
   return refusing?.site.refusal

@@ -324,6 +324,11 @@ export class Survey {
     return [...known].filter((id) => !this.nodes.some((node) => node.id === id));
   }
 
+  /** One cause for each primary that does not serve its own files. */
+  get fileRefusals(): Cause[] {
+    return this.nodeCauses().filter(({ code }) => code === "files-refused");
+  }
+
   /**
    * True if the site has served, but no node has a key or knows who owns a slot: the folders of all nodes are lost. It
    * becomes false once an operator has accepted that.
