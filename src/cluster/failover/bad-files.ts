@@ -8,8 +8,8 @@
  *    replica. That loses only recent writes, which the operator has accepted with the asynchronous mode.
  * 3. Neither wait has a time limit. It ends when a replica takes over (`hand-over.ts`), or with LOSE-DATA.
  */
-import { NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
+import { hasSuccessor } from "./voters.ts";
 
 export function noteLoadedFiles(
   context: ClusterContext,
@@ -36,7 +36,7 @@ export function refusesOwnFiles(context: ClusterContext): boolean {
   if (!handOver.isPossible || !handOver.hasLostData || facts.loadedOffset === undefined)
     return false;
   const mayHaveBetterCopy = handOver.startMs !== 0 || handOver.syncCount === 0;
-  return mayHaveBetterCopy && myself.replicas.some((replica) => !replica.is(NodeFlag.noFailover));
+  return mayHaveBetterCopy && hasSuccessor(context);
 }
 
 /**

@@ -13,12 +13,12 @@ import type { ClusterContext } from "../context.ts";
 import { failReportNodeTimeouts, failUndoNodeTimeouts } from "../limits.ts";
 import type { ClusterNode } from "../state.ts";
 import { isLeaseRevoked } from "./granted-lease.ts";
-import { hasSuccessor } from "./hand-over.ts";
 import { distrustRole, isOnlyVoter } from "./health.ts";
 import { mayOnlyStartLate, onLeftBehind } from "./own-file.ts";
 import { lowerLag } from "./saved-lag.ts";
 import { countFailure, hasFallenSilent, isOverdue } from "./silence.ts";
 import { isHearsay, isProtected } from "./small-site.ts";
+import { hasSuccessor } from "./voters.ts";
 
 /** Adds or renews a report. Returns true when this reporter had none. */
 export function addFailReport(

@@ -31,7 +31,7 @@ import {
   replicaWaitMsMax,
 } from "../limits.ts";
 import { forgetReplacedDamage, refusesOwnFiles } from "./bad-files.ts";
-import { isReachable } from "./voters.ts";
+import { hasSuccessor, isReachable } from "./voters.ts";
 
 /**
  * Called when a replica asks to continue from a point that our data has not reached. `leadBytes` is its lead, or
@@ -115,11 +115,6 @@ export function endReturn({ handOver, state, due }: ClusterContext): void {
   handOver.startMs = 0;
   if (state.wasSetBack) due.save = true;
   state.wasSetBack = false;
-}
-
-/** Returns true when a replica could replace us. */
-export function hasSuccessor({ myself }: ClusterContext): boolean {
-  return myself.replicas.some((replica) => !replica.is(NodeFlag.noFailover));
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Determines which voters this node can reach, for the cluster state and CLUSTER INFO. `electorate/` decides which
- * nodes are voters.
+ * Determines which voters this node can reach, for the cluster state and CLUSTER INFO, and whether they could elect a
+ * successor. `electorate/` decides which nodes are voters.
  */
 
 import { majorityOf } from "../../base/redis/votes.ts";
@@ -72,4 +72,9 @@ export function getsLeasePings(
 ): boolean {
   if (site === null || primary.slotCount === 0) return false;
   return node.primary === primary || electorate.hasVote(node);
+}
+
+/** Returns true when a replica could replace us. */
+export function hasSuccessor({ myself }: { readonly myself: ClusterNode }): boolean {
+  return myself.replicas.some((replica) => !replica.is(NodeFlag.noFailover));
 }
