@@ -42,7 +42,7 @@ export function lacksKeyChoice(settingOf: (name: string) => string | undefined):
   );
 }
 
-function switchProblem(text: string): string | undefined {
+export function switchProblem(text: string): string | undefined {
   return /^(?:yes|no)$/.test(text) ? undefined : "needs yes or no";
 }
 

@@ -6,7 +6,12 @@
 import { fromByteText } from "../../base/bytes/bytes.ts";
 import { didYouMean } from "../../base/text/spelling.ts";
 import { prefixProblem } from "../../config/site-prefixes.ts";
-import { backupSettings, lacksKeyChoice, pathProblem } from "../../keeper/backup-plan.ts";
+import {
+  backupSettings,
+  lacksKeyChoice,
+  pathProblem,
+  switchProblem,
+} from "../../keeper/backup-plan.ts";
 import {
   centreProblem,
   databaseProblem,
@@ -40,10 +45,6 @@ function keysProblem(text: string): string | undefined {
  * Validates a yes/no setting. `uplinkWords` turns a setting that uses this validator into a command-line flag without a
  * value.
  */
-function switchProblem(text: string): string | undefined {
-  return text === "yes" || text === "no" ? undefined : "needs yes or no";
-}
-
 type UplinkOption = readonly [name: string, option: string, check: Check];
 
 /** The settings that become options of `atoll uplink`. */
