@@ -291,8 +291,14 @@ export class Life {
       const movers = site.nodes.filter(({ up, jobs }) => up && jobs > 0);
       if (movers.length > 0 && prng.chance(0.6)) {
         world.note(`--- a box fails at the stage ${stage}`);
-        switchOff(prng.pick(movers).box);
-        if (prng.chance(0.5)) this.awaitWrite();
+        const { box } = prng.pick(movers);
+        // Just after an earlier fault, the box may have a shard's only current copy. The site must then wait for it.
+        const hasOnlyCopy = box.nodes.some(
+          ({ up, core }) =>
+            up && core.durable?.core.isLeader && core.queries.durableMemberIds.length === 1,
+        );
+        switchOff(box);
+        if (prng.chance(0.5) && !hasOnlyCopy) this.awaitWrite();
       } else befall(site, outages, 1 + prng.below(2), 2500);
       world.heal();
       for (const box of site.members) box.start();
