@@ -209,11 +209,15 @@ export class BoxNode extends SimNode {
     });
   }
 
+  /** When the running node entered the durable mode, which makes it connect to its primary again. */
+  switchedMs = Number.NEGATIVE_INFINITY;
+
   private followMode({ primariesKeepMode, durablePlan: plan, ...told }: SiteInstructions): void {
     if (!this.up || this.isAsleep || this.data.facts.loading) return;
     const isDurable = primariesKeepMode && this.slotCount > 0 ? undefined : told.isDurable;
     if (isDurable && this.core.durable === null && this.jobs === 0) {
       this.configure({ isDurable });
+      this.switchedMs = this.cluster.nowMs;
       this.data.followMode();
     }
     if (this.core.durable === null) return;

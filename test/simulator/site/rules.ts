@@ -150,7 +150,7 @@ export class Rules {
     if (step.kind === "release") this.checkRelease(node);
     if (step.kind === "move" && this.isCalm) this.checkMove(node, step);
     if (step.kind === "claim") this.checkClaim(node, step);
-    if (step.kind === "failover" && this.isCalm) {
+    if (step.kind === "failover" && this.isCalm && nowMs - node.switchedMs > newsMs) {
       demand(node.isSynchronized, () => `${node.name} takes over before it is synchronized`);
     }
   }

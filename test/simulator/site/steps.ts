@@ -10,6 +10,7 @@ import type { BoxNode } from "./node.ts";
 type OnEnd = (problem?: string) => void;
 
 const pollMs = 50;
+const releasedWithinMs = 5000;
 const hasChanged = "the node has changed";
 
 export function performStep(
@@ -25,9 +26,8 @@ export function performStep(
     }
     case "release":
       node.cluster.invariants.forget(node.id);
-      onEnd(
-        node.primaryId === step.primaryId ? node.order({ kind: "replicateNoOne" }) : hasChanged,
-      );
+      if (node.primaryId !== step.primaryId) onEnd(hasChanged);
+      else release(node, node.cluster.nowMs + releasedWithinMs, onEnd);
       return;
     case "failover": {
       const problem = node.order({ kind: "failover", mode: "normal" });
@@ -54,6 +54,14 @@ export function performStep(
     default:
       unreachable(step);
   }
+}
+
+/** Repeats the command as a box does, because a durable replica must first be removed from its shard's members. */
+function release(node: BoxNode, deadlineMs: number, onEnd: OnEnd): void {
+  const { cluster } = node;
+  const problem = node.up ? node.order({ kind: "replicateNoOne" }) : "the node is down";
+  if (!problem?.includes("TRYAGAIN") || cluster.nowMs > deadlineMs) onEnd(problem);
+  else cluster.after(pollMs, () => release(node, deadlineMs, onEnd));
 }
 
 function awaitPromotion(node: BoxNode, deadlineMs: number, onEnd: OnEnd): void {
