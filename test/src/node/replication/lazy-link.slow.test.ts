@@ -70,26 +70,6 @@ test.concurrent.each(transports)(
   },
 );
 
-test.concurrent("a reader does not get in while the replica catches up with slow commands", async () => {
-  await using stack = new AsyncDisposableStack();
-  const { primary, replica, write } = await startPair(stack);
-  // The value is large only on the replica, because the primary would wake it after slow commands of its own.
-  await primary.client.must("CONFIG", "SET", "repl-ping-replica-period", 3600);
-  await write("SETBIT", "bits", 0, 1);
-  await replica.client.must("CONFIG", "SET", "replica-read-only", "no");
-  await replica.client.must("SETBIT", "bits", 8_000_000, 1);
-  const slow = Array.from({ length: 30 }, () => [
-    ["BITOP", "NOT", "bits", "bits"],
-    ["PUBLISH", "a", "b"],
-  ]).flat();
-  await expectInSomeAttempt(async () => {
-    await elapse(1000);
-    await primary.client.pipeline(slow);
-    const count = await write("INCR", "n");
-    return (await replica.client.must("GET", "n")) === String(count);
-  });
-});
-
 test.concurrent.each(transports)(
   "%s: slow writes and WAIT wake a lazy replica, with few bytes",
   async (transport) => {
@@ -154,4 +134,31 @@ test.concurrent("a replica stops being lazy as soon as anybody listens", async (
     await replica.server.untilLogged("stream eagerly");
   };
   await Promise.all(commands.map(check));
+});
+
+// This test runs alone. A primary that is short of processor time sends the pipeline in parts, and wakes the replica
+// for each. A reader may rightly get in between them, and several such signals make the replica eager.
+test("a reader does not get in while the replica catches up with slow commands", async () => {
+  await using stack = new AsyncDisposableStack();
+  const { primary, replica, write } = await startPair(stack);
+  // The value is large only on the replica, because the primary would wake it after slow commands of its own.
+  await write("SETBIT", "bits", 0, 1);
+  await replica.client.must("CONFIG", "SET", "replica-read-only", "no");
+  await replica.client.must("SETBIT", "bits", 8_000_000, 1);
+  const slow = Array.from({ length: 30 }, () => [
+    ["BITOP", "NOT", "bits", "bits"],
+    ["PUBLISH", "a", "b"],
+  ]).flat();
+  await expectInSomeAttempt(async () => {
+    // An eager replica needs a ping to become lazy again. Later pings would shorten the time that it has slept.
+    await primary.client.must("CONFIG", "SET", "repl-ping-replica-period", 1);
+    await untilLazy(replica);
+    await primary.client.must("CONFIG", "SET", "repl-ping-replica-period", 3600);
+    const last = String(await write("INCR", "n"));
+    await until(async () => (await replica.client.must("GET", "n")) === last);
+    await elapse(1000);
+    await primary.client.pipeline(slow);
+    const count = await write("INCR", "n");
+    return (await replica.client.must("GET", "n")) === String(count);
+  });
 });
