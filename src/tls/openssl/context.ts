@@ -214,6 +214,10 @@ export class OpenSslContext implements TlsContext {
     if (result > 0) return;
     const reason = this.openSsl.takeError();
     this.close();
-    throw new Error(`${fault}: ${reason}`);
+    // OpenSSL says no more than this about an empty key file, or one whose line feeds were lost.
+    const hint = reason.includes("DECODER routines::unsupported")
+      ? " (the file has no key in PEM format, with a line feed after each line)"
+      : "";
+    throw new Error(`${fault}: ${reason}${hint}`);
   }
 }

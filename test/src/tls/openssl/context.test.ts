@@ -13,6 +13,7 @@ afterAll(() => authority.remove());
 unless(openSsl ? undefined : "no OpenSSL here", test).each([
   ["certFile", "missing.crt", /^Failed to load certificate: \S+missing\.crt: .*No such file/],
   ["keyFile", "client.key", /^Failed to load private key: \S+client\.key: .*mismatch/],
+  ["keyFile", "node.crt", /^Failed to load private key: .*has no key in PEM format/],
   [
     "caFile",
     "client.key",
