@@ -39,7 +39,7 @@ export interface EarlierFiles {
  * The greatest distance between markers, except for single large writes. It keeps the search for the last one short.
  */
 export const markerDistanceBytes = 1024 * 1024;
-const markerBytesMax = 80;
+export const markerBytesMax = 80;
 export const markerPattern = /#REPL:([0-9a-f]{40}):(\d{1,15}):(\d{1,15})\r\n/g;
 
 const frontPattern = /#FRONT:(\d{1,15}):(\d{1,15})\r\n$/;

@@ -56,6 +56,14 @@ export function manifestName(appendFilename: string): string {
   return `${appendFilename}.manifest`;
 }
 
+/**
+ * Returns the path of the marker file that declares the append-only files invalid. It lies outside their directory,
+ * because nothing inside can be trusted when the marker is needed.
+ */
+export function voidMarkerPath(directory: string): string {
+  return `${directory}.void`;
+}
+
 /** Parses the raw contents of a manifest file. They are first normalized with `cleanText`. */
 export function parseManifest(saved: string): AofManifest | ManifestFault {
   const problem = encodingProblem(saved);

@@ -15,11 +15,12 @@ import { latin1, latin1Text } from "../base/bytes/bytes.ts";
 import { crcDigits } from "../base/hashes/checksums.ts";
 import { crc32 } from "../base/hashes/crc32.ts";
 import { loadChunkBytes } from "../base/limits.ts";
-import { lastMarker, matchBefore, type ReadableFile } from "./aof-markers.ts";
+import { lastMarker, markerBytesMax, matchBefore, type ReadableFile } from "./aof-markers.ts";
 import { type PositionMarker, positionLine } from "./position-markers.ts";
 
 const sumPattern = /#SUM:(\d{1,15}):([0-9a-f]{8})$/;
 export const plainPattern = /#AT:(\d{1,15})\r\n/g;
+const firstSearchBytes = 1024;
 
 /** The part of a file between its last checksum that matches and the first one that does not. */
 export interface ChangedSpan {
@@ -60,15 +61,75 @@ export class RunningSum {
   }
 }
 
+/**
+ * Verifies a file's checksums with the bytes that its loader reads anyway. It only confirms an intact file. For any
+ * other, `findChange` tells whether and where the file differs.
+ */
+export class PassingCheck {
+  /** The checksum of the bytes from the start of the next range up to `end`. */
+  private crc = 0;
+  private end = 0;
+
+  /** The first range comes last in `ranges`. */
+  private constructor(private readonly ranges: StoredSum[]) {}
+
+  /** Finds the ranges of the file, and yields between its reads. */
+  static *of(file: ReadableFile): Generator<void, PassingCheck> {
+    return new PassingCheck(yield* lastSums(file, plainPattern));
+  }
+
+  get isConfirmed(): boolean {
+    return this.ranges.length === 0;
+  }
+
+  /** Takes the bytes at this position of the file. They must come in order. */
+  add(bytes: Uint8Array, position: number): void {
+    for (let range = this.ranges.at(-1); range !== undefined; range = this.ranges.at(-1)) {
+      const from = Math.max(this.end, range.start);
+      const to = Math.min(position + bytes.length, range.lineStart);
+      if (from < position || from > to) return;
+      this.crc = crc32(bytes.subarray(from - position, to - position), this.crc);
+      this.end = to;
+      if (to < range.lineStart || crc32(latin1(range.marker), this.crc) !== range.crc) return;
+      this.ranges.pop();
+      this.crc = 0;
+    }
+  }
+}
+
 /** Returns the first span that differs from its checksum, among the markers of this form. Reads the whole file. */
 export function findChange(file: ReadableFile, pattern: RegExp): ChangedSpan | undefined {
-  let failed: StoredSum | undefined;
-  let sum = lastSum(file, pattern, 0, file.length);
-  while (sum !== undefined) {
-    if (!matches(file, sum)) failed = sum;
-    sum = lastSum(file, pattern, 0, Math.min(sum.start, sum.lineStart));
-  }
+  const search = lastSums(file, pattern);
+  let step = search.next();
+  while (!step.done) step = search.next();
+  const failed = step.value.findLast((sum) => !matches(file, sum));
   return failed && narrowDown(file, pattern, failed);
+}
+
+/**
+ * Returns the last checksum of each range, from the end of the file to its start. Each is usually just in front of the
+ * next range, so the search begins with a short read.
+ */
+function* lastSums(file: ReadableFile, pattern: RegExp): Generator<void, StoredSum[]> {
+  const sums: StoredSum[] = [];
+  let searchBytes = firstSearchBytes;
+  for (let to = file.length; to > 0;) {
+    const from = Math.max(0, to - searchBytes);
+    const found = lastMarker(file, pattern, from, to);
+    if (found === undefined) {
+      // A marker may lie across the start of what was searched.
+      to = from === 0 ? 0 : from + markerBytesMax;
+      searchBytes = Math.min(2 * searchBytes, loadChunkBytes);
+    } else {
+      const sum = sumOfMarker(file, found);
+      if (sum === undefined) break;
+      sums.push(sum);
+      to = Math.min(sum.start, sum.lineStart);
+      searchBytes = firstSearchBytes;
+    }
+    yield;
+  }
+  return sums;
 }
 
 export function changeText(name: string, { start, end }: ChangedSpan): string {
@@ -91,7 +152,6 @@ function narrowDown(file: ReadableFile, pattern: RegExp, failed: StoredSum): Cha
   return { start, end };
 }
 
-/** Returns undefined if the last marker has no checksum, as in the files of early releases. */
 function lastSum(
   file: ReadableFile,
   pattern: RegExp,
@@ -99,7 +159,11 @@ function lastSum(
   to: number,
 ): StoredSum | undefined {
   const found = lastMarker(file, pattern, from, to);
-  if (found === undefined) return undefined;
+  return found && sumOfMarker(file, found);
+}
+
+/** Returns undefined if the marker has no checksum, as in the files of early releases. */
+function sumOfMarker(file: ReadableFile, found: RegExpExecArray): StoredSum | undefined {
   const at = Number(found.at(-1));
   const [head, start, digits = ""] = matchBefore(file, sumPattern, at) ?? [];
   if (head === undefined) return undefined;

@@ -1,12 +1,14 @@
 /** Generates the configuration files for the nodes of `atoll up`. The strings hold one character per byte. */
 
-import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../base/attempt.ts";
+import { fromByteText, toByteText } from "../../base/bytes/bytes.ts";
 import { plainDatabases } from "../../base/limits.ts";
 import { isLoopback } from "../../base/net/ip.ts";
 import { parseCommandLine } from "../../config/command-line.ts";
 import { splitArguments } from "../../config/quoting.ts";
+import { diskAppendFiles } from "../../io/files/append-files.ts";
+import { voidMarkerPath } from "../../persistence/manifest.ts";
 import { directoryLine, readEditedConfig, writeConfig } from "../../supervisor/config-file.ts";
 import type { NodePlace } from "../../supervisor/node.ts";
 import { SENTINEL_SETUP } from "./options.ts";
@@ -93,8 +95,7 @@ export function updateAppendOnly(place: NodePlace, serverArguments: readonly str
     const updated = lines.map((line) => (line === APPEND_ONLY ? "appendonly no" : line));
     // A durable node refuses to start with that option, so its file stays current.
     if (!lines.includes(APPEND_ONLY) || lines.includes("cluster-durable yes")) return;
-    const folder = join(place.directory, "appendonlydir");
-    if (existsSync(folder)) writeFileSync(`${folder}.void`, "");
+    markVoid(place, [...lines, ...given]);
     writeConfig(place, updated);
     return;
   }
@@ -103,6 +104,18 @@ export function updateAppendOnly(place: NodePlace, serverArguments: readonly str
   const logs = new Bun.Glob("**/*.{aof,manifest}").scanSync(place.directory);
   // A full disk must not keep the node from starting as before.
   if (logs.next().done) attempt(() => writeConfig(place, [APPEND_ONLY, ...lines]));
+}
+
+/** The marker must be on disk before the file becomes outdated, as when the server itself writes it. */
+function markVoid(place: NodePlace, lines: readonly string[]): void {
+  const setting = lines
+    .map(splitArguments)
+    .findLast((words) => /^appenddirname$/i.test(words?.[0] ?? ""));
+  const folder = join(toByteText(place.directory), setting?.[1] ?? "appendonlydir");
+  if (!diskAppendFiles.exists(folder)) return;
+  const marker = voidMarkerPath(folder);
+  const failure = diskAppendFiles.replaceNow(marker, "");
+  if (failure !== undefined) throw new Error(`Cannot write ${fromByteText(marker)}: ${failure}`);
 }
 
 function clusterLines({ shards, durable }: Shape, nodeTimeoutMs: number): string[] {

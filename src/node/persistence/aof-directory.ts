@@ -21,8 +21,8 @@ import {
   nextIncrement,
   numberedFiles,
   parseManifest,
+  voidMarkerPath,
 } from "../../persistence/manifest.ts";
-import { changeText, findChange, plainPattern } from "../../persistence/position-sums.ts";
 import type { AppendFile, AppendFiles } from "./append-files.ts";
 import type { SnapshotFiles, SnapshotSource } from "./files.ts";
 import { type Deletion, deletionsIn } from "./undone-deletions.ts";
@@ -164,27 +164,14 @@ export class AofDirectory {
     return { lines: [`${loss}, but ${base.name} has data. ${advice}`], damaged: "aof" };
   }
 
-  /** Returns a fault if files without check markers are outdated, or differ from their checksums. */
-  findBadFiles(): StartFault | undefined {
-    if (this.isVoid) {
-      const lines = [
-        "Cannot load the append only files: they lack later writes, and have not been rewritten since.",
-        `Move ${this.path} away to load the RDB file instead, or remove ${this.voidPath} to load these files anyway.`,
-      ];
-      return { lines, damaged: "aof" };
-    }
-    for (const { name } of this.manifest.increments) {
-      const source = this.open(name);
-      const span = source && findChange(source, plainPattern);
-      source?.close();
-      if (span === undefined) continue;
-      const advice = `Restore a backup, or see the other choices with: atoll check-aof ${this.manifestPath}`;
-      return {
-        lines: [`${changeText(name, span)}, so it cannot be loaded.`, advice],
-        damaged: "aof",
-      };
-    }
-    return undefined;
+  /** Returns a fault if the files are marked as outdated. */
+  findOutdatedFiles(): StartFault | undefined {
+    if (!this.isVoid) return undefined;
+    const lines = [
+      "Cannot load the append only files: they lack later writes, and have not been rewritten since.",
+      `Move ${this.path} away to load the RDB file instead, or remove ${this.voidPath} to load these files anyway.`,
+    ];
+    return { lines, damaged: "aof" };
   }
 
   private adopt(manifest: AofManifest, text: string): void {
@@ -445,12 +432,8 @@ export class AofDirectory {
     return hasAll;
   }
 
-  /**
-   * Path of the marker file that declares the append-only files invalid. It lies outside their directory, because
-   * nothing inside can be trusted when the marker is needed.
-   */
   private get voidPath(): string {
-    return `${this.path}.void`;
+    return voidMarkerPath(this.path);
   }
 
   get isVoid(): boolean {

@@ -4,8 +4,20 @@ import { beginsWithRdb } from "../../persistence/aof-scan.ts";
 import { isTorn } from "../../persistence/aof-tail.ts";
 import type { StartFault } from "../../persistence/fault.ts";
 import type { FileSum } from "../../persistence/file-sum.ts";
-import { findLogEnd, findStrayFiller, type LogEnd, refill } from "../../persistence/log-end.ts";
-import type { AofFileEntry, AofManifest } from "../../persistence/manifest.ts";
+import {
+  findLogEnd,
+  findStrayFiller,
+  type LogEnd,
+  refill,
+  type StrayFiller,
+} from "../../persistence/log-end.ts";
+import { type AofFileEntry, type AofManifest, manifestName } from "../../persistence/manifest.ts";
+import {
+  changeText,
+  findChange,
+  PassingCheck,
+  plainPattern,
+} from "../../persistence/position-sums.ts";
 import { commandWithHole } from "../../persistence/unverified-end.ts";
 import type { NodeModules } from "../modules.ts";
 import { hasCheckedLog } from "./aof-directory.ts";
@@ -36,6 +48,20 @@ interface LoadedFile {
   readonly isBase: boolean;
   readonly sum: FileSum | undefined;
   readonly startedMs: number;
+  /** Set for the incremental files of a server whose log has no check markers. */
+  readonly check?: PassingCheck;
+}
+
+function withCheck(source: SnapshotSource, check: PassingCheck): SnapshotSource {
+  return {
+    length: source.length,
+    read(position, max) {
+      const bytes = source.read(position, max);
+      check.add(bytes, position);
+      return bytes;
+    },
+    close: () => source.close(),
+  };
 }
 
 function keptPath(file: LoadedFile, offset: number): string {
@@ -174,24 +200,20 @@ export class AofLoader {
       else this.fail(fault);
       return;
     }
-    this.checkFiller(file, source, findStrayFiller(source));
+    this.inSlices(findStrayFiller(source), (stray) => this.onFillerChecked(file, source, stray));
   }
 
-  /** Continues the search for one time slice, and loads the file once it is known to have no stray filler. */
-  private checkFiller(
-    file: LoadedFile,
-    source: SnapshotSource,
-    search: ReturnType<typeof findStrayFiller>,
-  ): void {
+  /** Runs the steps with pauses for other work, and passes on their result. */
+  private inSlices<Result>(steps: Generator<void, Result>, done: (result: Result) => void): void {
     const { clock, system } = this.node;
     const endMs = clock.monotonicMs() + startLoadSliceMs;
-    let step = search.next();
-    while (!step.done && clock.monotonicMs() < endMs) step = search.next();
-    if (!step.done) {
-      system.soon(() => this.checkFiller(file, source, search));
-      return;
-    }
-    const stray = step.value;
+    let step = steps.next();
+    while (!step.done && clock.monotonicMs() < endMs) step = steps.next();
+    if (step.done) done(step.value);
+    else system.soon(() => this.inSlices(steps, done));
+  }
+
+  private onFillerChecked(file: LoadedFile, source: SnapshotSource, stray?: StrayFiller): void {
     if (stray !== undefined) {
       source.close();
       const lines = [`The append only file ${file.name} ${stray.text}.`];
@@ -243,6 +265,12 @@ export class AofLoader {
    */
   private loadCommands(file: LoadedFile, source: SnapshotSource): void {
     const { configuration, log } = this.node;
+    if (!file.isBase && !hasCheckedLog(configuration)) {
+      this.inSlices(PassingCheck.of(source), (check) =>
+        this.replay({ ...file, check }, withCheck(source, check), 0),
+      );
+      return;
+    }
     const mayHaveHole = this.isAtLastFile && hasCheckedLog(configuration);
     const offset = mayHaveHole ? commandWithHole(source) : undefined;
     if (offset === undefined) {
@@ -342,16 +370,34 @@ export class AofLoader {
         return;
       }
     }
-    if (outcome.end !== "complete") {
-      const fault = this.repair(file, outcome);
-      if (fault !== undefined) {
-        this.fail(fault);
-        return;
-      }
+    const unrepaired = outcome.end === "complete" ? undefined : this.repair(file, outcome);
+    const fault = unrepaired ?? this.findChangedBytes(file);
+    if (fault !== undefined) {
+      this.fail(fault);
+      return;
     }
     this.database = outcome.database;
     this.noteLoaded(file);
     this.loadNext();
+  }
+
+  /** Returns a fault if a replayed file differs from its checksums. An intact file is not read again. */
+  private findChangedBytes({ name, path, check }: LoadedFile): StartFault | undefined {
+    if (check === undefined || check.isConfirmed) return undefined;
+    // The checksum that failed may have been in a tail that was cut off.
+    const source = this.modules.files.open(path);
+    if (typeof source !== "object")
+      return { lines: [`Fatal error: can't open the append log file ${name} for reading`] };
+    const span = findChange(source, plainPattern);
+    source.close();
+    if (span === undefined) return undefined;
+    const { configuration } = this.node;
+    const manifest = `${configuration.get("appenddirname")}/${manifestName(configuration.get("appendfilename"))}`;
+    const lines = [
+      `${changeText(name, span)}, so it cannot be loaded.`,
+      `Restore a backup, or see the other choices with: atoll check-aof ${manifest}`,
+    ];
+    return { lines, damaged: "aof" };
   }
 
   /** Truncates the damaged tail of a file. Returns a fault if truncation is not allowed or fails. */

@@ -116,8 +116,8 @@ export class AofStart {
         end(outcome.fault);
         return;
       }
-      const damage = log.markers.keepsStream ? undefined : directory.findBadFiles();
-      if (damage !== undefined) end(damage);
+      const outdated = log.markers.keepsStream ? undefined : directory.findOutdatedFiles();
+      if (outdated !== undefined) end(outdated);
       else if (node.configuration.get("cluster-enabled")) this.readMarkers(outcome, end);
       else end();
     };

@@ -2,7 +2,12 @@ import { expect, test } from "bun:test";
 import { latin1, latin1Text } from "../../../src/base/bytes/bytes.ts";
 import { isTorn } from "../../../src/persistence/aof-tail.ts";
 import { lastPosition, positionPattern } from "../../../src/persistence/position-markers.ts";
-import { findChange, RunningSum } from "../../../src/persistence/position-sums.ts";
+import {
+  findChange,
+  PassingCheck,
+  plainPattern,
+  RunningSum,
+} from "../../../src/persistence/position-sums.ts";
 
 const fileOf = (text: string) => ({
   length: text.length,
@@ -59,4 +64,37 @@ test("a length that swallows the last marker is damage, and no torn end", () => 
   const command = `*2\r\n$3\r\nDEL\r\n$900\r\n${"x".repeat(100)}\r\n`;
   expect(isTorn(fileOf(command), 0)).toBe(true);
   expect(isTorn(fileOf(extend("", command)), 0)).toBe(false);
+});
+
+/** One process of a server outside a site appends the text, and a checksum. */
+function extendPlain(file: string, text: string): string {
+  const sum = new RunningSum(file.length);
+  sum.add(latin1(text));
+  return file + text + latin1Text(sum.line());
+}
+
+function passOver(text: string, chunkBytes: number): boolean {
+  const steps = PassingCheck.of(fileOf(text));
+  let step = steps.next();
+  while (!step.done) step = steps.next();
+  for (let at = 0; at < text.length; at += chunkBytes)
+    step.value.add(latin1(text.slice(at, at + chunkBytes)), at);
+  return step.value.isConfirmed;
+}
+
+test.each([1, 7, 1000])("a pass in chunks of %d bytes confirms only intact files", (chunkBytes) => {
+  const text = `${extendPlain(`${extendPlain(extendPlain("old", "xxx"), "xx")}unmarked`, "xxxx")}end`;
+  expect(passOver(text, chunkBytes)).toBe(true);
+  for (let at = 0; at < text.length; at++) {
+    const changed = `${text.slice(0, at)}1${text.slice(at + 1)}`;
+    const isIntact = findChange(fileOf(changed), plainPattern) === undefined;
+    expect([at, passOver(changed, chunkBytes)]).toEqual([at, isIntact]);
+    if (text[at] === "x") expect(isIntact).toBe(false);
+  }
+});
+
+test("a marker is found at any distance from the end", () => {
+  const changed = extendPlain("", "x".repeat(5000)).replace("x", "y");
+  for (let distance = 950; distance < 1050; distance++)
+    expect(passOver(changed + "z".repeat(distance), 4096)).toBe(false);
 });

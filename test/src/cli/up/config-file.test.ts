@@ -78,6 +78,13 @@ test("switching the append-only file off marks it as outdated", () => {
   expect(existsSync(join(directory, "appendonlydir.void"))).toBe(true);
 });
 
+test("the marker follows the configured name of the append-only directory", () => {
+  mkdirSync(join(directory, "logs"));
+  writeFileSync(join(directory, "redis.conf"), "appendonly yes\nappenddirname logs\n");
+  updateAppendOnly({ host: "127.0.0.1", port: 1, directory }, ["--appendonly", "no"]);
+  expect(existsSync(join(directory, "logs.void"))).toBe(true);
+});
+
 test.each([
   ["appendonly yes\ncluster-durable yes\n", ["--appendonly", "no"], true],
   ["appendonly no\n", [], false],

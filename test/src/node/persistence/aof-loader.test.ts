@@ -4,6 +4,7 @@ import { expect, test } from "bun:test";
 import type { NodeModules } from "../../../../src/node/modules.ts";
 import { AofLoader, type AofLoadOutcome } from "../../../../src/node/persistence/aof-loader.ts";
 import type { SnapshotFiles } from "../../../../src/node/persistence/files.ts";
+import { RunningSum } from "../../../../src/persistence/position-sums.ts";
 import { ReserveFormat } from "../../../../src/persistence/reserve-format.ts";
 
 test("any number of empty increments is loaded, as rewrites that always fail leave them", () => {
@@ -52,4 +53,40 @@ test("the search for a gap in a long log leaves time for other work", () => {
   for (const task of tasks) task();
   expect(tasks.length).toBeGreaterThan(4);
   expect(outcomes[0].fault.lines[0]).toContain(`has a gap at offset ${gap}.`);
+});
+
+test("a log with checksums is read once", () => {
+  const commands = Buffer.from("*1\r\n$4\r\nPING\r\n".repeat(100_000));
+  const sum = new RunningSum(0);
+  sum.add(commands);
+  const bytes = Buffer.concat([commands, sum.line()]);
+  let readBytes = 0;
+  const read = (start, count) => {
+    const part = bytes.subarray(start, start + count);
+    readBytes += part.length;
+    return part;
+  };
+  const files = { open: () => ({ length: bytes.length, read, close: () => undefined }) };
+  const node = {
+    clock: { nowMs: () => 0, monotonicMs: () => 0 },
+    configuration: { get: () => "" },
+    log: { notice: () => undefined },
+  };
+  const openReplay = (source, start, { done }) => ({
+    run() {
+      for (let at = start; at < source.length; at += 65_536) source.read(at, 65_536);
+      done({ end: "complete", failures: 0, database: 0 });
+    },
+  });
+  const load = () => {
+    const outcomes = [];
+    const modules = { sumOf: () => undefined, files, openReplay };
+    const loader = new AofLoader(node, modules, (outcome) => outcomes.push(outcome));
+    loader.load({ increments: [{ name: "log", sequence: 1 }], history: [] }, "directory");
+    return outcomes[0];
+  };
+  expect(load().ok).toBe(true);
+  expect(readBytes / bytes.length).toBeWithin(1, 1.1);
+  bytes.write("O", 9);
+  expect(load().fault.lines[0]).toContain("does not match its checksum");
 });
