@@ -30,8 +30,9 @@ import { Stats } from "../base/stats";
 import { Command } from "../command-ids";
 import { runsAgain } from "../keyspace/blocking";
 import { firstToRelease, releaseUnused } from "../keyspace/database";
-import { isFromPrimary } from "../keyspace/import-mode";
+import { isFromPrimary, isReplayed } from "../keyspace/import-mode";
 import { RestoreSession } from "../keyspace/restore-session";
+import { Abandonment } from "../keyspace/transaction";
 import { replyError, replyOutOfMemory } from "../protocol/reply";
 import { Restoring } from "../rdb/restoring";
 import { Gate } from "../settings";
@@ -96,6 +97,7 @@ export function replaceLostReply(): void {
   const isCut = isReplyCut;
   const hasSpace = dropLostReply();
   if ((clientFlags & NO_REPLY_FLAGS) != 0) return;
+  if (!isReplayed()) Abandonment.onRefusedReply();
   if (hasSpace && isCut) replyError(replyTooLarge);
   else if (hasSpace) replyOutOfMemory();
   if (!hasSpace || replyLost) {

@@ -56,7 +56,7 @@ import { isFromPrimary } from "../keyspace/import-mode";
 import { beginUnit, endUnit, Journal, journaledCount } from "../keyspace/journal";
 import { refreshClock } from "../keyspace/keyspace";
 import { Tracking } from "../keyspace/tracking";
-import { beginExec, nextQueued } from "../keyspace/transaction";
+import { Abandonment, beginExec, nextQueued } from "../keyspace/transaction";
 import { keySlot } from "../protocol/crc16";
 import { Parse } from "../protocol/query";
 import { NO_MEMORY, replyError } from "../protocol/reply";
@@ -443,9 +443,16 @@ function runQueued(state: ClientState, row: CommandRow): i32 {
   LateBuckets.beforeCommand(row.id);
   useKeptSpace((row.flags & CommandFlag.ReadOnly) == 0);
   if ((clientFlags & ClientFlag.Restricted) != 0 && denyQueued(row)) return refuse(state);
+  if (Abandonment.isDue) {
+    replyError("OOM not executed, because an earlier reply is too large. Nothing was changed");
+    return refuse(state);
+  }
   const first = row.firstKey;
   if (first > 0 && first < <i32>argc) setSlot(keySlot(Arg.ptr(first), <i32>Arg.length(first)));
-  if ((row.flags & CommandFlag.Host) != 0) return yieldToHost(row);
+  if ((row.flags & CommandFlag.Host) != 0) {
+    if ((row.flags & CommandFlag.ReadOnly) == 0) Abandonment.isPossible = false;
+    return yieldToHost(row);
+  }
   const write = (row.flags & CommandFlag.Write) != 0;
   const isMonitored = (gates & Gate.Monitored) != 0;
   if (isMonitored) beginRecord(row, KeyEvent.Command);

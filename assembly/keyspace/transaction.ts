@@ -4,7 +4,7 @@
  * inside a transaction are in the right order.
  */
 
-import { ClientFlag } from "../abi";
+import { ClientFlag, Stat } from "../abi";
 import { copyBytes } from "../base/bytes";
 import { ClientState } from "../base/client";
 import { FrozenTime } from "../base/clock";
@@ -20,6 +20,7 @@ import {
 } from "../base/frame";
 import { alloc, canAllocate, usableSize } from "../base/memory";
 import { addHeldBytes, freeQueue } from "../base/pending-input";
+import { Stats } from "../base/stats";
 import { CommandFlag } from "../command-ids";
 import {
   replyArray,
@@ -146,6 +147,24 @@ export function unwatch(): void {
   replyOk();
 }
 
+/**
+ * A transaction may remove what it has just read, as with GET and DEL. So if a reply is refused before the transaction
+ * has changed anything, the rest is refused, too. After its first change, it must run to its end.
+ */
+export class Abandonment {
+  /** True if the remaining commands of the running transaction must be refused. */
+  static isDue: bool = false;
+  /** False if the transaction only reads, or may have had an effect that `Stat.Dirty` does not count. */
+  static isPossible: bool = false;
+  static dirtyAtStart: f64 = 0;
+
+  /** Called when a reply to a client that reads its replies was refused. */
+  static onRefusedReply(): void {
+    if (Abandonment.isPossible && Stats.get(Stat.Dirty) == Abandonment.dirtyAtStart)
+      Abandonment.isDue = true;
+  }
+}
+
 /** Runs EXEC. Returns true when the queued commands must run now. */
 export function beginExec(): bool {
   if ((clientFlags & ClientFlag.Multi) == 0) {
@@ -169,7 +188,11 @@ export function beginExec(): bool {
   }
   changeFlags(0, ClientFlag.Executing);
   state.execNext = state.queueFirst;
-  keepReplySpace(state.queuedCount, (state.queuedFlagsAll & CommandFlag.ReadOnly) == 0);
+  const hasWrites = (state.queuedFlagsAll & CommandFlag.ReadOnly) == 0;
+  keepReplySpace(state.queuedCount, hasWrites);
+  Abandonment.isDue = false;
+  Abandonment.isPossible = hasWrites;
+  Abandonment.dirtyAtStart = Stats.get(Stat.Dirty);
   beginUnit();
   FrozenTime.microseconds = 0;
   return true;

@@ -60,7 +60,8 @@ export class ReplyLimits {
     const ownBytes = isSilent ? freeBytes : this.node.limits.ownRoom(client);
     // A reply that exceeds the client's own limit only by the slack would be refused after the removal.
     const isRemoval = removals.has(command) || command === Command.Set || command === Command.GetEx;
-    return Math.min(freeBytes + slackBytes, isRemoval ? ownBytes : ownBytes + slackBytes);
+    const mayRemove = isRemoval || (flags & ClientFlag.Executing) !== 0;
+    return Math.min(freeBytes + slackBytes, mayRemove ? ownBytes : ownBytes + slackBytes);
   }
 
   /** Called when an error has replaced a reply that was longer than `room`. */

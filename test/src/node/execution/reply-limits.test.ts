@@ -55,11 +55,32 @@ test("a client beyond its limit runs no further command, but its transaction is 
 
 test("without memory, each command of a transaction still has its own reply", () => {
   const { user } = start("memory");
-  user.say(`MULTI\r\n${"GETRANGE big 0 999\r\n".repeat(4000)}INCR n\r\nINCR big\r\nCLIENT GETNAME`);
+  user.say("MULTI\r\nSET first 1");
+  user.say(`${"GETRANGE big 0 999\r\n".repeat(4000)}INCR n\r\nINCR big\r\nCLIENT GETNAME`);
   const rest = user.say("EXEC").replaceAll(`$1000\r\n${"\0".repeat(1000)}\r\n`, ".");
   expect(rest).toContain(refusal);
   const end = ":1\r\n-ERR value is not an integer or out of range\r\n$-1\r\n";
-  expect(rest.replaceAll(refusal, ".")).toBe(`*4003\r\n${".".repeat(4000)}${end}`);
+  expect(rest.replaceAll(refusal, ".")).toBe(`*4004\r\n+OK\r\n${".".repeat(4000)}${end}`);
+});
+
+test.each([
+  ["memory", 5_000_000],
+  ["own", 5_000_000],
+  ["own", 2.5 * MIB],
+] as const)("a transaction does not delete what it could not reply: %s, %d", (limit, bytes) => {
+  const { admin, user } = start(limit);
+  admin.say(`SETRANGE big ${bytes - 1} x`);
+  const reply = user.say("MULTI\r\nGET big\r\nDEL big\r\nINCR n\r\nEXEC");
+  expect(user.client.closed).toBe(limit === "own");
+  if (limit === "memory") expect(reply.match(/-OOM not executed/g)).toHaveLength(2);
+  expect(admin.say("STRLEN big\r\nEXISTS n")).toBe(`:${bytes}\r\n:0\r\n`);
+  expect(admin.say("MULTI\r\nINCR n\r\nEXEC")).toEndWith("*1\r\n:1\r\n");
+});
+
+test("a transaction goes on after a refused reply if it has published, or only reads", () => {
+  const { user } = start("memory");
+  expect(user.say(`MULTI\r\nPUBLISH a b\r\nMGET${manyKeys}\r\nINCR n\r\nEXEC`)).toEndWith(":1\r\n");
+  expect(user.say(`MULTI\r\nMGET${manyKeys}\r\nEXISTS big\r\nEXEC`)).toEndWith(":1\r\n");
 });
 
 test("what a command removes is replied although memory is short", () => {
