@@ -65,7 +65,7 @@ export { readyType } from "./keyspace/blocking";
 export { shiftBegin, shiftedCount, shiftNext, unshiftedCount } from "./keyspace/expiry-shift";
 export { flush, lazyFree } from "./keyspace/flush";
 export { takeLatestGivenExpiry } from "./keyspace/given-lives";
-export { countHeldKeys, holdExpired } from "./keyspace/held-keys";
+export { countHeldKeys, holdExpired, setHoldFirm } from "./keyspace/held-keys";
 export { hideSlots } from "./keyspace/hidden-slots";
 export {
   clearJournal,

@@ -226,7 +226,7 @@ export function freeForAllocation(tries: u32, bytes: usize): bool {
 
 function deleteSeveralHeld(): bool {
   let keys: u32 = 0;
-  while (keys < SHORTAGE_KEYS && deleteHeldKey()) keys++;
+  while (keys < SHORTAGE_KEYS && deleteHeldKey(hasEvictionPolicy())) keys++;
   return keys > 0;
 }
 
@@ -252,7 +252,7 @@ export function evict(): EvictionResult {
       lazyFree(GARBAGE_BUDGET);
       continue;
     }
-    if (deleteHeldKey()) continue;
+    if (deleteHeldKey(hasEvictionPolicy())) continue;
     releaseHeldFields();
     const hidden = freeableHiddenBytes();
     const needsHidden = hidden > 0 && isStoredDataOverLimit();

@@ -25,7 +25,7 @@ import {
   tickStart,
 } from "./database";
 import { Entry, setPointer } from "./entry";
-import { isHeld } from "./expiry-hold";
+import { ExpiryHold, isHeld } from "./expiry-hold";
 import { ExpiryWalks } from "./expiry-walk";
 import { HiddenSlots } from "./hidden-slots";
 import { isImportMode, isImportSource } from "./import-mode";
@@ -222,7 +222,7 @@ function expireInSlot(database: Database, slot: u32): void {
       const mustWait = mustBeSavedFirst(database, slot, e);
       const at = mustWait
         ? hashNextExpiry(Entry.encoding(e), Entry.pointer(e))
-        : expireInHash(database, slot, e);
+        : nextVisit(expireInHash(database, slot, e));
       if (at < now && !mustWait) return;
       walk.noteExpiry(changetype<usize>(facts), <f64>at);
     }
@@ -237,6 +237,14 @@ function expireInSlot(database: Database, slot: u32): void {
   if (next < <f64>NEVER) noteFieldExpiry(database, slot, <i64>next);
 }
 
+/**
+ * Returns when to look again at a hash whose first field expires at this time. A hash is left alone while that field is
+ * held. It still needs a bound, which tells that the slot has expiring fields.
+ */
+function nextVisit(at: i64): i64 {
+  return at < now && isHeld(at) ? now + HELD_REVISIT_MS : at;
+}
+
 /** Collects the hashes of a bucket that have expired fields, and notes the earliest expiry time of the others. */
 function collectDue(bucket: usize): u32 {
   let due: u32 = 0;
@@ -244,9 +252,7 @@ function collectDue(bucket: usize): u32 {
   for (; taken != 0; taken &= taken - 1) {
     const e = load<usize>(bucket + 16 + ((<usize>ctz(taken)) << 2));
     if (!Entry.hasExpiringFields(e)) continue;
-    let at = hashNextExpiry(Entry.encoding(e), Entry.pointer(e));
-    // A hash with held fields is left alone. It still needs a bound, which tells that the slot has expiring fields.
-    if (at < now && isHeld(at)) at = now + HELD_REVISIT_MS;
+    const at = nextVisit(hashNextExpiry(Entry.encoding(e), Entry.pointer(e)));
     if (at < now) {
       store<usize>(dueHashes + ((<usize>due) << 2), e);
       due++;
@@ -263,8 +269,11 @@ function expireInHash(database: Database, slot: u32, e: usize): i64 {
   CurrentHash.open(Entry.encoding(e), Entry.pointer(e));
   budgetLeft--;
   const before = removed;
-  if (CurrentHash.isPacked()) expireInListpack(database, e);
-  else expireInTable(database, e);
+  // Fields from before a hold are deleted without the held ones that follow them.
+  const precedesHold = hashNextExpiry(CurrentHash.encoding, CurrentHash.ptr) < ExpiryHold.fromMs;
+  const untilMs = precedesHold ? min(now, ExpiryHold.fromMs) : now;
+  if (CurrentHash.isPacked()) expireInListpack(database, e, untilMs);
+  else expireInTable(database, e, untilMs);
   if (removed != before) notifyExpired(database, e);
   if (CurrentHash.count() > 0) return hashNextExpiry(CurrentHash.encoding, CurrentHash.ptr);
   deleteEmptyHash(database, slot, e);
@@ -300,8 +309,8 @@ export function expireReplicaFields(database: Database, slot: u32, e: usize, rec
 }
 
 /** Deletes expired fields from the front of a listpack, whose fields are sorted by expiry time. */
-function expireInListpack(database: Database, e: usize): void {
-  while (budgetLeft > 0 && hashNextExpiry(CurrentHash.encoding, CurrentHash.ptr) < now) {
+function expireInListpack(database: Database, e: usize, untilMs: i64): void {
+  while (budgetLeft > 0 && hashNextExpiry(CurrentHash.encoding, CurrentHash.ptr) < untilMs) {
     CurrentHash.found = CurrentHash.first();
     CurrentHash.readField(CurrentHash.found);
     if (!Journal.reserve(<usize>HashText.length + Entry.keyLength(e))) return;
@@ -315,7 +324,7 @@ function expireInListpack(database: Database, e: usize): void {
  * Continues scanning a hash table and deletes its expired fields. A completed scan stores the earliest expiry time of
  * the remaining fields in `table.next`.
  */
-function expireInTable(database: Database, e: usize): void {
+function expireInTable(database: Database, e: usize, untilMs: i64): void {
   const table = ExpiringTable.at(CurrentHash.ptr);
   while (budgetLeft > 0) {
     if (table.expiring == 0) {
@@ -332,7 +341,7 @@ function expireInTable(database: Database, e: usize): void {
       const record = load<usize>(scanned + ((<usize>i) << 2));
       const at = FieldRecord.expireAt(record);
       if (at == 0) continue;
-      if (at >= now) {
+      if (at >= untilMs) {
         table.searched = min(table.searched, at);
         continue;
       }

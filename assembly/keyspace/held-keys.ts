@@ -27,8 +27,13 @@ let nextSlot: u32 = 0;
 let nextHash: u32 = 0;
 const cells: usize = memory.data(SCAN_MAX * 4, 16);
 
-/** Holds what has expired before this time. 0 ends the hold. */
-export function holdExpired(untilMs: f64): void {
+export function setHoldFirm(isFirm: i32): void {
+  ExpiryHold.isFirm = isFirm != 0;
+}
+
+/** Holds what has expired between these times. Two zeros end the hold. */
+export function holdExpired(fromMs: f64, untilMs: f64): void {
+  ExpiryHold.fromMs = <i64>fromMs;
   ExpiryHold.untilMs = <i64>untilMs;
   nextDatabase = 0;
   nextSlot = 0;
@@ -65,14 +70,17 @@ export function countHeldKeys(): u32 {
 
 function hasHeldPart(e: usize): bool {
   if (Entry.expires(e) && isHeld(Entry.expireAt(e))) return true;
-  return Entry.hasExpiringFields(e) && isHeld(hashNextExpiry(Entry.encoding(e), Entry.pointer(e)));
+  if (!Entry.hasExpiringFields(e)) return false;
+  // Held fields may follow an earlier one that has yet to be deleted.
+  return hashNextExpiry(Entry.encoding(e), Entry.pointer(e)) < ExpiryHold.untilMs;
 }
 
 /**
  * Deletes one held key, and returns false if there is none. The usual cause of a hold is a machine that was switched
- * off, so keys that have most likely expired must not make it refuse writes or evict live keys.
+ * off, so keys that have most likely expired must not make it evict live keys, or refuse writes for long.
  */
-export function deleteHeldKey(): bool {
+export function deleteHeldKey(hasEvictionPolicy: bool): bool {
+  if (ExpiryHold.isFirm && !hasEvictionPolicy) return false;
   if (ExpiryHold.untilMs == 0 || isReplica || isImportMode()) return false;
   for (; nextDatabase < countDatabases(); nextDatabase++) {
     if (databaseExists(nextDatabase)) {
@@ -93,7 +101,7 @@ export function deleteHeldKey(): bool {
 
 /** Ends the hold once `deleteHeldKey` has deleted all its keys, so that active expiry frees the held fields, too. */
 export function releaseHeldFields(): void {
-  if (ExpiryHold.untilMs != 0 && nextDatabase >= countDatabases()) holdExpired(0);
+  if (ExpiryHold.untilMs != 0 && nextDatabase >= countDatabases()) holdExpired(0, 0);
 }
 
 /** Advances to the next bucket that has an expired key, and returns that key. Returns 0 at the end of the database. */

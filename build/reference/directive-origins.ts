@@ -57,6 +57,7 @@ export const ownDirectives: ReadonlySet<string> = new Set([
   "reported-redis-version",
   "double-format",
   "ts-retention-follows-clock",
+  "hide-expired-keys-max",
 ]);
 
 /** Our own, and the names and aliases of later versions. */

@@ -69,11 +69,15 @@ export const lostKeysRetryMsMin = 2000;
 export const lostKeysRetryMsMax = 600_000;
 /** A smaller change of a site's time moves no expiry times. The clocks that agree on that time may be 2 s apart. */
 export const siteStepMsMin = 5000;
-/** After a longer gap in the wall clock, what has expired is hidden for this much running time before it is deleted. */
-export const expiryGapMsMin = 86_400_000;
-export const expiryHoldMs = 86_400_000;
-/** How often that running time is saved. A restart loses at most this much of it. */
-export const expiryHoldSavePeriodMs = 600_000;
+/** After a longer gap in the wall clock, what has expired is hidden before it is deleted. A reboot takes less. */
+export const expiryGapMsMin = 300_000;
+/** For this much running time after a gap, `noeviction` keeps hidden keys. A time server has answered by then. */
+export const expiryHoldFirmMs = 600_000;
+/** Further gaps are merged with the latest one. */
+export const expiryGapsMax = 16;
+/** The pause between two saves of the running time doubles, so that even a short run counts at least by half. */
+export const expiryHoldSaveMsMin = 10_000;
+export const expiryHoldSaveMsMax = 600_000;
 /** Slots that a node gets within this time of the last ones are the same event. */
 export const slotEventsMergeMs = 60_000;
 /** While a node gets to know its cluster, a node that it finds within this time of the last one is no event. */

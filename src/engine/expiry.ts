@@ -11,9 +11,14 @@ export interface ExpiryShift {
 export class EngineExpiry {
   constructor(private readonly modules: { readonly wasm: EngineExports }) {}
 
-  /** Keeps the keys and hash fields that have expired before this time, hidden from clients. 0 ends that. */
-  hold(untilMs: number): void {
-    this.modules.wasm.holdExpired(untilMs);
+  /** Keeps the keys and hash fields that have expired between these times, hidden from clients. 0 ends that. */
+  hold(untilMs: number, fromMs = 0): void {
+    this.modules.wasm.holdExpired(fromMs, untilMs);
+  }
+
+  /** Sets whether `noeviction` refuses writes rather than delete held keys for their memory. */
+  setFirm(isFirm: boolean): void {
+    this.modules.wasm.setHoldFirm(Number(isFirm));
   }
 
   /** Returns how many keys are held, or have fields that are. It examines every key. */

@@ -148,7 +148,8 @@ export interface EngineExports {
   /** Returns how many of the keys that the last slice checked have an expiry time. */
   expireCycleExamined(): number;
   /** These seven are explained in `EngineExpiry`. */
-  holdExpired(untilMs: number): void;
+  holdExpired(fromMs: number, untilMs: number): void;
+  setHoldFirm(isFirm: number): void;
   countHeldKeys(): number;
   takeLatestGivenExpiry(): number;
   shiftBegin(fromMs: number, untilMs: number, stepMs: number): void;

@@ -57,6 +57,8 @@ export const memoryDirectives = {
   "lfu-decay-time": integer(1, natural, "minutes"),
   /** How much processor time the server spends on finding expired keys that nobody accesses. */
   "active-expire-effort": integer(1, range(1n, 10n), "count"),
+  /** How long at most keys stay hidden that have expired in a gap of the clock; 0 deletes them at once. */
+  "hide-expired-keys-max": integer(86_400, natural, "seconds"),
   /** Suspends eviction and background expiry while a tool copies the data of another server into this one. */
   "import-mode": yesOrNo(false),
   /** Finishes resizing the hash tables of keys in the background, instead of only when they are accessed. */

@@ -23,6 +23,11 @@ export function setSlot(cluster: ClusterRuntime, call: HostCall): HostReply {
   const refusal = valid ? cluster.migrations.refusalOfChange(slot) : undefined;
   if (refusal !== undefined) return error(refusal);
   const keysInSlot = valid ? cluster.slotDeletions.countKeys(slot) : 0;
+  // A move that has begun must be able to end, or the slot's keys would stay on two nodes.
+  const isMigrating = valid && action[0]?.toLowerCase() === "migrating";
+  const begins = isMigrating && cluster.core.queries.slot(slot).migratingTo === null;
+  const hidden = begins ? cluster.migrations.refusalWhileHiding() : undefined;
+  if (hidden !== undefined) return error(hidden);
   const informsReplicas = timeoutMs !== undefined;
   const done = cluster.admin({
     kind: "setSlot",

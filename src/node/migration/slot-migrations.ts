@@ -6,6 +6,7 @@ import {
   requestRepeatMs,
 } from "../../base/limits.ts";
 import { isNodeId } from "../../base/redis/identifiers.ts";
+import { durationText } from "../../base/text/duration.ts";
 import type { BusMessage } from "../../cluster/bus/message.ts";
 import { keepsSlotsText } from "../../cluster/commands/admin-slots.ts";
 import type { SlotStateRange } from "../../cluster/effects.ts";
@@ -96,6 +97,16 @@ export class SlotMigrations {
     return isExported || this.queue.some(holds) ? "ERR Slot export in progress." : undefined;
   }
 
+  /** Returns an error while this node hides expired keys, which the target of a migration would delete. */
+  refusalWhileHiding(): string | undefined {
+    const leftMs = this.cluster.node.cron.expiryHold.remainingMs();
+    if (leftMs === undefined) return undefined;
+    return (
+      "ERR The source hides keys that expired in a gap of its clock, so no slot can leave it for " +
+      `${durationText(leftMs / 1000)}. If its clock is right, set hide-expired-keys-max to 0 to delete them now`
+    );
+  }
+
   /** Only the boxes of a site can name voters for several durable shards. */
   private get keepsOneShard(): boolean {
     const { core, node } = this.cluster;
@@ -133,6 +144,8 @@ export class SlotMigrations {
         seen.add(slot);
       }
     }
+    const hidden = this.refusalWhileHiding();
+    if (hidden !== undefined) return hidden;
     for (const { ranges, targetId, name = node.system.randomHex(40) } of moves) {
       this.queue.push(
         this.addJob({ name, operation: "EXPORT", ranges, sourceId: queries.myId, targetId }),

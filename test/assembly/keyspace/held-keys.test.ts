@@ -1,6 +1,6 @@
 /** Expired keys that are only hidden, because the clock may be wrong. */
 import { expect } from "bun:test";
-import { Gate, Setting } from "../../../assembly/settings.ts";
+import { Gate, MaxMemoryPolicy, Setting } from "../../../assembly/settings.ts";
 import type { Session } from "../../support/engine/harness.ts";
 import { batch } from "../../support/engine/keyspace.ts";
 import { expectReplies, message, testEngines } from "../../support/engine/transcript.ts";
@@ -74,4 +74,40 @@ testEngines("a held key leaves its slot when MIGRATE is to remove it", (session)
     return session.call("DBSIZE");
   });
   expect(sizes).toEqual([2, 1]);
+});
+
+testEngines(
+  "what has expired before the hold's beginning is deleted, also in a hash",
+  (session) => {
+    const { engine, nowMs } = session;
+    for (const seconds of [10, 30]) {
+      session.call("SET", `k${seconds}`, "v", "EX", seconds);
+      session.call("HSETEX", "small", "EX", seconds, "FIELDS", 1, seconds, "v");
+      session.call("HSETEX", "large", "EX", seconds, "FIELDS", 1, seconds, "v".repeat(1000));
+    }
+    engine.expiry.hold(nowMs + YEAR_MS, nowMs + 20_000);
+    engine.expireCycle(nowMs + YEAR_MS, 1e6);
+    expectReplies(session, [
+      ["MGET k10 k30", [null, "v"]],
+      ["HKEYS small", ["30"]],
+      ["HKEYS large", ["30"]],
+    ]);
+  },
+);
+
+testEngines("even a firm hold yields to an eviction policy", (session) => {
+  const { engine } = session;
+  session.call("SET", "large", "x".repeat(100_000), "EX", 9);
+  session.call("SET", "live", "v");
+  session.nowMs += YEAR_MS;
+  engine.expiry.hold(session.nowMs);
+  engine.expiry.setFirm(true);
+  engine.setSetting(Setting.MaxMemory, engine.usedMemory - 20_000);
+  engine.setSetting(Setting.Gates, Gate.MaxMemory);
+  expect(message(session.call("SET", "new", "v"))).toStartWith("OOM");
+  engine.setSetting(Setting.MaxMemoryPolicy, MaxMemoryPolicy.AllKeysRandom);
+  expectReplies(session, [
+    ["SET new v", "OK"],
+    ["GET live", "v"],
+  ]);
 });
