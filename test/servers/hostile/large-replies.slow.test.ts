@@ -135,9 +135,12 @@ test.each([
       ["RPUSH", "jobs", job],
     ]);
     const rest = [["INCR", "n"], ["CLIENT", "GETNAME"], ["LPOP", "jobs"], ["EXEC"]];
+    // After its first change, a transaction must run to its end.
+    const first = [["MULTI"], ["SET", "begun", 1]];
     const replies = (
-      await admin.pipeline([["MULTI"], ...Array(count).fill(["GET", "v"]), ...rest])
+      await admin.pipeline([...first, ...Array(count).fill(["GET", "v"]), ...rest])
     ).at(-1) as unknown[];
+    expect(replies.shift()).toBe("OK");
     expect(replies.splice(count)).toEqual([1, null, job]);
     const kinds = replies.map((it) =>
       it instanceof ReplyError ? it.message.slice(0, 3) : it.length,
