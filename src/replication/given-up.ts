@@ -1,4 +1,5 @@
 /** Decides whether a full synchronization gives up writes. A node of a site then sets its files aside. */
+import type { AsideRank } from "../base/redis/aside-rank.ts";
 import { commonOffset, type Lineage } from "../base/redis/lineage.ts";
 
 /**
@@ -8,4 +9,20 @@ import { commonOffset, type Lineage } from "../base/redis/lineage.ts";
  */
 export function givesUpWrites(own: Lineage | undefined, incoming: Lineage | undefined): boolean {
   return own === undefined || incoming === undefined || commonOffset(own, incoming) < own.offset;
+}
+
+/**
+ * Ranks the files that a full synchronization replaces. `rankAfter` ranks the writes after an offset. Data of an
+ * unrelated history, as on a primary that has lost its last slot, may have no key in common with ours. Returns
+ * undefined if a history is unknown.
+ */
+export function rankOfReplaced(
+  own: Lineage | undefined,
+  incoming: Lineage | undefined,
+  rankAfter: (offset: number) => AsideRank,
+): AsideRank | undefined {
+  if (own === undefined || incoming === undefined) return undefined;
+  const common = commonOffset(own, incoming);
+  const rank = rankAfter(common);
+  return common < 0 && rank === "spare" ? "sole" : rank;
 }

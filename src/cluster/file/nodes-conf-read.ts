@@ -72,6 +72,8 @@ class ConfigParser {
   private isDisputed = false;
   private repairedMs = 0;
   private sharedHistory = "";
+  private lostSlots: (readonly [number, number])[] = [];
+  private confirmed: ClusterConfig["confirmed"];
   private copiedSlots: (readonly [number, number])[] = [];
   private witnesses: readonly string[] = [];
   private voterList: VoterList | undefined;
@@ -122,6 +124,8 @@ class ConfigParser {
     if (this.voterList !== undefined) config.voterList = this.voterList;
     if (this.boxVoterIds !== undefined) config.boxVoterIds = this.boxVoterIds;
     if (this.copiedSlots.length > 0) config.copiedSlots = this.copiedSlots;
+    if (this.lostSlots.length > 0) config.lostSlots = this.lostSlots;
+    if (this.confirmed !== undefined) config.confirmed = this.confirmed;
     if (this.formerTerm !== 0) config.formerTerm = this.formerTerm;
     if (this.hardState !== undefined) config.hardState = this.hardState;
     if (this.otherHardStates !== undefined) config.otherHardStates = this.otherHardStates;
@@ -220,6 +224,8 @@ class ConfigParser {
       if (name === "wonepoch" && isEpoch(Number(text))) this.wonEpoch = Number(text);
       if (name === "formerterm" && isEpoch(Number(text))) this.formerTerm = Number(text);
       if (name === "copiedslots") this.copiedSlots = rangesOf(text);
+      if (name === "lostslots") this.lostSlots = rangesOf(text);
+      if (name === "confirmed") this.confirmed = positionOf(text);
       if (fileVariablePattern.test(written))
         this.fileVariables = { ...this.fileVariables, [written]: text };
       if (name === "witnesses") this.witnesses = text.split(",");
@@ -302,6 +308,12 @@ function takeAddress(node: NodeRecord, text: string): boolean {
   }
   node.hostname = isAnnouncedName(hostname) ? hostname : "";
   return true;
+}
+
+/** Parses `term:offset`. */
+function positionOf(text: string): ClusterConfig["confirmed"] {
+  const [, term, offset] = /^(\d{1,15}):(\d{1,15})$/.exec(text) ?? [];
+  return term === undefined ? undefined : { term: Number(term), offset: Number(offset) };
 }
 
 /** Parses `first-last,first-last`, and skips anything that is not a valid slot range. */

@@ -7,7 +7,7 @@
 import { latin1 } from "../../base/bytes/bytes.ts";
 import { NodeFlag } from "../bus/message.ts";
 import { type VoterList, voterListText } from "../bus/voter-list.ts";
-import { type HardState, hardStateText } from "../durable/status.ts";
+import { type HardState, hardStateText, type Position } from "../durable/status.ts";
 import { type NodeRecord, nodeLine } from "./node-line.ts";
 
 /**
@@ -59,6 +59,10 @@ export interface ClusterConfig {
    * not use them.
    */
   copiedSlots?: readonly (readonly [number, number])[];
+  /** The same for slots whose keys wait to be set aside (`src/node/cluster/lost-keys.ts`). */
+  lostSlots?: readonly (readonly [number, number])[];
+  /** The end of a durable write that is known to be confirmed (`src/node/durable/confirmed-mark.ts`). */
+  confirmed?: Position | undefined;
   /**
    * This field and the next record the results of comparing data between the shard's nodes. The cluster core does not
    * use them; see `ComparisonRecord` in `src/replication/comparison/core.ts`.
@@ -102,6 +106,9 @@ export function serializeClusterConfig(config: ClusterConfig): Uint8Array {
   if (config.copiedSlots?.length) {
     text += ` copiedSlots ${config.copiedSlots.map((range) => range.join("-")).join(",")}`;
   }
+  if (config.lostSlots?.length)
+    text += ` lostSlots ${config.lostSlots.map((range) => range.join("-")).join(",")}`;
+  if (config.confirmed) text += ` confirmed ${config.confirmed.term}:${config.confirmed.offset}`;
   for (const [name, value] of Object.entries(config.fileVariables ?? {}))
     text += ` ${name} ${value}`;
   const witnesses = config.nodes.filter((node) => (node.flags & NodeFlag.witness) !== 0);

@@ -1,10 +1,11 @@
 /**
  * Lists and deletes the entries of the folder in which the nodes of a box set aside the writes that they give up. The
- * nodes add entries (`set-aside.ts`), and the box watches them. Both delete them when disk space is short.
+ * nodes add entries (`set-aside.ts`), and the box watches them. Both delete spare entries when disk space is short.
  */
 import { existsSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../base/attempt.ts";
+import type { AsideRank } from "../../base/redis/aside-rank.ts";
 
 /** The environment variable in which a box tells its nodes the path of the folder. */
 export const ASIDE_VARIABLE = "ATOLL_BOX_SET_ASIDE";
@@ -12,6 +13,12 @@ export const ASIDE_VARIABLE = "ATOLL_BOX_SET_ASIDE";
 export const REASON_FILE = "reason.txt";
 /** This file holds the number of hours that the box has run since the entry appeared, up to a day. */
 export const HOURS_FILE = "hours";
+/** The empty files that give an entry its rank. The operator deletes `confirmed` after dealing with those writes. */
+export const rankFiles: Readonly<Record<AsideRank, readonly string[]>> = {
+  spare: [],
+  sole: ["sole"],
+  confirmed: ["sole", "confirmed"],
+};
 /** One incident often causes several synchronizations, so the entries of this many hours count as one generation. */
 export const GENERATION_HOURS = 24;
 
@@ -26,6 +33,7 @@ export interface AsideEntry {
   readonly series: string;
   readonly number: number;
   readonly isComplete: boolean;
+  readonly rank: AsideRank;
 }
 
 /** Returns the entries of each series from the oldest to the newest. Other names in the folder are left out. */
@@ -36,9 +44,20 @@ export function asideEntries(folder: string): AsideEntry[] {
     if (series === undefined) return [];
     const path = join(folder, name);
     const isComplete = existsSync(join(path, REASON_FILE));
-    return { path, series, number: Number(number), isComplete };
+    return {
+      path,
+      series,
+      number: Number(number),
+      isComplete,
+      rank: isComplete ? rankOf(path) : "spare",
+    };
   });
   return entries.sort((one, other) => one.number - other.number);
+}
+
+function rankOf(path: string): AsideRank {
+  if (existsSync(join(path, "confirmed"))) return "confirmed";
+  return existsSync(join(path, "sole")) ? "sole" : "spare";
 }
 
 export function hoursOf({ path }: Pick<AsideEntry, "path">): number {
@@ -61,8 +80,8 @@ export function spareBytesBeside(entryBytes: number, memoryBytes: number): numbe
 }
 
 /**
- * Deletes entries, the largest first, until enough space is free. Returns a line for the log about each. `memoryBytes`
- * is called with the port of the node that made an entry.
+ * Deletes spare entries, the largest first, until enough space is free. Returns a line for the log about each.
+ * `memoryBytes` is called with the port of the node that made an entry.
  */
 export function makeRoom(
   folder: string,
@@ -72,7 +91,7 @@ export function makeRoom(
   const isShort = ({ series }: AsideEntry, bytes: number): boolean =>
     freeBytes() < spareBytesBeside(bytes, memoryBytes(Number.parseInt(series, 10)));
   const sized = asideEntries(folder)
-    .filter((entry) => isShort(entry, Infinity))
+    .filter((entry) => entry.rank === "spare" && isShort(entry, Infinity))
     .map((entry) => ({ ...entry, bytes: attempt(() => bytesIn(entry.path)) ?? 0 }));
   const lines: string[] = [];
   for (const entry of sized.sort((one, other) => other.bytes - one.bytes)) {
@@ -82,7 +101,7 @@ export function makeRoom(
   return lines;
 }
 
-/** On a node of a site, deletes all entries after a write has found the disk full. Returns true if there were any. */
+/** On a node of a site, deletes the spare entries when a write finds the disk full. Returns true if there were any. */
 export function dropAllAside(): boolean {
   const folder = process.env[ASIDE_VARIABLE];
   const none = (): number => 0;

@@ -12,6 +12,7 @@ import {
 import { basename, dirname } from "node:path";
 import { attempt } from "../../base/attempt.ts";
 import type { Logger } from "../../base/log.ts";
+import type { AsideRank } from "../../base/redis/aside-rank.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { DataFiles, DataKind } from "../../node/persistence/data-files.ts";
 import type { FolderStamps } from "../../persistence/file-record.ts";
@@ -36,6 +37,8 @@ const roomFactor = 2;
 /** The files of the data set in the working directory. */
 export class DiskDataFiles implements DataFiles {
   private readonly keptDigests = new Map<DataKind, string>();
+  /** The request to set the files aside before they are replaced, while it has not succeeded. */
+  private failed: { readonly why: string; readonly rank: AsideRank } | undefined;
 
   constructor(
     private readonly configuration: Configuration,
@@ -84,13 +87,20 @@ export class DiskDataFiles implements DataFiles {
     });
   }
 
-  keep(why: string, isLogGrowing = false): boolean {
+  keepAgain(): boolean {
+    return this.failed === undefined || this.keep(this.failed.why, false, this.failed.rank);
+  }
+
+  keep(why: string, isLogGrowing = false, rank: AsideRank = "spare"): boolean {
     const { configuration, log, aside } = this;
     if (aside !== undefined) {
       const pathsOf = (kind: DataKind): readonly string[] =>
         attempt(() => this.pathsOf(kind)) ?? [];
       const logs = configuration.get("appendonly") ? pathsOf("aof") : [];
-      return aside.keepFiles(why, [...logs, ...pathsOf("rdb")], logs.at(-1), isLogGrowing);
+      const paths = [...logs, ...pathsOf("rdb")];
+      const isKept = aside.keepFiles(why, paths, logs.at(-1), isLogGrowing, rank);
+      if (!isLogGrowing) this.failed = isKept ? undefined : { why, rank };
+      return isKept;
     }
     for (const kind of configuration.get("appendonly")
       ? (["aof", "rdb"] as const)

@@ -1,6 +1,6 @@
 /**
  * Adds entries to the folder of `aside-folder.ts` for a node of a site: either all its data files, or the commands that
- * a rollback cuts off. A failure is only logged, because it must not stop the node from following its primary.
+ * a rollback cuts off. After a failure, the caller must keep the data where it is.
  */
 import {
   closeSync,
@@ -16,6 +16,7 @@ import { dirname, join } from "node:path";
 import { attempt } from "../../base/attempt.ts";
 import { latin1, toByteText } from "../../base/bytes/bytes.ts";
 import type { Logger } from "../../base/log.ts";
+import type { AsideRank } from "../../base/redis/aside-rank.ts";
 import {
   type AsideEntry,
   asideEntries,
@@ -23,6 +24,7 @@ import {
   hoursOf,
   makeRoom,
   REASON_FILE,
+  rankFiles,
   removeAside,
   spareBytesBeside,
 } from "./aside-folder.ts";
@@ -40,6 +42,7 @@ import { logLengthOf } from "./log-length.ts";
 import { pathBytes } from "./path.ts";
 
 const generationEntriesMax = 3;
+const noRoom = "the disk is short of space";
 /** A copy in the background writes this much between two turns of the event loop. */
 const copyStepBytes = 1024 * 1024;
 
@@ -74,31 +77,36 @@ export class SetAside {
       if (end === undefined) continue;
       const link = join(toByteText(entry.path), end.log);
       if (!isSameFile(end.log, link)) continue;
-      const failure = failureOf(() => {
-        this.checkRoom(end.length, end.length);
-        runNow(detach(link, end.length));
-      });
+      const failure = this.hasRoomFor(end.length)
+        ? failureOf(() => runNow(detach(link, end.length)))
+        : noRoom;
       this.warnIfUncut(link, end.length, failure);
     }
   }
 
   /**
-   * Keeps these files as hard links, and returns true if that has succeeded. `log` is the last append-only file, and
-   * `isGrowing` says that it stays in use.
+   * Keeps these files as hard links, which need no room, and returns true if that has succeeded. `log` is the last
+   * append-only file, and `isGrowing` says that it stays in use.
    */
-  keepFiles(why: string, paths: readonly string[], log?: string, isGrowing = false): boolean {
+  keepFiles(
+    why: string,
+    paths: readonly string[],
+    log?: string,
+    isGrowing = false,
+    rank: AsideRank = "spare",
+  ): boolean {
     const growing = isGrowing ? log : undefined;
     const length = log === undefined ? 0 : logLengthOf(log);
     const hasThem = (entry: AsideEntry): boolean =>
       entry.isComplete &&
       (endOf(entry)?.length ?? 0) === length &&
       paths.every((each) => isSameFile(each, join(toByteText(entry.path), each)));
-    if (paths.length === 0) return false;
-    if (growing === undefined && this.entriesOf("data").some(hasThem)) return true;
-    const bytes = paths.reduce((sum, path) => sum + sizeOf(path), 0);
+    if (paths.length === 0) return !isGrowing;
+    const same = growing === undefined ? this.entriesOf("data").find(hasThem) : undefined;
+    if (same !== undefined)
+      return failureOf(() => writeRank(toByteText(same.path), rank)) === undefined;
     const reason = log === undefined ? why : `${why}. The data ends at byte ${length} of ${log}`;
-    const copiedBytes = isGrowing ? length : 0;
-    const entry = this.add("data", reason, { bytes, copiedBytes }, (directory) => {
+    const entry = this.add("data", reason, rank, (directory) => {
       const folders = new Set(paths.map((path) => dirname(join(directory, path))));
       for (const folder of folders) mkdirSync(pathBytes(folder), { recursive: true });
       for (const path of paths) {
@@ -109,15 +117,30 @@ export class SetAside {
     });
     if (entry === undefined || growing === undefined) return entry !== undefined;
     const link = join(entry, growing);
-    inBackground(detach(link, length), (failure) => this.warnIfUncut(link, length, failure));
+    if (this.hasRoomFor(length))
+      inBackground(detach(link, length), (failure) => this.warnIfUncut(link, length, failure));
+    else this.warnIfUncut(link, length, noRoom);
     return true;
   }
 
-  /** Keeps these commands, which are at most `bytes` long in all. */
-  keepWrites(why: string, bytes: number, commands: Iterable<Uint8Array>): void {
-    this.add("writes", why, { bytes, copiedBytes: bytes }, (directory) =>
-      writeDurably(join(directory, "commands.resp"), commands),
-    );
+  /** Keeps these commands, which are at most `bytes` long in all. Returns true if that has succeeded. */
+  keepWrites(
+    why: string,
+    bytes: number,
+    commands: Iterable<Uint8Array>,
+    rank: AsideRank = "spare",
+  ): boolean {
+    const entry = this.add("writes", why, rank, (directory) => {
+      if (!this.hasRoomFor(bytes)) throw new Error(noRoom);
+      writeDurably(join(directory, "commands.resp"), commands);
+    });
+    return entry !== undefined;
+  }
+
+  /** Returns true if a copy of this size leaves enough space for the live data. */
+  hasRoomFor(bytes: number): boolean {
+    const spareBytes = spareBytesBeside(bytes, this.modules.memoryBytes());
+    return freeRoom(dirname(this.folder)) - bytes >= spareBytes;
   }
 
   private warnIfUncut(link: string, length: number, failure: string | undefined): void {
@@ -125,12 +148,6 @@ export class SetAside {
     this.modules.log.warning(
       `Cannot cut ${link} at byte ${length}: ${failure}. Cut a copy of it before you load it.`,
     );
-  }
-
-  private checkRoom(bytes: number, copiedBytes: number): void {
-    const spareBytes = spareBytesBeside(bytes, this.modules.memoryBytes());
-    if (freeRoom(dirname(this.folder)) - copiedBytes < spareBytes)
-      throw new Error("the disk is short of space");
   }
 
   private entriesOf(kind: "data" | "writes"): AsideEntry[] {
@@ -141,7 +158,7 @@ export class SetAside {
   private add(
     kind: "data" | "writes",
     why: string,
-    { bytes, copiedBytes }: { readonly bytes: number; readonly copiedBytes: number },
+    rank: AsideRank,
     fill: (directory: string) => void,
   ): string | undefined {
     const { folder, modules } = this;
@@ -149,10 +166,9 @@ export class SetAside {
     const path = join(folder, `${this.port}-${kind}-${(earlier.at(-1)?.number ?? 0) + 1}`);
     const directory = toByteText(path);
     const failure = failureOf(() => {
-      this.checkRoom(bytes, copiedBytes);
       mkdirSync(path, { recursive: true, mode: 0o700 });
       fill(directory);
-      syncDirectory(directory);
+      writeRank(directory, rank);
       const time = new Date(modules.nowMs()).toISOString();
       writeDurably(join(directory, REASON_FILE), [latin1(`${time} ${why}.\n`)]);
       for (const each of [path, folder, dirname(folder)]) syncDirectory(toByteText(each));
@@ -163,7 +179,9 @@ export class SetAside {
       return undefined;
     }
     // The first entries of a generation stay, because they hold the data from before the incident.
-    const generation = earlier.filter((entry) => hoursOf(entry) < GENERATION_HOURS);
+    const generation = earlier.filter(
+      (entry) => entry.rank === "spare" && hoursOf(entry) < GENERATION_HOURS,
+    );
     const staying = generation
       .filter((entry) => entry.isComplete)
       .slice(0, generationEntriesMax - 1);
@@ -180,8 +198,9 @@ function endOf({ path }: AsideEntry): { log: string; length: number } | undefine
   return log === undefined ? undefined : { log, length: Number(length) };
 }
 
-function sizeOf(path: string): number {
-  return attempt(() => statSync(pathBytes(path)).size) ?? 0;
+function writeRank(directory: string, rank: AsideRank): void {
+  for (const name of rankFiles[rank]) writeDurably(join(directory, name), []);
+  syncDirectory(directory);
 }
 
 function isSameFile(one: string, other: string): boolean {

@@ -2,7 +2,6 @@
 
 import { assert, unreachable } from "../../base/assert.ts";
 import { Prng } from "../../base/prng.ts";
-import { SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { type BusMessage, isPing } from "../../cluster/bus/message.ts";
 import type { ShortPing } from "../../cluster/bus/short-ping.ts";
 import { ClusterCore } from "../../cluster/core.ts";
@@ -12,7 +11,7 @@ import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import { tickMs } from "../../cluster/limits.ts";
 import { isRoutineEffect } from "../../cluster/membership/settled.ts";
 import { SETUP_FORMAT, SETUP_MODULE_ID } from "../../cluster/setup/messages.ts";
-import { damageOf, isLoss, isRestore } from "../../persistence/recovery.ts";
+import { damageOf, isLoss } from "../../persistence/recovery.ts";
 import type { Connect } from "../../resp/link.ts";
 import type { ShareReply, ShareRequest } from "../../resp/site-instructions.ts";
 import type { DataNode } from "../data-node.ts";
@@ -26,7 +25,7 @@ import { Comparison } from "./comparison.ts";
 import { DataAge } from "./data-age.ts";
 import { DuringScript } from "./during-script.ts";
 import { FileCheck, type FileCheckModules } from "./file-check.ts";
-import { LostKeys } from "./lost-keys.ts";
+import { ForeignKeys } from "./foreign-keys.ts";
 import { clusterDirectives, clusterOptions, durableObstacle } from "./options.ts";
 import type { BusEvents, ClusterBus, ClusterStore } from "./ports.ts";
 import { ReplicaCount } from "./replica-count.ts";
@@ -94,12 +93,10 @@ export class ClusterRuntime implements BusEvents {
   /** Notified when the state that is saved in nodes.conf has changed. */
   readonly configChanged = new Observers();
   private readonly queue: ClusterEvent[] = [];
-  private readonly lostKeys: LostKeys;
+  private readonly foreignKeys: ForeignKeys;
   private readonly duringScript: DuringScript;
   private handling = false;
   private handledKind: ClusterEvent["kind"] = "start";
-  /** The slots that other nodes have taken before their keys were loaded. Undefined after the first load. */
-  private lostWhileLoading: Set<number> | undefined = new Set();
   private adminReply: AdminReply | undefined;
   private lastTickMs = 0;
   private owesTick = false;
@@ -117,7 +114,6 @@ export class ClusterRuntime implements BusEvents {
     this.duringScript = new DuringScript(node, () => this.dispatch({ kind: "tick" }));
     this.slotDeletions = new SlotDeletions(node, (slot) => this.core.queries.deletionOf(slot));
     this.migrations = new SlotMigrations(this, modules);
-    this.lostKeys = new LostKeys(this, this.migrations.jobs);
     const seed = Number.parseInt(system.randomHex(8), 16);
     // If nodes.conf records durable mode, keep it on. Losing the `cluster-durable` directive must not make writes
     // asynchronous again.
@@ -163,6 +159,7 @@ export class ClusterRuntime implements BusEvents {
       { ...modules, log: node.log, startFiles: this.startFiles },
       config,
     );
+    this.foreignKeys = new ForeignKeys(this, this.saved, this.isInSite);
     const filesMs = modules.dataFiles.modifiedMs(
       node.configuration.get("appendonly") ? "aof" : "rdb",
     );
@@ -285,24 +282,14 @@ export class ClusterRuntime implements BusEvents {
 
   /** Called after the data set was loaded from disk: reports which slots contain keys. */
   onDataLoaded(): void {
-    const slotsWithKeys: number[] = [];
-    const lost = this.takeLostSlots();
-    const { engine } = this.node;
-    const { copies, leftovers, primaryMoves } = this.migrations;
+    const { leftovers, primaryMoves, copies } = this.migrations;
     if (this.core.queries.isPrimary) {
       primaryMoves.takeOver("start");
       this.slotDeletions.finishAll();
     }
     copies.add(this.saved.copiedSlots);
-    // Skip the scan of all slots if there are no keys. It would take a tenth of an empty node's startup time.
-    const hasKeys = !engine.isEmpty;
-    const trustsLists = this.areSlotsListed && !this.startFiles.isRestored;
-    for (let slot = 0; hasKeys && slot < SLOT_COUNT; slot++) {
-      if (engine.slots.countKeys(slot) === 0 || copies.has(slot) || lost.has(slot)) continue;
-      if (trustsLists && this.core.queries.slot(slot).owner === "other") continue;
-      if (this.isOutdated(slot)) lost.add(slot);
-      else slotsWithKeys.push(slot);
-    }
+    const hasKeys = !this.node.engine.isEmpty;
+    const { slotsWithKeys, lostSlots } = this.foreignKeys.sortLoaded();
     const { worth } = this.startFiles;
     const hasLostData = isLoss(worth.kind);
     this.dispatch({ kind: "dataLoaded", slotsWithKeys, hasLostData, damage: damageOf(worth) });
@@ -312,44 +299,8 @@ export class ClusterRuntime implements BusEvents {
     if (this.isInSite && point !== undefined)
       this.node.replication.vouchForFile({ ...point, offset: point.offset || Number(hasKeys) });
     if (this.core.queries.hasOpenSlots || this.saved.copiedSlots.length > 0) leftovers.deleteSoon();
-    if (this.core.queries.isPrimary) this.deleteUnlistedKeys();
-    if (lost.size > 0) this.giveUpKeys([...lost]);
-  }
-
-  /** True if the member lists of a site's durable shards say where each slot's keys belong. */
-  private get areSlotsListed(): boolean {
-    return this.core.durable?.shards.isDivided === true;
-  }
-
-  /** Removes the keys that an interrupted migration has left, as soon as this primary's list allows it. */
-  private deleteUnlistedKeys(): void {
-    if (!this.areSlotsListed || this.startFiles.isRestored) return;
-    const { queries } = this.core;
-    const slots = Array.from({ length: SLOT_COUNT }, (_, slot) => slot).filter(
-      (slot) =>
-        queries.ownerOf(slot) !== queries.myId && this.node.engine.slots.countKeys(slot) > 0,
-    );
-    this.slotDeletions.add(slots);
-  }
-
-  /** Returns the slots whose keys must be deleted after the load. A replica leaves that to its primary. */
-  private takeLostSlots(): Set<number> {
-    const { queries } = this.core;
-    const slots = queries.isPrimary ? [...(this.lostWhileLoading ?? [])] : [];
-    this.lostWhileLoading = undefined;
-    return new Set(slots.filter((slot) => queries.ownerOf(slot) !== queries.myId));
-  }
-
-  /**
-   * Returns true when the keys that were loaded for this slot are left over from a time when we served it. That holds
-   * for a site's primary whose slots have all gone to others, unless an operator has put the files there. Marked as
-   * importing, the slot would stop the site's repairs, and `cluster fix` would copy the old keys over the current ones.
-   */
-  private isOutdated(slot: number): boolean {
-    const { queries } = this.core;
-    if (!this.isInSite || !queries.isPrimary || queries.ownSlotCount > 0) return false;
-    const { owner, importingFrom } = queries.slot(slot);
-    return owner === "other" && importingFrom === null && !isRestore(this.startFiles.worth.kind);
+    if (this.core.queries.isPrimary) this.foreignKeys.deleteUnlisted();
+    if (lostSlots.length > 0) this.foreignKeys.giveUp(lostSlots);
   }
 
   // Events.
@@ -509,6 +460,7 @@ export class ClusterRuntime implements BusEvents {
       case "slotsChanged":
         publishSlots(node, effect.ranges, this.slotDeletions);
         this.migrations.onSlotsChanged(effect.ranges);
+        this.foreignKeys.lost.onSlotsChanged();
         return;
       case "stateChanged":
         this.site.onStateChanged(effect.state);
@@ -547,7 +499,7 @@ export class ClusterRuntime implements BusEvents {
         this.recordHistory();
         this.migrations.leftovers.deleteSoon();
         this.migrations.primaryMoves.takeOver("failover");
-        this.deleteUnlistedKeys();
+        this.foreignKeys.deleteUnlisted();
         this.setup?.onPromoted();
         return;
       case "pauseWrites":
@@ -559,15 +511,12 @@ export class ClusterRuntime implements BusEvents {
         node.pauses.end("failover");
         return;
       case "deleteSlotKeys":
-        if (this.lostWhileLoading !== undefined) {
-          for (const slot of effect.slots) this.lostWhileLoading.add(slot);
-          return;
-        }
+        if (this.foreignKeys.awaitLoad(effect.slots)) return;
         // Redirect blocked clients before deleting the keys, so that readers of a stream learn that it has moved, not
         // that it was deleted.
         this.router.redirectBlocked(new Set(effect.slots));
         if (this.handledKind === "admin") this.slotDeletions.add(effect.slots);
-        else this.giveUpKeys(effect.slots);
+        else this.foreignKeys.giveUp(effect.slots);
         return;
       case "flushData":
         node.engine.flush(-1, false);
@@ -595,12 +544,6 @@ export class ClusterRuntime implements BusEvents {
       default:
         unreachable(effect);
     }
-  }
-
-  /** Deletes the keys of slots that another node has taken. The member lists of durable shards protect their own. */
-  private giveUpKeys(slots: readonly number[]): void {
-    if (this.areSlotsListed) this.slotDeletions.add(slots);
-    else this.lostKeys.add(slots);
   }
 
   saveCopiedSlots(ranges: SavedConfig["copiedSlots"]): void {
@@ -657,7 +600,7 @@ export class ClusterRuntime implements BusEvents {
     this.dispatch({ kind: "tick" });
     this.migrations.cron(this.report.lastFacts);
     this.site.cron(nowMs);
-    this.lostKeys.cron(nowMs);
+    this.foreignKeys.lost.cron(nowMs);
     this.setup?.cron(nowMs);
     const { isPrimary, state } = this.core.queries;
     if (this.durable !== undefined) this.durable.cron(nowMs);

@@ -10,6 +10,10 @@ import type { StartFiles } from "./start-files.ts";
 export class SavedConfig {
   /** The slot ranges in which our keys are only copies left by a migration (`src/node/migration/copies.ts`). */
   copiedSlots: NonNullable<ClusterConfig["copiedSlots"]>;
+  /** See `LostKeys`. */
+  lostSlots: NonNullable<ClusterConfig["lostSlots"]>;
+  /** See `ConfirmedMark`. */
+  confirmed: ClusterConfig["confirmed"];
   comparison: Pick<ClusterConfig, "repairedMs" | "isDisputed">;
   /** See `DataAge`. */
   currentMs: number | undefined;
@@ -27,6 +31,8 @@ export class SavedConfig {
     loaded: ClusterConfig | null,
   ) {
     this.copiedSlots = loaded?.copiedSlots ?? [];
+    this.lostSlots = loaded?.lostSlots ?? [];
+    this.confirmed = loaded?.confirmed;
     this.currentMs = loaded?.currentMs;
     this.comparison = { repairedMs: loaded?.repairedMs, isDisputed: loaded?.isDisputed };
   }
@@ -40,6 +46,8 @@ export class SavedConfig {
     const whole = {
       ...config,
       copiedSlots: this.copiedSlots,
+      lostSlots: this.lostSlots,
+      confirmed: this.confirmed,
       ...this.comparison,
       currentMs: this.currentMs,
       fileVariables: recordVariables(startFiles.record),

@@ -5,6 +5,7 @@ import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import { withChecksum } from "../../base/hashes/checksums.ts";
 import { undoneDeletionsBytesMax } from "../../base/limits.ts";
 import type { Logger } from "../../base/log.ts";
+import type { AsideRank } from "../../base/redis/aside-rank.ts";
 import { slipWarnings } from "../../base/text/typing-slips.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { itemsOf } from "../../persistence/check-markers.ts";
@@ -38,7 +39,14 @@ export function hasCheckedLog(configuration: Configuration): boolean {
 
 /** Takes the writes that a node of a site rolls back. It is implemented in `src/io/files/set-aside.ts`. */
 export interface WriteKeeper {
-  keepWrites(why: string, bytes: number, commands: Iterable<Uint8Array>): void;
+  hasRoomFor(bytes: number): boolean;
+  keepWrites(why: string, bytes: number, commands: Iterable<Uint8Array>, rank: AsideRank): boolean;
+}
+
+/** The writes that a rollback gives up: those after the replication offset `from`. */
+export interface LostWrites {
+  readonly from: number;
+  readonly rank: AsideRank;
 }
 
 const lacksWrites = "The primary lacks the last writes of this node";
@@ -71,7 +79,9 @@ export class AofDirectory {
    * reload never reuses the checksum of a file that has since been truncated.
    */
   private readonly sums = new WeakMap<AofFileEntry, FileSum>();
-  private undone: { readonly deletions: Deletion[]; readonly commands: Uint8Array } | undefined;
+  private undone:
+    | { readonly deletions: Deletion[]; readonly commands: Uint8Array; readonly rank: AsideRank }
+    | undefined;
   private manifestSum = new FileSum();
   private seen: { manifest?: AofManifest; sizes: Map<string, number> } = { sizes: new Map() };
 
@@ -335,23 +345,29 @@ export class AofDirectory {
 
   /**
    * In a site, sets aside the commands of an incremental file from position `start` onward. The file is about to be
-   * truncated at `cut`. If the commands only delete, they wait in memory for `judgeDeletions`.
+   * truncated at `cut`. If the commands only delete, they wait in memory for `judgeDeletions`. Returns false if the
+   * file must stay as it is. A full synchronization then sets it aside as a whole, which needs no room.
    */
-  keepEnd(name: string, cut: number, start: number): void {
+  keepEnd(name: string, cut: number, start: number, rank: AsideRank): boolean {
     const { aside } = this.modules;
-    const source = aside && this.open(name);
-    if (aside === undefined || source === undefined) return;
+    if (aside === undefined) return true;
+    const source = this.open(name);
+    if (source === undefined) return false;
+    const bytes = source.length - start;
     const returning = shortCommands(source, cut, start);
     const lost = shortCommands(source, start, source.length);
     const deletions = returning !== undefined && lost !== undefined && deletionsIn(returning, lost);
-    if (deletions) this.undone = { deletions, commands: latin1(lost) };
+    let isKept = true;
+    if (deletions && aside.hasRoomFor(bytes))
+      this.undone = { deletions, commands: latin1(lost), rank };
     else {
       const commands = itemsOf(source, start).flatMap((item) =>
         item.kind === "commands" ? [item.bytes] : [],
       );
-      aside.keepWrites(lacksWrites, source.length - start, commands);
+      isKept = aside.keepWrites(lacksWrites, bytes, commands, rank);
     }
     source.close();
+    return isKept;
   }
 
   /** Sets aside the deletions that `keepEnd` has held back, unless they have only removed what has expired anyway. */
@@ -363,7 +379,13 @@ export class AofDirectory {
       modules.log.notice(
         "The rollback has undone only the deletion of expired data. No write is lost.",
       );
-    else modules.aside?.keepWrites(lacksWrites, undone.commands.length, [undone.commands]);
+    else
+      modules.aside?.keepWrites(
+        lacksWrites,
+        undone.commands.length,
+        [undone.commands],
+        undone.rank,
+      );
   }
 
   /** Truncates an incremental file to `length` and appends `line`. On failure, logs the reason and returns false. */

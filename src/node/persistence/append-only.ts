@@ -5,7 +5,7 @@ import { aofSyncPeriodMs, cronSlackMs } from "../../base/limits.ts";
 import type { StoredFile } from "../../persistence/file-sum.ts";
 import type { BareNode } from "../bare-node.ts";
 import { timestampLine } from "./aof-base.ts";
-import { AofDirectory, type WriteKeeper } from "./aof-directory.ts";
+import { AofDirectory, type LostWrites, type WriteKeeper } from "./aof-directory.ts";
 import { AofRewriter } from "./aof-rewriter.ts";
 import { AofStart, type AofStartModules, type StartedLog } from "./aof-start.ts";
 import { AofWriter } from "./aof-writer.ts";
@@ -573,21 +573,25 @@ export class AppendOnly implements StartedLog {
 
   /**
    * Rolls back the latest writes by closing the writer and truncating the file at `after`. `done` is called once the
-   * files can be reloaded, and receives false if the file could not be truncated. The writes after the offset
-   * `lostFrom` will not come back from the primary, so a node of a site sets them aside first.
+   * files can be reloaded, and receives false if the file could not be truncated. The `lost` writes will not come back
+   * from the primary, so a node of a site sets them aside first.
    */
-  takeBack(after: CutPoint, done: (isCut: boolean) => void, lostFrom?: number): void {
+  takeBack(after: CutPoint, done: (isCut: boolean) => void, lost?: LostWrites): void {
     const { directory, positions, markers, writer } = this;
     const length = after === "lastPosition" ? positions?.markedBytes : this.stream.lengthAt(after);
     const hasLine = after !== "lastPosition" && length !== undefined;
     const line = (hasLine && positions?.lineAt(length)) || new Uint8Array();
-    const lostStart = lostFrom === undefined ? undefined : this.stream.lengthAt(lostFrom);
+    const lostStart = lost && this.stream.lengthAt(lost.from);
+    const losesWrites = lost !== undefined && lost.from < (this.stream.reach()?.quietFrom ?? 0);
     this.closeWriter();
-    if (length !== undefined && lostStart !== undefined)
-      directory.keepEnd(markers.name, length, lostStart);
+    const isKept = (cut: number): boolean =>
+      lost === undefined || lostStart === undefined
+        ? !losesWrites
+        : directory.keepEnd(markers.name, cut, lostStart, lost.rank);
     const isCut =
       writer !== undefined &&
       length !== undefined &&
+      isKept(length) &&
       directory.replaceEnd(markers.name, length, line);
     markers.isCutVerified = isCut;
     // Without the cut, the reloaded data cannot show what the deletions have removed.

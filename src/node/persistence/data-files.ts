@@ -1,4 +1,5 @@
 /** The interface through which a node fingerprints its data files, and sets them aside before they are replaced. */
+import type { AsideRank } from "../../base/redis/aside-rank.ts";
 import type { FolderStamps } from "../../persistence/file-record.ts";
 import type { DataPrint } from "../../persistence/recovery.ts";
 
@@ -22,7 +23,12 @@ export interface DataFiles {
    * with `why`. Does nothing if these files have already been preserved. `isLogGrowing` means that the node will append
    * further commands, which the copy must not get. Returns true only if the files are now in the box's folder.
    */
-  keep(why: string, isLogGrowing?: boolean): boolean;
+  keep(why: string, isLogGrowing?: boolean, rank?: AsideRank): boolean;
+  /**
+   * In a site, repeats the last call of `keep` for files that are to be replaced, if it has failed. Returns true if
+   * they may be replaced now.
+   */
+  keepAgain?(): boolean;
   /** Moves the append-only file to `<name>.before-restore`. Returns the reason if that fails. */
   retireAppendOnly(): string | undefined;
 }

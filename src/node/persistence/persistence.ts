@@ -1,4 +1,5 @@
 /** RDB persistence: decides when the node saves and loads its RDB file, and implements the commands that do so. */
+
 import { SnapshotForm, Stat } from "../../../assembly/abi.ts";
 import { Gate } from "../../../assembly/settings.ts";
 import {
@@ -7,6 +8,7 @@ import {
   saveRetryDelayMs,
   startLoadSliceMs,
 } from "../../base/limits.ts";
+import type { AsideRank } from "../../base/redis/aside-rank.ts";
 import type { LoadFailure } from "../../engine/load-failure.ts";
 import type { StartFault } from "../../persistence/fault.ts";
 import type { Commons } from "../commons.ts";
@@ -358,12 +360,12 @@ export class Persistence {
   setPresentDataAside(why: string): boolean {
     if (this.node.configuration.get("appendonly")) return this.setAllDataAside(why);
     const { dataFiles } = this.modules;
-    return dataFiles.modifiedMs("rdb") === undefined || dataFiles.keep(why, true);
+    return dataFiles.modifiedMs("rdb") === undefined || dataFiles.keep(why, true, "sole");
   }
 
   /** Sets all data aside and returns true, or else makes no entry. An incomplete one would displace earlier entries. */
   setAllDataAside(why: string): boolean {
-    return this.setsAside && this.syncFiles() && this.modules.dataFiles.keep(why, true);
+    return this.setsAside && this.syncFiles() && this.modules.dataFiles.keep(why, true, "sole");
   }
 
   /** Returns true if the append-only files now have all data. */
@@ -376,8 +378,13 @@ export class Persistence {
   }
 
   /** Keeps a copy of the data files, which are about to be replaced. `why` is a sentence for the log. */
-  keepFiles(why: string): void {
-    this.modules.dataFiles.keep(why);
+  keepFiles(why: string, rank?: AsideRank): void {
+    this.modules.dataFiles.keep(why, false, rank);
+  }
+
+  /** Returns false while files that must be set aside could not be, so that they must not be replaced. */
+  mayReplaceFiles(): boolean {
+    return this.modules.dataFiles.keepAgain?.() ?? true;
   }
 
   /** Replaces the RDB file with the one received from the primary. `done` receives the reason if that fails. */

@@ -21,9 +21,15 @@ export interface ReplicaSyncEvents {
   onFailed(linkId: number, reason: string): void;
   /** Called when the old data was deleted but the new data could not be loaded completely. */
   onDataLost(reason: string): void;
-  /** Called before the files of the old data are replaced. `keys` is the number of keys in the new data set. */
-  onReplacing(hadKeys: boolean, keys: number): void;
+  /**
+   * Called before the files of the old data are replaced. `keys` is the number of keys in the new data set. Returns
+   * false if those files must stay, which fails the synchronization.
+   */
+  onReplacing(hadKeys: boolean, keys: number): boolean;
 }
+
+const cannotSetAside =
+  "its own files must first be set aside, which has failed. Make room on its disk, or see its log";
 
 /**
  * Receives an RDB file from our primary, and keeps the old data until it is clear that the new data can be loaded:
@@ -139,10 +145,8 @@ export class ReplicaSync {
       this.directly = undefined;
       const outcome = modules.loader.finish();
       if (directly === "aside") this.finishAside(outcome);
-      else {
-        if (outcome.ok) this.beforeReplacing(false, outcome.keys);
-        this.finish(outcome);
-      }
+      else if (outcome.ok && !this.beforeReplacing(false, outcome.keys)) this.fail(cannotSetAside);
+      else this.finish(outcome);
       return;
     }
     if (file === undefined) return;
@@ -223,8 +227,11 @@ export class ReplicaSync {
   private replaceFile(file: SnapshotFile, outcome: Loaded): void {
     const { node, modules } = this;
     const path = node.configuration.get("dbfilename");
-    if (this.keepsFile || modules.appendOnly.isOn)
-      this.beforeReplacing(this.flushed === "data", outcome.keys);
+    const hasFiles = this.keepsFile || modules.appendOnly.isOn;
+    if (hasFiles && !this.beforeReplacing(this.flushed === "data", outcome.keys)) {
+      this.fail(cannotSetAside);
+      return;
+    }
     if (!this.keepsFile) {
       // As in Redis, also delete any existing RDB file, because its data is now outdated.
       modules.files.remove(path);
@@ -283,9 +290,9 @@ export class ReplicaSync {
     this.modules.loader.hasLostData = false;
   }
 
-  private beforeReplacing(hasKeys: boolean, newKeys: number): void {
+  private beforeReplacing(hasKeys: boolean, newKeys: number): boolean {
     const { loader, events } = this.modules;
-    events.onReplacing(hasKeys || loader.hasLostData, newKeys);
+    return events.onReplacing(hasKeys || loader.hasLostData, newKeys);
   }
 
   private discardCopy(): void {
@@ -304,7 +311,11 @@ export class ReplicaSync {
     if (outcome.ok) {
       this.logStep("Swapping active DB with loaded DB");
       this.stopSaving();
-      this.beforeReplacing(!node.engine.isEmpty, outcome.keys);
+      if (!this.beforeReplacing(!node.engine.isEmpty, outcome.keys)) {
+        this.dropAside();
+        this.fail(cannotSetAside);
+        return;
+      }
       node.engine.rdbReader.adopt(true);
       node.lazyFree.begin();
     } else this.dropAside();

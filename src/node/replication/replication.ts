@@ -594,7 +594,7 @@ export class NodeReplication implements ReplicationStream {
         this.modules.persistence.giveWay();
         return;
       case "rewind":
-        this.restart.takeBack(effect.offset, effect.lostFrom);
+        this.restart.takeBack(effect.offset, this.upstream.beginRollback(effect.lostFrom));
         return;
       case "resetJournalDb":
         node.engine.journal.forgetDatabase();

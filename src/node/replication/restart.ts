@@ -3,6 +3,7 @@ import type { ReplicationCore } from "../../replication/core.ts";
 import type { ReplicationEvent } from "../../replication/events.ts";
 import type { BareNode } from "../bare-node.ts";
 import { Observers } from "../observers.ts";
+import type { LostWrites } from "../persistence/aof-directory.ts";
 import type { AppendOnly, CutPoint } from "../persistence/append-only.ts";
 import type { Persistence } from "../persistence/persistence.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
@@ -31,7 +32,7 @@ export class Restart {
   ) {}
 
   /** See `AppendOnly.takeBack`. */
-  takeBack(after: CutPoint, lostFrom?: number): void {
+  takeBack(after: CutPoint, lost?: LostWrites): void {
     const { node, modules } = this;
     if (this.isRunning) return;
     this.isRunning = true;
@@ -46,7 +47,7 @@ export class Restart {
       node.libraries.replace([]);
       this.loading.notify();
     };
-    modules.appendOnly.takeBack(after, (isCut) => node.system.soon(() => load(isCut)), lostFrom);
+    modules.appendOnly.takeBack(after, (isCut) => node.system.soon(() => load(isCut)), lost);
   }
 
   /**

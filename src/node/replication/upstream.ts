@@ -2,15 +2,17 @@
 
 import { Frame } from "../../../assembly/abi.ts";
 import { unreachable } from "../../base/assert.ts";
+import type { AsideRank } from "../../base/redis/aside-rank.ts";
 import type { Lineage } from "../../base/redis/lineage.ts";
 import type { ReplicationCore } from "../../replication/core.ts";
 import type { ReplicationEffect, ReplicationEvent } from "../../replication/events.ts";
-import { givesUpWrites } from "../../replication/given-up.ts";
+import { givesUpWrites, rankOfReplaced } from "../../replication/given-up.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import type { Connect } from "../../resp/link.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { Client } from "../clients/client.ts";
 import { Observers } from "../observers.ts";
+import type { LostWrites } from "../persistence/aof-directory.ts";
 import type { AppendOnly } from "../persistence/append-only.ts";
 import type { SnapshotFiles } from "../persistence/files.ts";
 import type { DatasetLoader } from "../persistence/loader.ts";
@@ -70,12 +72,16 @@ export class Upstream {
   readonly diverged = new Observers();
   /** Notified just before a full synchronization replaces this node's data files. */
   readonly replacing = new Observers();
+  /** Ranks this node's writes after an offset, which it is about to give up. A cluster node sets this. */
+  rankAfter: (offset: number) => AsideRank = () => "spare";
   private readonly stream: PrimaryStream;
   private readonly sync: ReplicaSync;
   private readonly unsaved: UnsavedWrites;
   private link: Link | undefined;
   /** The history of the data files up to their last write, as it was when the latest full synchronization began. */
   private written: Lineage | undefined;
+  /** The rank of the writes that the last rollback was to give up. If it has failed, the files still hold them. */
+  private rollbackRank: AsideRank = "spare";
 
   constructor(
     private readonly node: BareNode,
@@ -158,6 +164,13 @@ export class Upstream {
     this.modules.core().streamSkipped(length);
   }
 
+  /** Called before a rollback. Returns the writes that it gives up, which are those after `lostFrom` if that is set. */
+  beginRollback(lostFrom: number | undefined): LostWrites | undefined {
+    if (lostFrom === undefined) return undefined;
+    this.rollbackRank = this.rankAfter(lostFrom);
+    return { from: lostFrom, rank: this.rollbackRank };
+  }
+
   onPromoted(): void {
     this.sync.onPromoted();
   }
@@ -225,6 +238,7 @@ export class Upstream {
         sync.abort();
         return;
       case "streamBegin":
+        this.rollbackRank = "spare";
         this.modules.appendOnly.markers.hasNewHistory = true;
         // The link may have been lost while the RDB file was loaded. The core handles that next.
         if (!isOurs || this.link === undefined || stream.begin(this.link.socket)) return;
@@ -327,23 +341,26 @@ export class Upstream {
 
   /**
    * Preserves our data files if the incoming data may lack some of their writes. In a site, the histories tell. Other
-   * replicas keep their files if the incoming data seems to be older, or is empty.
+   * replicas keep their files if the incoming data seems to be older, or is empty. Returns false if the files must stay.
    */
-  private onReplacing(hadKeys: boolean, keys: number): void {
+  private onReplacing(hadKeys: boolean, keys: number): boolean {
     const core = this.modules.core();
     this.replacing.notify();
     const incoming = core.incomingHistory;
     const isOther = incoming !== null && incoming.replid !== core.replid;
     const goesBack = isOther && incoming.offset < Math.max(core.offset, this.offsetAtStart);
     this.offsetAtStart = 0;
-    if (!hadKeys) return;
+    if (!hadKeys) return true;
     const { persistence } = this.modules;
     if (persistence.setsAside) {
+      const rank =
+        rankOfReplaced(this.written, incoming ?? undefined, this.rankAfter) ?? this.rollbackRank;
       if (core.hasClientWrites || givesUpWrites(this.written, incoming ?? undefined))
-        persistence.keepFiles("The new data may lack writes that this node has");
+        persistence.keepFiles("The new data may lack writes that this node has", rank);
     } else if (goesBack || keys === 0) {
       persistence.keepFiles("The new data may be older than that of this node, or empty");
     }
+    return persistence.mayReplaceFiles();
   }
 
   /** Ends the stream, which cannot continue. `resumable` means that everything received so far was applied. */

@@ -62,8 +62,33 @@ function serveData(node) {
   return rig.server({ directory: rig.path(name), args });
 }
 
+/** No folder can be made in the place of a file. */
+function blockFolder() {
+  rmSync(rig.path("set-aside"), { recursive: true, force: true });
+  writeFileSync(rig.path("set-aside"), "");
+}
+
+/** Waits until the node says why it does not follow its primary, also after a restart, and then lets it. */
+async function unblockWaiting(node) {
+  const untilWaiting = () =>
+    until(async () => {
+      const info = String(await node.call("INFO", "replication"));
+      return /replica_lacks_data:.*must first be set aside/.test(info);
+    }, 30_000);
+  await untilWaiting();
+  await node.kill();
+  await node.start();
+  await untilWaiting();
+  rmSync(rig.path("set-aside"));
+}
+
 /** Lets the replica take over without the write of the key "lost". */
-async function loseWrite(primary, replica, beforeDeath = async () => undefined) {
+async function loseWrite(
+  primary,
+  replica,
+  beforeDeath = async () => undefined,
+  afterStart = async () => undefined,
+) {
   await untilCopied(primary);
   await replica.kill();
   await set(primary, "lost", "precious");
@@ -74,6 +99,7 @@ async function loseWrite(primary, replica, beforeDeath = async () => undefined) 
   await replica.must("CLUSTER", "FAILOVER", "TAKEOVER");
   await set(replica, "later");
   await primary.start();
+  await afterStart();
   await untilCopied(replica);
 }
 
@@ -155,20 +181,58 @@ test("a primary keeps the keys of a slot that is taken from it, but not of one t
   expect(await (await serveData(loser)).ask("GET c")).toBe("precious");
 });
 
-test("a primary deletes the keys of a taken slot only once it can set them aside", async () => {
+test("a primary deletes the keys of a taken slot only once it can set them aside, also after a restart", async () => {
   await cluster.form(2);
   const [loser, taker] = cluster.members;
   await set(loser, "c", "precious");
-  // No folder can be made in the place of a file.
-  rmSync(rig.path("set-aside"), { recursive: true, force: true });
-  writeFileSync(rig.path("set-aside"), "");
+  blockFolder();
   await taker.must("CLUSTER", "SETSLOT", 7365, "NODE", taker.id);
   await taker.must("CLUSTER", "BUMPEPOCH");
   await until(() => loser.log.includes("This node keeps the keys of 1 slots"), 30_000);
-  expect(await loser.must("DBSIZE")).toBe(1);
-  expect(String(await loser.call("GET", "c"))).toContain("MOVED");
+  const countKeys = () => loser.call("CLUSTER", "COUNTKEYSINSLOT", 7365);
+  const expectHidden = async () => {
+    await until(async () => String(await loser.call("GET", "c")).includes("MOVED"), 30_000);
+    expect(await countKeys()).toBe(1);
+    expect(await loser.must("SCAN", 0)).toEqual(["0", []]);
+    expect(await loser.must("CLUSTER", "NODES")).not.toContain("[7365");
+  };
+  await expectHidden();
+  await loser.kill();
+  await loser.start();
+  await expectHidden();
   rmSync(rig.path("set-aside"));
-  await until(async () => (await loser.must("DBSIZE")) === 0, 30_000);
+  await until(async () => (await countKeys()) === 0, 30_000);
+  expect(rig.files("set-aside/*/sole")).toHaveLength(1);
   await until(() => rig.files("set-aside/**/*.tmp").length === 0);
   expect(await (await serveData(loser)).ask("GET c")).toBe("precious");
+});
+
+test("a primary that loses its last slot keeps its files until it can set them aside", async () => {
+  await cluster.form(2);
+  const [loser, taker] = cluster.members;
+  await set(loser, "c", "precious");
+  await loser.must("WAITAOF", 1, 0, 0);
+  blockFolder();
+  const slots = Array.from({ length: 8192 }, (_, slot) => slot);
+  await taker.must("CLUSTER", "BUMPEPOCH");
+  await until(async () => {
+    await taker.call("CLUSTER", "DELSLOTS", ...slots);
+    return (await taker.call("CLUSTER", "ADDSLOTS", ...slots)) === "OK";
+  });
+  await unblockWaiting(loser);
+  await untilCopied(taker);
+  expect(rig.files("set-aside/*/sole")).toHaveLength(1);
+  expect(await (await serveData(loser)).ask("GET c")).toBe("precious");
+});
+
+test("a replaced primary does not undo writes that it cannot set aside", async () => {
+  await cluster.form(1);
+  const [first, second] = cluster.members;
+  await loseWrite(
+    first,
+    second,
+    async () => blockFolder(),
+    () => unblockWaiting(first),
+  );
+  expect(await (await serveData(first)).ask("GET lost")).toBe("precious");
 });

@@ -120,3 +120,17 @@ unless(missingMount, test)(
     expect(box.names()).toBe("");
   },
 );
+
+unless(missingMount, test)(
+  "files are set aside on a nearly full disk, and only spare entries are ever deleted",
+  () => {
+    using box = openBox(24 * MB);
+    const log = join(box.directory, "incr.aof");
+    writeFileSync(log, new Uint8Array(12 * MB));
+    for (const rank of ["sole", "confirmed", "sole", "sole", "spare"] as const)
+      expect(box.aside.keepFiles("A test", [log], log, true, rank)).toBe(true);
+    expect(box.keep()).toBe(false);
+    box.run(1);
+    expect(box.names()).toBe("7-data-1 7-data-2 7-data-3 7-data-4");
+  },
+);
