@@ -123,3 +123,33 @@ scenario("random DELSLOTS and ADDSLOTS on all primaries", { runs: 6 }, (simulati
   coverSlots(simulation);
   simulation.healAndAgree();
 });
+
+scenario(
+  "a replica whose link was stalled while its primary got a slot is not elected without its keys",
+  { runs: 3 },
+  (simulation) => {
+    formCluster(simulation, oneEach);
+    const [source, target, replica] = [..."ABE"].map((name) => simulation.node(name));
+    simulation.run(1000);
+    // The connection stays open, but delivers nothing more. The cluster bus still works.
+    simulation.network.slowReplication(replica, Infinity);
+    source.leaving.add(100);
+    target.data.restore(100, source.data.values.get(100));
+    must(target, { kind: "takeSlots", slots: [100] });
+    simulation.writes.noteOwner(100, target.name, false);
+    simulation.until(
+      "the replica learns of the slot",
+      5000,
+      () => replica.core.queries.ownerOf(100) === target.id,
+    );
+    expect([replica.data.linkUp, replica.data.values.has(100)]).toEqual([true, false]);
+    target.crash();
+    simulation.run(20_000);
+    expect(replica.core.queries.isPrimary).toBe(false);
+
+    simulation.healAndAgree();
+    simulation.until("the replica has the keys", 10_000, () => replica.data.values.has(100));
+    target.crash();
+    simulation.until("the replica serves the slot", 20_000, () => replica.serves(100));
+  },
+);
