@@ -67,6 +67,9 @@ export const earliestTimeMs = 1_767_225_600_000;
 /** The pause before a node tries again to set aside the keys of lost slots. It doubles after each failure. */
 export const lostKeysRetryMsMin = 2000;
 export const lostKeysRetryMsMax = 600_000;
+/** The pause before a durable node records again which of its writes are confirmed. It doubles within a term. */
+export const confirmedSaveMsMin = 1000;
+export const confirmedSaveMsMax = 300_000;
 /** A smaller change of a site's time moves no expiry times. The clocks that agree on that time may be 2 s apart. */
 export const siteStepMsMin = 5000;
 /** After a longer gap in the wall clock, what has expired is hidden for this much running time before it is deleted. */

@@ -1,6 +1,6 @@
 /**
- * Watches the writes that the nodes of a box have set aside. They may be the only copy, so it deletes them only when
- * disk space is short. It also tells the box whether the status must mention them.
+ * Watches the writes that the nodes of a box have set aside. They may be the only copy, so it deletes only spare
+ * entries, when disk space is short. It also tells the box whether the status must mention them.
  */
 import { writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -28,6 +28,8 @@ interface NodeMemory {
 export class AsideWatch {
   /** It lies outside the nodes' folders, which the keeper may delete. */
   readonly folder: string;
+  /** The path of an entry with confirmed writes, as of the last `poll`. */
+  confirmedEntry: string | undefined;
   private hasEntries = false;
   private nodes: readonly NodeMemory[] = [];
   private polledMs = Number.NEGATIVE_INFINITY;
@@ -53,22 +55,24 @@ export class AsideWatch {
     const before = this.hourStartsMs;
     this.hourStartsMs = new Map();
     this.hasEntries = false;
+    this.confirmedEntry = undefined;
     for (const entry of asideEntries(folder)) {
       const startMs = before.get(entry.path) ?? nowMs;
       const isHourOver = nowMs - startMs >= HOUR_MS;
       if (isHourOver && !this.addHour(entry)) continue;
       this.hourStartsMs.set(entry.path, isHourOver ? nowMs : startMs);
       this.hasEntries ||= entry.isComplete;
+      if (entry.rank === "confirmed") this.confirmedEntry ??= entry.path;
     }
     return this.hasEntries ? folder : undefined;
   }
 
   /** Does the work of `poll` between two rounds, and returns true if its result has changed. */
   hasChanged(nowMs: number): boolean {
-    const { hasEntries } = this;
+    const { hasEntries, confirmedEntry } = this;
     if (!hasEntries && nowMs - this.polledMs < EMPTY_CHECK_EVERY_MS) return false;
     this.poll(nowMs, this.nodes);
-    return hasEntries !== this.hasEntries;
+    return hasEntries !== this.hasEntries || confirmedEntry !== this.confirmedEntry;
   }
 
   /** Counts running time, which no wrong clock can change. Returns false if the entry was deleted. */

@@ -278,7 +278,13 @@ export class BoxNodes {
   async poll(): Promise<
     Pick<
       Observation,
-      "nodes" | "absent" | "diskTrouble" | "diskFreeBytes" | "asideFolder" | "changeCount"
+      | "nodes"
+      | "absent"
+      | "diskTrouble"
+      | "diskFreeBytes"
+      | "asideFolder"
+      | "confirmedAside"
+      | "changeCount"
     >
   > {
     const nodes: OwnNode[] = [];
@@ -321,6 +327,7 @@ export class BoxNodes {
       nodes,
       absent,
       asideFolder,
+      confirmedAside: this.aside.confirmedEntry,
       diskTrouble: this.pollDisk(nodes, hasNewSilence),
       diskFreeBytes: this.disk.freeBytes,
       changeCount: this.changeCount,

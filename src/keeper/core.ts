@@ -256,6 +256,7 @@ export class Keeper {
       doubtedIds: this.watch.doubtedIds,
       diskTrouble: seen.diskTrouble,
       asideFolder: seen.asideFolder,
+      confirmedAside: seen.confirmedAside,
       clockTrouble: this.clock.trouble(this.roundMs),
       level: this.health.level,
       release,

@@ -46,6 +46,12 @@ function asideNotes({ boxes }: Survey): Cause[] {
   );
 }
 
+function lostWrites({ boxes }: Survey): Cause[] {
+  return boxes.flatMap(({ shown: subject, report: { confirmedAside: folder } }) =>
+    folder === undefined ? [] : usualCause("confirmed-set-aside", { subject, folder }),
+  );
+}
+
 function verdictOf(survey: Survey, backups: Backups | undefined): Health {
   const absences = survey.absenceCauses();
   const troubles = [
@@ -60,6 +66,7 @@ function verdictOf(survey: Survey, backups: Backups | undefined): Health {
   // consequences.
   const risks = [
     ...lackOfMode(survey),
+    ...lostWrites(survey),
     ...troubles,
     ...(absences.length === 0 ? weaknesses(survey) : []),
     ...sizeRisks(survey),

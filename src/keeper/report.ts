@@ -185,6 +185,8 @@ export interface Observation {
   readonly diskTrouble?: string | undefined;
   /** The folder with the writes that the box's nodes have set aside, or undefined if there are none. */
   readonly asideFolder?: string | undefined;
+  /** An entry of that folder with confirmed writes, which the operator has not dealt with. */
+  readonly confirmedAside?: string | undefined;
   /** For the only box of a site: the address at which other machines probably reach it. */
   readonly outerIp?: string | undefined;
   /** The machine's wall-clock time minus the keeper's monotonic time (`nowMs`). */
@@ -302,6 +304,8 @@ export interface BoxReport {
   readonly clockTrouble?: string | undefined;
   /** See `Observation.asideFolder`. */
   readonly asideFolder?: string | undefined;
+  /** See `Observation.confirmedAside`. */
+  readonly confirmedAside?: string | undefined;
   /**
    * `clock` holds the machine's wall-clock time and the site's time. `isStale` is true if the rest of the report is out
    * of date. The keeper's rounds take both only from answers, not from incoming calls.

@@ -329,6 +329,7 @@ export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
   diskTrouble: z.optional(sentence),
   clockTrouble: z.optional(sentence),
   asideFolder: z.optional(sentence),
+  confirmedAside: z.optional(sentence),
   clock: z.optional(z.object({ wallMs: z.number(), siteMs: z.optional(z.number()) })),
   isStale: z.optional(flag),
   level: z.catch(z.enum(healthLevels), "at-risk"),

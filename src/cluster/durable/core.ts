@@ -30,6 +30,7 @@ import type { DurablePlan } from "../../base/redis/votes.ts";
 import { isMajority, majorityOf } from "../../base/redis/votes.ts";
 import { listedVotersMax } from "../limits.ts";
 import type { Holding } from "./holding.ts";
+import { LoneStart } from "./lone-start.ts";
 import { nextRoster, type Roster, rosterOf, votersOf } from "./members.ts";
 import { hasMoreData, type LeaderStream, rules } from "./rules.ts";
 import {
@@ -114,6 +115,7 @@ export class DurableCore {
   hasData = true;
   /** Set by `read-lease.ts`, for the status. */
   lease: LeaseStatus | undefined;
+  readonly loneStart = new LoneStart();
   private synced = noPosition;
   /** On a leader: what each follower has acknowledged in this term, and which of them are still connected. */
   private readonly matchOffsets = new Map<string, number>();
@@ -194,12 +196,13 @@ export class DurableCore {
     // Files whose term is below `heldTerm` have lost writes that this node may have acknowledged. The node then reports
     // no position, so its vote does not count until a leader has sent it the data.
     const isWhole = position !== null && position.term >= hardState.heldTerm;
+    const { reported } = this.loneStart;
     const marker = view?.lastMarker;
     const isQuiet = isWhole && marker?.term === position.term && marker.offset < position.offset;
     return {
       ...hardState,
-      position: isWhole ? position : null,
-      quietFrom: isQuiet ? marker.offset : undefined,
+      position: isWhole ? (reported ?? position) : null,
+      quietFrom: isQuiet && reported === undefined ? marker.offset : undefined,
       hasData: (this.hasData || !isWhole) && view?.isLoading === false,
       primaryId: view?.primaryId ?? "",
       start: this.isLeader ? (this.stream?.start ?? null) : null,
@@ -222,16 +225,21 @@ export class DurableCore {
     assert(position.term <= this.hardState.term, "a term is saved before its data is stored");
     // Without a held term, this node has acknowledged nothing. A position is then left over from before the mode was
     // last turned off, and must not outrank the present ones.
+    const isFirstLoad = this.position === null;
     this.position = this.hardState.heldTerm === 0 ? noPosition : position;
+    if (isFirstLoad && this.position.term > 0)
+      this.loneStart.begin(this.position, this.hardState.term);
     this.hasData = true;
   }
 
   onEmptied(): void {
     this.position = this.synced = noPosition;
+    this.loneStart.end();
   }
 
   /** Records that this node's data now includes the given leader's stream up to `offset`. */
   reach(stream: LeaderStream, offset: number): void {
+    if (!this.isLeader && offset >= stream.start) this.loneStart.end();
     if (this.position !== null) this.position = rules.reached(this.position, stream, offset);
   }
 
@@ -383,6 +391,9 @@ export class DurableCore {
     const followers = [...this.peers].filter(([, { primaryId }]) => primaryId === this.id);
     const { members } = this.hardState;
     const seenTerm = Math.max(members.term, ...followers.map(([, { term }]) => term));
+    if (this.acceptsLoss) this.loneStart.end();
+    if (this.isLeader && String(this.voterIds) === this.id && members.holding === undefined)
+      this.loneStart.compare(followers.map(([, status]) => status));
     if (this.needsNewTerm(followers, seenTerm)) this.stepDown("preCandidate");
     if (!view.isLoading && this.position !== null) {
       if (this.role === "preCandidate") this.stepPreCandidate(view, followers, seenTerm);
@@ -435,6 +446,7 @@ export class DurableCore {
     const roster = this.tally(new Map(votes), view);
     if (roster === null) return;
     this.role = "leader";
+    this.loneStart.onElected();
     this.stream = { term, start: view.offset };
     this.position = { term, offset: view.offset };
     this.hasData = true;

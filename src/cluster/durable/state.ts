@@ -25,6 +25,8 @@ export class Durable {
    * sets it.
    */
   writtenOffset = 0;
+  /** The same for the last write that was more than the deletion of expired keys. */
+  clientOffset = 0;
   /** The offset that must be committed before the latest fresh (linearizable) read is answered. The shell sets it. */
   readOffset = 0;
   /**
@@ -84,8 +86,12 @@ export class Durable {
    * Records a write. If no earlier write is waiting for its commit, the commit delay is measured from now, however late
    * the next tick comes.
    */
-  noteWrite(offset: number, nowMs: number): void {
+  noteWrite(offset: number, nowMs: number, isOfClient = true): void {
     this.writtenOffset = offset;
+    if (isOfClient) {
+      this.clientOffset = offset;
+      this.core.loneStart.end();
+    }
     if (this.service !== "confirming" || this.core.commitOffset < this.awaitedOffset) return;
     this.awaitedOffset = offset;
     this.waitedMs = 0;

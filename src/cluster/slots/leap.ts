@@ -36,3 +36,8 @@ export function leapEpoch(shardEpoch: number, maxEpoch: number, wallMs: number):
 export function leapTerm(term: number, epoch: number): number {
   return Math.max(term + SHORT_LEAP, Math.min(epoch, CLIENT_EPOCH_MAX));
 }
+
+/** Returns true if a recovery seems to lie between these two durable terms. */
+export function hasLeapt(earlierTerm: number, term: number): boolean {
+  return term - earlierTerm >= SHORT_LEAP;
+}

@@ -69,6 +69,12 @@ export const boxCauses = {
     text: "{subject} has saved writes in {folder} that the site may have lost",
     remedies: ["copy-set-aside"],
   },
+  "confirmed-set-aside": {
+    summary:
+      "a node has set aside confirmed writes, as when a box has started from an old image of its disk",
+    text: "the site may lack confirmed writes, which {subject} has saved in {folder}",
+    remedies: ["review-set-aside"],
+  },
   "box-release": {
     summary: "a box runs a release that does not work with the site",
     text: "{subject} {silence}",

@@ -20,6 +20,9 @@ Otherwise correct that file",
   "separate-boxes": "unless this is a trial, give each box its own machine",
   "copy-set-aside":
     "if you miss data, see 'Writes that were set aside' in the manual, and otherwise delete that folder",
+  "review-set-aside":
+    "copy back what you need, as 'Writes that were set aside' in the manual shows. \
+Then run `rm {folder}/confirmed` on that box",
   "upgrade-box": "stop all boxes that have the older release, and start them with the newer one",
   "correct-box":
     "check which program runs at that address, and start the box there with its own folder, \

@@ -5,7 +5,7 @@
 import { existsSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../base/attempt.ts";
-import type { AsideRank } from "../../base/redis/aside-rank.ts";
+import type { AsideRank } from "../../replication/given-up.ts";
 
 /** The environment variable in which a box tells its nodes the path of the folder. */
 export const ASIDE_VARIABLE = "ATOLL_BOX_SET_ASIDE";

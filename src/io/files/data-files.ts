@@ -12,12 +12,12 @@ import {
 import { basename, dirname } from "node:path";
 import { attempt } from "../../base/attempt.ts";
 import type { Logger } from "../../base/log.ts";
-import type { AsideRank } from "../../base/redis/aside-rank.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { DataFiles, DataKind } from "../../node/persistence/data-files.ts";
 import type { FolderStamps } from "../../persistence/file-record.ts";
 import { manifestName, parseManifest } from "../../persistence/manifest.ts";
 import type { DataPrint } from "../../persistence/recovery.ts";
+import type { AsideRank } from "../../replication/given-up.ts";
 import { duplicate, failureOf, freeRoom, syncDirectory } from "./disk.ts";
 import { withFile } from "./disk-steps.ts";
 import { logLengthOf } from "./log-length.ts";

@@ -16,7 +16,7 @@ import { dirname, join } from "node:path";
 import { attempt } from "../../base/attempt.ts";
 import { latin1, toByteText } from "../../base/bytes/bytes.ts";
 import type { Logger } from "../../base/log.ts";
-import type { AsideRank } from "../../base/redis/aside-rank.ts";
+import type { AsideRank } from "../../replication/given-up.ts";
 import {
   type AsideEntry,
   asideEntries,

@@ -15,6 +15,7 @@ import { damageOf, isLoss } from "../../persistence/recovery.ts";
 import type { Connect } from "../../resp/link.ts";
 import type { ShareReply, ShareRequest } from "../../resp/site-instructions.ts";
 import type { DataNode } from "../data-node.ts";
+import { ConfirmedMark } from "../durable/confirmed-mark.ts";
 import { DurableWrites } from "../durable/durable.ts";
 import { SlotDeletions } from "../migration/slot-deletions.ts";
 import { SlotMigrations } from "../migration/slot-migrations.ts";
@@ -94,6 +95,7 @@ export class ClusterRuntime implements BusEvents {
   readonly configChanged = new Observers();
   private readonly queue: ClusterEvent[] = [];
   private readonly foreignKeys: ForeignKeys;
+  private readonly confirmedMark: ConfirmedMark;
   private readonly duringScript: DuringScript;
   private handling = false;
   private handledKind: ClusterEvent["kind"] = "start";
@@ -160,6 +162,11 @@ export class ClusterRuntime implements BusEvents {
       config,
     );
     this.foreignKeys = new ForeignKeys(this, this.saved, this.isInSite);
+    this.confirmedMark = new ConfirmedMark(node, {
+      state: () => (this.isInSite ? this.core.durable : null),
+      saved: this.saved,
+      saveSoon: () => this.saved.saveLater(queries.config()),
+    });
     const filesMs = modules.dataFiles.modifiedMs(
       node.configuration.get("appendonly") ? "aof" : "rdb",
     );
@@ -192,8 +199,12 @@ export class ClusterRuntime implements BusEvents {
     node.appendOnly.start.judge = (log) => this.startFiles.judge(log);
     node.appendOnly.start.stoppedBytes = () => this.startFiles.stoppedBytes;
     node.replication.upstream.replacing.add(() => this.startFiles.onSynchronizing(true));
+    node.replication.upstream.rankAfter = (offset) => this.confirmedMark.rankAfter(offset);
     node.replication.synchronized.add(() => {
-      if (node.replication.linkUp) this.startFiles.onSynchronizing(false);
+      if (node.replication.linkUp) {
+        this.startFiles.onSynchronizing(false);
+        this.confirmedMark.onSynchronized();
+      }
       this.report.send();
     });
     this.dispatch({ kind: "start" });
@@ -265,6 +276,7 @@ export class ClusterRuntime implements BusEvents {
   private closeDurable(): void {
     const { durable } = this;
     this.durable = undefined;
+    this.confirmedMark.clear();
     // The lists may have been all that held these deletions back. They resume once the slots' owners agree.
     this.slotDeletions.cancel();
     this.migrations.leftovers.deleteSoon();
@@ -520,6 +532,7 @@ export class ClusterRuntime implements BusEvents {
         return;
       case "flushData":
         node.engine.flush(-1, false);
+        this.confirmedMark.clear();
         // The data no longer matches the replication history: no replica may continue from it.
         node.replication.changeReplicationId();
         node.appendOnly.onEmptied();
@@ -601,6 +614,7 @@ export class ClusterRuntime implements BusEvents {
     this.migrations.cron(this.report.lastFacts);
     this.site.cron(nowMs);
     this.foreignKeys.lost.cron(nowMs);
+    this.confirmedMark.cron(nowMs);
     this.setup?.cron(nowMs);
     const { isPrimary, state } = this.core.queries;
     if (this.durable !== undefined) this.durable.cron(nowMs);
@@ -646,6 +660,7 @@ export class ClusterRuntime implements BusEvents {
   }
 
   onShutdown(): void {
+    this.confirmedMark.cron(this.node.clock.steadyMs());
     this.startFiles.onStopped(!this.node.appendOnly.isCurrent);
     this.dispatch({ kind: "shutdown" });
     this.bus.close();

@@ -11,6 +11,7 @@ import { type Cause, clausesOf, usualCause } from "../../health/cause.ts";
 import type { DurableFacts } from "../../resp/durable-info.ts";
 import type { DataNode } from "../data-node.ts";
 import type { Observers } from "../observers.ts";
+import { ChangeCounter } from "./change-counter.ts";
 import { DurableCopy } from "./copy.ts";
 import { HeldReplies } from "./held-replies.ts";
 
@@ -44,6 +45,7 @@ export class DurableWrites {
   private hasBegun = false;
   private hasEnded = false;
   private readonly removals: (() => void)[] = [];
+  private readonly changes: ChangeCounter;
   private isSyncDue = false;
   private isProgressDue = false;
   private readonly samples: Sample[] = [];
@@ -57,6 +59,7 @@ export class DurableWrites {
     private readonly modules: DurableModules,
   ) {
     const { replication, journal, system } = node;
+    this.changes = new ChangeCounter(node.engine);
     this.held = new HeldReplies(
       node,
       () => this.confirmLead(),
@@ -102,7 +105,9 @@ export class DurableWrites {
       if (!modules.isSettled()) system.hurryCron();
       if (replication.isReplica) return;
       this.held.writtenOffset = replication.streamOffset;
-      this.state.noteWrite(replication.streamOffset, node.clock.steadyMs());
+      // Loading the files also fills the journal.
+      const isOfClient = !this.changes.takeIsOnlyExpiry() && this.hasBegun;
+      this.state.noteWrite(replication.streamOffset, node.clock.steadyMs(), isOfClient);
       if (this.service === "refusing") node.gates.set(Gate.Unconfirmed, true);
       this.syncSoon();
     };
@@ -155,6 +160,7 @@ export class DurableWrites {
     const { state } = this;
     if (state.core.position === null) this.copy.onLoaded(undefined);
     this.node.journal.take();
+    this.changes.takeIsOnlyExpiry();
     this.forgetOffsets();
     this.hasBegun = true;
     this.apply();
@@ -218,6 +224,7 @@ export class DurableWrites {
     const { state } = this;
     const held = this.held;
     state.writtenOffset = state.readOffset = held.writtenOffset = held.readOffset = 0;
+    state.clientOffset = 0;
   }
 
   private confirmLead(): number {

@@ -5,7 +5,6 @@ import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import { withChecksum } from "../../base/hashes/checksums.ts";
 import { undoneDeletionsBytesMax } from "../../base/limits.ts";
 import type { Logger } from "../../base/log.ts";
-import type { AsideRank } from "../../base/redis/aside-rank.ts";
 import { slipWarnings } from "../../base/text/typing-slips.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { itemsOf } from "../../persistence/check-markers.ts";
@@ -24,6 +23,7 @@ import {
   parseManifest,
 } from "../../persistence/manifest.ts";
 import { changeText, findChange, plainPattern } from "../../persistence/position-sums.ts";
+import type { AsideRank } from "../../replication/given-up.ts";
 import type { AppendFile, AppendFiles } from "./append-files.ts";
 import type { SnapshotFiles, SnapshotSource } from "./files.ts";
 import { type Deletion, deletionsIn } from "./undone-deletions.ts";

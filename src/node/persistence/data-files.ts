@@ -1,7 +1,8 @@
 /** The interface through which a node fingerprints its data files, and sets them aside before they are replaced. */
-import type { AsideRank } from "../../base/redis/aside-rank.ts";
+
 import type { FolderStamps } from "../../persistence/file-record.ts";
 import type { DataPrint } from "../../persistence/recovery.ts";
+import type { AsideRank } from "../../replication/given-up.ts";
 
 /** The RDB file, or the append-only file with its manifest. */
 export type DataKind = "rdb" | "aof";

@@ -8,9 +8,9 @@ import {
   saveRetryDelayMs,
   startLoadSliceMs,
 } from "../../base/limits.ts";
-import type { AsideRank } from "../../base/redis/aside-rank.ts";
 import type { LoadFailure } from "../../engine/load-failure.ts";
 import type { StartFault } from "../../persistence/fault.ts";
+import type { AsideRank } from "../../replication/given-up.ts";
 import type { Commons } from "../commons.ts";
 import type { AppendOnly } from "./append-only.ts";
 import type { DataFiles } from "./data-files.ts";

@@ -2,11 +2,10 @@
 
 import { Frame } from "../../../assembly/abi.ts";
 import { unreachable } from "../../base/assert.ts";
-import type { AsideRank } from "../../base/redis/aside-rank.ts";
 import type { Lineage } from "../../base/redis/lineage.ts";
 import type { ReplicationCore } from "../../replication/core.ts";
 import type { ReplicationEffect, ReplicationEvent } from "../../replication/events.ts";
-import { givesUpWrites, rankOfReplaced } from "../../replication/given-up.ts";
+import { type AsideRank, givesUpWrites, rankOfReplaced } from "../../replication/given-up.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import type { Connect } from "../../resp/link.ts";
 import type { BareNode } from "../bare-node.ts";
@@ -341,7 +340,7 @@ export class Upstream {
 
   /**
    * Preserves our data files if the incoming data may lack some of their writes. In a site, the histories tell. Other
-   * replicas keep their files if the incoming data seems to be older, or is empty. Returns false if the files must stay.
+   * replicas keep their files if the incoming data seems to be older, or is empty. Returns false if they must stay.
    */
   private onReplacing(hadKeys: boolean, keys: number): boolean {
     const core = this.modules.core();

@@ -1,25 +1,13 @@
 /** A durable site of real boxes in each small shape. The simulator (`modes/`) has the variants of these faults. */
 import { expect } from "bun:test";
-import { cpSync, readdirSync, rmSync } from "node:fs";
-import { join } from "node:path";
 import { readDurableFacts } from "../../../src/resp/durable-info.ts";
 import { scaled } from "../../support/run/machine-speed.ts";
 import { until } from "../../support/servers/server.ts";
 import { untilAccepted, untilCause } from "../../support/site/advice.ts";
 import { SITE_TIMEOUT_MS, TestSite } from "../../support/site/site.ts";
 import { Machine, testWithWeather } from "../../support/site/weather.ts";
+import { takeImage } from "./images.ts";
 import { underLoad, untilMoreWrites, untilStatus } from "./scenarios.ts";
-
-/** Copies the folder of a stopped box. The function that it returns puts that copy back. */
-function takeImage({ directory, setup }, name: string): () => void {
-  const image = join(setup.home, name);
-  const filter = (path: string) => !path.endsWith(".sock");
-  cpSync(directory, image, { recursive: true, preserveTimestamps: true, filter });
-  return () => {
-    for (const each of readdirSync(directory)) rmSync(join(directory, each), { recursive: true });
-    cpSync(image, directory, { recursive: true, preserveTimestamps: true });
-  };
-}
 
 /** The last writes before the refusals cannot be confirmed. They must not keep other keys from being read. */
 async function readBesideFullDisk({ box, disk }: Machine): Promise<void> {

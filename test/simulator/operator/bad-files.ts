@@ -55,20 +55,61 @@ export async function runBadFilesSeed(seed: number): Promise<SeedResult> {
   const life = new Life(seed, layout);
   const { world } = life;
   const startMs = world.nowMs;
-  const error = await live(life, layout.growsToTwo).catch((thrown) => thrown);
+  const story = layout.growsToTwo && seed % 5 === 0 ? liveFromOldImage : live;
+  const error = await story(life, layout.growsToTwo).catch((thrown) => thrown);
   world.note(`--- this was: ${JSON.stringify(layout)}`);
   return { simulation: world, simulatedMs: world.nowMs - startMs, error };
+}
+
+function found(life: Life, growsToTwo: boolean): void {
+  const { world, site } = life;
+  life.found();
+  if (!growsToTwo) return;
+  life.join();
+  world.until("the second box has joined", settlingMaxMs, () => site.members.length === 2);
+  life.settle();
+}
+
+/**
+ * The first of two boxes starts from an image of its whole disk, and the second starts late. The first cannot know
+ * that its data is old, but no client writes meanwhile, so nothing may be lost.
+ */
+async function liveFromOldImage(life: Life): Promise<void> {
+  const { world, site, history } = life;
+  found(life, true);
+  const [first] = site.boxes;
+  const [node] = first.nodes;
+  const { record } = first;
+  const nodesFile = node.written;
+  const logs = [...logOf(node).disk.files].map(([path, { text }]) => [path, text]);
+  for (let restarts = world.prng.below(3); restarts > 0; restarts--) {
+    site.members.forEach(switchOff);
+    life.settle();
+  }
+  world.run(1000);
+  life.awaitWrite();
+
+  site.members.forEach(switchOff);
+  world.note(`--- ${first.name} gets an old image of its disk`);
+  first.record = record;
+  node.disk = nodesFile;
+  faults["gets the log of an earlier term"](node, new Map([[node, logs]]));
+  node["write"] = () => {};
+  history.isPromised = false;
+  world.heal();
+  first.start();
+  world.run(world.prng.pick([40_000, 130_000]));
+  for (const box of site.members) box.start();
+  world.run(20_000);
+  delete node["write"];
+  history.isPromised = true;
+  life.settle();
 }
 
 async function live(life: Life, growsToTwo = false): Promise<void> {
   const { world, site, history } = life;
   const { prng } = world;
-  life.found();
-  if (growsToTwo) {
-    life.join();
-    world.until("the second box has joined", settlingMaxMs, () => site.members.length === 2);
-    life.settle();
-  }
+  found(life, growsToTwo);
   const boxes = site.members;
   boxes.forEach(switchOff);
   const oldLogs = new Map(

@@ -181,6 +181,10 @@ export class TestBox {
     for (const pid of [this.pid, ...childrenOf(this.pid)]) process.kill(pid, "SIGSTOP");
   }
 
+  resume(): void {
+    for (const pid of [this.pid, ...childrenOf(this.pid)]) process.kill(pid, "SIGCONT");
+  }
+
   emptyDisk(): void {
     rmSync(this.directory, { recursive: true });
   }
