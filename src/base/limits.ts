@@ -213,12 +213,8 @@ export const forwardedCallsFirst = 64;
 export const forwardedCallsMax = 1024;
 /** About this many bytes of one client's commands may be on their way, and as many are expected in reply. */
 export const forwardedWindowBytes = 4 * 1024 * 1024;
-/** A longer command goes over a link of the client's own. No server's limits on commands are lower. */
-export const sharedCommandBytesMax = 1024 * 1024;
 /** A client is closed when this many bytes of replies wait for it, and another comes that cannot be fetched again. */
 export const forwardedBacklogBytesMax = 64 * 1024 * 1024;
-/** A link is closed when it stands still with this many bytes of commands whose clients have left. */
-export const forwardedOrphanBytesMax = 64 * 1024 * 1024;
 /** Of the reply to KEYS, from all shards together. */
 export const spannedKeysBytesMax = 64 * 1024 * 1024;
 /** Replies to one client, and commands to one node, are collected up to this many bytes before they are sent. */
@@ -241,11 +237,14 @@ export const forwardServedMs = 1000;
 export const linkKeepAliveMs = 10_000;
 /** The pause before a subscription is tried again on a node that has refused the login. */
 export const feedRefusedMs = 1000;
-/** A shared link is closed when it has not been used for this long. */
-export const sharedLinkIdleMs = 60_000;
-/** Shared links of one user to one node. More than one is needed only for WAIT, which asks for this long at a time. */
-export const sharedLinksMax = 16;
-export const waitRoundMs = 100;
+/** The tunnel to one of several owners is closed when it has had no client for this long. */
+export const ownerTunnelIdleMs = 60_000;
+/** An owner accepts this many channels in one tunnel for each of its `maxclients`. A client may also need a feed. */
+export const ownerChannelsPerClient = 3;
+/** To an owner that has no tunnels, each client needs a socket. This many of them are being opened at a time. */
+export const ownerDialsMax = 4;
+/** How often the deadlines of those sockets are checked. */
+export const ownerWatchMs = 500;
 /** Subscriptions of one client that a cron compares with the owners of their slots, on average. */
 export const feedNamesPerCron = 1000;
 /** A new site, or a new cluster with a plain port, has as many databases as a single server. */

@@ -255,6 +255,8 @@ export class ClusterState {
   private listed: readonly ClusterNode[] | null = null;
   readonly links = new Map<LinkId, Link>();
   readonly owners: (ClusterNode | null)[] = new Array(SLOT_COUNT).fill(null);
+  /** Grows with each change of `owners`, so that results that depend on them can be kept. */
+  ownersVersion = 0;
   /** Change the migrating and importing slots with `setMigrating` and `setImporting` only. */
   readonly migratingTo = new Map<number, ClusterNode>();
   readonly importingFrom = new Map<number, ClusterNode>();
@@ -389,12 +391,14 @@ export class ClusterState {
   }
 
   private noteChanged(slot: number): void {
+    this.ownersVersion++;
     addSlot(this.changedSlots, slot);
     this.hasChanged = true;
   }
 
   private noteAllChanged(slots: Uint8Array): void {
     const { changedSlots } = this;
+    this.ownersVersion++;
     for (let i = 0; i < SLOT_BITMAP_BYTES; i++) changedSlots[i] = changedSlots[i]! | slots[i]!;
     this.hasChanged = true;
   }

@@ -83,7 +83,7 @@ export abstract class HttpLink<Parts extends AnyNode> extends SocketlessLink<Htt
 /** Returns how many more clients `maxclients` allows. */
 export function freePlaces({ configuration, clients, plain, cluster }: AnyNode): number {
   const others = (plain?.countWithoutClient ?? 0) + (cluster?.router.linkCount ?? 0);
-  return configuration.get("maxclients") - clients.size - others;
+  return configuration.get("maxclients") - clients.connectionCount - others;
 }
 
 /** Resolves when all writes so far are as safe as `appendfsync` demands. */

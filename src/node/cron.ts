@@ -249,7 +249,7 @@ export class Cron {
   private closeIdle(client: Client, timeoutMs: number): void {
     const idleMs = this.node.clock.monotonicMs() - client.lastActiveMs;
     const waits = client.state === ClientState.Blocked || client.state === ClientState.Paused;
-    const exempt = client.kind !== "normal" || client.isMonitor || waits;
+    const exempt = client.kind !== "normal" || client.isMonitor || client.isForwarded || waits;
     // Redis counts in whole seconds and closes a client once its idle time exceeds the timeout.
     if (exempt || client.closed || idleMs <= timeoutMs) return;
     this.node.log.verbose("Closing idle client");

@@ -144,7 +144,7 @@ export class PlainFront implements Front {
   }
 
   /**
-   * True while a tunnel from another node is open, or other nodes still forward commands to this former primary. If it
+   * True while a tunnel with direct clients is open, or other nodes still forward commands to this former primary. If it
    * refuses such a command, the sender repeats it at the successor. Without any reply, the sender must close its
    * client, although later commands of that client may have run on other shards.
    */
@@ -152,8 +152,9 @@ export class PlainFront implements Front {
     const { clients, clock, journal } = this.node;
     const quietSinceMs = clock.monotonicMs() - drainQuietMs;
     for (const { diversion, name, lastActiveMs } of clients) {
-      if (diversion !== undefined) return true;
-      const isForwarding = lastActiveMs > quietSinceMs && name.startsWith(forwarderPrefix);
+      if (diversion?.retire !== undefined) return true;
+      const isForwarding =
+        diversion === undefined && lastActiveMs > quietSinceMs && name.startsWith(forwarderPrefix);
       if (isForwarding && journal.stream.isReplica) return true;
     }
     return false;

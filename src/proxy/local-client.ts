@@ -55,7 +55,7 @@ export class DirectClient implements PlainClient {
   /**
    * Opens a cluster-aware client, like one on the regular client port. Returns undefined in the same cases as `openAs`.
    */
-  static openOrdinary(node: BareNode, link: ClientLink, login: Login): DirectClient | undefined {
+  static openOrdinary(node: BareNode, link: ClientLink, login?: Login): DirectClient | undefined {
     const client = openAs(node, link, login);
     return client && new DirectClient(node, client);
   }
@@ -103,7 +103,7 @@ export class DirectClient implements PlainClient {
 export function dismissDirectClients(node: BareNode): void {
   for (const client of [...node.clients]) if (client.plain === "any slots") dismiss(node, client);
   node.execution.onTurnEnd(() => {
-    for (const { diversion } of node.clients) diversion?.retire();
+    for (const { diversion } of node.clients) diversion?.retire?.();
   });
 }
 

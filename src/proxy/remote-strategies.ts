@@ -10,12 +10,25 @@ import type { Connect } from "../resp/link.ts";
 import { watchFailovers } from "./failovers.ts";
 import type { RemoteStrategies } from "./front.ts";
 import type { Gather } from "./gather/gather.ts";
+import type { Owners } from "./owners/owners.ts";
+
+export interface Forwarding extends RemoteStrategies {
+  /** Asks all shards for their parts of a query. */
+  gather(question: Question): void;
+}
 
 export function remoteStrategies(
   cluster: ClusterRuntime,
   connect: Connect<PrimarySocket>,
-): RemoteStrategies {
+): Forwarding {
   const { node, core } = cluster;
+  let owners: Owners | undefined;
+  let gather: Gather | undefined;
+  const sharedOwners = (): Owners => {
+    const { Owners }: typeof import("./owners/owners.ts") = require("./owners/owners.ts");
+    owners ??= new Owners(node, core.queries, connect);
+    return owners;
+  };
   return {
     shareEvents: () => core.queries.dataNodeIds().forEach(cluster.tellEvents),
     openTunnel: (owner, events) => {
@@ -24,21 +37,15 @@ export function remoteStrategies(
     },
     openSpread: () => {
       const { Spread }: typeof import("./spread/spread.ts") = require("./spread/spread.ts");
-      return new Spread(node, core.queries, connect, (letters) =>
-        cluster.setup?.onEventsSet(letters),
-      );
+      return new Spread(node, sharedOwners(), (letters) => cluster.setup?.onEventsSet(letters));
     },
-  };
-}
-
-export function gathering(cluster: ClusterRuntime, connect: Connect): (question: Question) => void {
-  let gather: Gather | undefined;
-  return (question) => {
-    if (gather === undefined) {
-      const { Gather }: typeof import("./gather/gather.ts") = require("./gather/gather.ts");
-      gather = new Gather(cluster.node, cluster.core.queries, connect);
-      watchFailovers(cluster, () => gather?.onFailover());
-    }
-    gather.ask(question);
+    gather: (question) => {
+      if (gather === undefined) {
+        const { Gather }: typeof import("./gather/gather.ts") = require("./gather/gather.ts");
+        gather = new Gather(node, core.queries, sharedOwners());
+        watchFailovers(cluster, () => gather?.onFailover());
+      }
+      gather.ask(question);
+    },
   };
 }

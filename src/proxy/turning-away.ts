@@ -12,6 +12,7 @@ export const turningAway = {
   cannotOpen: "ERR cannot open a session: memory is short, or the user is disabled",
   noTunnel: "ERR this node has no connection to the primary",
   cannotServe: "ERR the primary cannot serve this client now",
+  loginTooLong: "ERR the user name and password are too long to be forwarded",
   tooManyClients: "ERR max number of clients reached",
   cannotVouch:
     "NOPERM the primary accepts a login by certificate or token only from a node whose " +

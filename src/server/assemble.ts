@@ -18,8 +18,7 @@ import type { ShutdownSystem } from "../node/shutdown.ts";
 import { proxyOptions } from "../proxy/commands.ts";
 import { PlainFront } from "../proxy/front.ts";
 import { layoutOf } from "../proxy/layout.ts";
-import { grantRecalls } from "../proxy/recall.ts";
-import { gathering, remoteStrategies } from "../proxy/remote-strategies.ts";
+import { remoteStrategies } from "../proxy/remote-strategies.ts";
 import { releaseSilentForwarders } from "../proxy/silent-forwarders.ts";
 import type { DataServices } from "./data-services.ts";
 
@@ -39,9 +38,8 @@ export function assembleNode(
     const release = (): void => releaseSilentForwarders(cluster);
     node.cron.add({ cron: release });
     cluster.configChanged.add(() => node.system.soon(release));
-    grantRecalls(node);
-    node.execution.gatherWith(gathering(cluster, data.forward));
   }
+  if (strategies !== undefined) node.execution.gatherWith(strategies.gather);
   const connect = data.connectToAny(
     (host, port) => (cluster?.core.queries.nodesAt({ host, port }).length ?? 0) > 0,
   );

@@ -25,7 +25,7 @@ export function nodeClients(node: BareNode, others?: OtherConnections): ClientHo
         log.verbose(`Client closed connection ${clients.describeForLog(client)}`);
       node.lifecycle.close(client);
     },
-    clientCount: () => clients.size + (others?.plainCount() ?? 0),
+    clientCount: () => clients.connectionCount + (others?.plainCount() ?? 0),
     busLinkCount: () => others?.busLinkCount(),
     isOpenToAll: () => node.access.defaultUser.passwords === "nopass",
     stats: node.diagnostics.stats,

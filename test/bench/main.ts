@@ -54,6 +54,7 @@ import { measureOutage } from "./site/outage.ts";
 import { measureSite } from "./site/site.ts";
 import { measureWear } from "./site/wear.ts";
 import { measureStops } from "./stops.ts";
+import { measureThreeShards } from "./three-shards.ts";
 import { measureTurns } from "./turns.ts";
 import { measureUplink } from "./uplink/uplink.ts";
 
@@ -65,7 +66,7 @@ const HELP = `usage: npm run bench -- [options]
   --tests LIST       (default light,cost,files,items,start)
                      beside Redis 8.8 and Valkey 9.1: light, cost, commands (each one), files, items;
                      beside Redis 8.8: start, memory, values, sync, rdb, turns, saving, arguments, failover, stops, json, series,
-                     migration, sentinel, rest (with webdis), forwarding (with nutcracker), durable (with etcd), wear (needs root);
+                     migration, sentinel, three-shards, rest (with webdis), forwarding (with nutcracker), durable (with etcd), wear (needs root);
                      alone: replies, growth, rest-memory, closed-bus, dashboard (needs chromium), site, capacity, backup, uplink;
                      beside a steady load: changing-load (takes half an hour);
                      beside etcd: outage (needs root);
@@ -151,6 +152,7 @@ const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ["migration", measureMigration],
   ["sentinel", measureSentinel],
   ["forwarding", measureForwarding],
+  ["three-shards", measureThreeShards],
   ["closed-bus", measureClosedBus],
   ["site", measureSite],
   ["outage", measureOutage],

@@ -290,6 +290,11 @@ export class ClusterQueries {
     return this.context.state.owners[slot]?.id ?? null;
   }
 
+  /** Grows whenever a result of `ownerOf` may have changed. */
+  get ownersVersion(): number {
+    return this.context.state.ownersVersion;
+  }
+
   /** Returns a copy of each owner's slot bitmap, keyed by node ID. Unassigned slots are under the key "". */
   slotsByOwner(): Map<string, Uint8Array> {
     const owners = this.context.state.nodeList.filter(({ slotCount }) => slotCount > 0);

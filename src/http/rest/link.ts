@@ -20,6 +20,7 @@ export abstract class RestLink extends HttpLink<Node> {
 
 const statuses: Readonly<Record<TurningAway, RestRefusal["status"]>> = {
   wrongPassword: 401,
+  loginTooLong: 401,
   cannotVouch: 403,
   noPrimary: 503,
   cannotOpen: 503,

@@ -16,8 +16,11 @@ export interface ClientLink {
   readonly usesTls?: boolean;
   /** It is shown the addresses that the nodes of a cluster use, not those for clients. */
   readonly isInternal?: boolean;
-  /** It takes the replies to many plain clients. The limits on output apply to each of those. */
-  readonly isShared?: boolean;
+  /**
+   * It stands for a plain client of a cluster with several shards. That client is counted, and closed when idle, on the
+   * node to which it is connected.
+   */
+  readonly isForwarded?: boolean;
   /** The client of the tunnel that carries this one. */
   readonly carrier?: Client | undefined;
   /** Bytes of replies that have not been written to the socket yet. */
@@ -104,6 +107,14 @@ export interface TrackingState extends TrackingOptions {
   readonly prefixBytes: number;
 }
 
+/** Gets the events of a connection in the state `Diverted`. */
+export interface Diversion {
+  receive(chunk: Uint8Array): void;
+  onDrained(): void;
+  /** Set for a tunnel that must end when this node no longer has all slots. */
+  readonly retire: (() => void) | undefined;
+}
+
 /** The host's record of a client. The engine's own record is at `handle`. */
 export class Client {
   /** Changed only by `ClientRegistry.setState`. */
@@ -156,8 +167,6 @@ export class Client {
   streamBytes = 0;
   /** Replication offset after its last command that may have written, for WAIT. */
   writeOffset = 0;
-  /** The replication offset for which its WAITAOF last forced a sync. */
-  forcedSyncOffset: number | undefined;
   /** `Clock.steadyMs` since when the output exceeds the soft limit; 0 if it does not. */
   overSoftLimitSinceMs = 0;
   /** Time that the command took before it blocked; counted again when the wait ends (`duration` in Redis). */
@@ -183,8 +192,9 @@ export class Client {
   sendsLargeArguments = false;
   /** Runs its CLIENT UNBLOCK for a client that waits at another node. Returns false if that one does not. */
   unblockForwarded: ((id: number, fails: boolean) => boolean) | undefined;
-  /** Gets the events of the connection in the state `Diverted`. */
-  diversion: { receive(chunk: Uint8Array): void; onDrained(): void; retire(): void } | undefined;
+  diversion: Diversion | undefined;
+  /** See `ClientLink.isForwarded`. */
+  readonly isForwarded: boolean;
 
   constructor(
     readonly id: number,
@@ -194,6 +204,7 @@ export class Client {
     readonly createdMs: number,
   ) {
     this.lastActiveMs = createdMs;
+    this.isForwarded = link.isForwarded === true;
   }
 }
 

@@ -82,7 +82,7 @@ export class ClientLimits {
   ownRoom(client: Client): number {
     const { link } = client;
     const hardBytes = this.outputLimitOf(client).hardBytes || Number.POSITIVE_INFINITY;
-    const room = hardBytes - (link.isShared ? 0 : link.pendingBytes);
+    const room = hardBytes - link.pendingBytes;
     return Math.max(0, Math.min(room, link.replyRoom ?? room));
   }
 
@@ -123,7 +123,7 @@ export class ClientLimits {
   /** Returns true when the client's unsent output exceeds its limit (checkClientOutputBufferLimits). */
   private overOutputLimit(client: Client): boolean {
     // A tunnel bounds its own output. The limits apply to the clients that it carries.
-    if (client.kind === "tunnel" || client.link.isShared) return false;
+    if (client.kind === "tunnel") return false;
     const used = client.link.pendingBytes + client.streamBytes;
     const { hardBytes, softBytes, softSeconds } = this.outputLimitOf(client);
     const needsAuth = (this.modules.engine.clientFlags(client.handle) & ClientFlag.NeedsAuth) !== 0;
@@ -169,9 +169,7 @@ export class ClientLimits {
       .sort((left, right) => right.countedBytes - left.countedBytes || right.id - left.id);
   }
 
-  private isSpared({ handle, link }: Client): boolean {
-    // The limits apply to each of the clients that share it.
-    if (link.isShared) return true;
+  private isSpared({ handle }: Client): boolean {
     const spared = ClientFlag.NoEvict | ClientFlag.Internal;
     return (this.modules.engine.clientFlags(handle) & spared) !== 0;
   }

@@ -56,7 +56,7 @@ export const scriptErrorMark = "|0\r\n";
 export const scriptErrorMarkField = "marks_script_errors";
 
 /**
- * A forwarding node divides a client's WAITAOF into short rounds, and marks them by the spelling of the command, which
- * Redis and Valkey ignore. The first round forces a sync, and the later ones wait for that sync.
+ * A forwarding node spells WAITAOF like this, which Redis and Valkey ignore. An Atoll owner then syncs its files at once,
+ * as it does for its own plain clients.
  */
-export const waitAofRounds = { first: "wAITAOf", later: "wAITAof" } as const;
+export const forcingWaitAof = "wAITAOf";

@@ -31,6 +31,7 @@ export class ClientRegistry {
   /** The memory of all clients but replicas. The cron samples each client once a second, as in Redis. */
   sampledBytes = 0;
   private readonly byId = new Map<number, Client>();
+  private forwardedCount = 0;
   private lastId = 0;
 
   constructor(
@@ -51,12 +52,13 @@ export class ClientRegistry {
 
   add(client: Client): void {
     this.byId.set(client.id, client);
+    if (client.isForwarded) this.forwardedCount++;
     client.sampledBytes = clientRecordBytes;
     this.sampledBytes += clientRecordBytes;
   }
 
   remove(client: Client): void {
-    this.byId.delete(client.id);
+    if (this.byId.delete(client.id) && client.isForwarded) this.forwardedCount--;
     this.replicas.delete(client);
     this.sampledBytes -= client.sampledBytes;
     client.sampledBytes = 0;
@@ -78,6 +80,11 @@ export class ClientRegistry {
 
   get size(): number {
     return this.byId.size;
+  }
+
+  /** The number of clients that count for `maxclients`. */
+  get connectionCount(): number {
+    return this.byId.size - this.forwardedCount;
   }
 
   setState(client: Client, state: ClientState): void {

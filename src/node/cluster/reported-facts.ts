@@ -49,7 +49,7 @@ export function reportedFacts(cluster: ClusterRuntime, secretState: () => string
       replication.linkUp,
       replication.missingData,
       cluster.migrations.jobs.every(hasEnded),
-      node.clients.size + queries.connectionCount >= configuration.get("maxclients"),
+      node.clients.connectionCount + queries.connectionCount >= configuration.get("maxclients"),
       engine.typeOf(0, unfinishedKey),
       appendOnly.isSyncSlow,
       appendOnly.isOn && !isLoading && appendOnly.rewriter.room.missingBytes > 0,

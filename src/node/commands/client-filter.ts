@@ -120,6 +120,8 @@ export function filterClients(call: BareCall, command: "list" | "kill"): Client[
   const { clients } = call.node;
   const tests = new Map<string | number, Test>();
   if (command === "kill") tests.set("skipme", (client) => isOther(client, call));
+  // To a plain client this node is the whole server, so each client has one entry, on the node that it is connected to.
+  if (call.client.plain !== undefined) tests.set("plain", ({ isForwarded }) => !isForwarded);
   let ids: number[] | undefined;
   for (let at = 2; at < call.count;) {
     const name = call.word(at++);

@@ -1,7 +1,7 @@
 /** WAIT and WAITAOF: a client waits until its writes are on replicas, or on disk. */
 import { Command } from "../../../assembly/command-ids.ts";
 import { array, error, integer, type ReplyValue } from "../../base/redis/reply.ts";
-import { forwarderPrefix, waitAofRounds } from "../clients/plain-client.ts";
+import { forcingWaitAof, forwarderPrefix } from "../clients/plain-client.ts";
 import type { WaitProgress } from "../clients/waits.ts";
 import type { HostReply } from "../host-command.ts";
 import { type Handler, type HostCall, notAnInteger } from "./host-call.ts";
@@ -53,10 +53,7 @@ function waitAof(call: HostCall): HostReply {
   }
   if (local > 0 && appendOnly.fsyncedOffset() === undefined) return noAppendOnlyFile;
   const { client } = call;
-  const round = client.name.startsWith(forwarderPrefix) ? call.text(0) : undefined;
-  // The writes of other clients move the offset of a shared link, and the forced sync does not cover them.
-  const forcedOffset = round === waitAofRounds.later ? client.forcedSyncOffset : undefined;
-  const offset = forcedOffset ?? ownOffset(call);
+  const offset = ownOffset(call);
   const result = waitUntil(call, timeoutMs, () => {
     const synced = appendOnly.fsyncedOffset();
     // The append-only file may have been turned off meanwhile.
@@ -70,10 +67,9 @@ function waitAof(call: HostCall): HostReply {
   });
   // Redisson confirms each lock with WAITAOF and a timeout of one second. If it had to wait for the periodic syncs, a
   // lock would take about that long, or fail. The regular port keeps the behaviour of Redis.
-  const forcesSync =
-    round === undefined ? client.plain !== undefined : round === waitAofRounds.first;
+  const isForwarded = client.name.startsWith(forwarderPrefix) && call.text(0) === forcingWaitAof;
+  const forcesSync = client.plain !== undefined || isForwarded;
   if (result.kind === "later" && forcesSync) {
-    client.forcedSyncOffset = offset;
     if (local > 0) appendOnly.syncSoon();
     if (replicas > 0) replication.requestFsyncs();
   }

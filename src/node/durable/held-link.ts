@@ -118,10 +118,6 @@ export class HeldLink implements ClientLink {
     return this.inner.isInternal === true;
   }
 
-  get isShared(): boolean {
-    return this.inner.isShared === true;
-  }
-
   get carrier(): Client | undefined {
     return this.inner.carrier;
   }

@@ -173,7 +173,8 @@ export class HeldReplies implements Holder {
     this.endingBytes += link.heldBytes;
     const { limitBytes, shareBytes } = this.node.limits;
     const bytesMax = Math.min(limitBytes || shareBytes, shareBytes / 2);
-    const countMax = this.node.configuration.get("maxclients") - this.node.clients.size + 1;
+    const countMax =
+      this.node.configuration.get("maxclients") - this.node.clients.connectionCount + 1;
     for (const oldest of this.ending) {
       if (oldest === link || (this.endingBytes <= bytesMax && this.ending.size <= countMax)) return;
       this.stats.closedClients++;

@@ -27,8 +27,6 @@ export class Execution {
   readonly flushed: Replies["flushed"];
   /** A replica has sent an empty line: it is alive, and loading. */
   readonly replicaNewline = new Observers<Client>();
-  /** Input has arrived from a client that a pause holds. */
-  readonly pausedInput = new Observers<{ client: Client; chunk: Uint8Array }>();
   /** Called when others are served in the middle of a script, for work that otherwise waits for the next turn. */
   readonly duringScript = new Set<() => void>();
   /** A turn has ended with another `Stat.DueMs` than `knownDueMs`, which the cron keeps. */
@@ -89,7 +87,6 @@ export class Execution {
   receive(client: Client, chunk: Uint8Array): void {
     const { call } = this;
     if (client.state !== ClientState.Ready || call.client !== undefined) {
-      if (client.state === ClientState.Paused) this.pausedInput.notify({ client, chunk });
       this.parking.holdInput(client, chunk);
       return;
     }

@@ -159,5 +159,5 @@ export class Replies {
 
 /** Redis collects a whole reply before it sends the first byte, so a reply over the limit closes the client at once. */
 function hasReplyLimit(client: Client): boolean {
-  return client.kind === "normal" && !client.link.isShared;
+  return client.kind === "normal" && !client.isForwarded;
 }

@@ -65,7 +65,8 @@ export class ReplyLimits {
 
   /** Called when an error has replaced a reply that was longer than `room`. */
   onCut(client: Client, command = Command.None): void {
-    if (client.link.isShared || this.freeBytes(command) <= this.node.limits.ownRoom(client)) return;
+    // The node of a forwarded client needs the error, to tell it from a lost connection.
+    if (client.isForwarded || this.freeBytes(command) <= this.node.limits.ownRoom(client)) return;
     this.node.limits.cutOff(client);
   }
 

@@ -13,7 +13,7 @@ export function gaugesOf(node: DataNode): Gauges {
       residentBytes: system.residentBytes(),
       ceilingBytes: memoryWatch.limitBytes,
       keys: keyCount(node),
-      clients: clients.size - clients.replicas.size,
+      clients: clients.connectionCount - clients.replicas.size,
       lagBytes: lagBytes(node),
     }),
     totals: () => {

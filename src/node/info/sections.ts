@@ -169,7 +169,7 @@ function clients(node: AnyNode): string {
   const { stats } = node.diagnostics;
   const { counters } = node.engine;
   const counts = fields`
-    connected_clients:${node.clients.size - node.clients.replicas.size}
+    connected_clients:${node.clients.connectionCount - node.clients.replicas.size}
     cluster_connections:${node.cluster?.router.linkCount ?? 0}
     maxclients:${node.configuration.get("maxclients")}
     client_recent_max_input_buffer:${stats.inputPeak.at(nowMs)}

@@ -8,8 +8,7 @@ import type { ClusterQueries } from "../../cluster/commands/queries.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import type { Client } from "../../node/clients/client.ts";
 import type { Question } from "../../node/execution/parts.ts";
-import type { Connect } from "../../resp/link.ts";
-import { Shards } from "../spread/shards.ts";
+import type { Owners } from "../owners/owners.ts";
 import { QueryLinks } from "./links.ts";
 import { Query, type QueryModules } from "./query.ts";
 
@@ -17,9 +16,13 @@ export class Gather {
   private readonly modules: QueryModules;
   private readonly running = new Map<Client, Query>();
 
-  constructor(node: BareNode, queries: ClusterQueries, connect: Connect) {
-    const links = new QueryLinks(node, queries, connect);
-    const modules = { node, queries, links, shards: new Shards(node, queries), heldBytes: 0 };
+  constructor(
+    node: BareNode,
+    queries: ClusterQueries,
+    private readonly owners: Owners,
+  ) {
+    const links = new QueryLinks(node, owners);
+    const modules = { node, queries, links, shards: owners.shards, heldBytes: 0 };
     this.modules = modules;
     node.limits.addHolder(() => modules.heldBytes);
     node.lifecycle.closed.add((client) => this.running.get(client)?.end());
@@ -27,6 +30,7 @@ export class Gather {
 
   /** Called when a primary has failed or has been replaced. The queries check their requests, or ask again, at once. */
   onFailover(): void {
+    this.owners.closeSilent();
     for (const query of this.running.values()) query.resetPause();
     this.modules.shards.wake();
   }

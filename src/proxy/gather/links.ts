@@ -1,14 +1,14 @@
-/** The pool of connections over which time series queries reach other shards. */
+/** The pool of connections over which time series queries reach the shards. */
 import { queryLinkLifeMs, queryLinksIdleMax } from "../../base/limits.ts";
 import type { Text } from "../../base/redis/reply.ts";
 import type { BareNode } from "../../node/bare-node.ts";
-import { type Connect, Link, type Loss, type SocketEvents } from "../../resp/link.ts";
+import { Link, type Loss } from "../../resp/link.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { connectLocally } from "../spread/local-socket.ts";
-import { greetingOf, type Identity } from "../spread/login.ts";
-import type { ShardQueries } from "../spread/shards.ts";
+import type { Identity } from "../owners/login.ts";
+import type { Owners } from "../owners/owners.ts";
+import { RequestSocket } from "../owners/request-socket.ts";
 
-/** A command to send to another cluster node, with the login and the database under which it must run. */
+/** A command to send to a cluster node, with the login and the database under which it must run. */
 export interface Request extends Identity {
   readonly id: string;
   readonly database: number;
@@ -26,13 +26,14 @@ interface Channel {
   readonly id: string;
   readonly key: string;
   readonly link: Link;
+  readonly socket: RequestSocket;
   request: Request | undefined;
   mayBeReused: boolean;
 }
 
 /**
  * The connection pool shared by all cross-shard queries. Each link carries one request at a time, so a slow query does
- * not delay others. A link is reused for `queryLinkLifeMs`, which saves most handshakes. It is then closed, so that the
+ * not delay others. A link is reused for `queryLinkLifeMs`, which saves most logins. It is then closed, so that the
  * other node checks the login again, and so that an idle server keeps no links open.
  */
 export class QueryLinks {
@@ -41,8 +42,7 @@ export class QueryLinks {
 
   constructor(
     private readonly node: BareNode,
-    private readonly queries: ShardQueries,
-    private readonly connect: Connect,
+    private readonly owners: Owners,
   ) {}
 
   /**
@@ -53,68 +53,45 @@ export class QueryLinks {
     const key = JSON.stringify([id, user, password ?? 0, database]);
     const at = this.idle.findLastIndex((it) => it.key === key && it.link.loss === undefined);
     const known = at < 0 ? undefined : this.idle.splice(at, 1)[0];
-    const channel = known ?? this.open(id, key, user);
+    const channel = known ?? this.open(key, request);
     channel.request = request;
-    if (known === undefined) this.logIn(channel, request);
-    else this.ask(channel, request);
+    channel.link.request(request.words, (outcome) => this.onOutcome(channel, request, outcome));
+    if (known === undefined && !this.owners.connect(id, channel.socket))
+      channel.link.close("the node does not answer");
     return channel.link;
   }
 
-  private open(id: string, key: string, user: string): Channel {
-    const { node, queries } = this;
-    const link = new Link({}, node, (events) => {
-      const watched: SocketEvents = {
+  private open(key: string, { id, user, password, database }: Request): Channel {
+    const socket = new RequestSocket({ user, password, database, protocol: 2, noTouch: false }, "");
+    const link = new Link({}, this.node, (events) =>
+      socket.reportingTo({
         ...events,
         onData: (bytes) => channel.request?.admits(bytes.length) !== false && events.onData(bytes),
-      };
-      const { host, port } = queries.node(id) ?? { host: "", port: 0 };
-      if (id !== queries.myId) return this.connect(host, port, watched);
-      return connectLocally(node, user, watched, () => node.limits.roomBytes);
-    });
-    const channel: Channel = { id, key, link, request: undefined, mayBeReused: false };
+      }),
+    );
+    // A link to this node costs nearly nothing, and each new one checks that the user is still enabled.
+    const mayBeReused = id !== this.owners.shards.queries.myId;
+    const channel: Channel = { id, key, link, socket, request: undefined, mayBeReused };
+    if (mayBeReused) this.limitLife(channel);
     return channel;
   }
 
-  /**
-   * Logs in and selects the database, and sends the request only after both have succeeded. If the request were
-   * pipelined behind a failed login, it would run with another user's permissions.
-   */
-  private logIn(channel: Channel, request: Request): void {
-    const isRemote = request.id !== this.queries.myId;
-    const greeting = isRemote ? greetingOf(this.node, request) : [];
-    if (request.database !== 0) greeting.push(["SELECT", String(request.database)]);
-    let left = greeting.length;
-    const onReply = (outcome: Reply | Loss): void => {
-      if (left === 0) return;
-      left = outcome.type === "status" ? left - 1 : 0;
-      if (outcome.type !== "status") {
-        channel.link.close();
-        request.done(outcome, false);
-      } else if (left === 0) {
-        if (isRemote) this.keepForLife(channel);
-        this.ask(channel, request);
-      }
-    };
-    if (left === 0) this.ask(channel, request);
-    for (const words of greeting) channel.link.request(words, onReply);
-  }
-
-  private keepForLife(channel: Channel): void {
-    channel.mayBeReused = true;
+  private limitLife(channel: Channel): void {
     this.node.system.after(queryLinkLifeMs, () => {
       channel.mayBeReused = false;
       this.closeIdle((idle) => idle === channel);
     });
   }
 
-  private ask(channel: Channel, request: Request): void {
-    channel.link.request(request.words, (outcome) => {
-      channel.request = undefined;
-      if (outcome.type !== "loss") this.release(channel);
-      // If the remote node has lost power, the idle links to it are dead too, although their sockets still look open.
-      else if (outcome.code === "dropped") this.closeIdle(({ id }) => id === channel.id);
-      request.done(outcome, true);
-    });
+  private onOutcome(channel: Channel, request: Request, outcome: Reply | Loss): void {
+    const { ending, isReady } = channel.socket;
+    channel.request = undefined;
+    if (outcome.type !== "loss") this.release(channel);
+    // If the remote node has lost power, the idle links to it are dead too, although their sockets still look open.
+    else if (ending?.kind === "lost") this.closeIdle(({ id }) => id === channel.id);
+    if (ending?.kind === "denied")
+      request.done({ type: "error", text: ending.reason, items: [] }, false);
+    else request.done(outcome, isReady);
   }
 
   private release(channel: Channel): void {

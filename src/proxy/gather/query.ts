@@ -19,8 +19,8 @@ import { noteGarbage } from "../../node/system.ts";
 import type { Link, Loss } from "../../resp/link.ts";
 import { parseClusterNodes } from "../../resp/node-lines.ts";
 import { isError, type Reply } from "../../resp/reply.ts";
-import { type Identity, nodeIdentity } from "../spread/login.ts";
-import type { Shards } from "../spread/shards.ts";
+import { type Identity, nodeIdentity } from "../owners/login.ts";
+import type { Shards } from "../owners/shards.ts";
 import type { QueryLinks } from "./links.ts";
 
 /** The dependencies and state shared by all cross-shard queries of a node. */

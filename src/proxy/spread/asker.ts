@@ -6,19 +6,20 @@ import { latin1 } from "../../base/bytes/bytes.ts";
 import type { Text } from "../../base/redis/reply.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import type { Client } from "../../node/clients/client.ts";
-import { type Call, callOf, withoutBypass } from "./call.ts";
+import type { Profile } from "../owners/connection.ts";
+import type { Owners } from "../owners/owners.ts";
+import type { Shards } from "../owners/shards.ts";
+import { type Call, callOf } from "./call.ts";
 import type { ClientLinks } from "./client-links.ts";
-import type { Links } from "./links.ts";
 import type { OwnerLink } from "./owner-link.ts";
 import type { Pipeline } from "./pipeline.ts";
 import type { Rules } from "./rules.ts";
-import type { Shards } from "./shards.ts";
 
 /** The components shared by all plain clients of a node. */
 export interface SpreadParts {
   readonly node: BareNode;
   readonly shards: Shards;
-  readonly links: Links;
+  readonly owners: Owners;
   readonly rules: Rules;
   /** The clients whose current command may block indefinitely, keyed by client ID. */
   readonly blocked: Map<number, Asker>;
@@ -34,11 +35,10 @@ export interface SpreadParts {
 export class Asker {
   /** Size in bytes of the replies that the command is buffering until all of them have arrived. */
   keptBytes = 0;
-  /**
-   * Set while the client is in WAIT or WAITAOF. CLIENT UNBLOCK sets `ending` to end the wait with a timeout or an
-   * error.
-   */
-  wait: { ending?: "timeout" | "error" } | undefined;
+  /** True while the client is in WAIT or WAITAOF. */
+  isInWait = false;
+  /** The number of CLIENT UNBLOCK commands for this client that are on their way. */
+  unblockCount = 0;
 
   constructor(
     readonly parts: SpreadParts,
@@ -78,28 +78,19 @@ export class Asker {
   }
 
   /**
-   * Sends a read-only command to the given node. If the connection fails, the result is an error reply: the command is
-   * not retried, and the client is not disconnected.
+   * Sends a command to the given node. If the connection fails, the result is an error reply: the command is not
+   * retried, and the client is not disconnected.
    */
   askNode(id: string, words: readonly Text[]): Promise<Uint8Array> {
-    return this.callNode(id, () => callOf(words, -1));
+    return this.askOn(this.links.to(id), callOf(words, -1));
   }
 
-  /** Like `askNode`, but for a command that changes state and so must not be duplicated on a bypass link. */
-  tellNode(id: string, words: readonly Text[]): Promise<Uint8Array> {
-    return this.callNode(id, () => withoutBypass(callOf(words, -1)));
-  }
-
-  /**
-   * Sends a call to the given node. If the link's commands are withdrawn because another client has disconnected (see
-   * `recall.ts`), this call has not run, so it is resent over a new link.
-   */
-  private async callNode(id: string, newCall: () => Call): Promise<Uint8Array> {
-    for (;;) {
-      const call = newCall();
-      const reply = await this.askOn(this.links.to(id, false), call);
-      if (!call.isRecalled) return reply;
-    }
+  /** Like `askOn`, but over a new link to the node that has another profile. */
+  async askAs(profile: Profile, id: string, call: Call): Promise<Uint8Array> {
+    const link = this.links.openAside(id, profile);
+    const reply = await this.askOn(link, call);
+    this.links.release(link);
+    return reply;
   }
 
   sleep(milliseconds: number): Promise<void> {

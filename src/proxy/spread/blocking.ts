@@ -4,8 +4,7 @@ import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import type { Clock } from "../../node/clock.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import type { Asker } from "./asker.ts";
-import { callOf, withoutBypass } from "./call.ts";
-import { nobody } from "./owner-link.ts";
+import { callOf, decode, isErrorBytes } from "./call.ts";
 import type { Request } from "./request.ts";
 import type { Rule } from "./rules.ts";
 
@@ -56,43 +55,46 @@ export function renewalOf(
 }
 
 /**
- * Forwards CLIENT UNBLOCK to the node on which the target client is blocked. Returns undefined if the command should be
- * answered locally instead.
+ * Forwards CLIENT UNBLOCK to the nodes on which the target client is blocked. Returns undefined if the command should
+ * be answered locally instead.
  */
 export function unblock(asker: Asker, request: Request): Promise<Uint8Array> | undefined {
   const ending = request.count === 3 ? "timeout" : request.text(3).toLowerCase();
   if (request.count > 4 || (ending !== "timeout" && ending !== "error")) return undefined;
   const target = asker.parts.blocked.get(Number(request.text(2)));
   if (target === undefined || String(target.client.id) !== request.text(2)) return undefined;
-  const place = placeOfWait(target);
-  return place && asker.tellNode(place.ownerId, request.words().with(2, latin1(place.remoteId)));
+  const words = request.words();
+  const asked = placesOfWait(target).map(({ ownerId, remoteId }) =>
+    asker.askNode(ownerId, words.with(2, latin1(remoteId))),
+  );
+  return asked.length === 0 ? undefined : Promise.all(asked).then(mostTelling);
+}
+
+/** Of several replies to CLIENT UNBLOCK, returns an error, or else a success, or else the 0. */
+function mostTelling(replies: Uint8Array[]): Uint8Array {
+  const success = replies.find((reply) => decode(reply).text === "1");
+  return replies.find(isErrorBytes) ?? success ?? (replies[0] as Uint8Array);
 }
 
 /**
- * Implements `Client.unblockForwarded`, which unblocks a client without waiting for another node's reply. It is used to
- * end a WAIT, whose polling loop runs on this node, and for CLIENT UNBLOCK inside a transaction, which cannot wait.
+ * Implements `Client.unblockForwarded`, which unblocks a client without waiting for another node's reply. It is used
+ * when this node stops, and for CLIENT UNBLOCK inside a transaction, which cannot wait.
  */
 export function unblockAtOnce({ parts, links }: Asker, id: number, fails: boolean): boolean {
   const target = parts.blocked.get(id);
-  const ending = fails ? "error" : "timeout";
-  if (target?.wait !== undefined) {
-    target.wait.ending = ending;
-    return true;
+  if (target === undefined) return false;
+  const places = placesOfWait(target);
+  for (const { ownerId, remoteId } of target.unblockCount === 0 ? places : []) {
+    const call = callOf(["CLIENT", "UNBLOCK", remoteId, fails ? "error" : "timeout"], -1);
+    target.unblockCount++;
+    links.sendAside(ownerId, call, { settle: () => target.unblockCount-- });
   }
-  const place = target && placeOfWait(target);
-  const link = place && links.to(place.ownerId, false);
-  if (place === undefined || link === undefined) return false;
-  const call = withoutBypass(callOf(["CLIENT", "UNBLOCK", place.remoteId, ending], -1));
-  link.send(call, { ...nobody, loginMs: links.loginMs });
-  return true;
+  return places.length > 0;
 }
 
-/** Returns the node on which a client is blocked on a key, and the client ID that its link has on that node. */
-function placeOfWait({
-  wait,
-  lastLink: link,
-}: Asker): { ownerId: string; remoteId: string } | undefined {
-  if (wait !== undefined || link?.remoteId === undefined || link.loss !== undefined)
-    return undefined;
-  return { ownerId: link.ownerId, remoteId: link.remoteId };
+/** Returns the nodes on which a client is blocked, and the client ID that its link has on each. */
+function placesOfWait({ links }: Asker): { ownerId: string; remoteId: string }[] {
+  return links.busy.flatMap(({ ownerId, remoteId }) =>
+    remoteId === undefined ? [] : [{ ownerId, remoteId }],
+  );
 }

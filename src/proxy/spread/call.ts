@@ -30,8 +30,6 @@ export class Call {
   /** Start and end offsets of the command's key in `bytes`. Both are 0 unless the command has exactly one key. */
   keyStart = 0;
   keyEnd = 0;
-  /** True if the command needs a link dedicated to its client, because it may occupy the link or leave state on it. */
-  isPrivate = false;
   /** Number of replies that precede the call's final reply: those to MULTI and to the queued commands. */
   leadingReplies = 0;
   /** Scripts that must be loaded on the owner before the command runs. */
@@ -43,11 +41,8 @@ export class Call {
   guard: "transaction" | "probe" | undefined;
   /** The OOM error that the owner returned when it could not queue the script in a transaction. */
   memoryError: string | undefined;
-  /**
-   * True for a read that may be sent over a second link to bypass a stalled write. Such a read is not held by a write
-   * pause, and gives the same result on any link.
-   */
-  mayBypass: boolean;
+  /** True if nobody waits for the reply. */
+  isIgnored = false;
   /** If set, the reply goes to this callback and not to the client. Callbacks run in the order of the calls. */
   collect: ((reply: Uint8Array) => void) | undefined;
   /** A reply size limit that overrides the client's limit. `isTooLong` is set if the reply exceeds the limit. */
@@ -66,10 +61,14 @@ export class Call {
   losses = 0;
   /** True if the call was bound to a specific link, and failed because that link was lost or could not be opened. */
   isUnreached = false;
-  /** True if the call was withdrawn from its last link before it ran. See `recall.ts`. */
-  isRecalled = false;
   /** For a blocking command, returns the command re-encoded with its remaining timeout, so that it can be resent. */
   renew: (() => Uint8Array) | undefined;
+  /** The next call in the queue of the link that has this one. */
+  next: Call | undefined;
+  /** The guard that this link has used. It needs none if its owner marks the errors of scripts. */
+  usedGuard: Call["guard"];
+  /** Number of replies to ASKING and SCRIPT LOAD, which come before all others of this call. */
+  prefixReplies = 0;
 
   constructor(
     public bytes: Uint8Array,
@@ -79,9 +78,7 @@ export class Call {
     readonly slot: number,
     /** True if the command may write, and therefore must not run twice. */
     readonly writes: boolean,
-  ) {
-    this.mayBypass = !writes;
-  }
+  ) {}
 
   /** Returns true if this call and `other` may access the same key. */
   overlaps(other: Call): boolean {
@@ -123,15 +120,6 @@ export function undoOvertaking(calls: readonly Call[]): number {
 export function callOf(words: readonly Text[], slot: number, writes = false): Call {
   const bytes = encodeCommand(words);
   return new Call(bytes, 0, bytes.length, slot, writes);
-}
-
-/**
- * Keeps the call off bypass links (see `SharedLink`). This is needed for a command that changes a setting or a client,
- * because the copy left on the stalled link would run a second time, much later.
- */
-export function withoutBypass(call: Call): Call {
-  call.mayBypass = false;
-  return call;
 }
 
 /** Builds the probe for a script call: the same command and keys, but with an empty script. See `scripts.ts`. */

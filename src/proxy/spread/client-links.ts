@@ -1,120 +1,106 @@
-import type { Links, Profile, SharedLinkPool } from "./links.ts";
-import type { OwnerLink } from "./owner-link.ts";
+/** One client's links to the owners, and which of them have carried its writes. */
+import type { Profile } from "../owners/connection.ts";
+import type { Call } from "./call.ts";
+import { type Caller, type LinkModules, nobody, OwnerLink } from "./owner-link.ts";
 
-/** Tracks the links to other nodes that one client uses, and over which of them it has sent writes. */
 export class ClientLinks {
-  /** `Clock.monotonicMs` of the client's login. */
-  loginMs: number;
-  private pool: SharedLinkPool;
-  private readonly own = new Map<string, OwnerLink>();
-  /**
-   * The links over which the client has sent writes. WAIT must use the same links, because a server tracks the offset
-   * to wait for per connection. The value is true once a WAIT has confirmed the writes on that link.
-   */
-  readonly written = new Map<OwnerLink, boolean>();
   /** True if a link was lost while it had writes that no WAIT had confirmed. */
   hasLostWrites = false;
-  /** Dedicated links that were opened under an earlier profile or login, and are kept because WAIT still needs them. */
-  private former: OwnerLink[] = [];
-  private waitedOn: readonly OwnerLink[] = [];
+  /** Keyed by the owner's ID. */
+  private readonly own = new Map<string, OwnerLink>();
+  /** Links for a single command. Each is closed when its reply has come. */
+  private readonly aside = new Set<OwnerLink>();
 
   constructor(
-    private readonly links: Links,
-    profile: Profile,
-  ) {
-    this.loginMs = links.nowMs;
-    this.pool = links.poolOf(profile);
-    this.pool.users++;
+    private readonly modules: LinkModules,
+    private readonly caller: Caller,
+    private readonly remoteAddress: string,
+    /** Each login has a new object, so a link can tell that it must log in again. */
+    public profile: Profile,
+  ) {}
+
+  /** The links on which a command awaits its reply. */
+  get busy(): OwnerLink[] {
+    return [...this.own.values()].filter(({ isIdle }) => !isIdle);
   }
 
-  get profile(): Profile {
-    return this.pool.profile;
+  /**
+   * The IDs of the owners whose open links have carried writes. WAIT must use the same links, because a server keeps the
+   * offset to wait for per connection.
+   */
+  get written(): string[] {
+    this.prune();
+    return [...this.own.keys()].filter((id) => this.own.get(id)?.writes !== "none");
   }
 
-  /** Switches to links for the new profile, or returns false if it is unchanged. No command may be in flight. */
+  /** Applies a new profile to later commands, or returns false if it is unchanged. No command may be in flight. */
   changeProfile(profile: Profile): boolean {
     const fields = ["user", "password", "protocol", "database", "noTouch"] as const;
     if (fields.every((field) => profile[field] === this.profile[field])) return false;
-    if (profile.user !== this.profile.user || profile.password !== this.profile.password)
-      this.loginMs = this.links.nowMs;
-    this.pool.users--;
-    this.pool = this.links.poolOf(profile);
-    this.pool.users++;
-    this.retireOwn();
+    this.profile = profile;
     return true;
   }
 
-  /**
-   * Makes the owners verify the client's login again. Shared links recheck it before the next command. Dedicated links
-   * are replaced, unless a WATCH is active.
-   */
-  renewLogin(isWatching: boolean): void {
-    this.loginMs = this.links.nowMs;
-    if (this.own.size > 0 && !isWatching) this.retireOwn();
+  /** Makes each owner check the client's login again before the next command. */
+  renewLogin(): void {
+    this.profile = { ...this.profile };
   }
 
-  private retireOwn(): void {
-    const links = [...this.former, ...this.own.values()];
-    this.own.clear();
-    // Keep at most one link per owner, so that links do not accumulate when the client keeps switching databases.
-    const kept = new Map<string, OwnerLink>();
-    for (const link of links) if (this.written.has(link)) kept.set(link.ownerId, link);
-    this.former = [...kept.values()];
-    for (const link of links) if (!this.former.includes(link)) this.release(link);
-  }
-
-  /** Returns a shared or dedicated (`isPrivate`) link to the node, or undefined if the node cannot be reached. */
-  to(id: string, isPrivate: boolean): OwnerLink | undefined {
-    if (!isPrivate) return this.links.shared(this.pool, id);
+  /** Returns the link to a node, or undefined if that node has failed. */
+  to(id: string): OwnerLink | undefined {
     const known = this.own.get(id);
-    if (known !== undefined && known.loss === undefined) return known;
-    const link = this.links.open(this.profile, id);
+    if (known !== undefined && known.loss === undefined) {
+      if (known.profile !== this.profile) known.logIn(this.profile);
+      return known;
+    }
+    this.prune();
+    const link = this.open(id, this.profile, this.caller);
     if (link !== undefined) this.own.set(id, link);
     return link;
   }
 
-  noteWrite(link: OwnerLink): void {
-    const { written } = this;
-    const isConfirmed = written.get(link);
-    if (isConfirmed === false) return;
-    if (isConfirmed === undefined) link.writers++;
-    written.set(link, false);
-    this.prune(link.ownerId);
+  /** Opens a further link, with another profile, for the client's next command. `release` must follow. */
+  openAside(id: string, profile: Profile, caller = this.caller): OwnerLink | undefined {
+    const link = this.open(id, profile, caller);
+    if (link !== undefined) this.aside.add(link);
+    return link;
   }
 
-  /** Removes from `written` all closed links, and the links to `ownerId` whose writes WAIT has confirmed. */
-  prune(ownerId = ""): void {
-    for (const [link, isConfirmed] of this.written) {
-      const hasEnded = link.loss !== undefined;
-      if (hasEnded && !isConfirmed) this.hasLostWrites = true;
-      if (hasEnded || (isConfirmed && link.ownerId === ownerId)) this.forget(link);
+  release(link: OwnerLink | undefined): void {
+    if (link !== undefined && this.aside.delete(link)) link.close("not needed");
+  }
+
+  /** Sends a command beside the client's own ones, which may be blocked. Its reply is ignored. */
+  sendAside(id: string, call: Call, events: Partial<Pick<Caller, "onDenied" | "settle">>): void {
+    const settle = (): void => {
+      if (link?.isIdle !== true) return;
+      this.release(link);
+      events.settle?.();
+    };
+    let link: OwnerLink | undefined;
+    link = this.openAside(id, this.profile, { ...nobody, ...events, settle });
+    if (link !== undefined && link.loss === undefined) link.send(call);
+    else {
+      this.release(link);
+      events.settle?.();
     }
   }
 
-  /**
-   * Marks these links as occupied by this client's WAIT, so that other clients' new commands avoid them. Releases the
-   * links that were marked before.
-   */
-  waitOn(links: readonly OwnerLink[]): void {
-    for (const link of this.waitedOn) link.waiters--;
-    for (const link of links) link.waiters++;
-    this.waitedOn = links;
+  /** Forgets the links that have ended. */
+  prune(): void {
+    for (const [id, { loss, writes }] of this.own) {
+      if (loss === undefined) continue;
+      if (writes === "unconfirmed") this.hasLostWrites = true;
+      this.own.delete(id);
+    }
   }
 
   close(): void {
-    this.waitOn([]);
-    this.pool.users--;
-    for (const link of this.written.keys()) this.forget(link);
-    for (const link of [...this.former, ...this.own.values()]) this.release(link);
+    for (const link of [...this.own.values(), ...this.aside]) link.close("the client has left");
   }
 
-  private release(link: OwnerLink): void {
-    if (this.written.has(link)) this.forget(link);
-    link.close("the client no longer needs the connection");
-  }
-
-  private forget(link: OwnerLink): void {
-    this.written.delete(link);
-    link.writers--;
+  private open(id: string, profile: Profile, caller: Caller): OwnerLink | undefined {
+    const link = new OwnerLink(this.modules, id, caller, profile, this.remoteAddress);
+    return this.modules.owners.connect(id, link) ? link : undefined;
   }
 }

@@ -2,7 +2,6 @@
 import { ClientFlag } from "../../../assembly/abi.ts";
 import { CommandFlag } from "../../../assembly/command-ids.ts";
 import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
-import { sharedCommandBytesMax } from "../../base/limits.ts";
 import type { TopicKind } from "../../node/pubsub/topics.ts";
 import type { Asker } from "./asker.ts";
 import { mayBlock, renewalOf, unblock } from "./blocking.ts";
@@ -102,13 +101,12 @@ export class Dispatch {
 
   private travelsWithOthers(rule: Rule, request: Request): boolean {
     const { place } = rule;
-    if (request.end - request.start > sharedCommandBytesMax) return false;
     if (crossesUnnoticed(rule, request)) return false;
     if (place === Place.Blocking) return !mayBlock(rule, request);
     return place === Place.Owner || place === Place.Split || place === Place.Script;
   }
 
-  private forward(rule: Rule, request: Request, isPrivate = false): boolean {
+  private forward(rule: Rule, request: Request): boolean {
     const { pipeline, turns } = this;
     const { node, shards, counts } = this.asker.parts;
     if (rule.place === Place.Split && needsSplit(rule, request)) {
@@ -119,9 +117,7 @@ export class Dispatch {
     const key = firstKeyOf(rule, request);
     const slot = key === 0 ? shards.anySlot : request.slotOf(key);
     const call = new Call(request.bytes, request.start, request.end, slot, rule.writes);
-    call.isPrivate = isPrivate;
-    if ((rule.row.flags & CommandFlag.MayReplicate) !== 0) call.mayBypass = false;
-    if (isPrivate && rule.place === Place.Blocking && mayBlock(rule, request))
+    if (rule.place === Place.Blocking && mayBlock(rule, request))
       call.renew = renewalOf(rule, request, node.clock);
     const { first, last, movable } = rule.row.range;
     if (key > 0 && first === last && !movable) {
@@ -131,8 +127,8 @@ export class Dispatch {
     if (rule.place === Place.Script) {
       if (!pipeline.hasOnlyCallsTo(shards.ownerOf(slot))) return false;
       call.scripts = scriptOf(node, rule, request);
-      // Do not wrap the script in a transaction here: on the client's dedicated link, EXEC would cancel its WATCH.
-      if (isPrivate && this.transaction.isWatching) call.guard = "probe";
+      // Do not wrap the script in a transaction here: EXEC would cancel the client's WATCH.
+      if (this.transaction.isWatching) call.guard = "probe";
       else call.guard = guardOf(this.asker, (this.home.flags & ClientFlag.Restricted) !== 0);
     }
     counts.forwarded++;
@@ -156,9 +152,8 @@ export class Dispatch {
       if (elsewhere === undefined) home.run(request);
       else turns.await(elsewhere, false);
     } else {
-      const isLong = request.end - request.start > sharedCommandBytesMax;
       const blocks = place === Place.Blocking && mayBlock(rule, request);
-      this.forward(rule, request, isLong || blocks);
+      this.forward(rule, request);
       if (blocks) turns.await(Promise.resolve(undefined), true);
     }
   }

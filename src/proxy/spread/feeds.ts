@@ -5,16 +5,15 @@ import { keyHashSlot } from "../../base/redis/hash-slot.ts";
 import { bulk, encodeReply, push } from "../../base/redis/reply.ts";
 import type { TopicKind } from "../../node/pubsub/topics.ts";
 import { encodeCommand } from "../../resp/command.ts";
-import { type Connect, Link } from "../../resp/link.ts";
+import { Link } from "../../resp/link.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { ReplyEnds } from "../../resp/reply-ends.ts";
+import { RequestSocket } from "../owners/request-socket.ts";
+import type { Shard } from "../owners/shards.ts";
 import { whyTurnedAway } from "../turning-away.ts";
 import type { Asker } from "./asker.ts";
 import { callOf, decode, errorBytes } from "./call.ts";
-import { greetingOf } from "./login.ts";
 import type { Output } from "./output.ts";
-import { type Caller, nobody } from "./owner-link.ts";
-import type { Shard } from "./shards.ts";
 
 const kinds = ["channel", "pattern", "shardChannel"] as const;
 const subscribes = {
@@ -61,7 +60,6 @@ export class Feeds {
   constructor(
     private readonly asker: Asker,
     private readonly output: Output,
-    private readonly connect: Connect,
     private readonly onDenied: () => void,
   ) {
     const { queries } = asker.parts.shards;
@@ -115,19 +113,15 @@ export class Feeds {
    */
   checkLogin(): void {
     const { links } = this.asker;
-    const caller: Caller = {
-      ...nobody,
-      loginMs: links.loginMs,
-      onDenied: (_call, _link, text) => {
-        if (whyTurnedAway(text) !== "wrongPassword") return;
-        const bytes = errorBytes(text);
-        this.output.add(bytes, 0, bytes.length);
-        this.output.closeAfterSending();
-      },
+    const onDenied = (_call: unknown, _link: unknown, text: string): void => {
+      if (whyTurnedAway(text) !== "wrongPassword") return;
+      const bytes = errorBytes(text);
+      this.output.addMessage(bytes, 0, bytes.length);
+      this.output.closeAfterSending();
     };
     // HELLO is used for the check because it requires no ACL permission.
     for (const id of new Set([...this.feeds.keys(), ...this.refusedMs.keys()]))
-      links.to(id, false)?.send(callOf(["HELLO"], -1), caller);
+      links.sendAside(id, callOf(["HELLO"], -1), { onDenied });
   }
 
   close(): void {
@@ -204,10 +198,8 @@ export class Feeds {
   }
 
   private open(id: string): Feed | undefined {
-    const { parts, links } = this.asker;
-    const { node, shards } = parts;
-    const address = shards.addressOf(id);
-    if (address === undefined || shards.isSilent(id)) return undefined;
+    const { parts, links, client } = this.asker;
+    const { node, shards, owners } = parts;
     const nowMs = node.clock.steadyMs();
     if (nowMs - (this.refusedMs.get(id) ?? Number.NEGATIVE_INFINITY) < feedRefusedMs)
       return undefined;
@@ -215,21 +207,18 @@ export class Feeds {
       idleMsMax: shards.nodeTimeoutMs,
       // There is one request for each of the client's subscriptions.
       requestsMax: Number.POSITIVE_INFINITY,
-      unsentBytesMax: Number.POSITIVE_INFINITY,
       onMessage: (message: Reply): void => this.onMessage(feed, message),
-    };
-    const link = new Link(options, node, (events) =>
-      this.connect(address.host, address.port, events),
-    );
-    const feed: Feed = { link, names: noNames(), isConfirmed: false };
-    // If the login is refused, the link is closed before any message is read from it.
-    for (const words of greetingOf(node, links.profile))
-      link.request(words, ({ type, text }) => {
-        if (type !== "error") return;
+      onLoss: (): void => {
+        if (socket.ending?.kind !== "denied") return;
         this.refusedMs.set(id, nowMs);
-        link.close(text);
         this.onDenied();
-      });
+      },
+    };
+    const profile = { ...links.profile, protocol: 2, database: 0, noTouch: false } as const;
+    const socket = new RequestSocket(profile, client.link.remoteAddress);
+    const link = new Link(options, node, (events) => socket.reportingTo(events));
+    const feed: Feed = { link, names: noNames(), isConfirmed: false };
+    if (!owners.connect(id, socket)) return undefined;
     this.feeds.set(id, feed);
     return feed;
   }
@@ -244,8 +233,7 @@ export class Feeds {
     if (kind === undefined || !this.listens(kind, name)) return;
     if (kind === "pattern" && !notification.test(texts[2] ?? "")) return;
     const bytes = encodeReply(push(texts.map(bulk)), links.profile.protocol);
-    this.output.add(bytes, 0, bytes.length);
-    this.output.flush();
+    this.output.addMessage(bytes, 0, bytes.length);
     client.pushedBytes += bytes.length;
     if (this.output.pendingBytes > 0) parts.node.limits.checkOutput(client);
   }

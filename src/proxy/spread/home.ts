@@ -1,7 +1,7 @@
 import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import { type Client, ClientState } from "../../node/clients/client.ts";
-import type { Profile } from "./links.ts";
+import type { Profile } from "../owners/connection.ts";
 import type { Request } from "./request.ts";
 import type { Rule } from "./rules.ts";
 

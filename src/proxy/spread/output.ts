@@ -25,6 +25,8 @@ export class Output implements ClientLink {
   /** Filters this node's own output, to remove messages that the client receives from another node instead. */
   filter: ((bytes: Uint8Array) => Uint8Array) | undefined;
   private readonly gathered = new ByteSink();
+  /** Set while a reply is being sent in pieces. It has the messages that must follow that reply. */
+  private postponed: ByteSink | undefined;
 
   constructor(
     private readonly link: ClientLink,
@@ -39,6 +41,10 @@ export class Output implements ClientLink {
 
   get pendingBytes(): number {
     return this.link.pendingBytes + this.events.heldBytes();
+  }
+
+  get postponedBytes(): number {
+    return this.postponed?.length ?? 0;
   }
 
   get pendingCount(): number {
@@ -60,6 +66,24 @@ export class Output implements ClientLink {
     else this.gathered.appendPart(bytes, start, end);
   }
 
+  /** Adds output that is no reply to a forwarded command, and may come at any time. */
+  addMessage(bytes: Uint8Array, start: number, end: number): void {
+    if (this.postponed === undefined) this.add(bytes, start, end);
+    else this.postponed.appendPart(bytes, start, end);
+    if (!this.gathers) this.flush();
+  }
+
+  /** Keeps messages out of a reply that is added in pieces, until `endPieces`. */
+  beginPieces(): void {
+    this.postponed = new ByteSink();
+  }
+
+  endPieces(): void {
+    const { postponed } = this;
+    this.postponed = undefined;
+    if (postponed !== undefined) this.add(postponed.buffer, 0, postponed.length);
+  }
+
   flush(): void {
     const { gathered } = this;
     const { buffer, length } = gathered;
@@ -70,9 +94,8 @@ export class Output implements ClientLink {
 
   send(memory: Uint8Array, offset: number, length: number): void {
     const kept = this.filter?.(memory.subarray(offset, offset + length));
-    if (kept === undefined) this.add(memory, offset, offset + length);
-    else this.add(kept, 0, kept.length);
-    if (!this.gathers) this.flush();
+    if (kept === undefined) this.addMessage(memory, offset, offset + length);
+    else this.addMessage(kept, 0, kept.length);
   }
 
   offer(): number {

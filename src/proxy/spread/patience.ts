@@ -1,8 +1,8 @@
 import { forwardGivenUpMs, forwardServedMs } from "../../base/limits.ts";
 import type { Clock } from "../../node/clock.ts";
+import type { Shards } from "../owners/shards.ts";
 import type { Call } from "./call.ts";
 import type { OwnerLink } from "./owner-link.ts";
-import type { Shards } from "./shards.ts";
 
 export const beingMoved = "it is being moved";
 
@@ -27,7 +27,7 @@ export class Patience {
   allowsRetry(call: Call, link: OwnerLink | undefined, reason: string): boolean {
     const { shards, givenUpMs } = this;
     const nowMs = this.clock.steadyMs();
-    const wasBlocked = call.renew !== undefined && link?.isReady === true;
+    const wasBlocked = call.renew !== undefined && link?.hasOpened === true;
     if (call.dueMs === 0 || (wasBlocked && nowMs - this.resentMs > forwardServedMs)) {
       call.dueMs = nowMs + shards.patienceMs;
       call.refusals = 0;

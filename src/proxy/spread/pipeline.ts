@@ -12,17 +12,17 @@ import {
   repliesAheadBytesMax,
 } from "../../base/limits.ts";
 import type { NodeModules } from "../../node/modules.ts";
+import type { Profile } from "../owners/connection.ts";
+import type { Shards } from "../owners/shards.ts";
 import { type Call, CallState, errorBytes, refusalIn, tooLong, undoOvertaking } from "./call.ts";
-import type { ClientLinks } from "./client-links.ts";
-import type { Caller, OwnerLink } from "./owner-link.ts";
+import { ClientLinks } from "./client-links.ts";
+import type { Caller, LinkModules, OwnerLink } from "./owner-link.ts";
 import { beingMoved, Patience } from "./patience.ts";
-import type { Shards } from "./shards.ts";
 
 /** The interface through which a pipeline calls its client. */
 export interface PipelineClient {
   /** Number of reply bytes that the client has not read yet. */
   readonly unreadBytes: number;
-  readonly hasInputEnded: boolean;
   /** Number of reply bytes that the client can still accept. See `Caller.replyRoom`. */
   readonly replyRoom: number;
   /** Maximum size of a single reply to this client. */
@@ -33,6 +33,9 @@ export interface PipelineClient {
    */
   reserve(bytes: number): boolean;
   output(bytes: Uint8Array, start: number, end: number): void;
+  /** Returns true if the next reply may be passed to `output` in pieces. `endPieces` then follows the last one. */
+  beginPieces(): boolean;
+  endPieces(): void;
   /** Called after replies, when there may be room for more calls. */
   proceed(): void;
   /** Called when an owner has refused the client's login. */
@@ -47,6 +50,9 @@ export interface PipelineClient {
  *
  * When a node refuses a call, no further calls are sent until all calls in flight have returned. Those that have not
  * run are then resent one at a time. So commands on the same key are never reordered, and no write runs twice.
+ *
+ * A long reply goes to the client in pieces, as fast as the client reads. Links whose replies cannot leave yet are
+ * paused (`mustPause`), so that those replies wait at their owners, within the limits that apply to any client there.
  *
  * Invariants:
  * - Only the oldest outstanding call may deliver its reply to the client (`shift`).
@@ -76,34 +82,30 @@ export class Pipeline implements Caller {
   private isSleeping = false;
   private ownPatience: Patience | undefined;
   private lastWrite: Call | undefined;
-  /**
-   * Number of calls in flight that no read may overtake. `hasBypassed` is true if a read in flight may be on a bypass
-   * link (see `SharedLink`).
-   */
-  private fixedCount = 0;
-  private hasBypassed = false;
+  /** The call whose reply the client has got in part. */
+  private inPieces: Call | undefined;
+  private paused: Set<OwnerLink> | undefined;
+  readonly links: ClientLinks;
+  private readonly node: Pick<NodeModules, "clock" | "system">;
+  private readonly shards: Shards;
 
   constructor(
-    private readonly node: Pick<NodeModules, "clock" | "system">,
-    private readonly shards: Shards,
-    private readonly links: ClientLinks,
+    modules: LinkModules & { node: Pipeline["node"]; shards: Shards },
     private readonly client: PipelineClient,
-  ) {}
+    remoteAddress: string,
+    profile: Profile,
+  ) {
+    this.node = modules.node;
+    this.shards = modules.shards;
+    this.links = new ClientLinks(modules, this, remoteAddress, profile);
+  }
 
   get isEmpty(): boolean {
     return this.head === this.calls.length;
   }
 
-  get hasLeft(): boolean {
-    return this.isClosed || this.client.hasInputEnded;
-  }
-
-  get loginMs(): number {
-    return this.links.loginMs;
-  }
-
   get replyRoom(): number {
-    return this.isClosed && this.fixedCount === 0 ? 0 : this.client.replyRoom;
+    return this.client.replyRoom;
   }
 
   get hasRoom(): boolean {
@@ -135,8 +137,7 @@ export class Pipeline implements Caller {
     const link = this.isRecovering ? undefined : this.route(call);
     const { version } = this.shards;
     // Order is guaranteed only within one link. After a routing change, this call could overtake calls on the old link.
-    const keepsOrder = version === this.version && (call.mayBypass || !this.hasBypassed);
-    if (link !== undefined && (this.sentCount === 0 || keepsOrder)) {
+    if (link !== undefined && (this.sentCount === 0 || version === this.version)) {
       this.version = version;
       this.send(call, link);
     } else this.recoverSoon();
@@ -173,7 +174,7 @@ export class Pipeline implements Caller {
 
   private route(call: Call): OwnerLink | undefined {
     const id = call.redirect?.id ?? this.shards.ownerOf(call.slot);
-    return id === null ? undefined : this.links.to(id, call.isPrivate);
+    return id === null ? undefined : this.links.to(id);
   }
 
   private send(call: Call, link: OwnerLink): void {
@@ -182,24 +183,24 @@ export class Pipeline implements Caller {
     this.lastLink = link;
     call.state = CallState.Sent;
     this.sentCount++;
-    if (!call.mayBypass) this.fixedCount++;
-    link.send(call, this);
+    if (link.loss === undefined) link.send(call);
+    else this.node.system.soon(() => this.onUnopened(call, link));
+  }
+
+  /** The link has ended while it was being opened. */
+  private onUnopened(call: Call, link: OwnerLink): void {
+    if (link.denial === undefined) this.onLost(call, link, false);
+    else this.onDenied(call, link, link.denial);
+    this.settle();
   }
 
   private takeBack(call: Call): void {
     assert(call.state === CallState.Sent && this.sentCount > 0, "a link reports each call once");
     this.noteArrived(call, 0);
-    if (--this.sentCount === 0) this.hasBypassed = false;
-    if (!call.mayBypass) this.fixedCount--;
+    this.sentCount--;
   }
 
   // Callbacks from the links (the `Caller` interface).
-
-  allowsBypass(): boolean {
-    if (this.isClosed || this.fixedCount > 0) return false;
-    this.hasBypassed = true;
-    return true;
-  }
 
   admits(call: Call, bytes: number): boolean {
     const isLong = bytes > forwardedBatchBytes;
@@ -226,6 +227,29 @@ export class Pipeline implements Caller {
     // No write may start while the rest of this reply is skipped.
     this.isRecovering = true;
     return false;
+  }
+
+  beginPieces(call: Call): boolean {
+    const isNext = call === this.calls[this.head] && call.collect === undefined;
+    if (!isNext || !this.client.beginPieces()) return false;
+    this.noteArrived(call, 0);
+    this.inPieces = call;
+    return true;
+  }
+
+  onPiece(bytes: Uint8Array, start: number, end: number): void {
+    this.client.output(bytes, start, end);
+  }
+
+  onLastPiece(call: Call, link: OwnerLink, replyBytes: number): void {
+    this.inPieces = undefined;
+    this.takeBack(call);
+    if (this.isClosed) return;
+    this.fitWindow(replyBytes);
+    if (call.writes) link.writes = "unconfirmed";
+    this.shift(call);
+    this.client.endPieces();
+    this.deliver();
   }
 
   /**
@@ -256,7 +280,7 @@ export class Pipeline implements Caller {
     }
     this.takeBack(call);
     this.fitWindow(length);
-    if (call.writes) this.links.noteWrite(link);
+    if (call.writes) link.writes = "unconfirmed";
     if (call !== this.calls[this.head] || call.collect !== undefined) {
       this.answer(call, bytes.slice(start, end));
       return;
@@ -283,7 +307,7 @@ export class Pipeline implements Caller {
     }
     // Redis 7.0 closes the connection after this error. Close it now, or the outcome of the next write on it would be
     // unknown.
-    if (call.isPrivate && text.startsWith("UNBLOCKED")) link.close(text);
+    if (call.renew !== undefined && text.startsWith("UNBLOCKED")) link.close(text);
     const { kind, address } = refusal;
     const id = address === undefined ? undefined : this.shards.find(address, link.ownerId);
     call.redirect = id === undefined ? undefined : { id, asks: kind === "ASK" };
@@ -309,25 +333,45 @@ export class Pipeline implements Caller {
   onLost(call: Call, link: OwnerLink, wasSent: boolean): void {
     this.takeBack(call);
     call.redirect = undefined;
-    call.isRecalled = link.isRecalled && !wasSent;
     if (wasSent && call.renew === undefined) call.losses++;
     // A write that was sent may have run. A read that repeatedly loses its link may itself be causing the
     // disconnections.
     if ((wasSent && call.writes) || call.losses >= forwardLossesMax) this.abandon(call);
-    else if (link.isRecalled && call.writes && this.hasLeft) this.abandon(call);
+    else if (call === this.inPieces) this.abandon(call);
     else if (call.slot < 0)
       this.failUnreached(call, `ERR The connection to the node was lost: ${link.loss}`);
-    // Resend a withdrawn call without a deadline, because a pause may last longer than the retry timeout for a failed
-    // owner.
-    else if (link.isRecalled) this.repeat(call);
     else this.retry(call, link, link.loss ?? "");
   }
 
-  settle(): void {
+  settle(link?: OwnerLink): void {
     if (this.isClosed) return;
     this.deliver();
     if (this.isRecovering && this.sentCount === 0 && !this.isSleeping) this.recover();
     this.client.proceed();
+    for (const paused of this.paused ?? []) this.pace(paused);
+    if (link !== undefined) this.pace(link);
+  }
+
+  private pace(link: OwnerLink): void {
+    const mustPause = !link.isIdle && this.mustPause(link);
+    if (mustPause === link.isPaused) return;
+    link.setPaused(mustPause);
+    this.paused ??= new Set();
+    if (mustPause) this.paused.add(link);
+    else this.paused.delete(link);
+    if (this.paused.size === 0) this.paused = undefined;
+  }
+
+  /**
+   * The link with the oldest call is paused only until the client has read, so the pipeline cannot stall by itself. No
+   * link is paused while that call waits to be sent again, because all others must be back first.
+   */
+  private mustPause(link: OwnerLink): boolean {
+    const oldest = this.calls[this.head];
+    if (oldest?.state !== CallState.Sent) return false;
+    const { unreadBytes } = this.client;
+    if (link.isAt(oldest)) return unreadBytes > (link.isInLongReply ? 0 : repliesAheadBytesMax);
+    return link.isInLongReply || this.isCongested;
   }
 
   /**

@@ -17,7 +17,7 @@ export enum Place {
    * clients of their results.
    */
   Script = 2,
-  /** Like `Owner`, but uses a link dedicated to the client, because the command may block. */
+  /** Like `Owner`, but runs alone, because the command may block. */
   Blocking = 3,
   /** Is split into parts, each of which runs on the node that owns its keys. */
   Split = 4,

@@ -17,9 +17,9 @@ import { keyHashSlot, SLOT_COUNT } from "../../base/redis/hash-slot.ts";
 import { array, bulk, bulks, encodeReply } from "../../base/redis/reply.ts";
 import { infoText } from "../../resp/info-fields.ts";
 import type { Reply } from "../../resp/reply.ts";
+import { nodeIdentity } from "../owners/login.ts";
 import type { Asker } from "./asker.ts";
 import { type Call, callOf, decode, errorBytes, refusalIn } from "./call.ts";
-import { nodeIdentity } from "./login.ts";
 import type { OwnerLink } from "./owner-link.ts";
 import { beingMoved } from "./patience.ts";
 import {
@@ -59,10 +59,10 @@ interface Page {
 type Step = (Page & { readonly server?: Server }) | Uint8Array | string;
 
 /**
- * Caches the run ID and cursor format of each link's server. An entry cannot go stale, because a restart closes the
- * link.
+ * Caches the run ID and cursor format of the server behind each socket. An entry cannot go stale, because a restart
+ * closes that socket.
  */
-const servers = new WeakMap<OwnerLink, Server>();
+const servers = new WeakMap<object, Server>();
 
 export async function scan(asker: Asker, words: readonly Uint8Array[]): Promise<Uint8Array> {
   const texts = words.map(latin1Text);
@@ -128,8 +128,7 @@ async function walk(asker: Asker, cursor: Cursor, texts: readonly string[]): Pro
   const { shards } = asker.parts;
   const { slot } = cursor;
   const owner = shards.ownerOf(slot);
-  let knownEnd = slot + 1;
-  while (knownEnd < SLOT_COUNT && shards.queries.ownerOf(knownEnd) === owner) knownEnd++;
+  const knownEnd = shards.endOfRange(slot);
   if (owner === null)
     return shards.queries.state === "ok"
       ? { keys: [], next: cursorAt(knownEnd) }
@@ -137,7 +136,7 @@ async function walk(asker: Asker, cursor: Cursor, texts: readonly string[]): Pro
   const ask = (): Promise<Holding | string> => holdingOf(asker, owner, slot, knownEnd);
   let before = cursor.isAtTarget ? await ask() : undefined;
   if (typeof before === "string") return before;
-  const link = asker.links.to(before?.target ?? owner, false);
+  const link = asker.links.to(before?.target ?? owner);
   if (link === undefined) return "its owner cannot be reached";
   const server = await serverOf(asker, link);
   if (typeof server === "string") return server;
@@ -208,13 +207,13 @@ async function holdingOf(
 }
 
 async function serverOf(asker: Asker, link: OwnerLink): Promise<Server | string> {
-  const known = servers.get(link);
+  const known = servers.get(link.carrier);
   if (known !== undefined) return known;
   const reply = await inquire(asker, link.ownerId, ["INFO", "server"]);
   if (typeof reply === "string") return reply;
   const runId = infoText(reply.text, "run_id") ?? "";
   const server = { runId, form: cursorFormOf(reply.text) };
-  if (reply.type !== "error") servers.set(link, server);
+  if (reply.type !== "error") servers.set(link.carrier, server);
   return server;
 }
 
@@ -227,13 +226,12 @@ async function inquire(
   id: string,
   words: readonly string[],
 ): Promise<Reply | string> {
-  const { links, node } = asker.parts;
-  const profile = { ...nodeIdentity(node), protocol: 2, database: 0, noTouch: false } as const;
-  const link = asker.mayRun(words)
-    ? asker.links.to(id, false)
-    : links.shared(links.poolOf(profile), id);
+  const { node } = asker.parts;
   const call = callOf(words, -1);
-  const reply = decode(await asker.askOn(link, call));
+  const asked = asker.mayRun(words)
+    ? asker.askOn(asker.links.to(id), call)
+    : asker.askAs({ ...nodeIdentity(node), protocol: 2, database: 0, noTouch: false }, id, call);
+  const reply = decode(await asked);
   return reply.type === "error" && isPassing(call, reply) ? reply.text : reply;
 }
 

@@ -14,7 +14,7 @@ import {
 import { parseEventClasses } from "../../config/keyspace-events.ts";
 import { infoDatabases } from "../../resp/info-fields.ts";
 import type { Asker } from "./asker.ts";
-import { type Call, callOf, decode, errorBytes, isErrorBytes, withoutBypass } from "./call.ts";
+import { type Call, callOf, decode, errorBytes, isErrorBytes } from "./call.ts";
 import { notification } from "./feeds.ts";
 import type { Request } from "./request.ts";
 import type { Rule } from "./rules.ts";
@@ -87,7 +87,7 @@ function eventsAt(words: Words): number {
  */
 async function setEvents(asker: Asker, words: Words): Promise<Uint8Array> {
   if (words.length !== 4) {
-    const own = await asker.tellNode(asker.parts.shards.queries.myId, words);
+    const own = await asker.askNode(asker.parts.shards.queries.myId, words);
     if (isErrorBytes(own)) return own;
   }
   const at = eventsAt(words);
@@ -127,7 +127,7 @@ async function joined(
 async function everywhere(asker: Asker, words: Words, writes: boolean): Promise<Uint8Array> {
   const { shards } = asker.parts;
   const owners = new Set(shards.all().map(({ id }) => id));
-  const callFor = (slot: number): Call => withoutBypass(callOf(words, slot, writes));
+  const callFor = (slot: number): Call => callOf(words, slot, writes);
   const reply = await joined(asker, words, ([first]) => first as Uint8Array, callFor);
   if (isErrorBytes(reply)) return reply;
   for (const { id } of shards.all()) if (writes) owners.add(id);
@@ -135,7 +135,7 @@ async function everywhere(asker: Asker, words: Words, writes: boolean): Promise<
     .dataNodeIds()
     .filter((id) => !owners.has(id) && !shards.isSilent(id))
     .filter((id) => !writes || shards.queries.node(id)?.isPrimary);
-  await Promise.all(others.map((id) => asker.tellNode(id, words)));
+  await Promise.all(others.map((id) => asker.askNode(id, words)));
   return reply;
 }
 
@@ -214,18 +214,12 @@ function knownScripts({ parts }: Asker, replies: Uint8Array[], words: Words): Ui
 }
 
 /**
- * Sends SCRIPT KILL or FUNCTION KILL to all shards. It opens new links, because a shared link may be blocked by the
- * script. They use database 0, because a busy node refuses SELECT.
+ * Sends SCRIPT KILL or FUNCTION KILL to all shards. It uses new links to database 0, because a busy node refuses SELECT.
  */
 async function kill(asker: Asker, words: Words): Promise<Uint8Array> {
-  const { shards, links, node } = asker.parts;
   const profile = { ...asker.links.profile, database: 0, noTouch: false };
-  const asked = shards.all().map(async ({ id }) => {
-    const link = links.open(profile, id, node.clock.steadyMs());
-    const reply = await asker.askOn(link, callOf(words, -1));
-    link?.close("not needed");
-    return reply;
-  });
+  const shards = asker.parts.shards.all();
+  const asked = shards.map(({ id }) => asker.askAs(profile, id, callOf(words, -1)));
   const replies = await Promise.all(asked);
   const isBusy = (reply: Uint8Array): boolean => !decode(reply).text.startsWith("NOTBUSY");
   const chosen = replies.find((reply) => !isErrorBytes(reply)) ?? replies.find(isBusy);

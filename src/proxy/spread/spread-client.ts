@@ -12,26 +12,26 @@ import {
 } from "../../base/limits.ts";
 import type { ClientLink } from "../../node/clients/client.ts";
 import type { Login, PlainClient } from "../../node/clients/plain-client.ts";
-import type { Connect } from "../../resp/link.ts";
 import { openLocal } from "../local-client.ts";
+import { isOutdated } from "../owners/login.ts";
+import type { Shard } from "../owners/shards.ts";
 import { Asker, type SpreadParts } from "./asker.ts";
 import { isTimeoutReply, unblockAtOnce } from "./blocking.ts";
 import type { Call } from "./call.ts";
-import { ClientLinks } from "./client-links.ts";
+import type { ClientLinks } from "./client-links.ts";
 import { Dispatch, type Turns } from "./dispatch.ts";
 import { Feeds } from "./feeds.ts";
 import { Home } from "./home.ts";
-import { isOutdated } from "./login.ts";
 import { Output } from "./output.ts";
 import { Pipeline, type PipelineClient } from "./pipeline.ts";
 import { RequestReader } from "./request.ts";
-import type { Shard } from "./shards.ts";
 
 export interface SharedParts extends SpreadParts {
-  readonly connect: Connect;
   /** All clients in spread mode. `listeners` is the subset that has subscriptions on other nodes. */
   readonly clients: Set<SpreadClient>;
   readonly listeners: Set<SpreadClient>;
+  /** The clients whose input has ended, but whose last commands have not. */
+  readonly leaving: Set<SpreadClient>;
 }
 
 const silent = ClientFlag.ReplyOff | ClientFlag.ReplySkip;
@@ -43,7 +43,7 @@ const silent = ClientFlag.ReplyOff | ClientFlag.ReplySkip;
 export class SpreadClient implements PlainClient, PipelineClient, Turns {
   replyBytesMax = 0;
   joinedBytes = 0;
-  hasInputEnded = false;
+  private hasInputEnded = false;
   private readonly reader = new RequestReader();
   private readonly home: Home;
   private readonly links: ClientLinks;
@@ -96,8 +96,8 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     home: Home,
   ) {
     this.home = home;
-    this.links = new ClientLinks(shared.links, home.profile());
-    this.pipeline = new Pipeline(shared.node, shared.shards, this.links, this);
+    this.pipeline = new Pipeline(shared, this, link.remoteAddress, home.profile());
+    this.links = this.pipeline.links;
     this.asker = new Asker(shared, home.client, this.links, this.pipeline);
     this.dispatch = new Dispatch(this.asker, home, this.pipeline, this);
     home.client.onCaughtUp = () => this.proceed();
@@ -120,7 +120,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
 
   renewLogin(): void {
     if (this.isClosed) return;
-    this.links.renewLogin(this.dispatch.transaction.isWatching);
+    this.links.renewLogin();
     this.ownFeeds?.checkLogin();
   }
 
@@ -142,7 +142,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     this.isFinishing = true;
     // Closing the link could lose an element that is on its way, so the owner must end the wait. This is repeated at
     // each call, because the request can overtake the blocking command.
-    const waitsForKey = this.isBlocked && this.asker.wait === undefined;
+    const waitsForKey = this.isBlocked && !this.asker.isInWait;
     if (waitsForKey) unblockAtOnce(this.asker, this.home.client.id, false);
     this.resumeSoon();
   }
@@ -159,6 +159,12 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
   onInputEnd(): void {
     this.hasInputEnded = true;
     this.proceed();
+    if (!this.isClosed) this.shared.leaving.add(this);
+  }
+
+  /** Called at each cron after the end of the input. A shorter pause on an owner costs the client no write. */
+  reportLeft(): void {
+    for (const link of this.links.busy) link.reportLeft();
   }
 
   close(): void {
@@ -175,6 +181,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     this.shared.clients.delete(this);
     this.shared.blocked.delete(this.home.client.id);
     this.shared.listeners.delete(this);
+    this.shared.leaving.delete(this);
     this.shared.node.clients.memory.add(-this.countedBytes);
   }
 
@@ -210,12 +217,14 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
   /** Bytes of replies that cannot be sent yet. */
   private get heldBytes(): number {
     const { heldBytes, arrivingBytes } = this.pipeline;
-    return heldBytes + arrivingBytes + this.joinedBytes + this.asker.keptBytes;
+    return (
+      heldBytes + arrivingBytes + this.joinedBytes + this.asker.keptBytes + this.out.postponedBytes
+    );
   }
 
   get feeds(): Feeds {
     this.shared.listeners.add(this);
-    this.ownFeeds ??= new Feeds(this.asker, this.out, this.shared.connect, () => this.onDenied());
+    this.ownFeeds ??= new Feeds(this.asker, this.out, () => this.onDenied());
     return this.ownFeeds;
   }
 
@@ -225,6 +234,17 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     if (this.isFinishing && this.isBlocked && isTimeoutReply(bytes.subarray(start, end))) return;
     this.home.client.replyBytes += end - start;
     this.out.add(bytes, start, end);
+  }
+
+  /** A limit on replies is checked before the first byte leaves, so a client that has one gets only whole replies. */
+  beginPieces(): boolean {
+    const isLimited = Math.min(this.replyRoom, this.shared.node.limits.replyBytesMax) < Infinity;
+    if (!isLimited) this.out.beginPieces();
+    return !isLimited;
+  }
+
+  endPieces(): void {
+    this.out.endPieces();
   }
 
   reserve(bytes: number): boolean {

@@ -1,18 +1,14 @@
 /**
  * Serves plain (cluster-unaware) clients when the cluster has several shards. Each command is forwarded to the node
- * that owns its keys, over a link shared by all clients of the same user. This node is treated like any other owner.
- * docs/contributing/forwarding.md describes the design.
+ * that owns its keys. This node is treated like any other owner. docs/contributing/forwarding.md describes the design.
  */
 
 import type { BareNode } from "../../node/bare-node.ts";
 import type { ClientLink } from "../../node/clients/client.ts";
 import type { Login, PlainClient } from "../../node/clients/plain-client.ts";
 import type { SpreadCounts } from "../../node/front.ts";
-import type { Connect } from "../../resp/link.ts";
-import { Links } from "./links.ts";
-import type { OwnerSocket } from "./owner-link.ts";
+import type { Owners } from "../owners/owners.ts";
 import { Rules } from "./rules.ts";
-import { type ShardQueries, Shards } from "./shards.ts";
 import { type SharedParts, SpreadClient } from "./spread-client.ts";
 
 const sweepEveryMs = 500;
@@ -21,29 +17,23 @@ export class Spread {
   private readonly parts: SharedParts;
   private sweptMs = 0;
 
-  constructor(
-    node: BareNode,
-    queries: ShardQueries,
-    connect: Connect<OwnerSocket>,
-    onEventsSet?: SharedParts["onEventsSet"],
-  ) {
-    const shards = new Shards(node, queries);
+  constructor(node: BareNode, owners: Owners, onEventsSet?: SharedParts["onEventsSet"]) {
     this.parts = {
       node,
-      shards,
-      connect,
+      owners,
+      shards: owners.shards,
       onEventsSet,
-      links: new Links(node, shards, connect),
       rules: new Rules(node.commands),
       counts: { forwarded: 0, unknownFates: 0 },
       blocked: new Map(),
       clients: new Set(),
       listeners: new Set(),
+      leaving: new Set(),
     };
   }
 
   get counts(): SpreadCounts {
-    return { ...this.parts.counts, links: this.parts.links.count };
+    return { ...this.parts.counts, links: this.parts.owners.linkCount };
   }
 
   /** Opens a client. Returns undefined if there is no memory for it, or if its user is missing or disabled. */
@@ -59,17 +49,17 @@ export class Spread {
   }
 
   private followOwners(nowMs: number): void {
-    const { shards, links, listeners } = this.parts;
+    const { shards, owners, listeners } = this.parts;
     shards.noteOutages(nowMs);
-    links.closeSilent();
+    owners.closeSilent();
     const all = listeners.size > 0 ? shards.all() : [];
     for (const client of listeners) client.followFeeds(all);
   }
 
   cron(nowMs: number): void {
-    const { links, clients } = this.parts;
+    const { clients, leaving } = this.parts;
     this.followOwners(nowMs);
-    links.cron(nowMs);
+    for (const client of leaving) client.reportLeft();
     if (nowMs - this.sweptMs < sweepEveryMs) return;
     this.sweptMs = nowMs;
     for (const client of clients) client.noteWaiting();

@@ -1,8 +1,6 @@
 /** Handles the transactions of a plain (cluster-unaware) client when the cluster has several shards. */
-import { CommandFlag } from "../../../assembly/command-ids.ts";
 import { ByteSink } from "../../base/bytes/byte-sink.ts";
 import { latin1 } from "../../base/bytes/bytes.ts";
-import { sharedCommandBytesMax } from "../../base/limits.ts";
 import { encodeReply, nullArray } from "../../base/redis/reply.ts";
 import type { Asker } from "./asker.ts";
 import {
@@ -14,7 +12,7 @@ import {
   isErrorBytes,
   type ScriptText,
 } from "./call.ts";
-import { exec, multi, nobody, type OwnerLink } from "./owner-link.ts";
+import { exec, multi, type OwnerLink } from "./owner-link.ts";
 import type { Request } from "./request.ts";
 import { keysOf, Place, type Rule } from "./rules.ts";
 import { scriptOf } from "./scripts.ts";
@@ -52,7 +50,6 @@ export class Transaction {
   private slots = new Set<number>();
   private needsOwner = false;
   private writes = false;
-  private mayReplicate = false;
   /** The name of the first queued command that can run only on this node, if any. */
   private homeCommand: string | undefined;
   private watch: Watch | undefined;
@@ -88,7 +85,6 @@ export class Transaction {
       this.needsOwner = true;
     }
     this.writes ||= rule.writes;
-    this.mayReplicate ||= (row.flags & CommandFlag.MayReplicate) !== 0;
     this.begun().appendPart(request.bytes, request.start, request.end);
     this.count++;
     return undefined;
@@ -111,8 +107,6 @@ export class Transaction {
     const call = new Call(bytes, 0, bytes.length, watch === undefined ? slot : -1, writes);
     call.leadingReplies = count + 1;
     call.scripts = [...scripts];
-    call.mayBypass &&= !this.mayReplicate;
-    call.isPrivate = bytes.length > sharedCommandBytesMax;
     this.forgetCommands();
     const aborted = encodeReply(nullArray, asker.links.profile.protocol);
     let early = watch?.isBroken ? aborted : undefined;
@@ -140,7 +134,6 @@ export class Transaction {
     for (let at = 1; at < request.count; at++)
       if (request.slotOf(at) !== slot) return errorBytes(crossSlotText);
     const call = new Call(request.bytes, request.start, request.end, slot, false);
-    call.isPrivate = true;
     const reply = await this.asker.ask(call);
     if (isErrorBytes(reply)) return reply;
     const link = this.asker.lastLink;
@@ -161,7 +154,7 @@ export class Transaction {
     this.watch = undefined;
   }
 
-  /** Invalidates an active WATCH, because its link still has the client's previous user, protocol or database. */
+  /** Invalidates an active WATCH, because it belongs to the client's previous user, protocol or database. */
   onProfileChanged(): void {
     if (this.watch !== undefined) this.watch.isBroken = true;
   }
@@ -171,7 +164,8 @@ export class Transaction {
     this.scripts = new Set();
     this.slots = new Set();
     this.count = 0;
-    this.needsOwner = this.writes = this.mayReplicate = false;
+    this.needsOwner = false;
+    this.writes = false;
     this.homeCommand = undefined;
   }
 }
@@ -182,5 +176,8 @@ export function runsAtHome({ place }: Rule): boolean {
 
 /** Sends UNWATCH if the link is still open, and ignores the reply. */
 function unwatchOn(link: OwnerLink | undefined): void {
-  if (link !== undefined && link.loss === undefined) link.send(callOf(["UNWATCH"], -1), nobody);
+  if (link === undefined || link.loss !== undefined) return;
+  const call = callOf(["UNWATCH"], -1);
+  call.isIgnored = true;
+  link.send(call);
 }

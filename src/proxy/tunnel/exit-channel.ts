@@ -1,11 +1,12 @@
-/** One client's channel in a tunnel, on the primary that executes its commands. */
+/** One client's channel in a tunnel, on the node that executes its commands. */
 import { assert } from "../../base/assert.ts";
 import { latin1 } from "../../base/bytes/bytes.ts";
 import { type Client, type ClientLink, ClientState } from "../../node/clients/client.ts";
 import type { ClientMemory } from "../../node/clients/memory.ts";
+import type { LinkEnds } from "../../node/clients/socketless-link.ts";
 import type { DirectClient } from "../local-client.ts";
 import { type ChannelWire, TunnelChannel } from "./channel.ts";
-import { FrameType, type Opening } from "./frames.ts";
+import { FrameType } from "./frames.ts";
 
 /** The part of `TunnelExit` that its channels use. */
 export interface ExitWire extends ChannelWire {
@@ -29,6 +30,7 @@ export class ExitChannel extends TunnelChannel implements ClientLink {
   readonly carrier: Client;
   readonly fileDescriptor: number;
   readonly unixSocket = false;
+  readonly isForwarded: boolean = false;
   pendingBytes = 0;
   direct: DirectClient | undefined;
   /** True if the pending output has drained, but the client has not been notified through `onDrained` yet. */
@@ -46,20 +48,22 @@ export class ExitChannel extends TunnelChannel implements ClientLink {
   constructor(
     id: number,
     protected override readonly wire: ExitWire,
-    readonly opening: Opening,
+    { remoteAddress, localAddress }: LinkEnds,
   ) {
     super(id, wire);
-    this.remoteAddress = opening.remoteAddress;
-    this.localAddress = opening.localAddress;
+    this.remoteAddress = remoteAddress;
+    this.localAddress = localAddress;
     this.carrier = wire.carrier;
     this.fileDescriptor = wire.carrier.link.fileDescriptor;
   }
 
-  /** Rejects the client with this error and closes the channel, before any of its commands has run. */
-  refuse(error: string): void {
-    // Nothing has been sent on this channel yet, so there is certainly enough flow-control credit for this short reply.
-    const reply = latin1(`-${error}\r\n`);
-    this.wire.sendPayload(FrameType.Data, this.id, reply, 0, reply.length);
+  /**
+   * Closes the channel with this text, before another of its commands runs. As Data, it must be the channel's first
+   * reply, for which there is certainly enough credit.
+   */
+  refuse(type: FrameType.Data | FrameType.Refused, text: string): void {
+    const bytes = latin1(text);
+    this.wire.sendPayload(type, this.id, bytes, 0, bytes.length);
     this.close(FrameType.End);
   }
 
@@ -162,7 +166,8 @@ export class ExitChannel extends TunnelChannel implements ClientLink {
     const { state } = direct.client;
     // As on an ordinary socket, a client that is blocked on a key or by a pause is closed when its input ends.
     const waits = state === ClientState.Blocked || state === ClientState.Paused;
-    if (waits && (this.isInputOver || this.isPaused)) this.closeWaiting(direct);
+    // The node of a forwarded client keeps the channel open for replies, and says only that the client has left.
+    if (waits && (this.isInputOver || this.isPaused || this.isForwarded)) this.closeWaiting(direct);
     else if (this.isInputOver && state === ClientState.Ready)
       direct.client.link.closeAfterSending();
   }

@@ -1,47 +1,33 @@
 /**
- * The primary's end of a tunnel. It demultiplexes the connection from another node into one ordinary client for each
- * tunnelled client.
+ * What both kinds of tunnels do on the node that runs the commands. It demultiplexes the connection from another node
+ * into one client for each channel.
  */
 
-import { acceptsPassword, isOpen } from "../../acl/user.ts";
 import { latin1 } from "../../base/bytes/bytes.ts";
-import { tunnelRetireMsMax } from "../../base/limits.ts";
 import type { BareNode } from "../../node/bare-node.ts";
-import { type Client, type ClientLink, ClientState } from "../../node/clients/client.ts";
+import { type Client, ClientState } from "../../node/clients/client.ts";
 import type { ClientMemory } from "../../node/clients/memory.ts";
 import type { Login } from "../../node/clients/plain-client.ts";
-import { type DirectClient, dismiss } from "../local-client.ts";
 import { turningAway } from "../turning-away.ts";
 import { mayVouch } from "../vouching.ts";
-import { ExitChannel, type ExitWire } from "./exit-channel.ts";
-import { decodeOpening, FrameType, type Opening } from "./frames.ts";
+import type { ExitChannel, ExitWire } from "./exit-channel.ts";
+import { FrameType } from "./frames.ts";
 import { Wire } from "./wire.ts";
-
-export interface ExitHost {
-  /**
-   * Opens a client that runs its commands here. Returns undefined if this node is not currently serving plain clients
-   * directly, or is out of memory.
-   */
-  openDirect(link: ClientLink): DirectClient | undefined;
-  /** Returns the number of connections that count towards `maxclients`. */
-  connectionCount(): number;
-}
 
 const accepted = latin1("+OK\r\n");
 
-export class TunnelExit extends Wire<ExitChannel> implements ExitWire {
+export abstract class TunnelExit<L extends ExitChannel> extends Wire<L> implements ExitWire {
   readonly memory: ClientMemory;
   private readonly unsettled = new Set<ExitChannel>();
-  private isRetired = false;
 
   /**
    * `carrier` is the connection that opened the tunnel. It must be suspended in its REPLCONF command, which never
-   * completes.
+   * completes. `retire` is for a tunnel that must end when this node no longer has all slots.
    */
   constructor(
     node: BareNode,
     readonly carrier: Client,
-    private readonly host: ExitHost,
+    retire?: () => void,
   ) {
     super(node);
     this.memory = node.clients.memory;
@@ -51,44 +37,20 @@ export class TunnelExit extends Wire<ExitChannel> implements ExitWire {
     carrier.diversion = {
       receive: (chunk) => this.onInput(chunk),
       onDrained: () => this.schedule(),
-      retire: () => this.retire(),
+      retire,
     };
     carrier.onClosed = () => this.end("the connection was closed");
-    node.access.changed.add(this.dismissRevoked);
     this.begin();
+  }
+
+  /** Handles a frame that describes a client. Returns the reason if it is invalid. */
+  protected abstract onClientFrame(): string | undefined;
+
+  /** Answers the handshake of another node, and begins to watch that node. */
+  greet(): void {
     this.watch();
-    carrier.link.send(accepted, 0, accepted.length);
+    this.carrier.link.send(accepted, 0, accepted.length);
   }
-
-  /**
-   * Closes the tunnel after the last replies have been sent, so that the other node chooses a new route for its
-   * clients.
-   */
-  private retire(): void {
-    this.isRetired = true;
-    this.schedule();
-    this.node.system.after(tunnelRetireMsMax, () => this.carrier.link.destroy());
-  }
-
-  /**
-   * Closes the REST and dashboard clients whose login is no longer valid, because each of them is reused for many
-   * requests. They are the only clients that are opened with a password, or as `default` by a token. Other clients stay
-   * logged in, as in Redis.
-   */
-  private readonly dismissRevoked = (): void => {
-    for (const {
-      opening: { login },
-      direct,
-    } of this.channels.values()) {
-      if (login === undefined || direct === undefined || direct.client.closed) continue;
-      const user = this.node.access.user(login.user);
-      const holds =
-        login.password === undefined
-          ? login.user !== "default" || user?.isEnabled
-          : acceptsPassword(user, login.password);
-      if (!holds) dismiss(this.node, direct.client);
-    }
-  };
 
   /**
    * Buffers input from the tunnel. The commands run after this read callback has returned, so that the socket can be
@@ -108,7 +70,6 @@ export class TunnelExit extends Wire<ExitChannel> implements ExitWire {
       channel.settle();
     }
     this.flush();
-    if (this.isRetired && this.channels.size === 0) this.carrier.link.closeAfterSending();
   }
 
   protected override get hasWork(): boolean {
@@ -139,44 +100,23 @@ export class TunnelExit extends Wire<ExitChannel> implements ExitWire {
     carrier.link.send(writer.bytes, 0, length);
   }
 
-  protected onEntryFrame(): string | undefined {
-    const { type, id, bytes, offset, value } = this.reader;
+  protected onOwnFrame(): string | undefined {
+    const { type, id } = this.reader;
     if (type === FrameType.PeerDone) {
       this.channels.get(id)?.onPeerDone();
       return undefined;
     }
-    if (this.channels.has(id)) return `the other node opened a second client with the ID ${id}`;
-    const opening = decodeOpening(bytes.subarray(offset, offset + value));
-    if (opening === undefined) return "received an invalid description of a client";
-    const channel = new ExitChannel(id, this, opening);
-    this.channels.set(id, channel);
-    const refusal = this.admit(channel, opening);
-    const { stats } = this.node.diagnostics;
-    if (refusal === undefined) stats.connectionsReceived++;
-    else channel.refuse(refusal);
-    return undefined;
+    if (type === FrameType.Open && this.channels.has(id))
+      return `the other node opened a second client with the ID ${id}`;
+    return this.onClientFrame();
   }
 
-  /** Returns an error if the client is refused. */
-  private admit(channel: ExitChannel, { login, needsPassword }: Opening): string | undefined {
-    const { access, configuration, diagnostics } = this.node;
-    // The forwarding node admitted the client on the assumption that a password is required, but this node would not
-    // ask for one.
-    if (needsPassword && isOpen(access.defaultUser)) {
-      return "DENIED this node requires a password, but its primary has none. Give all nodes the same users";
-    }
-    if (this.host.connectionCount() >= configuration.get("maxclients")) {
-      diagnostics.stats.connectionsRejected++;
-      return turningAway.tooManyClients;
-    }
-    channel.direct = this.host.openDirect(channel);
-    if (channel.direct === undefined) return turningAway.cannotServe;
-    return login === undefined ? undefined : this.logIn(channel.direct.client, login);
-  }
-
-  private logIn(client: Client, { user, password }: Login): string | undefined {
+  /** Returns an error if the login is refused. */
+  protected logIn(client: Client, { user, password }: Login): string | undefined {
     const { access } = this.node;
-    if (password === undefined && !mayVouch(this.node, this.carrier))
+    // A carrier without a user is this node itself.
+    const isTrusted = this.carrier.user === undefined;
+    if (password === undefined && !isTrusted && !mayVouch(this.node, this.carrier))
       return turningAway.cannotVouch;
     const isLoggedIn =
       password === undefined
@@ -188,8 +128,7 @@ export class TunnelExit extends Wire<ExitChannel> implements ExitWire {
   }
 
   protected onClosed(reason: string | undefined): void {
-    const { log, clients, access } = this.node;
-    access.changed.remove(this.dismissRevoked);
+    const { log, clients } = this.node;
     const text = `Lost the tunnel for plain clients from ${this.carrier.link.remoteAddress}: ${reason}`;
     if (this.carrier.closed) log.verbose(text);
     else {

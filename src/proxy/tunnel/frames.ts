@@ -1,17 +1,19 @@
 /**
- * The format of a tunnel, after `REPLCONF atoll-tunnel <version>` and its `+OK`. Both directions are a series of
- * frames:
+ * The format of a tunnel, after the `+OK` to its handshake. That is `REPLCONF atoll-tunnel <version>` for the only
+ * primary, and `REPLCONF atoll-forward <version>:<ID of the forwarding node>` for one of several owners. Both directions
+ * are a series of frames:
  *
  *     byte 0      1 to 3      4 to 7       from 8
- *          type   value       client's ID  `value` bytes, only in Open and Data
+ *          type   value       client's ID  `value` bytes, only in frames with a payload
  *
  * Numbers are little-endian. The entry node chooses the IDs. A frame for an unknown ID is ignored, because the other
  * end may have sent it before it learnt that the client is gone.
  */
-import { utf8, utf8Text } from "../../base/bytes/bytes.ts";
+import { copyBytes, utf8, utf8Text } from "../../base/bytes/bytes.ts";
 import type { Login } from "../../node/clients/plain-client.ts";
 
 export const tunnelOption = "atoll-tunnel";
+export const ownerTunnelOption = "atoll-forward";
 /** Any change to the frames or to the next two constants needs a new version. */
 export const tunnelVersion = "1";
 /**
@@ -27,7 +29,7 @@ export const idMax = 2 ** 30 - 1;
 export const noId = 0;
 
 export enum FrameType {
-  /** Sent by the forwarding node to announce a new client. The payload is an encoded `Opening`. */
+  /** Sent by the forwarding node to announce a new client. The payload is an encoded `Opening` or `Session`. */
   Open = 1,
   /** Carries bytes of a client's requests or replies. */
   Data = 2,
@@ -46,11 +48,18 @@ export enum FrameType {
   Gone = 6,
   Ping = 7,
   Pong = 8,
+  // Only a tunnel to one of several owners has the following frames. Each has a payload.
+  /** The forwarding node changes a client's `Session`. All commands of that client have their replies. */
+  Login = 9,
+  /** The forwarding node says, in decimal digits, how many bytes of further replies the client can take. */
+  Limit = 10,
+  /** The owner answers Open with the ID that the client has there. */
+  Admitted = 11,
+  /** The owner answers Open or Login with an error. No Data after that frame has run, and the channel ends. */
+  Refused = 12,
 }
 
 const bufferBytesMin = 16 * 1024;
-/** Up to this length, copying bytes in a loop is faster than calling `Uint8Array.set`. */
-const loopBytesMax = 48;
 
 /** A growable buffer for frames. It has no size limit, so the code that fills it must enforce one. */
 class FrameBuffer {
@@ -78,19 +87,30 @@ class FrameBuffer {
 
 /** Collects the frames that are sent together. */
 export class FrameWriter extends FrameBuffer {
+  /** The offset of the last frame, if that is a Data frame, and otherwise -1. */
+  private lastDataAt = -1;
+
   add(type: FrameType, id: number, value = 0): void {
     this.reserve(headerBytes);
     putWord(this.bytes, this.end, type | (value << 8));
     putWord(this.bytes, this.end + 4, id);
+    this.lastDataAt = type === FrameType.Data ? this.end : -1;
     this.end += headerBytes;
   }
 
+  /** Data that follows Data of the same client joins that frame, so that the other end runs a pipeline in one step. */
   addPayload(type: FrameType, id: number, from: Uint8Array, offset: number, length: number): void {
-    this.add(type, id, length);
+    const { bytes, lastDataAt } = this;
+    const joinedLength = this.end - lastDataAt - headerBytes + length;
+    const joins =
+      type === FrameType.Data &&
+      lastDataAt >= 0 &&
+      joinedLength <= payloadBytesMax &&
+      wordAt(bytes, lastDataAt + 4) === id;
+    if (joins) putWord(bytes, lastDataAt, type | (joinedLength << 8));
+    else this.add(type, id, length);
     this.reserve(length);
-    const { bytes, end } = this;
-    if (length > loopBytesMax) bytes.set(from.subarray(offset, offset + length), end);
-    else for (let at = 0; at < length; at++) bytes[end + at] = from[offset + at] as number;
+    copyBytes(from, offset, length, this.bytes, this.end);
     this.end += length;
   }
 
@@ -100,7 +120,7 @@ export class FrameWriter extends FrameBuffer {
    */
   removeData(id: number): void {
     const { bytes, end } = this;
-    this.end = 0;
+    this.clear();
     for (let at = 0; at < end;) {
       const next = at + frameBytes(bytes, at);
       if (bytes[at] === FrameType.End && wordAt(bytes, at + 4) === id) bytes[at] = FrameType.Gone;
@@ -114,6 +134,7 @@ export class FrameWriter extends FrameBuffer {
 
   clear(): void {
     this.end = 0;
+    this.lastDataAt = -1;
   }
 }
 
@@ -158,20 +179,25 @@ export class FrameReader extends FrameBuffer {
 }
 
 function headerFault(type: FrameType, id: number, value: number): string | undefined {
-  if (type < FrameType.Open || type > FrameType.Pong)
+  if (type < FrameType.Open || type > FrameType.Refused)
     return `received a frame of the unknown type ${type}`;
-  const isIdValid = type >= FrameType.Ping ? id === noId : id > noId && id <= idMax;
+  const isPing = type === FrameType.Ping || type === FrameType.Pong;
+  const isIdValid = isPing ? id === noId : id > noId && id <= idMax;
   if (!isIdValid) return `received a frame with the invalid client ID ${id >>> 0}`;
   const valueMax = type === FrameType.Credit ? windowBytes : payloadBytesMax;
-  const isValueValid = type > FrameType.Credit ? value === 0 : value > 0 && value <= valueMax;
+  const hasValue = type === FrameType.Credit || hasPayload(type);
+  const isValueValid = hasValue ? value > 0 && value <= valueMax : value === 0;
   return isValueValid
     ? undefined
     : `received a frame of type ${type} with the invalid value ${value}`;
 }
 
+function hasPayload(type: FrameType): boolean {
+  return type <= FrameType.Data || type >= FrameType.Login;
+}
+
 function frameBytes(bytes: Uint8Array, at: number): number {
-  const hasPayload = (bytes[at] as number) <= FrameType.Data;
-  return headerBytes + (hasPayload ? wordAt(bytes, at) >>> 8 : 0);
+  return headerBytes + (hasPayload(bytes[at] as number) ? wordAt(bytes, at) >>> 8 : 0);
 }
 
 function wordAt(bytes: Uint8Array, at: number): number {
@@ -198,7 +224,7 @@ export interface Opening {
 }
 
 /** Addresses appear in CLIENT LIST, MONITOR and the log, so they must not have spaces, quotes or line ends. */
-function isAddress(value: unknown): value is string {
+export function isAddress(value: unknown): value is string {
   return typeof value === "string" && /^[\w.:%[\]-]{0,80}$/.test(value);
 }
 

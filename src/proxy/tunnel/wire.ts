@@ -53,8 +53,8 @@ export abstract class Wire<L extends TunnelChannel> implements ChannelWire {
   protected abstract get unsentBytes(): number;
   /** Passes the frames in `writer` to the connection, and clears `writer`. */
   protected abstract transmit(): void;
-  /** Handles an Open or PeerDone frame. Returns the reason if it is invalid. */
-  protected abstract onEntryFrame(): string | undefined;
+  /** Handles a frame that only one of the ends may receive. Returns the reason if it is invalid. */
+  protected abstract onOwnFrame(): string | undefined;
   /** Closes the underlying connection. `reason` is undefined if this end closed the tunnel deliberately. */
   protected abstract onClosed(reason: string | undefined): void;
 
@@ -100,6 +100,15 @@ export abstract class Wire<L extends TunnelChannel> implements ChannelWire {
     if (this.isScheduled) return;
     this.isScheduled = true;
     this.node.system.soon(this.onTurn);
+  }
+
+  /** Does the work of `schedule` at once. No command may be running. */
+  protected workNow(): void {
+    const { isScheduled } = this;
+    this.isScheduled = true;
+    this.work();
+    this.isScheduled = isScheduled;
+    if (this.hasWork) this.schedule();
   }
 
   protected get hasWork(): boolean {
@@ -196,7 +205,11 @@ export abstract class Wire<L extends TunnelChannel> implements ChannelWire {
           : undefined;
       case FrameType.Open:
       case FrameType.PeerDone:
-        return this.onEntryFrame();
+      case FrameType.Login:
+      case FrameType.Limit:
+      case FrameType.Admitted:
+      case FrameType.Refused:
+        return this.onOwnFrame();
       case FrameType.End:
         channel?.onEnd();
         return undefined;

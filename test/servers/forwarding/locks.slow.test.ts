@@ -1,6 +1,5 @@
 /** Locks that replicas confirm, on the plain port. With `appendfsync no`, only a client's WAITAOF can cause a sync. */
 import { expect, test } from "bun:test";
-import { forwarderPrefix, waitAofRounds } from "../../../src/node/clients/plain-client.ts";
 import { RespClient } from "../../support/clients/resp-client.ts";
 import { LockClient } from "../../support/plain/lock-client.ts";
 import { PlainCluster } from "../../support/plain/plain.ts";
@@ -74,17 +73,12 @@ test(
       expect(await client.must("WAITAOF", 1, 1, patientMs)).toEqual([1, 1]);
     }
 
-    // The key "b" belongs to the first shard. A later round does not wait for what the link has written since the first.
+    // The key "b" belongs to the first shard.
     const { host, port } = plain.member(0);
     const owner = stack.adopt(await RespClient.connect({ host, port }), (it) => it.close());
-    await owner.must("CLIENT", "SETNAME", `${forwarderPrefix}test`);
-    for (const round of [waitAofRounds.first, waitAofRounds.later]) {
-      await owner.must("INCR", "b");
-      expect(await owner.must(round, 1, 1, patientMs)).toEqual([1, 1]);
-    }
+    await owner.must("INCR", "b");
 
     // This client waits for ever for a second replica. Its sync covers the owner's last write, but not the next one.
-    await owner.must("CLIENT", "SETNAME", "");
     (await plain.connect(1)).send("INCR b\r\nWAITAOF 1 2 0\r\n");
     expect(await owner.must("WAITAOF", 1, 1, patientMs)).toEqual([1, 1]);
     await owner.must("INCR", "b");

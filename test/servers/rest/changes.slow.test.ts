@@ -2,7 +2,6 @@
 
 import { afterEach, expect, test } from "bun:test";
 import { Redis } from "@upstash/redis";
-import { sharedCommandBytesMax } from "../../../src/base/limits.ts";
 import { wholeFleet } from "../../../src/dashboard/protocol.ts";
 import { DashboardClient, dashboardArgs } from "../../support/dashboard/dashboard.ts";
 import { PlainCluster } from "../../support/plain/plain.ts";
@@ -79,7 +78,7 @@ test.each([
     const stream = shards === 1 ? await post(1, "/subscribe/c") : undefined;
     await useDashboard(["MULTI"], incr);
     expect(await (await post(1, "/", incr)).json()).toEqual({ result: 5 });
-    const large = ["SET", "{b}", "x".repeat(sharedCommandBytesMax)];
+    const large = ["SET", "{b}", "x".repeat(1024 * 1024)];
     expect((await post(1, "/", large)).status).toBe(200);
     await owner.must("ACL", "SETUSER", "app", "off", "resetpass");
     await owner.must("PUBLISH", "c", "secret");

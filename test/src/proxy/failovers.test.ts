@@ -6,7 +6,7 @@ import { slotSet } from "../../../src/cluster/slots/slot-bitmap.ts";
 import { Observers } from "../../../src/node/observers.ts";
 import { PlainFront } from "../../../src/proxy/front.ts";
 import { layoutOf } from "../../../src/proxy/layout.ts";
-import { gathering, remoteStrategies } from "../../../src/proxy/remote-strategies.ts";
+import { remoteStrategies } from "../../../src/proxy/remote-strategies.ts";
 import { TestLink } from "../../support/plain/plain-front.ts";
 import { redirection, SpreadRig } from "../../support/plain/spread-rig.ts";
 import { linkClient } from "../../support/servers/bare-node.ts";
@@ -24,6 +24,9 @@ beforeEach(() => {
   const queries = {
     ...rig.queries,
     size: 2,
+    get ownersVersion() {
+      return `${bus.size} ${bus.owner}`;
+    },
     ownerOf: (slot: number) => (slot > SLOT_COUNT - bus.size ? "C" : bus.owner),
     slotsByOwner: () => new Map([[bus.owner, slotSet([1])]]),
     node: (id: string) => ({
@@ -40,12 +43,9 @@ beforeEach(() => {
     configChanged,
     layoutChanging: new Observers(),
   } as never;
-  front = new PlainFront(
-    rig.node,
-    layoutOf(cluster),
-    remoteStrategies(cluster, rig.connect as never),
-  );
-  rig.node.execution.gatherWith(gathering(cluster, rig.connect));
+  const strategies = remoteStrategies(cluster, rig.connect as never);
+  front = new PlainFront(rig.node, layoutOf(cluster), strategies);
+  rig.node.execution.gatherWith(strategies.gather);
 });
 
 async function learn(news: Partial<typeof bus>): Promise<void> {

@@ -1,12 +1,15 @@
-/** Forwarding to several shards in the test's process. The test plays the owners, the bus and the clock. */
+/**
+ * Forwarding to several shards in the test's process. The test plays the owners, the bus and the clock. Its owners have
+ * no tunnels, like Redis, so each link is a socket with plain commands.
+ */
 import { expect } from "bun:test";
 import { Setting } from "../../../assembly/settings.ts";
 import { latin1 } from "../../../src/base/bytes/bytes.ts";
-import { sharedLinkIdleMs } from "../../../src/base/limits.ts";
+import { ownerTunnelIdleMs } from "../../../src/base/limits.ts";
 import { keyHashSlot } from "../../../src/base/redis/hash-slot.ts";
 import type { Login } from "../../../src/node/clients/plain-client.ts";
-import { recallRequest } from "../../../src/proxy/recall.ts";
-import type { ShardQueries } from "../../../src/proxy/spread/shards.ts";
+import { Owners } from "../../../src/proxy/owners/owners.ts";
+import type { ShardQueries } from "../../../src/proxy/owners/shards.ts";
 import { Spread } from "../../../src/proxy/spread/spread.ts";
 import type { SocketEvents } from "../../../src/resp/link.ts";
 import { ReplyReader } from "../../../src/resp/reader.ts";
@@ -31,18 +34,29 @@ export class OwnerEnd {
   readonly greeting: string[] = [];
   emptyLines = 0;
   isClosed = false;
+  isPaused = false;
   private readonly reader = new ReplyReader({});
 
   constructor(
     readonly id: string,
     private readonly events: SocketEvents,
+    private readonly onTunnel: () => void,
   ) {}
 
   write(bytes: Uint8Array): void {
-    if (bytes.length === 2 || bytes === recallRequest) this.emptyLines++;
+    if (bytes.length === 2) this.emptyLines++;
     else if (!this.isClosed)
       for (const { items } of this.reader.read(bytes))
         this.commands.push(items.map(({ text }) => text).join(" "));
+    if (this.commands.at(-1)?.startsWith("REPLCONF atoll-forward")) this.onTunnel();
+  }
+
+  pauseReading(): void {
+    this.isPaused = true;
+  }
+
+  resumeReading(): void {
+    this.isPaused = false;
   }
 
   send(memory: Uint8Array, at: number, length: number): void {
@@ -87,6 +101,21 @@ export class SlowLink extends TestLink {
   }
 }
 
+/** Counts its changes, as the bus does. */
+class SlotOwners extends Map<number, string> {
+  version = 0;
+
+  override set(slot: number, id: string): this {
+    if (this.get(slot) !== id) this.version++;
+    return super.set(slot, id);
+  }
+
+  override clear(): void {
+    this.version++;
+    super.clear();
+  }
+}
+
 export class SpreadRig {
   private readonly actions: (() => void)[] = [];
   readonly node = wholeNode((action) => this.actions.push(action));
@@ -94,11 +123,12 @@ export class SpreadRig {
   ends: OwnerEnd[] = [];
   timers: { dueMs: number; action: () => void }[] = [];
   /** What the bus has told: owners other than the first ones, and the nodes that do not answer. */
-  readonly owners = new Map<number, string>();
+  readonly owners = new SlotOwners();
   readonly suspected = new Set<string>();
   isPrimary = true;
   /** What happens to new links: the login succeeds, the test answers it, or the port is closed. */
   logins: "accepted" | "manual" | "unreachable" = "accepted";
+  tunnelAttempts = 0;
   nowMs = 1;
   private readonly links: SlowLink[] = [];
 
@@ -118,7 +148,7 @@ export class SpreadRig {
     }),
   };
   readonly connect = (_host: string, port: number, events: SocketEvents): OwnerEnd => {
-    const end = new OwnerEnd(ownerIds[port - 1] as string, events);
+    const end = new OwnerEnd(ownerIds[port - 1] as string, events, () => this.refuseTunnel(end));
     this.ends.push(end);
     return end;
   };
@@ -132,7 +162,20 @@ export class SpreadRig {
       after: (ms: number, action: () => void) =>
         this.timers.push({ dueMs: this.nowMs + ms, action }),
     });
-    this.spread = new Spread(node, this.queries as unknown as ShardQueries, this.connect);
+    Object.defineProperty(this.queries, "ownersVersion", { get: () => this.owners.version });
+    const queries = this.queries as unknown as ShardQueries;
+    this.spread = new Spread(node, new Owners(node, queries, this.connect));
+  }
+
+  /** The attempt is not among `ends`. */
+  private refuseTunnel(end: OwnerEnd): void {
+    this.ends = this.ends.filter((each) => each !== end);
+    this.tunnelAttempts++;
+    const loginReplies = "+OK\r\n".repeat(end.take().length - 1);
+    this.actions.push(() => {
+      if (this.logins === "unreachable") end.cut();
+      else end.reply(`${loginReplies}-ERR Unrecognized REPLCONF option: atoll-forward\r\n`);
+    });
   }
 
   open(login?: Login): SlowLink {
@@ -218,7 +261,7 @@ export class SpreadRig {
   /** Closes all clients, and checks that nothing stays. No command may be open at an owner. */
   async expectNothingLeft(): Promise<void> {
     for (const link of this.links.splice(0)) link.destroy();
-    await this.pass(3 * sharedLinkIdleMs, sharedLinkIdleMs);
+    await this.pass(4 * ownerTunnelIdleMs, ownerTunnelIdleMs);
     expect({
       links: this.spread.counts.links,
       sockets: this.ends.filter(({ isClosed }) => !isClosed).length,

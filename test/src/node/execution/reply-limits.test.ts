@@ -98,9 +98,9 @@ test("a link's own limit applies, and the link is told", () => {
   expect(peak()).toBeLessThan(16);
 });
 
-test("a link that many clients share gets an error, and stays", () => {
+test("a client that another node forwards gets an error, and stays", () => {
   const { user } = start("own");
-  Object.assign(user.client.link, { isShared: true });
+  Object.assign(user.client, { isForwarded: true });
   expect(user.say(`PING\r\nMGET${manyKeys}\r\nPING`)).toBe(`+PONG\r\n${refusal}+PONG\r\n`);
 });
 

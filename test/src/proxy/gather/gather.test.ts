@@ -3,10 +3,16 @@
  * which node is asked for what.
  */
 import { beforeEach, describe, expect, test } from "bun:test";
-import { queryLinkLifeMs, queryLinksIdleMax, queryPartMsMax } from "../../../../src/base/limits.ts";
+import {
+  ownerTunnelIdleMs,
+  queryLinkLifeMs,
+  queryLinksIdleMax,
+  queryPartMsMax,
+} from "../../../../src/base/limits.ts";
 import type { ClusterQueries } from "../../../../src/cluster/commands/queries.ts";
 import { slotSet } from "../../../../src/cluster/slots/slot-bitmap.ts";
 import { Gather } from "../../../../src/proxy/gather/gather.ts";
+import { Owners } from "../../../../src/proxy/owners/owners.ts";
 import { bulkOf, ownerIds, SpreadRig } from "../../../support/plain/spread-rig.ts";
 import { firstOf } from "../../../support/run/effort.ts";
 import { type LinkedClient, linkClient } from "../../../support/servers/bare-node.ts";
@@ -14,6 +20,7 @@ import { type LinkedClient, linkClient } from "../../../support/servers/bare-nod
 const query = "TS.QUERYINDEX a=b";
 const whole = "*0\r\n";
 const unknown = "-ERR unknown command 'TS', with args beginning with: \r\n";
+const hello = "HELLO 2 SETNAME marks_script_errors SETNAME atoll-plain-me";
 const patienceMs = 33_000;
 const slotsOf = (slots: number[]) =>
   `*${slots.length}\r\n${slots.map((it) => `:${it}\r\n`).join("")}`;
@@ -34,7 +41,7 @@ beforeEach(() => {
   const slotsByOwner = () =>
     new Map(Array.from(rig.owners, ([slot, id]) => [id, slotSet([slot])] as const));
   const queries = { ...rig.queries, slotsByOwner } as unknown as ClusterQueries;
-  const gather = new Gather(rig.node, queries, rig.connect);
+  const gather = new Gather(rig.node, queries, new Owners(rig.node, queries, rig.connect));
   rig.node.execution.gatherWith((question) => gather.ask(question));
   client = linkClient(rig.node);
 });
@@ -198,7 +205,7 @@ describe("bounds", () => {
     await begin();
     rig.node.lifecycle.close(client.client);
     expect(openEnds()).toEqual([rig.end("C")]);
-    await rig.pass(queryLinkLifeMs, queryLinkLifeMs);
+    await rig.pass(queryLinkLifeMs + 2 * ownerTunnelIdleMs, queryLinkLifeMs);
     expect([openEnds(), rig.timers]).toEqual([[], []]);
   });
 });
@@ -219,15 +226,16 @@ describe("links", () => {
     await rig.pass(queryLinkLifeMs, queryLinkLifeMs);
     expect(openEnds()).toEqual([]);
     expect(rig.ends.filter(({ id }) => id === "B").map(({ greeting }) => greeting)).toEqual([
-      ["AUTH default "],
-      ["AUTH app secret"],
+      ["AUTH default ", hello],
+      ["AUTH app secret", hello],
     ]);
   });
 
   test("the query waits for the login, and a refusal ends it", async () => {
     rig.logins = "manual";
     client.say(query);
-    expect(await rig.answer("B", "-WRONGPASS no\r\n")).toEqual(["AUTH default "]);
+    await rig.settle();
+    expect(await rig.answer("B", "-WRONGPASS no\r\n")).toEqual(["AUTH default ", hello]);
     expect(client.say()).toBe(incomplete(1, "replies: WRONGPASS no"));
     expect([rig.end("B").take(), openEnds()]).toEqual([[], []]);
   });
@@ -240,7 +248,7 @@ describe("links", () => {
     await begin();
     await rig.answer("B", part([], [1]));
     expect(rig.end("B")).toMatchObject({
-      greeting: ["AUTH node nodes"],
+      greeting: ["AUTH node nodes", hello],
       commands: ["CLUSTER NODES"],
     });
   });

@@ -38,7 +38,7 @@ test("each failover gets a whole wait", async () => {
   expect(client.say()).toBe("");
 });
 
-test("XREAD shares a link unless it blocks", async () => {
+test("XREAD travels with other commands unless it blocks", async () => {
   await rig.say(
     client,
     "GET a",

@@ -42,7 +42,7 @@ test("a silent owner loses its links and gets no new ones, and those who wait sh
   await rig.say(client, "INCR a");
   rig.suspected.add("A");
   await rig.pass(5000);
-  expect([client.isClosed, rig.ends.length, rig.timers.length]).toEqual([true, 1, 1]);
+  expect([client.isClosed, rig.ends.length, rig.timers.length]).toEqual([true, 51, 1]);
   await rig.pass(patienceMs);
   for (const reader of readers) expect(reader.say()).toStartWith("-CLUSTERDOWN");
   await rig.expectNothingLeft();

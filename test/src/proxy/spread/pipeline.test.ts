@@ -47,7 +47,7 @@ test("a write is repeated if its link ends before the login", async () => {
   expect(client.say()).toBe(":1\r\n");
 });
 
-test("a read is repeated, but not for ever if it ends each link that others share", async () => {
+test("a read is repeated, but not for ever if it ends each link", async () => {
   await rig.say(client, "GET a");
   for (let losses = 0; losses < forwardLossesMax; losses++) {
     expect([rig.end("A").take(), client.isClosed]).toEqual([["GET a"], false]);
@@ -86,11 +86,74 @@ test("the short reply to a write arrives, however much is unread", async () => {
   expect([client.say(), client.isClosed]).toEqual(["+OK\r\n", false]);
 });
 
-test("a long reply is fetched again when the client has read, and no write starts meanwhile", async () => {
+test("a long reply leaves in pieces, and its link pauses until the client has read them", async () => {
+  await rig.say(client, "LPOP a");
+  client.pendingBytes = 1;
+  await rig.answer("A", large.slice(0, 50_000));
+  expect([client.say(), rig.end("A").isPaused]).toEqual([large.slice(0, 50_000), true]);
+  expect(rig.node.clients.memory.bytes).toBe(0);
+  client.drain();
+  expect(rig.end("A").isPaused).toBe(false);
+  await rig.answer("A", large.slice(50_000));
+  expect(client.say()).toBe(large.slice(50_000));
+});
+
+test("a long reply waits at its owner while an earlier one is missing", async () => {
+  await rig.say(client, "GET b", "GET a");
+  await rig.answer("A", large.slice(0, 50_000));
+  expect([client.say(), rig.end("A").isPaused]).toEqual(["", true]);
+  await rig.answer("B", ":1\r\n");
+  expect(rig.end("A").isPaused).toBe(false);
+  await rig.answer("A", large.slice(50_000));
+  expect(client.say()).toBe(`:1\r\n${large}`);
+});
+
+test("short replies wait at their owner only when very many are unread", async () => {
+  await rig.say(client, "GET a", "GET a", "GET a");
+  for (const unread of [repliesAheadBytesMax, repliesAheadBytesMax + 1]) {
+    client.pendingBytes = unread;
+    await rig.answer("A", ":1\r\n");
+    expect(rig.end("A").isPaused).toBe(unread > repliesAheadBytesMax);
+  }
+});
+
+test("a paused link continues when an earlier command must be sent again", async () => {
+  await rig.say(client, "GET b", "GET a");
+  await rig.answer("A", large.slice(0, 50_000));
+  await rig.answer("B", down);
+  expect(rig.end("A").isPaused).toBe(false);
+  await rig.answer("A", large.slice(50_000));
+  expect(await rig.answer("B", ":1\r\n")).toEqual(["GET b"]);
+  expect(client.say()).toBe(`:1\r\n${large}`);
+});
+
+test("a read whose reply has left in part is not repeated", async () => {
   await rig.say(client, "GET a");
+  await rig.answer("A", large.slice(0, 50_000));
+  rig.end("A").cut();
+  await rig.settle();
+  expect([client.say(), client.isClosed, rig.ends.length]).toEqual([
+    large.slice(0, 50_000),
+    true,
+    1,
+  ]);
+});
+
+test("a message waits for the end of a reply that leaves in pieces", async () => {
+  await rig.say(client, "HELLO 3", "SUBSCRIBE news", "GET a");
+  await rig.answer("A", large.slice(0, 50_000));
+  rig.admin("PUBLISH news hello");
+  await rig.settle();
+  await rig.answer("A", large.slice(50_000));
+  expect(client.say()).toBe(`${large}>3\r\n${["message", "news", "hello"].map(bulkOf).join("")}`);
+});
+
+test("a long reply that must wait is fetched again if too much is unread, and no write starts meanwhile", async () => {
+  await rig.say(client, "GET b", "GET a");
   client.pendingBytes = repliesAheadBytesMax + 1;
   await rig.answer("A", large.slice(0, 50_000));
   client.drain();
+  await rig.answer("B", ":0\r\n");
   await rig.say(client, "DEL a");
   expect(await rig.answer("A", large.slice(50_000))).toEqual([]);
   expect(await rig.answer("A", large)).toEqual(["GET a"]);
@@ -98,10 +161,11 @@ test("a long reply is fetched again when the client has read, and no write start
   expect(client.say()).toBe(`${large}:1\r\n`);
 });
 
-test("a long reply to a write closes a client that has too much unread", async () => {
-  await rig.say(client, "LPOP a");
+test("a long reply to a write that must wait closes a client that has too much unread", async () => {
+  await rig.say(client, "GET b", "LPOP a");
   client.pendingBytes = forwardedBacklogBytesMax + 1;
   await rig.answer("A", large);
+  await rig.answer("B", ":0\r\n");
   expect(client.isClosed).toBe(true);
 });
 

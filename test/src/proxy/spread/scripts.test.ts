@@ -1,6 +1,5 @@
 import { beforeEach, expect, test } from "bun:test";
 import { replyTooLarge } from "../../../../assembly/abi.ts";
-import { sharedCommandBytesMax } from "../../../../src/base/limits.ts";
 import { encodeCommand } from "../../../support/clients/resp-client.ts";
 import { redirection, type SlowLink, SpreadRig } from "../../../support/plain/spread-rig.ts";
 
@@ -78,9 +77,7 @@ test("a script whose reply the owner has cut is not sent again", async () => {
 test("a long script does not end WATCH, whose link it uses", async () => {
   await rig.say(client, "WATCH a");
   await rig.answer("A", "+OK\r\n");
-  client.client?.receive(
-    encodeCommand(["EVAL", "text", "1", "a", "x".repeat(sharedCommandBytesMax)]),
-  );
+  client.client?.receive(encodeCommand(["EVAL", "text", "1", "a", "x".repeat(1024 * 1024)]));
   await rig.settle();
   const sent = await rig.answer("A", "$-1\r\n:1\r\n");
   expect(sent.map((line) => line.split(" ")[0])).toEqual(["EVAL", "EVAL"]);

@@ -128,12 +128,11 @@ test.each([
     await rig.say(client, line);
     for (const [id, text] of replies) await rig.answer(id, text);
     expect([reports, client.isClosed, rig.node.clients.memory.bytes]).toEqual([1, true, 0]);
-    expect(rig.ends.filter(({ isClosed }) => isClosed)).toEqual([]);
   },
 );
 
-test("half of a reply counts as the client's output", async () => {
-  await rig.say(client, "GET a");
+test("half of a reply that must wait counts as the client's output", async () => {
+  await rig.say(client, "GET b", "GET a");
   await rig.answer("A", `$900000\r\n${value}`);
   const [{ link }] = rig.node.clients;
   expect([link.pendingBytes, rig.node.clients.memory.bytes]).toEqual([

@@ -1,12 +1,10 @@
 /** Redis and Valkey as owners. The plain clients come to an Atoll node without slots. */
 import { afterAll, beforeAll, beforeEach, expect, test } from "bun:test";
-import { latin1Text } from "../../../../src/base/bytes/bytes.ts";
 import { keyHashSlot } from "../../../../src/base/redis/hash-slot.ts";
-import { recallRequest } from "../../../../src/proxy/recall.ts";
 import type { RespClient } from "../../../support/clients/resp-client.ts";
 import type { ClusterMember } from "../../../support/cluster/cluster.ts";
 import { takeOver } from "../../../support/cluster/take-over.ts";
-import { PlainCluster, sendAndEnd } from "../../../support/plain/plain.ts";
+import { PlainCluster } from "../../../support/plain/plain.ts";
 import { scaled } from "../../../support/run/machine-speed.ts";
 import { describeWithLater } from "../../../support/servers/later-servers.ts";
 import { describeWithRedis } from "../../../support/servers/oracle.ts";
@@ -129,10 +127,6 @@ for (const kind of ["redis", "redis8", "valkey9", "atoll"] as const) {
       await until(async () => (await client.call("CLIENT", "UNBLOCK", id, "ERROR")) === 1);
       expect(String(await waited)).toContain("UNBLOCKED");
       expect(await client.call("CLIENT", "UNBLOCK", id)).toBe(0);
-    });
-
-    test("the owner skips the request for a recall", async () => {
-      expect(await sendAndEnd(first.port, `${latin1Text(recallRequest)}QUIT\r\n`)).toBe("+OK\r\n");
     });
 
     test("a paused write holds no read of another client", async () => {

@@ -26,7 +26,7 @@ test("a transaction that was refused in part is repeated whole", async () => {
 test("if the owner refuses only MULTI, the client is not told that nothing has run", async () => {
   await rig.say(client, "MULTI", "INCR a", "EXEC");
   await rig.answer("A", "-NOPERM multi\r\n:1\r\n-ERR EXEC without MULTI\r\n");
-  expect([client.say(), client.isClosed, rig.end("A").isClosed]).toEqual(["", true, false]);
+  expect([client.say(), client.isClosed]).toEqual(["", true]);
 });
 
 test("EXEC fails as after a change if the watched key has moved, or its link has ended", async () => {

@@ -61,7 +61,7 @@ test("a payload stays valid while more input arrives", () => {
 
 test.each([
   [0, 1, 1, "unknown type 0"],
-  [9, 0, 0, "unknown type 9"],
+  [13, 0, 0, "unknown type 13"],
   [FrameType.Data, 0, 1, "ID 0"],
   [FrameType.Data, 2 ** 30, 1, "ID 1073741824"],
   [FrameType.End, 2 ** 32 - 1, 0, "ID 4294967295"],

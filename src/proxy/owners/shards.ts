@@ -8,7 +8,7 @@ import { isDown, isOwnerGone } from "../failovers.ts";
 
 export type ShardQueries = Pick<
   ClusterQueries,
-  "myId" | "state" | "ownerOf" | "node" | "nodesAt" | "dataNodeIds"
+  "myId" | "state" | "ownersVersion" | "ownerOf" | "node" | "nodesAt" | "dataNodeIds"
 >;
 
 /** A primary and its first slot. After a failover, the new primary is found by looking up the owner of that slot. */
@@ -17,15 +17,18 @@ export interface Shard {
   readonly slot: number;
 }
 
+interface SlotRun {
+  readonly id: string | null;
+  readonly first: number;
+}
+
 /**
  * Tells which node owns each slot and whether that node is responding, according to what this node has learnt from the
  * cluster bus.
  */
 export class Shards {
-  /** Incremented whenever routing changes, so that a command may use a different link than the previous one. */
-  version = 0;
-  /** The last result of `ownerOf` for each slot. */
-  private readonly seen = new Array<string | null | undefined>(SLOT_COUNT).fill(undefined);
+  /** The slots in order, as runs with the same owner. It is valid while `ownersVersion` is `version`. */
+  private known: { version: number; ranges: SlotRun[]; shards: Shard[] } | undefined;
   /** The time since which each failed node has been down, keyed by node ID. The key "" stands for the whole cluster. */
   private outages = new Map<string, number>();
   /** Actions that are waiting for a shared timer, keyed by the delay in milliseconds. */
@@ -73,31 +76,43 @@ export class Shards {
     for (const action of actions) action();
   }
 
+  /** Changes whenever a slot gets another owner. */
+  get version(): number {
+    return this.queries.ownersVersion;
+  }
+
   /** Returns the ID of the slot's owner; null if it has none. */
   ownerOf(slot: number): string | null {
-    const id = this.queries.ownerOf(slot);
-    const before = this.seen[slot];
-    if (before === id) return id;
-    this.seen[slot] = id;
-    if (before !== undefined) this.version++;
-    return id;
+    return this.queries.ownerOf(slot);
   }
 
   /** Returns the first slot that has an owner, for commands that any primary can run. */
   get anySlot(): number {
-    for (let slot = 0; slot < SLOT_COUNT; slot++) if (this.ownerOf(slot) !== null) return slot;
-    return 0;
+    return this.all()[0]?.slot ?? 0;
   }
 
-  all(): Shard[] {
-    const slots = new Map<string, number>();
-    let before: string | null = null;
+  all(): readonly Shard[] {
+    return this.layout().shards;
+  }
+
+  /** Returns the first slot after this one that has another owner, or `SLOT_COUNT`. */
+  endOfRange(slot: number): number {
+    return this.layout().ranges.find(({ first }) => first > slot)?.first ?? SLOT_COUNT;
+  }
+
+  private layout(): NonNullable<Shards["known"]> {
+    const { version } = this;
+    if (this.known?.version === version) return this.known;
+    const ranges: SlotRun[] = [];
+    const shards = new Map<string, Shard>();
     for (let slot = 0; slot < SLOT_COUNT; slot++) {
-      const id = this.queries.ownerOf(slot);
-      if (id !== before && id !== null && !slots.has(id)) slots.set(id, slot);
-      before = id;
+      const id = this.ownerOf(slot);
+      if (id === ranges.at(-1)?.id) continue;
+      ranges.push({ id, first: slot });
+      if (id !== null && !shards.has(id)) shards.set(id, { id, slot });
     }
-    return Array.from(slots, ([id, slot]) => ({ id, slot }));
+    this.known = { version, ranges, shards: [...shards.values()] };
+    return this.known;
   }
 
   /** Returns where to connect to a node; undefined if it is unknown or has failed. */

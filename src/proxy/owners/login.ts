@@ -2,6 +2,7 @@
 import { acceptsPassword, isOpen } from "../../acl/user.ts";
 import { peerLogin } from "../../node/access/secret-users.ts";
 import type { BareNode } from "../../node/bare-node.ts";
+import type { Login } from "../../node/clients/plain-client.ts";
 import { peerCredentials } from "../../node/migration/peer.ts";
 import { userOption } from "../vouching.ts";
 
@@ -14,22 +15,30 @@ export interface Identity {
   readonly password: string | null | undefined;
 }
 
-/** Returns the commands that log a new link in as this identity. The remote node checks them against its own users. */
-export function greetingOf(node: BareNode, identity: Identity): string[][] {
-  const { access, configuration } = node;
+/**
+ * Returns what another node needs to log this identity in, which it checks against its own users. Without a password,
+ * this node must vouch for the user.
+ */
+export function credentialsOf({ access, configuration }: BareNode, identity: Identity): Login {
   const { user: name, password } = identity;
   const user = access.user(name);
-  if (user !== undefined && isOpen(user)) return [["AUTH", name, password ?? ""]];
+  if (user !== undefined && isOpen(user)) return { user: name, password: password ?? "" };
   // While the shared secret is being rotated there are two passwords, and the owner may not accept the one that the
   // client used.
   if (name === "default" && user?.takesParts && access.secretUsers !== undefined)
-    return [["AUTH", name, access.secretUsers.clients.password]];
+    return { user: name, password: access.secretUsers.clients.password };
   // A client stays logged in when its password is changed, but the old password cannot authenticate new links.
   const known = [password, name === "default" ? configuration.get("requirepass") : undefined];
   const valid = known.find((each) => typeof each === "string" && acceptsPassword(user, each));
-  if (typeof valid === "string") return [["AUTH", name, valid]];
+  return { user: name, password: valid ?? undefined };
+}
+
+/** Returns the commands that log a new socket in as this identity. */
+export function greetingOf(node: BareNode, identity: Identity): string[][] {
+  const { user, password } = credentialsOf(node, identity);
+  if (password !== undefined) return [["AUTH", user, password]];
   const own = peerCredentials(node);
-  return [...(own === undefined ? [] : [[...own]]), ["REPLCONF", userOption, name]];
+  return [...(own === undefined ? [] : [[...own]]), ["REPLCONF", userOption, user]];
 }
 
 /** Like `greetingOf`, but for an existing connection, which may currently be logged in as any user. */

@@ -14,26 +14,40 @@ beforeEach(() => {
   rig.admin("CONFIG SET masteruser node masterauth nodes");
 });
 
+/** Returns the commands of logins that the owner has got since the last call. */
 async function greetingAfter(link: SlowLink, ...lines: string[]) {
   await rig.say(link, ...lines, "GET a");
-  const end = rig.ends.find(({ commands }) => commands.length > 0);
-  expect(end?.take()).toEqual(["GET a"]);
-  end?.reply(":1\r\n");
-  return end?.greeting;
+  expect(await rig.answer("A", ":1\r\n")).toEqual(["GET a"]);
+  return rig.end("A").greeting.splice(0);
 }
 
-test("the links follow AUTH, HELLO, a transaction and RESET", async () => {
-  const asApp = ["AUTH app secret", "HELLO 2 SETNAME marks_script_errors SETNAME atoll-plain-me"];
-  const asDefault = ["AUTH default ", "HELLO 2 SETNAME marks_script_errors SETNAME atoll-plain-me"];
-  expect(await greetingAfter(client, "AUTH app wrong")).toEqual(asDefault);
-  expect(await greetingAfter(client, "MULTI", "AUTH app secret", "DISCARD")).toEqual(asDefault);
-  expect(await greetingAfter(client, "MULTI", "AUTH app secret", "EXEC")).toEqual(asApp);
-  expect(await greetingAfter(client, "AUTH default")).toEqual(asApp);
-  expect(await greetingAfter(client, "RESET")).toEqual(asDefault);
-  const hello = "HELLO 3 SETNAME auth AUTH app secret";
-  expect(await greetingAfter(client, hello)).toEqual([
+test("a link follows AUTH, HELLO, a transaction and RESET", async () => {
+  const helloOf = (protocol: number) =>
+    `HELLO ${protocol} SETNAME marks_script_errors SETNAME atoll-plain-me`;
+  expect(await greetingAfter(client, "AUTH app wrong")).toEqual(["AUTH default ", helloOf(2)]);
+  expect(await greetingAfter(client, "MULTI", "AUTH app secret", "DISCARD")).toEqual([]);
+  expect(await greetingAfter(client, "MULTI", "AUTH app secret", "EXEC")).toEqual([
     "AUTH app secret",
-    "HELLO 3 SETNAME marks_script_errors SETNAME atoll-plain-me",
+  ]);
+  expect(await greetingAfter(client, "AUTH default")).toEqual([]);
+  expect(await greetingAfter(client, "RESET")).toEqual(["AUTH default "]);
+  expect(await greetingAfter(client, "HELLO 3 SETNAME auth AUTH app secret")).toEqual([
+    "AUTH app secret",
+    helloOf(3),
+  ]);
+  expect(rig.ends.length).toBe(1);
+});
+
+test("a new login waits for the replies to earlier commands, and later commands wait for it", async () => {
+  await rig.say(client, "WATCH a");
+  await rig.answer("A", "+OK\r\n");
+  rig.logins = "manual";
+  await rig.say(client, "UNWATCH", "AUTH app secret", "INCR a");
+  expect(await rig.answer("A", "+OK\r\n")).toEqual(["UNWATCH"]);
+  expect(await rig.answer("A", "-WRONGPASS no\r\n")).toEqual(["AUTH app secret"]);
+  expect([client.say(), rig.end("A").take()]).toEqual([
+    "-ERR The node host:3 refuses this client: WRONGPASS no\r\n",
+    [],
   ]);
 });
 

@@ -1,0 +1,107 @@
+/**
+ * The owner's end of a tunnel while the cluster has several shards. Each channel is an ordinary client of the cluster
+ * here, which gets redirections for the slots of other nodes.
+ */
+import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
+import { latin1, latin1Part } from "../../base/bytes/bytes.ts";
+import { ownerChannelsPerClient } from "../../base/limits.ts";
+import type { BareNode } from "../../node/bare-node.ts";
+import type { Client } from "../../node/clients/client.ts";
+import { forwarderPrefix } from "../../node/clients/plain-client.ts";
+import { DirectClient } from "../local-client.ts";
+import { turningAway } from "../turning-away.ts";
+import { TunnelExit } from "./exit.ts";
+import { ExitChannel } from "./exit-channel.ts";
+import { FrameType } from "./frames.ts";
+import { decodeSession, type Session } from "./session.ts";
+
+export class OwnerExit extends TunnelExit<ForwardedChannel> {
+  private readonly name: string;
+
+  /** `forwarderId` is the ID of the node at the other end. */
+  constructor(node: BareNode, carrier: Client, forwarderId: string) {
+    super(node, carrier);
+    this.name = forwarderPrefix + forwarderId;
+    carrier.name = this.name;
+  }
+
+  /** Runs the commands in these frames, and sends their replies. No command may be running. */
+  serveNow(frames: Uint8Array): void {
+    this.accept(frames);
+    this.workNow();
+  }
+
+  protected onClientFrame(): string | undefined {
+    const { type, id, bytes, offset, value } = this.reader;
+    const known = this.channels.get(id);
+    if (type === FrameType.Limit) {
+      const limit = Number(latin1Part(bytes, offset, offset + value));
+      if (!(limit >= 0)) return "received an invalid limit for replies";
+      if (known !== undefined) known.replyRoom = limit;
+      return undefined;
+    }
+    if (type !== FrameType.Open && type !== FrameType.Login)
+      return "the forwarding node sent a frame that only the owner may send";
+    const session = decodeSession(bytes.subarray(offset, offset + value));
+    if (session === undefined) return "received an invalid description of a client";
+    if (type === FrameType.Open) this.open(id, session);
+    else if (known?.direct !== undefined) this.apply(known, known.direct.client, session);
+    return undefined;
+  }
+
+  private open(id: number, session: Session): void {
+    const { node } = this;
+    const { remoteAddress } = session;
+    const { localAddress } = this.carrier.link;
+    const channel = new ForwardedChannel(id, this, { remoteAddress, localAddress });
+    this.channels.set(id, channel);
+    if (this.channels.size > ownerChannelsPerClient * node.configuration.get("maxclients")) {
+      channel.refuse(FrameType.Refused, turningAway.tooManyClients);
+      return;
+    }
+    channel.direct = DirectClient.openOrdinary(node, channel);
+    if (channel.direct === undefined) {
+      channel.refuse(FrameType.Refused, turningAway.cannotOpen);
+      return;
+    }
+    const { client } = channel.direct;
+    client.name = this.name;
+    client.wantsScriptErrorMark = true;
+    node.engine.setClientFlag(client.handle, ClientFlag.Forwarded, true);
+    const clientId = latin1(String(client.id));
+    this.sendPayload(FrameType.Admitted, id, clientId, 0, clientId.length);
+    this.apply(channel, client, session);
+  }
+
+  /** Gives the client its user, protocol and database, or ends its channel before another command runs. */
+  private apply(channel: ForwardedChannel, client: Client, session: Session): void {
+    const { engine } = this.node;
+    const refusal = this.logIn(client, session.login) ?? this.checkDatabase(session.database);
+    if (refusal !== undefined) {
+      channel.refuse(FrameType.Refused, refusal);
+      return;
+    }
+    engine.setClientWord(client.handle, Field.Protocol, session.protocol);
+    engine.setClientWord(client.handle, Field.Database, session.database);
+    engine.setClientFlag(client.handle, ClientFlag.NoTouch, session.noTouch);
+  }
+
+  private checkDatabase(database: number): string | undefined {
+    const count = Math.min(
+      this.node.engine.databaseCount,
+      this.node.configuration.get("cluster-databases"),
+    );
+    return database < count ? undefined : "ERR DB index is out of range";
+  }
+}
+
+class ForwardedChannel extends ExitChannel {
+  override readonly isForwarded = true;
+  /** Set by a Limit frame, for a client that takes only so many bytes of further replies. */
+  replyRoom: number | undefined;
+
+  override send(memory: Uint8Array, offset: number, length: number): void {
+    if (this.replyRoom !== undefined) this.replyRoom = Math.max(0, this.replyRoom - length);
+    super.send(memory, offset, length);
+  }
+}

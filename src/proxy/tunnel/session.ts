@@ -1,0 +1,39 @@
+/** The payload of the Open and Login frames in a tunnel to one of several owners. It is a JSON array. */
+import { utf8, utf8Text } from "../../base/bytes/bytes.ts";
+import type { Protocol } from "../../base/redis/reply.ts";
+import type { Login } from "../../node/clients/plain-client.ts";
+import { isAddress } from "./frames.ts";
+
+export interface Session {
+  readonly remoteAddress: string;
+  /** Without a password, the owner must take the forwarding node's word. */
+  readonly login: Login;
+  readonly protocol: Protocol;
+  readonly database: number;
+  readonly noTouch: boolean;
+}
+
+export function encodeSession(session: Session): Uint8Array {
+  const { remoteAddress, login, protocol, database, noTouch } = session;
+  const address = isAddress(remoteAddress) ? remoteAddress : "unix:0";
+  const password = login.password ?? null;
+  return utf8(JSON.stringify([address, login.user, password, protocol, database, noTouch]));
+}
+
+/** Returns undefined if the payload is invalid. */
+export function decodeSession(bytes: Uint8Array): Session | undefined {
+  let fields: unknown;
+  try {
+    fields = JSON.parse(utf8Text(bytes));
+  } catch {
+    return undefined;
+  }
+  if (!Array.isArray(fields)) return undefined;
+  const [remoteAddress, user, password, protocol, database, noTouch]: unknown[] = fields;
+  if (!isAddress(remoteAddress) || typeof user !== "string") return undefined;
+  if (password !== null && typeof password !== "string") return undefined;
+  if ((protocol !== 2 && protocol !== 3) || typeof noTouch !== "boolean") return undefined;
+  if (typeof database !== "number" || !Number.isInteger(database) || database < 0) return undefined;
+  const login = { user, password: password ?? undefined };
+  return { remoteAddress, login, protocol, database, noTouch };
+}
