@@ -219,6 +219,8 @@ export const forwardedBacklogBytesMax = 64 * 1024 * 1024;
 export const spannedKeysBytesMax = 64 * 1024 * 1024;
 /** Replies to one client, and commands to one node, are collected up to this many bytes before they are sent. */
 export const forwardedBatchBytes = 16 * 1024;
+/** The first replies to a pipeline wait at most this long for those of other shards, to leave in one write. */
+export const forwardedFlushMsMax = 2;
 /** A command waits for its owner twice the node timeout and this long. */
 export const forwardPatienceMsExtra = 3000;
 /** The longest pause before a refused command is sent again. */

@@ -10,6 +10,7 @@ import type { Profile } from "../owners/connection.ts";
 import type { Owners } from "../owners/owners.ts";
 import type { Shards } from "../owners/shards.ts";
 import { type Call, callOf } from "./call.ts";
+import type { CallPool } from "./call-pool.ts";
 import type { ClientLinks } from "./client-links.ts";
 import type { OwnerLink } from "./owner-link.ts";
 import type { Pipeline } from "./pipeline.ts";
@@ -21,6 +22,7 @@ export interface SpreadParts {
   readonly shards: Shards;
   readonly owners: Owners;
   readonly rules: Rules;
+  readonly calls: CallPool;
   /** The clients whose current command may block indefinitely, keyed by client ID. */
   readonly blocked: Map<number, Asker>;
   readonly counts: { forwarded: number; unknownFates: number };

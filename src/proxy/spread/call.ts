@@ -50,8 +50,12 @@ export class Call {
   isTooLong = false;
   /** Number of bytes that the link has buffered so far of a long, incomplete reply. */
   arrivedBytes = 0;
-  /** The reply, buffered until all earlier calls have been answered. */
+  /** Has the reply from `replyStart` to `replyEnd`, until all earlier calls have been answered. */
   reply: Uint8Array | undefined;
+  replyStart = 0;
+  replyEnd = 0;
+  /** Calls with the same number have arrived from their client together. 0 for a call that this node has made. */
+  batch = 0;
   /** The node to which the call was last redirected. `asks` is true for ASK and false for MOVED. */
   redirect: { readonly id: string; readonly asks: boolean } | undefined;
   refusals = 0;
@@ -75,9 +79,9 @@ export class Call {
     public start: number,
     public end: number,
     /** The slot that routes the call, or -1 if the call is bound to a specific link and is not retried. */
-    readonly slot: number,
+    public slot: number,
     /** True if the command may write, and therefore must not run twice. */
-    readonly writes: boolean,
+    public writes: boolean,
   ) {}
 
   /** Returns true if this call and `other` may access the same key. */
@@ -107,7 +111,7 @@ export function undoOvertaking(calls: readonly Call[]): number {
         overtaken.state = CallState.Fatal;
         continue;
       }
-      droppedBytes += call.reply?.length ?? 0;
+      if (call.reply !== undefined) droppedBytes += call.replyEnd - call.replyStart;
       call.reply = undefined;
       call.state = CallState.Waiting;
     }

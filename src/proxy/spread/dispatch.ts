@@ -5,7 +5,7 @@ import { latin1, latin1Text } from "../../base/bytes/bytes.ts";
 import type { TopicKind } from "../../node/pubsub/topics.ts";
 import type { Asker } from "./asker.ts";
 import { mayBlock, renewalOf, unblock } from "./blocking.ts";
-import { Call, crossSlotText, errorBytes } from "./call.ts";
+import { type Call, crossSlotText, errorBytes } from "./call.ts";
 import { type Feeds, needsFeed } from "./feeds.ts";
 import type { Home } from "./home.ts";
 import type { Pipeline } from "./pipeline.ts";
@@ -108,7 +108,7 @@ export class Dispatch {
 
   private forward(rule: Rule, request: Request): boolean {
     const { pipeline, turns } = this;
-    const { node, shards, counts } = this.asker.parts;
+    const { node, shards, counts, calls } = this.asker.parts;
     if (rule.place === Place.Split && needsSplit(rule, request)) {
       turns.addParts(split(rule, request.kept(), turns, node.clock.nowMs()));
       counts.forwarded++;
@@ -116,7 +116,7 @@ export class Dispatch {
     }
     const key = firstKeyOf(rule, request);
     const slot = key === 0 ? shards.anySlot : request.slotOf(key);
-    const call = new Call(request.bytes, request.start, request.end, slot, rule.writes);
+    const call = calls.take(request, slot, rule.writes);
     if (rule.place === Place.Blocking && mayBlock(rule, request))
       call.renew = renewalOf(rule, request, node.clock);
     const { first, last, movable } = rule.row.range;

@@ -1,7 +1,8 @@
 /** Buffers and batches the replies to one plain (cluster-unaware) client. */
 import { ByteSink } from "../../base/bytes/byte-sink.ts";
-import { forwardedBatchBytes } from "../../base/limits.ts";
+import { forwardedBatchBytes, forwardedFlushMsMax } from "../../base/limits.ts";
 import type { ClientLink } from "../../node/clients/client.ts";
+import type { NodeSystem } from "../../node/system.ts";
 
 interface OutputEvents {
   /** Returns the number of reply bytes that are buffered for this client outside of `Output`. */
@@ -24,6 +25,8 @@ export class Output implements ClientLink {
   gathers = false;
   /** Filters this node's own output, to remove messages that the client receives from another node instead. */
   filter: ((bytes: Uint8Array) => Uint8Array) | undefined;
+  /** True while `LateFlushes` has this output. */
+  isFlushDue = false;
   private readonly gathered = new ByteSink();
   /** Set while a reply is being sent in pieces. It has the messages that must follow that reply. */
   private postponed: ByteSink | undefined;
@@ -120,5 +123,30 @@ export class Output implements ClientLink {
     this.flush();
     this.events.onEnd();
     this.link.destroy();
+  }
+}
+
+/**
+ * The replies to one pipeline come from several shards at different times, and each write to a socket costs as much as
+ * forwarding several commands. So the first replies wait for the others, but only for `forwardedFlushMsMax`.
+ */
+export class LateFlushes {
+  private outputs: Output[] = [];
+
+  constructor(private readonly system: Pick<NodeSystem, "after">) {}
+
+  add(output: Output): void {
+    if (output.isFlushDue) return;
+    output.isFlushDue = true;
+    if (this.outputs.push(output) === 1) this.system.after(forwardedFlushMsMax, () => this.flush());
+  }
+
+  private flush(): void {
+    const { outputs } = this;
+    this.outputs = [];
+    for (const output of outputs) {
+      output.isFlushDue = false;
+      output.flush();
+    }
   }
 }

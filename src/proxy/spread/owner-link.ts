@@ -65,8 +65,8 @@ export const nobody: Caller = {
   settle: ignore,
 };
 
-/** Estimated garbage per forwarded call, in bytes, excluding its payload. */
-const bytesPerCall = 200;
+/** Estimated garbage per forwarded call, in bytes, excluding its payload. Most calls leave none. */
+const bytesPerCall = 50;
 /** Only this many bytes of an error are examined, because no refusal (such as MOVED) is longer. */
 const refusalBytesMax = 512;
 const asking = encodeCommand(["ASKING"]);
@@ -246,7 +246,7 @@ export class OwnerLink implements ConnectionUser {
     }
     const length = end - start;
     const bufferBytes = length > forwardedBatchBytes && this.handling === "kept" ? 2 * length : 0;
-    this.modules.node.system.garbage?.add(count * bytesPerCall + bufferBytes, bufferBytes);
+    this.modules.node.system.garbage?.add(count * bytesPerCall + length + bufferBytes, bufferBytes);
     this.logInIfDue();
     this.caller.settle(this);
   }

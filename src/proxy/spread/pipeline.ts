@@ -1,6 +1,7 @@
 /** Keeps one client's forwarded commands and their replies in order, and retries commands that a node has refused. */
 import { assert } from "../../base/assert.ts";
 import { backOff } from "../../base/backoff.ts";
+import { ByteSink } from "../../base/bytes/byte-sink.ts";
 import {
   forwardedBacklogBytesMax,
   forwardedBatchBytes,
@@ -15,9 +16,12 @@ import type { NodeModules } from "../../node/modules.ts";
 import type { Profile } from "../owners/connection.ts";
 import type { Shards } from "../owners/shards.ts";
 import { type Call, CallState, errorBytes, refusalIn, tooLong, undoOvertaking } from "./call.ts";
+import type { CallPool } from "./call-pool.ts";
 import { ClientLinks } from "./client-links.ts";
 import type { Caller, LinkModules, OwnerLink } from "./owner-link.ts";
 import { beingMoved, Patience } from "./patience.ts";
+
+const shortRepliesBytesMax = 2048;
 
 /** The interface through which a pipeline calls its client. */
 export interface PipelineClient {
@@ -84,24 +88,35 @@ export class Pipeline implements Caller {
   private lastWrite: Call | undefined;
   /** The call whose reply the client has got in part. */
   private inPieces: Call | undefined;
+  private shortReplies: ByteSink | undefined;
+  /** `Call.batch` of the last call whose reply has left. */
+  private answeredBatch = 0;
+  private readonly pool: CallPool;
   private paused: Set<OwnerLink> | undefined;
   readonly links: ClientLinks;
   private readonly node: Pick<NodeModules, "clock" | "system">;
   private readonly shards: Shards;
 
   constructor(
-    modules: LinkModules & { node: Pipeline["node"]; shards: Shards },
+    modules: LinkModules & { node: Pipeline["node"]; shards: Shards; calls: CallPool },
     private readonly client: PipelineClient,
     remoteAddress: string,
     profile: Profile,
   ) {
     this.node = modules.node;
     this.shards = modules.shards;
+    this.pool = modules.calls;
     this.links = new ClientLinks(modules, this, remoteAddress, profile);
   }
 
   get isEmpty(): boolean {
     return this.head === this.calls.length;
+  }
+
+  /** True if the client has got replies to only some of the commands that it sent together. */
+  get isWithinBatch(): boolean {
+    if (this.inPieces !== undefined) return false;
+    return this.answeredBatch !== 0 && this.calls[this.head]?.batch === this.answeredBatch;
   }
 
   get replyRoom(): number {
@@ -281,13 +296,13 @@ export class Pipeline implements Caller {
     this.takeBack(call);
     this.fitWindow(length);
     if (call.writes) link.writes = "unconfirmed";
-    if (call !== this.calls[this.head] || call.collect !== undefined) {
-      this.answer(call, bytes.slice(start, end));
-      return;
+    if (call.collect !== undefined) this.answer(call, bytes.slice(start, end));
+    else if (call !== this.calls[this.head]) this.hold(call, bytes, start, end);
+    else {
+      this.shift(call);
+      this.client.output(bytes, start, end);
+      if (this.heldBytes > 0) this.deliver();
     }
-    this.shift(call);
-    this.client.output(bytes, start, end);
-    if (this.heldBytes > 0) this.deliver();
   }
 
   onRefused(call: Call, link: OwnerLink, text: string): void {
@@ -386,10 +401,25 @@ export class Pipeline implements Caller {
 
   // Delivering replies.
 
-  private answer(call: Call, reply: Uint8Array): void {
+  private answer(call: Call, reply: Uint8Array, start = 0, end = reply.length): void {
     call.state = CallState.Answered;
     call.reply = reply;
-    if (!this.isClosed) this.heldBytes += reply.length;
+    call.replyStart = start;
+    call.replyEnd = end;
+    if (!this.isClosed) this.heldBytes += end - start;
+  }
+
+  /** Copies a reply that must wait for earlier ones. Short replies share a buffer, which saves an allocation each. */
+  private hold(call: Call, bytes: Uint8Array, start: number, end: number): void {
+    this.shortReplies ??= new ByteSink();
+    const { shortReplies } = this;
+    if (this.heldBytes === 0) shortReplies.length = 0;
+    const at = shortReplies.length;
+    if (at + end - start > shortRepliesBytesMax) this.answer(call, bytes.slice(start, end));
+    else {
+      shortReplies.appendPart(bytes, start, end);
+      this.answer(call, shortReplies.buffer, at, shortReplies.length);
+    }
   }
 
   private fail(call: Call, text: string): void {
@@ -404,14 +434,14 @@ export class Pipeline implements Caller {
 
   private deliver(): void {
     for (let call = this.calls[this.head]; call !== undefined; call = this.calls[this.head]) {
-      const { reply, state } = call;
+      const { reply, replyStart, replyEnd, state, collect } = call;
       if (state === CallState.Fatal)
         this.client.giveUp("no correct reply can be given for a forwarded command");
       if (reply === undefined) return;
-      this.heldBytes -= reply.length;
+      this.heldBytes -= replyEnd - replyStart;
       this.shift(call);
-      if (call.collect === undefined) this.client.output(reply, 0, reply.length);
-      else call.collect(reply);
+      if (collect === undefined) this.client.output(reply, replyStart, replyEnd);
+      else collect(reply);
     }
   }
 
@@ -419,8 +449,11 @@ export class Pipeline implements Caller {
     assert(call === this.calls[this.head], "replies leave in the order of the commands");
     this.requestBytes -= call.end - call.start;
     if (call === this.lastWrite) this.lastWrite = undefined;
+    this.answeredBatch = call.batch;
+    this.pool.give(call);
     if (++this.head < this.calls.length && this.head < forwardedCallsFirst) return;
-    this.calls = this.calls.slice(this.head);
+    if (this.head < this.calls.length) this.calls = this.calls.slice(this.head);
+    else while (this.calls.length > 0) this.calls.pop();
     this.head = 0;
     if (this.calls.length === 0) this.isRecovering = this.isChecked = false;
   }

@@ -15,17 +15,22 @@ const unauthenticatedArgumentsMax = 10;
 const unauthenticatedBulkMax = 16 * 1024;
 /** A `Request.bounds` array longer than this is released instead of being reused for the next command. */
 const keptBoundsMax = 256;
+/** An input buffer up to this size is kept for the next commands. */
+const keptBytesMax = 2048;
+const batchMax = 2 ** 30;
 const noBytes: Uint8Array = new Uint8Array(0);
 
 /**
- * A command encoded as a RESP array of bulk strings. It occupies `bytes` from `start` to `end`, and that range is never
- * overwritten.
+ * A command encoded as a RESP array of bulk strings. It occupies `bytes` from `start` to `end`, and that range is not
+ * overwritten until the client has the replies to all its commands.
  */
 export class Request {
   bytes = noBytes;
   start = 0;
   end = 0;
   count = 0;
+  /** The number of the chunk of input that completed the command, from 1. */
+  batch = 1;
   /** The start and end offsets of each argument, relative to `start`. */
   bounds: number[] = [];
 
@@ -94,8 +99,14 @@ export class RequestReader {
     return this.end - this.start;
   }
 
-  push(chunk: Uint8Array): void {
+  /** `isUnused` says that no command refers to earlier input any more. */
+  push(chunk: Uint8Array, isUnused = false): void {
     const { length } = this;
+    if (isUnused && length === 0) {
+      this.start = 0;
+      this.end = 0;
+    }
+    this.reused.batch = (this.reused.batch % batchMax) + 1;
     if (this.end + chunk.length > this.bytes.length) {
       const larger = new Uint8Array(2 * length + chunk.length);
       if (length > 0) larger.set(this.rest());
@@ -133,7 +144,7 @@ export class RequestReader {
     this.next = undefined;
     reused.bytes = noBytes;
     if (reused.bounds.length > keptBoundsMax) reused.bounds = [];
-    if (this.start < this.end) return;
+    if (this.start < this.end || this.bytes.length <= keptBytesMax) return;
     this.bytes = noBytes;
     this.start = this.end = 0;
   }

@@ -22,7 +22,7 @@ import type { ClientLinks } from "./client-links.ts";
 import { Dispatch, type Turns } from "./dispatch.ts";
 import { Feeds } from "./feeds.ts";
 import { Home } from "./home.ts";
-import { Output } from "./output.ts";
+import { type LateFlushes, Output } from "./output.ts";
 import { Pipeline, type PipelineClient } from "./pipeline.ts";
 import { RequestReader } from "./request.ts";
 
@@ -32,6 +32,7 @@ export interface SharedParts extends SpreadParts {
   readonly listeners: Set<SpreadClient>;
   /** The clients whose input has ended, but whose last commands have not. */
   readonly leaving: Set<SpreadClient>;
+  readonly lateFlushes: LateFlushes;
 }
 
 const silent = ClientFlag.ReplyOff | ClientFlag.ReplySkip;
@@ -114,7 +115,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     client.lastActiveMs = this.shared.node.clock.monotonicMs();
     const bufferBytes = chunk.length > forwardedBatchBytes ? 2 * chunk.length : 0;
     this.shared.node.system.garbage?.add(chunk.length + bufferBytes, bufferBytes);
-    this.reader.push(chunk);
+    this.reader.push(chunk, this.pipeline.isEmpty && !this.isAlone && this.parts === undefined);
     this.proceed();
   }
 
@@ -323,7 +324,8 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     } catch (fault) {
       this.onFault(fault);
     }
-    out.flush();
+    if (this.pipeline.isWithinBatch) this.shared.lateFlushes.add(out);
+    else out.flush();
     this.isProceeding = out.gathers = false;
     if (!this.isClosed) this.checkBounds(needsInput);
     if (!this.hasInputEnded || this.isClosed) return;

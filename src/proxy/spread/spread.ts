@@ -8,6 +8,8 @@ import type { ClientLink } from "../../node/clients/client.ts";
 import type { Login, PlainClient } from "../../node/clients/plain-client.ts";
 import type { SpreadCounts } from "../../node/front.ts";
 import type { Owners } from "../owners/owners.ts";
+import { CallPool } from "./call-pool.ts";
+import { LateFlushes } from "./output.ts";
 import { Rules } from "./rules.ts";
 import { type SharedParts, SpreadClient } from "./spread-client.ts";
 
@@ -23,6 +25,8 @@ export class Spread {
       owners,
       shards: owners.shards,
       onEventsSet,
+      calls: new CallPool(),
+      lateFlushes: new LateFlushes(node.system),
       rules: new Rules(node.commands),
       counts: { forwarded: 0, unknownFates: 0 },
       blocked: new Map(),
