@@ -56,6 +56,8 @@ export const nearlyFullShare = 0.99;
 export const upNodeTimeoutMs = 5000;
 /** With that timeout, a durable site replaces a primary whose whole box has been silent for this long. */
 export const boxSilenceMs = 2500;
+/** A script keeps a node of a site from answering the other nodes for at most this long. */
+export const scriptSilenceMsMax = 250;
 /** A primary of a site that cannot write its files leaves the keeper so many node timeouts to replace it. */
 export const siteHandOverTimeouts = 2;
 /** A replica of a site that misses writes connects again if its link is silent for so long. */

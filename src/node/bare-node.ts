@@ -57,7 +57,8 @@ export function createBareNode(modules: NodeModules): BareNode {
     takeEvents: () => execution.takeEvents(),
     setSuspended: (client, on) =>
       on ? execution.suspend(client) : execution.endSuspension(client),
-    serveOthers: (client) => execution.serveOthers(client),
+    serveOthers: (client, servesClients) => execution.serveOthers(client, servesClients),
+    silenceMs: () => execution.scriptSilenceMs,
   });
   const libraries = new FunctionLibraries(scripts, clock);
   const tracking = new Tracking(commons, { publisher, access, scripts }, () =>

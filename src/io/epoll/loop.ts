@@ -171,9 +171,14 @@ export class PolledLoop implements EventLoop {
   }
 
   serveNow(): void {
+    this.runDuringScript(() => this.serveWaiting());
+  }
+
+  /** Runs an action that serves sockets in the middle of a script. */
+  runDuringScript(action: () => void): void {
     this.isDuringScript = true;
     try {
-      this.serveWaiting();
+      action();
     } finally {
       this.isDuringScript = false;
     }

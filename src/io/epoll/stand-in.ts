@@ -11,6 +11,7 @@ import { descriptorOf } from "../net/socket.ts";
 import { PolledListener } from "./listener.ts";
 import type { PolledLoop } from "./loop.ts";
 import type { PolledSocket } from "./socket.ts";
+import { EpollEvent } from "./system-calls.ts";
 
 const readBytesMax = 64 * 1024;
 
@@ -19,6 +20,7 @@ export class StandIn<Data> {
   /** The socket whose input is being handled. That input may be what has started the script. */
   private current: Socket<Data> | undefined;
   private readonly accepted = new WeakMap<Socket<Data>, PolledSocket>();
+  private readonly inbound = new Set<PolledSocket>();
   private buffer: Buffer<ArrayBuffer> | undefined;
 
   constructor(private readonly loop: PolledLoop) {}
@@ -63,6 +65,13 @@ export class StandIn<Data> {
     }
   }
 
+  /** Passes on the input of the inbound links, without serving any other socket of the loop. */
+  readInbound(): void {
+    this.loop.runDuringScript(() => {
+      for (const polled of [...this.inbound]) polled.onReady(EpollEvent.In);
+    });
+  }
+
   /** Serves the connections of a listener in our own loop. Returns undefined if it must stay in the runtime's. */
   takeOver(listening: Listening, handler: SocketHandler<Data>): Listening | undefined {
     const described = { fd: descriptorOf(listening), stop: () => listening.stop(true) };
@@ -72,6 +81,7 @@ export class StandIn<Data> {
           handler.timeout?.(socket),
         );
         this.accepted.set(socket, polled);
+        this.inbound.add(polled);
         polled.open({
           acceptsInput: () => socket !== this.current,
           onData: (bytes) => this.onData(handler, socket, bytes as Buffer),
@@ -81,7 +91,10 @@ export class StandIn<Data> {
             return true;
           },
           onDrain: () => handler.drain?.(socket),
-          onClose: () => handler.close?.(socket),
+          onClose: () => {
+            this.inbound.delete(polled);
+            handler.close?.(socket);
+          },
         });
         // The built-in library of TLS starts a session there.
         this.loop.yieldToRuntime();

@@ -97,7 +97,8 @@ export class TcpClusterBus implements ClusterBus {
     return this.standIn?.track(handler) ?? handler;
   }
 
-  serveNow(): void {
+  serveNow(isAlone = false): void {
+    if (isAlone) this.standIn?.readInbound();
     this.standIn?.read();
     this.sendQueued();
   }

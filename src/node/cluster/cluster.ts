@@ -151,7 +151,7 @@ export class ClusterRuntime implements BusEvents {
     });
     this.tellEvents = eventSharing(node, this.core.queries, modules.connect);
     this.setup = this.isInSite ? this.openSetup() : undefined;
-    this.router = new ClusterRouter(node, this.core, dispatch, modules.bus);
+    this.router = new ClusterRouter(node, this.core, dispatch, modules.bus, this.isInSite);
     this.report = new ReplicationReport(
       node,
       this.core,

@@ -37,8 +37,11 @@ export interface ClusterBus {
   open(linkId: LinkId, host: string, port: number): void;
   send(linkId: LinkId, message: BusMessage): void;
   sendShortPing(linkId: LinkId, ping: ShortPing): void;
-  /** Receives and sends pending bus messages immediately. Called during a long-running script. */
-  serveNow(): void;
+  /**
+   * Receives and sends pending bus messages immediately. Called during a long-running script. `isAlone` says that the
+   * event loop has not served its sockets.
+   */
+  serveNow(isAlone?: boolean): void;
   closeLink(linkId: LinkId): void;
   close(): void;
 }

@@ -45,7 +45,7 @@ export function reportedFacts(cluster: ClusterRuntime, secretState: () => string
       site.config.version,
       site.refusal,
       isLoading,
-      node.scripts.current?.isBusy === true,
+      node.scripts.current?.servesClients === true,
       replication.linkUp,
       replication.missingData,
       cluster.migrations.jobs.every(hasEnded),

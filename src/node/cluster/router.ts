@@ -1,5 +1,7 @@
 /** The `Router` that command execution uses in cluster mode, for MOVED and ASK replies and for Pub/Sub. */
+
 import { RedirectKind } from "../../../assembly/abi.ts";
+import { scriptSilenceMsMax } from "../../base/limits.ts";
 import { HEADER_BYTES } from "../../cluster/bus/layout.ts";
 import type { PublishBody } from "../../cluster/bus/message.ts";
 import { PublicationRun, readPublications } from "../../cluster/bus/publications.ts";
@@ -43,6 +45,7 @@ export class ClusterRouter implements Router {
     private readonly core: ClusterCore,
     private readonly dispatch: (event: ClusterEvent) => void,
     private readonly bus: ClusterBus,
+    private readonly isInSite = false,
   ) {}
 
   /** Number of connections with known nodes. */
@@ -117,9 +120,16 @@ export class ClusterRouter implements Router {
     redirectBlocked(this.node, moved, lost);
   }
 
-  serveDuringScript(): void {
+  /** In a site, a node would be suspected, or replaced, before a script has reached `busy-reply-threshold`. */
+  get scriptSilenceMs(): number {
+    if (!this.isInSite) return Number.POSITIVE_INFINITY;
+    const timeoutMs = this.node.configuration.get("cluster-node-timeout");
+    return Math.min(timeoutMs / 8, scriptSilenceMsMax);
+  }
+
+  serveDuringScript(isAlone: boolean): void {
     this.sendPublished();
-    this.bus.serveNow();
+    this.bus.serveNow(isAlone);
   }
 
   onDeadline(nowMs: number): void {

@@ -27,8 +27,11 @@ export class Execution {
   readonly flushed: Replies["flushed"];
   /** A replica has sent an empty line: it is alive, and loading. */
   readonly replicaNewline = new Observers<Client>();
-  /** Called when others are served in the middle of a script, for work that otherwise waits for the next turn. */
-  readonly duringScript = new Set<() => void>();
+  /**
+   * Called when others are served in the middle of a script, for work that otherwise waits for the next turn. With
+   * false, only other nodes are served, and no command may run.
+   */
+  readonly duringScript = new Set<(servesClients: boolean) => void>();
   /** A turn has ended with another `Stat.DueMs` than `knownDueMs`, which the cron keeps. */
   readonly dueChanged = new Observers();
   knownDueMs = 0;
@@ -300,16 +303,23 @@ export class Execution {
     client.link.pauseReading();
   }
 
-  /** Serves other clients in the middle of this client's script. */
-  serveOthers(client: Client): void {
+  /** See `Router.scriptSilenceMs`. */
+  get scriptSilenceMs(): number {
+    return this.router?.scriptSilenceMs ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** Serves the other nodes, and perhaps the other clients, in the middle of this client's script. */
+  serveOthers(client: Client, servesClients: boolean): void {
     const { call } = this;
     const { nowMs } = call;
     this.replies.flushOutput(client);
     call.clear();
-    this.parking.continueDuringScript(client);
-    this.node.system.serveClients();
-    for (const work of this.duringScript) work();
-    this.router?.serveDuringScript();
+    if (servesClients) {
+      this.parking.continueDuringScript(client);
+      this.node.system.serveClients();
+    }
+    for (const work of this.duringScript) work(servesClients);
+    this.router?.serveDuringScript(!servesClients);
     call.client = client;
     call.nowMs = nowMs;
     this.engine.scripts.continue();

@@ -46,6 +46,11 @@ export interface Router {
    */
   readonly deadlineMs: number;
   onDeadline(nowMs: number): void;
-  /** Answers other nodes in the middle of a script that runs long, so that they do not replace this one. */
-  serveDuringScript(): void;
+  /** After a script has run for this long, other nodes must be answered, even while clients still wait. */
+  readonly scriptSilenceMs: number;
+  /**
+   * Answers other nodes in the middle of a script that runs long, so that they do not replace this one. `isAlone` says
+   * that the event loop's sockets have not been served.
+   */
+  serveDuringScript(isAlone: boolean): void;
 }

@@ -45,8 +45,10 @@ export class ScriptRun {
   isFunction = false;
   /** Sum of `ScriptFlag` bits. */
   flags = 0;
-  /** It has run for longer than `busy-reply-threshold`, so other clients are served meanwhile. */
+  /** It has run for so long that other nodes are served meanwhile. */
   isBusy = false;
+  /** It has run for longer than `busy-reply-threshold`, so other clients are served, too. */
+  servesClients = false;
   isKilled = false;
   /** Monotonic time at which others were last served. */
   servedMs = 0;
@@ -71,6 +73,7 @@ export class ScriptRun {
     this.startedMs = call.startedMs;
     this.flags = call.readsOnly ? ScriptFlag.ReadOnlyCommand : 0;
     this.isBusy = false;
+    this.servesClients = false;
     this.isKilled = false;
     this.argv = undefined;
     return this;

@@ -40,7 +40,9 @@ interface ScriptCallbacks {
   readonly takeEvents: () => void;
   /** Called before the first `serveOthers` of a script, and with false after the script. */
   readonly setSuspended: (client: Client, isSuspended: boolean) => void;
-  readonly serveOthers: (client: Client) => void;
+  readonly serveOthers: (client: Client, servesClients: boolean) => void;
+  /** Returns after how long a script must let other nodes be served, if that is before `busy-reply-threshold`. */
+  readonly silenceMs: () => number;
 }
 
 export class Scripts implements ScriptHost {
@@ -331,14 +333,18 @@ export class Scripts implements ScriptHost {
     node.system.garbage?.add(garbagePerMs * periodMs);
     node.system.garbage?.collectIfDue();
     const limitMs = node.configuration.get("busy-reply-threshold");
-    if (limitMs === 0 || elapsedMs < limitMs) return undefined;
+    if (limitMs === 0 || elapsedMs < Math.min(limitMs, this.callbacks.silenceMs()))
+      return undefined;
     const way = run.isFunction ? "FUNCTION KILL" : "SCRIPT KILL";
     node.engine.scripts.showCaller();
-    if (!run.isBusy) {
+    if (!run.servesClients && elapsedMs >= limitMs) {
+      run.servesClients = true;
       node.log.warning(
         `Slow script detected: still in execution after ${Math.floor(elapsedMs)} milliseconds. ` +
           `You can try killing the script using the ${way} command. Script name is: ${run.name}.`,
       );
+    }
+    if (!run.isBusy) {
       run.isBusy = true;
       // Input of other clients will take the place of the arguments.
       run.argumentCount = node.engine.arguments.count;
@@ -351,7 +357,7 @@ export class Scripts implements ScriptHost {
     // Messages wait for the end of the turn, and this one may have none.
     this.takeEvents();
     this.publisher.flush();
-    this.callbacks.serveOthers(run.client);
+    this.callbacks.serveOthers(run.client, run.servesClients);
     if (!run.isKilled) return undefined;
     node.log.warning("Lua script killed by user with SCRIPT KILL.");
     return "Script killed by user with SCRIPT KILL...";

@@ -26,6 +26,8 @@ export abstract class Wire<L extends TunnelChannel> implements ChannelWire {
    * which further frames are handled.
    */
   private isReading = false;
+  /** False for a tunnel within the process. */
+  private isWatched = false;
   private unansweredPings = 0;
   private nextPongMs = 0;
 
@@ -38,13 +40,15 @@ export abstract class Wire<L extends TunnelChannel> implements ChannelWire {
   };
 
   /** Keeps the tunnel working during a long-running script, when neither timers nor scheduled callbacks run. */
-  private readonly duringScript = (): void => {
+  private readonly duringScript = (servesClients: boolean): void => {
     const nowMs = this.node.clock.monotonicMs();
-    if (nowMs >= this.nextPongMs) {
+    if (this.isWatched && nowMs >= this.nextPongMs) {
       this.nextPongMs = nowMs + tunnelScriptPongMs;
       this.send(FrameType.Pong, noId);
     }
-    this.work();
+    if (servesClients) this.work();
+    // A tunnel within the process would run commands as soon as it sent them.
+    else if (this.isWatched) this.flush();
   };
 
   constructor(protected readonly node: BareNode) {}
@@ -85,6 +89,7 @@ export abstract class Wire<L extends TunnelChannel> implements ChannelWire {
    * elapsed time, so that a stall of this process is not mistaken for a failure of the other end.
    */
   protected watch(): void {
+    this.isWatched = true;
     const timeoutMs = this.node.configuration.get("cluster-node-timeout");
     this.node.system.after(Math.max(timeoutMs / tunnelPingsMax, tunnelScriptPongMs), () => {
       if (this.unansweredPings++ === tunnelPingsMax) this.end("no answer within the node timeout");

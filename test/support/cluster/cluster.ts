@@ -40,13 +40,14 @@ export class ClusterMember extends Member {
     directory: string,
     readonly args: readonly string[],
     place: Place = here,
+    private readonly env?: Record<string, string>,
   ) {
     super(kind, port, directory, place);
   }
 
   protected startOptions(): ServerOptions {
-    const { args, kind } = this;
-    return { args, cluster: true, real: kind !== "atoll" && (kind === "redis" || kind) };
+    const { args, kind, env } = this;
+    return { args, env, cluster: true, real: kind !== "atoll" && (kind === "redis" || kind) };
   }
 
   override async start(): Promise<void> {
@@ -75,6 +76,8 @@ export interface TestClusterOptions {
   /** More arguments for some nodes, by index. */
   readonly ownArgs?: Readonly<Record<number, readonly string[]>>;
   readonly nodeTimeoutMs?: number;
+  /** Further environment variables of every node. */
+  readonly env?: Record<string, string>;
   /** One for each node; by default 127.0.0.1. */
   readonly places?: readonly Place[];
 }
@@ -101,7 +104,7 @@ export class TestCluster {
         ...args,
         ...(ownArgs?.[index] ?? []),
       ];
-      return new ClusterMember(kind, first + index, own, all, place);
+      return new ClusterMember(kind, first + index, own, all, place, options.env);
     });
     const cluster = new TestCluster(members, nodeTimeoutMs, directory);
     try {
