@@ -1,7 +1,8 @@
 /** Buffers and batches the replies to one plain (cluster-unaware) client. */
 import { ByteSink } from "../../base/bytes/byte-sink.ts";
-import { forwardedBatchBytes } from "../../base/limits.ts";
+import { forwardedBatchBytes, forwardedFlushMsMax } from "../../base/limits.ts";
 import type { ClientLink } from "../../node/clients/client.ts";
+import type { NodeSystem } from "../../node/system.ts";
 
 interface OutputEvents {
   /** Returns the number of reply bytes that are buffered for this client outside of `Output`. */
@@ -24,7 +25,11 @@ export class Output implements ClientLink {
   gathers = false;
   /** Filters this node's own output, to remove messages that the client receives from another node instead. */
   filter: ((bytes: Uint8Array) => Uint8Array) | undefined;
+  /** True while `LateFlushes` has this output. */
+  isFlushDue = false;
   private readonly gathered = new ByteSink();
+  /** Set while a reply is being sent in pieces. It has the messages that must follow that reply. */
+  private postponed: ByteSink | undefined;
 
   constructor(
     private readonly link: ClientLink,
@@ -39,6 +44,10 @@ export class Output implements ClientLink {
 
   get pendingBytes(): number {
     return this.link.pendingBytes + this.events.heldBytes();
+  }
+
+  get postponedBytes(): number {
+    return this.postponed?.length ?? 0;
   }
 
   get pendingCount(): number {
@@ -60,6 +69,24 @@ export class Output implements ClientLink {
     else this.gathered.appendPart(bytes, start, end);
   }
 
+  /** Adds output that is no reply to a forwarded command, and may come at any time. */
+  addMessage(bytes: Uint8Array, start: number, end: number): void {
+    if (this.postponed === undefined) this.add(bytes, start, end);
+    else this.postponed.appendPart(bytes, start, end);
+    if (!this.gathers) this.flush();
+  }
+
+  /** Keeps messages out of a reply that is added in pieces, until `endPieces`. */
+  beginPieces(): void {
+    this.postponed = new ByteSink();
+  }
+
+  endPieces(): void {
+    const { postponed } = this;
+    this.postponed = undefined;
+    if (postponed !== undefined) this.add(postponed.buffer, 0, postponed.length);
+  }
+
   flush(): void {
     const { gathered } = this;
     const { buffer, length } = gathered;
@@ -70,9 +97,8 @@ export class Output implements ClientLink {
 
   send(memory: Uint8Array, offset: number, length: number): void {
     const kept = this.filter?.(memory.subarray(offset, offset + length));
-    if (kept === undefined) this.add(memory, offset, offset + length);
-    else this.add(kept, 0, kept.length);
-    if (!this.gathers) this.flush();
+    if (kept === undefined) this.addMessage(memory, offset, offset + length);
+    else this.addMessage(kept, 0, kept.length);
   }
 
   offer(): number {
@@ -97,5 +123,30 @@ export class Output implements ClientLink {
     this.flush();
     this.events.onEnd();
     this.link.destroy();
+  }
+}
+
+/**
+ * The replies to one pipeline come from several shards at different times, and each write to a socket costs as much as
+ * forwarding several commands. So the first replies wait for the others, but only for `forwardedFlushMsMax`.
+ */
+export class LateFlushes {
+  private outputs: Output[] = [];
+
+  constructor(private readonly system: Pick<NodeSystem, "after">) {}
+
+  add(output: Output): void {
+    if (output.isFlushDue) return;
+    output.isFlushDue = true;
+    if (this.outputs.push(output) === 1) this.system.after(forwardedFlushMsMax, () => this.flush());
+  }
+
+  private flush(): void {
+    const { outputs } = this;
+    this.outputs = [];
+    for (const output of outputs) {
+      output.isFlushDue = false;
+      output.flush();
+    }
   }
 }
