@@ -85,12 +85,16 @@ test(
     site.boxes[2].start();
     await site.untilHealthy();
     begin("reshape");
-    await untilAccepted(site.boxes[0], "reshape", "--shards", "2", "--yes");
-    await until(async () => ownersOf(await site.untilHealthy()).length === 2, site.waitMs);
+    console.log(await site.boxes[0].run("reshape", "--shards", "2", "--dry-run"));
+    await untilAccepted(site.boxes[0], "reshape", "--shards", "1", "--yes");
+    await until(async () => ownersOf(await site.untilHealthy()).length === 1, site.waitMs);
     await untilMoreReplies();
     begin("end");
     await steady;
 
+    // Idle clients are sent away once there is a single shard.
+    for (const client of pooled.splice(0)) client.close();
+    pooled.push(...(await connectMany(2 * quarter)));
     await usePool();
     for (const index of workers.keys()) await pooled[0].must("RPUSH", queues[index % 3], index);
     expect(new Set((await jobs).map((job) => job[1])).size).toBe(quarter);
