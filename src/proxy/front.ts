@@ -144,8 +144,8 @@ export class PlainFront implements Front {
   }
 
   /**
-   * True while a tunnel with direct clients is open, or other nodes still forward commands to this former primary. If it
-   * refuses such a command, the sender repeats it at the successor. Without any reply, the sender must close its
+   * True while a tunnel with direct clients is open, or other nodes still forward commands to this former primary. If
+   * it refuses such a command, the sender repeats it at the successor. Without any reply, the sender must close its
    * client, although later commands of that client may have run on other shards.
    */
   private get servesOtherNodes(): boolean {

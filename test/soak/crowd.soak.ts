@@ -5,6 +5,7 @@
 import { expect, test } from "bun:test";
 import { plainPortOf } from "../servers/site/reshaping.ts";
 import { RespClient } from "../support/clients/resp-client.ts";
+import { pace } from "../support/run/time.ts";
 import { anonymousBytes, MIB } from "../support/servers/peak-memory.ts";
 import { until } from "../support/servers/server.ts";
 import { untilAccepted } from "../support/site/advice.ts";
@@ -58,7 +59,7 @@ test(
     let replies = 0;
     const steady = (async () => {
       let client = await connect(0);
-      for (let lastMs = performance.now(); phase !== "end"; await Bun.sleep(10)) {
+      for (let lastMs = performance.now(); phase !== "end"; await pace(10)) {
         const reply = await client.call("INCR", `{${queues[replies % 3]}}n`).catch(() => "closed");
         if (reply === "closed") client = await connect(0);
         if (typeof reply !== "number") continue;

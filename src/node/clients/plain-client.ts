@@ -56,7 +56,7 @@ export const scriptErrorMark = "|0\r\n";
 export const scriptErrorMarkField = "marks_script_errors";
 
 /**
- * A forwarding node spells WAITAOF like this, which Redis and Valkey ignore. An Atoll owner then syncs its files at once,
- * as it does for its own plain clients.
+ * A forwarding node spells WAITAOF like this, which Redis and Valkey ignore. An Atoll owner then syncs its files at
+ * once, as it does for its own plain clients.
  */
 export const forcingWaitAof = "wAITAOf";

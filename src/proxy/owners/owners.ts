@@ -6,9 +6,9 @@ import { addressText } from "../../base/net/address.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import type { Connect } from "../../resp/link.ts";
 import type { ConnectionUser } from "./connection.ts";
-import { OwnerRoute, type Whereabouts } from "./route.ts";
+import { OwnerRoute } from "./route.ts";
 import { type ShardQueries, Shards } from "./shards.ts";
-import type { OwnerSocket } from "./socket-connection.ts";
+import type { OwnerSocket, Whereabouts } from "./whereabouts.ts";
 
 export class Owners {
   readonly shards: Shards;

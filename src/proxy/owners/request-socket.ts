@@ -1,4 +1,7 @@
-/** Lets a `Link`, which decodes replies, use a connection to an owner. Subscriptions and queries of all shards need that. */
+/**
+ * Lets a `Link`, which decodes replies, use a connection to an owner. Subscriptions and queries of all shards need
+ * that.
+ */
 import type { LinkSocket, SocketEvents } from "../../resp/link.ts";
 import type { ConnectionUser, Ending, OwnerConnection, Profile } from "./connection.ts";
 

@@ -11,12 +11,8 @@ import type { BareNode } from "../../node/bare-node.ts";
 import type { SocketEvents } from "../../resp/link.ts";
 import { OwnerTunnel } from "../tunnel/owner-tunnel.ts";
 import type { ConnectionUser } from "./connection.ts";
-import { type OwnerSocket, SocketConnection, type SocketRoute } from "./socket-connection.ts";
-
-/** Where an owner is: in this process, or behind a socket. */
-export type Whereabouts =
-  | { readonly kind: "local" }
-  | { readonly kind: "remote"; readonly address: string; dial(events: SocketEvents): OwnerSocket };
+import { SocketConnection, type SocketRoute } from "./socket-connection.ts";
+import type { OwnerSocket, Whereabouts } from "./whereabouts.ts";
 
 /**
  * A handshake costs both nodes milliseconds with TLS. So one tunnel serves all clients, and without a tunnel only
@@ -35,7 +31,7 @@ export class OwnerRoute implements SocketRoute {
   private keptAliveMs: number;
   private isClosed = false;
 
-  /** `onClosed` is called when the route must no longer be used. */
+  /** `onRouteClosed` is called when the route must no longer be used. */
   constructor(
     readonly node: BareNode,
     readonly myId: string,

@@ -4,18 +4,15 @@ import { concat } from "../../base/bytes/bytes.ts";
 import { forwardedBatchBytes } from "../../base/limits.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import { forwarderPrefix, scriptErrorMarkField } from "../../node/clients/plain-client.ts";
-import type { PrimarySocket } from "../../node/replication/primary-stream.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import { withoutEcho } from "../../resp/echo.ts";
-import type { LinkSocket, SocketEvents } from "../../resp/link.ts";
+import type { SocketEvents } from "../../resp/link.ts";
 import { ReplyReader } from "../../resp/reader.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { refusalIn } from "../spread/call.ts";
 import type { ConnectionUser, Ending, OwnerConnection, Profile } from "./connection.ts";
 import { greetingOf, reloginOf } from "./login.ts";
-
-export type OwnerSocket = LinkSocket &
-  Pick<PrimarySocket, "send" | "pauseReading" | "resumeReading">;
+import type { OwnerSocket } from "./whereabouts.ts";
 
 /** What a connection needs from its route. */
 export interface SocketRoute {

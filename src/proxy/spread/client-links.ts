@@ -1,7 +1,8 @@
 /** One client's links to the owners, and which of them have carried its writes. */
 import type { Profile } from "../owners/connection.ts";
 import type { Call } from "./call.ts";
-import { type Caller, type LinkModules, nobody, OwnerLink } from "./owner-link.ts";
+import { type Caller, nobody } from "./caller.ts";
+import { type LinkModules, OwnerLink } from "./owner-link.ts";
 
 export class ClientLinks {
   /** True if a link was lost while it had writes that no WAIT had confirmed. */
@@ -25,8 +26,8 @@ export class ClientLinks {
   }
 
   /**
-   * The IDs of the owners whose open links have carried writes. WAIT must use the same links, because a server keeps the
-   * offset to wait for per connection.
+   * The IDs of the owners whose open links have carried writes. WAIT must use the same links, because a server keeps
+   * the offset to wait for per connection.
    */
   get written(): string[] {
     this.prune();

@@ -9,61 +9,14 @@ import { encodeCommand } from "../../resp/command.ts";
 import { ReplyEnds, ReplyMark } from "../../resp/reply-ends.ts";
 import type { ConnectionUser, Ending, OwnerConnection, Profile } from "../owners/connection.ts";
 import type { Owners } from "../owners/owners.ts";
-import { type Call, crossSlotText, probeOf, refusalIn, type ScriptText } from "./call.ts";
+import { type Call, probeOf, type ScriptText } from "./call.ts";
+import { type Caller, nobody, type ReportingLink } from "./caller.ts";
+import { LeadingReplies } from "./leading-replies.ts";
 
 export interface LinkModules {
   readonly node: Pick<NodeModules, "system">;
   readonly owners: Pick<Owners, "connect">;
 }
-
-/** The client to which a link belongs. The link reports the outcome of each call exactly once, and then calls `settle`. */
-export interface Caller {
-  /** Number of reply bytes that the client can still accept (`ClientLink.replyRoom`). Infinity without such a limit. */
-  readonly replyRoom: number;
-  /**
-   * Returns false if the client has no room for this many bytes of the call's reply. The reply is then discarded, and
-   * `onSkipped` is called.
-   */
-  admits(call: Call, bytes: number): boolean;
-  /**
-   * Returns true if the call's long reply can go to the client before it is complete. The link then passes all of it to
-   * `onPiece`, and calls `onLastPiece` instead of `onReply`.
-   */
-  beginPieces(call: Call): boolean;
-  onPiece(bytes: Uint8Array, start: number, end: number): void;
-  onLastPiece(call: Call, link: OwnerLink, replyBytes: number): void;
-  /**
-   * Called when the owner has aborted a reply because it was too large. The owner's error is then passed to `onReply`.
-   */
-  onTooLarge(): void;
-  onSkipped(call: Call, bytes: number): void;
-  /** Delivers the call's reply. `bytes` is valid only until this method returns. */
-  onReply(call: Call, link: OwnerLink, bytes: Uint8Array, start: number, end: number): void;
-  /** Called when the owner has refused to run the command. `text` is its error. */
-  onRefused(call: Call, link: OwnerLink, text: string): void;
-  /** The command has not run, because the owner has refused the login with this error. */
-  onDenied(call: Call, link: OwnerLink, text: string): void;
-  onLost(call: Call, link: OwnerLink, mayHaveRun: boolean): void;
-  /** Called after a link has reported all outcomes that are currently available. */
-  settle(link?: OwnerLink): void;
-}
-
-const ignore = (): undefined => undefined;
-/** The caller of a command whose reply is not needed. */
-export const nobody: Caller = {
-  replyRoom: Number.POSITIVE_INFINITY,
-  admits: () => false,
-  beginPieces: () => false,
-  onPiece: ignore,
-  onLastPiece: ignore,
-  onTooLarge: ignore,
-  onSkipped: ignore,
-  onReply: ignore,
-  onRefused: ignore,
-  onDenied: ignore,
-  onLost: ignore,
-  settle: ignore,
-};
 
 /** Estimated garbage per forwarded call, in bytes, excluding its payload. Most calls leave none. */
 const bytesPerCall = 50;
@@ -80,14 +33,11 @@ const oneResult = "*1\r\n";
  *
  * Calls are written only while the connection is logged in with `profile`. The others wait at the end of the queue.
  */
-export class OwnerLink implements ConnectionUser {
-  /** The reason why the link was closed. Undefined while it is open. */
+export class OwnerLink implements ConnectionUser, ReportingLink {
   loss: string | undefined;
   /** The owner's error if it has refused the login. */
   denial: string | undefined;
-  /** Whether the link has carried writes, and whether a WAIT has confirmed all of them. */
-  writes: "none" | "unconfirmed" | "confirmed" = "none";
-  /** True once a login has succeeded. */
+  writes: ReportingLink["writes"] = "none";
   hasOpened = false;
   isPaused = false;
   private connection: OwnerConnection | undefined;
@@ -101,16 +51,7 @@ export class OwnerLink implements ConnectionUser {
   private handling: "kept" | "passed on" | "skipped" = "kept";
   private pieces: Uint8Array[] | undefined;
   private replyBytes = 0;
-  /** The replies that have come for the first call before its own: see `Call.prefixReplies`. */
-  private earlierReplies = 0;
-  /**
-   * The first error that determines the outcome of the current transaction, or the error returned for a script's probe.
-   */
-  private leadingError: string | undefined;
-  /**
-   * True if the first reply for the current call, normally the one to MULTI, was an error. Undefined until it arrives.
-   */
-  private isMultiRefused: boolean | undefined;
+  private readonly leading = new LeadingReplies();
   /**
    * The scripts already loaded over this link, identified by this node's script objects. After SCRIPT FLUSH a script
    * gets a new object, so it is loaded again.
@@ -143,12 +84,10 @@ export class OwnerLink implements ConnectionUser {
     return this.connection?.carrier ?? this;
   }
 
-  /** True while the rest of a long reply is awaited. */
   get isInLongReply(): boolean {
     return this.replyBytes > forwardedBatchBytes && this.handling !== "skipped";
   }
 
-  /** Returns true if the next reply that the client awaits from this link is that of this call. */
   isAt(call: Call): boolean {
     let { first } = this;
     while (first?.isIgnored) first = first.next;
@@ -336,9 +275,8 @@ export class OwnerLink implements ConnectionUser {
 
   /** Returns true if the incomplete reply, which begins with `mark`, is the call's own and needs no examination. */
   private mayPassOn(call: Call, mark: number | undefined): boolean {
-    const isOwn = this.earlierReplies === call.prefixReplies + leadingRepliesOf(call);
     const isPlain = mark !== ReplyMark.Error && mark !== ReplyMark.Attribute;
-    return isOwn && isPlain && call.usedGuard !== "transaction";
+    return this.leading.areOver(call) && isPlain && call.usedGuard !== "transaction";
   }
 
   private onLastPiece(call: Call, bytes: Uint8Array, start: number, end: number): void {
@@ -349,7 +287,7 @@ export class OwnerLink implements ConnectionUser {
     this.replyBytes = 0;
     if (handling === "kept")
       this.onReply(call, concat([...pieces, bytes.subarray(start, end)]), 0, length);
-    else if (!this.isLast(call, "")) return;
+    else if (!this.takeIfLast(call, "")) return;
     else if (handling === "skipped") this.callerOf(call).onSkipped(call, length);
     else {
       this.caller.onPiece(bytes, start, end);
@@ -359,77 +297,43 @@ export class OwnerLink implements ConnectionUser {
 
   private onReply(call: Call, bytes: Uint8Array, start: number, end: number): void {
     const error = errorIn(bytes, start, end);
-    const { leadingError, isMultiRefused } = this;
-    if (!this.isLast(call, error)) return;
+    const meaning = error === "" ? undefined : this.leading.meaningOf(call, error);
+    if (!this.takeIfLast(call, error)) return;
     const caller = this.callerOf(call);
-    const guard = call.usedGuard;
-    if (error !== "") {
-      // MULTI was refused, so the commands have run individually. The error from EXEC would wrongly suggest that none
-      // ran.
-      if (isMultiRefused && guard !== "probe") {
-        caller.onLost(call, this, true);
-        return;
-      }
-      const refusal = refusalOf(guard, error, leadingError);
-      if (refusal !== undefined) {
-        caller.onRefused(call, this, refusal);
-        return;
-      }
-      if (error === replyTooLarge && guard !== "probe") caller.onTooLarge();
+    if (meaning?.kind === "unknown") caller.onLost(call, this, true);
+    else if (meaning?.kind === "refused") caller.onRefused(call, this, meaning.text);
+    else {
+      if (error === replyTooLarge && call.usedGuard !== "probe") caller.onTooLarge();
+      const from = call.guard === undefined ? start : this.unwrap(call, bytes, start, end);
+      caller.onReply(call, this, bytes, from, end);
     }
-    let from = start;
-    if (call.guard !== undefined) {
-      if (guard === "transaction" && error === "") from += oneResult.length;
-      else if (guard === undefined && bytes[start] === ReplyMark.Attribute)
-        from += scriptErrorMark.length;
-      if (errorIn(bytes, from, end).startsWith("NOSCRIPT")) this.scripts = undefined;
-    }
-    caller.onReply(call, this, bytes, from, end);
   }
 
-  /** Accounts for one reply. If it is the call's final reply, removes the call from the queue and returns true. */
-  private isLast(call: Call, error: string): boolean {
-    const leadingIndex = this.earlierReplies++ - call.prefixReplies;
-    if (leadingIndex < 0) return false;
-    if (leadingIndex < leadingRepliesOf(call)) {
-      this.isMultiRefused ??= error !== "";
-      const decides = call.usedGuard === "transaction" || error === crossSlotText;
-      if (error !== "" && (decides || refusalIn(error) !== undefined)) this.leadingError ??= error;
+  /** Returns where a script's own reply begins, after the array of its transaction or the mark of its error. */
+  private unwrap({ usedGuard }: Call, bytes: Uint8Array, start: number, end: number): number {
+    let from = start;
+    if (usedGuard === "transaction" && bytes[start] !== ReplyMark.Error) from += oneResult.length;
+    else if (usedGuard === undefined && bytes[start] === ReplyMark.Attribute)
+      from += scriptErrorMark.length;
+    if (errorIn(bytes, from, end).startsWith("NOSCRIPT")) this.scripts = undefined;
+    return from;
+  }
+
+  /** Accounts for one reply. If it is the call's own, removes the call from the queue and returns true. */
+  private takeIfLast(call: Call, error: string): boolean {
+    if (!this.leading.areOver(call)) {
+      this.leading.add(call, error);
       return false;
     }
-    this.earlierReplies = 0;
-    this.leadingError = undefined;
-    this.isMultiRefused = undefined;
+    this.leading.reset();
     this.first = call.next;
     if (this.first === undefined) this.last = undefined;
     return true;
   }
 }
 
-/** Returns the number of replies within a transaction, or to a probe, that precede the call's own. */
-function leadingRepliesOf({ usedGuard, leadingReplies, redirect }: Call): number {
-  if (usedGuard === undefined) return leadingReplies;
-  return usedGuard === "transaction" || redirect?.asks ? 2 : 1;
-}
-
 /** Returns the text of an error reply, truncated at `refusalBytesMax`, or "" for any other reply. */
 function errorIn(bytes: Uint8Array, start: number, end: number): string {
   if (bytes[start] !== ReplyMark.Error) return "";
   return latin1Part(bytes, start + 1, Math.min(end - 2, start + refusalBytesMax));
-}
-
-/**
- * Returns the reason why the owner refused the command, or undefined if the errors do not prove a refusal. `error` is
- * the final reply, and `leading` is an earlier error from the call's transaction or probe.
- */
-function refusalOf(
-  guard: Call["guard"],
-  error: string,
-  leading: string | undefined,
-): string | undefined {
-  if (guard === "transaction" && error.startsWith("EXECABORT"))
-    return leading ?? error.replace(/^EXECABORT .*? because of: /, "");
-  if (guard === "probe" && leading !== error) return undefined;
-  if (leading !== undefined && error.startsWith("EXECABORT")) return leading;
-  return refusalIn(error) === undefined ? undefined : error;
 }

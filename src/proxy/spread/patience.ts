@@ -2,7 +2,7 @@ import { forwardGivenUpMs, forwardServedMs } from "../../base/limits.ts";
 import type { Clock } from "../../node/clock.ts";
 import type { Shards } from "../owners/shards.ts";
 import type { Call } from "./call.ts";
-import type { OwnerLink } from "./owner-link.ts";
+import type { ReportingLink } from "./caller.ts";
 
 export const beingMoved = "it is being moved";
 
@@ -24,7 +24,7 @@ export class Patience {
   }
 
   /** Records that the call was refused. Returns true if it may be retried, and false if it must fail. */
-  allowsRetry(call: Call, link: OwnerLink | undefined, reason: string): boolean {
+  allowsRetry(call: Call, link: ReportingLink | undefined, reason: string): boolean {
     const { shards, givenUpMs } = this;
     const nowMs = this.clock.steadyMs();
     const wasBlocked = call.renew !== undefined && link?.hasOpened === true;

@@ -17,8 +17,10 @@ import type { Profile } from "../owners/connection.ts";
 import type { Shards } from "../owners/shards.ts";
 import { type Call, CallState, errorBytes, refusalIn, tooLong, undoOvertaking } from "./call.ts";
 import type { CallPool } from "./call-pool.ts";
+import type { Caller, ReportingLink } from "./caller.ts";
 import { ClientLinks } from "./client-links.ts";
-import type { Caller, LinkModules, OwnerLink } from "./owner-link.ts";
+import type { LinkModules, OwnerLink } from "./owner-link.ts";
+import { type Backlog, Pacing } from "./pacing.ts";
 import { beingMoved, Patience } from "./patience.ts";
 
 const shortRepliesBytesMax = 2048;
@@ -55,8 +57,7 @@ export interface PipelineClient {
  * When a node refuses a call, no further calls are sent until all calls in flight have returned. Those that have not
  * run are then resent one at a time. So commands on the same key are never reordered, and no write runs twice.
  *
- * A long reply goes to the client in pieces, as fast as the client reads. Links whose replies cannot leave yet are
- * paused (`mustPause`), so that those replies wait at their owners, within the limits that apply to any client there.
+ * A long reply goes to the client in pieces, as fast as the client reads.
  *
  * Invariants:
  * - Only the oldest outstanding call may deliver its reply to the client (`shift`).
@@ -64,7 +65,7 @@ export interface PipelineClient {
  * - A write is resent only if it has certainly not run, because it was refused or never sent. If its outcome is
  *   unknown, any reply could be wrong, so the client is disconnected after the earlier replies (`abandon`).
  */
-export class Pipeline implements Caller {
+export class Pipeline implements Caller, Backlog {
   /** Size of the replies that are buffered until earlier calls have been answered. */
   heldBytes = 0;
   /** Number of bytes received so far of long replies that are still incomplete. */
@@ -92,7 +93,7 @@ export class Pipeline implements Caller {
   /** `Call.batch` of the last call whose reply has left. */
   private answeredBatch = 0;
   private readonly pool: CallPool;
-  private paused: Set<OwnerLink> | undefined;
+  private readonly pacing = new Pacing(this);
   readonly links: ClientLinks;
   private readonly node: Pick<NodeModules, "clock" | "system">;
   private readonly shards: Shards;
@@ -109,14 +110,22 @@ export class Pipeline implements Caller {
     this.links = new ClientLinks(modules, this, remoteAddress, profile);
   }
 
+  get oldest(): Call | undefined {
+    return this.calls[this.head];
+  }
+
+  get unreadBytes(): number {
+    return this.client.unreadBytes;
+  }
+
   get isEmpty(): boolean {
     return this.head === this.calls.length;
   }
 
   /** True if the client has got replies to only some of the commands that it sent together. */
   get isWithinBatch(): boolean {
-    if (this.inPieces !== undefined) return false;
-    return this.answeredBatch !== 0 && this.calls[this.head]?.batch === this.answeredBatch;
+    if (this.inPieces !== undefined || this.isRecovering) return false;
+    return this.answeredBatch !== 0 && this.oldest?.batch === this.answeredBatch;
   }
 
   get replyRoom(): number {
@@ -234,7 +243,7 @@ export class Pipeline implements Caller {
     if (this.isClosed || bytes > (call.replyBytesMax ?? this.client.replyBytesMax)) return false;
     // Short replies are always accepted, because the limit on outstanding calls (`window`) bounds their total size.
     if (bytes <= forwardedBatchBytes) return true;
-    const isFirst = call === this.calls[this.head];
+    const isFirst = call === this.oldest;
     const backlog = this.client.unreadBytes + (isFirst ? 0 : this.heldBytes + bytes);
     // A read can be repeated when the client has caught up, unless a later write may have changed its result.
     const isRepeatable = call.slot >= 0 && this.lastWrite === undefined;
@@ -245,7 +254,7 @@ export class Pipeline implements Caller {
   }
 
   beginPieces(call: Call): boolean {
-    const isNext = call === this.calls[this.head] && call.collect === undefined;
+    const isNext = call === this.oldest && call.collect === undefined;
     if (!isNext || !this.client.beginPieces()) return false;
     this.noteArrived(call, 0);
     this.inPieces = call;
@@ -256,7 +265,7 @@ export class Pipeline implements Caller {
     this.client.output(bytes, start, end);
   }
 
-  onLastPiece(call: Call, link: OwnerLink, replyBytes: number): void {
+  onLastPiece(call: Call, link: ReportingLink, replyBytes: number): void {
     this.inPieces = undefined;
     this.takeBack(call);
     if (this.isClosed) return;
@@ -287,7 +296,7 @@ export class Pipeline implements Caller {
     else this.repeat(call);
   }
 
-  onReply(call: Call, link: OwnerLink, bytes: Uint8Array, start: number, end: number): void {
+  onReply(call: Call, link: ReportingLink, bytes: Uint8Array, start: number, end: number): void {
     const length = end - start;
     if (!this.admits(call, length)) {
       this.onSkipped(call, length);
@@ -297,7 +306,7 @@ export class Pipeline implements Caller {
     this.fitWindow(length);
     if (call.writes) link.writes = "unconfirmed";
     if (call.collect !== undefined) this.answer(call, bytes.slice(start, end));
-    else if (call !== this.calls[this.head]) this.hold(call, bytes, start, end);
+    else if (call !== this.oldest) this.hold(call, bytes, start, end);
     else {
       this.shift(call);
       this.client.output(bytes, start, end);
@@ -305,7 +314,7 @@ export class Pipeline implements Caller {
     }
   }
 
-  onRefused(call: Call, link: OwnerLink, text: string): void {
+  onRefused(call: Call, link: ReportingLink, text: string): void {
     this.takeBack(call);
     // The owner had no memory to queue the script. Retry without the transaction, since the script may then run, and
     // may free memory.
@@ -333,19 +342,19 @@ export class Pipeline implements Caller {
     );
   }
 
-  onDenied(call: Call, link: OwnerLink, text: string): void {
+  onDenied(call: Call, link: ReportingLink, text: string): void {
     this.takeBack(call);
     this.failDenied(call, link, text);
   }
 
-  private failDenied(call: Call, link: OwnerLink, text: string): void {
+  private failDenied(call: Call, link: ReportingLink, text: string): void {
     const address = this.shards.addressOf(link.ownerId);
     const name = address === undefined ? link.ownerId : `${address.host}:${address.port}`;
     this.fail(call, `ERR The node ${name} refuses this client: ${text}`);
     this.client.onDenied();
   }
 
-  onLost(call: Call, link: OwnerLink, wasSent: boolean): void {
+  onLost(call: Call, link: ReportingLink, wasSent: boolean): void {
     this.takeBack(call);
     call.redirect = undefined;
     if (wasSent && call.renew === undefined) call.losses++;
@@ -358,35 +367,12 @@ export class Pipeline implements Caller {
     else this.retry(call, link, link.loss ?? "");
   }
 
-  settle(link?: OwnerLink): void {
+  settle(link?: ReportingLink): void {
     if (this.isClosed) return;
     this.deliver();
     if (this.isRecovering && this.sentCount === 0 && !this.isSleeping) this.recover();
     this.client.proceed();
-    for (const paused of this.paused ?? []) this.pace(paused);
-    if (link !== undefined) this.pace(link);
-  }
-
-  private pace(link: OwnerLink): void {
-    const mustPause = !link.isIdle && this.mustPause(link);
-    if (mustPause === link.isPaused) return;
-    link.setPaused(mustPause);
-    this.paused ??= new Set();
-    if (mustPause) this.paused.add(link);
-    else this.paused.delete(link);
-    if (this.paused.size === 0) this.paused = undefined;
-  }
-
-  /**
-   * The link with the oldest call is paused only until the client has read, so the pipeline cannot stall by itself. No
-   * link is paused while that call waits to be sent again, because all others must be back first.
-   */
-  private mustPause(link: OwnerLink): boolean {
-    const oldest = this.calls[this.head];
-    if (oldest?.state !== CallState.Sent) return false;
-    const { unreadBytes } = this.client;
-    if (link.isAt(oldest)) return unreadBytes > (link.isInLongReply ? 0 : repliesAheadBytesMax);
-    return link.isInLongReply || this.isCongested;
+    this.pacing.update(link);
   }
 
   /**
@@ -433,7 +419,7 @@ export class Pipeline implements Caller {
   }
 
   private deliver(): void {
-    for (let call = this.calls[this.head]; call !== undefined; call = this.calls[this.head]) {
+    for (let call = this.oldest; call !== undefined; call = this.oldest) {
       const { reply, replyStart, replyEnd, state, collect } = call;
       if (state === CallState.Fatal)
         this.client.giveUp("no correct reply can be given for a forwarded command");
@@ -446,7 +432,7 @@ export class Pipeline implements Caller {
   }
 
   private shift(call: Call): void {
-    assert(call === this.calls[this.head], "replies leave in the order of the commands");
+    assert(call === this.oldest, "replies leave in the order of the commands");
     this.requestBytes -= call.end - call.start;
     if (call === this.lastWrite) this.lastWrite = undefined;
     this.answeredBatch = call.batch;
@@ -460,7 +446,7 @@ export class Pipeline implements Caller {
 
   // Recovering from refused calls.
 
-  private retry(call: Call, link: OwnerLink | undefined, reason: string): void {
+  private retry(call: Call, link: ReportingLink | undefined, reason: string): void {
     if (this.patience.allowsRetry(call, link, reason)) this.repeat(call);
     else this.fail(call, `CLUSTERDOWN Slot ${call.slot} is not served: ${reason}`);
   }
@@ -494,7 +480,7 @@ export class Pipeline implements Caller {
       this.heldBytes -= undoOvertaking(this.calls.slice(this.head));
       this.deliver();
     }
-    const call = this.calls[this.head];
+    const call = this.oldest;
     // If too many replies are unread, recovery resumes when the client has read them.
     if (call === undefined || this.client.unreadBytes > repliesAheadBytesMax) return;
     // The first two retries are immediate, because MOVED followed by ASK is normal for a key that has just migrated.

@@ -29,7 +29,7 @@ export class Request {
   start = 0;
   end = 0;
   count = 0;
-  /** The number of the chunk of input that completed the command, from 1. */
+  /** The number of the latest chunk of input when the command started, from 1. */
   batch = 1;
   /** The start and end offsets of each argument, relative to `start`. */
   bounds: number[] = [];
@@ -92,6 +92,7 @@ export class RequestReader {
   private isRegular = true;
   /** The count or length that `readHeader` parsed last. */
   private number = 0;
+  private batch = 0;
   private readonly reused = new Request();
   private next: Request | undefined;
 
@@ -106,7 +107,7 @@ export class RequestReader {
       this.start = 0;
       this.end = 0;
     }
-    this.reused.batch = (this.reused.batch % batchMax) + 1;
+    this.batch = (this.batch % batchMax) + 1;
     if (this.end + chunk.length > this.bytes.length) {
       const larger = new Uint8Array(2 * length + chunk.length);
       if (length > 0) larger.set(this.rest());
@@ -133,6 +134,7 @@ export class RequestReader {
       // An empty command gets no reply.
       if (this.next === undefined) this.consume();
     }
+    if (this.next !== undefined) this.next.batch = this.batch;
     return this.next;
   }
 

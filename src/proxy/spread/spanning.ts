@@ -214,7 +214,8 @@ function knownScripts({ parts }: Asker, replies: Uint8Array[], words: Words): Ui
 }
 
 /**
- * Sends SCRIPT KILL or FUNCTION KILL to all shards. It uses new links to database 0, because a busy node refuses SELECT.
+ * Sends SCRIPT KILL or FUNCTION KILL to all shards. It uses new links to database 0, because a busy node refuses
+ * SELECT.
  */
 async function kill(asker: Asker, words: Words): Promise<Uint8Array> {
   const profile = { ...asker.links.profile, database: 0, noTouch: false };

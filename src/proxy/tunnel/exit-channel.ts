@@ -64,6 +64,7 @@ export class ExitChannel extends TunnelChannel implements ClientLink {
   refuse(type: FrameType.Data | FrameType.Refused, text: string): void {
     const bytes = latin1(text);
     this.wire.sendPayload(type, this.id, bytes, 0, bytes.length);
+    this.dropPending();
     this.close(FrameType.End);
   }
 

@@ -1,7 +1,7 @@
 /**
  * The format of a tunnel, after the `+OK` to its handshake. That is `REPLCONF atoll-tunnel <version>` for the only
- * primary, and `REPLCONF atoll-forward <version>:<ID of the forwarding node>` for one of several owners. Both directions
- * are a series of frames:
+ * primary, and `REPLCONF atoll-forward <version>:<ID of the forwarding node>` for one of several owners. Both
+ * directions are a series of frames:
  *
  *     byte 0      1 to 3      4 to 7       from 8
  *          type   value       client's ID  `value` bytes, only in frames with a payload
@@ -29,7 +29,7 @@ export const idMax = 2 ** 30 - 1;
 export const noId = 0;
 
 export enum FrameType {
-  /** Sent by the forwarding node to announce a new client. The payload is an encoded `Opening` or `Session`. */
+  /** Sent by the forwarding node to announce a new client. The payload is an encoded `Opening` or `ChannelLogin`. */
   Open = 1,
   /** Carries bytes of a client's requests or replies. */
   Data = 2,
@@ -49,7 +49,7 @@ export enum FrameType {
   Ping = 7,
   Pong = 8,
   // Only a tunnel to one of several owners has the following frames. Each has a payload.
-  /** The forwarding node changes a client's `Session`. All commands of that client have their replies. */
+  /** The forwarding node changes a client's `ChannelLogin`. All commands of that client have their replies. */
   Login = 9,
   /** The forwarding node says, in decimal digits, how many bytes of further replies the client can take. */
   Limit = 10,

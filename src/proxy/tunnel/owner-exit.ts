@@ -6,14 +6,14 @@ import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
 import { latin1, latin1Part } from "../../base/bytes/bytes.ts";
 import { ownerChannelsPerClient } from "../../base/limits.ts";
 import type { BareNode } from "../../node/bare-node.ts";
-import type { Client } from "../../node/clients/client.ts";
+import { type Client, ClientState } from "../../node/clients/client.ts";
 import { forwarderPrefix } from "../../node/clients/plain-client.ts";
 import { DirectClient } from "../local-client.ts";
 import { turningAway } from "../turning-away.ts";
+import { type ChannelLogin, decodeChannelLogin } from "./channel-login.ts";
 import { TunnelExit } from "./exit.ts";
 import { ExitChannel } from "./exit-channel.ts";
 import { FrameType } from "./frames.ts";
-import { decodeSession, type Session } from "./session.ts";
 
 export class OwnerExit extends TunnelExit<ForwardedChannel> {
   private readonly name: string;
@@ -42,16 +42,25 @@ export class OwnerExit extends TunnelExit<ForwardedChannel> {
     }
     if (type !== FrameType.Open && type !== FrameType.Login)
       return "the forwarding node sent a frame that only the owner may send";
-    const session = decodeSession(bytes.subarray(offset, offset + value));
-    if (session === undefined) return "received an invalid description of a client";
-    if (type === FrameType.Open) this.open(id, session);
-    else if (known?.direct !== undefined) this.apply(known, known.direct.client, session);
+    const wanted = decodeChannelLogin(bytes.subarray(offset, offset + value));
+    if (wanted === undefined) return "received an invalid description of a client";
+    if (type === FrameType.Open) this.open(id, wanted);
+    else if (known?.direct !== undefined) {
+      const { client } = known.direct;
+      if (this.isInCommand(client)) return "received a login in the middle of a command";
+      this.apply(known, client, wanted);
+    }
     return undefined;
   }
 
-  private open(id: number, session: Session): void {
+  private isInCommand(client: Client): boolean {
+    const waits = client.state === ClientState.Blocked || client.state === ClientState.Paused;
+    return waits || client === this.node.clients.call.suspended;
+  }
+
+  private open(id: number, wanted: ChannelLogin): void {
     const { node } = this;
-    const { remoteAddress } = session;
+    const { remoteAddress } = wanted;
     const { localAddress } = this.carrier.link;
     const channel = new ForwardedChannel(id, this, { remoteAddress, localAddress });
     this.channels.set(id, channel);
@@ -70,20 +79,20 @@ export class OwnerExit extends TunnelExit<ForwardedChannel> {
     node.engine.setClientFlag(client.handle, ClientFlag.Forwarded, true);
     const clientId = latin1(String(client.id));
     this.sendPayload(FrameType.Admitted, id, clientId, 0, clientId.length);
-    this.apply(channel, client, session);
+    this.apply(channel, client, wanted);
   }
 
   /** Gives the client its user, protocol and database, or ends its channel before another command runs. */
-  private apply(channel: ForwardedChannel, client: Client, session: Session): void {
+  private apply(channel: ForwardedChannel, client: Client, wanted: ChannelLogin): void {
     const { engine } = this.node;
-    const refusal = this.logIn(client, session.login) ?? this.checkDatabase(session.database);
+    const refusal = this.logIn(client, wanted.login) ?? this.checkDatabase(wanted.database);
     if (refusal !== undefined) {
       channel.refuse(FrameType.Refused, refusal);
       return;
     }
-    engine.setClientWord(client.handle, Field.Protocol, session.protocol);
-    engine.setClientWord(client.handle, Field.Database, session.database);
-    engine.setClientFlag(client.handle, ClientFlag.NoTouch, session.noTouch);
+    engine.setClientWord(client.handle, Field.Protocol, wanted.protocol);
+    engine.setClientWord(client.handle, Field.Database, wanted.database);
+    engine.setClientFlag(client.handle, ClientFlag.NoTouch, wanted.noTouch);
   }
 
   private checkDatabase(database: number): string | undefined {

@@ -6,13 +6,13 @@ import { latin1, latin1Part } from "../../base/bytes/bytes.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import type { ConnectionUser, Ending, OwnerConnection, Profile } from "../owners/connection.ts";
 import { credentialsOf } from "../owners/login.ts";
-import type { Whereabouts } from "../owners/route.ts";
+import type { Whereabouts } from "../owners/whereabouts.ts";
 import { turningAway } from "../turning-away.ts";
 import { TunnelChannel } from "./channel.ts";
+import { encodeChannelLogin } from "./channel-login.ts";
 import { TunnelEntry, type TunnelEvents } from "./entry.ts";
 import { FrameType, ownerTunnelOption, payloadBytesMax, tunnelVersion } from "./frames.ts";
 import { connectToSelf } from "./loopback.ts";
-import { encodeSession } from "./session.ts";
 
 export class OwnerTunnel extends TunnelEntry<OwnerChannel> {
   /** Why the tunnel has ended. */
@@ -56,12 +56,14 @@ export class OwnerTunnel extends TunnelEntry<OwnerChannel> {
     this.end();
   }
 
-  /** Returns the payload of an Open or Login frame. This node needs no password for the clients that it has admitted. */
-  sessionOf(profile: Profile, remoteAddress: string): Uint8Array {
+  /**
+   * Returns the payload of an Open or Login frame. This node needs no password for the clients that it has admitted.
+   */
+  loginPayload(profile: Profile, remoteAddress: string): Uint8Array {
     const isLocal = this.whereabouts.kind === "local";
     const login = isLocal ? { user: profile.user } : credentialsOf(this.node, profile);
     const { protocol, database, noTouch } = profile;
-    return encodeSession({ remoteAddress, login, protocol, database, noTouch });
+    return encodeChannelLogin({ remoteAddress, login, protocol, database, noTouch });
   }
 
   protected onOwnFrame(): string | undefined {
@@ -110,13 +112,13 @@ class OwnerChannel extends TunnelChannel implements OwnerConnection {
   }
 
   logIn(profile: Profile, type: FrameType = FrameType.Login): void {
-    const session = this.wire.sessionOf(profile, this.user.remoteAddress);
-    if (session.length > payloadBytesMax) {
+    const payload = this.wire.loginPayload(profile, this.user.remoteAddress);
+    if (payload.length > payloadBytesMax) {
       this.close();
       this.user.onEnded({ kind: "denied", reason: turningAway.loginTooLong });
       return;
     }
-    this.wire.sendPayload(type, this.id, session, 0, session.length);
+    this.wire.sendPayload(type, this.id, payload, 0, payload.length);
     this.user.onReady();
   }
 

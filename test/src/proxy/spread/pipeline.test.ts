@@ -1,6 +1,7 @@
 import { beforeEach, expect, test } from "bun:test";
 import {
   forwardedBacklogBytesMax,
+  forwardedFlushMsMax,
   forwardLossesMax,
   repliesAheadBytesMax,
 } from "../../../../src/base/limits.ts";
@@ -167,6 +168,18 @@ test("a long reply to a write that must wait closes a client that has too much u
   await rig.answer("A", large);
   await rig.answer("B", ":0\r\n");
   expect(client.isClosed).toBe(true);
+});
+
+test("the replies to one pipeline leave together, unless a shard is slow", async () => {
+  await rig.say(client, "GET a", "GET b", "GET c");
+  await rig.answer("A", ":1\r\n");
+  await rig.answer("B", ":2\r\n");
+  expect(client.say()).toBe("");
+  await rig.pass(forwardedFlushMsMax);
+  expect(client.say()).toBe(":1\r\n:2\r\n");
+  await rig.say(client, "GET a");
+  await rig.answer("C", ":3\r\n");
+  expect(client.say()).toBe(":3\r\n");
 });
 
 test("a command for a new owner waits for those that are on their way to the old one", async () => {

@@ -41,6 +41,25 @@ test("KEYS ends with an error at its bound, and the link stays usable", async ()
   );
 });
 
+test("commands for all shards look at the owners of all slots only after a change", async () => {
+  const { ownerOf } = rig.queries;
+  let looks = 0;
+  rig.queries.ownerOf = (slot) => {
+    looks++;
+    return ownerOf(slot);
+  };
+  const sizeCosts = async () => {
+    looks = 0;
+    await rig.say(client, "DBSIZE");
+    for (const id of ownerIds) await rig.answer(id, ":1\r\n");
+    return looks;
+  };
+  await sizeCosts();
+  expect(await sizeCosts()).toBe(ownerIds.length);
+  rig.owners.set(7, "A");
+  expect(await sizeCosts()).toBeGreaterThan(16_000);
+});
+
 test("a shard that fails makes the whole fail", async () => {
   await rig.say(client, "DBSIZE");
   for (const id of ownerIds) await rig.answer(id, id === "C" ? "-BUSY script\r\n" : ":1\r\n");

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from "bun:test";
-import { readAheadBytesMax } from "../../../../src/base/limits.ts";
+import { forwardedFlushMsMax, readAheadBytesMax } from "../../../../src/base/limits.ts";
 import { bulkOf, type SlowLink, SpreadRig } from "../../../support/plain/spread-rig.ts";
 
 // The keys a, b and c are at the owners A, B and C.
@@ -82,6 +82,7 @@ test("client-output-buffer-limit bounds a reply before it is whole, and all that
   rig.admin('CONFIG SET client-output-buffer-limit "normal 60000 0 0"');
   await rig.say(client, "GET a", "GET a");
   await rig.answer("A", bulkOf(value + value));
+  await rig.pass(forwardedFlushMsMax);
   expect(client.say()).toStartWith("-ERR The reply is larger than 60000 bytes");
   client.pendingBytes = 60_000;
   await rig.answer("A", ":1\r\n");

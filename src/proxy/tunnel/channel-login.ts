@@ -4,7 +4,7 @@ import type { Protocol } from "../../base/redis/reply.ts";
 import type { Login } from "../../node/clients/plain-client.ts";
 import { isAddress } from "./frames.ts";
 
-export interface Session {
+export interface ChannelLogin {
   readonly remoteAddress: string;
   /** Without a password, the owner must take the forwarding node's word. */
   readonly login: Login;
@@ -13,15 +13,15 @@ export interface Session {
   readonly noTouch: boolean;
 }
 
-export function encodeSession(session: Session): Uint8Array {
-  const { remoteAddress, login, protocol, database, noTouch } = session;
+export function encodeChannelLogin(wanted: ChannelLogin): Uint8Array {
+  const { remoteAddress, login, protocol, database, noTouch } = wanted;
   const address = isAddress(remoteAddress) ? remoteAddress : "unix:0";
   const password = login.password ?? null;
   return utf8(JSON.stringify([address, login.user, password, protocol, database, noTouch]));
 }
 
 /** Returns undefined if the payload is invalid. */
-export function decodeSession(bytes: Uint8Array): Session | undefined {
+export function decodeChannelLogin(bytes: Uint8Array): ChannelLogin | undefined {
   let fields: unknown;
   try {
     fields = JSON.parse(utf8Text(bytes));
