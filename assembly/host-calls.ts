@@ -23,6 +23,7 @@ import { seedRandom } from "./base/random";
 import { Stats } from "./base/stats";
 import { defragInBackground, recoverFor } from "./defrag/pace";
 import { settleMemory } from "./execution/completion";
+import { makeRoom } from "./execution/memory-reserve";
 import { releaseWaits } from "./keyspace/blocking";
 import {
   countDatabases,
@@ -35,7 +36,7 @@ import {
   SLOT_COUNT,
 } from "./keyspace/database";
 import { Entry } from "./keyspace/entry";
-import { dataMax, evict, freeForAllocation, setHiddenSampleHooks } from "./keyspace/eviction";
+import { dataMax, evict, setHiddenSampleHooks } from "./keyspace/eviction";
 import { expireReplicaKeys, expireSlice, expiringExamined } from "./keyspace/expiry";
 import { expireFields } from "./keyspace/field-expiry";
 import { endUnit, Journal } from "./keyspace/journal";
@@ -59,7 +60,7 @@ import { sweepSeries } from "./types/series/sweep";
 /** Prepares the instance. Returns 0 when its memory is too small. */
 export function init(seedLow: u32, seedHigh: u32, databaseCount: u32): i32 {
   if (!initMemory() || !canAllocate(8 << 20)) return 0;
-  setShortageHooks(recoverFor, freeForAllocation, releaseReservedInput);
+  setShortageHooks(recoverFor, makeRoom, releaseReservedInput);
   setHiddenSampleHooks(freeHiddenSamples, hiddenBytes);
   const seed = ((<u64>seedHigh) << 32) | seedLow;
   initFrame();

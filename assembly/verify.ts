@@ -25,7 +25,7 @@ export { sha1Final, sha1Init, sha1Update } from "./base/sha1";
 export { chosenBytes } from "./base/sparse-slabs";
 export { arcSine, cosine, sine } from "./base/trigonometry";
 export { VERIFY } from "./config";
-export { forceDefrag } from "./defrag/pace";
+export { forceDefrag, forceWindow } from "./defrag/pace";
 export { checkDatabases, countDetours } from "./keyspace/check";
 export { crc16, keySlot } from "./protocol/crc16";
 export { parseDouble, parsedDouble, writeDouble, writeDouble17 } from "./protocol/double";

@@ -9,7 +9,15 @@ import { equalsWord } from "./bytes";
 import { exemptFromBudget } from "./ceiling";
 import { room } from "./guard";
 import { alloc, canAllocate, free, resize, resizeLarge, usedMemory } from "./memory";
-import { memoryLeft, memoryMax, releaseSpare, spareBytes, spareRegion, takeSpare } from "./pages";
+import {
+  isSpareInUse,
+  memoryLeft,
+  memoryMax,
+  releaseSpare,
+  spareBytes,
+  spareRegion,
+  takeSpare,
+} from "./pages";
 
 const framePointer: usize = memory.data(Frame.Size * 4, 16);
 const settingsPointer: usize = memory.data(Setting.Size * 8, 16);
@@ -235,7 +243,7 @@ let ordinaryBase: usize = 0;
 let ordinaryEnd: usize = 0;
 
 function fitsSpare(bytes: u64): bool {
-  return bytes + <u64>REPLY_SLACK <= <u64>spareBytes() && spareRegion() != 0;
+  return !isSpareInUse && bytes + <u64>REPLY_SLACK <= <u64>spareBytes() && spareRegion() != 0;
 }
 
 /** Moves the replies to the spare region, which is reserved for the case that memory is full. */

@@ -26,6 +26,7 @@ import {
   extendRun,
   FREE_HEAD,
   findRun,
+  findRunOutside,
   firstPage,
   fitsBudget,
   freePages,
@@ -38,6 +39,7 @@ import {
   releaseRun,
   SLAB,
   topPage,
+  touchesWindow,
   usedPages,
 } from "./pages";
 
@@ -180,15 +182,33 @@ export function canAllocateAll(bytes: usize, longest: usize): bool {
   return inputReservedBytes != 0 && releaseReservedHook() && hasFreeMemory(bytes, longest);
 }
 
+/**
+ * As `canAllocate`, for a small temporary object without which the data cannot be saved. It may use the slack that
+ * `canAllocate` keeps free.
+ */
+export function canBorrow(bytes: usize): bool {
+  if (canAllocate(bytes)) return true;
+  if (bytes > UNCHECKED_MAX || (VERIFY && checksLeft == 0)) return false;
+  return canAllocateRun(<u32>(bytes >> PAGE_SHIFT) + SLAB_PAGES_MAX);
+}
+
+/** If the last refused check had enough free pages, but no run of the length that it needed: that length. Else 0. */
+export let missedRunPages: u32 = 0;
+
 /** As `canAllocateAll`, but does not free empty slabs or reservations to make space. */
 export function hasFreeMemory(bytes: usize, longest: usize): bool {
+  missedRunPages = 0;
   if (VERIFY && checksLeft == 0) return false;
   if (VERIFY) allowAllocation(bytes);
   const pages = <u32>((bytes + SLACK) >> PAGE_SHIFT) + 1;
   if (!fitsBudget(pages)) return false;
   if (ensureTop(pages)) return true;
   // Memory cannot grow further: needs one run for the longest object, and the other pages in runs of any length.
-  return pagesLeft() >= pages + SLAB_PAGES_MAX && canAllocateRun(<u32>(longest >> PAGE_SHIFT) + 1);
+  if (pagesLeft() < pages + SLAB_PAGES_MAX) return false;
+  const runPages = <u32>(longest >> PAGE_SHIFT) + 1;
+  if (canAllocateRun(runPages)) return true;
+  missedRunPages = runPages;
+  return false;
 }
 
 /** Hooks that free memory in other modules: objects that wait to be freed, and reservations. See `setShortageHooks`. */
@@ -222,6 +242,7 @@ export function ensureMemory(bytes: usize, longest: usize): bool {
   recoverHook(bytes);
   for (let tries: u32 = 0; !canAllocateAll(bytes, longest); tries++) {
     if (!freeMoreHook(tries, bytes)) return canAllocateAll(bytes, longest);
+    recoverHook(bytes);
   }
   return true;
 }
@@ -248,13 +269,13 @@ function releaseEmpty(): bool {
   return released;
 }
 
-function newSlab(sizeClass: u32): u32 {
+/** Returns the first page of a new slab. With `avoidsWindow`, returns 0 if there is no run outside the window. */
+function newSlab(sizeClass: u32, avoidsWindow: bool): u32 {
   let pages = slabPages(sizeClass);
   // When memory is nearly full, free runs may be short: a run that holds one object is enough.
   const fewest = <u32>((classSize(sizeClass) + PAGE_SIZE - 1) >> PAGE_SHIFT);
-  while (pages > fewest && findRun(pages) == 0 && !ensureTop(pages)) {
-    pages = max(pages >> 1, fewest);
-  }
+  if (avoidsWindow && findRunOutside(fewest) == 0) return 0;
+  while (pages > fewest && !hasRunForSlab(pages, avoidsWindow)) pages = max(pages >> 1, fewest);
   const page = allocateRun(pages);
   for (let i: u32 = 0; i < pages; i++) {
     const meta = PageMeta.of(page + i);
@@ -276,6 +297,34 @@ function newSlab(sizeClass: u32): u32 {
   return page;
 }
 
+function hasRunForSlab(pages: u32, avoidsWindow: bool): bool {
+  return avoidsWindow ? findRunOutside(pages) != 0 : findRun(pages) != 0 || ensureTop(pages);
+}
+
+/** Returns whether the next `alloc(size)` will succeed, and will not use the window. Prepares that if necessary. */
+export function canAllocateOutside(size: usize): bool {
+  if (!hasFreeMemory(size, 0)) return false;
+  if (size > SMALL_MAX) return findRunOutside(<u32>(roundedSize(size) >> PAGE_SHIFT)) != 0;
+  const sizeClass = classOf(size);
+  const headPtr = classHeads + ((<usize>sizeClass) << 2);
+  for (let page = load<u32>(headPtr); page != 0; page = load<u32>(headPtr)) {
+    const slab = PageMeta.of(page);
+    if (!touchesWindow(page, slab.length)) return true;
+    unlistSlab(slab, headPtr);
+    slab.isUnlisted = true;
+  }
+  store<u32>(headPtr, newSlab(sizeClass, true));
+  return load<u32>(headPtr) != 0;
+}
+
+/** Releases a slab if it is empty. Otherwise, if it is unlisted, makes its free objects available again. */
+export function settleSlab(page: u32): void {
+  const slab = PageMeta.of(page);
+  const headPtr = classHeads + ((<usize>slab.sizeClass) << 2);
+  if (slab.isUnlisted) listSlab(page, slab, headPtr);
+  if (slab.live == 0) releaseSlab(page, slab, headPtr);
+}
+
 function tailBytes(slab: PageMeta): usize {
   return ((<usize>slab.length) << PAGE_SHIFT) - <usize>slab.capacity * classSize(slab.sizeClass);
 }
@@ -290,7 +339,7 @@ export function alloc(size: usize): usize {
   const headPtr = classHeads + ((<usize>sizeClass) << 2);
   let page = load<u32>(headPtr);
   if (page == 0) {
-    page = newSlab(sizeClass);
+    page = newSlab(sizeClass, false);
     store<u32>(headPtr, page);
   }
   const slab = PageMeta.of(page);
@@ -353,23 +402,31 @@ export function free(ptr: usize): void {
   const live = slab.live - 1;
   slab.live = live;
   const headPtr = classHeads + ((<usize>sizeClass) << 2);
-  if (live == slab.capacity - 1) {
-    const first = load<u32>(headPtr);
-    slab.isEmptying = false;
-    slab.next = first;
-    slab.previous = 0;
-    if (first != 0) PageMeta.of(first).previous = page;
-    store<u32>(headPtr, page);
-  }
+  if (live == slab.capacity - 1) inline.always(listSlab(page, slab, headPtr));
   // Keep the last slab with free objects: otherwise a class that repeatedly fills and empties one slab would pay each
   // time.
   if (live == 0 && (slab.next != 0 || slab.previous != 0)) releaseSlab(page, slab, headPtr);
 }
 
-function releaseSlab(page: u32, slab: PageMeta, headPtr: usize): void {
+function listSlab(page: u32, slab: PageMeta, headPtr: usize): void {
+  const first = load<u32>(headPtr);
+  slab.isEmptying = false;
+  slab.next = first;
+  slab.previous = 0;
+  if (first != 0) PageMeta.of(first).previous = page;
+  store<u32>(headPtr, page);
+}
+
+function unlistSlab(slab: PageMeta, headPtr: usize): void {
   if (slab.next != 0) PageMeta.of(slab.next).previous = slab.previous;
   if (slab.previous != 0) PageMeta.of(slab.previous).next = slab.next;
   else store<u32>(headPtr, slab.next);
+  slab.next = 0;
+  slab.previous = 0;
+}
+
+function releaseSlab(page: u32, slab: PageMeta, headPtr: usize): void {
+  unlistSlab(slab, headPtr);
   slabObjects -= slab.capacity;
   slabTailBytes -= tailBytes(slab);
   releaseRun(page, slab.length);

@@ -20,7 +20,9 @@ export const PAGE_SHIFT: u32 = 12;
 export const PAGE_SIZE: usize = 4096;
 const PAGE_META_BYTES: usize = 32;
 const EXACT_BINS: u32 = 32;
-const BIN_COUNT: u32 = 96;
+/** Free runs that touch the window (`window.ts`) are in a second set of bins, and are used last. */
+const SET_BINS: u32 = 96;
+const BIN_COUNT: u32 = 2 * SET_BINS;
 /** WASM pages: one less than 4 GiB, so that `address + length` never overflows. */
 const WASM_PAGES_MAX: u32 = 65535;
 /** WASM pages at the end that are reserved for replies: 256 MiB of addresses. */
@@ -37,7 +39,10 @@ let spareEnd: u32 = WASM_PAGES_MAX;
 let budgetPages: u32 = MAX_PAGES;
 /** The budget that the host has set, even while it is suspended or raised. Without one, all addresses. */
 export let targetPages: u32 = MAX_PAGES;
-/** Whether more than 27/32 of `targetPages` are in use. Data without fragmentation takes at most four fifths. */
+/**
+ * Whether more than 27/32 of `targetPages` are in use, or `lacksLongRun`. Data without fragmentation takes at most four
+ * fifths.
+ */
 export let isMemoryTight: bool = false;
 /** With more pages in use, data may exceed its ceiling. */
 let ceilingPages: u32 = u32.MAX_VALUE;
@@ -50,14 +55,14 @@ export const LARGE: u8 = 4;
 
 /*
  *  PageMeta, 32 bytes
- *  +0  u8  kind     +1 u8 size class   +2 u16 live objects
+ *  +0  u8  kind     +1 u8 size class, or the bin of a free run   +2 u16 live objects
  *  +4  u32 head     page index of the run's first page (slab pages, free tail)
  *  +8  u32 length   pages in the run
  *  +12 u32 free     first free object of the slab
  *  +16 u16 carved   objects ever allocated from the slab     +18 u16 capacity
  *  +20 u32 next     +24 u32 previous              list of the bin, or of the slabs with free objects
  *  +28 u32 dirty    pages at the start of a free run that may still hold system memory: see `takePurgeable`
- *                   in a slab: `isEmptying`
+ *                   in a slab: `isEmptying` and `isUnlisted`
  */
 @unmanaged
 export class PageMeta {
@@ -75,10 +80,18 @@ export class PageMeta {
 
   /** Whether defragmentation moves objects out of this slab. */
   @inline get isEmptying(): bool {
-    return this.dirty != 0;
+    return this.dirty == 1;
   }
   @inline set isEmptying(value: bool) {
     this.dirty = value ? 1 : 0;
+  }
+
+  /** Whether this slab is in the window, and has left the list of its class so that it gets no new objects. */
+  @inline get isUnlisted(): bool {
+    return this.dirty == 2;
+  }
+  @inline set isUnlisted(value: bool) {
+    this.dirty = value ? 2 : 0;
   }
 
   @inline static of(page: u32): PageMeta {
@@ -88,9 +101,9 @@ export class PageMeta {
 if (offsetof<PageMeta>() != 32) ERROR("PageMeta must be 32 bytes");
 
 /** The first free run of each bin; 0: none. */
-const binHeads: usize = memory.data(96 * 4, 16);
+const binHeads: usize = memory.data(BIN_COUNT * 4, 16);
 /** One bit per bin, set when the bin is not empty. */
-const binBits: usize = memory.data(16, 16);
+const binBits: usize = memory.data(BIN_COUNT >> 3, 16);
 
 let metaBase: usize = 0;
 /** The first page that has never been allocated. */
@@ -101,6 +114,11 @@ export let limitPage: u32 = 0;
 export let firstPage: u32 = 0;
 /** Pages in free runs. */
 export let freePages: u32 = 0;
+/** Counts the pages that have ever been freed. It wraps around. */
+export let releasedPages: u32 = 0;
+/** The pages that defragmentation is clearing to get a long run. Both are 0 if there are none. */
+let windowStart: u32 = 0;
+export let windowEnd: u32 = 0;
 
 /**
  * Limits the allocator to `pages` of 64 KiB. A sixteenth more is reserved for replies. Before `initMemory`, this also
@@ -149,7 +167,16 @@ function setTarget(bytes: f64): void {
 }
 
 function updateTightness(): void {
-  isMemoryTight = usedPages() > (targetPages >> 5) * 27;
+  isMemoryTight = usedPages() > (targetPages >> 5) * 27 || lacksLongRun();
+}
+
+/** Defragmentation keeps a free run of this length ready, for what commands allocate while they run. */
+export function longRunPages(): u32 {
+  return max<u32>(targetPages >> 8, 1);
+}
+
+export function lacksLongRun(): bool {
+  return topPage + longRunPages() >= wasmPagesMax << 4 && findRun(longRunPages()) == 0;
 }
 
 /**
@@ -180,7 +207,7 @@ function pagesIn(bytes: f64): u32 {
   return <u32>min<f64>(bytes / <f64>PAGE_SIZE, <f64>MAX_PAGES);
 }
 
-/** The spare region moves with the limit, so this waits while a reply is there. */
+/** The spare region moves with the limit, so this waits while it is in use. */
 function applyBudget(): void {
   if (nextBudget < 0 || isSpareInUse) return;
   const wanted = nextBudget == 0 ? MAX_PAGES : pagesIn(nextBudget);
@@ -272,7 +299,8 @@ function growTo(pages: u32): bool {
   return true;
 }
 
-// The spare region: nothing is ever allocated there, so that there is always space for one reply.
+// The spare region: nothing is ever allocated there, so that there is always space for one reply, or for the next
+// piece of a snapshot.
 
 export function spareBytes(): usize {
   return (<usize>sparePages) << 16;
@@ -285,14 +313,18 @@ export function spareRegion(): usize {
 
 /** Pages at the start of the spare region that may still hold system memory. */
 let spareDirty: u32 = 0;
-let isSpareInUse: bool = false;
+export let isSpareInUse: bool = false;
 
-/** As `spareRegion`, for a reply that stays there until `releaseSpare`. */
+/** As `spareRegion`, for a reply or a snapshot's output that stays there until `releaseSpare`. */
 export function takeSpare(): usize {
   isSpareInUse = true;
-  // The reply is outside the budget, so it needs the memory of the free pages.
+  // The region is outside the budget, so it needs the memory of the free pages.
   returnPages(0, topPage);
   return spareRegion();
+}
+
+export function isSpare(ptr: usize): bool {
+  return isSpareInUse && ptr == (<usize>wasmPagesMax) << 16;
 }
 
 export function releaseSpare(): void {
@@ -308,14 +340,36 @@ function binOf(pages: u32): u32 {
   return EXACT_BINS + ((log - 5) << 2) + ((pages >> (log - 2)) & 3);
 }
 
+function binOfRun(page: u32, length: u32): u32 {
+  return binOf(length) + (touchesWindow(page, length) ? SET_BINS : 0);
+}
+
+export function touchesWindow(page: u32, length: u32): bool {
+  return page < windowEnd && page + length > windowStart;
+}
+
+/** Moves the window, and sorts the free runs into the bins that they then belong to. */
+export function setWindow(start: u32, end: u32): void {
+  const lastEnd = max(windowEnd, end);
+  windowStart = start;
+  windowEnd = end;
+  for (let page = firstPage; page < lastEnd; page += PageMeta.of(page).length) {
+    const meta = PageMeta.of(page);
+    if (meta.kind != FREE_HEAD || <u32>meta.sizeClass == binOfRun(page, meta.length)) continue;
+    binRemove(page);
+    binPush(page, meta.length, meta.dirty);
+  }
+}
+
 function binPush(page: u32, length: u32, dirty: u32): void {
-  const bin = binOf(length);
+  const bin = binOfRun(page, length);
   const meta = PageMeta.of(page);
   const tail = PageMeta.of(page + length - 1);
   tail.kind = FREE_TAIL;
   tail.head = page;
   tail.length = length;
   meta.kind = FREE_HEAD;
+  meta.sizeClass = <u8>bin;
   meta.head = page;
   meta.length = length;
   meta.dirty = dirty;
@@ -332,7 +386,7 @@ function binPush(page: u32, length: u32, dirty: u32): void {
 
 function binRemove(page: u32): void {
   const meta = PageMeta.of(page);
-  const bin = binOf(meta.length);
+  const bin = <u32>meta.sizeClass;
   freePages -= meta.length;
   if (meta.next != 0) PageMeta.of(meta.next).previous = meta.previous;
   if (meta.previous != 0) {
@@ -346,12 +400,19 @@ function binRemove(page: u32): void {
   }
 }
 
-/**
- * Returns a free run of at least `pages`, or 0. Bins above 32 pages hold runs of different lengths, so the first of
- * these bins is searched.
- */
+/** Returns a free run of at least `pages`, outside the window if possible, or 0. */
 export function findRun(pages: u32): u32 {
-  let bin = binOf(pages);
+  const page = findRunOutside(pages);
+  return page != 0 || windowEnd == 0 ? page : findRunIn(SET_BINS, pages);
+}
+
+export function findRunOutside(pages: u32): u32 {
+  return findRunIn(0, pages);
+}
+
+/** Searches one set of bins. Bins above 32 pages hold runs of different lengths, so the first of these is searched. */
+function findRunIn(firstBin: u32, pages: u32): u32 {
+  let bin = firstBin + binOf(pages);
   if (pages > EXACT_BINS) {
     let page = load<u32>(binHeads + ((<usize>bin) << 2));
     for (let examined = 0; page != 0 && examined < 64; examined++) {
@@ -361,7 +422,7 @@ export function findRun(pages: u32): u32 {
     }
     bin++;
   }
-  for (let word = bin >> 5; word < BIN_COUNT >> 5; word++) {
+  for (let word = bin >> 5; word < (firstBin + SET_BINS) >> 5; word++) {
     let bits = load<u32>(binBits + ((<usize>word) << 2));
     if (word == bin >> 5) bits &= ~0 << (bin & 31);
     if (bits != 0) return load<u32>(binHeads + ((<usize>((word << 5) + ctz(bits))) << 2));
@@ -430,6 +491,7 @@ export function releaseRun(page: u32, length: u32): void {
     }
   }
   binPush(start, total, total);
+  releasedPages += length;
   markPages(page, length, false);
   updateTightness();
 }
@@ -478,11 +540,11 @@ export function purgeLength(): usize {
  * return them before anything is allocated. The engine never relies on the content of free runs.
  */
 export function takePurgeable(pages: u32, most: u32): usize {
-  if (spareDirty > 0) {
+  if (spareDirty > 0 && !isSpareInUse) {
     spareDirty = takeDirty(spareDirty, sparePages << 4, pages, most);
     return ((<usize>wasmPagesMax) << 16) + ((<usize>spareDirty) << PAGE_SHIFT);
   }
-  for (let bin = BIN_COUNT; bin > binOf(pages);) {
+  for (let bin = SET_BINS; bin > binOf(pages);) {
     bin--;
     let page = load<u32>(binHeads + ((<usize>bin) << 2));
     for (let examined = 0; page != 0 && examined < 1024; examined++) {
@@ -517,7 +579,7 @@ export function checkBins(runs: u32): bool {
     let previous: u32 = 0;
     for (let page = head; page != 0; page = PageMeta.of(page).next) {
       const meta = PageMeta.of(page);
-      if (meta.kind != FREE_HEAD || binOf(meta.length) != bin || meta.previous != previous)
+      if (meta.kind != FREE_HEAD || binOfRun(page, meta.length) != bin || meta.previous != previous)
         return false;
       previous = page;
       runs--;

@@ -1,9 +1,19 @@
 /**
- * The allocator's part of defragmentation: chooses the slabs to empty, and moves objects out of them. Objects have no
- * header, so only their owners can find them: `defrag/pass.ts` walks through all data and calls `relocate` for each.
+ * The allocator's part of defragmentation: chooses the slabs to empty, and moves objects out of them and out of the
+ * window (`window.ts`). Objects have no header, so only their owners can find them: `defrag/pass.ts` walks through all
+ * data and calls `relocate` for each.
  */
-import { alloc, CLASS_COUNT, classHeads, free, slabSlackBytes, usableSize } from "./memory";
-import { PAGE_SHIFT, PageMeta, SLAB, targetPages } from "./pages";
+import {
+  alloc,
+  CLASS_COUNT,
+  canAllocateOutside,
+  classHeads,
+  free,
+  settleSlab,
+  slabSlackBytes,
+  usableSize,
+} from "./memory";
+import { PAGE_SHIFT, PageMeta, SLAB, targetPages, touchesWindow } from "./pages";
 
 /** Slabs are sorted by how full they are, into this many ranks. */
 const RANKS: u32 = 16;
@@ -90,13 +100,18 @@ export function chosenBytes(): usize {
   return pages << PAGE_SHIFT;
 }
 
-function workToMove(bytes: usize): u32 {
+export function workToMove(bytes: usize): u32 {
   return WORK_PER_MOVE + <u32>bytes / BYTES_PER_WORK;
+}
+
+function isInWindow(ptr: usize): bool {
+  return touchesWindow(<u32>(ptr >> PAGE_SHIFT), 1);
 }
 
 /** Returns whether `relocate` would move the allocation. Counts a visit. */
 export function mustMove(ptr: usize): bool {
   Relocation.workLeft--;
+  if (isInWindow(ptr)) return canAllocateOutside(usableSize(ptr));
   const meta = PageMeta.of(<u32>(ptr >> PAGE_SHIFT));
   if (meta.kind != SLAB) return false;
   const slab = PageMeta.of(meta.head);
@@ -104,15 +119,24 @@ export function mustMove(ptr: usize): bool {
   return slab.isEmptying && slab.previous != 0;
 }
 
-/** Moves an allocation if its slab was chosen, and returns its address. Needs no further memory, and ignores 0. */
+/** Moves an allocation if `mustMove` says so, and returns its address. Cannot fail, and ignores 0. */
 export function relocate(ptr: usize): usize {
   if (ptr == 0 || !mustMove(ptr)) return ptr;
   const size = usableSize(ptr);
   const target = alloc(size);
   memory.copy(target, ptr, size);
-  free(ptr);
+  freeMoved(ptr);
   Relocation.workLeft -= workToMove(size);
   return target;
+}
+
+/** `free` keeps an empty slab that is unlisted, which would interrupt the window's run until the end of the pass. */
+function freeMoved(ptr: usize): void {
+  const meta = PageMeta.of(<u32>(ptr >> PAGE_SHIFT));
+  const slab = PageMeta.of(meta.head);
+  const isLast = meta.kind == SLAB && slab.isUnlisted && slab.live == 1;
+  free(ptr);
+  if (isLast) settleSlab(meta.head);
 }
 
 /** Relocates the allocation whose address is stored at `place`, and returns its address. */

@@ -8,7 +8,7 @@ import { isMemoryTight, memoryLeft, memoryMax } from "../base/pages";
 import { closeLargestClient } from "../base/pending-input";
 import { Command, CommandFlag } from "../command-ids";
 import { CommandRow } from "../command-table";
-import { recoverBeforeWrite, recoverFor, STEP_WORK } from "../defrag/pace";
+import { clearMissedRun, recoverBeforeWrite, recoverFor, STEP_WORK } from "../defrag/pace";
 import { freeForAllocation } from "../keyspace/eviction";
 import { isRecreating } from "../keyspace/import-mode";
 import { Journal } from "../keyspace/journal";
@@ -98,6 +98,11 @@ function argumentBytes(): usize {
   return bytes;
 }
 
+/** Like `freeForAllocation`, but first moves objects if that is enough. Call this right after the failed check. */
+export function makeRoom(tries: u32, bytes: usize): bool {
+  return clearMissedRun() || freeForAllocation(tries, bytes);
+}
+
 /**
  * Ensures that the write has enough memory. If necessary, frees garbage at once and evicts keys. Returns false when
  * memory is still short.
@@ -108,7 +113,7 @@ export function reserveMemory(row: CommandRow): bool {
     Settings.isOn(Setting.SharesBudget) && (clientFlags & ClientFlag.Executing) == 0;
   if (mustCheck && !replicasHaveRoom(row, argumentBytes())) return false;
   for (let tries: u32 = 0; !hasEnoughMemory(row); tries++) {
-    if (freeForAllocation(tries, argumentBytes())) continue;
+    if (makeRoom(tries, argumentBytes())) continue;
     // A replica must apply its primary's writes, so as a last resort it disconnects the client that uses most memory.
     if ((clientFlags & ClientFlag.Primary) == 0 || !closeLargestClient(ClientState.at(client))) {
       return hasEnoughMemory(row);

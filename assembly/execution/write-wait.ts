@@ -5,7 +5,7 @@
  * - A large value that a snapshot has not saved completely must not change, because the file must contain the data of a
  *   single moment. The snapshot saves that value next, and `src/node/persistence/snapshots.ts` then resumes the client.
  *   Deleting a whole key does not wait: the snapshot keeps deleted values until they are saved.
- * - A snapshot holds too much memory on a full node (`snapshot/burden.ts`).
+ * - A snapshot holds too much memory on a full node, or has none for a copy of the keys (`snapshot/burden.ts`).
  * - A key that MIGRATE is sending must not change. `src/node/commands/migrate.ts` resumes the client.
  *
  * Reads do not wait. A script that may write waits before it begins: for the snapshot of the keys that it names, and
@@ -20,20 +20,24 @@ import { CommandRow } from "../command-table";
 import { Database, databaseAt, databaseExists, find } from "../keyspace/database";
 import { slotOf } from "../keyspace/keyspace";
 import { MovingKeys } from "../keyspace/moving-keys";
-import { mustBeSavedFirst } from "../keyspace/snapshot-progress";
+import { isBig, isUnsaved } from "../keyspace/snapshot-progress";
 import { QueuedCommand } from "../keyspace/transaction";
-import { waitsForMemory } from "../snapshot/burden";
-import { requestSaving } from "../snapshot/snapshot";
+import { copyBytesOf, waitsForCopies, waitsForMemory } from "../snapshot/burden";
+import { isSnapshotAlive, requestSaving } from "../snapshot/snapshot";
 import { Keys } from "./command-keys";
 import { runsScript, scriptCommandFlags } from "./script-flags";
+
+/** What a snapshot would need for copies of the keys that the command or transaction has named so far. */
+let copies: u64 = 0;
 
 /** Returns whether the command, or a command that EXEC is about to run, must wait. */
 export function mustWait(row: CommandRow): bool {
   const index = ClientState.at(client).database;
   if (!databaseExists(index)) return false;
   const database = databaseAt(index);
+  copies = 0;
   if (row.id != Command.Exec) {
-    return (clientFlags & ClientFlag.Multi) == 0 && wouldChange(row, database);
+    return (clientFlags & ClientFlag.Multi) == 0 && commandWaits(row, database);
   }
   if ((clientFlags & (ClientFlag.DirtyCas | ClientFlag.DirtyExec)) != 0) return false;
   const count = argc;
@@ -43,11 +47,16 @@ export function mustWait(row: CommandRow): bool {
   while (ptr != 0 && !waits) {
     const queued = QueuedCommand.at(ptr);
     setArguments(queued.count, queued.pairs);
-    waits = wouldChange(changetype<CommandRow>(queued.row), database);
+    waits = commandWaits(changetype<CommandRow>(queued.row), database);
     ptr = queued.next;
   }
   setArguments(count, pairs);
   return waits;
+}
+
+function commandWaits(row: CommandRow, database: Database): bool {
+  const before = copies;
+  return wouldChange(row, database) || (copies > before && waitsForCopies(copies));
 }
 
 function wouldChange(row: CommandRow, database: Database): bool {
@@ -65,7 +74,6 @@ function wouldChange(row: CommandRow, database: Database): bool {
     row.id == Command.Unlink ||
     row.id == Command.DelEx ||
     row.id == Command.DelIfEq;
-  if (removes && !MovingKeys.any) return false;
   Keys.of(row);
   if (Keys.extra > 0) return waitsFor(database, Keys.extra, false);
   // Without a STORE destination (`Keys.extra`), these commands write nothing.
@@ -77,12 +85,15 @@ function wouldChange(row: CommandRow, database: Database): bool {
   return false;
 }
 
+/** Also adds to `copies`. */
 function waitsFor(database: Database, index: i32, removes: bool): bool {
   const key = Arg.ptr(index);
   const length = Arg.length(index);
   const slot = slotOf(key, length);
   if (MovingKeys.find(database, slot, key, length) != 0) return true;
-  if (removes) return false;
   const e = find(database, slot, key, length);
-  return e != 0 && mustBeSavedFirst(database, slot, e) && requestSaving(database, e);
+  if (e == 0 || !isSnapshotAlive() || !isUnsaved(database, slot, e)) return false;
+  if (isBig(e)) return !removes && requestSaving(database, e);
+  copies += copyBytesOf(e);
+  return false;
 }

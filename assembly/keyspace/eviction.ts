@@ -18,7 +18,14 @@ import {
   Settings,
 } from "../base/frame";
 import { LongCommand } from "../base/long-command";
-import { alloc, canAllocate, free, inputReservedBytes, usedMemory } from "../base/memory";
+import {
+  alloc,
+  canAllocate,
+  free,
+  inputReservedBytes,
+  slabSlackBytes,
+  usedMemory,
+} from "../base/memory";
 import { memoryLeft, memoryMax, memoryNearlyFull } from "../base/pages";
 import { randomBelow } from "../base/random";
 import { recoverableBytes } from "../base/sparse-slabs";
@@ -67,7 +74,7 @@ let poolCount: u32 = 0;
 let nextDatabase: u32 = 0;
 /** Flushed keys, or elements of large values, that are freed per step. */
 const GARBAGE_BUDGET: u32 = 1024;
-/** For one allocation that does not fit, eviction is retried this many times, with up to `SHORTAGE_KEYS` keys each. */
+/** For any allocation that does not fit, eviction is retried this many times, with up to `SHORTAGE_KEYS` keys each. */
 const SHORTAGE_TRIES: u32 = 64;
 const SHORTAGE_KEYS: u32 = 16;
 /** Keys that are evicted in about 50 microseconds, which is one step of `maxmemory-eviction-tenacity`. */
@@ -203,8 +210,8 @@ function mayEvict(): bool {
 
 /**
  * Frees memory when an allocation of `bytes` would fail: first garbage, then keys or hidden samples. `tries` is the
- * number of earlier attempts for the same allocation. Returns false when nothing can be freed, or after too many
- * attempts: a large value may not fit because the free pages are fragmented.
+ * number of earlier attempts for the same allocation. Returns false when nothing can be freed, or when more eviction
+ * would not be justified (`deservesRoom`).
  */
 export function freeForAllocation(tries: u32, bytes: usize): bool {
   if (freeSomeGarbage()) return true;
@@ -212,16 +219,28 @@ export function freeForAllocation(tries: u32, bytes: usize): bool {
   // Keys must not be evicted in the middle of a transaction.
   if (client != 0 && (clientFlags & ClientFlag.Executing) != 0) return false;
   const isLoading = (gates & Gate.Loading) != 0;
-  if (!isLoading && tries <= SHORTAGE_TRIES && deleteSeveralHeld()) return true;
+  const room = memoryLeft() + largeBufferBytes() + <f64>LongCommand.heldBytes;
+  const mayContinue = tries <= SHORTAGE_TRIES || deservesRoom(<f64>bytes, room);
+  if (!isLoading && mayContinue && deleteSeveralHeld()) return true;
   const hidden = isLoading ? 0 : freeableHiddenBytes();
   const canHelp = hidden > 0 && <f64>bytes <= memoryLeft() + hidden;
   // Hidden samples are freed only if stored data fills most of the memory. Otherwise the shortage is caused by an
   // oversized request or by client buffers, which is no reason to lose samples.
-  const room = memoryLeft() + largeBufferBytes() + <f64>LongCommand.heldBytes;
   const mayFreeHidden = canHelp && room < memoryMax() / 8;
-  if (tries <= SHORTAGE_TRIES && evictSeveral(mayFreeHidden)) return true;
+  if (mayContinue && evictSeveral(mayFreeHidden)) return true;
   if (!mayFreeHidden) return false;
-  return freeHiddenSamples() || (tries <= SHORTAGE_TRIES && evictSeveral(false));
+  return freeHiddenSamples() || (mayContinue && evictSeveral(false));
+}
+
+/**
+ * A cache makes room for a request of up to an eighth of the memory, however small its keys are. Eviction ends when so
+ * much is free that the request, its copy in the journal and defragmentation must have enough.
+ */
+function deservesRoom(bytes: f64, room: f64): bool {
+  const eighth = memoryMax() / 8;
+  // A key that a snapshot has not saved yet frees its memory only later.
+  const freedLater = <f64>slabSlackBytes() + <f64>SnapshotOutput.bytes + SnapshotMarks.keptBytes;
+  return bytes <= eighth && room + freedLater < eighth + 3 * bytes;
 }
 
 function deleteSeveralHeld(): bool {

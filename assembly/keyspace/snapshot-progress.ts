@@ -68,10 +68,14 @@ export function isBig(e: usize): bool {
   return valueSize(type, encoding, ptr, SAMPLES) > BIG_BYTES;
 }
 
+/** Returns whether a running snapshot has yet to save the entry. */
+export function isUnsaved(database: Database, slot: u32, e: usize): bool {
+  return (database.table(slot).interest & Interest.Snapshot) != 0 && !isSaved(database, slot, e);
+}
+
 /**
  * Returns whether a running snapshot has yet to save the entry, and its value is big. It must not change before that.
  */
 export function mustBeSavedFirst(database: Database, slot: u32, e: usize): bool {
-  if ((database.table(slot).interest & Interest.Snapshot) == 0) return false;
-  return !isSaved(database, slot, e) && isBig(e);
+  return isUnsaved(database, slot, e) && isBig(e);
 }

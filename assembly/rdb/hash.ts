@@ -4,7 +4,7 @@
  */
 import { Encoding, Family } from "../abi";
 import { writeText } from "../base/bytes";
-import { canAllocate, free } from "../base/memory";
+import { canBorrow, free } from "../base/memory";
 import { mix, xor } from "../snapshot/digest-sum";
 import { ExpiringTable } from "../structures/hash/expiring-fields";
 import { CurrentHash, HashText } from "../structures/hash/fields";
@@ -142,7 +142,7 @@ function saveListpack(lp: usize, width: u32): void {
     RdbWriter.string(lp, <u32>lpBytes(lp));
     return;
   }
-  if (!canAllocate(plainBytesMax(lp, width))) {
+  if (!canBorrow(plainBytesMax(lp, width))) {
     RdbWriter.failed = true;
     return;
   }

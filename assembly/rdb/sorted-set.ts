@@ -1,7 +1,7 @@
 /** Sorted set values in RDB files and in digests. Formats: Redis 7.0 rdb.c; digest: debug.c. */
 import { Encoding } from "../abi";
 import { Settings } from "../base/frame";
-import { canAllocate, free } from "../base/memory";
+import { canAllocate, canBorrow, free } from "../base/memory";
 import { parseDouble, parsedDouble, writeDouble17 } from "../protocol/double";
 import { Setting } from "../settings";
 import { mix, xor } from "../snapshot/digest-sum";
@@ -81,7 +81,7 @@ export function saveSortedSet(cursor: SaveCursor): bool {
 }
 
 function savePack(pack: usize): void {
-  if (!canAllocate(listpackBytesMax(pack))) {
+  if (!canBorrow(listpackBytesMax(pack))) {
     RdbWriter.failed = true;
     return;
   }

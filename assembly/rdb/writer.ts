@@ -8,6 +8,15 @@
 import { Family } from "../abi";
 import { copyBytes } from "../base/bytes";
 import { ByteStream, Settings } from "../base/frame";
+import { free } from "../base/memory";
+import {
+  isSpare,
+  isSpareInUse,
+  PAGE_SIZE,
+  spareBytes,
+  spareRegion,
+  takeSpare,
+} from "../base/pages";
 import { Setting } from "../settings";
 import { StringCode } from "./format";
 import { lzfCompress } from "./lzf";
@@ -35,7 +44,28 @@ function lzf(ptr: usize, length: u32, target: usize): u32 {
   return <u32>lzfCompress(ptr, <i32>length, target, <i32>length - 4);
 }
 
+/** Returns whether the stream can take `bytes` more, if necessary in the spare region. */
+function canGrow(stream: ByteStream, bytes: usize): bool {
+  if (isSpare(stream.base)) return false;
+  if (stream.canHold(bytes)) return true;
+  if (!RdbWriter.mayUseSpare || isSpareInUse) return false;
+  // One page stays free, because readers look ahead.
+  if (<u64>stream.length + <u64>bytes + PAGE_SIZE > <u64>spareBytes() || spareRegion() == 0)
+    return false;
+  const spare = takeSpare();
+  memory.copy(spare, stream.base, stream.length);
+  free(stream.base);
+  stream.base = spare;
+  stream.capacity = spareBytes() - PAGE_SIZE;
+  return true;
+}
+
 export class RdbWriter {
+  /**
+   * Whether the stream may move to the spare region (`base/pages.ts`) when memory is short. That is allowed only between
+   * commands, because a command may have counted on the region for its reply.
+   */
+  static mayUseSpare: bool = false;
   static stream: usize = 0;
   /** Memory was short: the data is incomplete and must not be used. */
   static failed: bool = false;
@@ -51,7 +81,7 @@ export class RdbWriter {
   static spaceFor(bytes: usize): usize {
     if (RdbWriter.failed) return 0;
     const stream = changetype<ByteStream>(RdbWriter.stream);
-    if (!stream.canHold(bytes)) {
+    if (bytes > stream.capacity - stream.length && !canGrow(stream, bytes)) {
       RdbWriter.failed = true;
       return 0;
     }

@@ -3,7 +3,7 @@
  * aof.c). Each function continues at the cursor and returns whether the value is written completely.
  */
 import { Encoding } from "../abi";
-import { canAllocate, free } from "../base/memory";
+import { canBorrow, free } from "../base/memory";
 import { SaveCursor, StepLimits } from "../rdb/save-cursor";
 import { RdbWriter } from "../rdb/writer";
 import { FieldRecord } from "../structures/hash/record";
@@ -101,7 +101,7 @@ export function rewriteSortedSet(cursor: SaveCursor): bool {
 }
 
 function writePack(pack: usize): void {
-  if (!canAllocate(listpackBytesMax(pack))) {
+  if (!canBorrow(listpackBytesMax(pack))) {
     RdbWriter.failed = true;
     return;
   }
@@ -167,7 +167,7 @@ function writeExpiries(cursor: SaveCursor, dict: usize): bool {
 }
 
 function writeSmallHash(named: usize, width: u32): void {
-  if (!canAllocate(plainBytesMax(named, width))) {
+  if (!canBorrow(plainBytesMax(named, width))) {
     RdbWriter.failed = true;
     return;
   }

@@ -4,9 +4,12 @@
  *
  * Records are written to the end of `main`. While a big value is partly written there, other records that must be
  * saved are written to `side`, which is appended to `main` after the value.
+ *
+ * When the allocator has no room for `main`, it moves to the spare region (`rdb/writer.ts`) until the host has taken it.
  */
 import { ByteStream } from "../base/frame";
-import { alloc, canAllocate, free, resize } from "../base/memory";
+import { alloc, canBorrow, free, resize } from "../base/memory";
+import { isSpare, releaseSpare } from "../base/pages";
 import { crc64 } from "../rdb/crc64";
 
 /** When `main` or `side` reaches this length, its contents become a block and it starts again empty. */
@@ -35,6 +38,8 @@ let sideLast: usize = 0;
 let blockBytes: usize = 0;
 /** Bytes in the blocks of `side`. */
 let sideBytes: usize = 0;
+/** The length of the block that is in the spare region, or 0. */
+let spareBlockBytes: usize = 0;
 let checksum: u64 = 0;
 
 export class SnapshotOutput {
@@ -51,8 +56,13 @@ export class SnapshotOutput {
   }
   /** All bytes allocated for the output. */
   static get bytes(): usize {
-    const streams = SnapshotOutput.main.capacity + SnapshotOutput.side.capacity;
-    return blockBytes + sideBytes + streams;
+    const main = SnapshotOutput.main;
+    const mainBytes: usize = isSpare(main.base) ? 0 : main.capacity;
+    const streams = mainBytes + SnapshotOutput.side.capacity;
+    return blockBytes - spareBlockBytes + sideBytes + streams;
+  }
+  static get usesSpare(): bool {
+    return spareBlockBytes != 0 || isSpare(SnapshotOutput.main.base);
   }
   @inline static get hasBlocks(): bool {
     return first != 0;
@@ -76,7 +86,7 @@ export class SnapshotOutput {
   /** Must be called after a record, or a part of one, was written. Returns false when memory is short. */
   static written(toSide: bool): bool {
     const stream = toSide ? SnapshotOutput.side : SnapshotOutput.main;
-    return stream.length < BLOCK_BYTES || seal(toSide);
+    return stream.length < BLOCK_BYTES || isSpare(stream.base) || seal(toSide);
   }
 
   /** Appends `side` to `main`. Returns false when memory is short. */
@@ -97,14 +107,15 @@ export class SnapshotOutput {
   static dropFirst(): void {
     checksum = crc64(checksum, SnapshotOutput.base, <i32>SnapshotOutput.length);
     if (first == 0) {
-      SnapshotOutput.main.clear();
+      if (isSpare(SnapshotOutput.main.base)) dropStream(SnapshotOutput.main);
+      else SnapshotOutput.main.clear();
       return;
     }
     const block = Block.at(first);
     blockBytes -= block.length;
     first = block.next;
     if (first == 0) last = 0;
-    free(block.base);
+    freeBytes(block.base);
     free(changetype<usize>(block));
   }
 
@@ -132,12 +143,13 @@ export class SnapshotOutput {
 function seal(toSide: bool): bool {
   const stream = toSide ? SnapshotOutput.side : SnapshotOutput.main;
   if (stream.length == 0) return true;
-  if (!canAllocate(offsetof<Block>())) return false;
+  if (!canBorrow(offsetof<Block>())) return false;
   const ptr = alloc(offsetof<Block>());
   const block = Block.at(ptr);
   block.next = 0;
   // Release the unused capacity, which would otherwise be counted as data. A large allocation shrinks without a copy.
-  const isLong = stream.length >= BLOCK_BYTES;
+  const isLong = stream.length >= BLOCK_BYTES && !isSpare(stream.base);
+  if (isSpare(stream.base)) spareBlockBytes = stream.length;
   block.base = isLong ? resize(stream.base, stream.length, stream.length) : stream.base;
   block.length = stream.length;
   const before = toSide ? sideLast : last;
@@ -157,18 +169,25 @@ function seal(toSide: bool): bool {
   return true;
 }
 
+function freeBytes(base: usize): void {
+  if (isSpare(base)) {
+    spareBlockBytes = 0;
+    releaseSpare();
+  } else free(base);
+}
+
 function dropBlocks(ptr: usize): void {
   while (ptr != 0) {
     const block = Block.at(ptr);
     const next = block.next;
-    free(block.base);
+    freeBytes(block.base);
     free(ptr);
     ptr = next;
   }
 }
 
 function dropStream(stream: ByteStream): void {
-  free(stream.base);
+  freeBytes(stream.base);
   stream.base = 0;
   stream.length = 0;
   stream.capacity = 0;

@@ -11,13 +11,14 @@
  * detached one until the end. Entries that are saved out of order may need another SELECTDB; an RDB file may contain
  * any number of them.
  *
- * The bytes wait until the host takes them (`output.ts`). When memory is short, the snapshot fails and frees its
- * memory, and the current command continues.
+ * The bytes wait until the host takes them (`output.ts`). The walk needs no free memory for them, and a write waits
+ * if there is none for a copy of its keys (`burden.ts`). Only a write that cannot wait makes the snapshot fail for lack
+ * of memory. The snapshot then frees what it holds, and the command continues.
  */
 
 import { Family, Frame, Interest, SnapshotForm, ValueType } from "../abi";
-import { Arg, argc, publishFrame, Settings, setFrame, setNow, setOwnGate } from "../base/frame";
-import { canAllocate } from "../base/memory";
+import { publishFrame, Settings, setFrame, setNow, setOwnGate } from "../base/frame";
+import { canBorrow } from "../base/memory";
 import { TimeSlice } from "../base/time-slices";
 import { DigestForm } from "../digest/digest";
 import { Digest } from "../digest/hash";
@@ -35,14 +36,12 @@ import { RdbWriter } from "../rdb/writer";
 import { Gate, Setting } from "../settings";
 import { Dict } from "../structures/dict/layout";
 import { TreeCursor } from "../structures/id-tree/id-tree";
+import { leavesRoomForCommand, retryCopies } from "./burden";
 import { RecordForm } from "./form";
 import { SnapshotOutput } from "./output";
 import { SnapshotRecords } from "./records";
 import { SavedDatabase, SavedDatabases } from "./saved-databases";
 
-/** Memory that must remain for a command when an entry is saved in the middle of it. */
-const COMMAND_RESERVE: usize = 4 << 20;
-const ARGUMENTS_RESERVE_MAX: usize = 1 << 30;
 /**
  * Converts a slice's budget in bytes to a limit on elements, so that a slice that produces little output still ends.
  */
@@ -91,7 +90,7 @@ export function snapshotBegin(
   family: Family,
 ): i32 {
   if (running) return 0;
-  if (!canAllocate(SavedDatabases.bytes() + <usize>headerLength)) return 0;
+  if (!canBorrow(SavedDatabases.bytes())) return 0;
   setNow(<i64>nowMs);
   SavedDatabases.begin(slots);
   coversAllSlots = slots == 0;
@@ -112,8 +111,10 @@ export function snapshotBegin(
   SnapshotRecords.begin();
   SnapshotOutput.begin();
   RdbWriter.begin(SnapshotOutput.main);
+  RdbWriter.mayUseSpare = true;
   if (RecordForm.isDigest) DigestForm.begin(header);
   else RdbWriter.bytes(header, headerLength);
+  RdbWriter.mayUseSpare = false;
   // Without its beginning, the file would not be valid.
   if (RdbWriter.failed) fail();
   keepFlushedDatabases(true);
@@ -147,9 +148,12 @@ function produce(budget: u32, until: usize): i32 {
   elementsLeft = max<u32>(budget / BYTES_PER_ELEMENT, 1);
   rowEnd = until + <usize>budget * ROW_BUDGETS;
   Digest.hashedBytes = 0;
+  retryCopies();
+  RdbWriter.mayUseSpare = true;
   while (!failed && !finished && elementsLeft > 0 && spentBytes() < until) {
     if (!step(until)) break;
   }
+  RdbWriter.mayUseSpare = false;
   snapshotShowOutput();
   if (failed) return -1;
   return finished ? 0 : 1;
@@ -162,6 +166,7 @@ function spentBytes(): usize {
 
 /** Returns false when the host must take the waiting bytes before the snapshot can continue. */
 function step(until: usize): bool {
+  if (SnapshotOutput.hasBlocks && SnapshotOutput.usesSpare) return false;
   if (SnapshotRecords.pending) {
     StepLimits.elementsLeft = elementsLeft;
     const done = SnapshotRecords.continuePending(elementsLeft, until);
@@ -270,7 +275,8 @@ function saveBeforeChange(database: Database, e: usize): void {
   const index = TreeCursor.index;
   if (!SnapshotRecords.addNow(database, e)) fail();
   // The command has already passed its memory check. If saving has used up that memory, fail the snapshot to free it.
-  if (!failed && !canAllocate(commandReserve(e))) fail();
+  const valueCopy: u32 = Entry.type(e) == ValueType.String ? stringLength(e) : 0;
+  if (!failed && !leavesRoomForCommand(valueCopy)) fail();
   Dict.at = at;
   TreeCursor.leaf = leaf;
   TreeCursor.index = index;
@@ -287,16 +293,6 @@ function keepBeforeRemoval(database: Database, e: usize): bool {
   return false;
 }
 
-/** Returns how many bytes the current command may still allocate: a copy of the value, and its arguments twice. */
-function commandReserve(e: usize): usize {
-  const length: u32 = Entry.type(e) == ValueType.String ? stringLength(e) : 0;
-  let given: usize = 0;
-  for (let i: u32 = 1; i < argc && given < ARGUMENTS_RESERVE_MAX; i++) {
-    given += min<usize>((<usize>Arg.length(i)) << 1, ARGUMENTS_RESERVE_MAX);
-  }
-  return COMMAND_RESERVE + length + min<usize>(given, ARGUMENTS_RESERVE_MAX);
-}
-
 /**
  * Requests that the big value of an entry is saved next, because a command waits for it. Returns false when no snapshot
  * will save it, so that the value may change now.
@@ -305,6 +301,10 @@ export function requestSaving(database: Database, e: usize): bool {
   if (!running || failed) return false;
   SnapshotRecords.requestSaving(database, e);
   return true;
+}
+
+export function isSnapshotAlive(): bool {
+  return running && !failed;
 }
 
 /** Returns 1 when a command waits for a value, otherwise 0. */
@@ -360,6 +360,7 @@ function fail(): void {
 export function snapshotEnd(): void {
   if (!running) return;
   running = false;
+  retryCopies();
   SnapshotRecords.drop();
   SnapshotOutput.drop();
   SavedDatabases.end();

@@ -89,6 +89,46 @@ test.each(collections)("one large value is packed in steps: %s", (name) =>
   expectPacked((id) => shapes[name]("key", id)),
 );
 
+test.each(Object.keys(shapes))(
+  "a window is cleared of large and small objects: %s",
+  async (name) => {
+    const instance = await startVerifyEngine();
+    const { engine, build } = instance;
+    entry(build, "limitMemory")(600);
+    const session = new Session(instance);
+    // Long keys, elements and documents are runs of pages.
+    const long = text(20_000, 0);
+    run(session, [
+      `SET ${long} ${long}`,
+      `RPUSH list ${long} ${long}`,
+      `HSET hash ${long} ${long}`,
+      `ZADD sorted 1 ${long}`,
+      `SADD set ${long}`,
+      `XADD stream 1 field ${long}`,
+      `JSON.SET json $ "${long}"`,
+      "BF.RESERVE bloom 0.01 20000",
+    ]);
+    const gaps: number[] = [];
+    for (let id = 0; id < count; id++) {
+      run(session, [
+        ...shapes[name](`{t}${id}`, id),
+        ...shapes[name]("key", id).slice(0, id < 500 ? 9 : 0),
+      ]);
+      if (id % 400 === 0) gaps.push(entry(build, "alloc")(200_000));
+    }
+    for (const gap of gaps) entry(build, "free")(gap);
+    const before = engine.debug.digest();
+    const blocks = Array.from({ length: 40 }, () => entry(build, "alloc")(300_000));
+    for (const block of blocks.slice(1)) entry(build, "free")(block);
+    // Everything before the first block moves behind it.
+    const releasedPages = entry(build, "forceWindow")(blocks[0] >>> 12);
+    expect(releasedPages).toBeGreaterThan(100);
+    expect([engine.debug.digest(), sound(instance)]).toEqual([before, true]);
+    engine.flush(-1, false);
+    expect(sound(instance)).toBe(true);
+  },
+);
+
 const removals: Record<string, (id: number) => string[]> = {
   list: () => ["LPOP key 19"],
   set: (id) => [`SREM key ${text(30, id)}`],

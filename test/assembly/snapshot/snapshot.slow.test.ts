@@ -280,7 +280,7 @@ for (const instance of await startEngines()) {
 
 const [build] = await loadBuilds();
 
-test("when memory is short, the snapshot fails and the command succeeds", () => {
+test("when memory is short and a write cannot wait, the snapshot fails and the write succeeds", () => {
   const instance = startEngine(build!);
   const { engine } = instance;
   const session = new Session(instance, { nowMs: NOW });
@@ -291,7 +291,12 @@ test("when memory is short, the snapshot fails and the command succeeds", () => 
   while (entry(instance.build, "canAllocate")(4 << 20) === 1)
     entry(instance.build, "alloc")(1 << 20);
   expect(engine.snapshot.begin(header, NOW)).toBe(true);
-  for (let i = 0; i < 20; i++) expect(session.call("SET", `{one}${i}`, "w")).toBe("OK");
+  // The keys of a transaction that selects another database are not known before it runs.
+  session.call("SELECT", 1);
+  session.call("MULTI");
+  session.call("SELECT", 0);
+  for (let i = 0; i < 20; i++) session.call("SET", `{one}${i}`, "w");
+  expect(session.call("EXEC")).toEqual(Array(21).fill("OK"));
   expect(engine.snapshot.next(1000)).toBe(false);
   expect(engine.snapshot.failed).toBe(true);
   expect(engine.snapshot.view().length).toBe(0);
