@@ -4,7 +4,7 @@
  */
 import { engineBytesMin, hostBytesKept } from "./limits.ts";
 
-/** The part of the machine's memory that the servers may use. The rest is for the kernel and other programs. */
+/** The part of the available memory that the servers plan with. The rest is for sockets, cached files and tools. */
 const processShare = 7 / 8;
 /** The part of an engine's budget that data may use. The rest is for input, replies, snapshots and fragmentation. */
 export const dataShare = 0.8;
@@ -15,6 +15,14 @@ export const stretchedDataShare = 0.9;
  * the same data are not exactly the same size.
  */
 export const fitTolerance = 1.02;
+
+/** What the kernel, systemd, its journal and sshd need, with a little page cache. A limit of a cgroup excludes them. */
+export const systemBytes = 80 * 2 ** 20;
+
+/** Returns what the operating system leaves of a machine's memory. A very small machine has a smaller system. */
+export function besideSystem(totalBytes: number): number {
+  return totalBytes - Math.min(systemBytes, Math.floor(totalBytes / 4));
+}
 
 /** Returns the bytes that an engine may allocate in all, if `count` servers share the machine. */
 export function engineBudget(machineBytes: number, count: number): number {

@@ -4,6 +4,7 @@ import { totalmem } from "node:os";
 import { dirname } from "node:path";
 import { attempt } from "../../base/attempt.ts";
 import type { Logger } from "../../base/log.ts";
+import { besideSystem } from "../../base/memory-shares.ts";
 import type { MemoryBound } from "../../node/stats/memory-limit.ts";
 
 /** Returns the text of a file; an empty one if it cannot be read. */
@@ -41,8 +42,9 @@ export function memoryBound(
   // In a container of LXC or Proxmox, the cgroup with the limit is out of sight. Only /proc/meminfo shows it.
   const totalBytes = Math.min(kernelBytes, numberAfter("MemTotal:", read("/proc/meminfo")) * 1024);
   const cgroupBytes = cgroupLimit(read);
-  const source = cgroupBytes < totalBytes ? "cgroup" : "machine";
-  return { source, bytes: Math.min(cgroupBytes, totalBytes) };
+  const machineBytes = besideSystem(totalBytes);
+  const source = cgroupBytes < machineBytes ? "cgroup" : "machine";
+  return { source, bytes: Math.min(cgroupBytes, machineBytes) };
 }
 
 function shareCount(): number | undefined {
@@ -133,10 +135,16 @@ export function availableMemory(read = readText): number {
   return Math.max(0, Math.min(machineBytes, cgroupLimit(read, "unused"), totalmem()));
 }
 
-/** Returns the swap space that this process and its children may use. */
+/** Returns the size of the swap devices that keep their pages compressed in memory. */
+function zramBytes(read: ReadText): number {
+  const devices = read("/proc/swaps").matchAll(/^\S*\/zram\d+\s+\S+\s+(\d+)/gm);
+  return devices.reduce((sum, [, kilobytes]) => sum + Number(kilobytes) * 1024, 0);
+}
+
+/** Returns the swap space on disks that this process and its children may use. zram is no further memory. */
 export function swapBytes(read = readText): number {
-  const machineBytes = numberAfter("SwapTotal:", read("/proc/meminfo")) * 1024;
-  if (!Number.isFinite(machineBytes) || machineBytes === 0) return 0;
+  const machineBytes = numberAfter("SwapTotal:", read("/proc/meminfo")) * 1024 - zramBytes(read);
+  if (!Number.isFinite(machineBytes) || machineBytes <= 0) return 0;
   const memoryBytes = memoryBound(read).bytes;
   // The first version of cgroups limits the sum of memory and swap space.
   const limits = (ownCgroup(read)?.directories ?? []).flatMap((directory) => [

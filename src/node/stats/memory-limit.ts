@@ -47,7 +47,8 @@ export function describeBound({ source, bytes, shares }: MemoryBound): string {
     "ulimit-v": "ulimit -v (LimitAS in systemd) allows",
     overcommit: "vm.overcommit_memory=2 allows all programs together",
   }[source];
-  return `${subject} ${humanBytes(bytes)}${shares > 1 ? ` for ${shares} servers` : ""}`;
+  const beside = source === "machine" ? " beside its operating system" : "";
+  return `${subject} ${humanBytes(bytes)}${beside}${shares > 1 ? ` for ${shares} servers` : ""}`;
 }
 
 /** Returns the bytes that the engine may allocate in all. */

@@ -4,11 +4,14 @@ import {
   addressLimit,
   availableMemory,
   machineMemory,
+  memoryBound,
   oomKillCount,
   swapBytes,
 } from "../../../../src/io/process/machine-memory.ts";
 
 const total = 8000;
+/** The operating system of a tiny machine gets a quarter. */
+const usable = 6000;
 const log = { warning: () => {} };
 const v2 = "30 24 0:26 / /sys/fs/cgroup rw,nosuid shared:4 - cgroup2 cgroup2 rw,nsdelegate\n";
 const v1 = (root: string): string =>
@@ -17,9 +20,9 @@ const v1 = (root: string): string =>
 
 /** Name, /proc/self/cgroup, mountinfo, files below /sys/fs/cgroup, and the limit. */
 const cases: [string, string, string, Record<string, string>, number][] = [
-  ["no cgroups", "", "", {}, total],
-  ["v2 without a limit", "0::/a\n", v2, { "a/memory.max": "max\n" }, total],
-  ["v2 above the machine's memory", "0::/a\n", v2, { "a/memory.max": "9000\n" }, total],
+  ["no cgroups", "", "", {}, usable],
+  ["v2 without a limit", "0::/a\n", v2, { "a/memory.max": "max\n" }, usable],
+  ["v2 above the machine's memory", "0::/a\n", v2, { "a/memory.max": "9000\n" }, usable],
   ["v2 in a container", "0::/\n", v2, { "memory.max": "512\n" }, 512],
   ["v2 with MemoryHigh", "0::/a\n", v2, { "a/memory.max": "512\n", "a/memory.high": "400\n" }, 400],
   [
@@ -29,7 +32,7 @@ const cases: [string, string, string, Record<string, string>, number][] = [
     { "a.slice/b.slice/c:d.service/memory.max": "900\n", "a.slice/memory.max": "700\n" },
     700,
   ],
-  ["v2 outside of the namespace", "0::/../a\n", v2, { "memory.max": "512\n" }, total],
+  ["v2 outside of the namespace", "0::/../a\n", v2, { "memory.max": "512\n" }, usable],
   [
     "v2 mounted at a path with a blank",
     "0::/a\n",
@@ -68,7 +71,7 @@ const cases: [string, string, string, Record<string, string>, number][] = [
     "4:memory:/docker/f00d\n",
     v1("/docker/f00"),
     { "memory/memory.limit_in_bytes": "512\n" },
-    total,
+    usable,
   ],
 ];
 
@@ -76,7 +79,7 @@ test.each(cases)("%s", (_, cgroup, mountinfo, limits, bytes) => {
   const proc: Record<string, string> = { cgroup, mountinfo };
   const read = (path: string): string =>
     proc[path.replace("/proc/self/", "")] ?? limits[path.replace("/sys/fs/cgroup/", "")] ?? "";
-  const source = bytes === total ? "machine" : "cgroup";
+  const source = bytes === usable ? "machine" : "cgroup";
   expect(machineMemory(log, read, total)).toMatchObject({ source, bytes });
 });
 
@@ -110,7 +113,7 @@ test("the available memory is the machine's, or what a cgroup has left beside it
 test("a container whose limit is only in /proc/meminfo", () => {
   const read = (path) =>
     path === "/proc/meminfo" ? "MemTotal:         524288 kB\nMemFree: 9 kB\n" : "";
-  expect(machineMemory(log, read, 2 ** 34)).toMatchObject({ source: "machine", bytes: 2 ** 29 });
+  expect(machineMemory(log, read, 2 ** 34)).toMatchObject({ source: "machine", bytes: 432 << 20 });
 });
 
 test("strict overcommit limits the addresses to CommitLimit", () => {
@@ -176,4 +179,24 @@ test.each([
   };
   const read = (path) => proc[path] ?? files[path.replace("/sys/fs/cgroup/", "")] ?? "";
   expect([oomKillCount(read), swapBytes(read)]).toEqual(expected);
+});
+
+test("the plan leaves the operating system of a small machine its memory, unless a cgroup does", () => {
+  const files = { "/proc/self/cgroup": "0::/\n", "/proc/self/mountinfo": v2 };
+  const boundOf = (limit: string) =>
+    memoryBound((path) => files[path] ?? (path.endsWith("/memory.max") ? limit : ""), 464 << 20);
+  expect(boundOf("max")).toEqual({ source: "machine", bytes: 384 << 20 });
+  expect(boundOf(String(450 << 20))).toEqual({ source: "machine", bytes: 384 << 20 });
+  expect(boundOf(String(320 << 20))).toEqual({ source: "cgroup", bytes: 320 << 20 });
+});
+
+test.each([
+  ["alone", "", 0],
+  ["beside a file", "/var/swap  file\t\t1024\t\t0\t\t-2\n", 1024],
+])("zram %s is no swap space", (_, other, kilobytes) => {
+  const proc = {
+    "/proc/meminfo": `SwapTotal: ${237_564 + kilobytes} kB\n`,
+    "/proc/swaps": `Filename\t\tType\t\tSize\t\tUsed\t\tPriority\n/dev/zram0   partition\t237564\t\t0\t\t100\n${other}`,
+  };
+  expect(swapBytes((path) => proc[path] ?? "")).toBe(kilobytes * 1024);
 });
